@@ -20,6 +20,7 @@ const tools: Readonly<Record<(typeof toolNames)[number], Subcommand>> = {
   down: async (words) => (await import("./cli/up/control.ts")).down(words),
   restart: async (words) => (await import("./cli/up/restart.ts")).restart(words),
   leave: async (words) => (await import("./cli/up/leave.ts")).leave(words),
+  config: async (words) => (await import("./cli/up/config.ts")).config(words),
   ping: async (words) => (await import("./cli/ping.ts")).ping(words),
   secret: async (words) => (await import("./cli/secret.ts")).secret(words),
   cli: async (words, name) =>

@@ -38,7 +38,7 @@ const MANAGER_ORDER: readonly (readonly string[])[] = [
 
 /** The same for the folders and files of src/node. */
 const NODE_ORDER: readonly (readonly string[])[] = [
-  ["clock", "system", "observers", "gates", "unsupported-settings"],
+  ["clock", "system", "observers", "gates"],
   ["modules"],
   ["stats", "lazy-free"],
   ["clients"],

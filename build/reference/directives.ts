@@ -15,7 +15,7 @@ import { securityDirectives } from "../../src/config/directives/security.ts";
 import { typeDirectives } from "../../src/config/directives/types.ts";
 import { type DirectiveName, directiveOf } from "../../src/config/directives.ts";
 import { int32Max, int64Max } from "../../src/config/numbers.ts";
-import { alwaysOn, withoutEffect } from "../../src/node/unsupported-settings.ts";
+import { alwaysOn, withoutEffect } from "../../src/config/unsupported-settings.ts";
 import { addedDirectives, ownDirectives } from "./directive-origins.ts";
 import { code, generatedNote, sections, table } from "./markdown.ts";
 

@@ -1,7 +1,7 @@
 /** An ACL user: passwords and selectors, the rules that change them, and the rules that describe them. */
 
 import { Permit } from "../../assembly/abi.ts";
-import { latin1 } from "../base/bytes.ts";
+import { latin1, untilZero } from "../base/bytes.ts";
 import { globMatch } from "../base/glob.ts";
 import type { Outcome } from "../config/directive.ts";
 import { quote, splitArguments } from "../config/quoting.ts";
@@ -32,6 +32,13 @@ export interface RuleFault {
   readonly rule: string;
   /** One of `ruleFaults`. */
   readonly reason: string;
+}
+
+/** Returns the error of ACL SETUSER, without its code. */
+export function ruleFaultText({ rule, reason }: RuleFault): string {
+  return reason === ruleFaults.openParenthesis
+    ? `Unmatched parenthesis in acl selector starting at '${untilZero(rule)}'.`
+    : `Error in ACL SETUSER modifier '${untilZero(rule)}': ${reason}`;
 }
 
 /** Returns a user who is disabled and may do nothing. */

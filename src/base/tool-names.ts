@@ -5,6 +5,7 @@ export const toolNames = [
   "down",
   "restart",
   "leave",
+  "config",
   "ping",
   "secret",
   "cli",

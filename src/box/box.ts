@@ -14,10 +14,12 @@ import { availableMemory, memoryBound } from "../io/process/machine-memory.ts";
 import { uptimeMs } from "../io/process/uptime.ts";
 import { Keeper } from "../keeper/core.ts";
 import type { BoxLine, KeeperEffect, Outlook, Step, Wish } from "../keeper/effects.ts";
+import { ownUsersBytesMax } from "../keeper/limits.ts";
 import type { Look } from "../keeper/report.ts";
 import type { BoxRecord } from "../keeper/site.ts";
 import type { Health } from "../resp/keeper-info.ts";
-import { hex, randomBytes } from "../secret/secret.ts";
+import type { ShareRequest } from "../resp/site-terms.ts";
+import { guessableText, hex, randomBytes } from "../secret/secret.ts";
 import { readSecrets, type SecretWatcher } from "../secret/secret-file.ts";
 import { addressLines, servedPorts } from "../supervisor/dashboard.ts";
 import { fail, type UpModules } from "../supervisor/modules.ts";
@@ -29,11 +31,12 @@ import { RecordStore, rejoinText } from "./folder.ts";
 import { LogTrimmer } from "./logs.ts";
 import { BoxNodes } from "./nodes.ts";
 import type { BoxOptions } from "./options.ts";
-import { adviceOf, BoxOutput } from "./output.ts";
+import { adviceOf, BoxOutput, protectionLines } from "./output.ts";
 import { BOX_LOG } from "./paths.ts";
 import { isOwnAddress } from "./peers/addresses.ts";
 import { Peers } from "./peers/peers.ts";
 import { hasOwnPassword, settingsProblem } from "./settings.ts";
+import { ShareDesk } from "./share/desk.ts";
 import { takeStep } from "./steps.ts";
 
 export interface BoxStart {
@@ -54,6 +57,7 @@ export class Box {
   private readonly runId = hex(randomBytes(16));
   private readonly keeper: Keeper;
   private readonly nodes: BoxNodes;
+  private readonly desk: ShareDesk;
   private readonly output: BoxOutput;
   private readonly executable: Executable;
   private readonly logs = new LogTrimmer();
@@ -101,6 +105,11 @@ export class Box {
       print: (text) => this.output.log(text),
       onNews: () => this.news.resolve(),
     });
+    this.desk = new ShareDesk(this.keeper, {
+      readOwn: () => this.nodes.readOwn(),
+      onNews: () => this.news.resolve(),
+      log: (text) => this.output.log(text),
+    });
   }
 
   /** Returns the exit code, or the executable that must replace this process. */
@@ -111,9 +120,9 @@ export class Box {
       this.news.resolve();
       this.nodes.printWaiting();
     });
-    const closeControl = await serveControl(directory, (wish) => this.answer(wish)).catch(
-      messageOf,
-    );
+    const closeControl = await serveControl(directory, (wish, share) =>
+      this.answer(wish, share),
+    ).catch(messageOf);
     if (typeof closeControl === "string") {
       return fail(this.modules, `cannot create a socket in ${directory}: ${closeControl}`);
     }
@@ -127,7 +136,9 @@ export class Box {
         return fail(this.modules, `the box on ${twin} runs with a copy of ${directory}; ${remedy}`);
       }
       this.output.greet(record);
-      if (record !== undefined) this.nodes.follow(record);
+      if (this.start.secrets.secrets.some(({ isGenerated }) => !isGenerated()))
+        this.output.log(guessableText);
+      if (record !== undefined) await this.startNodes();
       const garbage = new IdleGarbage({ youngEveryMs: 2000, allEveryMs: 30_000 });
       for (let rounds = 0; this.ending === undefined; rounds++) {
         garbage.check(rounds, performance.now());
@@ -139,6 +150,19 @@ export class Box {
       this.nextRound.resolve();
       closeControl();
     }
+  }
+
+  private async startNodes(): Promise<void> {
+    const { keeper } = this;
+    this.perform(keeper.catchUp(await this.peers!.call(keeper.contacts(), keeper.report())));
+    this.follow(keeper.record!);
+  }
+
+  /** Each change of the shared text begins with a new record, so the others then get a fresh list of this box's users. */
+  private follow(record: BoxRecord): void {
+    this.nodes.follow(record);
+    const userNames = [...new Set(this.nodes.readOwn().userNames)];
+    this.keeper.ownUsers = userNames.join().length < ownUsersBytesMax ? userNames : undefined;
   }
 
   private async end(): Promise<number | Executable> {
@@ -163,6 +187,7 @@ export class Box {
       port: options.port,
       ...(options.bind !== undefined && { bind: options.bind }),
       secrets: () => secrets.secrets,
+      needsTls: () => this.keeper.record?.site.isEncrypted ?? options.requiresTls ?? false,
       onCall: (report, ip, ownIp) => {
         if (this.keeper.isNews(report)) this.news.resolve();
         return this.keeper.onCall(report, ip, performance.now(), ownIp);
@@ -187,6 +212,7 @@ export class Box {
     this.nextRound = Promise.withResolvers<void>();
     this.checkSecrets();
     this.store.retry();
+    this.keeper.isUnsaved = this.store.isBehind;
     const nodeLogs = [...this.nodes.processes.values()].map(({ logPath }) => logPath);
     this.logs.trim([join(this.start.directory, BOX_LOG), ...nodeLogs], performance.now());
     if (this.obstacle !== undefined) {
@@ -269,6 +295,7 @@ export class Box {
     const { directory } = this.start;
     try {
       this.store.save(record);
+      this.keeper.isUnsaved = this.store.isBehind;
       return true;
     } catch (error) {
       this.obstacle = `cannot write to ${directory}: ${messageOf(error)}`;
@@ -280,7 +307,7 @@ export class Box {
   private performOne(effect: KeeperEffect): void {
     switch (effect.kind) {
       case "save":
-        this.nodes.follow(effect.record);
+        this.follow(effect.record);
         break;
       case "command":
         this.nodes
@@ -296,6 +323,9 @@ export class Box {
         break;
       case "log":
         this.output.log(effect.text);
+        break;
+      case "edited":
+        this.desk.onEnded(effect);
         break;
       case "end":
         this.output.log(effect.text);
@@ -331,7 +361,7 @@ export class Box {
     return (
       directoryProblem(options.directory) ??
       settingsProblem(directory, options) ??
-      (await this.executable.problem())
+      (await this.executable.problem(this.keeper.record?.site.isEncrypted === true))
     );
   }
 
@@ -358,9 +388,10 @@ export class Box {
     return adviceOf(this.start.options, this.keeper.record, this.keeper.lines());
   }
 
-  private async answer(wish: Wish | undefined): Promise<ControlReply> {
+  private async answer(wish: Wish | undefined, request?: ShareRequest): Promise<ControlReply> {
     const refusal = wish && (await this.grant(wish));
-    return { refusal, state: this.state() };
+    const share = request && (await this.desk.answer(request));
+    return { refusal, share, state: this.state() };
   }
 
   private async grant(wish: Wish): Promise<string | undefined> {
@@ -397,6 +428,7 @@ export class Box {
       restartProblem,
       nodePids: nodes.running.map(({ pid }) => pid),
       advice: this.advice,
+      protection: protectionLines(this.start.options, keeper.record),
       dashboard: addressLines(servedPorts(nodes.running), 17),
     };
   }

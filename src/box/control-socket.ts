@@ -1,17 +1,27 @@
 /**
- * The Unix socket in a box's directory, through which `atoll status`, `leave` and `restart` reach the box. A connection
+ * The Unix socket in a box's directory, through which `atoll status`, `leave`, `restart` and `config` reach the box. A connection
  * carries one line of JSON in each direction. During an upgrade the two ends have different versions: fields may be
  * added, but not changed.
  */
-import { chmodSync, closeSync, constants, lstatSync, openSync, rmSync, statSync } from "node:fs";
-import { connect, createServer, type Socket } from "node:net";
+
+import { chmodSync, rmSync } from "node:fs";
+import { createServer } from "node:net";
 import * as z from "zod/mini";
-import { attempt, messageOf } from "../base/attempt.ts";
-import { boxControlBytesMax, boxControlLinksMax } from "../base/limits.ts";
+import { attempt } from "../base/attempt.ts";
+import { boxControlLinksMax } from "../base/limits.ts";
+import {
+  callBox,
+  isDown,
+  readLine,
+  shortPath,
+  silenceOf,
+  sparePath,
+} from "../io/net/box-socket.ts";
 import { codeOf } from "../io/system-error.ts";
 import type { BoxLine, Outlook, Wish } from "../keeper/effects.ts";
 import type { Health } from "../resp/keeper-info.ts";
-import { BOX_SOCKET, deniedText } from "./paths.ts";
+import type { ShareReply, ShareRequest } from "../resp/site-terms.ts";
+import { deniedText } from "./paths.ts";
 
 export interface BoxState {
   readonly pid: number;
@@ -35,11 +45,14 @@ export interface BoxState {
   /** How to connect, and which ports to open. */
   readonly advice: readonly string[];
   readonly dashboard: readonly string[];
+  /** Whether the site is encrypted, and which configuration it has. */
+  readonly protection?: readonly string[] | undefined;
 }
 
 export interface ControlReply {
   readonly state: BoxState;
   readonly refusal?: string | undefined;
+  readonly share?: ShareReply | undefined;
 }
 
 /** `isDown`: no process listens. */
@@ -48,7 +61,22 @@ export interface NoReply {
   readonly isDown: boolean;
 }
 
+const words = z.array(z.string());
 const requestSchema = z.object({
+  share: z.optional(
+    z.union([
+      z.object({ kind: z.literal("show") }),
+      z.object({ kind: z.literal("apply"), text: z.string(), isTrial: z.boolean() }),
+      z.object({
+        kind: z.literal("setUser"),
+        name: z.string(),
+        rules: words,
+        base: words,
+        channelDefault: z.enum(["allchannels", "resetchannels"]),
+      }),
+      z.object({ kind: z.literal("deleteUsers"), names: words, own: words }),
+    ]),
+  ),
   wish: z.optional(
     z.union([
       z.object({ kind: z.enum(["leave", "stay", "restart"]) }),
@@ -61,44 +89,7 @@ const requestSchema = z.object({
 const WISH_WITHIN_MS = 30_000;
 const STATE_WITHIN_MS = 5_000;
 
-/** A socket's path may have only 107 bytes, so it leads through a descriptor of the directory. */
-function shortPath(directory: string): { path: string; close: () => void } {
-  const descriptor = openSync(directory, constants.O_DIRECTORY);
-  return { path: `/proc/self/fd/${descriptor}/${BOX_SOCKET}`, close: () => closeSync(descriptor) };
-}
-
-function readLine(socket: Socket, withinMs: number): Promise<unknown> {
-  return new Promise((resolve, reject) => {
-    let text = "";
-    socket.setEncoding("utf8");
-    socket.setTimeout(withinMs, () => socket.destroy(new Error("it does not reply")));
-    socket.on("error", reject);
-    socket.on("close", () => reject(new Error("it has closed the connection")));
-    socket.on("data", (part: string) => {
-      text += part;
-      if (text.length > boxControlBytesMax) socket.destroy();
-      else if (part.endsWith("\n")) resolve(attempt(() => JSON.parse(text)));
-    });
-  });
-}
-
-/** The socket's place if the directory takes none, as on a read-only disk. */
-export function sparePath(directory: string): string {
-  const { dev, ino } = statSync(directory, { bigint: true });
-  return `/dev/shm/atoll-box-${dev}-${ino}.sock`;
-}
-
-/** Every user can create files there, and a stranger must not pose as the box. */
-function trustedSparePath(directory: string): string | undefined {
-  return attempt(() => {
-    const path = sparePath(directory);
-    const status = lstatSync(path);
-    const owners = [0, statSync(directory).uid, process.geteuid?.()];
-    return status.isSocket() && owners.includes(status.uid) ? path : undefined;
-  });
-}
-
-type Answerer = (wish: Wish | undefined) => Promise<ControlReply>;
+type Answerer = (wish: Wish | undefined, share?: ShareRequest) => Promise<ControlReply>;
 
 /** The caller holds the directory's lock. Returns the function that closes the socket. Rejects with the system's error. */
 export async function serveControl(directory: string, answer: Answerer): Promise<() => void> {
@@ -119,7 +110,7 @@ async function serveAt(path: string, answer: Answerer): Promise<() => void> {
     const line = await readLine(socket, WISH_WITHIN_MS).catch(() => undefined);
     const { data } = z.safeParse(requestSchema, line);
     if (data === undefined) socket.destroy();
-    else socket.end(`${JSON.stringify(await answer(data.wish))}\n`);
+    else socket.end(`${JSON.stringify(await answer(data.wish, data.share))}\n`);
   });
   server.maxConnections = boxControlLinksMax;
   rmSync(path, { force: true });
@@ -137,33 +128,15 @@ async function serveAt(path: string, answer: Answerer): Promise<() => void> {
 }
 
 export async function askBox(directory: string, wish?: Wish): Promise<ControlReply | NoReply> {
-  const reply = await askAt(directory, undefined, wish);
-  const spare = "state" in reply || !reply.isDown ? undefined : trustedSparePath(directory);
-  return spare === undefined ? reply : askAt(directory, spare, wish);
-}
-
-async function askAt(
-  directory: string,
-  spare: string | undefined,
-  wish: Wish | undefined,
-): Promise<ControlReply | NoReply> {
-  let short: ReturnType<typeof shortPath> | undefined;
-  let socket: Socket | undefined;
   try {
-    short = shortPath(directory);
-    socket = connect(spare ?? short.path);
-    socket.write(`${JSON.stringify({ wish })}\n`);
-    const reply = await readLine(socket, wish === undefined ? STATE_WITHIN_MS : WISH_WITHIN_MS);
-    if (reply === undefined) throw new Error("its reply is damaged");
-    return reply as ControlReply;
+    return (await callBox(
+      directory,
+      { wish },
+      wish === undefined ? STATE_WITHIN_MS : WISH_WITHIN_MS,
+    )) as ControlReply;
   } catch (error) {
-    const code = codeOf(error);
-    if (code === "EACCES") return { problem: `the box in ${deniedText(directory)}`, isDown: false };
-    const isDown = code === "ENOENT" || code === "ECONNREFUSED";
-    const what = isDown ? "is not running" : `cannot be asked: ${messageOf(error)}`;
-    return { problem: `the box in ${directory} ${what}`, isDown };
-  } finally {
-    socket?.destroy();
-    short?.close();
+    if (codeOf(error) === "EACCES")
+      return { problem: `the box in ${deniedText(directory)}`, isDown: false };
+    return { problem: `the box in ${directory} ${silenceOf(error)}`, isDown: isDown(error) };
   }
 }

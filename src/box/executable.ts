@@ -30,7 +30,7 @@ export class Executable {
   }
 
   /** Returns why that file cannot run a box. */
-  async problem(): Promise<string | undefined> {
+  async problem(isEncrypted: boolean): Promise<string | undefined> {
     try {
       const child = Bun.spawn(this.command(["up", "--help"]), {
         stdio: ["ignore", "pipe", "ignore"],
@@ -40,6 +40,8 @@ export class Executable {
       const [help, code] = await Promise.all([child.stdout.text(), child.exited]);
       if (code !== 0)
         return `${this.path} does not run (${child.signalCode ?? `exit code ${code}`})`;
+      if (isEncrypted && !help.includes("--require-tls"))
+        return `${this.path} is a release without TLS, and this site is encrypted`;
       return help.includes("--join")
         ? undefined
         : `${this.path} is a version without atoll up --join`;

@@ -1,5 +1,5 @@
 /** `atoll-box.json`, and whether a directory may be used for a box. */
-import { copyFileSync, existsSync, readdirSync, readFileSync, statSync } from "node:fs";
+import { chmodSync, copyFileSync, existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join, resolve } from "node:path";
 import * as z from "zod/mini";
 import { attempt, messageOf } from "../base/attempt.ts";
@@ -8,22 +8,23 @@ import { PORT_MAX } from "../base/ip.ts";
 import { failureOf } from "../io/files/disk.ts";
 import { codeOf } from "../io/system-error.ts";
 import { type BoxRecord, shortName } from "../keeper/site.ts";
-import { writeAtomically } from "../supervisor/config-file.ts";
+import { writeIfChanged } from "../supervisor/config-file.ts";
 import { NODES_MAX, RECORD } from "../supervisor/directory.ts";
 import { suggest } from "../supervisor/texts.ts";
 import { readTraces } from "./former.ts";
 import type { BoxOptions } from "./options.ts";
 import { BOX_FILE } from "./paths.ts";
-import { siteSchema } from "./peers/schema.ts";
+import { sharedSchema, siteSchema } from "./peers/schema.ts";
 
-/** Raised only by a change that earlier versions must not read. */
-const FORMAT = 1;
+/** Raised only by a change that earlier versions must not read. A site that is not encrypted still has 1. */
+const FORMAT = 2;
 
 const fileSchema = z.object({
-  format: z.literal(FORMAT),
+  format: z.literal([1, FORMAT]),
   record: z.object({
     id: z.string().check(z.regex(/^[0-9a-f]{32}$/)),
     site: siteSchema,
+    shared: z.optional(sharedSchema),
     nodeCount: z.int().check(z.gte(0), z.lte(NODES_MAX)),
     hasEnded: z.boolean(),
   }),
@@ -78,7 +79,7 @@ export function keepDamaged(directory: string): string {
 export function writeBoxFile(directory: string, options: BoxOptions, record: BoxRecord): void {
   const { port, isWitness, bind, serverArguments } = options;
   const file = {
-    format: FORMAT,
+    format: record.site.isEncrypted ? FORMAT : 1,
     record,
     port,
     isWitness,
@@ -89,7 +90,14 @@ export function writeBoxFile(directory: string, options: BoxOptions, record: Box
   };
   const path = join(directory, BOX_FILE);
   const text = toByteText(`${JSON.stringify(file, null, 2)}\n`);
-  if (attempt(() => readFileSync(path, "latin1")) !== text) writeAtomically(path, text);
+  // The shared text has hashes of passwords. A new file gets the permissions of the old one.
+  if (record.shared !== undefined) attempt(() => chmodSync(path, 0o600));
+  const mask = process.umask(record.shared === undefined ? process.umask() : 0o077);
+  try {
+    writeIfChanged(path, text);
+  } finally {
+    process.umask(mask);
+  }
 }
 
 /** Writes the records of a running box. */
@@ -120,6 +128,10 @@ export class RecordStore {
     }
   }
 
+  get isBehind(): boolean {
+    return this.unsaved !== undefined;
+  }
+
   /** Must be called in each round. */
   retry(): void {
     if (this.unsaved !== undefined) this.save(this.unsaved);
@@ -146,7 +158,11 @@ function wordsOf(options: BoxOptions): string[] {
   const words = Object.entries(values).flatMap(([name, value]) =>
     value === undefined ? [] : [`--${name}`, String(value)],
   );
-  return options.isWitness ? [...words, "--witness"] : words;
+  return [
+    ...words,
+    ...(options.isWitness ? ["--witness"] : []),
+    ...(options.requiresTls ? ["--require-tls"] : []),
+  ];
 }
 
 /** Returns the command that starts the box again. */
@@ -175,6 +191,8 @@ export function matchFolder(
     return traces ? mismatch(directory, options, traces) : foreignData(directory, "a damaged");
   }
   if (typeof file === "string") return file;
+  if (options.requiresTls && !file.record.site.isEncrypted)
+    return "--require-tls would shut out boxes of earlier releases. Add it when atoll status says that the site is encrypted";
   return mismatch(directory, options, file, file.record.site.shape) ?? file.record;
 }
 

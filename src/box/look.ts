@@ -70,6 +70,7 @@ export class NodeLink {
   failure: CallFailure | undefined;
   /** Two looks in a row have found it waiting for its disk. */
   isSyncSlow = false;
+  private configVersion: string | undefined;
   private wasSyncing = false;
   private digested: { readonly digests: OwnNode["digests"]; readonly atMs: number } | undefined;
   private client: Promise<RespClient> | undefined;
@@ -94,6 +95,8 @@ export class NodeLink {
       this.isSyncSlow = isSyncing && this.wasSyncing;
       this.wasSyncing = isSyncing;
       const node = ownNodeOf(this.place.port, `${info}\n${clusterInfo}`, nodes, jobs);
+      if (node.site?.configVersion !== this.configVersion) this.digested = undefined;
+      this.configVersion = node.site?.configVersion;
       return { ...node, digests: await this.digests(client) };
     } catch (error) {
       this.digested = undefined;

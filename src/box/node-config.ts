@@ -1,19 +1,28 @@
 /**
- * The configuration of a box's nodes. A node's `redis.conf` has the defaults, then includes the operator's `site.conf`,
- * and ends with what follows from the box's options. That end is written anew before each start.
+ * The configuration of a box's nodes. A node's `redis.conf` has the defaults and the site's settings, then includes the
+ * operator's `site.conf`, and ends with what follows from the box's options. That end is written anew before each start.
  */
+
 import { copyFileSync, existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { attempt } from "../base/attempt.ts";
 import { toByteText } from "../base/bytes.ts";
-import { quote } from "../config/quoting.ts";
+import { findDirective } from "../config/directives.ts";
+import { quote, splitArguments } from "../config/quoting.ts";
 import { runNow, syncName } from "../io/files/disk-steps.ts";
 import type { Site } from "../keeper/site.ts";
-import { directoryLine, readConfig, writeConfig } from "../supervisor/config-file.ts";
+import { type NodeShare, SHARE_FILE } from "../resp/site-terms.ts";
+import {
+  directoryLine,
+  readConfig,
+  writeConfig,
+  writeIfChanged,
+} from "../supervisor/config-file.ts";
 import { configName, type NodePlace } from "../supervisor/node.ts";
 import type { BoxOptions } from "./options.ts";
 import { SITE_CONFIG } from "./paths.ts";
 import { directiveOf, givenDirectives, isReserved } from "./settings.ts";
+import { linesOf } from "./share/text.ts";
 
 const INCLUDE = `include ../${SITE_CONFIG}`;
 const OWN_MARK = "# atoll up writes the following lines anew before each start.";
@@ -38,6 +47,7 @@ const DEFAULTS = [
 ];
 
 const SITE_TEMPLATE = `# Settings for all nodes of this box, as in redis.conf. Each box has its own file.
+# Users, and settings for the whole site, belong in atoll config.
 # Nodes read it when they start: atoll restart applies a change without a lost write.
 #
 # maxmemory 1gb
@@ -58,6 +68,8 @@ export function writeNodeConfig(
   place: NodePlace,
   options: BoxOptions,
   site: Site,
+  share?: NodeShare,
+  isRunning = false,
 ): string | undefined {
   const { bind, isWitness, nodeTimeoutMs, secretFile } = options;
   if (mkdirSync(place.directory, { recursive: true, mode: 0o700 }))
@@ -65,8 +77,19 @@ export function writeNodeConfig(
   ensureSiteConfig(join(place.directory, ".."));
   const old = attempt(() => readConfig(place));
   const isDamaged = old !== undefined && (!hasEnd(old) || old.some(hasZeros));
-  const given = givenDirectives(join(place.directory, ".."), options);
-  const kept = keptLines(isDamaged ? mended(old) : (old ?? DEFAULTS));
+  // A later release may have shared a directive that this one lacks. The node reports it as differing.
+  const settings = Object.entries(share?.settings ?? {}).filter(([name]) => findDirective(name));
+  const shared = [...siteDefaults(site), ...linesOf(settings)];
+  // A running node may still have earlier values, and store them.
+  const earlier = isRunning ? givenIn(old ?? []) : [];
+  const given = [
+    ...new Set([
+      ...givenDirectives(join(place.directory, ".."), options),
+      ...shared.map(directiveOf),
+      ...earlier,
+    ]),
+  ];
+  const kept = keptLines(isDamaged ? mended(old) : (old ?? DEFAULTS), shared.map(directiveOf));
   // It stands among the kept lines, so that it stays when an earlier release runs the box.
   if (site.databases !== undefined && !kept.map(directiveOf).includes("cluster-databases"))
     kept.push(`cluster-databases ${site.databases}`);
@@ -76,6 +99,7 @@ export function writeNodeConfig(
     [GIVEN_MARK, ...given].join(" "),
     directoryLine(place),
     KEEPS_REPLICA,
+    ...shared,
     INCLUDE,
     `port ${place.port}`,
     ...(place.plainPort === undefined ? [] : [`cluster-plain-port ${place.plainPort}`]),
@@ -87,6 +111,8 @@ export function writeNodeConfig(
     ...(site.shape.shards === 1 ? ["cluster-replicas-vote yes"] : []),
     ...(isWitness ? ["cluster-witness yes"] : []),
     `cluster-bus-secret-file ${quote(toByteText(resolve(secretFile)))}`,
+    ...(site.isEncrypted ? ["cluster-secret-tls yes"] : []),
+    ...(site.isEncrypted && options.requiresTls ? ["cluster-require-tls yes"] : []),
     `cluster-bus-site ${site.id}`,
     `${LAST_DIRECTIVE} yes`,
   ];
@@ -95,12 +121,29 @@ export function writeNodeConfig(
     join(place.directory, DAMAGED_COPY),
   ];
   if (isDamaged) attempt(() => copyFileSync(path, copy));
+  if (share !== undefined)
+    writeIfChanged(join(place.directory, SHARE_FILE), toByteText(JSON.stringify(share)));
   if (lines.join("\n") !== old?.join("\n")) writeConfig(place, lines);
   if (isDamaged)
     return `${path} was damaged, and is written again. Settings that you had added may be missing; see ${copy}`;
   if ([...given, ...lines.map(directiveOf)].includes("appendonly")) return undefined;
   // The line is not added: the node may have run without it, and would then load an outdated append-only file.
   return `${path} has lost "appendonly yes". Send CONFIG SET appendonly yes and CONFIG REWRITE to that node`;
+}
+
+function siteDefaults({ sharesUsers }: Site): string[] {
+  return sharesUsers ? ["cluster-shared-users yes"] : [];
+}
+
+/** Returns the lines that apply if neither the site nor the box has another. */
+export function defaultLines(site: Site): string[] {
+  return [...DEFAULTS, KEEPS_REPLICA, ...siteDefaults(site)];
+}
+
+/** Returns the users that CONFIG REWRITE has stored. */
+export function storedUserNames(place: NodePlace): string[] {
+  const lines = attempt(() => readConfig(place))?.filter((line) => directiveOf(line) === "user");
+  return lines?.flatMap((line) => splitArguments(line)?.[1] ?? []) ?? [];
 }
 
 function hasEnd(lines: readonly string[]): boolean {
@@ -126,12 +169,30 @@ function mended(old: readonly string[]): string[] {
  * CONFIG REWRITE also stores what the operator's settings gave at the last start. Such lines are dropped, or a password
  * would stay valid after it was removed from `site.conf`.
  */
-function keptLines(old: readonly string[]): string[] {
-  const note = old.find((line) => line.startsWith(GIVEN_MARK));
-  const given = note?.slice(GIVEN_MARK.length).split(" ").slice(1) ?? [];
+function keptLines(old: readonly string[], shared: readonly string[]): string[] {
+  const given = [...givenIn(old), ...shared];
+  const seen = new Set<string>();
   return old.flatMap((line) => {
-    if ([INCLUDE, OWN_MARK, KEEPS_REPLICA, note].includes(line) || isReserved(line)) return [];
+    if (
+      [INCLUDE, OWN_MARK, KEEPS_REPLICA].includes(line) ||
+      line.startsWith(GIVEN_MARK) ||
+      isReserved(line)
+    )
+      return [];
     const name = directiveOf(line);
-    return given.includes(name) ? DEFAULTS.filter((each) => directiveOf(each) === name) : line;
+    if (!given.includes(name)) return line;
+    const defaults = seen.has(name) ? [] : DEFAULTS.filter((each) => directiveOf(each) === name);
+    seen.add(name);
+    return defaults;
   });
+}
+
+function givenIn(lines: readonly string[]): string[] {
+  return (
+    lines
+      .find((line) => line.startsWith(GIVEN_MARK))
+      ?.slice(GIVEN_MARK.length)
+      .split(" ")
+      .slice(1) ?? []
+  );
 }

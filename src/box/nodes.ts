@@ -3,11 +3,13 @@
 import { renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
+import { splitAddress } from "../base/address.ts";
 import { attempt } from "../base/attempt.ts";
 import type { Outlook } from "../keeper/effects.ts";
 import type { AbsentNode, Look, NodeReport, OwnNode } from "../keeper/report.ts";
 import type { BoxRecord, Site } from "../keeper/site.ts";
-import { BOX_VARIABLE, type SiteTerms } from "../resp/site-terms.ts";
+import type { NodeShare } from "../resp/site-terms.ts";
+import { BOX_HOSTS_VARIABLE, BOX_VARIABLE, type SiteTerms } from "../resp/site-terms.ts";
 import type { Secrets } from "../secret/secret.ts";
 import { readSecrets } from "../secret/secret-file.ts";
 import { UpDashboard } from "../supervisor/dashboard.ts";
@@ -24,9 +26,10 @@ import { DiskWatch } from "./disk.ts";
 import { isDamaged, readBoxFile } from "./folder.ts";
 import { readTraces } from "./former.ts";
 import { loginOf, NodeLink } from "./look.ts";
-import { writeNodeConfig } from "./node-config.ts";
+import { defaultLines, storedUserNames, writeNodeConfig } from "./node-config.ts";
 import type { BoxOptions } from "./options.ts";
-import { argumentsOf, siteConfigLines } from "./settings.ts";
+import { argumentsOf, type OwnSettings, ownSettings, siteConfigLines } from "./settings.ts";
+import { nodeShareOf } from "./share/node-share.ts";
 import { memoryTerms, Teller, usualNodeCount } from "./tell.ts";
 
 export interface NodesModules {
@@ -108,6 +111,9 @@ export class BoxNodes {
   readonly processes = new Map<number, NodeProcess>();
   private readonly kept = new Map<number, KeptNode>();
   private record: BoxRecord | undefined;
+  /** As they were when they could last be read. */
+  private own: OwnSettings = { values: {}, userNames: [] };
+  private share: NodeShare | undefined;
   private readonly teller = new Teller();
   private readonly disk: DiskWatch;
   private diskTrouble: string | undefined;
@@ -141,7 +147,11 @@ export class BoxNodes {
   follow(record: BoxRecord): void {
     const before = this.record?.nodeCount ?? 0;
     if (this.record === undefined) this.deleteRemoved();
+    const isChanged =
+      record.shared?.version !== this.record?.shared?.version ||
+      record.site.isEncrypted !== this.record?.site.isEncrypted;
     this.record = record;
+    if (isChanged) this.renewShare();
     for (const place of placesOf(this.directory, this.options, record.nodeCount).slice(before)) {
       const link = new NodeLink(
         place,
@@ -160,6 +170,22 @@ export class BoxNodes {
       node.restarter.add(place);
       node.isNew = this.processes.has(place.port);
     }
+    // Each start writes the files, too. But the disk may be full by then.
+    for (const { place } of isChanged ? this.running : [])
+      attempt(() => writeNodeConfig(place, this.options, this.site, this.share, true));
+  }
+
+  /** Returns what the files of this box and of its nodes define by themselves. */
+  readOwn(): OwnSettings {
+    this.own = ownSettings(this.directory, this.options) ?? this.own;
+    const stored = [...this.kept.values()].flatMap(({ link }) => storedUserNames(link.place));
+    return { ...this.own, userNames: [...this.own.userNames, ...stored] };
+  }
+
+  private renewShare(): void {
+    const shared = this.record?.shared;
+    const { values } = this.readOwn();
+    this.share = shared && nodeShareOf(shared, defaultLines(this.site), values);
   }
 
   async look(): Promise<Pick<Look, "nodes" | "absent" | "diskTrouble">> {
@@ -205,7 +231,7 @@ export class BoxNodes {
     const all = { ...terms, ...memoryTerms(seen, this.usualCount, freeBytes) };
     for (const [port, { link, answers }] of this.kept) {
       const node = seen.find((each) => each.port === port);
-      if (answers) this.teller.tell(link, node, outlook, all);
+      if (answers) this.teller.tell(link, node, outlook, all, this.share);
     }
   }
 
@@ -266,7 +292,13 @@ export class BoxNodes {
       link.close();
     }
     this.stopping = new NodeStop(this.running, this.modules.print, this.record && this.login);
-    return this.stopping.run();
+    const isStopped = await this.stopping.run();
+    // CONFIG REWRITE may have stored `cluster-secret-tls`, with which an earlier release could not start.
+    for (const { place } of isStopped && !this.record?.site.isEncrypted
+      ? this.processes.values()
+      : [])
+      attempt(() => writeNodeConfig(place, this.options, this.site));
+    return isStopped;
   }
 
   printWaiting(): void {
@@ -305,11 +337,19 @@ export class BoxNodes {
       addedPortsProblem(portsOf(options, place.port - options.port + 1)) ??
       listenProblem([place], true, options.bind);
     if (problem !== undefined) throw new Error(problem);
-    const warning = writeNodeConfig(place, options, site);
+    this.renewShare();
+    const warning = writeNodeConfig(place, options, site, this.share);
     if (warning !== undefined) this.modules.print(warning);
-    const variables = { ...this.dashboard.environmentOf(place), [BOX_VARIABLE]: "1" };
+    const hosts = options.list.map((name) => splitAddress(name).host).join(" ");
+    const variables = {
+      ...this.dashboard.environmentOf(place),
+      [BOX_VARIABLE]: "1",
+      [BOX_HOSTS_VARIABLE]: hosts,
+    };
     const command = this.modules.serverCommand();
     const words = argumentsOf(this.directory, options, place.port);
+    // Not in the file, which an earlier release must still be able to use.
+    if (!site.isEncrypted) words.push("--cluster-secret-tls", "accept");
     return NodeProcess.start(place, command, words, this.usualCount, variables);
   }
 

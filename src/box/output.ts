@@ -12,7 +12,7 @@ import { StatusLine } from "../terminal/status-line.ts";
 import { visibleText } from "../terminal/visible.ts";
 import { BOX_PORT_DISTANCE, type BoxOptions, PORTS_PER_BOX } from "./options.ts";
 import { SITE_CONFIG } from "./paths.ts";
-import { hasOwnPassword } from "./settings.ts";
+import { hasOwnPassword, protectsDefault } from "./settings.ts";
 
 /** Returns true if clients can use all nodes that answer. */
 export function isServed(boxes: readonly BoxLine[]): boolean {
@@ -55,9 +55,10 @@ export function adviceOf(
   const count = isWitness
     ? 1
     : PORTS_PER_BOX * Math.ceil((2 * (record?.nodeCount ?? 1)) / PORTS_PER_BOX);
-  const password = hasOwnPassword(options)
-    ? "the one that your settings give"
-    : `export REDISCLI_AUTH=$(${commandLine("secret", "--password", secretFile)})`;
+  const password =
+    hasOwnPassword(options) || protectsDefault(record?.shared?.text ?? "")
+      ? "the one that your settings give"
+      : `export REDISCLI_AUTH=$(${commandLine("secret", "--password", secretFile)})`;
   const range = (first: number, length = count): string =>
     length === 1 ? `${first}` : `${first}-${first + length - 1}`;
   const hosts = boxes.filter((box) => !box.isWitness);
@@ -77,6 +78,20 @@ export function adviceOf(
       : [`Plain port       redis://${addressText(host, plainPort)}, like a single server`]),
     `Firewall         allow TCP ${clients.join(" and ")} from clients and boxes, ${between} from boxes`,
   ];
+}
+
+export function protectionLines(
+  { requiresTls }: BoxOptions,
+  record: BoxRecord | undefined,
+): string[] {
+  if (record === undefined) return [];
+  const clients = requiresTls
+    ? "clients of other machines need TLS at this box"
+    : "clients choose TLS or clear";
+  const state = record.site.isEncrypted
+    ? `on between the boxes; ${clients}`
+    : "off, until all boxes and nodes answer with a release that has TLS";
+  return [`Encryption       ${state}`];
 }
 
 /** Shows a text that changes: in place on a terminal, and otherwise as a line for each change. */

@@ -1,10 +1,11 @@
 /** The names in a box's directory. Each node has a directory there, with its port as the name. */
+
 import { existsSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { codeOf } from "../io/system-error.ts";
+import { BOX_SOCKET } from "../resp/site-terms.ts";
 
 export const BOX_FILE = "atoll-box.json";
-export const BOX_SOCKET = "atoll-box.sock";
 /** The output of a box that runs in the background. */
 export const BOX_LOG = "atoll-box.log";
 export const SITE_CONFIG = "site.conf";

@@ -2,6 +2,7 @@
  * The operator's settings for the nodes of a box: `site.conf`, and the options after "--". They are checked early, because
  * a new box starts its nodes only when all boxes are there, and a restart must not stop nodes that cannot return.
  */
+
 import { existsSync, readFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { parseAclFile } from "../acl/files.ts";
@@ -17,7 +18,9 @@ import { findDirective } from "../config/directives.ts";
 import { loadFailureText } from "../config/errors.ts";
 import { loadConfiguration } from "../config/load.ts";
 import { splitArguments } from "../config/quoting.ts";
+import { startProblems } from "../config/unsupported-settings.ts";
 import { configEnvironment } from "../io/files/disk.ts";
+import { fileDirectives, ServerTls } from "../io/net/server-tls.ts";
 import { lineThatExplains } from "../supervisor/node.ts";
 import { BOX_PORT_DISTANCE, type BoxOptions, PORTS_PER_BOX } from "./options.ts";
 import { SITE_CONFIG } from "./paths.ts";
@@ -25,7 +28,12 @@ import { SITE_CONFIG } from "./paths.ts";
 const ITS_OWN = "the box sets it";
 const FROM_SECRET = "it follows from --secret-file";
 const SAME_FOR_ALL = "all nodes of the box would get the same port";
-const NO_TLS = "a site has no TLS, except for http-tls; use a private network or a VPN";
+const OWN_TLS =
+  "a site has TLS on its usual ports, with certificates that follow from --secret-file";
+/** These would protect nothing, except on the HTTP port. */
+const PEER_CHECKS = /^tls-(?:auth-clients|ca-cert|client-|expected-peer)/;
+const NO_PEER_CHECKS =
+  "the clients of a site log in by password, and its nodes trust only --secret-file";
 
 /** Directives that would break the site, each with what to do instead. */
 const RESERVED: ReadonlyMap<string, string> = new Map([
@@ -34,13 +42,17 @@ const RESERVED: ReadonlyMap<string, string> = new Map([
   ["cluster-plain-port", "use --plain-port of atoll up"],
   ["cluster-node-timeout", "use --node-timeout of atoll up"],
   ["cluster-witness", "use --witness of atoll up"],
+  ["cluster-require-tls", "use --require-tls of atoll up"],
   ["daemonize", "use --detach of atoll up"],
   ...reserve(FROM_SECRET, "cluster-bus-secret-file cluster-secret-users"),
   ...reserve(FROM_SECRET, "masterauth masteruser primaryauth primaryuser"),
   ...reserve(SAME_FOR_ALL, "cluster-port cluster-announce-port cluster-announce-bus-port"),
   ...reserve(SAME_FOR_ALL, "cluster-announce-client-port"),
-  ...reserve(NO_TLS, "tls-port tls-cluster tls-replication cluster-plain-tls-port"),
-  ...reserve(NO_TLS, "cluster-announce-tls-port cluster-announce-client-tls-port"),
+  ...reserve(
+    OWN_TLS,
+    "cluster-secret-tls tls-port tls-cluster tls-replication cluster-plain-tls-port",
+  ),
+  ...reserve(OWN_TLS, "cluster-announce-tls-port cluster-announce-client-tls-port"),
   ["cluster-bus-accept-open", "the bus of a site is always closed"],
   [
     "rename-command",
@@ -58,6 +70,11 @@ function reserve(reason: string, names: string): [string, string][] {
 
 export function directiveOf(line: string): string {
   return splitArguments(line.trim())?.[0]?.toLowerCase() ?? "";
+}
+
+/** Returns why nobody but the box may set this directive. */
+export function reservation(name: string): string | undefined {
+  return RESERVED.get(name);
 }
 
 export function isReserved(line: string): boolean {
@@ -114,21 +131,34 @@ function readSettings(directory: string, options: BoxOptions): Settings | string
     text.split("\n").map((each) => ({ source, name: directiveOf(each) })),
   );
   for (const { source, name } of lines) {
-    const isIdle = name.startsWith("tls-") && !settings.get("http-tls");
-    const reason = RESERVED.get(name) ?? (isIdle ? NO_TLS : undefined);
+    const isIdle = PEER_CHECKS.test(name) && !settings.get("http-tls");
+    const reason = RESERVED.get(name) ?? (isIdle ? NO_PEER_CHECKS : undefined);
     if (reason !== undefined) return `${name} cannot be set in ${source}: ${reason}`;
   }
   const problem = failure
     ? lineThatExplains(loadFailureText(failure).text)
     : (socketProblem(settings, nodeDirectory) ??
       usersProblem(settings, nodeDirectory) ??
-      certificateProblem(settings));
+      certificateProblem(settings) ??
+      problemAsNode(settings));
   if (problem !== undefined) return `the nodes would not start: ${fromByteText(problem)}`;
   const names = lines.map(({ name }) => name).filter((name) => findDirective(name) !== undefined);
+  return storageProblem(settings, names) ?? { settings, names: [...new Set(names)] };
+}
+
+function storageProblem(settings: Configuration, names: readonly string[]): string | undefined {
   if (names.includes("appendonly") && !settings.get("appendonly") && !names.includes("save")) {
     return 'with appendonly no the nodes would store nothing; also set save, such as save 60 1, or save "" if you mean that';
   }
-  return { settings, names: [...new Set(names)] };
+  return undefined;
+}
+
+/** Adds what the box sets, and returns why a node would refuse the whole. */
+export function problemAsNode(settings: Configuration): string | undefined {
+  const options =
+    "cluster-enabled yes\ncluster-bus-secret-file secret\ncluster-bus-site site\ncluster-secret-tls yes";
+  loadConfiguration(settings, { options });
+  return startProblems(settings)[0];
 }
 
 function socketProblem(settings: Configuration, nodeDirectory: string): string | undefined {
@@ -159,18 +189,33 @@ function usersProblem(settings: Configuration, nodeDirectory: string): string | 
 }
 
 function certificateProblem(settings: Configuration): string | undefined {
-  if (!settings.get("http-tls")) return undefined;
+  if (settings.get("tls-cert-file") + settings.get("tls-key-file") === "") return undefined;
   const name = (["tls-cert-file", "tls-key-file"] as const).find(
     (each) => !settings.environment.readFile(settings.get(each)).ok,
   );
-  return name && `http-tls needs a ${name} that can be read`;
+  return name && `a certificate of your own needs a ${name} that can be read`;
 }
 
 export function settingsProblem(directory: string, options: BoxOptions): string | undefined {
   const read = readSettings(directory, options);
   return typeof read === "string"
     ? read
-    : httpPortsProblem(read.settings.get("http-port"), options);
+    : (httpPortsProblem(read.settings.get("http-port"), options) ??
+        tlsProblem(read, resolve(directory, String(options.port))));
+}
+
+/** Loads the certificates and algorithms as a node would. */
+function tlsProblem({ settings, names }: Settings, nodeDirectory: string): string | undefined {
+  if (!names.some((name) => name.includes("tls-"))) return undefined;
+  for (const name of fileDirectives)
+    if (settings.get(name) !== "")
+      settings.overwrite(name, resolve(toByteText(nodeDirectory), settings.get(name)));
+  const lines: string[] = [];
+  const tls = new ServerTls(settings, {
+    warning: (line) => lines.push(line),
+    notice: () => undefined,
+  });
+  return tls.load() ? undefined : `the nodes would not start: ${fromByteText(lines.join(" "))}`;
 }
 
 function httpPortsProblem(first: number, options: BoxOptions): string | undefined {
@@ -204,13 +249,37 @@ export function hasOwnPassword(options: BoxOptions): boolean {
   const read = readSettings(options.directory, options);
   if (typeof read === "string") return false;
   const { settings } = read;
+  return settings.get("requirepass") !== "" || protectsDefault(userText(settings));
+}
+
+export function protectsDefault(userLines: string): boolean {
+  return /^\s*user\s+default\s(?:.*\s)?(?:[>#]|off\b)/m.test(userLines);
+}
+
+function userText(settings: Configuration): string {
   const { users, includedUsers } = settings.fileOnly;
   const file = settings.environment.readFile(settings.get("aclfile"));
   const lines = [...users, ...includedUsers].map((words) => `user ${words.join(" ")}`);
-  const text = [...lines, file.ok ? cleanText(file.value) : ""].join("\n");
-  return (
-    settings.get("requirepass") !== "" || /^\s*user\s+default\s(?:.*\s)?(?:[>#]|off\b)/m.test(text)
-  );
+  return [...lines, file.ok ? cleanText(file.value) : ""].join("\n");
+}
+
+export interface OwnSettings {
+  /** By the first name of each directive. */
+  readonly values: Readonly<Record<string, string>>;
+  readonly userNames: readonly string[];
+}
+
+/** Returns undefined if the settings have become wrong since the box has started. */
+export function ownSettings(directory: string, options: BoxOptions): OwnSettings | undefined {
+  const read = readSettings(directory, options);
+  if (typeof read === "string") return undefined;
+  const names = read.names.flatMap((name) => findDirective(name)?.name ?? []);
+  return {
+    values: Object.fromEntries(names.map((name) => [name, read.settings.text(name)])),
+    userNames: [...userText(read.settings).matchAll(/^\s*user[ \t]+([^ \t\n]+)/gm)].map(
+      ([, name = ""]) => name,
+    ),
+  };
 }
 
 export function givenDirectives(directory: string, options: BoxOptions): readonly string[] {

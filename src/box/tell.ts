@@ -1,10 +1,12 @@
 /** What a box tells its nodes with CLUSTER KEEPER: the outlook, and the terms on which they belong to the site. */
+
 import { sharesFor } from "../io/process/machine-memory.ts";
 import type { Outlook } from "../keeper/effects.ts";
 import { memoryFactor, memoryReserveBytes } from "../keeper/limits.ts";
 import type { NodeReport } from "../keeper/report.ts";
 import { sizeOf } from "../keeper/shape.ts";
 import type { Site } from "../keeper/site.ts";
+import type { NodeShare } from "../resp/site-terms.ts";
 import { type SiteTerms, wordsOfTerms } from "../resp/site-terms.ts";
 import type { NodeLink } from "./look.ts";
 
@@ -37,12 +39,19 @@ export class Teller {
   private readonly told = new WeakMap<NodeLink, { readonly text: string; readonly atMs: number }>();
 
   /** Tells a node what has changed, or repeats it before it is stale. `seen` is undefined while the node loads its data. */
-  tell(link: NodeLink, seen: NodeReport | undefined, outlook: Outlook, terms: SiteTerms): void {
+  tell(
+    link: NodeLink,
+    seen: NodeReport | undefined,
+    outlook: Outlook,
+    terms: SiteTerms,
+    share?: NodeShare,
+  ): void {
     const nowMs = performance.now();
     const { bootMs, roomBytes } = terms;
     // These two differ a little in each round.
     const text = JSON.stringify([
       outlook,
+      share?.version,
       { ...terms, bootMs: bootMs === undefined, roomBytes: 0 },
     ]);
     const last = this.told.get(link);
@@ -51,7 +60,12 @@ export class Teller {
     // A box that has crashed and was upgraded takes over nodes of release 0.1.0.
     const isOld = seen !== undefined && seen.site === undefined;
     const state = isOld && outlook.state === "idle" ? "waiting" : outlook.state;
-    const own = { ...terms, roomBytes: seen?.slots.length ? roomBytes : undefined };
+    const lacksShare = share !== undefined && seen?.site?.configVersion !== share.version;
+    const own = {
+      ...terms,
+      share: lacksShare ? JSON.stringify(share) : undefined,
+      roomBytes: seen?.slots.length ? roomBytes : undefined,
+    };
     const words = isOld ? [] : wordsOfTerms(own);
     link.call("CLUSTER", "KEEPER", state, outlook.text, ...words).catch(() => undefined);
   }

@@ -44,7 +44,10 @@ export async function consistencyTest(words: readonly string[]): Promise<number>
       wrong === "" ? "the address of a node is missing" : `unexpected argument "${wrong}"`;
     return reportError("consistency-test", `${problem}\n${usage.split("\n")[0]}`);
   }
-  await new ConsistencyTest(host, port, password ?? clientVariable("AUTH"), tls).run();
+  const login = tls.loginInsteadOf(undefined, password) ?? {
+    password: password ?? clientVariable("AUTH"),
+  };
+  await new ConsistencyTest(host, port, login, tls).run();
   return 0;
 }
 
@@ -68,7 +71,7 @@ class ConsistencyTest {
   constructor(
     private readonly host: string,
     port: number,
-    private readonly password: string | undefined,
+    private readonly login: { readonly user?: string; readonly password: string | undefined },
     private readonly tls: TlsOptions,
   ) {
     this.known.add(`${host}:${port}`);
@@ -159,7 +162,8 @@ class ConsistencyTest {
         throw new Error(`${address}: ${error.message}`);
       },
     );
-    if (this.password !== undefined) await opened.call("AUTH", this.password);
+    const { user, password } = this.login;
+    if (password !== undefined) await opened.call("AUTH", ...(user ? [user] : []), password);
     this.connections.set(address, opened);
     return opened;
   }

@@ -16,6 +16,7 @@ A cluster on several machines (boxes), with the same command on each:
   up --join A,B,C --secret-file FILE
                     start this box; status and down work as above
   restart           restart this box when that is safe, for example after an upgrade
+  config            show or change the users and settings of all boxes
   leave             move this box's data to the others, and take it out
 
 Servers and clusters anywhere:
@@ -25,7 +26,7 @@ Servers and clusters anywhere:
   cli               send commands, as redis-cli does
   cluster           create, check and change a cluster of running nodes
   ping              check whether a server replies
-  secret            print a new secret for a cluster, or the password that follows from one
+  secret            print a new secret for a cluster, or its password or authority
 
 Files:
   check-rdb         check an RDB file

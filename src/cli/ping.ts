@@ -51,6 +51,7 @@ export async function ping(argv: readonly string[]): Promise<number> {
   if (!Number.isInteger(port) || port < 1 || port > PORT_MAX) {
     return reportError("ping", `"${values.port}" is not a port`);
   }
+  Object.assign(values, tls.loginInsteadOf(values.user, values.password));
   const password = values.password ?? clientVariable("AUTH") ?? "";
   const credentials =
     values.user === undefined ? [password].filter(Boolean) : [values.user, password];

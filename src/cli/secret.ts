@@ -1,6 +1,8 @@
-/** `atoll secret`: prints a new secret, or the clients' password that follows from one. */
+/** `atoll secret`: prints a new secret, or the clients' password or authority that follows from one. */
+
 import { fchmodSync, fstatSync, writeSync } from "node:fs";
 import { attempt, messageOf } from "../base/attempt.ts";
+import { authorityOf } from "../secret/authority.ts";
 import { clientsPassword } from "../secret/derived.ts";
 import { newSecretText, type Secret } from "../secret/secret.ts";
 import { readSecrets } from "../secret/secret-file.ts";
@@ -8,28 +10,40 @@ import { errorText, isBad, readOptions, reportError } from "./shared/own-options
 
 const HELP = `usage: atoll secret > FILE
        atoll secret --password FILE
+       atoll secret --ca FILE > ca.crt
 
 Prints a new secret for 'atoll up --secret-file' or cluster-bus-secret-file. If the output is a file,
 only its owner can read it afterwards. Copy the file to each machine.
 
   --password FILE   print the clients' password, which follows from the last secret in FILE
+  --ca FILE         print the authority that clients with TLS must trust, for each secret in FILE
 
 To change the secret, add a new one as a second line on each machine. Give the clients the new
-password. Then remove the first line on each machine. Nothing needs a restart.
+password and authority. Then remove the first line on each machine. Nothing needs a restart.
 `;
 
 /** Returns the exit code. */
 export function secret(argv: readonly string[]): number {
-  const options = { password: { type: "string" }, help: { type: "boolean", short: "h" } } as const;
+  const options = {
+    password: { type: "string" },
+    ca: { type: "string" },
+    help: { type: "boolean", short: "h" },
+  } as const;
   const values = readOptions("secret", argv, options);
   if (isBad(values)) return reportError("secret", errorText(values));
   if (values.help) {
     process.stdout.write(HELP);
     return 0;
   }
-  if (values.password === undefined) return printPrivately(newSecretText());
-  const read = readSecrets(values.password);
+  const { password, ca } = values;
+  const file = password ?? ca;
+  if (file === undefined) return printPrivately(newSecretText());
+  if (password !== undefined && ca !== undefined)
+    return reportError("secret", "give --password or --ca, not both");
+  const read = readSecrets(file);
   if ("problem" in read) return reportError("secret", read.problem);
+  if (ca !== undefined)
+    return print(read.secrets.map((each) => authorityOf(each).cert.trim()).join("\n"));
   return printPrivately(clientsPassword(read.secrets.at(-1) as Secret));
 }
 
@@ -40,6 +54,10 @@ function printPrivately(line: string): number {
   if (isNew) attempt(() => fchmodSync(1, output.mode & 0o700));
   if (output?.isFile() && (fstatSync(1).mode & 0o004) !== 0)
     reportError("secret", "warning: all users can read the output file. Use 'chmod o-r' on it.");
+  return print(line);
+}
+
+function print(line: string): number {
   try {
     writeSync(1, `${line}\n`);
     return 0;

@@ -13,6 +13,8 @@ export interface ClusterOptions {
   readonly busPort: number;
   /** `tls-cluster`: `port` above is a TLS port, and so are the ports in MEET and gossip. */
   readonly tls: boolean;
+  /** `cluster-secret-tls yes`: the usual ports take TLS, too. */
+  readonly hasEitherPorts?: boolean;
   /** `cluster-announce-ip`; "": learned from the first MEET. */
   readonly announceIp: string;
   /** `cluster-announce-port`; 0: none. */

@@ -81,7 +81,7 @@ export function isPlainCode(text: string): text is PlainCode {
 }
 
 /** Returns Redis's text for the error. It is the last part of the fatal message and of the reply to CONFIG SET. */
-function configErrorText(error: ConfigError): string {
+export function configErrorText(error: ConfigError): string {
   switch (error.code) {
     case "not-one-of":
       return `argument(s) must be one of the following: ${error.choices.join(", ")}`;

@@ -6,8 +6,8 @@ import { acceptsPassword, hashOf, isOpen } from "../acl/user.ts";
 import { latin1 } from "../base/bytes.ts";
 import type { HttpPeer } from "../base/http-peer.ts";
 import { isIpv4, isLoopback } from "../base/ip.ts";
+import { tokenNames } from "../config/unsupported-settings.ts";
 import type { BareNode } from "../node/bare-node.ts";
-import { tokenNames } from "../node/unsupported-settings.ts";
 import { attemptsOf, tooManyAttemptsText } from "./attempts.ts";
 import type { HttpEnv } from "./context.ts";
 

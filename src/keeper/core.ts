@@ -30,7 +30,7 @@ import {
   turnTimeouts,
   urgentPauseMs,
 } from "./limits.ts";
-import { dismissal, Membership, removalProblem, renamed } from "./membership.ts";
+import { canEncrypt, dismissal, Membership, removalProblem, renamed } from "./membership.ts";
 import {
   type AbsentNode,
   type Answer,
@@ -40,6 +40,14 @@ import {
   type NodeReport,
   reportOf,
 } from "./report.ts";
+import {
+  compareVersions,
+  isAhead,
+  noText,
+  type SharedReport,
+  type SharedText,
+} from "./shared-state.ts";
+import { type TextChange, TextEditor } from "./shared-text.ts";
 import type { BoxRecord, Site } from "./site.ts";
 import { Survey } from "./survey.ts";
 import { Backing } from "./turn.ts";
@@ -59,6 +67,11 @@ export class Keeper {
   outlook: Outlook;
   pauseMs = urgentPauseMs;
   readonly clock = new SiteClock();
+  /** Set by the box while its disk lacks the latest record. */
+  isUnsaved = false;
+  /** Set by the box: see `SharedReport`. */
+  ownUsers: readonly string[] | undefined;
+  private readonly editor: TextEditor;
   private health: Health = { level: "down", reason: "this box is looking for the others" };
   /** When the last round has ended. */
   private roundMs = 0;
@@ -86,11 +99,12 @@ export class Keeper {
     private readonly runId: string,
     record: BoxRecord | undefined,
   ) {
+    this.editor = new TextEditor(runId);
     this.book = new Contacts(settings);
     this.backing = new Backing(Math.max(turnMsMin, turnTimeouts * settings.nodeTimeoutMs));
     this.judge = new Judge(settings.nodeTimeoutMs);
     this.watch = new Watch(settings.nodeTimeoutMs);
-    const founding = new Founding(settings.nodeTimeoutMs, settings.former);
+    const founding = new Founding(settings.nodeTimeoutMs, settings.former, settings.requiresTls);
     const membership = record && new Membership(record);
     this.stage = membership ?? founding;
     this.name = membership?.own.name;
@@ -99,6 +113,49 @@ export class Keeper {
 
   get record(): BoxRecord | undefined {
     return this.stage instanceof Membership ? this.stage.record : undefined;
+  }
+
+  get shared(): SharedText {
+    return this.record?.shared ?? noText;
+  }
+
+  private get sharedReport(): SharedReport {
+    const { promised, version } = this.shared;
+    return {
+      promised,
+      version,
+      isUnsaved: this.isUnsaved,
+      ownUsers: this.ownUsers,
+      isProposing: this.editor.isProposing,
+      ticket: this.editor.ticket,
+    };
+  }
+
+  /** The users in the own files of each member. Undefined for one that has not said. */
+  get usersOfMembers(): (readonly string[] | undefined)[] {
+    const { boxes = [], awaited = [] } = this.survey ?? {};
+    return [...boxes.map(({ report }) => report.shared?.ownUsers), ...awaited.map(() => undefined)];
+  }
+
+  /** Called before the box starts its nodes, so that they begin with the latest text, and with TLS if the site has it. */
+  catchUp(answers: readonly Answer[]): KeeperEffect[] {
+    const { stage, record: before } = this;
+    if (stage instanceof Founding) return [];
+    stage.learnText(answers);
+    const sites = answers.flatMap((answer) => ("report" in answer && answer.report.site) || []);
+    if (sites.some(({ id, isEncrypted }) => isEncrypted && id === stage.site.id))
+      stage.merge({ ...stage.site, isEncrypted: true });
+    return this.saving(before);
+  }
+
+  /** Begins a change of the shared text. The effect "edited" reports its end. */
+  edit(change: TextChange, nowMs: number): { id: string } | { refusal: string } {
+    if (!this.record?.site.isEncrypted)
+      return {
+        refusal: "not all boxes have a release that shares its configuration; upgrade them first",
+      };
+    const id = this.editor.add(change, nowMs);
+    return id === undefined ? { refusal: "too many changes are waiting" } : { id };
   }
 
   look(look: Look): void {
@@ -146,6 +203,7 @@ export class Keeper {
       databases: this.settings.databases,
       proposal: stage instanceof Founding ? stage.proposal : undefined,
       site: record?.site,
+      shared: this.sharedReport,
       nodes,
       absent,
       freeBytes: seen.freeBytes,
@@ -170,13 +228,22 @@ export class Keeper {
   onCall(caller: BoxReport, ip: string, nowMs: number, ownIp?: string): BoxReport {
     this.hear(caller, ip, nowMs, ownIp);
     const isStale = this.survey !== undefined && nowMs - this.roundMs > staleMs;
-    return { ...this.report(), clock: this.clock.reading(nowMs), ...(isStale && { isStale }) };
+    const { version, text, editIds } = this.shared;
+    const isBehind = caller.shared && compareVersions(version, caller.shared.version) > 0;
+    const shared = { ...this.sharedReport, ...(isBehind && { content: { text, editIds } }) };
+    return {
+      ...this.report(),
+      shared,
+      clock: this.clock.reading(nowMs),
+      ...(isStale && { isStale }),
+    };
   }
 
-  /** Returns true if the caller's verdict is another than in its last answer, so that the next round should begin now. */
-  isNews({ runId, level }: BoxReport): boolean {
+  /** Returns true if the caller has a new verdict or text, so that the next round should begin now. */
+  isNews({ runId, level, shared }: BoxReport): boolean {
     const known = this.survey?.boxes.find(({ report }) => report.runId === runId)?.report;
-    return known !== undefined && runId !== this.runId && known.level !== level;
+    if (known === undefined || runId === this.runId) return false;
+    return known.level !== level || (shared !== undefined && isAhead(shared, this.shared));
   }
 
   /** "Healthy" holds only for as long as the rounds go on. */
@@ -195,6 +262,7 @@ export class Keeper {
       voterIds: survey && voterIdsOf(survey),
       isUnfit: (seen.diskTrouble ?? this.clock.trouble(nowMs)) !== undefined,
       ip: calledIp,
+      isEncrypted: this.record?.site.isEncrypted,
     };
   }
 
@@ -272,6 +340,7 @@ export class Keeper {
     const { record, isNew } = found;
     const membership = new Membership(record);
     membership.setVoter(firstVoterId(record.site, membership.own));
+    membership.learnText(answers);
     this.stage = membership;
     return [{ kind: "log", text: `${isNew ? "Founded" : "Joined"} the site ${record.site.id}.` }];
   }
@@ -288,6 +357,8 @@ export class Keeper {
     assert(this.name !== undefined, "a member never loses its name");
     membership.merge(renamed(membership.site, membership.own, this.name));
     const effects = this.finishStep(membership, nowMs);
+    const { version } = membership.shared;
+    membership.learnText(answers);
     this.calledIp = this.book.calledIp(answers, this.runId);
     const survey = this.takeSurvey(membership, answers, nowMs);
     const { level: before } = this.health;
@@ -296,6 +367,7 @@ export class Keeper {
     if (this.seen.diskTrouble === undefined)
       membership.setVoter(ownVoterId(survey, this.seen.nodes));
     if (!site.wasWhole && isWhole(survey)) membership.merge({ ...site, wasWhole: true });
+    effects.push(...this.share(membership, survey, nowMs));
     const { outlook, due } = this.judge.judge(survey, this.health, nowMs);
     this.outlook = outlook;
     if (outlook.state === "healthy") this.failure = undefined;
@@ -307,10 +379,25 @@ export class Keeper {
     const idleMs = Math.min(idlePauseMs, this.settings.nodeTimeoutMs / 5);
     const isFounding = survey.isUnused && survey.awaited.length === 0;
     // The others learn of a new verdict with the next call.
-    const isUrgent = this.asked !== undefined || isFounding || this.health.level !== before;
+    const isUrgent =
+      this.asked !== undefined ||
+      isFounding ||
+      this.health.level !== before ||
+      this.editor.isBusy ||
+      membership.shared.version !== version;
     const isBusy = this.outlook.state === "working" || this.outlook.state === "forming";
     this.pauseMs = Math.min(idleMs, isUrgent ? urgentPauseMs : isBusy ? busyPauseMs : idleMs);
     return effects;
+  }
+
+  private share(membership: Membership, survey: Survey, nowMs: number): KeeperEffect[] {
+    const { editor } = this;
+    if (!membership.site.isEncrypted && canEncrypt(survey))
+      membership.merge({ ...membership.site, isEncrypted: true });
+    membership.setShared(editor.advance(membership.shared, survey, nowMs));
+    return editor
+      .takeEnded(membership.shared, survey, nowMs)
+      .map((end) => ({ kind: "edited", ...end }));
   }
 
   private takeSurvey({ site }: Membership, answers: readonly Answer[], nowMs: number): Survey {

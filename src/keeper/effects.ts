@@ -37,6 +37,8 @@ export type KeeperEffect =
   /** Rounds continue while the step runs. `Look.ended` reports its end. */
   | { readonly kind: "begin"; readonly step: Step }
   | { readonly kind: "log"; readonly text: string }
+  /** A change of the shared text has ended. Without a problem it is confirmed. */
+  | { readonly kind: "edited"; readonly id: string; readonly problem?: string | undefined }
   /** The box is no member any more: it stops its nodes, keeps their files, and ends. */
   | { readonly kind: "end"; readonly text: string };
 

@@ -28,6 +28,7 @@ export class Founding {
   constructor(
     private readonly nodeTimeoutMs: number,
     private readonly former?: FormerBox,
+    private readonly requiresTls = false,
   ) {}
 
   /** Returns the first record, once the box has a site and knows its own name. */
@@ -42,6 +43,10 @@ export class Founding {
     this.proposal = search.kind === "wait" ? search.proposal : undefined;
     if (search.kind === "wait") {
       this.text = search.text;
+      return undefined;
+    }
+    if (this.requiresTls && !search.site.isEncrypted) {
+      this.text = "the site is not encrypted yet, which --require-tls needs; upgrade all its boxes";
       return undefined;
     }
     const { name, list } = own;
@@ -137,7 +142,18 @@ function foundSite(own: BoxReport, answers: readonly Answer[]): Search {
     seats.push({ name, isWitness });
   }
   const empty = { members: [], wasWhole: false, abandoned: [] };
-  const site = { id: proposal, shape: own.shape, ...databasesOf(founders), seats, ...empty };
+  const abilities = founders.every(({ shared }) => shared) && {
+    isEncrypted: true,
+    sharesUsers: true,
+  };
+  const site = {
+    id: proposal,
+    ...abilities,
+    shape: own.shape,
+    ...databasesOf(founders),
+    seats,
+    ...empty,
+  };
   return { kind: "found", site, isNew: true };
 }
 

@@ -2,6 +2,7 @@
  * The verdict on a site. It is healthy if every slot takes writes now, and would do so again if any one box died now. A
  * fact that is missing or old counts against that. `atoll status`, the dashboard and the metrics only show this verdict.
  */
+
 import { majorityOf, votesByRole } from "../base/votes.ts";
 import type { Health } from "../resp/keeper-info.ts";
 import type { Refusal } from "../resp/site-terms.ts";
@@ -9,6 +10,7 @@ import { lossText } from "./cover.ts";
 import { staying } from "./membership.ts";
 import { shardOf } from "./placement.ts";
 import { sizeOf } from "./shape.ts";
+import { versionName } from "./shared-state.ts";
 import { shortName } from "./site.ts";
 import type { BoxNode, Survey } from "./survey.ts";
 
@@ -147,7 +149,10 @@ function voteWeakness({ boxes, nodes, owners }: Survey): string[] {
 }
 
 /** After a failover, clients would meet other users or another behaviour. The most common value counts as meant. */
-function oddSettings({ nodes }: Survey): string[] {
+function oddSettings({ nodes, own }: Survey): string[] {
+  const version = own.shared && versionName(own.shared.version);
+  const behind = nodes.find(({ site }) => (site?.configVersion ?? version) !== version);
+  if (behind !== undefined) return [`${behind.shown} lacks the latest configuration`];
   const hosts = nodes.filter(({ box, digests }) => !box.member.isWitness && digests !== undefined);
   const names = new Set(hosts.flatMap(({ digests }) => Object.keys(digests ?? {})));
   return [...names].flatMap((name) => {

@@ -53,3 +53,13 @@ export const slotTolerance = 1;
 /** A box takes data only if it has this factor of their size free, and the reserve. */
 export const memoryFactor = 1.2;
 export const memoryReserveBytes = 32 * 2 ** 20;
+
+/** The shared text; the changes that wait at one box; and the latest ones, which the text remembers so that none runs twice. */
+export const sharedTextBytesMax = 256 * 1024;
+export const sharedEditsMax = 48;
+export const sharedEditIdsMax = 256;
+/** A change waits so long for the majority, and then so long for the nodes of the boxes that answer. */
+export const sharedEditMsMax = 8000;
+export const sharedSpreadMsMax = 1500;
+/** The names of a box's own users in its report. */
+export const ownUsersBytesMax = 8192;

@@ -1,6 +1,9 @@
 /** A box that has a site: its record, and the rules by which members change their names, leave, and are given up. */
+
 import { assert } from "../base/assert.ts";
+import type { Answer } from "./report.ts";
 import { shapeProblem } from "./shape.ts";
+import { isAhead, learned, noText, type SharedText } from "./shared-state.ts";
 import { type BoxRecord, type Member, mergeSites, type Site, withMember } from "./site.ts";
 import type { SilentBox, Survey } from "./survey.ts";
 
@@ -22,6 +25,24 @@ export class Membership {
     assert(other.id === this.site.id, "sites do not merge");
     const site = mergeSites(this.site, other);
     if (site !== this.site) this.record = { ...this.record, site };
+  }
+
+  get shared(): SharedText {
+    return this.record.shared ?? noText;
+  }
+
+  setShared(shared: SharedText): void {
+    assert(!isAhead(this.shared, shared), "no text and no promise is taken back");
+    if (shared !== this.shared) this.record = { ...this.record, shared };
+  }
+
+  learnText(answers: readonly Answer[]): void {
+    const reports = answers.flatMap(
+      (answer) =>
+        ("report" in answer && answer.report.site?.id === this.site.id && answer.report.shared) ||
+        [],
+    );
+    this.setShared(reports.reduce(learned, this.shared));
   }
 
   setState(id: string, state: Member["state"]): void {
@@ -65,6 +86,15 @@ export function renamed(site: Site, member: Member, name: string): Site {
 
 export function nextGeneration({ members }: Site): number {
   return Math.max(0, ...members.map(({ generation }) => generation)) + 1;
+}
+
+/** Returns true if each member and each of its nodes has TLS now. */
+export function canEncrypt({ isComplete, boxes, nodes }: Survey): boolean {
+  return (
+    isComplete &&
+    boxes.every(({ report }) => report.shared) &&
+    nodes.every(({ site }) => site?.hasTls)
+  );
 }
 
 /** Returns the members without those that may leave. Of several, only so many may that a site remains. */

@@ -8,6 +8,7 @@ import type { Health } from "../resp/keeper-info.ts";
 import { type NodeLine, type SlotRange, slotSignature } from "../resp/node-lines.ts";
 import type { SiteFacts } from "../resp/site-terms.ts";
 import { without } from "./ranges.ts";
+import type { SharedReport } from "./shared-state.ts";
 import type { Shape, Site } from "./site.ts";
 
 /** The options of `atoll up --join`. */
@@ -25,6 +26,8 @@ export interface BoxSettings {
   readonly nodeTimeoutMs: number;
   /** The clients' password does not follow from the secret. */
   readonly hasOwnPassword?: boolean | undefined;
+  /** `--require-tls`. Such a box joins only an encrypted site. */
+  readonly requiresTls?: boolean | undefined;
   /** "0.2.0, commit 1a2b3c4d". */
   readonly release?: string | undefined;
 }
@@ -122,6 +125,8 @@ export interface BoxReport {
   /** The ID of the site that a box without one is ready to found. */
   readonly proposal?: string | undefined;
   readonly site?: Site | undefined;
+  /** Only releases that also have TLS send it. */
+  readonly shared?: SharedReport | undefined;
   readonly nodes: readonly NodeReport[];
   readonly absent: readonly AbsentNode[];
   readonly freeBytes: number;

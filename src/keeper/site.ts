@@ -2,7 +2,9 @@
  * A site: the boxes that run one cluster. Each box stores its own copy of this record, and merges those of the others
  * into it. Merging gives the same result in any order, so the record needs no leader.
  */
+
 import { splitAddress } from "../base/address.ts";
+import type { SharedText } from "./shared-state.ts";
 
 /** `--shards` and `--replicas`. What is undefined follows from the number of boxes (`shape.ts`). */
 export interface Shape {
@@ -39,6 +41,10 @@ export interface Site {
   readonly shape: Shape;
   /** `cluster-databases`, if the founders have chosen more than one. Earlier releases drop this field. */
   readonly databases?: number | undefined;
+  /** All members have had TLS at one time. From then on nothing passes between them in clear. */
+  readonly isEncrypted?: boolean | undefined;
+  /** The default of `cluster-shared-users`, which the founders have chosen. */
+  readonly sharesUsers?: boolean | undefined;
   readonly seats: readonly Seat[];
   /** Sorted by ID. */
   readonly members: readonly Member[];
@@ -52,6 +58,8 @@ export interface Site {
 export interface BoxRecord {
   readonly id: string;
   readonly site: Site;
+  /** Undefined until some box begins to change it. */
+  readonly shared?: SharedText | undefined;
   /** The box runs this many nodes, on its first ports. */
   readonly nodeCount: number;
   /** The box is gone, and another box knows that. It starts no more. */
@@ -61,7 +69,8 @@ export interface BoxRecord {
 /** Each part only grows or advances, so an old copy undoes nothing. Returns `own` itself if the other has no news. */
 export function mergeSites(own: Site, other: Site): Site {
   const { databases = 1 } = other;
-  const base = databases > (own.databases ?? 1) ? { ...own, databases } : own;
+  let base = databases > (own.databases ?? 1) ? { ...own, databases } : own;
+  if (other.isEncrypted && !own.isEncrypted) base = { ...base, isEncrypted: true };
   const site = other.members.reduce(withMember, base);
   const wasWhole = own.wasWhole || other.wasWhole;
   const added = other.abandoned.filter((id) => !own.abandoned.includes(id));

@@ -4,9 +4,9 @@ import { Gate, MaxMemoryPolicy, Setting } from "../../assembly/settings.ts";
 import { versionNumber } from "../base/version.ts";
 import type { DirectiveName, ReadOf } from "../config/directives.ts";
 import { reportedVersion } from "../config/reported-version.ts";
+import { refuseUnsafeSettings } from "../config/unsupported-settings.ts";
 import type { BareNode } from "./bare-node.ts";
 import { fileFamily } from "./persistence/family.ts";
-import { refuseUnsafeSettings } from "./unsupported-settings.ts";
 
 /** Engine settings that have the value of a directive; yes and no become 1 and 0. */
 const engineSettings = [

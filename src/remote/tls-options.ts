@@ -1,4 +1,9 @@
 /** The TLS options of redis-cli, which all tools share. */
+
+import { attempt } from "../base/attempt.ts";
+import { fromByteText } from "../base/bytes.ts";
+import { nodesUser, toolsPassword } from "../secret/derived.ts";
+import type { Secrets } from "../secret/secret.ts";
 import {
   type OpenSession,
   parseVersions,
@@ -6,7 +11,9 @@ import {
   type TlsSettings,
 } from "../tls/session.ts";
 
-export const tlsUsage = `  --tls              Use TLS. With it:
+export const tlsUsage = `  --secret-file <file>   Use TLS with a site's secret. Without a user or password, also log in with all rights
+  --trust-secret <file>  The same without logging in
+  --tls              Use TLS. With it:
     --cacert <file>, --cacertdir <directory>   trusted authorities (default: those of the system)
     --cert <file>, --key <file>                the client's certificate and its key; asks for the key's password
     --sni <host>                               the server name to ask for
@@ -16,6 +23,8 @@ export const tlsUsage = `  --tls              Use TLS. With it:
     --tls-ciphers <list>, --tls-ciphersuites <list>   for TLS 1.2 and for TLS 1.3`;
 
 const settingOfOption = [
+  ["--secret-file", "loginSecret"],
+  ["--trust-secret", "trustedSecret"],
   ["--cacert", "caFile"],
   ["--cacertdir", "caDirectory"],
   ["--cert", "certFile"],
@@ -37,8 +46,9 @@ export class TlsOptions {
   isOn = false;
   private isInsecure = false;
   private readonly settings: TlsSettings & {
-    [name in "serverName" | "peerNames" | "protocols"]?: string;
+    [name in "serverName" | "peerNames" | "protocols" | "loginSecret" | "trustedSecret"]?: string;
   } = {};
+  private ofSecret: OpenSession | undefined;
   private context: TlsContext | undefined;
 
   /** Separates the TLS options from all other words. */
@@ -59,6 +69,7 @@ export class TlsOptions {
     for (const [option, name] of settingOfOption) {
       if (word !== option || value === undefined) continue;
       this.settings[name] = Buffer.from(value, encoding).toString("latin1");
+      this.isOn ||= name.endsWith("Secret");
       return 2;
     }
     if (word === "--tls") this.isOn = true;
@@ -67,9 +78,24 @@ export class TlsOptions {
     return 1;
   }
 
+  /** Returns the login of `--secret-file`, unless the user has given one. A bad file gives none, and `load` says why. */
+  loginInsteadOf(
+    user: string | undefined,
+    password: string | undefined,
+  ): { user: string; password: string } | undefined {
+    const { loginSecret } = this.settings;
+    if (loginSecret === undefined || (user ?? password) !== undefined) return undefined;
+    return attempt(() => ({ user: nodesUser, password: toolsPassword(secretsIn(loginSecret)) }));
+  }
+
   /** Returns undefined without `--tls`. The first call reads the files and may wait for the key's password. Throws if they are invalid. */
   load(): OpenSession | undefined {
     if (!this.isOn) return undefined;
+    const secretFile = this.settings.loginSecret ?? this.settings.trustedSecret;
+    if (secretFile !== undefined) {
+      this.ofSecret ??= trusting(secretsIn(secretFile));
+      return this.ofSecret;
+    }
     const { caFile, caDirectory, certFile, keyFile, serverName } = this.settings;
     if (!certFile !== !keyFile) throw new Error("--cert and --key must be given together");
     // A health probe without TLS should not wait for these modules.
@@ -90,4 +116,20 @@ export class TlsOptions {
     const peers: typeof import("../tls/peer-names.ts") = require("../tls/peer-names.ts");
     return peers.expectingNames(open, names);
   }
+}
+
+function secretsIn(path: string): Secrets {
+  const {
+    readSecrets,
+  }: typeof import("../secret/secret-file.ts") = require("../secret/secret-file.ts");
+  const read = readSecrets(fromByteText(path));
+  if ("problem" in read) throw new Error(read.problem);
+  return read.secrets;
+}
+
+function trusting(secrets: Secrets): OpenSession {
+  const {
+    SecretTls,
+  }: typeof import("../secret/secret-tls.ts") = require("../secret/secret-tls.ts");
+  return new SecretTls(() => ({ secrets })).toPeer("client");
 }

@@ -1,9 +1,13 @@
-/** What a box and its nodes tell each other: the options of CLUSTER KEEPER, and the node's fields in INFO. */
+/** What a box and its nodes tell each other: the options of CLUSTER KEEPER, the node's fields in INFO, and the site's text. */
 import { infoNumber, infoText } from "./info-fields.ts";
 import { type Health, healthLevels } from "./keeper-info.ts";
 
 /** Set for a node that a box starts. It then waits for the site's time before it lets any key expire. */
 export const BOX_VARIABLE = "ATOLL_BOX";
+/** In the directory of a box. */
+export const BOX_SOCKET = "atoll-box.sock";
+/** The hosts of `--join`, for the node's certificate. */
+export const BOX_HOSTS_VARIABLE = "ATOLL_BOX_HOSTS";
 
 export interface SiteTerms {
   readonly health: Health;
@@ -20,6 +24,9 @@ export interface SiteTerms {
   readonly shares?: number | undefined;
   /** How much more a primary may take while its box holds more copies than usual. */
   readonly roomBytes?: number | undefined;
+  readonly isEncrypted?: boolean | undefined;
+  /** A `NodeShare` as JSON, for a node that may lack it. */
+  readonly share?: string | undefined;
 }
 
 export function wordsOfTerms({ health, voterIds, isUnfit, ...rest }: SiteTerms): string[] {
@@ -46,6 +53,8 @@ export function termsOfWords(words: readonly string[]): SiteTerms | undefined {
     voterIds: values.get("voterIds")?.split(","),
     isUnfit: values.get("isUnfit") === "true",
     ip: values.get("ip"),
+    isEncrypted: values.get("isEncrypted") === "true" || undefined,
+    share: values.get("share"),
     ...{ bootMs, machineBytes, shares, roomBytes },
   };
 }
@@ -62,6 +71,11 @@ export interface SiteFacts {
   readonly currentIds: readonly string[];
   /** `min-replicas-to-write`, if that is in force. */
   readonly replicasMin?: number | undefined;
+  /** Releases without TLS have none of these three. */
+  readonly hasTls?: boolean | undefined;
+  readonly configVersion?: string | undefined;
+  /** The directives of the shared text that have another value here. */
+  readonly oddSettings?: readonly string[] | undefined;
   /** For a replica, "disk" and "memory" say what it would do as a primary. */
   readonly refusal?: Refusal | undefined;
 }
@@ -74,7 +88,52 @@ export function readSiteFacts(info: string): SiteFacts | undefined {
     hasVote: infoNumber(info, "cluster_site_has_vote") === 1,
     voterCount,
     currentIds: infoText(info, "cluster_site_current_replicas")?.match(/\w+/g) ?? [],
+    hasTls: (infoText(info, "cluster_site_tls") ?? "no") !== "no" || undefined,
+    configVersion: infoText(info, "cluster_site_config_version"),
+    oddSettings: infoText(info, "cluster_site_config_differs")?.match(/\S+/g) ?? undefined,
     replicasMin: infoNumber(info, "cluster_site_replicas_min"),
     refusal: refusals.find((each) => each === infoText(info, "cluster_site_refusal")),
   };
+}
+
+// The shared text of the site. Strings have one character for each byte.
+
+/** In a node's folder: the `NodeShare` with which it starts. */
+export const SHARE_FILE = "shared.json";
+
+/** The shared text, as it applies to the nodes of one box. */
+export interface NodeShare {
+  readonly version: string;
+  /** Values as CONFIG SET takes them. */
+  readonly settings: Readonly<Record<string, string>>;
+  /** What a directive returns to when it leaves the text, if that is not its default. */
+  readonly fallbacks: Readonly<Record<string, string>>;
+  /** The words of each `user` line, without `user`. */
+  readonly users: readonly (readonly string[])[];
+  readonly deletedUsers: readonly string[];
+}
+
+export type ShareRequest =
+  | { readonly kind: "show" }
+  | { readonly kind: "apply"; readonly text: string; readonly isTrial: boolean }
+  /** `base` has the rules with which the user begins if the text does not name it. */
+  | {
+      readonly kind: "setUser";
+      readonly name: string;
+      readonly rules: readonly string[];
+      readonly base: readonly string[];
+      readonly channelDefault: "allchannels" | "resetchannels";
+    }
+  /** `own` are those of them that the node has, but not from the text. */
+  | {
+      readonly kind: "deleteUsers";
+      readonly names: readonly string[];
+      readonly own: readonly string[];
+    };
+
+export interface ShareReply {
+  readonly refusal?: string | undefined;
+  /** The text, or one line for each change. */
+  readonly lines: readonly string[];
+  readonly warnings: readonly string[];
 }

@@ -23,6 +23,13 @@ export function nodesPassword(secrets: Secrets, site: string): string {
   return joinPasswords(keys.map((key) => hex(key.subarray(0, passwordBytes))));
 }
 
+/** Returns a second password of `nodesUser`, for tools that have the secret but do not know the site. */
+export function toolsPassword(secrets: Secrets): string {
+  return joinPasswords(
+    secrets.map((secret) => hex(secret.derive("password of tools").subarray(0, passwordBytes))),
+  );
+}
+
 export function joinPasswords(parts: readonly string[]): string {
   return parts.join(separator);
 }

@@ -15,3 +15,5 @@ export const sealedCopyBytesMax = 16 * 1024;
 /** The log names so many refused addresses, and one of them again only after it has been quiet for so long. */
 export const refusedAddressesMax = 1024;
 export const refusalQuietMs = 3_600_000;
+/** Names that an operator adds to a certificate, and also the addresses at which clients have come lately. */
+export const certificateHostsMax = 32;

@@ -1,5 +1,6 @@
 /**
- * A sealed link over any byte stream: both ends prove a secret, and then each record has a tag. Nothing is encrypted.
+ * A sealed link over any byte stream: both ends prove a secret, and then each record has a tag. In version 1 nothing
+ * is encrypted. In version 2 the connecting side starts TLS after the answer, and the records pass inside of it.
  * The owner has the socket, and ends links that take longer than `sealHandshakeMsMax` for the handshake.
  *
  *     connecting side                                      listening side
@@ -29,6 +30,8 @@ export interface SealOptions {
   readonly purpose: string;
   /** Both ends must have the same, or both none. */
   readonly site?: string | undefined;
+  /** The owner starts TLS when `usesTls` is true. */
+  readonly offersTls?: boolean;
   /** A longer record from the other end is a fault. */
   readonly recordBytesMax: number;
 }
@@ -53,7 +56,7 @@ export interface Received {
 }
 
 const MAGIC = latin1("ATsl");
-const VERSION = 1;
+const Version = { clear: 1, tls: 2 } as const;
 const HELLO_BYTES = MAGIC.length + 1 + KEY_BYTES;
 const TAG_BYTES = 32;
 const LENGTH_BYTES = 4;
@@ -77,7 +80,7 @@ export class SealedLink {
   /** The secret that both ends have proved. Undefined until then. */
   secret: Secret | undefined;
   /** The connecting side sends this when the connection is open. The listening side waits. */
-  readonly hello = concat([MAGIC, Uint8Array.of(VERSION), randomBytes(KEY_BYTES)]);
+  readonly hello = concat([MAGIC, Uint8Array.of(Version.clear), randomBytes(KEY_BYTES)]);
   /** The hello of the other end, once it has come. */
   otherHello: Uint8Array | undefined;
   private step: keyof typeof stepBytes | "records" | "ended" = "hello";
@@ -88,7 +91,14 @@ export class SealedLink {
   private sending: Tagger | undefined;
   private receiving: Tagger | undefined;
 
-  constructor(private readonly options: SealOptions) {}
+  constructor(private readonly options: SealOptions) {
+    if (options.offersTls) this.hello[MAGIC.length] = Version.tls;
+  }
+
+  /** True if both ends have offered it. The proofs cover that, so nobody between them can change it. */
+  get usesTls(): boolean {
+    return this.options.offersTls === true && (this.otherHello?.[MAGIC.length] ?? 0) >= Version.tls;
+  }
 
   get bufferBytes(): number {
     return this.held.buffer.length;
@@ -183,13 +193,14 @@ export class SealedLink {
     this.otherHello = Uint8Array.from(hello);
     const version = hello[MAGIC.length]!;
     if (role === "listening") {
-      if (version < VERSION) return "altered";
+      if (version < Version.clear) return "altered";
+      if (!this.usesTls) this.hello[MAGIC.length] = Version.clear;
       this.transcript = concat([hello, this.hello]);
       this.step = "offer";
       received.reply = this.hello;
       return undefined;
     }
-    if (version !== VERSION) return "altered";
+    if (version < Version.clear || version > this.hello[MAGIC.length]!) return "altered";
     const site = this.siteDigest();
     this.transcript = concat([this.hello, hello, site]);
     const proofs = Array.from({ length: secretsMax }, (_, index) => {

@@ -10,15 +10,22 @@ export const KEY_BYTES = 32;
 export class Secret {
   /** Tells secrets apart, and may be shown. */
   readonly fingerprint: string;
+  /** Returns true if it has the form that `atoll secret` prints. */
+  readonly isGenerated: () => boolean;
   /** A closure, so that nothing which prints an object prints the key. */
   readonly derive: (label: string, salt?: Uint8Array) => Uint8Array;
 
   constructor(text: string) {
     const key = hkdf(latin1(text), noSalt, "secret");
+    const hasPrefix = text.startsWith(secretPrefix);
+    this.isGenerated = () => hasPrefix;
     this.derive = (label, salt = noSalt) => hkdf(key, salt, label);
     this.fingerprint = hex(this.derive("fingerprint").subarray(0, 8));
   }
 }
+
+export const guessableText =
+  "WARNING: The secret is not from 'atoll secret'. Anyone who can connect gets a certificate, and can test guesses of the secret with it.";
 
 /** One or two secrets, in the order of their file: the last is the newest. */
 export type Secrets = readonly Secret[];

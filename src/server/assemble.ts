@@ -38,7 +38,9 @@ export function assembleNode(
     cluster.configChanged.add(() => node.system.soon(release));
     grantRecalls(node);
   }
-  const { connect } = data;
+  const connect = data.connectToAny(
+    (host, port) => (cluster?.core.queries.nodesAt({ host, port }).length ?? 0) > 0,
+  );
   const { clock, system, diagnostics } = node;
   const onCount = (count: number): void => {
     diagnostics.stats.migrationConnections = count;
@@ -52,7 +54,9 @@ export function assembleNode(
     memoryHandlers,
     trimSlotsHandlers,
     pubSubHandlers,
-    migrateHandlers(new Targets({ system, clock, connect, onCount })),
+    migrateHandlers(
+      new Targets({ system, clock, connect, connectToMember: data.connect, onCount }),
+    ),
     replicationHandlers(node.replication, cluster && proxyOptions(front)),
     persistenceHandlers(node.persistence, node.appendOnly),
     clusterHandlers(node.cluster),

@@ -1,8 +1,8 @@
 import type { Logger } from "../base/log.ts";
 import { atollCommit, atollVersion, gitDirty, gitSha } from "../base/version.ts";
 import { reportedVersion } from "../config/reported-version.ts";
+import { missingFeatureWarnings } from "../config/unsupported-settings.ts";
 import type { NodeModules } from "../node/modules.ts";
-import { missingFeatureWarnings } from "../node/unsupported-settings.ts";
 import type { StartConfiguration } from "./start-configuration.ts";
 
 /** Logs the first lines. `name` is that of the program. */

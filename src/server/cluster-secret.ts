@@ -1,10 +1,13 @@
 /** Reads `cluster-bus-secret-file`, and passes its secrets to the bus and the users whenever file or directives change. */
+
 import { fromByteText, toByteText } from "../base/bytes.ts";
 import { absolutePath } from "../io/files/path.ts";
 import type { TcpClusterBus } from "../io/net/cluster-bus.ts";
+import type { ServerTls } from "../io/net/server-tls.ts";
 import { secretUsers } from "../node/access/secret-users.ts";
 import type { BareNode } from "../node/bare-node.ts";
 import { secretCheckMs } from "../secret/limits.ts";
+import { guessableText } from "../secret/secret.ts";
 import { fingerprints, readSecrets, SecretWatcher } from "../secret/secret-file.ts";
 
 export class ClusterSecret {
@@ -16,13 +19,19 @@ export class ClusterSecret {
   constructor(
     private readonly node: BareNode,
     private readonly bus: TcpClusterBus,
+    private readonly tls: ServerTls,
   ) {}
 
   /** Must be called before the bus listens. Returns the reason if the node cannot start. */
   start(): string | undefined {
     const { configuration, cron } = this.node;
     configuration.onChange(
-      ["cluster-bus-secret-file", "cluster-bus-accept-open", "cluster-secret-users"],
+      [
+        "cluster-bus-secret-file",
+        "cluster-bus-accept-open",
+        "cluster-secret-users",
+        "cluster-secret-tls",
+      ],
       () => this.configure(),
     );
     cron.add(this);
@@ -44,7 +53,7 @@ export class ClusterSecret {
   info(): string {
     const { watcher } = this;
     if (watcher === undefined) return "";
-    const { sealed, open, refused } = this.bus.linkCounts();
+    const { sealed, encrypted, open, refused } = this.bus.linkCounts();
     return Object.entries({
       secrets: watcher.secrets.length,
       secret_fingerprints: fingerprints(watcher.secrets),
@@ -52,6 +61,7 @@ export class ClusterSecret {
       links_sealed: sealed,
       links_open: open,
       links_refused: refused,
+      links_encrypted: encrypted,
     })
       .map(([name, value]) => `cluster_bus_${name}:${value}\r\n`)
       .join("");
@@ -80,7 +90,19 @@ export class ClusterSecret {
     const acceptsOpen = configuration.get("cluster-bus-accept-open");
     const hasUsers = secrets.length > 0 && configuration.get("cluster-secret-users");
     access.setSecretUsers(hasUsers ? secretUsers(secrets, site) : undefined);
-    this.bus.setRules({ secrets, site, acceptsOpen });
+    const { ofSecret } = this.tls;
+    // A handshake that has begun still needs a certificate.
+    if (secrets.length > 0) ofSecret.secrets = secrets;
+    const tls = ofSecret.isOn ? ofSecret.tls : undefined;
+    this.bus.setRules({
+      secrets,
+      site,
+      acceptsOpen,
+      tls,
+      needsTls: configuration.get("cluster-secret-tls") === "yes",
+    });
+    if (tls !== undefined && secrets.some(({ isGenerated }) => !isGenerated()))
+      log.warning(guessableText);
     const prints = `Fingerprints of its secrets: ${fingerprints(secrets)}.`;
     if (secrets.length === 0) log.warning("The cluster bus has no secret any more.");
     else if (!acceptsOpen) log.notice(`The cluster bus is closed. ${prints}`);

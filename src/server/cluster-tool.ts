@@ -30,6 +30,10 @@ export function clusterTool({ configuration, shutdown, system }: Node): StartToo
 
 /** The tool reads the password of its key from its input, after that of its user. */
 function tlsOptions(configuration: Configuration): { words: string[]; input: string } {
+  if (configuration.get("cluster-secret-tls") === "yes") {
+    const file = fromByteText(absolutePath(configuration.get("cluster-bus-secret-file")));
+    return { words: ["--trust-secret", file], input: "" };
+  }
   if (!configuration.get("tls-cluster")) return { words: [], input: "" };
   const hasClientKey =
     configuration.get("tls-client-cert-file") !== "" &&

@@ -29,6 +29,8 @@ export interface DataServices {
   readonly saveCheck: SaveCheck;
   /** Opens a connection to another server. */
   readonly connect: Connect<PrimarySocket>;
+  /** For MIGRATE, whose target may be no member, and then lacks the secret. */
+  readonly connectToAny: (isMember: IsMember) => Connect;
   /** Does the same for the commands of plain clients: in our own loop, if there is one. So events also come during a long script. */
   readonly forward: Connect<PrimarySocket>;
   /** Does the same for the dashboard, which also reaches primaries and replicas outside of a cluster. */
@@ -67,11 +69,14 @@ export function openDataServices(node: BareNode, tls?: ServerTls, loop?: PolledL
     (
       directive: "tls-cluster" | "tls-replication",
       use: "calls" | "forwarding" | "stream",
+      isMember: IsMember = () => true,
     ): Connect<ServerConnection> =>
     (host, port, events) =>
       new ServerConnection({ host, port }, events, {
         soon,
         tls: tls?.forPeer(directive, "client"),
+        tlsAt: (ip) =>
+          isMember(host, port) || isMember(ip, port) ? tls?.ofSecret.toNode() : undefined,
         sourceAddress: configuration.get("bind-source-addr"),
         dial: use !== "calls" && loop !== undefined ? dialIn(loop, use === "stream") : undefined,
         keepAliveMs: use === "forwarding" ? configuration.get("tcp-keepalive") * 1000 : 0,
@@ -113,5 +118,16 @@ export function openDataServices(node: BareNode, tls?: ServerTls, loop?: PolledL
   });
   const saveCheck = new SaveCheck(node, { persistence, obstacle: (path) => files.obstacle(path) });
   const dataNode = { ...node, persistence, appendOnly, replication };
-  return { node: dataNode, snapshots, dataFiles, saveCheck, connect, forward, visit };
+  return {
+    node: dataNode,
+    snapshots,
+    dataFiles,
+    saveCheck,
+    connect,
+    connectToAny: (isMember) => connectWith("tls-cluster", "calls", isMember),
+    forward,
+    visit,
+  };
 }
+
+type IsMember = (ip: string, port: number) => boolean;

@@ -7,7 +7,7 @@ import { TcpClusterBus } from "../io/net/cluster-bus.ts";
 import type { ServerTls } from "../io/net/server-tls.ts";
 import { ClusterRuntime } from "../node/cluster/cluster.ts";
 import { clusterOptions, tlsProblem } from "../node/cluster/options.ts";
-import { BOX_VARIABLE } from "../resp/site-terms.ts";
+import { BOX_VARIABLE, SHARE_FILE } from "../resp/site-terms.ts";
 import { ClusterSecret } from "./cluster-secret.ts";
 import { noteDamage } from "./damage.ts";
 import type { DataServices } from "./data-services.ts";
@@ -54,7 +54,7 @@ export function openCluster(
     () => node.clock.monotonicMs(),
   );
   const bus = new TcpClusterBus(loop, tls, polledLoop, sourceAddress, guard);
-  const secret = new ClusterSecret(node, bus);
+  const secret = new ClusterSecret(node, bus, tls);
   const secretProblem = secret.start();
   if (secretProblem !== undefined) {
     log.warning(`${secretProblem} Exiting.`);
@@ -69,7 +69,17 @@ export function openCluster(
     exit,
     secretInfo,
     isStartedByBox: process.env[BOX_VARIABLE] === "1",
+    askBox: async (request) => (await import("../io/net/box-socket.ts")).askForShare("..", request),
   });
+  const share = configuration.environment.readFile(SHARE_FILE);
+  if (
+    configuration.get("cluster-bus-site") !== "" &&
+    share.ok &&
+    !cluster.site.config.follow(share.value)
+  ) {
+    log.warning(`The site's users cannot be loaded from ${SHARE_FILE}. Exiting.`);
+    return undefined;
+  }
   const { busPort } = clusterOptions(configuration);
   if (busPort > 65535) {
     log.warning(

@@ -27,7 +27,12 @@ export class PlainPort {
     others: OtherConnections,
   ) {
     const { configuration, log } = node;
-    const modules = { configuration, log, loop: server.polledLoop };
+    const modules = {
+      configuration,
+      log,
+      loop: server.polledLoop,
+      openEither: server.tls.forEither,
+    };
     const openSession = server.tls.forClient;
     this.listener = new Listener(this.host(others), { ...modules, openSession }, plainPorts);
     node.cron.add({ cron: () => this.dropIdleHandshakes() });

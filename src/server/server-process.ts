@@ -145,7 +145,13 @@ export class ServerProcess {
     const { configuration, log, polledLoop, tls } = this;
     const host = nodeClients(this.node, counts);
     const openSession = tls.forClient;
-    this.listener = new Listener(host, { configuration, log, loop: polledLoop, openSession });
+    this.listener = new Listener(host, {
+      configuration,
+      log,
+      loop: polledLoop,
+      openSession,
+      openEither: tls.forEither,
+    });
     return this.listener.open() ? this.listener : undefined;
   }
 

@@ -1,10 +1,10 @@
+import { watchIgnoredDirectives } from "../config/unsupported-settings.ts";
 import type { Listener } from "../io/net/listener.ts";
 import { startDaemon } from "../io/process/daemon.ts";
 import { OomScore } from "../io/process/oom-score.ts";
 import { keepAddressesForStacks } from "../io/wasm/start-engine.ts";
 import type { Client } from "../node/clients/client.ts";
 import { sections } from "../node/info/sections.ts";
-import { watchIgnoredDirectives } from "../node/unsupported-settings.ts";
 import { assembleNode } from "./assemble.ts";
 import { clusterTool } from "./cluster-tool.ts";
 import { logCrashes } from "./crash-log.ts";

@@ -8,13 +8,13 @@ import { Configuration } from "../config/configuration.ts";
 import type { ConfigEnvironment, Outcome } from "../config/directive.ts";
 import { type LoadFailure, loadFailureText } from "../config/errors.ts";
 import { loadConfiguration } from "../config/load.ts";
+import { startProblems } from "../config/unsupported-settings.ts";
 import { configEnvironment } from "../io/files/disk.ts";
 import { absolutePath, isInDeletedDirectory, workingDirectory } from "../io/files/path.ts";
 import { isDaemon, receiveInput, type StartInput } from "../io/process/daemon.ts";
 import { type LogSystem, loadLogSystem } from "../io/process/log-system.ts";
 import { logWriter } from "../io/process/process.ts";
 import { systemErrorText } from "../io/system-error.ts";
-import { startProblems } from "../node/unsupported-settings.ts";
 
 /** A loaded configuration with related results. */
 export interface StartConfiguration {

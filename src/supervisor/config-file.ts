@@ -1,6 +1,8 @@
 /** Reads and writes the configuration file of a node. Lines have one character per byte. */
+
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { attempt } from "../base/attempt.ts";
 import { toByteText } from "../base/bytes.ts";
 import { cleanText } from "../base/saved-text.ts";
 import { quote } from "../config/quoting.ts";
@@ -24,4 +26,9 @@ export function writeConfig(place: NodePlace, lines: readonly string[]): void {
 /** Writes a file completely or not at all, so that it is readable after a crash. */
 export function writeAtomically(path: string, text: string): void {
   runNow(replaceContent(toByteText(path), Buffer.from(text, "latin1"), ".tmp"));
+}
+
+/** Does the same, unless the file has this text. So it also succeeds on a full disk then. */
+export function writeIfChanged(path: string, text: string): void {
+  if (attempt(() => readFileSync(path, "latin1")) !== text) writeAtomically(path, text);
 }

@@ -28,13 +28,15 @@ export class BuiltInContext implements TlsContext {
     // The runtime takes such names for those of TLS 1.3, and would be left without a cipher for TLS 1.2.
     if (ciphers?.split(":").every((name) => name.startsWith("TLS_")))
       throw new Error(`Failed to configure ciphers: ${ciphers}: no cipher match`);
-    const identity = certFile && keyFile && { cert: readPem(certFile), key: readPem(keyFile) };
+    const identity = settings.identity
+      ? { cert: settings.identity.chain.join("\n"), key: settings.identity.key }
+      : certFile && keyFile && { cert: readPem(certFile), key: readPem(keyFile) };
     this.context = tls().createSecureContext({
       ...identity,
       ...(ciphers && { ciphers }),
       ...versionRange(settings),
       passphrase: Buffer.from(keyPassword, "latin1").toString(),
-      ca: authorities(settings),
+      ca: settings.authorities?.slice() ?? authorities(settings),
       honorCipherOrder: settings.preferServerCiphers === true,
       // Sessions are never resumed, because the library cannot keep those with and without certificates apart.
       secureOptions: SSL_OP_NO_TICKET,

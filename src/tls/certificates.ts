@@ -1,5 +1,15 @@
-/** Creates X.509 certificates (RFC 5280) with keys on the curve P-256, for `atoll up --tls`. The runtime can only read them. */
-import { createHash, generateKeyPairSync, randomBytes, sign, X509Certificate } from "node:crypto";
+/** Creates X.509 certificates (RFC 5280) with keys on the curve P-256. The runtime can only read them. */
+import {
+  createECDH,
+  createHash,
+  createPrivateKey,
+  createPublicKey,
+  generateKeyPairSync,
+  type KeyObject,
+  randomBytes,
+  sign,
+  X509Certificate,
+} from "node:crypto";
 import { ipBytes } from "../base/ip.ts";
 
 export interface Identity {
@@ -18,11 +28,17 @@ export interface CertificateRequest {
   /** Host names and IP addresses. */
   readonly hosts?: readonly string[];
   readonly uris?: readonly string[];
-  /** Counted from now. */
-  readonly validDays: number;
+  /** Counted from now. Without it, the certificate is valid whatever a clock says. */
+  readonly validDays?: number;
+  /** 32 secret bytes from which the key follows. Without them it is random. */
+  readonly seed?: Uint8Array;
 }
 
 const dayMs = 86_400_000;
+/** The time that means "no end" (RFC 5280, 4.1.2.5). */
+const neverMs = Date.UTC(9999, 11, 31, 23, 59, 59);
+/** A private key of P-256 is a positive number below this. */
+const curveOrder = 0xffffffff00000000ffffffffffffffffbce6faada7179e84f3b9cac2fc632551n;
 
 /** Tags of DER (X.690), and those that RFC 5280 gives to fields. */
 const tags = {
@@ -59,11 +75,12 @@ const objectIds = {
 };
 
 export function createIdentity(request: CertificateRequest): Identity {
-  const { publicKey, privateKey: key } = generateKeyPairSync("ec", {
-    namedCurve: "P-256",
-    publicKeyEncoding: { type: "spki", format: "der" },
-    privateKeyEncoding: { type: "pkcs8", format: "pem" },
-  });
+  const { seed, validDays } = request;
+  const privateKey = seed
+    ? keyOfSeed(seed)
+    : generateKeyPairSync("ec", { namedCurve: "P-256" }).privateKey;
+  const key = privateKey.export({ type: "pkcs8", format: "pem" }).toString();
+  const publicKey = createPublicKey(key).export({ type: "spki", format: "der" });
   const keyId = createHash("sha256").update(publicKey).digest().subarray(0, 20);
   const subject = { name: request.name, key, keyId };
   const issuer = request.issuer ?? subject;
@@ -74,8 +91,8 @@ export function createIdentity(request: CertificateRequest): Identity {
     der(tags.integer, [1], randomBytes(16)),
     algorithm,
     distinguishedName(issuer.name),
-    // It is valid since yesterday, because a client's clock may be behind.
-    sequence(time(Date.now() - dayMs), time(Date.now() + request.validDays * dayMs)),
+    // A machine without a battery starts in 1970.
+    sequence(time(0), time(validDays === undefined ? neverMs : Date.now() + validDays * dayMs)),
     distinguishedName(subject.name),
     publicKey,
     der(
@@ -89,6 +106,17 @@ export function createIdentity(request: CertificateRequest): Identity {
   );
   const signature = der(tags.bits, [0], sign("sha256", body, issuer.key));
   return { ...subject, cert: new X509Certificate(sequence(body, algorithm, signature)).toString() };
+}
+
+function keyOfSeed(seed: Uint8Array): KeyObject {
+  const number = (BigInt(`0x${Buffer.from(seed).toString("hex")}`) % (curveOrder - 1n)) + 1n;
+  const secret = Buffer.from(number.toString(16).padStart(64, "0"), "hex");
+  const pair = createECDH("prime256v1");
+  pair.setPrivateKey(secret);
+  const point = pair.getPublicKey();
+  const [x, y] = [point.toString("base64url", 1, 33), point.toString("base64url", 33)];
+  const key = { kty: "EC", crv: "P-256", d: secret.toString("base64url"), x, y };
+  return createPrivateKey({ key, format: "jwk" });
 }
 
 function usageExtensions({ usage, hosts = [], uris = [] }: CertificateRequest): Buffer[] {

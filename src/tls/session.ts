@@ -18,6 +18,9 @@ export interface TlsSettings {
   caFile?: string;
   /** A directory that `openssl rehash` has prepared. */
   caDirectory?: string;
+  /** Texts in the place of the files above. The chain begins with our certificate. */
+  identity?: { readonly chain: readonly string[]; readonly key: string };
+  authorities?: readonly string[];
   /** Also trust the authorities of the system. */
   systemAuthorities?: boolean;
   /** In ascending order. Default: 1.2 and 1.3. */
@@ -99,3 +102,6 @@ export interface TlsSessionEvents {
 
 /** Opens the session of one connection. */
 export type OpenSession = (events: TlsSessionEvents) => TlsSession;
+
+/** The first byte of each connection with TLS. No command begins with it. */
+export const TLS_FIRST_BYTE = 0x16;

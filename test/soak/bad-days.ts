@@ -1,13 +1,16 @@
 /** npm run bad-days: the soak of `test/servers/site/bad-days.ts`. */
-import { resolve } from "node:path";
+
+import { readFileSync } from "node:fs";
+import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { soakSite } from "../servers/site/bad-days.ts";
 import { type FaultName, faultNames } from "../servers/site/faults.ts";
-import { replaceAndRestart, underLoad } from "../servers/site/scenarios.ts";
+import { changeSecret, replaceAndRestart, underLoad } from "../servers/site/scenarios.ts";
 import { useExecutable } from "../support/cluster/cluster.ts";
 import { soakSeed } from "../support/seed.ts";
+import { until } from "../support/server.ts";
 import { TestSite, type TestSiteOptions } from "../support/site.ts";
-import { missingWeather } from "../support/weather.ts";
+import { Machine, missingWeather } from "../support/weather.ts";
 
 const usage = `npm run bad-days -- [options]
   --faults N           so many faults (default 200)
@@ -17,7 +20,8 @@ const usage = `npm run bad-days -- [options]
   --wait S             a site that needs longer to serve, or to be healthy, has failed (default 60)
   --only A,B           only these faults: ${faultNames.join(", ")}
   --keep-going         after a breach, continue with a new site
-  --upgrade-from FILE  no faults: found a site with this executable, and upgrade it under load
+  --upgrade-from FILE  no faults: found a site with this executable, and under load upgrade it and change its secret
+  --in-1970            with that: one box has this year
 ATOLL_BINARY names the executable to test. Without it, one is built.`;
 
 function fail(text: string): never {
@@ -27,10 +31,26 @@ function fail(text: string): never {
 
 async function upgrade(options: TestSiteOptions): Promise<void> {
   await using site = await TestSite.create(options);
+  const isEarly = values["in-1970"];
+  if (isEarly) new Machine(site, site.box(1)).setClockError(60_000 - Date.now());
   await site.found();
   const next = await useExecutable();
-  const count = await underLoad(site, 0, (writes) => replaceAndRestart(site, next, writes));
-  console.log(`upgraded box by box; all ${count} confirmed writes are there`);
+  const count = await underLoad(site, 0, async (writes) => {
+    await replaceAndRestart(site, next, writes, isEarly);
+    const isEncrypted = async () => /Encryption +on/.test((await site.box(0).run("status")).text);
+    await until(isEncrypted, site.waitMs, () => `encryption\n${site.history}`);
+    await changeSecret(site, writes);
+  });
+  const logs = site.members
+    .map(({ box, port }) => readFileSync(join(box.directory, `${port}/atoll.log`), "utf8"))
+    .join("");
+  const [won, planned] = [/election won/g, /Manual failover user request accepted/g].map(
+    (line) => logs.match(line)?.length ?? 0,
+  );
+  if (won > planned) throw new Error(`an unplanned failover\n${site.history}`);
+  console.log(
+    `upgraded, encrypted, and with a new secret; all ${count} confirmed writes are there, and all ${won} failovers were planned`,
+  );
 }
 
 const { values } = parseArgs({
@@ -43,6 +63,7 @@ const { values } = parseArgs({
     only: { type: "string", default: faultNames.join() },
     "keep-going": { type: "boolean", default: false },
     "upgrade-from": { type: "string" },
+    "in-1970": { type: "boolean", default: false },
     help: { type: "boolean" },
   },
 });

@@ -39,7 +39,7 @@ export class TestNetwork {
   private readonly hindered = new Set<number>();
 
   private constructor(
-    private readonly bridge: string,
+    readonly bridge: string,
     /** Returns the address of the node with this index at the start. There are `NODES_MAX` of them. */
     readonly address: (index: number) => string,
     private readonly addresses: string[],

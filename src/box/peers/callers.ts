@@ -70,8 +70,8 @@ export class Callers {
 
   private accept(socket: Socket<Caller | undefined>): void {
     if (isDisconnected(socket)) return;
-    const { secrets, times } = this.settings;
-    const channel = new Channel("listening", secrets, {
+    const { times } = this.settings;
+    const channel = new Channel("listening", this.settings, {
       write: (bytes) => {
         caller.unsent.send(socket, bytes);
         if (caller.unsent.bytes > 2 * boxReportBytesMax) this.drop(caller);

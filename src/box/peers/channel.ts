@@ -2,15 +2,18 @@
  * One end of a link between boxes, without its socket. Each sealed record is a report in MessagePack: the connecting side
  * sends its own, and the listening side answers with its own.
  */
+
 import { decode, encode } from "@msgpack/msgpack";
 import { attempt } from "../../base/attempt.ts";
+import { tlsWriteBytesMax } from "../../base/limits.ts";
 import { checkMessagePack } from "../../base/message-pack.ts";
 import type { BoxReport } from "../../keeper/report.ts";
 import { type Role, SealedLink, type SealFault } from "../../secret/sealed.ts";
-import { includesSecret, type Secrets } from "../../secret/secret.ts";
+import { includesSecret } from "../../secret/secret.ts";
+import type { TlsSession } from "../../tls/session.ts";
 import { boxReportBytesMax } from "./limits.ts";
 import { reportSchema } from "./schema.ts";
-import { type Silence, silences } from "./settings.ts";
+import { type LinkSettings, type Silence, silences } from "./settings.ts";
 
 export interface ChannelOwner {
   write(bytes: Uint8Array): void;
@@ -30,24 +33,31 @@ const faultSilences: Readonly<Record<SealFault, Silence>> = {
 
 export class Channel {
   private readonly seal: SealedLink;
+  private session: TlsSession | undefined;
   private isEnded = false;
   /** An idle site repeats its reports. To encode and check them again would be most of a box's work. */
   private sent: { readonly text: string; readonly bytes: Uint8Array } | undefined;
   private received: { readonly bytes: Buffer; readonly report: BoxReport | undefined } | undefined;
 
   constructor(
-    role: Role,
-    private readonly secrets: () => Secrets,
+    private readonly role: Role,
+    private readonly settings: Pick<LinkSettings, "secrets" | "tls" | "needsTls">,
     private readonly owner: ChannelOwner,
   ) {
     const recordBytesMax = boxReportBytesMax;
-    this.seal = new SealedLink({ role, secrets: secrets(), purpose: "box", recordBytesMax });
+    this.seal = new SealedLink({
+      role,
+      secrets: settings.secrets(),
+      purpose: "box",
+      recordBytesMax,
+      offersTls: true,
+    });
     if (role === "connecting") owner.write(this.seal.hello);
   }
 
   get hasRemovedSecret(): boolean {
     const { secret } = this.seal;
-    return secret !== undefined && !includesSecret(this.secrets(), secret);
+    return secret !== undefined && !includesSecret(this.settings.secrets(), secret);
   }
 
   send(report: BoxReport): void {
@@ -55,10 +65,42 @@ export class Channel {
     if (text !== this.sent?.text) {
       this.sent = { text, bytes: encode(report, { ignoreUndefined: true }) };
     }
-    this.owner.write(this.seal.seal(this.sent.bytes));
+    const record = this.seal.seal(this.sent.bytes);
+    if (this.isRefused) this.owner.onFault(silences.noTls);
+    else if (this.session === undefined) this.owner.write(record);
+    else
+      for (let at = 0; at < record.length; at += tlsWriteBytesMax)
+        this.session.send(record, at, Math.min(tlsWriteBytesMax, record.length - at));
+  }
+
+  private get isRefused(): boolean {
+    return !this.seal.usesTls && this.settings.needsTls?.() === true;
   }
 
   receive(chunk: Uint8Array): void {
+    if (this.session === undefined) this.unseal(chunk);
+    else if (!this.isEnded) this.session.receive(chunk);
+  }
+
+  private onSecretProven(): void {
+    const { owner, settings, role } = this;
+    if (this.isRefused) owner.onFault(silences.noTls);
+    else if (!this.seal.usesTls) owner.onProven();
+    else {
+      this.session = settings.tls.toPeer(role === "listening" ? "server" : "client")({
+        onEstablished: () => this.isEnded || owner.onProven(),
+        onPlaintext: (bytes) => this.unseal(bytes),
+        onCiphertext: (bytes, length) =>
+          this.isEnded || owner.write(Buffer.copyBytesFrom(bytes, 0, length)),
+        onSessionDrain: () => undefined,
+        onSessionEnd: (fault) =>
+          this.isEnded || owner.onFault(fault ? silences.altered : silences.mute),
+      });
+      this.session.begin();
+    }
+  }
+
+  private unseal(chunk: Uint8Array): void {
     if (this.isEnded) return;
     const { seal, owner } = this;
     const wasProven = seal.secret !== undefined;
@@ -66,7 +108,7 @@ export class Channel {
     if (reply !== undefined) owner.write(reply);
     // The other box may have the new secret as well. The next handshake shows that.
     if (this.hasRemovedSecret) owner.onFault(silences.mute);
-    else if (!wasProven && seal.secret !== undefined) owner.onProven();
+    else if (!wasProven && seal.secret !== undefined) this.onSecretProven();
     for (const record of records) {
       if (this.isEnded) return;
       if (!this.received?.bytes.equals(record)) {
@@ -81,7 +123,9 @@ export class Channel {
 
   /** No more events follow, also for the rest of the current chunk. */
   end(): void {
+    if (this.isEnded) return;
     this.isEnded = true;
+    this.session?.close(() => undefined);
   }
 }
 

@@ -10,8 +10,8 @@ export const boxCallersMax = 1024;
 /** Addresses of one name that are dialled. */
 export const boxAddressesMax = 8;
 export const boxLinkTimes = {
-  /** From the dial to the proof. The system needs three seconds to find that a neighbour is switched off. */
-  proofMs: 4000,
+  /** From the dial to the end of the handshakes, four round trips. The system needs three seconds to find that a neighbour is switched off. */
+  proofMs: 5000,
   /** The head start of one address of a name before the next. */
   headStartMs: 100,
   /** For the answer to a call. The first call to a contact spends up to `firstWaitMs` of it on the dial. */

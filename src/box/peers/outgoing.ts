@@ -23,17 +23,18 @@ export class OutgoingLink {
   constructor(
     readonly ip: string,
     port: number,
-    { bind, secrets, times }: LinkSettings,
+    settings: LinkSettings,
     onProven: () => void,
   ) {
     const { socket } = this;
+    const { bind, times } = settings;
     const startMs = performance.now();
     const localAddress = bind?.includes(":") === ip.includes(":") ? bind : undefined;
     this.proofTimer = setTimeout(() => this.close(), times.proofMs);
     socket.on("connect", () => {
       this.ownIp = plainIp(socket.localAddress ?? "");
       socket.setNoDelay(true);
-      this.channel = new Channel("connecting", secrets, {
+      this.channel = new Channel("connecting", settings, {
         write: (bytes) => socket.write(bytes),
         onProven: () => {
           clearTimeout(this.proofTimer);

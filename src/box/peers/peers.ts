@@ -5,6 +5,7 @@
 
 import { addressesOf } from "../../io/net/addresses.ts";
 import type { Answer, BoxReport } from "../../keeper/report.ts";
+import { SecretTls } from "../../secret/secret-tls.ts";
 import { plainIp } from "./addresses.ts";
 import { Callers } from "./callers.ts";
 import { Contact } from "./contact.ts";
@@ -12,7 +13,8 @@ import { boxLinkTimes } from "./limits.ts";
 import { type LinkSettings, silences } from "./settings.ts";
 
 type ForTests = "resolve" | "times";
-export type PeersOptions = Omit<LinkSettings, ForTests> & Partial<Pick<LinkSettings, ForTests>>;
+export type PeersOptions = Omit<LinkSettings, ForTests | "tls"> &
+  Partial<Pick<LinkSettings, ForTests>>;
 
 const allAddresses: readonly string[] = ["*", "0.0.0.0", "::"];
 
@@ -27,6 +29,7 @@ export class Peers {
     const peers = new Peers({
       resolve: addressesOf,
       times: boxLinkTimes,
+      tls: new SecretTls(() => ({ secrets: options.secrets() })),
       ...options,
       bind: allAddresses.includes(bind) ? undefined : bind,
     });

@@ -8,7 +8,9 @@ import { toByteText } from "../../base/bytes.ts";
 import { SLOT_COUNT } from "../../base/hash-slot.ts";
 import { PORT_MAX } from "../../base/ip.ts";
 import { printableUnicode } from "../../base/printable.ts";
+import { sharedTextBytesMax } from "../../keeper/limits.ts";
 import type { AbsentNode, BoxReport, NodeReport } from "../../keeper/report.ts";
+import type { SharedReport, SharedText, TextVersion } from "../../keeper/shared-state.ts";
 import type { Member, Seat, Shape, Site } from "../../keeper/site.ts";
 import { healthLevels } from "../../resp/keeper-info.ts";
 import { refusals, type SiteFacts } from "../../resp/site-terms.ts";
@@ -61,16 +63,38 @@ export const siteSchema: z.ZodMiniType<Site> = fields<Site>({
   id: word,
   shape,
   databases: z.optional(count),
+  isEncrypted: z.optional(flag),
+  sharesUsers: z.optional(flag),
   seats: listOf(fields<Seat>({ name: word, isWitness: flag })),
   members: listOf(member),
   wasWhole: flag,
   abandoned: listOf(word),
 });
 
+const version = fields<TextVersion>({ number: count, runId: word });
+const content = { text: z.string().check(z.maxLength(sharedTextBytesMax)), editIds: listOf(word) };
+export const sharedSchema: z.ZodMiniType<SharedText> = fields<SharedText>({
+  promised: version,
+  version,
+  ...content,
+});
+const sharedReport = fields<SharedReport>({
+  promised: version,
+  version,
+  content: z.optional(z.object(content)),
+  isUnsaved: z.optional(flag),
+  ownUsers: z.optional(listOf(z.string())),
+  ticket: z.optional(count),
+  isProposing: z.optional(flag),
+});
+
 const siteFacts = fields<SiteFacts>({
   hasVote: flag,
   voterCount: count,
   currentIds: listOf(word),
+  hasTls: z.optional(flag),
+  configVersion: z.optional(word),
+  oddSettings: z.optional(listOf(word)),
   replicasMin: z.optional(count),
   refusal: z.catch(z.optional(z.enum(refusals)), undefined),
 });
@@ -117,6 +141,7 @@ export const reportSchema: z.ZodMiniType<BoxReport> = fields<BoxReport>({
   databases: z.optional(count),
   proposal: z.optional(word),
   site: z.optional(siteSchema),
+  shared: z.optional(sharedReport),
   nodes: listOf(node),
   absent: listOf(absentNode),
   freeBytes: bytes,

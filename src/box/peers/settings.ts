@@ -3,6 +3,7 @@
 import type { BoxReport } from "../../keeper/report.ts";
 import { faultTexts } from "../../secret/sealed.ts";
 import type { Secrets } from "../../secret/secret.ts";
+import type { SecretTls } from "../../secret/secret-tls.ts";
 import type { boxLinkTimes } from "./limits.ts";
 
 export interface LinkSettings {
@@ -11,6 +12,9 @@ export interface LinkSettings {
   /** The address to listen on and to dial from. Without it, all addresses. */
   readonly bind?: string | undefined;
   readonly secrets: () => Secrets;
+  readonly tls: SecretTls;
+  /** Returns true if a box of a release without TLS must be refused. */
+  readonly needsTls?: () => boolean;
   /** Answers the call of a box at `ip`, which has dialled `ownIp`. */
   readonly onCall: (report: BoxReport, ip: string, ownIp: string) => BoxReport;
   /** A link has come up, so the next round should begin early. */
@@ -24,6 +28,7 @@ export interface LinkSettings {
 export const silences = {
   otherSecret: faultTexts["wrong-secret"],
   unreadable: "sends a report that this version of Atoll cannot read",
+  noTls: "has a release without TLS, and this site is encrypted",
   altered: faultTexts.altered,
   stranger: "is not an Atoll box",
   refused: "refuses the connection",

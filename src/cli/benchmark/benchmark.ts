@@ -26,6 +26,7 @@ export async function benchmark(words: readonly string[], program: string): Prom
     writeText(1, `${options}\nSee '${program} --help'.\n`);
     return 1;
   }
+  Object.assign(options, options.tls.loginInsteadOf(options.user, options.password));
   if (options.warning !== undefined) writeText(2, options.warning);
   if (!checkTests(options)) return 1;
   for (const name of options.ignored) {

@@ -20,6 +20,8 @@ export async function cli(words: readonly string[], program = "redis-cli"): Prom
   try {
     const texts = { help: usage(program), version: `redis-cli ${redisVersion}\n` };
     const options = parseOptions(byteArguments(words), output, texts, program === "atoll cluster");
+    if (!options.askPassword)
+      Object.assign(options, options.tls.loginInsteadOf(options.user, options.password));
     const password = clientVariable("AUTH");
     if (password !== undefined) options.password ??= toByteText(password);
     if (options.askPassword) {

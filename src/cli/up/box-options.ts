@@ -16,7 +16,7 @@ import {
 const FIRST_PORT_MAX = PORT_MAX - busPortIncrement;
 
 const REFUSED = {
-  tls: "the secret proves who a box is, but nothing is encrypted; use a private network or a VPN",
+  tls: "a site has TLS by itself, and --require-tls refuses clients without it",
   sentinel: "boxes form a cluster; for a single primary, use --shards 1",
   nodes: "each box runs as many nodes as --shards and --replicas need",
   host: "--bind chooses the address of a box",
@@ -44,6 +44,7 @@ export function boxOptionsOf(values: OptionValues, serverArguments: readonly str
     isWitness: values.witness ?? false,
     shape: { shards, replicas },
     secretFile,
+    requiresTls: values["require-tls"],
     bind: bind && (normalIp(bind) ?? bind),
     plainPort: plainPort || undefined,
     serverArguments,

@@ -7,6 +7,7 @@ import { endedText, readBoxFile, startCommand } from "../../box/folder.ts";
 import { NodeLink } from "../../box/look.ts";
 import { leftNodes } from "../../box/nodes.ts";
 import { healthLines, isWell, summaryOf } from "../../box/output.ts";
+import { findDirective } from "../../config/directives.ts";
 import type { BoxLine } from "../../keeper/effects.ts";
 import { countOf } from "../../keeper/ranges.ts";
 import { type AbsentNode, type NodeReport, reportOf } from "../../keeper/report.ts";
@@ -28,7 +29,17 @@ const ABSENCES: Readonly<Record<AbsentNode["reason"], string>> = {
 export async function boxStatus(directory: string, isStrict: boolean): Promise<number> {
   const reply = await askBox(directory);
   if (!("state" in reply)) return statusWithoutBox(directory, reply);
-  const { boxes, outlook, health, phase, pid, version, advice, dashboard } = reply.state;
+  const {
+    boxes,
+    outlook,
+    health,
+    phase,
+    pid,
+    version,
+    advice,
+    dashboard,
+    protection = [],
+  } = reply.state;
   const isRunning = phase === "running";
   const last = isRunning ? summaryOf(outlook, boxes) : `this box is ${phase}`;
   const release = boxes.find(({ isOwn }) => isOwn)?.release ?? version;
@@ -36,7 +47,7 @@ export async function boxStatus(directory: string, isStrict: boolean): Promise<n
   // The command that ends an outage may need it.
   const password = health?.level === "down" && verdict.length > 0 ? advice.slice(0, 1) : [];
   const lines = boxLines(boxes, `process ${pid}, Atoll ${release}`);
-  print([...lines, ...dashboard, ...password, ...verdict, last]);
+  print([...lines, ...dashboard, ...protection, ...password, ...verdict, last]);
   // A box of release 0.1.0 gives no verdict.
   const isGood = isStrict ? health?.level === "healthy" : health?.level !== "down";
   return isRunning && outlook.state !== "forming" && isWell(boxes) && isGood ? 0 : 1;
@@ -87,7 +98,16 @@ function nodeText(
         ? `primary, ${countOf(slots)} slots ${ranges}`
         : "no role yet";
   const notes = [node.isMoving ? "slots are moving" : [], node.isOk ? [] : "cluster down"].flat();
-  return [role, megabytes(node.usedBytes), ...notes].join(" | ");
+  return [role, megabytes(node.usedBytes), ...notes, ...oddNotes(node)].join(" | ");
+}
+
+function oddNotes({ site }: NodeReport): string[] {
+  const groups = Map.groupBy(site?.oddSettings ?? [], (name) =>
+    findDirective(name)?.directive.flags.immutable
+      ? "needs atoll restart for"
+      : "differs from the site in",
+  );
+  return [...groups].map(([what, names]) => `${what} ${names.join(", ")}`);
 }
 
 /** Shows what the files and the nodes that still run can tell. */

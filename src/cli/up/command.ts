@@ -1,4 +1,4 @@
-/** Reads the arguments of the commands that act on a directory of `atoll up`: status, down, restart and leave. */
+/** Reads the arguments of the commands that act on a directory of `atoll up`: status, down, restart, leave and config. */
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import type { ParseArgsOptionsConfig } from "node:util";
@@ -16,8 +16,9 @@ export function readCommand<const Options extends ParseArgsOptionsConfig>(
   argv: readonly string[],
   help: string,
   options: Options,
+  positionals?: string[],
 ) {
-  const values = readOptions(name, argv, { ...options, ...COMMON });
+  const values = readOptions(name, argv, { ...options, ...COMMON }, [], positionals);
   if (isBad(values)) return reportError(name, errorText(values));
   const common: { readonly dir?: string; readonly help?: boolean } = values;
   if (common.help) {

@@ -26,6 +26,7 @@ export const OPTIONS = {
   join: { type: "string", multiple: true },
   "secret-file": { type: "string" },
   bind: { type: "string" },
+  "require-tls": { type: "boolean" },
   witness: { type: "boolean" },
 } as const;
 

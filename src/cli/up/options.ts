@@ -95,6 +95,7 @@ box that comes later.
   --join A,B,C         names or addresses of the boxes; A:P if the --port of a box differs from ours
   --secret-file FILE   the same file on each box; atoll secret > FILE creates one
   --bind ADDRESS       use only this address of the machine (default: all)
+  --require-tls        refuse clients of other machines that connect without TLS
   --witness            this box holds no data and only votes, as the third beside two others
   --shards N           number of primaries (default: one for each box)
   --replicas N         replicas of each primary, each on another box (default as above)
@@ -145,7 +146,9 @@ export function parseUpArguments(argv: readonly string[]): UpArguments {
 
 function localOptionsOf(values: OptionValues, serverArguments: readonly string[]): UpArguments {
   const { sentinel } = values;
-  const forBox = (["secret-file", "bind", "witness"] as const).find((name) => name in values);
+  const forBox = (["secret-file", "bind", "witness", "require-tls"] as const).find(
+    (name) => name in values,
+  );
   if (forBox !== undefined) {
     const hint = forBox === "bind" ? "; on a single machine, --host sets the address" : "";
     return failure(`--${forBox} needs --join with the list of the boxes${hint}`);

@@ -4,13 +4,11 @@ import { join } from "node:path";
 import { TlsOptions } from "../../remote/tls-options.ts";
 import { createIdentity } from "../../tls/certificates.ts";
 
-const validDays = 3650;
-
 /** Throws the file system's errors. */
 export function writeCertificates(directory: string, host: string): void {
-  const ca = createIdentity({ name: "atoll up authority", usage: "authority", validDays });
+  const ca = createIdentity({ name: "atoll up authority", usage: "authority" });
   const hosts = [host, "localhost"];
-  const signed = { issuer: ca, validDays };
+  const signed = { issuer: ca };
   const node = createIdentity({
     ...signed,
     name: "atoll node",

@@ -1,7 +1,7 @@
 import { equal } from "../../base/bytes.ts";
 import { decodeMessage } from "./decode.ts";
 import { frameBytes } from "./framer.ts";
-import { HEADER_BYTES, Header, PUBLISH_HEADER_BYTES } from "./layout.ts";
+import { HEADER_BYTES, Header, PUBLISH_HEADER_BYTES, SIGNATURE } from "./layout.ts";
 import { type BusMessage, isPublish, type MessageHeader, type PublishBody } from "./message.ts";
 import { itemBytes, PublicationRun } from "./publications.ts";
 
@@ -10,6 +10,8 @@ const run = new PublicationRun();
 
 /** Decodes the frames of one link. Published messages whose header is that of the one before are joined to runs. */
 export class LinkDecoder {
+  /** A frame may be a row of items with the header of the last published message. None is long enough to begin like the signature. */
+  takesBareItems = false;
   /** The header of the last published message, and its bytes after the length. */
   private known:
     | { header: MessageHeader; type: PublishBody["type"]; bytes: Uint8Array }
@@ -19,6 +21,11 @@ export class LinkDecoder {
   decode(frames: readonly Uint8Array[], onSkipped: (reason: string) => void): BusMessage[] {
     const messages: BusMessage[] = [];
     for (const frame of frames) {
+      if (this.takesBareItems && frame[0] !== SIGNATURE.charCodeAt(0)) {
+        if (!this.addItems(frame))
+          onSkipped("published messages without a header, or with wrong lengths");
+        continue;
+      }
       if (this.hasKnownHeader(frame)) {
         run.appendPart(frame, HEADER_BYTES, frame.length);
         run.count++;
@@ -34,6 +41,16 @@ export class LinkDecoder {
     }
     this.endRun(messages);
     return messages;
+  }
+
+  private addItems(items: Uint8Array): boolean {
+    let at = 0;
+    let count = 0;
+    for (; at + PUBLISH_HEADER_BYTES <= items.length; at += itemBytes(items, at)) count++;
+    if (this.known === undefined || at !== items.length) return false;
+    run.append(items);
+    run.count += count;
+    return true;
   }
 
   private remember(message: BusMessage, frame: Uint8Array): void {

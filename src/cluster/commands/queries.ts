@@ -439,11 +439,12 @@ export class ClusterQueries {
   }
 
   private shardNode(node: ClusterNode, origin: Origin): ShardNode {
-    const { tls } = this.context.options;
+    const { tls, hasEitherPorts } = this.context.options;
     const plainPort = tls ? node.plainPort : node.port;
     const fields: [string, string | number][] = [["id", node.id]];
     if (plainPort !== 0) fields.push(["port", this.portFor(node, true, origin)]);
-    if (tls && node.port !== 0) fields.push(["tls-port", this.portFor(node, false, origin)]);
+    if ((tls || hasEitherPorts) && node.port !== 0)
+      fields.push(["tls-port", this.portFor(node, !tls, origin)]);
     fields.push(
       ["ip", shownIp(node, origin)],
       ["endpoint", this.preferredName(node, origin) ?? ""],

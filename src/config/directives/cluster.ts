@@ -30,6 +30,10 @@ export const clusterDirectives = {
   "cluster-bus-accept-open": yesOrNo(false),
   "cluster-bus-site": optionalText({ immutable: true }),
   "cluster-secret-users": yesOrNo(false),
+  "cluster-secret-tls": enumeration("no", ["no", "accept", "yes"]),
+  "cluster-require-tls": yesOrNo(false),
+  "cluster-tls-names": optionalText(),
+  "cluster-shared-users": yesOrNo(false),
   "cluster-replica-validity-factor": integer(10, natural, "count", {
     alias: "cluster-slave-validity-factor",
   }),

@@ -5,8 +5,8 @@ import {
   dashboardSessionMsMax,
   dashboardSessionsMax,
 } from "../../base/limits.ts";
+import { tokenNames } from "../../config/unsupported-settings.ts";
 import type { BareNode } from "../../node/bare-node.ts";
-import { tokenNames } from "../../node/unsupported-settings.ts";
 import { admitsAnyone, isProtected, logWrongPassword, passwordCheck } from "../access.ts";
 import { attemptsOf, networkOf, tooManyAttemptsText } from "../attempts.ts";
 import type { Source } from "./source.ts";

@@ -4,6 +4,7 @@ import { busMessageBytesMax } from "../../cluster/bus/framer.ts";
 import { sealHandshakeMsMax, unprovenLinksMax } from "../../secret/limits.ts";
 import { faultTexts, type Role, SealedLink, type SealFault } from "../../secret/sealed.ts";
 import { includesSecret, type Secrets } from "../../secret/secret.ts";
+import type { SecretTls } from "../../secret/secret-tls.ts";
 import { linkToClose, RefusalLog } from "../../secret/strangers.ts";
 import type { BusLink } from "./bus-link.ts";
 
@@ -12,9 +13,12 @@ export interface BusRules {
   readonly secrets: Secrets;
   readonly site: string;
   readonly acceptsOpen: boolean;
+  /** Undefined: sealed links are not encrypted. */
+  readonly tls?: SecretTls | undefined;
+  readonly needsTls?: boolean;
 }
 
-export type Refusal = SealFault | "no-answer" | "no-own-secret";
+export type Refusal = SealFault | "no-answer" | "no-own-secret" | "no-tls";
 
 const sameFile = "All nodes need the same cluster-bus-secret-file";
 const refusalTexts: Readonly<Record<Refusal, string>> = {
@@ -23,6 +27,7 @@ const refusalTexts: Readonly<Record<Refusal, string>> = {
   "no-own-secret": "asks for a secret, but this node has no cluster-bus-secret-file",
   "wrong-secret": `${faultTexts["wrong-secret"]}. ${sameFile}`,
   "other-site": `${faultTexts["other-site"]}: its cluster-bus-site differs`,
+  "no-tls": "does not encrypt its links. It needs cluster-secret-tls, and a release that has it",
   altered: faultTexts.altered,
 };
 
@@ -49,14 +54,22 @@ export class BusGuard {
   }
 
   newSeal(role: Role): SealedLink {
-    const { secrets, site } = this.rules;
+    const { secrets, site, tls } = this.rules;
     const recordBytesMax = busMessageBytesMax;
-    return new SealedLink({ role, secrets, site, purpose: "bus", recordBytesMax });
+    return new SealedLink({
+      role,
+      secrets,
+      site,
+      purpose: "bus",
+      recordBytesMax,
+      offersTls: tls !== undefined,
+    });
   }
 
   /** Returns false for a ready link that the rules no longer allow. */
   allows({ seal }: BusLink): boolean {
-    const { secrets, acceptsOpen } = this.rules;
+    const { secrets, acceptsOpen, needsTls } = this.rules;
+    if (needsTls && !seal?.usesTls) return false;
     if (seal?.secret === undefined) return acceptsOpen || !this.hasSecret;
     return includesSecret(secrets, seal.secret);
   }

@@ -1,10 +1,14 @@
+import { equal } from "../../base/bytes.ts";
 import { SendQueue } from "../../base/send-queue.ts";
 import { BusFramer, frameBytes } from "../../cluster/bus/framer.ts";
+import { HEADER_BYTES, Header } from "../../cluster/bus/layout.ts";
 import { LinkDecoder } from "../../cluster/bus/link-decoder.ts";
 import type { LinkId } from "../../cluster/effects.ts";
 import { sealedCopyBytesMax } from "../../secret/limits.ts";
 import { SEAL_BYTES, type SealedLink } from "../../secret/sealed.ts";
-import type { Channel } from "../../tls/runtime-socket.ts";
+import { type Channel, channelOf } from "../../tls/runtime-socket.ts";
+import type { OpenSession } from "../../tls/session.ts";
+import { TlsStream, type TlsStreamEvents } from "../../tls/stream.ts";
 
 /** Short records are made here, and sent together. */
 const records = new Uint8Array(8 * sealedCopyBytesMax);
@@ -18,6 +22,10 @@ export class BusLink {
   readonly unsent = new SendQueue();
   /** Undefined on an open link. */
   seal: SealedLink | undefined;
+  /** Set if the records of the seal pass inside TLS. */
+  tls: TlsStream | undefined;
+  /** On such a link: the header of the last published message, after its length. */
+  private publishHeader: Uint8Array | undefined;
   /** True once messages may pass: the link is connected, and the other end has proved the secret if it must. */
   isReady = false;
   /** True if the other end did not answer a hello, so that this link is an open one. */
@@ -38,13 +46,40 @@ export class BusLink {
     return this.early.bytes + this.unsent.bytes;
   }
 
-  /** Sends whole messages. Unless they are `isLent`, their bytes must not change afterwards. */
-  send(bytes: Uint8Array, isLent = false): void {
+  startTls(open: OpenSession, events: Omit<TlsStreamEvents, "onDrain">): void {
+    const tls: TlsStream = new TlsStream(open, this.socket as Channel, {
+      ...events,
+      onDrain: () => this.unsent.flush(tls),
+    });
+    this.tls = tls;
+    this.socket = channelOf(tls);
+    this.decoder.takesBareItems = true;
+    tls.begin();
+  }
+
+  /** Sends whole messages. Unless they are `isLent`, their bytes must not change afterwards. Published ones have `items`. */
+  send(bytes: Uint8Array, isLent = false, items?: Uint8Array): void {
     const { seal, socket, unsent } = this;
     if (!this.isReady) this.early.send(undefined, isLent ? bytes.slice() : bytes);
+    else if (seal && this.tls && items) this.sendRun(seal, bytes, isLent, items);
     else if (seal !== undefined) this.sendSealed(seal, bytes, isLent);
     else if (isLent) unsent.sendCopy(socket, bytes, 0, bytes.length);
     else this.write(bytes);
+  }
+
+  /** Leaves out a header that the other end has just got: to sign and encrypt it would be most of the work. */
+  private sendRun(seal: SealedLink, bytes: Uint8Array, isLent: boolean, items: Uint8Array): void {
+    const header = bytes.subarray(Header.version.offset, HEADER_BYTES);
+    let rest = items;
+    if (!isLent || this.publishHeader === undefined || !equal(this.publishHeader, header)) {
+      this.publishHeader ??= new Uint8Array(header.length);
+      this.publishHeader.set(header);
+      this.sendSealed(seal, bytes.subarray(0, frameBytes(bytes, 0)), isLent);
+      rest = items.subarray(frameBytes(bytes, 0) - HEADER_BYTES);
+    }
+    if (rest.length + SEAL_BYTES > records.length) this.write(seal.seal(rest));
+    else if (rest.length > 0)
+      this.unsent.sendCopy(this.socket, records, 0, seal.sealInto(rest, records, 0));
   }
 
   /** Each message is one record. */
@@ -79,7 +114,8 @@ export class BusLink {
   }
 
   flush(): void {
-    if (this.socket !== undefined) this.unsent.flush(this.socket);
+    if (this.tls !== undefined) this.tls.onTransportDrain();
+    else if (this.socket !== undefined) this.unsent.flush(this.socket);
   }
 
   drop(): void {

@@ -37,7 +37,7 @@ export class TcpClusterBus implements ClusterBus {
       return new BusLink(this.nextInbound--);
     },
     onConnected: (link) => this.onConnected(link),
-    onData: (link, chunk) => this.onData(link, chunk),
+    onData: (link, chunk) => (link.tls ? link.tls.receive(chunk) : this.onData(link, chunk)),
     onLost: (link, reason) => {
       if (link === undefined) this.openedCount++;
       else if (!link.closed) this.onLost(link, reason);
@@ -47,7 +47,7 @@ export class TcpClusterBus implements ClusterBus {
   constructor(
     private readonly loop: Pick<EventLoop, "soon">,
     private readonly tls?: ServerTls,
-    polledLoop?: PolledLoop,
+    private readonly polledLoop?: PolledLoop,
     private readonly sourceAddress = (): string => "",
     private readonly guard = new BusGuard(
       () => undefined,
@@ -144,7 +144,8 @@ export class TcpClusterBus implements ClusterBus {
     for (const { link, message } of queue) {
       if (link.closed) continue;
       const encoded = this.encode(message);
-      link.send(encoded, encoded.length <= spaceBytes);
+      const { body } = message;
+      link.send(encoded, encoded.length <= spaceBytes, isPublish(body) ? body.items : undefined);
       const bytes = link.unsentBytes;
       if (limit === 0 || bytes <= limit) continue;
       // Called later, because the effects of another event may be running now.
@@ -196,10 +197,11 @@ export class TcpClusterBus implements ClusterBus {
       this.onEnded(link, "no proof of the secret in time");
   }
 
-  linkCounts(): { sealed: number; open: number; refused: number } {
+  linkCounts(): { sealed: number; encrypted: number; open: number; refused: number } {
     const ready = [...this.links.values()].filter(({ isReady }) => isReady);
     const sealed = ready.filter(({ seal }) => seal !== undefined).length;
-    return { sealed, open: ready.length - sealed, refused: this.guard.refusedCount };
+    const encrypted = ready.filter(({ tls }) => tls !== undefined).length;
+    return { sealed, encrypted, open: ready.length - sealed, refused: this.guard.refusedCount };
   }
 
   private onConnected(link: BusLink): void {
@@ -237,12 +239,36 @@ export class TcpClusterBus implements ClusterBus {
     const { reply, records, fault } = link.seal.receive(chunk);
     if (reply !== undefined) link.write(reply);
     if (!link.isReady && !link.closed && link.seal.secret !== undefined) {
-      if (this.guard.allows(link)) this.admit(link);
-      else this.onEnded(link, rulesChanged);
+      if (link.seal.usesTls) this.startTls(link);
+      else if (this.guard.rules.needsTls)
+        this.onEnded(link, this.guard.refuse(link.remoteIp, "no-tls"));
+      else this.admitIfAllowed(link);
     }
-    // Each record is one message.
-    this.onFrames(link, records);
+    if (link.isReady) this.onFrames(link, records);
     if (fault !== undefined) this.onEnded(link, this.guard.refuse(link.remoteIp, fault));
+  }
+
+  private admitIfAllowed(link: BusLink): void {
+    if (this.guard.allows(link)) this.admit(link);
+    else this.onEnded(link, rulesChanged);
+  }
+
+  private startTls(link: BusLink): void {
+    const open = this.guard.rules.tls?.toPeer(link.target === undefined ? "server" : "client");
+    if (open === undefined) {
+      this.onEnded(link, rulesChanged);
+      return;
+    }
+    // The built-in library starts a session there.
+    this.polledLoop?.yieldToRuntime();
+    link.startTls(open, {
+      onEstablished: () => link.closed || this.admitIfAllowed(link),
+      onData: (bytes) => link.closed || this.onData(link, bytes),
+      onFault: (reason) => {
+        this.tls?.logBusFault(link.remoteIp, reason);
+        this.onEnded(link, reason);
+      },
+    });
   }
 
   private onOpenData(link: BusLink, chunk: Uint8Array): void {

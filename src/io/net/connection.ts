@@ -25,7 +25,8 @@ export class Connection<Client> implements ClientLink, ClientSocketEvents {
   private isOrphan = false;
 
   constructor(
-    private readonly socket: ClientSocket,
+    /** TLS may take its place before the first input. */
+    public socket: ClientSocket,
     private readonly host: ClientHost<Client>,
     readonly remoteAddress: string,
     readonly localAddress: string,

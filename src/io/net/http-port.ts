@@ -1,4 +1,5 @@
 import { addressText } from "../../base/address.ts";
+import { latin1 } from "../../base/bytes.ts";
 import { PORT_MAX } from "../../base/ip.ts";
 import type { OpenSession } from "../../tls/session.ts";
 import type { PolledLoop } from "../epoll/loop.ts";
@@ -9,13 +10,14 @@ import { reserveForHttp } from "../process/open-files.ts";
 import { acceptOn } from "./accept.ts";
 import type { AcceptedSocket, ClientSocketEvents } from "./client-socket.ts";
 import { dashboardVariable } from "./dashboard-variable.ts";
+import { needsTls } from "./either-port.ts";
 import { type Listening, type ListenOptions, listenOnAll } from "./listen.ts";
 import { TlsSocket } from "./tls-socket.ts";
 
 interface HttpPortModules extends HttpServerModules {
   /** Serves the sockets; if undefined, the runtime's loop does. */
   readonly polledLoop: PolledLoop | undefined;
-  readonly openSession: OpenSession;
+  readonly openSession: (localIp: string) => OpenSession;
 }
 
 /** The sockets of `http-port`. The protocol is in `src/io/http/`, and the routes are in `src/http/`. */
@@ -118,7 +120,7 @@ export class HttpPort {
     remote: SocketAddress,
     local: SocketAddress,
     isDashboardOnly: boolean,
-  ): ClientSocketEvents {
+  ): ClientSocketEvents | undefined {
     const { configuration } = this.modules;
     const peer = {
       remoteIp: remote.address,
@@ -127,11 +129,16 @@ export class HttpPort {
       usesTls: !isDashboardOnly && configuration.get("http-tls"),
       isDashboardOnly,
     };
+    if (!peer.usesTls && needsTls(configuration, remote.address, local.address)) {
+      socket.write(needsTlsResponse, 0, needsTlsResponse.length);
+      socket.end();
+      return undefined;
+    }
     socket.setNoDelay(true);
     // Nothing else finds the dead peer of a quiet event stream.
     const keepAliveMs = configuration.get("tcp-keepalive") * 1000;
     if (keepAliveMs > 0) socket.setKeepAlive(true, keepAliveMs);
-    const tls = peer.usesTls ? this.secure(socket, peer.remoteAddress) : undefined;
+    const tls = peer.usesTls ? this.secure(socket, peer.remoteAddress, local.address) : undefined;
     const connection = (this.server ?? this.loadServer()).open(tls ?? socket, peer, () => {
       if (socket instanceof PolledSocket) socket.onReady(EpollEvent.In);
     });
@@ -139,12 +146,12 @@ export class HttpPort {
     return tls ?? connection;
   }
 
-  private secure(socket: AcceptedSocket, remoteAddress: string): TlsSocket {
+  private secure(socket: AcceptedSocket, remoteAddress: string, localIp: string): TlsSocket {
     const { log, polledLoop, openSession } = this.modules;
     // The built-in library starts a session there.
     polledLoop?.yieldToRuntime();
     return new TlsSocket(socket, {
-      openSession,
+      openSession: openSession(localIp),
       outbox: undefined,
       onEstablished: () => undefined,
       // Not a warning: some probes only open a connection.
@@ -165,3 +172,7 @@ export class HttpPort {
     this.server.tick();
   }
 }
+
+const needsTlsResponse = latin1(
+  "HTTP/1.1 403 Forbidden\r\nConnection: close\r\n\r\nThis node takes only TLS from other machines. Set 'http-tls yes'.\n",
+);

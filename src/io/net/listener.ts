@@ -13,6 +13,7 @@ import { acceptOn } from "./accept.ts";
 import type { ClientHost } from "./client-host.ts";
 import type { AcceptedSocket, ClientSocket, ClientSocketEvents } from "./client-socket.ts";
 import { Connection } from "./connection.ts";
+import { FirstByte, needsTls } from "./either-port.ts";
 import { type Listening, listenOnAll, listenOnPath } from "./listen.ts";
 import { setSocketGroup } from "./socket-group.ts";
 import { TlsSocket } from "./tls-socket.ts";
@@ -29,6 +30,8 @@ interface ListenerModules {
   /** Serves the sockets; if undefined, the runtime's loop does. */
   readonly loop: PolledLoop | undefined;
   readonly openSession: OpenSession;
+  /** For the port without TLS, with `cluster-secret-tls`. */
+  readonly openEither?: (localIp: string) => OpenSession;
 }
 
 /**
@@ -162,9 +165,12 @@ export class Listener<Client> {
       this.refuse(socket, ends.kind === "TLS" ? undefined : refusal);
       return undefined;
     }
-    const tls =
+    const tls: TlsSocket | undefined =
       ends.kind === "TLS"
-        ? this.secure(socket, `addr=${remote} laddr=${local}`, refusal)
+        ? this.secure(socket, ends, this.modules.openSession, () => {
+            if (refusal === undefined) host.stats.connectionsReceived++;
+            else this.refuse(tls as TlsSocket, refusal);
+          })
         : undefined;
     const connection = new Connection(
       tls ?? socket,
@@ -188,26 +194,50 @@ export class Listener<Client> {
     // This takes four system calls, which a connection for a single request does not need.
     if (keepAliveMs > 0) connection.onLasting = () => socket.setKeepAlive(true, keepAliveMs);
     tls?.open(connection);
-    return tls ?? connection;
+    return tls ?? this.either(connection, ends);
   }
 
-  private secure(socket: ClientSocket, addresses: string, refusal: string | undefined): TlsSocket {
-    const { log, loop, openSession } = this.modules;
+  private either(connection: Connection<Client>, ends: ConnectionAddresses): ClientSocketEvents {
+    const { configuration, openEither } = this.modules;
+    const isOn = (): boolean => configuration.get("cluster-secret-tls") !== "no";
+    if (openEither === undefined || !isOn()) return connection;
+    const { socket } = connection;
+    return new FirstByte(socket, connection, (isTls) => {
+      if (isTls && isOn()) {
+        const tls = this.secure(socket, ends, openEither(ends.local.address), () => {
+          if (connection.pendingBytes > 0) connection.onDrain();
+        });
+        connection.socket = tls;
+        tls.open(connection);
+        return tls;
+      }
+      if (!needsTls(configuration, ends.remote.address, ends.local.address)) return connection;
+      this.refuse(socket, needsTlsText);
+      return undefined;
+    });
+  }
+
+  private secure(
+    socket: ClientSocket,
+    { remote, local }: ConnectionAddresses,
+    openSession: OpenSession,
+    onEstablished: () => void,
+  ): TlsSocket {
+    const { log, loop } = this.modules;
     // The built-in library starts a session there.
     loop?.yieldToRuntime();
-    const tls: TlsSocket = new TlsSocket(socket, {
+    return new TlsSocket(socket, {
       openSession,
       outbox: loop?.outbox,
-      onEstablished: () => {
-        if (refusal === undefined) this.host.stats.connectionsReceived++;
-        else this.refuse(tls, refusal);
-      },
+      onEstablished,
       onFault: (reason, isEstablished) => {
         if (isEstablished) log.verbose(`Reading from client: ${reason}`);
-        else log.warning(`Error accepting a client connection: ${reason} (${addresses})`);
+        else
+          log.warning(
+            `Error accepting a client connection: ${reason} (addr=${addressText(remote.address, remote.port)} laddr=${addressText(local.address, local.port)})`,
+          );
       },
     });
-    return tls;
   }
 
   private refuse(socket: ClientSocket, reply: string | undefined): void {
@@ -242,6 +272,9 @@ interface ConnectionAddresses {
   readonly local: SocketAddress;
   readonly kind: SocketKind;
 }
+
+const needsTlsText =
+  "-DENIED This node takes only TLS from other machines. Connect to the same port with TLS.\r\n";
 
 const protectedModeText =
   "-DENIED Redis is running in protected mode because protected mode is enabled and no password is set " +

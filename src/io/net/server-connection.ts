@@ -31,6 +31,8 @@ export class ServerConnection implements PrimarySocket {
       readonly soon: (action: () => void) => void;
       readonly lookUp?: typeof addressesOf;
       readonly tls?: OpenSession | undefined;
+      /** Asked for each address of the host, if there is no `tls`. */
+      readonly tlsAt?: (address: string) => OpenSession | undefined;
       readonly sourceAddress?: string;
       /** Default: the runtime's loop. */
       readonly dial?: Dial | undefined;
@@ -59,7 +61,11 @@ export class ServerConnection implements PrimarySocket {
   /** Rejects the promise instead of throwing: the runtime refuses some addresses at once. */
   private async open(address: string, port: number): Promise<void> {
     if (this.closed) return;
-    const { dial = dialInRuntime, sourceAddress = "", tls } = this.modules;
+    const {
+      dial = dialInRuntime,
+      sourceAddress = "",
+      tls = this.modules.tlsAt?.(address),
+    } = this.modules;
     await dial(
       { address, port, sourceAddress, tls },
       {

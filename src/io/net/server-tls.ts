@@ -1,10 +1,13 @@
 /** The server's `tls-*` directives: loads the certificates, and decides which connections use them. */
+
 import { readFileSync, statSync } from "node:fs";
 import { toByteText } from "../../base/bytes.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import { directiveNames } from "../../config/directives.ts";
+import { secretServerName } from "../../secret/secret-tls.ts";
 import { createTlsContext } from "../../tls/context.ts";
+import { byServerName } from "../../tls/late-sessions.ts";
 import { expectingNames } from "../../tls/peer-names.ts";
 import {
   type OpenSession,
@@ -14,6 +17,7 @@ import {
   type TlsSettings,
 } from "../../tls/session.ts";
 import { pathBytes } from "../files/path.ts";
+import { NodeCertificate } from "./node-certificate.ts";
 
 /** Nodes try to connect ten times a second. */
 const busWarningEveryMs = 10_000;
@@ -21,6 +25,7 @@ const busWarningEveryMs = 10_000;
 export class ServerTls {
   /** The end of each of our certificates, in milliseconds since 1970, by the side that presents it. */
   readonly expiryMs = new Map<TlsRole["side"], number>();
+  readonly ofSecret: NodeCertificate;
   private contexts: Record<TlsRole["side"], TlsContext> | undefined;
   private nextBusWarningMs = 0;
   /** For `tls-auto-reload-interval`: the state of the files that are loaded, and when it was last compared. */
@@ -29,17 +34,33 @@ export class ServerTls {
 
   constructor(
     private readonly configuration: Configuration,
-    private readonly log: Logger,
-  ) {}
+    private readonly log: Pick<Logger, "warning" | "notice">,
+  ) {
+    this.ofSecret = new NodeCertificate(configuration, () => algorithms(configuration));
+  }
+
+  /** Opens a session on a port that also takes clear connections. Clients get the operator's certificate if there is one. */
+  readonly forEither = (localIp: string): OpenSession => {
+    const { ofSecret } = this;
+    const forOthers = this.hasFiles
+      ? this.opener({ side: "server", peerCheck: "no" })
+      : ofSecret.forClient(localIp);
+    return byServerName(secretServerName, ofSecret.tls.toPeer("server", "no"), forOthers);
+  };
+
+  private get hasFiles(): boolean {
+    return this.configuration.get("tls-cert-file") !== "";
+  }
 
   /** Opens a session of the TLS port. */
   readonly forClient: OpenSession = (events) =>
     this.opener({ side: "server", peerCheck: this.configuration.get("tls-auth-clients") })(events);
 
   /** Opens a session of the HTTP port. It has its own directive, because probes and edge functions have no certificate. */
-  readonly forHttp: OpenSession = (events) => {
+  readonly forHttp = (localIp: string): OpenSession => {
+    if (!this.hasFiles) return this.ofSecret.forClient(localIp);
     const peerCheck = this.configuration.get("http-tls-auth-clients") ? "yes" : "no";
-    return this.opener({ side: "server", peerCheck })(events);
+    return this.opener({ side: "server", peerCheck });
   };
 
   /** Returns undefined if `directive` is off. Servers always check each other, whatever `tls-auth-clients` says. */
@@ -70,7 +91,7 @@ export class ServerTls {
   /** Makes CONFIG SET read the files again. Open connections are not affected. */
   watchConfiguration(): void {
     this.configuration.onChange(
-      directiveNames.filter((name) => name.startsWith("tls-")),
+      directiveNames.filter((name) => name.startsWith("tls-") || name === "cluster-secret-tls"),
       () => (this.load() ? undefined : "Unable to update TLS configuration. Check server logs."),
     );
   }
@@ -91,8 +112,11 @@ export class ServerTls {
       log.warning("http-tls-auth-clients needs 'http-tls yes'.");
       return false;
     }
-    const isOn =
-      hasTlsClients(configuration) || hasTlsPeers(configuration) || configuration.get("http-tls");
+    if (this.ofSecret.isOn && !this.checkAlgorithms()) return false;
+    const isWanted = this.ofSecret.isOn
+      ? this.hasFiles || configuration.get("http-tls-auth-clients")
+      : configuration.get("http-tls");
+    const isOn = hasTlsClients(configuration) || hasTlsPeers(configuration) || isWanted;
     if (!isOn) return true;
     // Taken first, so that a file that changes meanwhile is loaded again.
     const files = filesState(configuration);
@@ -120,6 +144,17 @@ export class ServerTls {
     return true;
   }
 
+  /** The certificate of the secret is made when it is needed, which must not fail. */
+  private checkAlgorithms(): boolean {
+    try {
+      createTlsContext(algorithms(this.configuration)).close();
+      return true;
+    } catch (reason) {
+      this.log.warning((reason as Error).message);
+      return false;
+    }
+  }
+
   /** Only warns: as in Redis, peers decide whether they accept a certificate. */
   private checkDates(side: TlsRole["side"], { certFile }: TlsSettings): void {
     this.expiryMs.delete(side);
@@ -139,7 +174,7 @@ export class ServerTls {
   }
 }
 
-const fileDirectives = [
+export const fileDirectives = [
   "tls-cert-file",
   "tls-key-file",
   "tls-client-cert-file",
@@ -189,25 +224,35 @@ function serverSettings(configuration: Configuration): TlsSettings {
         "tls-auth-clients are enabled!",
     );
   }
-  const size = configuration.get("tls-session-cache-size");
-  const timeoutSeconds = configuration.get("tls-session-cache-timeout");
   return {
     certFile: configuration.get("tls-cert-file"),
     keyFile: configuration.get("tls-key-file"),
     keyPassword: configuration.get("tls-key-file-pass"),
     caFile,
     caDirectory,
+    dhParamsFile: configuration.get("tls-dh-params-file"),
+    ...algorithms(configuration),
+  };
+}
+
+/** Returns the settings that name no file. */
+function algorithms(configuration: Configuration): TlsSettings {
+  const size = configuration.get("tls-session-cache-size");
+  const timeoutSeconds = configuration.get("tls-session-cache-timeout");
+  return {
     versions: parseVersions(configuration.get("tls-protocols")),
     ciphers: configuration.get("tls-ciphers"),
     ciphersuites: configuration.get("tls-ciphersuites"),
-    dhParamsFile: configuration.get("tls-dh-params-file"),
     preferServerCiphers: configuration.get("tls-prefer-server-ciphers"),
     sessionCache: configuration.get("tls-session-caching") ? { size, timeoutSeconds } : undefined,
   };
 }
 
 /** Returns the certificate for connections to other servers; undefined if it is the same as for clients. */
-function clientIdentity(configuration: Configuration, log: Logger): TlsSettings | undefined {
+function clientIdentity(
+  configuration: Configuration,
+  log: Pick<Logger, "warning">,
+): TlsSettings | undefined {
   const certFile = configuration.get("tls-client-cert-file");
   const keyFile = configuration.get("tls-client-key-file");
   if (certFile !== "" && keyFile !== "") {

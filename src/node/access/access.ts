@@ -11,11 +11,12 @@ import type { CommandRow } from "../../commands/row.ts";
 import { reportsAtLeast } from "../../config/reported-version.ts";
 import { type PermissionsHandle, unrestricted } from "../../engine/permissions.ts";
 import { nodesUser } from "../../secret/derived.ts";
-import type { Client } from "../clients/client.ts";
+import { type Client, ClientState } from "../clients/client.ts";
 import type { Commons } from "../commons.ts";
 import { Observers } from "../observers.ts";
 import type { Publisher } from "../pubsub/publisher.ts";
 import type { SecretUsers } from "./secret-users.ts";
+import { SharedUsers } from "./shared-users.ts";
 
 interface Account {
   /** Packed until it is needed by name, as for a login. */
@@ -47,6 +48,7 @@ function keepsLogins(before: Account | undefined, after: Account | undefined): b
  */
 export class AccessControl {
   readonly log = new AclLog();
+  readonly shared = new SharedUsers();
   /** Notified when a user has been changed or removed. */
   readonly changed = new Observers();
   /** Notified when `secretUsers` has changed. */
@@ -271,7 +273,10 @@ export class AccessControl {
   private disconnect(client: Client): void {
     this.assign(client, "default", false);
     this.publisher.forget(client);
-    if (client === this.node.clients.call.client) client.closeAfterReply = true;
+    // In a site, a client that deletes its own user waits for the majority.
+    const awaitsDeletion =
+      client.state === ClientState.Blocked && client.hostCommand === "acl|deluser";
+    if (awaitsDeletion || client === this.node.clients.call.client) client.closeAfterReply = true;
     else this.node.clients.drop(client);
   }
 

@@ -11,6 +11,7 @@ import {
   nodesPassword,
   nodesUser,
   passwordParts,
+  toolsPassword,
 } from "../../secret/derived.ts";
 import type { Secrets } from "../../secret/secret.ts";
 
@@ -27,7 +28,7 @@ export interface SecretUsers {
 }
 
 export function secretUsers(secrets: Secrets, site: string): SecretUsers {
-  const nodes = parted(nodesPassword(secrets, site));
+  const nodes = parted(nodesPassword(secrets, site), toolsPassword(secrets));
   return {
     clients: parted(joinPasswords(secrets.map(clientsPassword))),
     nodesPassword: nodes.password,
@@ -35,8 +36,8 @@ export function secretUsers(secrets: Secrets, site: string): SecretUsers {
   };
 }
 
-function parted(password: string): PartedPassword {
-  const passwords = new Set(passwordParts(password).map(hashOf));
+function parted(password: string, ...others: string[]): PartedPassword {
+  const passwords = new Set([password, ...others].flatMap(passwordParts).map(hashOf));
   return { password, fields: { passwords, takesParts: true } };
 }
 

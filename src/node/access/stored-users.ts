@@ -87,13 +87,15 @@ export function loadAclFile(node: UsersParts): string | undefined {
 
 function install({ access, configuration }: UsersParts, users: Users): string | undefined {
   if (!users.has("default")) users.set("default", defaultUser(configuration.get("requirepass")));
-  return access.replaceUsers(users) ? undefined : "Not enough memory for the users";
+  return access.replaceUsers(access.shared.addTo(users))
+    ? undefined
+    : "Not enough memory for the users";
 }
 
 /** Returns false if the file cannot be written; the reason is in the log. */
 export function saveAclFile(node: UsersParts): boolean {
   const { configuration, access, log } = node;
-  const text = `${aclFileLines(access.users()).join("\n")}\n`;
+  const text = `${aclFileLines(access.shared.takeFrom(access.users())).join("\n")}\n`;
   const failure = node.system.replaceFile(configuration.get("aclfile"), text);
   if (failure !== undefined) log.warning(`Writing ACL file for ACL SAVE: ${failure}`);
   else if (ignoresPassword(node)) log.warning(`The next start will fail: ${passwordIgnored}`);
@@ -102,7 +104,8 @@ export function saveAclFile(node: UsersParts): boolean {
 
 /** Removes a `requirepass` that ACL SETUSER has switched off. A file with both would stop the next start. */
 export function dropIgnoredPassword(node: UsersParts): void {
-  if (ignoresPassword(node)) node.configuration.set(["requirepass", ""]);
+  if (ignoresPassword(node) && !node.access.shared.has("default"))
+    node.configuration.set(["requirepass", ""]);
 }
 
 /**
@@ -116,7 +119,7 @@ export function userLines({ access, configuration }: UsersParts): string[] {
     const user = parseUserLine(words, channelDefault);
     if (user.ok) given.set(words[0] as string, user.value);
   }
-  const users = access.users();
+  const users = access.shared.takeFrom(access.users());
   for (const [name, user] of given) {
     const current = users.get(name);
     // A deleted user must not return from an included file.

@@ -8,6 +8,7 @@ import type { AdminCommand, ClusterEvent } from "../../cluster/events.ts";
 import type { ClusterConfig } from "../../cluster/file/nodes-conf.ts";
 import { tickMs } from "../../cluster/limits.ts";
 import type { Connect } from "../../resp/link.ts";
+import type { ShareReply, ShareRequest } from "../../resp/site-terms.ts";
 import type { DataNode } from "../data-node.ts";
 import { SlotDeletions } from "../migration/slot-deletions.ts";
 import { SlotMigrations } from "../migration/slot-migrations.ts";
@@ -34,6 +35,7 @@ export interface ClusterModules {
   /** Returns the lines of CLUSTER INFO about the secret of the bus. */
   readonly secretInfo?: () => string;
   readonly isStartedByBox?: boolean;
+  readonly askBox?: (request: ShareRequest) => Promise<ShareReply>;
   /** Ends the process with this exit code. */
   readonly exit: (code: number) => never;
 }
@@ -387,6 +389,11 @@ export class ClusterRuntime implements BusEvents {
 
   get secretInfo(): string {
     return this.modules.secretInfo?.() ?? "";
+  }
+
+  /** Undefined unless ACL SETUSER and ACL DELUSER change the whole site. */
+  get shareUsers(): ClusterModules["askBox"] {
+    return this.node.configuration.get("cluster-shared-users") ? this.modules.askBox : undefined;
   }
 
   get slackMs(): number {

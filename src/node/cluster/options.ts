@@ -12,6 +12,7 @@ export function clusterOptions(configuration: Configuration): ClusterOptions {
     plainPort: tls ? plainPort : 0,
     busPort: configuration.get("cluster-port") || port + busPortIncrement,
     tls,
+    hasEitherPorts: configuration.get("cluster-secret-tls") === "yes",
     announceIp: configuration.get("cluster-announce-ip"),
     announcePort: configuration.get("cluster-announce-port"),
     announceTlsPort: configuration.get("cluster-announce-tls-port"),
@@ -81,4 +82,5 @@ export const clusterDirectives = [
   "port",
   "tls-port",
   "tls-cluster",
+  "cluster-secret-tls",
 ] as const;

@@ -1,4 +1,5 @@
 /** A node of a site: it follows the terms that its box tells it, and keeps the last ones while the box is silent. */
+
 import { Gate, Setting } from "../../../assembly/settings.ts";
 import {
   keeperTextBytesMax,
@@ -14,6 +15,7 @@ import type { Health } from "../../resp/keeper-info.ts";
 import type { Refusal, SiteFacts, SiteTerms } from "../../resp/site-terms.ts";
 import type { DataNode } from "../data-node.ts";
 import { clusterOptions } from "./options.ts";
+import { SiteConfig } from "./site-config.ts";
 
 interface SiteModules {
   readonly dispatch: (event: ClusterEvent) => void;
@@ -23,6 +25,7 @@ interface SiteModules {
 }
 
 export class SiteMember {
+  readonly config: SiteConfig;
   private terms: SiteTerms | undefined;
   private toldMs = 0;
   private loggedErrorMs = 0;
@@ -38,11 +41,20 @@ export class SiteMember {
     private readonly node: DataNode,
     private readonly core: ClusterCore,
     private readonly modules: SiteModules,
-  ) {}
+  ) {
+    this.config = new SiteConfig(node);
+  }
 
   /** Called before the data is loaded. */
   start(): void {
-    if (this.modules.isStartedByBox) this.setAwaitsTime(true);
+    if (!this.modules.isStartedByBox) return;
+    this.setAwaitsTime(true);
+    const { configuration } = this.node;
+    configuration.onChange(["cluster-secret-tls"], () =>
+      configuration.get("cluster-secret-tls") === "yes" && this.terms?.isEncrypted
+        ? undefined
+        : "in a site, the boxes set it",
+    );
   }
 
   tell(terms: SiteTerms): void {
@@ -53,6 +65,10 @@ export class SiteMember {
     if (before?.isUnfit !== isUnfit || String(before.voterIds) !== String(voterIds)) {
       this.modules.dispatch({ kind: "site", voterIds: voterIds ?? null, isUnfit });
     }
+    if (terms.isEncrypted && node.configuration.get("cluster-secret-tls") !== "yes")
+      node.configuration.set(["cluster-secret-tls", "yes"]);
+    // This comes before the time, without which the node serves no key.
+    if (terms.share !== undefined) this.config.follow(terms.share);
     if (before?.ip !== terms.ip) this.configure();
     if (!node.gates.has(Gate.Loading)) {
       node.diagnostics.memoryWatch.share(terms, !this.core.queries.isPrimary);
@@ -134,6 +150,8 @@ export class SiteMember {
     return {
       ...this.core.queries.siteFacts,
       replicasMin,
+      configVersion: this.config.version,
+      oddSettings: this.config.oddSettings,
       refusal: this.refusal,
       health: this.health,
       doBoxesVote,

@@ -10,10 +10,17 @@ import {
   databaseRules,
   hasBlanks,
   keyRules,
-  ruleFaults,
   type Selector,
 } from "../../acl/selector.ts";
-import { acceptsPassword, flagsOf, hashesOf, newUser, withRules } from "../../acl/user.ts";
+import {
+  acceptsPassword,
+  describeUser,
+  flagsOf,
+  hashesOf,
+  newUser,
+  ruleFaultText,
+  withRules,
+} from "../../acl/user.ts";
 import { latin1, untilZero } from "../../base/bytes.ts";
 import {
   array,
@@ -31,18 +38,21 @@ import {
 import { categoryNames, findCategory } from "../../commands/flags.ts";
 import { arityFits, rowsInCategory, statIndex } from "../../commands/table.ts";
 import { reportsAtLeast } from "../../config/reported-version.ts";
+import type { ShareRequest } from "../../resp/site-terms.ts";
 import { loadAclFile, saveAclFile } from "../access/stored-users.ts";
-import type { BareNode } from "../bare-node.ts";
+import type { HostReply } from "../host-command.ts";
+import type { AnyNode } from "../node.ts";
 import {
   type BareCall,
   container,
   type Handler,
+  type HostCall,
   notAnInteger,
   outOfMemory,
   subcommandSyntaxError,
 } from "./host-call.ts";
 
-export const aclHandler: Handler<BareNode> = container({
+export const aclHandler: Handler<AnyNode> = container<AnyNode>({
   setuser: setUser,
   getuser: getUser,
   deluser: deleteUsers,
@@ -64,18 +74,42 @@ const followsFromSecret = failure(
   "This user follows from cluster-secret-users, and cannot be changed",
 );
 
-function setUser(call: BareCall): ReplyValue {
+function setUser(call: HostCall<AnyNode>): HostReply {
   const { access, configuration } = call.node;
   const [name = "", ...rules] = call.textsFrom(2);
   if (hasBlanks(name)) return failure("Usernames can't contain spaces or null characters");
   if (access.isNodesUser(name)) return followsFromSecret;
   const channelDefault = configuration.get("acl-pubsub-default");
-  const user = withRules(access.storedUser(name) ?? newUser(channelDefault), rules, channelDefault);
-  if (user.ok) return access.setUser(name, user.value) ? ok : outOfMemory;
-  const rule = untilZero(user.error.rule);
-  return user.error.reason === ruleFaults.openParenthesis
-    ? failure(`Unmatched parenthesis in acl selector starting at '${rule}'.`)
-    : failure(`Error in ACL SETUSER modifier '${rule}': ${user.error.reason}`);
+  const present = access.storedUser(name) ?? newUser(channelDefault);
+  const user = withRules(present, rules, channelDefault);
+  if (!user.ok) return failure(ruleFaultText(user.error));
+  const request = (): ShareRequest => {
+    // The site may have just deleted a shared user, whose old rules must not return.
+    const base = describeUser(access.shared.has(name) ? newUser(channelDefault) : present).split(
+      " ",
+    );
+    return { kind: "setUser", name, rules, base, channelDefault };
+  };
+  return inSite(call, request, () => ok) ?? (access.setUser(name, user.value) ? ok : outOfMemory);
+}
+
+/** With `cluster-shared-users`, lets the box change the site's text. Otherwise returns undefined. */
+function inSite(
+  call: HostCall<AnyNode>,
+  request: () => ShareRequest,
+  reply: (changes: number) => ReplyValue,
+): HostReply | undefined {
+  const ask = call.node.cluster?.shareUsers;
+  if (ask === undefined) return undefined;
+  if (call.insideExec)
+    return failure("With cluster-shared-users, users cannot change in a transaction");
+  return {
+    kind: "later",
+    begin: async (answer) => {
+      const { refusal, lines } = await ask(request());
+      answer(refusal === undefined ? reply(lines.length) : failure(refusal));
+    },
+  };
 }
 
 function getUser(call: BareCall): ReplyValue {
@@ -104,11 +138,16 @@ function selectorFields(selector: Selector, showsDatabases: boolean): [string, R
   return [...fields, ["databases", bulk(rule === "resetdbs" ? "" : rule)]];
 }
 
-function deleteUsers(call: BareCall): ReplyValue {
+function deleteUsers(call: HostCall<AnyNode>): HostReply {
   const names = call.textsFrom(2);
   if (names.includes("default")) return failure("The 'default' user cannot be removed");
   if (names.some((name) => call.node.access.isNodesUser(name))) return followsFromSecret;
-  return integer(names.filter((name) => call.node.access.deleteUser(name)).length);
+  const { access } = call.node;
+  const own = names.filter((name) => access.storedUser(name) && !access.shared.has(name));
+  return (
+    inSite(call, () => ({ kind: "deleteUsers", names, own }), integer) ??
+    integer(names.filter((name) => access.deleteUser(name)).length)
+  );
 }
 
 function listCategory(call: BareCall): ReplyValue {

@@ -208,6 +208,9 @@ function site(node: Node): string {
     cluster_site_current_replicas:${facts.currentIds.join(" ")}
     cluster_site_replicas_min:${facts.replicasMin ?? 0}
     cluster_site_refusal:${facts.refusal ?? ""}
+    cluster_site_tls:${node.configuration.get("cluster-secret-tls")}
+    cluster_site_config_version:${facts.configVersion ?? ""}
+    cluster_site_config_differs:${facts.oddSettings?.join(" ") ?? ""}
   `;
 }
 

@@ -1,9 +1,11 @@
 import { MoveStatus } from "../../../assembly/abi.ts";
+import { equal, latin1 } from "../../base/bytes.ts";
 import { migrationAheadBytes, migrationSliceMs, migrationStepBytes } from "../../base/limits.ts";
 import { error, type ReplyValue, simple } from "../../base/reply.ts";
 import type { MovingKey } from "../../engine/key-transfer.ts";
 import { encodeAround, encodeCommand } from "../../resp/command.ts";
 import type { Reply } from "../../resp/reply.ts";
+import { nodesUser } from "../../secret/derived.ts";
 import type { BareNode } from "../bare-node.ts";
 import type { Client } from "../clients/client.ts";
 import type { LossReason, Target, Targets } from "./target.ts";
@@ -68,7 +70,9 @@ export class KeyMigration {
 
   private connect(): Target {
     const { client, options, targets } = this.command;
-    const target = targets.take(options.host, options.port);
+    const isMember =
+      options.credentials?.[0] !== undefined && equal(options.credentials[0], latin1(nodesUser));
+    const target = targets.take(options.host, options.port, isMember);
     target.use(
       {
         get isAbandoned() {

@@ -120,16 +120,17 @@ export class Targets {
   constructor(
     private readonly modules: LinkModules & {
       readonly connect: Connect;
+      readonly connectToMember: Connect;
       /** Called with the number of open connections. */
       readonly onCount: (count: number) => void;
     },
   ) {}
 
-  /** Returns a free connection, or opens one. */
-  take(host: string, port: number): Target {
-    const address = `${host}:${port}`;
+  /** Returns a free connection, or opens one. With `isMember`, the other end must prove that if the cluster has a way. */
+  take(host: string, port: number, isMember = false): Target {
+    const address = `${host}:${port}${isMember ? " (member)" : ""}`;
     for (const target of this.open) if (target.isFree && target.address === address) return target;
-    const { connect, onCount } = this.modules;
+    const { onCount, [isMember ? "connectToMember" : "connect"]: connect } = this.modules;
     const open: OpenSocket = (events) => connect(host, port, events);
     const target: Target = new Target(address, this.modules, open, () => {
       this.open.delete(target);

@@ -31,6 +31,7 @@ enum Control {
   Mode = 33,
   SessionCacheSize = 42,
   SessionCacheMode = 44,
+  AddToChain = 89,
   BuildChain = 105,
   GetChain = 115,
   DhAuto = 118,
@@ -55,6 +56,7 @@ export class OpenSslContext implements TlsContext {
     this.check(Number(this.handle), "Failed to create a TLS context");
     this.loadIdentity(settings);
     this.loadAuthorities(settings);
+    this.loadTexts(settings);
     this.completeChain();
     this.setAlgorithms(settings);
     this.loadDhParams(settings);
@@ -106,6 +108,33 @@ export class OpenSslContext implements TlsContext {
       functions.SSL_CTX_load_verify_locations(this.handle, cText(caFile), cText(caDirectory)),
       fault,
     );
+  }
+
+  private loadTexts({ identity, authorities = [] }: TlsSettings): void {
+    const { handle, openSsl } = this;
+    const { functions, input } = openSsl;
+    const load = (
+      kind: "X509" | "PrivateKey",
+      text: string,
+      use: (read: Pointer) => number | bigint,
+    ): void => {
+      openSsl.setInput(Buffer.from(text));
+      const read = functions[`PEM_read_bio_${kind}`](input, null, null, null) as Pointer | null;
+      openSsl.setInput(undefined);
+      const result = read === null ? 0 : use(read);
+      // The context has taken a reference of its own.
+      functions[kind === "X509" ? "X509_free" : "EVP_PKEY_free"](read);
+      this.check(Number(result), "Failed to load the certificates of the secret");
+    };
+    const store = functions.SSL_CTX_get_cert_store(handle);
+    for (const text of authorities)
+      load("X509", text, (it) => functions.X509_STORE_add_cert(store, it));
+    if (identity === undefined) return;
+    const [own = "", ...others] = identity.chain;
+    load("X509", own, (it) => functions.SSL_CTX_use_certificate(handle, it));
+    load("PrivateKey", identity.key, (it) => functions.SSL_CTX_use_PrivateKey(handle, it));
+    for (const text of others)
+      load("X509", text, (it) => functions.SSL_CTX_ctrl(handle, Control.AddToChain, 1, it));
   }
 
   /**

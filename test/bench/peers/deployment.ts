@@ -21,7 +21,7 @@ export interface Arrangement {
   readonly tls?: "clients" | "nodes";
   /** Atoll uses the system's OpenSSL. Otherwise it gets the one that the peers bring, because versions differ much. */
   readonly hasSystemOpenSsl?: boolean;
-  /** Atoll's bus has a secret, as in a site. The others cannot do that, and leave theirs open. */
+  /** Atoll's bus has a secret. The others cannot do that. With TLS between nodes, Atoll's is that of a site. */
   readonly isSealed?: boolean;
 }
 
@@ -45,6 +45,11 @@ export class Deployment {
 
   get port(): number {
     return this.servers[0].port;
+  }
+
+  private get isAsInSite(): boolean {
+    const { tls, isSealed } = this.arrangement;
+    return tls === "nodes" && isSealed === true && this.command.includes("server");
   }
 
   /** What redis-benchmark needs beside the port. */
@@ -96,11 +101,13 @@ export class Deployment {
     const { isSingle, tls, isSealed, hasSystemOpenSsl } = this.arrangement;
     // The others rewrite in a child process, whose time would not count.
     const directives = ["--appendonly", "yes", "--auto-aof-rewrite-percentage", "0"];
-    if (tls !== undefined) {
+    if (this.isAsInSite) directives.push("--cluster-secret-tls", "yes");
+    else if (tls !== undefined) {
       this.tlsPorts.push(freePort());
       directives.push(...authority.serverArguments, "--tls-port", `${this.tlsPorts.at(-1)}`);
     }
-    if (tls === "nodes") directives.push("--tls-replication", "yes", "--tls-cluster", "yes");
+    if (tls === "nodes" && !this.isAsInSite)
+      directives.push("--tls-replication", "yes", "--tls-cluster", "yes");
     if (isSealed && command.includes("server")) {
       const path = authority.path(`${name}.secret`);
       if (this.servers.length === 0)
@@ -126,7 +133,8 @@ export class Deployment {
 
   /** Makes the server a replica, and returns when it has the data. */
   async follow(server: BenchServer): Promise<void> {
-    const port = this.arrangement.tls === "nodes" ? this.tlsPorts[0] : this.port;
+    const port =
+      this.arrangement.tls === "nodes" && !this.isAsInSite ? this.tlsPorts[0] : this.port;
     const client = await RespClient.connect({ port: server.port });
     const says = (text: string, ...words: string[]) =>
       until(async () => String(await client.call(...words)).includes(text), READY_WITHIN_MS);

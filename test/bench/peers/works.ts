@@ -64,6 +64,7 @@ const user = {
 };
 const asUser = "--user bench -a secret";
 const tls = { on: { tls: "clients" } } as const;
+const site = { on: { tls: "nodes", isSealed: true, hasSystemOpenSsl: true } } as const;
 const alone = { on: { isSingle: true, replicas: 0, directives: "--appendonly no" } };
 const set = (directives: string) => ({ on: { directives } });
 const beside = (count: number, sends: string, repeats = false) => ({
@@ -110,6 +111,13 @@ export const WORKS: readonly Work[] = [
   work("TLS to the replica: SET, one client", "-c 1 -t set", [1, 2500, 1], {
     on: { tls: "nodes" },
   }),
+
+  work("site: GET", "-t get", [1, 10_000, 1], { ...site, ...filled }),
+  work("site: SET", "-t set", [1, 10_000, 1], site),
+  work("site: SET", "-t set", [16, 60_000, 1], site),
+  work("site: SET, one client", "-c 1 -t set", [1, 2500, 1], site),
+  work("site: PUBLISH", publish, [1, 8000, 1], { ...site, ...subscriber }),
+  work("site: PUBLISH", publish, [16, 24_000, 1], { ...site, ...subscriber }),
 
   work("PUBLISH", publish, [16, 40_000, 0.8], subscriber),
   work("PUBLISH", publish, [1, 8000, 1], subscriber),

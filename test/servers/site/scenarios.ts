@@ -62,6 +62,7 @@ export async function replaceAndRestart(
   site: TestSite,
   executable: string,
   writes: ConfirmedWrites,
+  isAtRisk = false,
 ): Promise<void> {
   const next = join(site.directory, "next");
   copyFileSync(executable, next);
@@ -70,7 +71,28 @@ export async function replaceAndRestart(
     await box.must("restart");
     await untilMoreWrites(writes);
   }
-  await site.untilHealthy();
+  await (isAtRisk ? site.untilCopied() : site.untilHealthy());
+}
+
+/** Makes the two passes. After each box, its replicas and primaries must make new links. */
+export async function changeSecret(site: TestSite, writes: ConfirmedWrites): Promise<void> {
+  const next = site.newSecret();
+  for (const secrets of [[site.secret, next], [next]])
+    for (const box of site.boxes) {
+      box.writeSecrets(...secrets);
+      for (const node of box.nodes) {
+        await until(
+          async () =>
+            String(await node.must("CLUSTER", "INFO").catch(String)).includes(
+              `bus_secrets:${secrets.length}`,
+            ),
+          60_000,
+        );
+        for (const type of ["master", "replica"]) await node.must("CLIENT", "KILL", "TYPE", type);
+      }
+      await site.untilCopied();
+      await untilMoreWrites(writes);
+    }
 }
 
 /** Runs `change`, and checks all the time that each shard has a synchronized replica on another box. */

@@ -4,6 +4,7 @@ import { unreachable } from "../../../src/base/assert.ts";
 import { Keeper } from "../../../src/keeper/core.ts";
 import type { KeeperEffect, Step, Wish } from "../../../src/keeper/effects.ts";
 import type { AbsentNode, Answer, BoxSettings, Look } from "../../../src/keeper/report.ts";
+import type { EditEnd } from "../../../src/keeper/shared-text.ts";
 import type { BoxRecord } from "../../../src/keeper/site.ts";
 import type { Machine } from "../network.ts";
 import { call } from "./calls.ts";
@@ -41,6 +42,8 @@ export class SimBox implements Box {
   private ended: Look["ended"];
   private readonly starting = new Set<number>();
   private clockOffsetMs = 0;
+
+  onEdited: ((end: EditEnd) => void) | undefined;
 
   constructor(
     readonly name: string,
@@ -252,6 +255,10 @@ export class SimBox implements Box {
         return;
       case "log":
         world.note(`${this.name}: ${effect.text}`);
+        return;
+      case "edited":
+        world.note(`${this.name} edit ${effect.id}: ${effect.problem ?? "confirmed"}`);
+        this.onEdited?.(effect);
         return;
       case "end":
         world.note(`${this.name} ends: ${effect.text}`);

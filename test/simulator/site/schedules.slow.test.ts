@@ -203,3 +203,20 @@ test.each(sabotages.slice(effort(2, 0), effort(3, sabotages.length)))(
   },
   600_000,
 );
+
+const textFaults = (count: number, sabotage?: Sabotage): unknown[] =>
+  Array.from(
+    { length: count },
+    (_, at) => runSiteSeed(at + 1, { story: "texts", sabotage }).error,
+  ).filter(Boolean);
+
+test("all boxes end with one text, which has each confirmed change once", () => {
+  expect(textFaults(effort(20, 200))).toEqual([]);
+});
+
+test("a box that takes the promises of others for granted loses a change", () => {
+  const credulous = hearing(({ shared }, keeper) => ({
+    shared: keeper.report().shared.isProposing ? keeper.report().shared : shared,
+  }));
+  expect(String(textFaults(20, credulous))).toMatch(/changes a text without|0 times/);
+});

@@ -17,6 +17,7 @@ import { slotBytes } from "./node.ts";
 import { copiesOf, demand, wantedReplicas } from "./rules.ts";
 import { longQuietMs, running, settlingMaxMs } from "./settling.ts";
 import { Site } from "./site.ts";
+import { texts } from "./texts.ts";
 import { ailments, weather } from "./weather.ts";
 
 /** The boxes start in any order, and are disturbed from the first moment. */
@@ -207,4 +208,5 @@ export const stories: readonly (readonly [weight: number, name: string, (site: S
   [2, "memory", littleMemory],
   [2, "pause", pause],
   [1, "neighbours", neighbours],
+  [0, "texts", texts],
 ];

@@ -1,12 +1,8 @@
 import { expect, test } from "bun:test";
 import { chownSync, existsSync, mkdirSync, readdirSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import {
-  askBox,
-  type ControlReply,
-  serveControl,
-  sparePath,
-} from "../../../src/box/control-socket.ts";
+import { askBox, type ControlReply, serveControl } from "../../../src/box/control-socket.ts";
+import { sparePath } from "../../../src/io/net/box-socket.ts";
 import type { Wish } from "../../../src/keeper/effects.ts";
 import { folders } from "../../support/box-folder.ts";
 import { unless } from "../../support/needs.ts";

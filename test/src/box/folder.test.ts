@@ -84,8 +84,17 @@ test("a damaged record is not used, and one of a later version stops the start",
     expect(readBoxFile(directory)).toContain("atoll-box.json is damaged");
     expect(matchFolder(directory, boxOptions())).toBeUndefined();
   }
-  writeFileSync(path, text.replace('"format": 1', '"format": 2'));
+  writeFileSync(path, text.replace('"format": 1', '"format": 3'));
   expect(matchFolder(directory, boxOptions())).toContain("from a later version");
+});
+
+test("only an encrypted site takes --require-tls, and has a record that earlier releases refuse", () => {
+  const directory = member();
+  const options = boxOptions("--require-tls");
+  expect(matchFolder(directory, options)).toContain("would shut out boxes");
+  const record = { ...boxRecord(), site: { ...boxRecord().site, isEncrypted: true } };
+  writeBoxFile(directory, options, record);
+  expect([matchFolder(directory, options), readBoxFile(directory).format]).toEqual([record, 2]);
 });
 
 test("beside a damaged record, the nodes must name one site, and match the options", () => {

@@ -2,6 +2,7 @@ import { describe, expect, test } from "bun:test";
 import { Keeper } from "../../../src/keeper/core.ts";
 import type { KeeperEffect } from "../../../src/keeper/effects.ts";
 import type { Answer, Look } from "../../../src/keeper/report.ts";
+import { noText } from "../../../src/keeper/shared-state.ts";
 import {
   answer,
   answersOf,
@@ -388,4 +389,35 @@ test("a box with a bad disk changes nothing that it would have to save", () => {
   expect(bench.keeper.record.site.members[0].voterId).toBeUndefined();
   bench.details = { nodes };
   expect(bench.round()[0].record.site.members[0].voterId).toBe("X");
+});
+
+describe("encryption and the shared text", () => {
+  const shared = { promised: noText.promised, version: noText.version };
+  const site = { hasVote: true, voterCount: 3, currentIds: [], hasTls: true };
+  const nodes = Object.fromEntries(
+    [..."abc"].flatMap((box) => [7000, 7001].map((port) => [`${box}:${port}`, { site }])),
+  );
+  const boxes = { b: { shared }, c: { shared } };
+
+  test.each([
+    ["all have TLS", usual, { boxes, nodes }, true],
+    ["a box lacks it", usual, { boxes: { b: { shared } }, nodes }, undefined],
+    ["a node lacks it", usual, { boxes, nodes: { ...nodes, "c:7001": {} } }, undefined],
+    ["a box is silent", { ...usual, c: "Z y silent" }, { boxes, nodes }, undefined],
+  ])("the switch when %s", (_, layout, details, isEncrypted) => {
+    const { keeper } = new Bench(layout, details);
+    expect(keeper.terms(0).isEncrypted).toBe(isEncrypted);
+    expect("id" in keeper.edit(() => "", 0)).toBe(isEncrypted === true);
+  });
+
+  test.each([false, true])("a box whose disk refuses the text does not count: %p", (isUnsaved) => {
+    const bench = new Bench({ ...usual, c: "Z y silent" }, { site: { isEncrypted: true } });
+    bench.keeper.edit(() => "hz 20", 0);
+    const effects = Array.from({ length: 9 }, () => {
+      bench.details.boxes = { b: { shared: { ...bench.keeper.report().shared, isUnsaved } } };
+      return bench.round(1000);
+    });
+    const problem = isUnsaved ? expect.stringContaining("Nothing has changed") : undefined;
+    expect(effects.flat().filter(({ kind }) => kind === "edited")).toMatchObject([{ problem }]);
+  });
 });

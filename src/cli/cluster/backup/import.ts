@@ -4,6 +4,7 @@ import { messageOf } from "../../../base/attempt.ts";
 import { keyHashSlot } from "../../../base/hash-slot.ts";
 import { infoDatabases, infoNumber } from "../../../resp/info-fields.ts";
 import type { Reply } from "../../../resp/reply.ts";
+import { nodesUser } from "../../../secret/derived.ts";
 import { ServerConnection } from "../../client/connection.ts";
 import { checkCluster } from "../check/check.ts";
 import { addressIn, parseAddress } from "../manager/addresses.ts";
@@ -27,6 +28,10 @@ export async function importKeys(
     parseAddress(from) ??
     manager.fail(
       "[ERR] Invalid --cluster-from host. You need to pass a valid address (ie. 120.0.0.1:7000).\n",
+    );
+  if (manager.options.user === nodesUser)
+    manager.fail(
+      "[ERR] The source gets the login, and sends it in clear. So give one of your own with --user or -a.\n",
     );
   const source = new ManagedNode(address.host, address.port);
   manager.log("info", `>>> Importing data from ${source.address} to cluster ${host}:${port}\n`);

@@ -364,3 +364,18 @@ test("the clock of an answer that has waited for this process does not count", a
   const [answer] = await answers.finally(() => later.mockRestore());
   expect([answer.report.id, answer.report.clock]).toEqual(["b", undefined]);
 });
+
+test("an encrypted site sends no report to a box without TLS", async () => {
+  let needsTls = false;
+  let count = 0;
+  const mock = openSealedMock((answer, bytes) => {
+    count++;
+    answer(bytes);
+  });
+  const [early, late] = ["a", "b"].map((id) => openBox(id, { needsTls: () => needsTls }));
+  expect(await early.ask(mock.name)).toBe("a");
+  needsTls = true;
+  for (const box of [early, late])
+    expect(await box.ask(mock.name)).toContain("a release without TLS");
+  expect([count, await early.ask(late.name)]).toEqual([1, "b"]);
+});

@@ -8,7 +8,7 @@ import { rewriteConfiguration } from "../../../../src/config/rewrite.ts";
 import {
   missingFeatureWarnings,
   startProblems,
-} from "../../../../src/node/unsupported-settings.ts";
+} from "../../../../src/config/unsupported-settings.ts";
 import { newConfiguration } from "../fake-environment.ts";
 
 /** Their names, also the hidden ones, with the defaults that CONFIG GET shows in the first version that has each. */

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { startProblems } from "../../../../src/node/unsupported-settings.ts";
+import { startProblems } from "../../../../src/config/unsupported-settings.ts";
 import { basic, bearer, RestNode } from "./support.ts";
 
 const tokenOf = (rest: RestNode, login: string) =>

@@ -12,7 +12,7 @@ import {
   startProblems,
   watchIgnoredDirectives,
   withoutEffect,
-} from "../../../src/node/unsupported-settings.ts";
+} from "../../../src/config/unsupported-settings.ts";
 import { newConfiguration } from "../config/fake-environment.ts";
 
 function loaded(text: string): Configuration {

@@ -2,11 +2,14 @@
  * Settings that Atoll cannot follow. Those that protect data or access stop the start, and CONFIG SET refuses them. All
  * others cause a warning. docs/configuration.md lists both.
  */
+
+import { isIpAddress, isWellFormedName } from "../base/address.ts";
 import type { Logger } from "../base/log.ts";
-import type { Configuration } from "../config/configuration.ts";
-import { directivesWithoutEffect } from "../config/directives/without-effect.ts";
-import { type DirectiveName, directiveOf } from "../config/directives.ts";
-import { unsentClasses } from "../config/keyspace-events.ts";
+import { certificateHostsMax } from "../secret/limits.ts";
+import type { Configuration } from "./configuration.ts";
+import { directivesWithoutEffect } from "./directives/without-effect.ts";
+import { type DirectiveName, directiveOf } from "./directives.ts";
+import { unsentClasses } from "./keyspace-events.ts";
 
 /** Directives that are accepted and stored, but have no effect with any value. */
 export const withoutEffect = Object.keys(directivesWithoutEffect) as readonly DirectiveName[];
@@ -101,6 +104,51 @@ const refusals: readonly Check[] = [
         return "cluster-secret-users needs cluster-bus-secret-file and 'cluster-enabled yes'.";
       if (!isCluster || configuration.get("cluster-bus-site") === "") return undefined;
       return "cluster-bus-site needs cluster-bus-secret-file.";
+    },
+  },
+  {
+    names: [
+      "cluster-secret-tls",
+      "cluster-require-tls",
+      "cluster-bus-secret-file",
+      "tls-cluster",
+      "tls-replication",
+    ],
+    text(configuration) {
+      const mode = configuration.get("cluster-secret-tls");
+      if (configuration.get("cluster-require-tls") && mode !== "yes")
+        return "cluster-require-tls needs 'cluster-secret-tls yes'.";
+      if (mode === "no") return undefined;
+      if (
+        !configuration.get("cluster-enabled") ||
+        configuration.get("cluster-bus-secret-file") === ""
+      )
+        return "cluster-secret-tls needs cluster-bus-secret-file and 'cluster-enabled yes'.";
+      if (!configuration.get("tls-cluster") && !configuration.get("tls-replication"))
+        return undefined;
+      return "cluster-secret-tls takes the place of tls-cluster and tls-replication. Turn these off.";
+    },
+  },
+  {
+    names: ["cluster-tls-names"],
+    text(configuration) {
+      const names = configuration.get("cluster-tls-names").match(/[^ ]+/g) ?? [];
+      const isValid = (name: string): boolean =>
+        isIpAddress(name) || isWellFormedName(name.replace(/^\*\./, ""));
+      const bad = names.find((name, at) => at >= certificateHostsMax || !isValid(name));
+      if (bad === undefined) return undefined;
+      return `cluster-tls-names takes at most ${certificateHostsMax} host names or addresses, with spaces between them; not '${bad}'.`;
+    },
+  },
+  {
+    names: ["cluster-shared-users"],
+    text(configuration) {
+      if (
+        !configuration.get("cluster-shared-users") ||
+        configuration.get("cluster-bus-site") !== ""
+      )
+        return undefined;
+      return "cluster-shared-users needs a site of 'atoll up --join'.";
     },
   },
   {

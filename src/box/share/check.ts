@@ -1,0 +1,130 @@
+/** Reads the file of `atoll config apply`. It refuses all that could keep a node from starting, or lock its box out. */
+import { listSlip, parseUserLine } from "../../acl/files.ts";
+import { defaultUser } from "../../acl/user.ts";
+import { cleanText } from "../../base/saved-text.ts";
+import { Configuration } from "../../config/configuration.ts";
+import { findDirective } from "../../config/directives.ts";
+import { configErrorText } from "../../config/errors.ts";
+import { loadConfiguration } from "../../config/load.ts";
+import { splitArguments, trimLine } from "../../config/quoting.ts";
+import { missingFeatureWarnings } from "../../config/unsupported-settings.ts";
+import { configEnvironment } from "../../io/files/disk.ts";
+import { nodesUser } from "../../secret/derived.ts";
+import { SITE_CONFIG } from "../paths.ts";
+import { problemAsNode, reservation } from "../settings.ts";
+import { DELETED_USER, rulesOf, type SiteText } from "./text.ts";
+
+/** What names files, ports or addresses, or decides whether the stored data can be found and loaded. */
+const OF_ONE_BOX =
+  /^(?:include|loadmodule|(?:log|acl)file|(?:db|append)filename|append(?:dirname|only)|unixsocket.*|tls-.*|(?:cluster|replica)-announce-.*|http-(?:port|bind|tls.*)|(?:cluster-)?databases|cluster-preferred-endpoint-type)$/;
+
+/** The boxes and nodes are clients, too. The share and the list of users must pass. */
+const clientsMin = 200;
+const smallMemoryBytes = 100 * 1024 * 1024;
+const clientBytesMin = 4 * 1024 * 1024;
+
+/** Returns the text, with hashes for its passwords; or what is wrong. */
+export function checkText(
+  saved: string,
+): (SiteText & { readonly warnings: readonly string[] }) | string {
+  const lines = cleanText(saved).split("\n").map(trimLine);
+  if (lines.every((line) => /^\0*$/.test(line)))
+    return "the file is empty. To remove all users and settings, apply one with only a comment";
+  const rows = lines.map((line) => (line.startsWith("#") ? [] : (splitArguments(line) ?? [])));
+  for (const [index, row] of rows.entries()) {
+    const problem = rowProblem(row);
+    if (problem !== undefined) return `line ${index + 1}: ${problem}`;
+  }
+  const isDeletion = (row: readonly string[] = []): boolean =>
+    row[0]?.toLowerCase() === DELETED_USER;
+  const configuration = load(
+    lines.map((line, at) => (isDeletion(rows[at]) ? "" : line)).join("\n"),
+  );
+  if (typeof configuration === "string") return configuration;
+  const names = rows.flatMap(([name = ""]) => findDirective(name)?.name ?? []);
+  const problem = problemAsNode(configuration) ?? lockOut(configuration);
+  if (problem !== undefined) return problem;
+  const warnings = [...configuration.loadWarnings, ...missingFeatureWarnings(configuration)];
+  const users = usersOf(configuration, warnings);
+  if (typeof users === "string") return users;
+  for (const [, name = ""] of rows.filter(isDeletion)) {
+    if (users.get(name)) return `the user ${name} is both defined and deleted`;
+    users.set(name, null);
+  }
+  const settings = names
+    .filter((name) => name !== "requirepass")
+    .map((name) => [name, configuration.text(name)] as const);
+  return { settings: new Map(settings), users, warnings };
+}
+
+function rowProblem([word = "", first, ...rest]: readonly string[]): string | undefined {
+  const entry = findDirective(word);
+  const name = entry?.name ?? word.toLowerCase();
+  const reserved = reservation(name);
+  if (reserved !== undefined) return `${name} cannot be set: ${reserved}`;
+  if (/key-\w+-delay$/.test(name))
+    return `${name} is for tests, and could keep the nodes from starting`;
+  if (OF_ONE_BOX.test(name))
+    return `${name} depends on the files or addresses of a box; put it into each ${SITE_CONFIG}`;
+  if (entry?.directive.flags.sensitive && name !== "requirepass")
+    return `${name} cannot be stored as a hash; put it into each ${SITE_CONFIG}`;
+  if ((name === "user" || name === DELETED_USER) && first === nodesUser)
+    return `the boxes log in as ${nodesUser}, so that user cannot change`;
+  const isBadDeletion =
+    name === DELETED_USER && (first === undefined || first === "default" || rest.length > 0);
+  return isBadDeletion ? `${DELETED_USER} takes one name other than default` : undefined;
+}
+
+/** Loads the lines as a node of a site would. */
+function load(text: string): Configuration | string {
+  const environment = {
+    ...configEnvironment(() => true),
+    readFile: () => ({ ok: true, value: text }) as const,
+  };
+  const configuration = new Configuration({ directory: "/" }, { environment });
+  // Each box may have an HTTP port, so the settings for it deserve no warning.
+  const failure = loadConfiguration(configuration, { path: "the file", options: "http-port 1" });
+  if (failure === undefined) return configuration;
+  if (failure.code === "unreadable") return failure.reason;
+  const place = failure.code === "line" ? `line ${failure.lineNumber}: ` : "";
+  return [place + configErrorText(failure.error), ...(failure.advice ?? [])].join("\n");
+}
+
+function lockOut(configuration: Configuration): string | undefined {
+  const isSmall = (bytes: number): boolean => bytes > 0 && bytes < clientBytesMin;
+  const all = configuration.get("maxmemory-clients");
+  // Without maxmemory in the text, a percentage applies to that of each box, which may be small.
+  const memoryBytes = configuration.get("maxmemory") || smallMemoryBytes;
+  const outputs = [
+    ...configuration.text("client-output-buffer-limit").matchAll(/(?:normal|slave) (\d+) (\d+)/g),
+  ];
+  const [limit] = [
+    configuration.get("maxclients") < clientsMin && `maxclients below ${clientsMin}`,
+    isSmall("bytes" in all ? all.bytes : (all.percent * memoryBytes) / 100) &&
+      "maxmemory-clients that may be below 4mb",
+    outputs.some((found) => found.slice(1).map(Number).some(isSmall)) &&
+      "a client-output-buffer-limit below 4mb for normal clients or replicas",
+    isSmall(configuration.get("cluster-link-sendbuf-limit")) &&
+      "cluster-link-sendbuf-limit below 4mb",
+  ].filter(Boolean);
+  return limit
+    ? `${limit} could lock the boxes out of the nodes, or these out of each other`
+    : undefined;
+}
+
+function usersOf(configuration: Configuration, warnings: string[]): SiteText["users"] | string {
+  const users: SiteText["users"] = new Map();
+  for (const words of configuration.fileOnly.users) {
+    const [name = "", ...rules] = words;
+    const user = parseUserLine(words, configuration.get("acl-pubsub-default"));
+    if (!user.ok) return `the user ${name} has a wrong rule: ${user.error.reason}`;
+    users.set(name, rulesOf(name, user.value));
+    const slip = listSlip(rules);
+    if (slip !== undefined) warnings.push(`WARNING: the user ${name} ${slip}`);
+  }
+  const password = configuration.get("requirepass");
+  if (password === "") return users;
+  if (users.has("default"))
+    return "requirepass and the user default both give its password; remove one of them";
+  return users.set("default", rulesOf("default", defaultUser(password)));
+}

@@ -1,0 +1,65 @@
+/** Takes the requests about the site's text at a box, and keeps each one until the keeper has ended it. */
+import type { Keeper } from "../../keeper/core.ts";
+import { versionName } from "../../keeper/shared-state.ts";
+import type { EditEnd, TextChange } from "../../keeper/shared-text.ts";
+import type { ShareReply, ShareRequest } from "../../resp/site-terms.ts";
+import type { OwnSettings } from "../settings.ts";
+import { answerShare } from "./requests.ts";
+
+export class ShareDesk {
+  private readonly waiting = new Map<string, (problem: string | undefined) => void>();
+
+  constructor(
+    private readonly keeper: Keeper,
+    private readonly modules: { readOwn(): OwnSettings; onNews(): void; log(text: string): void },
+  ) {}
+
+  async answer(request: ShareRequest): Promise<ShareReply> {
+    const { keeper, modules } = this;
+    if (keeper.record === undefined)
+      return { refusal: "this box is in no site yet", lines: [], warnings: [] };
+    const { values, userNames } = modules.readOwn();
+    let isEdit = false;
+    const edit = (change: TextChange): Promise<string | undefined> => {
+      isEdit = true;
+      return this.edit(change);
+    };
+    const reply = await answerShare(request, {
+      text: keeper.shared.text,
+      usersOfBoxes: () => [userNames, ...keeper.usersOfMembers],
+      ownDirectives: Object.keys(values),
+      edit,
+    });
+    if (reply.refusal !== undefined) return reply;
+    for (const line of isEdit ? reply.lines : []) modules.log(`Configuration: ${line}`);
+    return { ...reply, warnings: [...reply.warnings, ...this.gaps(isEdit)] };
+  }
+
+  onEnded({ id, problem }: EditEnd): void {
+    this.waiting.get(id)?.(problem);
+    this.waiting.delete(id);
+  }
+
+  private edit(change: TextChange): Promise<string | undefined> {
+    const begun = this.keeper.edit(change, performance.now());
+    if ("refusal" in begun) return Promise.resolve(begun.refusal);
+    this.modules.onNews();
+    return new Promise((resolve) => this.waiting.set(begun.id, resolve));
+  }
+
+  /** Names the boxes for which the reply may not hold. */
+  private gaps(isEdit: boolean): string[] {
+    const version = versionName(this.keeper.shared.version);
+    return this.keeper.lines().flatMap(({ name, silence, nodes }) => {
+      if (silence !== undefined)
+        return `${name} ${silence}, and ${isEdit ? "gets the change when it returns" : "may have a later configuration"}`;
+      if (!isEdit) return [];
+      if (nodes.some(({ site }) => site?.configVersion !== version))
+        return `the nodes of ${name} do not have the change yet`;
+      const odd = new Set(nodes.flatMap(({ site }) => site?.oddSettings ?? []));
+      return odd.size === 0
+        ? []
+        : `nodes of ${name} still have other values of ${[...odd].join(", ")}`;
+    });
+  }
+}

@@ -1,0 +1,26 @@
+/** The part of the site's text that applies to the nodes of this box. */
+import { findDirective } from "../../config/directives.ts";
+import { type SharedText, versionName } from "../../keeper/shared-state.ts";
+import type { NodeShare } from "../../resp/site-terms.ts";
+import { parseText } from "./text.ts";
+
+/** `defaults` are the lines that the box gives each node. `own` has the values of the box's own settings, which win. */
+export function nodeShareOf(
+  shared: SharedText,
+  defaults: readonly string[],
+  own: Readonly<Record<string, string>>,
+): NodeShare {
+  const { settings, users } = parseText(shared.text);
+  const usual = parseText(defaults.filter((line) => !line.startsWith("#")).join("\n")).settings;
+  const isPlain = (name: string): boolean =>
+    findDirective(name)?.directive.flags.sensitive !== true;
+  return {
+    version: versionName(shared.version),
+    settings: Object.fromEntries([...settings].filter(([name]) => own[name] === undefined)),
+    fallbacks: Object.fromEntries(
+      [...usual, ...Object.entries(own)].filter(([name]) => isPlain(name)),
+    ),
+    users: [...users].flatMap(([name, rules]) => (rules === null ? [] : [[name, ...rules]])),
+    deletedUsers: [...users.keys()].filter((name) => users.get(name) === null),
+  };
+}

@@ -1,0 +1,165 @@
+/** Turns `atoll config`, ACL SETUSER and ACL DELUSER into changes of the site's text, and says what they change. */
+import { parseUserLine } from "../../acl/files.ts";
+import { newUser, ruleFaultText, withRules } from "../../acl/user.ts";
+import { cleanText } from "../../base/saved-text.ts";
+import { findDirective } from "../../config/directives.ts";
+import { asArgument } from "../../config/quoting.ts";
+import { sharedTextBytesMax } from "../../keeper/limits.ts";
+import type { TextChange } from "../../keeper/shared-text.ts";
+import type { ShareReply, ShareRequest } from "../../resp/site-terms.ts";
+import { SITE_CONFIG } from "../paths.ts";
+import { checkText } from "./check.ts";
+import { formatText, parseText, rulesOf, type SiteText } from "./text.ts";
+
+export interface ShareHost {
+  /** The text that this box has now. */
+  readonly text: string;
+  /** Returns the users in the own files of each box; undefined where they are not known. */
+  usersOfBoxes(): readonly (readonly string[] | undefined)[];
+  /** Those of this box's own files. */
+  readonly ownDirectives: readonly string[];
+  /** Returns why the change is not confirmed. */
+  edit(change: TextChange): Promise<string | undefined>;
+}
+
+/** Returns the next text, or why there is none. It may change its argument. */
+type Step = (text: SiteText, stored: string) => SiteText | string;
+
+const SHARES_USERS = "cluster-shared-users";
+
+/** The first line of `show`. With it, a file cannot undo what others have changed since. */
+const BASE_MARK = "# based on ";
+
+function baseLine(text: string): string {
+  return BASE_MARK + Bun.SHA256.hash(text, "hex").slice(0, 12);
+}
+
+export async function answerShare(request: ShareRequest, host: ShareHost): Promise<ShareReply> {
+  if (request.kind === "show")
+    return { lines: [baseLine(host.text), ...(host.text.match(/.+/g) ?? [])], warnings: [] };
+  const warnings: string[] = [];
+  const step =
+    request.kind === "apply"
+      ? applying(request.text, warnings)
+      : request.kind === "setUser"
+        ? settingUser(request)
+        : deletingUsers(request, host);
+  if (typeof step === "string") return { refusal: step, lines: [], warnings };
+  let lines: string[] = [];
+  const change: TextChange = (stored) => {
+    const [before, after] = [parseText(stored), step(parseText(stored), stored)];
+    if (typeof after === "string") return { refusal: after };
+    keepDeleted(before, after, host, request.kind === "apply");
+    // A file that merely lacks this line must not make ACL DELUSER local again.
+    if (before.settings.get(SHARES_USERS) === "yes" && !after.settings.has(SHARES_USERS))
+      after.settings.set(SHARES_USERS, "yes");
+    const text = formatText(after);
+    // ACL DELUSER counts the lines, and must not count a user that only a missing box may have.
+    if (request.kind === "deleteUsers") {
+      const known = new Set([
+        ...request.own,
+        ...host.usersOfBoxes().flat(),
+        ...before.users.keys(),
+      ]);
+      for (const name of request.names) if (!known.has(name)) after.users.delete(name);
+    }
+    lines = [...settingChanges(before, after, host), ...userChanges(before, after, host)];
+    return text.length <= sharedTextBytesMax
+      ? text
+      : {
+          refusal: `the site's users and settings may have at most ${sharedTextBytesMax / 1024} KB, with the users that were deleted while a box is away`,
+        };
+  };
+  const tried = request.kind === "apply" && request.isTrial ? change(host.text) : undefined;
+  const refusal =
+    tried === undefined
+      ? await host.edit(change)
+      : typeof tried === "string"
+        ? undefined
+        : tried.refusal;
+  return { refusal, lines: refusal === undefined ? lines : [], warnings };
+}
+
+/** A deleted user stays in the text for as long as the files of some box may have it. It would return with the next start there. */
+function keepDeleted(before: SiteText, after: SiteText, host: ShareHost, isFile: boolean): void {
+  const own = new Set(host.usersOfBoxes().flat());
+  for (const name of before.users.keys()) {
+    if (name === "default" || after.users.get(name)) continue;
+    if (own.has(name) || own.has(undefined)) after.users.set(name, null);
+    else if (!isFile) after.users.delete(name);
+  }
+}
+
+function applying(file: string, warnings: string[]): Step | string {
+  const checked = checkText(file);
+  if (typeof checked === "string") return checked;
+  warnings.push(...checked.warnings);
+  const base = new RegExp(`${BASE_MARK}[0-9a-f]{12}`).exec(cleanText(file))?.[0];
+  return (_, stored) =>
+    base === undefined || base === baseLine(stored) || formatText(checked) === stored
+      ? { settings: new Map(checked.settings), users: new Map(checked.users) }
+      : `the configuration has changed since atoll config show made this file. Show it again, or remove the line "${base}" to overwrite those changes`;
+}
+
+function settingUser({
+  name,
+  rules,
+  base,
+  channelDefault,
+}: ShareRequest & { kind: "setUser" }): Step {
+  return (text) => {
+    const known = text.users.get(name);
+    const before =
+      known === null
+        ? ({ ok: true, value: newUser(channelDefault) } as const)
+        : parseUserLine([name, ...(known ?? base)], "resetchannels");
+    const after = before.ok ? withRules(before.value, rules, channelDefault) : before;
+    if (!after.ok) return ruleFaultText(after.error);
+    const words = rulesOf(name, after.value);
+    // A node could not start with it.
+    if (!parseUserLine([name, ...words], "resetchannels").ok)
+      return "these rules cannot be written as a line of redis.conf";
+    text.users.set(name, words);
+    return text;
+  };
+}
+
+function deletingUsers(
+  { names, own }: ShareRequest & { kind: "deleteUsers" },
+  host: ShareHost,
+): Step {
+  return (text) => {
+    for (const name of names) {
+      if ([own, ...host.usersOfBoxes()].some((list) => list?.includes(name) ?? true))
+        text.users.set(name, null);
+      else if (text.users.get(name)) text.users.delete(name);
+    }
+    return text;
+  };
+}
+
+function settingChanges(before: SiteText, after: SiteText, { ownDirectives }: ShareHost): string[] {
+  const shown = (value: string | undefined): string =>
+    value === undefined ? "(not set)" : asArgument(value);
+  return [...new Set([...after.settings.keys(), ...before.settings.keys()])].flatMap((name) => {
+    const [from, to] = [before.settings.get(name), after.settings.get(name)];
+    const restart = findDirective(name)?.directive.flags.immutable
+      ? "; waits for atoll restart on each box"
+      : "";
+    const own = ownDirectives.includes(name)
+      ? `; this box keeps the value of its ${SITE_CONFIG}`
+      : "";
+    return from === to ? [] : `${name}: ${shown(from)} -> ${shown(to)}${restart}${own}`;
+  });
+}
+
+function userChanges(before: SiteText, after: SiteText, host: ShareHost): string[] {
+  const ownUsers = new Set(host.usersOfBoxes().flat());
+  return [...new Set([...after.users.keys(), ...before.users.keys()])].flatMap((name) => {
+    const [from, to] = [before.users.get(name), after.users.get(name)];
+    if (String(from) === String(to) || (from === null && !to)) return [];
+    const added = ownUsers.has(name) ? "replaces the one in the own files of a box" : "added";
+    const removed = name === "default" ? "is that of each box again" : "deleted";
+    return `user ${asArgument(name)}: ${to ? (from ? "changed" : added) : removed}`;
+  });
+}

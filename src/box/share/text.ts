@@ -1,0 +1,47 @@
+/** The stored form of a site's text: one sorted line for each setting and user, in the syntax of redis.conf. */
+import { describeUser, type User } from "../../acl/user.ts";
+import { asArgument, quote, splitArguments } from "../../config/quoting.ts";
+
+/** This line keeps a user deleted that the files of a box still have. */
+export const DELETED_USER = "deleted-user";
+
+export interface SiteText {
+  /** Values as CONFIG GET shows them. */
+  readonly settings: Map<string, string>;
+  /** The rules of each user; null for a deleted one. */
+  readonly users: Map<string, readonly string[] | null>;
+}
+
+export function parseText(text: string): SiteText {
+  const parsed: SiteText = { settings: new Map(), users: new Map() };
+  for (const line of text.split("\n")) {
+    const [directive, first = "", ...rules] = splitArguments(line) ?? [];
+    if (directive === "user") parsed.users.set(first, rules);
+    else if (directive === DELETED_USER) parsed.users.set(first, null);
+    else if (directive !== undefined) parsed.settings.set(directive, first);
+  }
+  return parsed;
+}
+
+/** The lines are ASCII, so that no terminal and no editor changes them. */
+export function linesOf(rows: Iterable<readonly string[]>): string[] {
+  return [...rows]
+    .map((words) =>
+      words.map((word) => (/[^!-~]/.test(word) ? quote(word) : asArgument(word))).join(" "),
+    )
+    .sort();
+}
+
+export function formatText({ settings, users }: SiteText): string {
+  const rows = [...users].map(([name, rules]) =>
+    rules === null ? [DELETED_USER, name] : ["user", name, ...rules],
+  );
+  return [...linesOf(settings), ...linesOf(rows)].join("\n");
+}
+
+/** Returns rules that stay the same when they are read again. The line of `default` implies `reset`, which sets a flag. */
+export function rulesOf(name: string, user: User): string[] {
+  return describeUser(
+    name === "default" ? { payloadFlag: "sanitize-payload", ...user } : user,
+  ).split(" ");
+}

@@ -1,0 +1,101 @@
+/** Gives a node the users and settings of its site. Only what has changed is set, so CONFIG SET and logins stay. */
+import { Gate } from "../../../assembly/settings.ts";
+import { parseUserLine } from "../../acl/files.ts";
+import { newUser, type User } from "../../acl/user.ts";
+import { attempt } from "../../base/attempt.ts";
+import { fromByteText } from "../../base/bytes.ts";
+import { findDirective } from "../../config/directives.ts";
+import { setFailureText } from "../../config/errors.ts";
+import type { NodeShare } from "../../resp/site-terms.ts";
+import type { BareNode } from "../bare-node.ts";
+
+export class SiteConfig {
+  /** Stays the old one while a part is missing, so that the box sends the share again. */
+  version = "0";
+  /** The rules of each user; null for a deleted one. */
+  private readonly users = new Map<string, string | null>();
+  private settings: NodeShare["settings"] = {};
+  /** Directives that have left the text, and could not return to this value yet. */
+  private readonly leftovers = new Map<string, string>();
+
+  constructor(private readonly node: BareNode) {}
+
+  /** Returns false if the node lacks a part of the share. */
+  follow(json: string): boolean {
+    const share = attempt((): NodeShare => JSON.parse(fromByteText(json)));
+    if (share === undefined) return false;
+    const hasUsers = attempt(() => this.followUsers(share)) === true;
+    if (!hasUsers || this.node.gates.has(Gate.Loading | Gate.AsyncLoading)) return hasUsers;
+    this.followSettings(share);
+    if (share.version !== this.version)
+      this.node.log.notice(`This node has version ${share.version} of the site's configuration.`);
+    this.version = share.version;
+    return true;
+  }
+
+  /** The directives whose values are not those that the text asks for. */
+  get oddSettings(): string[] {
+    const wanted = [...Object.entries(this.settings), ...this.leftovers];
+    return wanted.filter(([name, value]) => this.valueOf(name) !== value).map(([name]) => name);
+  }
+
+  private valueOf(name: string): string | undefined {
+    return this.node.configuration.matching([name])[0]?.[1];
+  }
+
+  private followUsers({ users, deletedUsers }: NodeShare): boolean {
+    const { access } = this.node;
+    const wanted = new Map<string, readonly string[] | null>(
+      deletedUsers.map((name) => [name, null]),
+    );
+    for (const words of users) wanted.set(words[0] as string, words);
+    let isWhole = true;
+    for (const name of this.users.keys()) {
+      if (wanted.has(name)) continue;
+      this.users.delete(name);
+      const own = access.shared.remove(name);
+      if (!this.put(name, name === "default" ? own : undefined)) isWhole = false;
+    }
+    for (const [name, words] of wanted) if (!this.followUser(name, words)) isWhole = false;
+    return isWhole;
+  }
+
+  private followUser(name: string, words: readonly string[] | null): boolean {
+    const { access } = this.node;
+    const rules = words?.join(" ") ?? null;
+    if (this.users.get(name) === rules) return true;
+    const parsed = words === null ? undefined : parseUserLine(words, "resetchannels");
+    const present = access.storedUser(name);
+    // A later release may have rules that this one lacks. The box then sees that the users differ.
+    if (parsed?.ok === false)
+      this.node.log.warning(`The site's user '${name}' is disabled here: ${parsed.error.reason}`);
+    const user = parsed?.ok === false ? newUser("resetchannels") : parsed?.value;
+    if (!this.put(name, user)) return false;
+    access.shared.set(name, user, present);
+    this.users.set(name, rules);
+    return true;
+  }
+
+  private put(name: string, user: User | undefined): boolean {
+    const { access } = this.node;
+    if (user !== undefined) return access.setUser(name, user);
+    if (name !== "default") access.deleteUser(name);
+    return true;
+  }
+
+  private followSettings({ settings, fallbacks }: NodeShare): void {
+    const { configuration, log } = this.node;
+    for (const name of Object.keys({ ...this.settings, ...settings })) {
+      const directive = findDirective(name)?.directive;
+      if (directive === undefined || settings[name] === this.settings[name]) continue;
+      const value = settings[name] ?? fallbacks[name] ?? directive.format(directive.initial);
+      this.leftovers.delete(name);
+      const outcome = this.valueOf(name) === value ? undefined : configuration.set([name, value]);
+      if (outcome?.ok !== false) continue;
+      if (settings[name] === undefined) this.leftovers.set(name, value);
+      if (!directive.flags.immutable)
+        log.warning(`The site's ${name} has no effect here: ${setFailureText(outcome.error)}`);
+    }
+    this.settings = settings;
+  }
+}

@@ -1,0 +1,35 @@
+/**
+ * The authority that follows from a secret. Each process derives it, and issues its own certificate in memory. Signatures
+ * differ between processes, but name and key do not, so their copies of the authority are interchangeable.
+ */
+import { createIdentity, type Identity } from "../tls/certificates.ts";
+import type { TlsSettings } from "../tls/session.ts";
+import type { Secret, Secrets } from "./secret.ts";
+
+export function authorityOf(secret: Secret, issuer?: Identity): Identity {
+  const name = `Atoll authority ${secret.fingerprint}`;
+  const seed = secret.derive("key of the authority");
+  return createIdentity({ name, usage: "authority", seed, ...(issuer && { issuer }) });
+}
+
+/**
+ * Returns a new certificate for these hosts, and whom to trust. With two secrets the new authority signs it, and the old one
+ * signs the new one. So a peer needs only one of them.
+ */
+export function certificatesOf(secrets: Secrets, hosts: readonly string[]): TlsSettings {
+  const authorities = secrets.map((secret) => authorityOf(secret));
+  const issuer = authorities.at(-1) as Identity;
+  const { cert, key } = createIdentity({
+    name: "Atoll node",
+    issuer,
+    usage: ["server", "client"],
+    hosts,
+  });
+  const bridges = authorities
+    .slice(0, -1)
+    .map((old) => authorityOf(secrets.at(-1) as Secret, old).cert);
+  return {
+    identity: { chain: [cert, ...bridges], key },
+    authorities: authorities.map((each) => each.cert),
+  };
+}

@@ -1,0 +1,122 @@
+import { beforeEach, expect, test } from "bun:test";
+import { hashOf } from "../../../../src/acl/user.ts";
+import { answerShare } from "../../../../src/box/share/requests.ts";
+import { savedForms } from "../../../support/saved-forms.ts";
+
+let text = "";
+let otherBox: string[] | undefined;
+beforeEach(() => {
+  otherBox = ["local"];
+  text = "";
+});
+
+function ask(request) {
+  const edit = async (change) => {
+    const next = change(text);
+    if (typeof next === "string") text = next;
+    return next.refusal;
+  };
+  return answerShare(request, {
+    text,
+    usersOfBoxes: () => [[], otherBox],
+    ownDirectives: ["maxmemory"],
+    edit,
+  });
+}
+const apply = (file: string, isTrial = false) => ask({ kind: "apply", text: file, isTrial });
+const show = async () => (await ask({ kind: "show" })).lines.join("\n");
+const setUser = (name: string, ...rules: string[]) =>
+  ask({ kind: "setUser", name, rules, base: [], channelDefault: "resetchannels" });
+const sample =
+  "# the shop\nmaxmemory 1gb\nsave 60 1\nsave 10 500\nrequirepass first\nuser app on >second ~app:* +@read (~x +set)\n";
+
+test("apply says what changes, and stores hashes", async () => {
+  const lines = [
+    "maxmemory: (not set) -> 1073741824; this box keeps the value of its site.conf",
+    'save: (not set) -> "60 1 10 500"',
+    "user app: added",
+    "user default: added",
+  ];
+  expect([(await apply(sample, true)).lines, text]).toEqual([lines, ""]);
+  expect((await apply(sample)).lines).toEqual(lines);
+  for (const password of ["first", "second"])
+    expect([text.includes(password), text.includes(hashOf(password))]).toEqual([false, true]);
+});
+
+test.each(savedForms)("a file that is saved with %s changes nothing", async (_, save) => {
+  await apply(sample);
+  expect(await apply(save(sample))).toMatchObject({ refusal: undefined, lines: [] });
+});
+
+test("what show prints is the same text, whatever bytes a user has", async () => {
+  await apply(sample);
+  await setUser('a"\xff\x1b', "on", "~'\xe4*", "&\\x");
+  expect(await show()).toMatch(/^[ -~\n]+$/);
+  expect(await apply(await show())).toMatchObject({ refusal: undefined, lines: [] });
+});
+
+test("an old output of show brings no deleted user back", async () => {
+  await apply(sample);
+  const old = await show();
+  await ask({ kind: "deleteUsers", names: ["app"], own: [] });
+  expect((await apply(old)).refusal).toContain("has changed since");
+  expect(text).not.toContain("app");
+});
+
+test("a user of another box's own files stays deleted until it is made again", async () => {
+  await apply("user local on +get");
+  for (const lines of [["user local: deleted"], []])
+    expect([(await apply("# none")).lines, text]).toEqual([lines, "deleted-user local"]);
+  await setUser("local", "on");
+  expect(text).toBe("user local on resetchannels -@all");
+});
+
+test.each([
+  ["", "the file is empty"],
+  ["hz 10\nhz fast", "line 2"],
+  ["user app on >pw +nothing", "Unknown command"],
+  ["port 1", "use --port"],
+  ["cluster-secret-tls no", "cannot be set"],
+  ["include /etc/hosts", "site.conf"],
+  ["appenddirname other", "site.conf"],
+  ["http-token 0123456789abcdef", "as a hash"],
+  ["user atoll-node off", "the boxes log in"],
+  ["deleted-user default", "other than default"],
+  ["user a\ndeleted-user a", "both defined and deleted"],
+  ["requirepass a\nuser default on >b", "remove one"],
+  ["appendonly no", "site.conf"],
+  ["replica-announce-ip 192.0.2.1", "site.conf"],
+  ["maxmemory-clients 1%", "lock the boxes out"],
+  ["cluster-link-sendbuf-limit 1", "lock the boxes out"],
+  ["client-output-buffer-limit replica 1 0 0", "lock the boxes out"],
+  ["cluster-tls-names a,b", "host names"],
+  ["maxclients 10", "lock the boxes out"],
+  ["maxmemory-clients 1kb", "lock the boxes out"],
+  ["client-output-buffer-limit normal 100 0 0", "lock the boxes out"],
+])("%j is refused", async (file, cause) => {
+  expect([(await apply(file)).refusal, text]).toEqual([expect.stringContaining(cause), ""]);
+});
+
+test("the text has a limit", async () => {
+  expect((await setUser("a", `~${"x".repeat(300_000)}`)).refusal).toContain("256 KB");
+});
+
+test("a deletion is kept until all boxes have said that they lack the user", async () => {
+  await setUser("app", "on");
+  otherBox = undefined;
+  const { lines } = await ask({ kind: "deleteUsers", names: ["app", "its"], own: [] });
+  expect([lines, text]).toEqual([["user app: deleted"], "deleted-user app\ndeleted-user its"]);
+  otherBox = [];
+  await apply("deleted-user app");
+  expect(text).toBe("deleted-user app");
+  await apply("# none");
+  expect(text).toBe("");
+});
+
+test("only a line that says so ends the sharing of users", async () => {
+  await apply("cluster-shared-users yes");
+  expect((await apply("# none")).lines).toEqual([]);
+  expect((await apply("cluster-shared-users no")).lines).toEqual([
+    "cluster-shared-users: yes -> no",
+  ]);
+});
