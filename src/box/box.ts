@@ -26,7 +26,7 @@ import { fail, type UpModules } from "../supervisor/modules.ts";
 import { directoryProblem } from "../supervisor/texts.ts";
 import { type BoxState, type ControlReply, serveControl } from "./control-socket.ts";
 import { Executable } from "./executable.ts";
-import { findTwin } from "./first-calls.ts";
+import { findTwin, hearMajority } from "./first-calls.ts";
 import { RecordStore, rejoinText } from "./folder.ts";
 import { LogTrimmer } from "./logs.ts";
 import { BoxNodes } from "./nodes.ts";
@@ -154,7 +154,8 @@ export class Box {
 
   private async startNodes(): Promise<void> {
     const { keeper } = this;
-    this.perform(keeper.catchUp(await this.peers!.call(keeper.contacts(), keeper.report())));
+    const answers = await hearMajority(this.peers!, keeper, () => this.ending !== undefined);
+    this.perform(keeper.catchUp(answers));
     this.follow(keeper.record!);
   }
 

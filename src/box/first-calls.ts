@@ -6,6 +6,7 @@ import type { Peers } from "./peers/peers.ts";
 import { silences } from "./peers/settings.ts";
 
 const DIALLED_WITHIN_MS = 1_000;
+const MAJORITY_WITHIN_MS = 10_000;
 const POLL_MS = 25;
 
 /**
@@ -21,10 +22,36 @@ export async function findTwin(
   let answers: Answer[] = [];
   const isDialled = async (): Promise<boolean> => {
     answers = await peers.call(names, keeper.report());
-    return !answers.some((answer) => "silence" in answer && answer.silence === silences.mute);
+    return !answers.some(isMute);
   };
   await poll(isDialled, DIALLED_WITHIN_MS, POLL_MS);
   return answers
     .filter((answer) => "report" in answer)
     .find(({ report }) => report.id === own.id && report.runId !== own.runId)?.ip;
+}
+
+/**
+ * Returns answers of enough members to include each confirmed change of the shared text. Without them, the box's nodes would let
+ * a deleted user in. So slow boxes get time; those that are known to be off get none.
+ */
+export async function hearMajority(
+  peers: Pick<Peers, "call">,
+  keeper: Pick<Keeper, "contacts" | "report">,
+  isEnding: () => boolean,
+): Promise<Answer[]> {
+  const own = keeper.report();
+  const members = own.site?.members.filter(({ state }) => state !== "gone") ?? [];
+  const heard = new Map<string, Answer>();
+  const isEnough = async (): Promise<boolean> => {
+    const answers = await peers.call(keeper.contacts(), keeper.report());
+    for (const answer of answers) if ("report" in answer) heard.set(answer.report.id, answer);
+    const count = members.filter(({ id }) => id === own.id || heard.has(id)).length;
+    return count * 2 > members.length || !answers.some(isMute) || isEnding();
+  };
+  await poll(isEnough, MAJORITY_WITHIN_MS, POLL_MS);
+  return [...heard.values()];
+}
+
+function isMute(answer: Answer): boolean {
+  return "silence" in answer && answer.silence === silences.mute;
 }

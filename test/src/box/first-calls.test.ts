@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
-import { findTwin } from "../../../src/box/first-calls.ts";
+import { findTwin, hearMajority } from "../../../src/box/first-calls.ts";
+import { silences } from "../../../src/box/peers/settings.ts";
 import { answer, emptyReport } from "../keeper/sites.ts";
 
 const own = emptyReport("d");
@@ -20,4 +21,15 @@ test("its own answer is no copy, and a refusal is not waited for", async () => {
     return [{ contact: "a:7000", silence: "refuses the connection" }, answer(own)];
   };
   expect([await findTwin({ call }, keeper), calls]).toEqual([undefined, 1]);
+});
+
+test.each([
+  [silences.mute, 3, 1],
+  [silences.refused, 1, 0],
+])("before its nodes start, a box whose peer %s calls %d times", async (silence, calls, heard) => {
+  const members = ["a", "b", "c"].map((id) => ({ id, state: "member" }));
+  const box = { contacts: () => ["b", "c"], report: () => ({ id: "a", site: { members } }) };
+  let count = 0;
+  const call = async () => [++count < 3 ? { silence } : { report: { id: "b" } }, { silence }];
+  expect([(await hearMajority({ call }, box, () => false)).length, count]).toEqual([heard, calls]);
 });
