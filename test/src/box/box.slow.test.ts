@@ -173,11 +173,19 @@ describe("the life of a site", () => {
       (await site.ask(0, "status")).code,
       (await site.ask(0, "status", "--strict")).code,
     ];
-    await site.cli(2, "ACL SETUSER app on >mistyped");
+    const locally = (command) =>
+      site.cli(
+        2,
+        "CONFIG SET cluster-shared-users no",
+        command,
+        "CONFIG SET cluster-shared-users yes",
+      );
+    await locally("ACL SETUSER app on >mistyped");
     const risk = await site.untilStatus(0, "| idle: nothing to do");
     expect(risk).toMatch(RegExp(`^at risk: 127.0.0.1:${site.port(2)} differs .* passwords$`, "m"));
     expect(await codes()).toEqual([0, 1]);
-    await site.cli(2, "ACL DELUSER app", "CONFIG SET maxmemory 1");
+    await locally("ACL DELUSER app");
+    await site.cli(2, "CONFIG SET maxmemory 1");
     const outage = await site.untilStatus(0, `down: 127.0.0.1:${site.port(2)} is full`);
     // The command that ends an outage needs the password.
     expect([risk, outage].map((text) => text.includes("secret --password"))).toEqual([false, true]);
