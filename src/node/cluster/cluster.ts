@@ -278,6 +278,7 @@ export class ClusterRuntime implements BusEvents {
         return;
       case "stateChanged":
         this.site.onStateChanged(effect.state);
+        if (effect.state === "ok" && this.core.queries.replicaCount > 0) this.recordHistory();
         return;
       case "leaseChanged":
         if (effect.isLacking) node.pauses.begin("lease", "write", Number.MAX_SAFE_INTEGER);
@@ -299,8 +300,7 @@ export class ClusterRuntime implements BusEvents {
         return;
       case "becomePrimary":
         node.replication.becomePrimary();
-        // The old primary may stay away, and would not count as ahead of a damaged file later.
-        if (this.isInSite && this.hasSlots) this.onHistoryShared(node.replication.replicationId);
+        this.recordHistory();
         this.migrations.leftovers.deleteSoon();
         this.migrations.primaryMoves.takeOver("failover");
         return;
@@ -357,6 +357,11 @@ export class ClusterRuntime implements BusEvents {
 
   private get isInSite(): boolean {
     return this.modules.isStartedByBox === true;
+  }
+
+  /** A primary of a site records each history in which it serves. A replica that was away meanwhile is then not ahead by mere pings. */
+  private recordHistory(): void {
+    if (this.isInSite && this.hasSlots) this.onHistoryShared(this.node.replication.replicationId);
   }
 
   /** True in a site if the append-only file of the start ended before a point that nodes.conf knows (`hand-over.ts`). */

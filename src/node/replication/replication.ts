@@ -341,7 +341,7 @@ export class NodeReplication implements ReplicationStream {
     return this.core.isBehind(history, position, lastReplid);
   }
 
-  vouchForFile(reached: StreamPoint | undefined): void {
+  vouchForFile(reached: StreamPoint): void {
     this.core.vouchForFile(reached);
   }
 

@@ -288,6 +288,39 @@ testWithWeather(
   SITE_TIMEOUT_MS,
 );
 
+testWithWeather(
+  "a primary that has served without its replica keeps those writes at the next start",
+  async () => {
+    await using days = await BadDays.create(testSeed, { nodeTimeoutMs: 2000 });
+    const { site } = days;
+    await site.found();
+    const states = await site.untilHealthy();
+    const owner = await Promise.any(
+      ownersOf(states).map((each) =>
+        each.node.must("SET", "k", "x".repeat(99_999)).then(() => each),
+      ),
+    );
+    const [replica] = replicasOf(states, owner);
+    await site.untilCopied(true);
+    await Promise.all(site.boxes.map((box) => box.kill()));
+    execFileSync("sh", ["-c", "truncate -s 9999 appendonlydir/*.incr.aof"], {
+      cwd: folderOf(owner.node),
+    });
+    for (const box of site.boxes) if (box !== replica.node.box) box.start();
+    await until(() => owner.node.must("SET", "k", "new").then(Boolean, () => false), 60_000);
+    // Without this record, the outcome would depend on how soon the replica calls.
+    const history = infoText(await owner.node.must("INFO", "replication"), "master_replid");
+    expect(readFileSync(join(folderOf(owner.node), "nodes.conf"), "latin1")).toContain(
+      `sharedHistory ${history}`,
+    );
+    await Promise.all(site.running.map((box) => box.kill()));
+    for (const box of site.boxes) box.start();
+    const owners = ownersOf(await site.untilHealthy());
+    expect(await Promise.any(owners.map(({ node }) => node.must("STRLEN", "k")))).toBe(3);
+  },
+  SITE_TIMEOUT_MS,
+);
+
 testSite("the box with two of three primaries may fail", async (days) => {
   await days.strike("power", {
     meanwhile: async ({ site, victim }) => {
