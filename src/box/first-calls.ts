@@ -46,7 +46,7 @@ export async function hearMajority(
     const answers = await peers.call(keeper.contacts(), keeper.report());
     for (const answer of answers) if ("report" in answer) heard.set(answer.report.id, answer);
     const count = members.filter(({ id }) => id === own.id || heard.has(id)).length;
-    return count * 2 > members.length || !answers.some(isMute) || isEnding();
+    return count * 2 >= members.length || !answers.some(isMute) || isEnding();
   };
   await poll(isEnough, MAJORITY_WITHIN_MS, POLL_MS);
   return [...heard.values()];

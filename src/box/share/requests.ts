@@ -67,7 +67,7 @@ export async function answerShare(request: ShareRequest, host: ShareHost): Promi
     return text.length <= sharedTextBytesMax
       ? text
       : {
-          refusal: `the site's users and settings may have at most ${sharedTextBytesMax / 1024} KB, with the users that were deleted while a box is away`,
+          refusal: `the site's users and settings may have at most ${sharedTextBytesMax / 1024} KB, including deleted-user lines`,
         };
   };
   const tried = request.kind === "apply" && request.isTrial ? change(host.text) : undefined;
