@@ -1,6 +1,5 @@
 import { Command } from "../../../assembly/command-ids.ts";
 import { splitAddress } from "../../base/address.ts";
-import { latin1Text } from "../../base/bytes.ts";
 import { error, type ReplyValue } from "../../base/reply.ts";
 import type { FailoverRequest, SyncRequest } from "../../replication/events.ts";
 import type { ClusterRuntime } from "../cluster/cluster.ts";
@@ -52,7 +51,7 @@ function replconf(
   }
   const other = otherOptions.get(call.word(1));
   if (other !== undefined) return other(call);
-  const args = call.argv.slice(1).map(latin1Text);
+  const args = call.textsFrom(1);
   return replication.downstream.onCall(call, { kind: "replconf", clientId: call.client.id, args });
 }
 

@@ -1,4 +1,3 @@
-import { latin1Text } from "../../base/bytes.ts";
 import { SLOT_COUNT } from "../../base/hash-slot.ts";
 import { replicaViewPollMs } from "../../base/limits.ts";
 import { error, type ReplyValue, simple } from "../../base/reply.ts";
@@ -14,7 +13,7 @@ import { isSlotNotice } from "./slot-notices.ts";
 export function setSlot(cluster: ClusterRuntime, call: HostCall): HostReply {
   // Valkey passes the command on to its replicas. Ours learn of owners by the bus.
   if (isSlotNotice(call)) return simple("OK");
-  const words = call.argv.slice(3).map(latin1Text);
+  const words = call.textsFrom(3);
   const at = words.findIndex((word) => word.toLowerCase() === "timeout");
   const timeoutMs = at < 0 ? undefined : parseTimeout(words[at + 1]);
   if (typeof timeoutMs === "string") return error(timeoutMs);

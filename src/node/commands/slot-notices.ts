@@ -10,7 +10,6 @@
  * Only TRIMSLOTS changes data. The keys themselves arrive as ordinary writes.
  */
 import { Command } from "../../../assembly/command-ids.ts";
-import { latin1Text } from "../../base/bytes.ts";
 import { SLOT_COUNT } from "../../base/hash-slot.ts";
 import { error, ok, type ReplyValue } from "../../base/reply.ts";
 import type { PrimaryMoves } from "../migration/primary-moves.ts";
@@ -39,7 +38,7 @@ export function isSlotNotice(call: HostCall): boolean {
 
 /** Follows CLUSTER SYNCSLOTS. */
 export function followNotice(moves: PrimaryMoves, call: HostCall): ReplyValue {
-  const words = call.argv.map(latin1Text);
+  const words = call.textsFrom(0);
   const after = (keyword: string): string[] => {
     const at = words.findIndex((word, index) => index > 2 && word.toLowerCase() === keyword);
     return at < 0 ? [] : words.slice(at + 1);
