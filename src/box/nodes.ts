@@ -170,8 +170,9 @@ export class BoxNodes {
       node.restarter.add(place);
       node.isNew = this.processes.has(place.port);
     }
+    if (!isChanged) return;
     // Each start writes the files, too. But the disk may be full by then.
-    for (const { place } of isChanged ? this.running : [])
+    for (const { place } of this.running)
       attempt(() => writeNodeConfig(place, this.options, this.site, this.share, true));
   }
 
@@ -293,10 +294,9 @@ export class BoxNodes {
     }
     this.stopping = new NodeStop(this.running, this.modules.print, this.record && this.login);
     const isStopped = await this.stopping.run();
+    if (!isStopped || this.record?.site.isEncrypted) return isStopped;
     // CONFIG REWRITE may have stored `cluster-secret-tls`, with which an earlier release could not start.
-    for (const { place } of isStopped && !this.record?.site.isEncrypted
-      ? this.processes.values()
-      : [])
+    for (const { place } of this.processes.values())
       attempt(() => writeNodeConfig(place, this.options, this.site));
     return isStopped;
   }

@@ -132,7 +132,7 @@ function readSettings(directory: string, options: BoxOptions): Settings | string
   );
   for (const { source, name } of lines) {
     const isIdle = PEER_CHECKS.test(name) && !settings.get("http-tls");
-    const reason = RESERVED.get(name) ?? (isIdle ? NO_PEER_CHECKS : undefined);
+    const reason = reservation(name) ?? (isIdle ? NO_PEER_CHECKS : undefined);
     if (reason !== undefined) return `${name} cannot be set in ${source}: ${reason}`;
   }
   const problem = failure

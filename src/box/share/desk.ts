@@ -31,7 +31,7 @@ export class ShareDesk {
       edit,
     });
     if (reply.refusal !== undefined) return reply;
-    for (const line of isEdit ? reply.lines : []) modules.log(`Configuration: ${line}`);
+    if (isEdit) for (const line of reply.lines) modules.log(`Configuration: ${line}`);
     return { ...reply, warnings: [...reply.warnings, ...this.gaps(isEdit)] };
   }
 

@@ -99,7 +99,7 @@ export class ClusterRuntime implements BusEvents {
     this.bus = modules.bus;
     this.site = new SiteMember(node, this.core, {
       dispatch,
-      isStartedByBox: modules.isStartedByBox === true,
+      isStartedByBox: this.isInSite,
       stepDown: (occasion, done) => stepDown(this, modules.connect, occasion, done),
     });
     this.router = new ClusterRouter(node, this.core, dispatch, modules.bus);

@@ -130,7 +130,8 @@ export class Targets {
   take(host: string, port: number, isMember = false): Target {
     const address = `${host}:${port}${isMember ? " (member)" : ""}`;
     for (const target of this.open) if (target.isFree && target.address === address) return target;
-    const { onCount, [isMember ? "connectToMember" : "connect"]: connect } = this.modules;
+    const { onCount } = this.modules;
+    const connect = isMember ? this.modules.connectToMember : this.modules.connect;
     const open: OpenSocket = (events) => connect(host, port, events);
     const target: Target = new Target(address, this.modules, open, () => {
       this.open.delete(target);
