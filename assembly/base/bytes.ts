@@ -23,6 +23,15 @@ export function bytesEqual(left: usize, right: usize, length: u32): bool {
   return length == 0 || load<u8>(left) == load<u8>(right);
 }
 
+export class Search {
+  /** For a loop over many candidates. Similar names mostly differ in their last byte, which saves the call. */
+  @inline static matches(candidate: usize, candidateLength: u32, ptr: usize, length: u32): bool {
+    if (candidateLength != length) return false;
+    if (length != 0 && load<u8>(candidate + length - 1) != load<u8>(ptr + length - 1)) return false;
+    return bytesEqual(candidate, ptr, length);
+  }
+}
+
 /** Copies short strings (keys, small values). Faster there than `memory.copy`, which costs about 20 ns per call. */
 export function copyBytes(target: usize, source: usize, length: u32): void {
   if (length > 64) {

@@ -49,12 +49,29 @@ export function parsedDouble(): f64 {
   return parsedValue;
 }
 
+/** Reads up to 15 characters that are digits, or one point after the first. Returns false for other texts. */
+function parsePlain(ptr: usize, length: i32): bool {
+  if (length <= 0 || length > 15) return false;
+  let mantissa: i64 = 0;
+  let point = 0;
+  for (let at = 0; at < length; at++) {
+    const byte = <u32>load<u8>(ptr + <usize>at);
+    if (byte - 0x30 <= 9) mantissa = mantissa * 10 + <i64>(byte - 0x30);
+    else if (byte == 0x2e && point == 0 && at > 0) point = at;
+    else return false;
+  }
+  const places = point == 0 ? 0 : length - point - 1;
+  parsedValue = <f64>mantissa / load<f64>(EXACT_POWERS + ((<usize>places) << 3));
+  return true;
+}
+
 /**
  * Reads a double as Redis's `string2d` does, for example for scores: everything that `strtod` accepts, except a
  * leading space, trailing bytes, NaN, and finite numbers other than zero that are too large or too small for a
  * double. `inf` in all its spellings is accepted. Returns false for other texts and keeps the last result.
  */
 export function parseDouble(ptr: usize, length: i32): bool {
+  if (parsePlain(ptr, length)) return true;
   const kind = scanNumber(ptr, length, false);
   let value: f64;
   if (kind == NUMBER_DECIMAL) {
@@ -200,6 +217,17 @@ function dropZeros(): void {
   }
 }
 
+/** Handles halves, quarters and the like of up to 15 digits. Nothing is rounded, so all formats have these digits. */
+function exactDecimal(bits: u64): bool {
+  const c = (bits & 0xfffffffffffff) | 0x10000000000000;
+  const odd = c >> ctz(c);
+  const places = 1075 - <i32>(bits >> 52) - <i32>ctz(c);
+  if (places <= 0 || places > 10 || odd > <u64>u32.MAX_VALUE) return false;
+  shortDigits = odd * (powerOfTen(places) >> <u64>places);
+  shortExponent = -places;
+  return shortDigits < powerOfTen(15);
+}
+
 /**
  * Handles decimals of few digits, by far the most common case. If v * 10^n is near an integer below 10^15, and that
  * integer divided by 10^n is v again, its digits are the result: different decimals of up to 15 digits are always
@@ -235,11 +263,13 @@ export function writeDouble(out: usize, value: f64, usesGrisu: bool): i32 {
   const sign = <i32>(value < 0);
   if (sign) store<u8>(out, 0x2d);
   value = abs(value);
-  if (usesGrisu) {
-    shortDigits = grisuDigits(reinterpret<u64>(value));
-    shortExponent = grisuExponent;
-  } else if (!shortDecimal(value)) shortest(reinterpret<u64>(value));
-  dropZeros();
+  if (!exactDecimal(reinterpret<u64>(value))) {
+    if (usesGrisu) {
+      shortDigits = grisuDigits(reinterpret<u64>(value));
+      shortExponent = grisuExponent;
+    } else if (!shortDecimal(value)) shortest(reinterpret<u64>(value));
+    dropZeros();
+  }
   return sign + layOut(out + <usize>sign, shortDigits, shortExponent);
 }
 
@@ -347,14 +377,7 @@ function seventeenDigits(bits: u64): void {
   const fraction = bits & 0xfffffffffffff;
   const c: u64 = biased ? fraction | 0x10000000000000 : fraction;
   const q: i32 = biased ? biased - 1075 : -1074;
-  // Halves, quarters and the like have so few digits that nothing is rounded.
-  const odd = c >> ctz(c);
-  const places = -q - <i32>ctz(c);
-  if (places > 0 && places <= 10 && odd <= <u64>u32.MAX_VALUE) {
-    shortDigits = odd * (powerOfTen(places) >> <u64>places);
-    shortExponent = -places;
-    return;
-  }
+  if (exactDecimal(bits)) return;
   // Never too large. It may be one too small; then the result has eighteen digits.
   let power = Log.ten(q + 63 - <i32>clz<u64>(c)) - 16;
   while (true) {

@@ -77,8 +77,8 @@ export function lzfCompress(input: usize, inLength: i32, output: usize, outCapac
       if (to - <usize>(literals == 0) + 3 + 1 >= outEnd) return 0;
       store<u8>(to - <usize>literals - 1, <u8>(literals - 1));
       to -= <usize>(literals == 0);
-      const length = matchLength(source, at, inEnd);
-      to = writeMatch(to, back, length);
+      const length = inline.always(matchLength(source, at, inEnd));
+      to = inline.always(writeMatch(to, back, length));
       literals = 0;
       to++;
       at += length;

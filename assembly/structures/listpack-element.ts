@@ -13,13 +13,15 @@
  *
  * A text is stored as a 64-bit integer if it is exactly the decimal text of this integer.
  */
-import { bytesEqual, copyBytes } from "../base/bytes";
+import { bytesEqual, copyBytes, Search } from "../base/bytes";
 import { ensureLongReplySpace, replyAt, setReplyAt } from "../base/frame";
 import { Vector } from "../base/vector";
 import { parsedInt64, parseInt64, writeInt64 } from "../protocol/number";
 import { replyBulk, replyBulkInt } from "../protocol/reply";
 import { Name } from "./hash/field-names";
 
+/** Begins an entry of ten bytes, which is the form of every time after January 1970. */
+export const INTEGER_64: u32 = 0xf4;
 const NAME: u32 = 0xf5;
 const SHORT_NAME: u32 = 0xf6;
 const SHORT_NAME_COUNT: u32 = (0xff - SHORT_NAME) << 8;
@@ -100,16 +102,17 @@ export class LpScan {
   @inline static entrySize(p: usize): u32 {
     const first = <u32>load<u8>(p);
     if (first < 0x80 || first >= SHORT_NAME) return 2;
-    return first < 0xc0 ? first - 0x7e : lpEntrySize(p);
+    if (first < 0xc0) return first - 0x7e;
+    return first == INTEGER_64 ? 10 : lpEntrySize(p);
   }
 
   /** As `lpEqualsParsed`, but does not always set `LpElement`. */
   @inline static equals(p: usize, ptr: usize, length: u32, isInteger: bool, value: i64): bool {
     const first = <u32>load<u8>(p);
-    if (first >> 6 == 2) return (first & 63) == length && bytesEqual(p + 1, ptr, length);
+    if (first >> 6 == 2) return Search.matches(p + 1, first & 63, ptr, length);
     if (first < SHORT_NAME) return lpEqualsParsed(p, ptr, length, isInteger, value);
     const name = nameAt(p);
-    return Name.length(name) == length && bytesEqual(Name.text(name), ptr, length);
+    return Search.matches(Name.text(name), Name.length(name), ptr, length);
   }
 }
 

@@ -16,6 +16,7 @@ import {
   dictBytes,
   dictFind,
   dictFree,
+  dictFreeSmall,
   dictInsertSearched,
   dictNew,
   dictRemoveFound,
@@ -214,6 +215,11 @@ export function setFreeSome(encoding: u32, ptr: usize, budget: u32): u32 {
     free(ptr);
     return 0;
   }
+  const count = dictCount(ptr);
+  if (count < budget && Dict.depth(ptr) == 0) {
+    dictFreeSmall(ptr);
+    return count;
+  }
   for (let freed: u32 = 0; freed < budget; freed++) {
     const record = dictTakeAny(ptr);
     if (record == 0) {
@@ -245,7 +251,7 @@ export function setCopy(encoding: u32, ptr: usize): usize {
       setFreeSome(encoding, copy, u32.MAX_VALUE);
       return 0;
     }
-    dictFind(copy, record + MEMBER_HEADER, length);
+    Dict.locate(copy, record + MEMBER_HEADER, length);
     dictInsertSearched(copy, newMember(record + MEMBER_HEADER, length));
     record = dictNext(ptr, next);
   }

@@ -148,6 +148,17 @@ export function dictTakeAny(d: usize): usize {
   }
 }
 
+/** Frees a table of one segment together with its records. `dictTakeAny` may have removed some of them. */
+export function dictFreeSmall(d: usize): void {
+  const end = SegmentCell.buckets(d) + <usize>SegmentCell.count(d) * BUCKET;
+  for (let bucket = SegmentCell.buckets(d); bucket < end; bucket += BUCKET) {
+    for (let taken = Bucket.taken(bucket); taken != 0; taken &= taken - 1) {
+      inline.always(free(load<usize>(bucket + ((<usize>ctz(taken)) << 2), 16)));
+    }
+  }
+  dictFree(d);
+}
+
 /** Frees the table, but not its records. `dictTakeAny` may have removed some of them. */
 export function dictFree(d: usize): void {
   const depth = Dict.depth(d);

@@ -33,7 +33,7 @@ import {
   lpTrim,
   newListpack,
 } from "../listpack";
-import { LpElement, lpRead, replyElement } from "../listpack-element";
+import { LpElement, lpEquals, lpRead, replyElement } from "../listpack-element";
 import { ExpiringTable } from "./expiring-fields";
 import {
   expireRecord,
@@ -101,6 +101,19 @@ export class CurrentHash {
     } else
       CurrentHash.found = dictFind(dictOf(CurrentHash.encoding, CurrentHash.ptr), field, length);
     return CurrentHash.found != 0;
+  }
+
+  /** As `find`, but looks only at the field after the one that was found, and only in a listpack. */
+  static findNext(field: usize, length: u32): bool {
+    if (!isPacked(CurrentHash.encoding)) return false;
+    const next = CurrentHash.next(CurrentHash.found);
+    CurrentHash.found = next != 0 && lpEquals(next, field, length) ? next : 0;
+    return CurrentHash.found != 0;
+  }
+
+  /** Restores the result of `find` after `willChange`, which may search other dicts. A place in a listpack stays valid. */
+  static findAgain(field: usize, length: u32): void {
+    if (!isPacked(CurrentHash.encoding)) CurrentHash.find(field, length);
   }
 
   // Reading a field: the one that was found, or any other `place` of a walk.

@@ -16,6 +16,8 @@ import {
   lpTrim,
 } from "../listpack";
 import {
+  entryBefore,
+  INTEGER_64,
   LpElement,
   LpScan,
   lpEntryBytes,
@@ -29,8 +31,6 @@ import {
 import { acquireName, addNameUse, NAME_MAX, releaseName } from "./field-names";
 
 const END: u32 = 0xff;
-/** Begins an entry of ten bytes, which is the form of every time after January 1970. */
-const INTEGER_64: u32 = 0xf4;
 
 export function isPacked(encoding: u32): bool {
   return encoding == <u32>Encoding.Listpack || encoding == <u32>Encoding.ListpackEx;
@@ -206,14 +206,15 @@ export let expiredListpack: usize = 0;
 /** Sets the field's expiry time and moves the field to its place in the order. Returns its new address. */
 export function expirePacked(old: usize, field: usize, at: i64): usize {
   const offset = field - old;
-  const before = Packed.expiry(old, field);
   const lp = lpReplaceInteger(old, lpNext(old, Packed.value(old, field)), at);
   expiredListpack = lp;
   const from = lp + offset;
   const end = Packed.end(from, 3);
   // Finds the first other field that expires later, or never.
   const last = lp + lpBytes(lp) - 1;
-  let place = at == 0 ? last : before != 0 && at >= before ? end : lp + LP_HEADER;
+  let place = lp + LP_HEADER;
+  if (at == 0 || (end != last && expiresBy(last, at))) place = last;
+  else if (from == place || expiresBy(from, at)) place = end;
   while (place != last) {
     const time = Packed.end(place, 2);
     const isLong = load<u8>(time) == INTEGER_64;
@@ -222,6 +223,12 @@ export function expirePacked(old: usize, field: usize, at: i64): usize {
     place = isLong ? time + 10 : Packed.end(time, 1);
   }
   return moveBytes(from, end, place);
+}
+
+/** Returns whether the field that ends at `end` expires at this time or earlier. */
+function expiresBy(end: usize, at: i64): bool {
+  lpGet(entryBefore(end));
+  return LpElement.isInteger && LpElement.value != 0 && LpElement.value <= at;
 }
 
 /** Moves the bytes from `from` to `end` before those at `place`. Returns their new address. */

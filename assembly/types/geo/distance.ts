@@ -11,7 +11,7 @@ const FAR: f64 = 19000000;
 const DOUBT: f64 = 1e-12;
 
 /** Returns the distance between two places on one meridian. */
-function latitudeDistance(a: f64, b: f64): f64 {
+export function latitudeDistance(a: f64, b: f64): f64 {
   return EARTH_RADIUS * abs(b * DEGREE - a * DEGREE);
 }
 
@@ -48,7 +48,8 @@ export function roughDistance(
   const from = latitude1 * DEGREE;
   const to = latitude2 * DEGREE;
   const u = NativeMath.sin((to - from) / 2);
-  const a = u * u + NativeMath.cos(from) * NativeMath.cos(to) * v * v;
+  const cosFrom = NativeMath.cos(from);
+  const a = u * u + cosFrom * (to == from ? cosFrom : NativeMath.cos(to)) * v * v;
   const rough = 2 * EARTH_RADIUS * NativeMath.asin(sqrt(a));
   return rough < FAR ? rough : exactDistance(longitude1, latitude1, longitude2, latitude2);
 }

@@ -2,7 +2,7 @@
  * Geohashes of 52 bits, and the circle or box of a search (geohash.c and geohash_helper.c of Redis 7.0). Latitude
  * and longitude are fractions of their ranges. Their bits alternate, and the highest bit belongs to the longitude.
  */
-import { exactDistance, isDoubtful, roughDistance } from "./distance";
+import { exactDistance, isDoubtful, latitudeDistance, roughDistance } from "./distance";
 
 export const LONGITUDE_MAX: f64 = 180;
 /** The Mercator map is a square with this limit. */
@@ -44,15 +44,16 @@ export class Area {
   static north: f64 = 0;
 
   static decode(bits: u64, step: u32): void {
-    const cells = <f64>((<u64>1) << (<u64>step));
+    // A power of two, so a product is as exact as a quotient.
+    const share = 1.0 / <f64>(1 << step);
     const y = <f64>gather(bits);
     const x = <f64>gather(bits >> 1);
     const height = 2 * LATITUDE_MAX;
     const width = 2 * LONGITUDE_MAX;
-    Area.south = -LATITUDE_MAX + (y / cells) * height;
-    Area.north = -LATITUDE_MAX + (<f64>(<u32>y + 1) / cells) * height;
-    Area.west = -LONGITUDE_MAX + (x / cells) * width;
-    Area.east = -LONGITUDE_MAX + (<f64>(<u32>x + 1) / cells) * width;
+    Area.south = -LATITUDE_MAX + y * share * height;
+    Area.north = -LATITUDE_MAX + <f64>(<u32>y + 1) * share * height;
+    Area.west = -LONGITUDE_MAX + x * share * width;
+    Area.east = -LONGITUDE_MAX + <f64>(<u32>x + 1) * share * width;
   }
 }
 
@@ -102,7 +103,7 @@ export class Shape {
     if (Shape.isBox) {
       // Along a meridian the distance needs no trigonometry, so that is tested first.
       const along = (Shape.height * Shape.unit) / 2;
-      if (Shape.isFarther(longitude, latitude, longitude, y, along)) return false;
+      if (latitudeDistance(latitude, y) > along) return false;
       const across = (Shape.width * Shape.unit) / 2;
       if (Shape.isFarther(longitude, latitude, x, latitude, across)) return false;
       Shape.distance = roughDistance(x, y, longitude, latitude);

@@ -52,20 +52,23 @@ export function hexpire(base: i64, seconds: bool, name: string): void {
 function expireFields(database: Database, e: usize, at: i64, withValues: bool): void {
   const passed = hasPassed(at);
   let changed: u32 = 0;
+  let outcome = Outcome.NoField;
   replyArray(FieldOptions.end - FieldOptions.first);
   for (let i = FieldOptions.first; i < FieldOptions.end; i++) {
-    const exists = findField(database, slot, e, Arg.ptr(i), Arg.length(i), true);
+    // Files and primaries name the fields in their order.
+    const isNext = outcome == Outcome.Done && CurrentHash.findNext(Arg.ptr(i), Arg.length(i));
+    const exists =
+      (isNext && isVisible(CurrentHash.found)) ||
+      findField(database, slot, e, Arg.ptr(i), Arg.length(i), true);
     if (withValues) replyFound(exists);
-    const outcome = exists
-      ? expireFound(database, e, i, at, passed, changed == 0)
-      : Outcome.NoField;
+    outcome = exists ? expireFound(database, e, i, at, passed, changed == 0) : Outcome.NoField;
     if (outcome == Outcome.Done || outcome == Outcome.Deleted) changed++;
     if (!withValues) replyInt(outcome);
   }
   if (changed > 0) {
     if (!passed) {
       noteFieldExpiry(database, slot, at);
-      journalExpiry(database, at);
+      journalExpiry(database, at, changed);
     }
     DirtyCount.add(changed);
     notify(Notify.Hash, passed ? "hdel" : "hexpire", database.index, Arg.ptr(1), Arg.length(1));
@@ -87,7 +90,7 @@ function expireFound(
   if (!mayExpire(CurrentHash.expiry(CurrentHash.found), at)) return Outcome.ConditionUnmet;
   if (isFirst) {
     willChange(database, slot, e);
-    CurrentHash.find(field, length);
+    CurrentHash.findAgain(field, length);
   }
   if (passed) {
     CurrentHash.removeFound();
@@ -124,10 +127,12 @@ function hasExpiry(argument: u32, at: i64): bool {
  * Journals a HPEXPIREAT with the fields that have received the expiry time, or for 0 a HPERSIST. Other fields are left
  * out, because a replica would revive one that has expired.
  */
-function journalExpiry(database: Database, at: i64): void {
+function journalExpiry(database: Database, at: i64, changed: u32): void {
   if (!journalOn) return;
+  const isAll = changed == FieldOptions.end - FieldOptions.first;
   let count: u32 = 0;
-  for (let i = FieldOptions.first; i < FieldOptions.end; i++) if (hasExpiry(i, at)) count++;
+  for (let i = FieldOptions.first; i < FieldOptions.end; i++)
+    if (isAll || hasExpiry(i, at)) count++;
   if (count == 0 || !Journal.begin(database.index, count + (at == 0 ? 4 : 5))) return;
   Journal.word(at == 0 ? "HPERSIST" : "HPEXPIREAT");
   Journal.bytes(Arg.ptr(1), Arg.length(1));
@@ -135,7 +140,7 @@ function journalExpiry(database: Database, at: i64): void {
   Journal.word("FIELDS");
   Journal.int(count);
   for (let i = FieldOptions.first; i < FieldOptions.end; i++) {
-    if (hasExpiry(i, at)) Journal.bytes(Arg.ptr(i), Arg.length(i));
+    if (isAll || hasExpiry(i, at)) Journal.bytes(Arg.ptr(i), Arg.length(i));
   }
 }
 
@@ -186,7 +191,7 @@ function persistFields(database: Database, e: usize, withValues: bool): void {
     if (!expires) continue;
     if (changed++ == 0) {
       willChange(database, slot, e);
-      CurrentHash.find(Arg.ptr(i), Arg.length(i));
+      CurrentHash.findAgain(Arg.ptr(i), Arg.length(i));
     }
     CurrentHash.expireFound(0);
     setPointer(e, CurrentHash.encoding, CurrentHash.ptr);
@@ -195,7 +200,7 @@ function persistFields(database: Database, e: usize, withValues: bool): void {
   if (changed == 0) return;
   DirtyCount.increment();
   notify(Notify.Hash, "hpersist", database.index, Arg.ptr(1), Arg.length(1));
-  journalExpiry(database, 0);
+  journalExpiry(database, 0, changed);
 }
 
 export function hGetEx(): void {

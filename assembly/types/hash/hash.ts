@@ -9,6 +9,7 @@ import { incrByFloatText, isLongDouble, LONG_DOUBLE_TEXT_MAX } from "../../proto
 import { parsedInt64, parseInt64, writeInt64 } from "../../protocol/number";
 import { replyBulk, replyError, replyInt, replyOk, replyOutOfMemory } from "../../protocol/reply";
 import { CurrentHash, HashText, prepareHashGrowth } from "../../structures/hash/fields";
+import { clearSeen, markSeen } from "../../structures/listpack-repeats";
 import { DirtyCount } from "../dirty";
 import {
   beginChange,
@@ -98,6 +99,17 @@ export function runHash(id: u32): void {
   }
 }
 
+/** From this number of arguments on, marking the fields of a small hash costs less than a search for each new one. */
+const MARKED_ARGUMENTS_MIN: u32 = 32;
+
+function markFields(): void {
+  clearSeen(CurrentHash.count() + argc);
+  for (let place = CurrentHash.first(); place != 0; place = CurrentHash.next(place)) {
+    CurrentHash.readField(place);
+    markSeen(HashText.ptr, HashText.length);
+  }
+}
+
 function hSet(): void {
   const isHSet = commandId == <u32>Command.HSet;
   if ((argc & 1) != 0) {
@@ -117,11 +129,15 @@ function hSet(): void {
     replyOutOfMemory();
     return;
   }
+  const isMarked = argc >= MARKED_ARGUMENTS_MIN && CurrentHash.isPacked();
+  if (isMarked) markFields();
   let created: u32 = 0;
   for (let i: u32 = 2; i < argc; i += 2) {
     const field = Arg.ptr(i);
     const length = Arg.length(i);
-    if (!CurrentHash.find(field, length) || !isVisible(CurrentHash.found)) created++;
+    if (isMarked && CurrentHash.isPacked() && markSeen(field, length)) CurrentHash.found = 0;
+    else CurrentHash.find(field, length);
+    if (CurrentHash.found == 0 || !isVisible(CurrentHash.found)) created++;
     CurrentHash.put(field, length, Arg.ptr(i + 1), Arg.length(i + 1), false);
   }
   if (known == 0) CurrentHash.trim();

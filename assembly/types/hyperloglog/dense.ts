@@ -2,29 +2,31 @@
  * Loops over all registers: between the dense format, with 6 bits per register, and a row of one byte per register.
  * As in `base/vector.ts`, each has a scalar twin with the same result.
  */
-import { REGISTER_COUNT, REGISTER_MAX } from "./format";
+import { DENSE_BYTES, HEADER_BYTES, REGISTER_COUNT, REGISTER_MAX } from "./format";
 
 /**
  * Shuffles and masks. The runtime's compiler would build a constant vector anew in each pass of a loop, but keeps a
  * loaded one in a register.
  */
-const SPREAD: usize = memory.data<u8>([4, 5, 6, 6, 7, 8, 9, 9, 10, 11, 12, 12, 13, 14, 15, 15]);
+const SPREAD: usize = memory.data<u8>([4, 5, 5, 6, 7, 8, 8, 9, 10, 11, 11, 12, 13, 14, 14, 15]);
 const GATHER: usize = memory.data<u8>([0, 1, 2, 4, 5, 6, 8, 9, 10, 12, 13, 14, 3, 3, 3, 3]);
-const MASKS: usize = memory.data<u32>([0xfff, 0xfff0000, 0x3f003f, 0x3f003f00, 0x10000001]);
+const MASKS: usize = memory.data<u32>([0x10010, 0x3f003f, 0x3f003f00, 0x10000001]);
 
 /** Raises each of the `bytes` to at least its dense register. Reads four bytes of the header before `dense`. */
 export function mergeDense(bytes: usize, dense: usize): void {
   const end = bytes + <usize>REGISTER_COUNT;
   if (ASC_FEATURE_SIMD) {
     const triples = v128.load(SPREAD);
-    const lowPair = v128.load32_splat(MASKS);
-    const highPair = v128.load32_splat(MASKS, 4);
-    const low = v128.load32_splat(MASKS, 8);
-    const high = v128.load32_splat(MASKS, 12);
+    const toTop = v128.load32_splat(MASKS);
+    const low = v128.load32_splat(MASKS, 4);
+    const high = v128.load32_splat(MASKS, 8);
     for (; bytes < end; bytes += 16, dense += 12) {
-      const fours = i8x16.swizzle(v128.load(dense - 4), triples);
-      const pairs = v128.or(v128.and(fours, lowPair), v128.and(i32x4.shl(fours, 4), highPair));
-      const values = v128.or(v128.and(pairs, low), v128.and(i16x8.shl(pairs, 2), high));
+      // Each lane of 16 bits gets two registers, as its upper twelve bits.
+      const pairs = i16x8.mul(i8x16.swizzle(v128.load(dense - 4), triples), toTop);
+      const values = v128.or(
+        v128.and(i16x8.shr_u(pairs, 4), low),
+        v128.and(i16x8.shr_u(pairs, 2), high),
+      );
       v128.store(bytes, i8x16.max_u(v128.load(bytes), values));
     }
     return;
@@ -37,13 +39,52 @@ export function mergeDense(bytes: usize, dense: usize): void {
   }
 }
 
+/** The highest bit of each of eight dense registers, and their other bits. */
+const TOPS: u64 = 0x820820820820;
+const RESTS: u64 = 0x7df7df7df7df;
+/** The same for sixteen registers in the middle of a vector, so that each half has eight. */
+const FIELDS: usize = memory.data<u64>([TOPS << 16, TOPS, RESTS << 16, RESTS]);
+
+/**
+ * Raises each dense register of `target` to at least that of `source`, without unpacking them. One subtraction compares
+ * the lower bits of eight registers, and decides where their highest bits are equal. Reads two bytes before and after both.
+ */
+export function raiseDense(target: usize, source: usize): void {
+  const length = <usize>(DENSE_BYTES - HEADER_BYTES);
+  if (ASC_FEATURE_SIMD) {
+    const tops = v128.load(FIELDS);
+    const rests = v128.load(FIELDS, 16);
+    // Two passes, because a load that overlaps the last store would wait for it.
+    for (let start: usize = 0; start <= 12; start += 12) {
+      for (let at = start; at < length; at += 24) {
+        const own = v128.load(target + at - 2);
+        const other = v128.load(source + at - 2);
+        const differing = v128.xor(own, other);
+        const compared = i64x2.sub(v128.or(other, tops), v128.and(own, rests));
+        const wins = v128.and(v128.bitselect(other, compared, differing), tops);
+        const taken = i64x2.sub(i64x2.add(wins, wins), i64x2.shr_u(wins, 5));
+        v128.store(target + at - 2, v128.xor(own, v128.and(differing, taken)));
+      }
+    }
+    return;
+  }
+  for (let at: usize = 0; at < length; at += 6) {
+    const own = load<u64>(target + at);
+    const other = load<u64>(source + at);
+    const differing = own ^ other;
+    const compared = (other | TOPS) - (own & RESTS);
+    const wins = ((other & differing) | (compared & ~differing)) & TOPS;
+    store<u64>(target + at, own ^ (differing & (wins + wins - (wins >> 5))));
+  }
+}
+
 /** Sets all dense registers to the `bytes`. Overwrites up to four bytes after them. */
 export function writeDense(dense: usize, bytes: usize): void {
   const end = bytes + <usize>REGISTER_COUNT;
   if (ASC_FEATURE_SIMD) {
     const triples = v128.load(GATHER);
-    const low = v128.load32_splat(MASKS, 8);
-    const pairFactors = v128.load32_splat(MASKS, 16);
+    const low = v128.load32_splat(MASKS, 4);
+    const pairFactors = v128.load32_splat(MASKS, 12);
     for (; bytes < end; bytes += 16, dense += 12) {
       const values = v128.load(bytes);
       const pairs = v128.or(v128.and(values, low), i16x8.shr_u(v128.andnot(values, low), 2));

@@ -16,15 +16,17 @@ import { replyInt, replyOk, replyOutOfMemory } from "../../protocol/reply";
 import { DirtyCount } from "../dirty";
 import { cardinalityOf, cardinalityOfBytes } from "./count";
 import { pfDebug, pfSelfTest } from "./debug";
-import { mergeDense } from "./dense";
+import { mergeDense, raiseDense } from "./dense";
 import {
   CARDINALITY_AT,
+  DENSE_BYTES,
   HEADER_BYTES,
   LAYOUT_AT,
   Layout,
   Pattern,
   REGISTER_COUNT,
   registerBytes,
+  SPARE_BYTES,
   STALE,
   STALE_AT,
 } from "./format";
@@ -116,47 +118,51 @@ function countOne(): void {
   replyInt(count);
 }
 
-/** Merges the HyperLogLog at argument `index` into `registerBytes`. */
-function mergeArgument(index: u32): Merged {
-  const key = Arg.ptr(index);
-  const length = Arg.length(index);
-  const keySlot = index == 1 ? slot : slotOf(key, length);
-  const e = lookupRead(currentDatabase(), keySlot, key, length);
-  if (e == 0) return Merged.Sparse;
-  if (!viewSketch(e)) return Merged.Refused;
-  if (<u32>load<u8>(StringView.ptr, LAYOUT_AT) == Layout.Sparse) {
-    if (mergeSparse(registerBytes, StringView.ptr, StringView.length)) return Merged.Sparse;
-    replyCorrupt();
-    return Merged.Refused;
+/** The union of a command's keys. The dense ones are merged in `denseUnion`, the sparse ones in `registerBytes`. */
+const denseUnion: usize = memory.data(DENSE_BYTES + SPARE_BYTES, 16);
+let hasDense = false;
+let hasSparse = false;
+
+/** Returns false after an error reply, because a value is no HyperLogLog or is corrupt. */
+function mergeArguments(): bool {
+  hasDense = false;
+  hasSparse = false;
+  for (let i: u32 = 1; i < argc; i++) {
+    const key = Arg.ptr(i);
+    const length = Arg.length(i);
+    const e = lookupRead(currentDatabase(), i == 1 ? slot : slotOf(key, length), key, length);
+    if (e != 0 && !(viewSketch(e) && mergeViewed())) return false;
   }
-  mergeDense(registerBytes, StringView.ptr + HEADER_BYTES);
-  return Merged.Dense;
+  return true;
 }
 
-enum Merged {
-  /** Sparse, or the key does not exist. */
-  Sparse = 0,
-  Dense = 1,
-  /** An error was replied, because the value is no HyperLogLog or is corrupt. */
-  Refused = 2,
+function mergeViewed(): bool {
+  if (<u32>load<u8>(StringView.ptr, LAYOUT_AT) == Layout.Dense) {
+    if (hasDense) raiseDense(denseUnion + HEADER_BYTES, StringView.ptr + HEADER_BYTES);
+    else memory.copy(denseUnion, StringView.ptr, DENSE_BYTES);
+    hasDense = true;
+    return true;
+  }
+  if (!hasSparse) memory.fill(registerBytes, 0, REGISTER_COUNT);
+  hasSparse = true;
+  if (mergeSparse(registerBytes, StringView.ptr, StringView.length)) return true;
+  replyCorrupt();
+  return false;
+}
+
+/** Returns the whole union with one byte for each register. */
+function unionBytes(): usize {
+  if (!hasSparse) memory.fill(registerBytes, 0, REGISTER_COUNT);
+  if (hasDense) mergeDense(registerBytes, denseUnion + HEADER_BYTES);
+  return registerBytes;
 }
 
 function countUnion(): void {
-  memory.fill(registerBytes, 0, REGISTER_COUNT);
-  for (let i: u32 = 1; i < argc; i++) {
-    if (mergeArgument(i) == Merged.Refused) return;
-  }
-  replyInt(cardinalityOfBytes(registerBytes));
+  if (mergeArguments()) replyInt(cardinalityOfBytes(unionBytes()));
 }
 
 function pfMerge(): void {
-  let dense = false;
-  memory.fill(registerBytes, 0, REGISTER_COUNT);
-  for (let i: u32 = 1; i < argc; i++) {
-    const merged = mergeArgument(i);
-    if (merged == Merged.Refused) return;
-    if (merged == Merged.Dense) dense = true;
-  }
+  if (!mergeArguments()) return;
   const database = currentDatabase();
   const key = Arg.ptr(1);
   const keyLength = Arg.length(1);
@@ -167,11 +173,13 @@ function pfMerge(): void {
     return;
   }
   Sketch.willWrite();
-  if (dense && !Sketch.makeDense()) {
+  if (hasDense && !Sketch.makeDense()) {
     replyCorrupt();
     return;
   }
-  Sketch.raiseAll(registerBytes);
+  if (hasSparse || !hasDense) Sketch.raiseAll(unionBytes());
+  else
+    memory.copy(Sketch.ptr + HEADER_BYTES, denseUnion + HEADER_BYTES, DENSE_BYTES - HEADER_BYTES);
   Sketch.invalidate();
   Journal.verbatim(database.index);
   notify(Notify.String, "pfadd", database.index, key, keyLength);

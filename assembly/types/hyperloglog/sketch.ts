@@ -11,7 +11,7 @@ import {
   viewString,
 } from "../../keyspace/string-value";
 import { replyError } from "../../protocol/reply";
-import { mergeDense, writeDense } from "./dense";
+import { writeDense } from "./dense";
 import {
   DENSE_BYTES,
   denseGet,
@@ -133,7 +133,7 @@ export class Sketch {
     return Sketch.makeDense() ? Sketch.raiseDense(index, value) : Change.Corrupt;
   }
 
-  /** Raises each register to at least its byte in `bytes`, which may be changed. */
+  /** Raises each register to its byte in `bytes`, which must not be lower. */
   static raiseAll(bytes: usize): void {
     for (let i: i32 = 0; i < REGISTER_COUNT && !Sketch.isDense; i++) {
       const value = <u32>load<u8>(bytes + <usize>i);
@@ -141,7 +141,6 @@ export class Sketch {
     }
     if (!Sketch.isDense) return;
     Sketch.willWrite();
-    mergeDense(bytes, Sketch.ptr + HEADER_BYTES);
     writeDense(Sketch.ptr + HEADER_BYTES, bytes);
   }
 

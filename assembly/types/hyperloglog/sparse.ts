@@ -179,7 +179,17 @@ function join(ptr: usize, length: u32): u32 {
 export function mergeSparse(registers: usize, ptr: usize, length: u32): bool {
   const end = ptr + length;
   let index: i32 = 0;
-  for (let at = ptr + HEADER_BYTES; at < end; at += SparseRun.bytes) {
+  for (let at = ptr + HEADER_BYTES; at < end; ) {
+    // Most of a value is pairs of a short run of zeros and a single register.
+    const pair = end - at >= 2 ? <u32>load<u16>(at) : 0;
+    if ((pair & 0x83c0) == 0x8000) {
+      index += <i32>(pair & 63) + 2;
+      if (index > REGISTER_COUNT) return false;
+      const place = registers + <usize>index - 1;
+      store<u8>(place, <u8>max<u32>(load<u8>(place), (pair >> 10) - 31));
+      at += 2;
+      continue;
+    }
     SparseRun.read(at, end);
     // Runs after the last register mean that the value is corrupt.
     if (index + SparseRun.registers > REGISTER_COUNT) return false;
@@ -190,6 +200,7 @@ export function mergeSparse(registers: usize, ptr: usize, length: u32): bool {
       }
     }
     index += SparseRun.registers;
+    at += SparseRun.bytes;
   }
   return index == REGISTER_COUNT;
 }

@@ -1,5 +1,5 @@
 /** Unions, intersections and differences of sets. Behaviour: Redis 7.0 t_set.c. */
-import { ValueType } from "../../abi";
+import { Encoding, ValueType } from "../../abi";
 import { Arg, argc, closeSetGap, openReplyGap, replyLost, Streams, slot } from "../../base/frame";
 import { Entry } from "../../keyspace/entry";
 import { currentDatabase, lookupRead, rejectType, slotOf } from "../../keyspace/keyspace";
@@ -13,6 +13,7 @@ import {
   replySet,
   replySyntaxError,
 } from "../../protocol/reply";
+import { IntSet, intsetFind } from "../../structures/intset";
 import { Member, setHas, setNext } from "../../structures/set-value";
 import { dropTarget } from "../keys/target";
 import { memberCount } from "./common";
@@ -56,9 +57,14 @@ class Sources {
     return true;
   }
 
+  /** Returns whether a set has the current member of a walk over the first one. */
   static has(index: u32): bool {
     const e = Sources.at(index);
-    return e != 0 && setHas(Entry.encoding(e), Entry.pointer(e), Member.ptr, Member.length);
+    if (e == 0) return false;
+    const first = Sources.at(0);
+    if (Entry.encoding(e) == Encoding.IntSet && Entry.encoding(first) == Encoding.IntSet)
+      return intsetFind(Entry.pointer(e), IntSet.get(Entry.pointer(first), <u32>Member.at - 1));
+    return setHas(Entry.encoding(e), Entry.pointer(e), Member.ptr, Member.length);
   }
 
   /** Moves the smallest set to the front, because its members are searched in the others. */

@@ -3,6 +3,7 @@
 import { describe, expect, test } from "bun:test";
 import { ClientFlag } from "../../../../assembly/abi.ts";
 import { Setting } from "../../../../assembly/settings.ts";
+import { Prng } from "../../../../src/base/prng.ts";
 import { effort } from "../../../support/effort.ts";
 import { builds, journal, open } from "../../../support/engine/expiring-fields.ts";
 import { type Reply, Session, sound } from "../../../support/engine/harness.ts";
@@ -12,6 +13,34 @@ import { seeded } from "../../../support/seed.ts";
 
 for (const { name, start } of builds) {
   describe(`expiry of fields (${name})`, () => {
+    test("a command with many fields does what one command for each does", async () => {
+      const instance = await start();
+      const session = open(instance, 90);
+      const prng = new Prng(35);
+      for (let round = 0; round < 120; round++) {
+        if (round % 8 === 0) session.call("DEL", "many", "each");
+        let number = prng.below(100);
+        const fields = Array.from({ length: 10 + prng.below(50) }, () => {
+          number = prng.below(8) === 0 ? prng.below(100) : number + 1;
+          return number % 3 === 0 ? `${number}` : `field${number}`;
+        });
+        const added = fields.filter((field) => session.call("HSET", "each", field, round) === 1);
+        expect(session.call("HSET", "many", ...fields.flatMap((field) => [field, round]))).toBe(
+          added.length,
+        );
+        for (let pass = 0; pass < 2; pass++) {
+          const named = fields.slice(prng.below(5));
+          const at = ++session.nowMs + 1 + prng.below(9);
+          const expire = (key: string, names: string[]) =>
+            session.call("HPEXPIREAT", key, at, "FIELDS", names.length, ...names);
+          expect(expire("many", named)).toEqual(named.flatMap((field) => expire("each", [field])));
+        }
+        const sorted = (key: string) => (session.call("HGETALL", key) as string[]).sort();
+        expect(sorted("many")).toEqual(sorted("each"));
+      }
+      expect(sound(instance)).toBe(true);
+    });
+
     for (const [entries, before, after] of [
       [512, "listpack", "listpackex"],
       [0, "hashtable", "hashtable"],
@@ -116,6 +145,24 @@ for (const { name, start } of builds) {
         }
       });
     }
+
+    test("a small hash is in the order of the times, and a field follows those with the same time", async () => {
+      const session = open(await start(), 512);
+      const random = seeded(35);
+      const never = 9;
+      let model = ["", "a", "ba", "ca", "cb", "7"].map((field) => ({ field, seconds: never }));
+      for (const { field } of model) session.call("HSET", "h", field, "v");
+      for (let step = 0; step < 1000; step++) {
+        const { field, seconds: before } = model[random() % model.length];
+        const seconds = [1, 2, 3, never][random() % 4];
+        if (seconds !== never) session.call("HEXPIRE", "h", seconds, "FIELDS", 1, field);
+        else if (before === never) continue;
+        else session.call("HPERSIST", "h", "FIELDS", 1, field);
+        model = [...model.filter((each) => each.field !== field), { field, seconds }];
+        model.sort((one, other) => one.seconds - other.seconds);
+        expect(session.call("HKEYS", "h")).toEqual(model.map((each) => each.field));
+      }
+    });
 
     test("errors and the order of checks", async () => {
       const session = open(await start());

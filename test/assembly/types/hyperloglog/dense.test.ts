@@ -1,4 +1,5 @@
 import { expect } from "bun:test";
+import { Setting } from "../../../../assembly/settings.ts";
 import { Prng } from "../../../../src/base/prng.ts";
 import { sound } from "../../../support/engine/harness.ts";
 import { testEngines } from "../../../support/engine/transcript.ts";
@@ -48,3 +49,20 @@ testEngines("PFCOUNT counts every register, also when all are equal", (session) 
     expect(session.call("PFCOUNT", "k")).toBe(estimateOf(registers));
   }
 });
+
+testEngines(
+  "a union of dense and sparse values has the registers of all their elements",
+  (session) => {
+    session.engine.setSetting(Setting.HllSparseMaxBytes, 3000);
+    const keys = [4000, 900, 5000, 30].map((count) => {
+      const elements = Array.from({ length: count }, (_, index) => `${count}:${index}`);
+      for (const key of ["all", `k${count}`]) session.call("PFADD", key, ...elements);
+      return `k${count}`;
+    });
+    expect(session.call("PFDEBUG", "ENCODING", "k900")).toBe("sparse");
+    session.call("PFMERGE", "union", ...keys);
+    expect(session.call("GET", "union")).toBe(session.call("GET", "all"));
+    expect(session.call("PFCOUNT", ...keys)).toBe(session.call("PFCOUNT", "all"));
+    expect(session.call("PFCOUNT", "missing", "absent")).toBe(0);
+  },
+);

@@ -5,6 +5,15 @@ import { fail, open, sorted, wrongType } from "../../../support/engine/sets.ts";
 
 for (const instance of await startEngines()) {
   describe(`sets (${instance.name})`, () => {
+    test("sets of integers with different widths", () => {
+      const session = open(instance);
+      session.call("SADD", "narrow", -3, 0, 7);
+      session.call("SADD", "wide", -3, 7, 65_536, 2 ** 32);
+      expect(session.call("SINTER", "wide", "narrow")).toEqual(["-3", "7"]);
+      expect(session.call("SDIFF", "narrow", "wide")).toEqual(["0"]);
+      expect(session.call("SDIFF", "wide", "narrow")).toEqual(["65536", "4294967296"]);
+    });
+
     test("unions, intersections, differences", () => {
       const session = open(instance);
       const call = session.call.bind(session);
