@@ -10,6 +10,7 @@ import type { Context } from "../context.ts";
 import { addPeer, removePeer, runReconfigScript, spreadNow, switchPrimary } from "../groups.ts";
 import type { Group, Instance, Peer } from "../state.ts";
 import { hasRoom, helloChannel } from "./links.ts";
+import { isWorkingPrimary } from "./roles.ts";
 
 export function sendHelloIfDue(context: Context, group: Group, to: Instance): void {
   const { state, nowMs } = context;
@@ -33,12 +34,16 @@ export function sendHelloIfDue(context: Context, group: Group, to: Instance): vo
  * hello held up our command, the waiting writes would run first, and be lost.
  */
 function isGivingWay(
-  { nowMs, state }: Context,
-  { failover, primary }: Group,
+  context: Context,
+  { failover, primary, replicas }: Group,
   to: Instance,
 ): boolean {
+  const { nowMs, state } = context;
   if (to.kind !== "server" || to.downSinceMs !== 0) return false;
   if (to === primary) return failover?.cause === "coordinated" && failover.step !== "reconf_slaves";
+  // However long a slow link takes.
+  if (to.role === "master" && replicas.includes(to) && isWorkingPrimary(context, primary))
+    return true;
   return to.isDemoted && nowMs - to.followsSinceMs < state.periods.publish;
 }
 

@@ -6,9 +6,13 @@ import { until } from "../../support/server.ts";
 const kinds = ["atoll", "atoll"] as const;
 const options = { servers: kinds, sentinels: kinds, downAfterMs: 600_000 };
 
-test.each([[[]], [["COORDINATED"]]])(
-  "a paused primary is a replica before its writes continue: SENTINEL FAILOVER %p",
-  (mode) =>
+test.each([
+  [[], 200],
+  [[], 1],
+  [["COORDINATED"], 200],
+])(
+  "a paused primary is a replica before its writes continue: SENTINEL FAILOVER %p, hellos every %d ms",
+  (mode, helloMs) =>
     TestGroup.run(options, async (group) => {
       const old = await group.untilSettled();
       await group.store("before");
@@ -19,7 +23,11 @@ test.each([[[]], [["COORDINATED"]]])(
       const heldHellos = async () =>
         String(await old.must("CLIENT", "LIST")).match(/name=sentinel-\S+-cmd .*flags=b/g)?.length;
       await until(async () => (await heldHellos()) === 2, SETTLE_MS);
+      // A period below the time for a new link. The other sentinel must not step in.
+      if (helloMs === 1) await group.sentinels[1].kill();
+      await group.sentinels[0].must("SENTINEL", "DEBUG", "publish-period", helloMs);
       await group.sentinels[0].must("SENTINEL", "FAILOVER", GROUP, ...mode);
+      await until(() => Bun.peek.status(written) !== "pending", SETTLE_MS);
       expect(String(await written)).toMatch(/closed|READONLY/);
       await until(
         async () => (await old.follows().catch(() => "primary")) !== "primary",
