@@ -43,7 +43,7 @@ const notInTime = "The target has not taken over the slots in time";
  *   CLUSTER SYNCSLOTS PAUSED                 ->    takes over the slots, and the cluster bus tells all nodes
  *
  * After PAUSED the target decides. Writes that the source accepted now could be lost, so they stay paused until the
- * slots have moved, the target has refused (-ABORTED), or it can no longer get them (`giveUpOffer`).
+ * slots have moved, the target has refused (-ABORTED), or it can no longer get them (`watchOffer`).
  */
 export class SlotExport {
   private readonly link: Link;
@@ -249,9 +249,7 @@ export class SlotExport {
     this.isOffered = true;
     this.send("CLUSTER", "SYNCSLOTS", "PAUSED");
     this.awaitOwner();
-    const { clock, system } = this.node;
-    const offeredMs = clock.steadyMs();
-    system.after(exportPauseMsMax, () => this.giveUpOffer(offeredMs));
+    this.watchOffer(0, 0);
   }
 
   /** Only the end of the job ends the pause. The job fails if the target does not confirm the last writes. */
@@ -262,25 +260,30 @@ export class SlotExport {
   }
 
   /**
-   * It is too late for the target to take the slots, but it may have done so without our knowledge. Any later message from
-   * it would have shown that. If it is silent, the job waits until the majority finds that it has failed.
+   * Gives the offer up when it is too late for the target to take the slots. It may have done so without our knowledge, but
+   * any message after `lastChanceMs` would have shown that. If it is silent, the majority must find that it has failed.
+   *
+   * `waitedMs` leaves out the time in which this process stood still. After that, old messages look new, the target's news
+   * may still wait in a socket, and every node seems to have failed.
    */
-  private giveUpOffer(offeredMs: number, wasOverdue = false): void {
+  private watchOffer(waitedMs: number, lastChanceMs: number): void {
     const { cluster } = this.modules;
     const { configuration, clock, system } = this.node;
-    const { queries } = cluster.core;
     if (this.endIfMoved()) return;
-    const target = queries.node(this.job.targetId);
-    const isSilent = target !== null && target.dataReceivedMs < offeredMs + importTakeOverMsMax;
+    const target = cluster.core.queries.node(this.job.targetId);
+    const isSilent = target !== null && target.dataReceivedMs < lastChanceMs;
     const waitMsMax = configuration.get("cluster-node-timeout") * exportSilenceNodeTimeouts;
-    if (isSilent && target.isFailed) cluster.admin({ kind: "keepSlots" });
-    else if (isSilent && !wasOverdue) {
-      // If this process stood still, the target's news waits in a socket. It is read before the last look.
-      const isOverdue = clock.steadyMs() - offeredMs >= waitMsMax;
-      system.after(exportRetryMs, () => this.giveUpOffer(offeredMs, isOverdue));
+    if (waitedMs >= exportPauseMsMax && (!isSilent || target.isFailed || waitedMs >= waitMsMax)) {
+      if (isSilent && target.isFailed) cluster.admin({ kind: "keepSlots" });
+      this.end("failed", notInTime);
       return;
     }
-    this.end("failed", notInTime);
+    const beforeMs = clock.steadyMs();
+    system.after(exportRetryMs, () => {
+      const nowMs = clock.steadyMs();
+      const runMs = Math.min(nowMs - beforeMs, 2 * exportRetryMs);
+      this.watchOffer(waitedMs + runMs, waitedMs < importTakeOverMsMax ? nowMs : lastChanceMs);
+    });
   }
 
   /** Writes continue when this node knows the new owner of the slots, and redirects them. */

@@ -14,11 +14,17 @@ test("a source that wakes up after the hand-over redirects the write that has wa
     const held = await handOver.offerSlotOf("b");
     const reply = writer.call("SET", "b", "late");
     await untilBlocked(source, 1);
+    // The target's news is a pong. Without it, the source learns of the new owner only some time after it wakes up.
+    await source.must("DEBUG", "DROP-CLUSTER-PACKET-FILTER", 1);
     source.pause();
     held.deliver();
     await until(async () => (await target.call("GET", "b")) === null);
+    target.pause();
     await elapse(exportPauseMsMax + 500);
     source.resume();
+    await elapse(1000);
+    await source.must("DEBUG", "DROP-CLUSTER-PACKET-FILTER", -1);
+    target.resume();
     expect(String(await reply.finally(() => writer.close()))).toContain("MOVED");
   } finally {
     await handOver.stop();
