@@ -118,6 +118,8 @@ test("an address that a hello has named gets no password that the sentinel would
     return server.log.includes("+switch-master");
   });
   publisher.close();
+  // The sentinel demotes the old primary and closes its clients. This is the last of its commands.
+  await until(() => primary.log.includes("CONFIG REWRITE executed"), 30_000);
   const whoAt = ({ port }) => client.run(`127.0.0.1:${port}`, "ACL WHOAMI");
   await client.logIn("ann", "her-word");
   expect(await whoAt(primary)).toContain("ann");
