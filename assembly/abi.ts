@@ -207,6 +207,8 @@ export enum ClientFlag {
   Caching = 67108864,
   /** A link with the commands of plain clients, who take this shard for the whole server. */
   Forwarded = 536870912,
+  /** In the durable mode: it has sent a command with that flag, so its replies wait for the writes before them. */
+  UsesData = 1073741824,
 }
 
 /** What a script declares in its first line, and how it was called. */

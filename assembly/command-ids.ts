@@ -330,6 +330,8 @@ export enum CommandFlag {
   Subscriber = 16777216,
   /** May take long with few arguments. COMMAND does not show this flag. */
   Heavy = 134217728,
+  /** Its reply may depend on keys or functions. */
+  UsesData = 268435456,
 }
 
 /** Groups of commands. `execution/run.ts` uses the group in a command's row to find the function that runs it. */

@@ -87,6 +87,7 @@ export function clientReset(ptr: usize): void {
     ClientFlag.Redirects |
     ClientFlag.Plain |
     ClientFlag.AnySlots |
+    ClientFlag.UsesData |
     ClientFlag.Dismissed;
   state.flags &= kept;
   state.database = 0;

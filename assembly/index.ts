@@ -66,6 +66,7 @@ export {
   journalDatabase,
   journalForgetDatabase,
   journalShowComplete,
+  journalWholeLength,
   setJournalTargets,
 } from "./keyspace/journal";
 export { journalOfSlots } from "./keyspace/journal-slots";

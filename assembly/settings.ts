@@ -138,4 +138,10 @@ export enum Gate {
   BusyFunction = 16384,
   /** A client is in MONITOR mode: commands are recorded as key events. */
   Monitored = 32768,
+  /** The durable mode: clients get the flag `UsesData`. The next two need it. */
+  Durable = 65536,
+  /** No write could be confirmed, so none runs. */
+  NoMajority = 131072,
+  /** The data has writes that may be lost, so no command may show it. */
+  Unconfirmed = 262144,
 }

@@ -18,12 +18,12 @@ import { root, runTool } from "./tools.ts";
 import { buildStale, outputDirectory, serverModules } from "./wasm.ts";
 
 /** For tests without their own timeout. */
-const TEST_TIMEOUT_MS = 60_000;
+const TEST_TIMEOUT_MS = effort(60_000, 180_000);
 /**
- * Many tests wait for timeouts, so there are more processes than cores, unless the full sizes keep these busy.
+ * Many tests wait for timeouts, so there are more processes than cores. The full sizes keep these busier.
  * `test/support/ports.ts` has ports for eight.
  */
-const PROCESSES = Math.min(Math.floor(availableParallelism() * effort(2.5, 1)), 8);
+const PROCESSES = Math.min(Math.floor(availableParallelism() * effort(2.5, 1.5)), 8);
 /** These take long at any size, and run only with `ATOLL_FULL=1`. */
 const SLOW_FILES = "test/**/*.slow.test.ts";
 const FLAGS = ["--checks", "--install", "--no-skips"];

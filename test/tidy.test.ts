@@ -16,14 +16,14 @@ const HOST_ORDER: readonly (readonly string[])[] = [
   ["proxy", "dashboard"],
   ["io", "http"],
   ["terminal", "remote"],
-  ["supervisor"],
+  ["supervisor", "backup"],
   ["box"],
   ["server", "cli"],
   ["main"],
 ];
 
 /** Folders that run in other processes than a server. */
-const TOOLS = ["terminal", "remote", "supervisor", "box", "cli"];
+const TOOLS = ["terminal", "remote", "supervisor", "backup", "box", "cli"];
 /** What only a server runs. */
 const SERVERS = ["node", "proxy", "dashboard", "http", "server"];
 
@@ -54,7 +54,7 @@ const NODE_ORDER: readonly (readonly string[])[] = [
   ["settings", "persistence"],
   ["replication"],
   ["data-node"],
-  ["migration"],
+  ["migration", "durable"],
   ["cluster"],
   ["shutdown", "front", "history"],
   ["node"],

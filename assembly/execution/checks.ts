@@ -168,6 +168,13 @@ function isPausable(): bool {
 function checkNode(row: CommandRow, flags: u32, inMulti: bool): Verdict {
   const isWrite = (flags & CommandFlag.Write) != 0;
   const isBusy = isScriptBusy();
+  if ((gates & Gate.Durable) != 0 && (row.flags & CommandFlag.UsesData) != 0) {
+    if ((clientFlags & ClientFlag.UsesData) == 0) changeFlags(0, ClientFlag.UsesData);
+    const mayWrite = (flags & (CommandFlag.Write | CommandFlag.MayReplicate)) != 0;
+    if ((gates & (mayWrite ? Gate.NoMajority : Gate.Unconfirmed)) != 0) {
+      return reject(row, "CLUSTERDOWN The majority of the durable copies is missing");
+    }
+  }
   // No key is evicted in the middle of a script.
   if ((gates & Gate.MaxMemory) != 0 && !isBusy && evict() == EvictionResult.Nothing) {
     // Queueing needs memory too, so before Redis 7.4 only commands that end the transaction may pass.

@@ -70,6 +70,10 @@ export function completeLength(): usize {
   return inUnit ? <usize>unitStart : Streams.journal.length;
 }
 
+export function journalWholeLength(): u32 {
+  return <u32>Streams.journal.length;
+}
+
 /** Lets the host take the complete commands in the middle of a unit. Valid until the next call. */
 export function journalShowComplete(): void {
   setFrame(Frame.JournalLength, <u32>completeLength());

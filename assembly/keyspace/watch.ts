@@ -5,7 +5,7 @@
  * after the call.
  */
 import { ClientFlag, Interest, Stat } from "../abi";
-import { bytesEqual, copyBytes } from "../base/bytes";
+import { copyBytes, Search } from "../base/bytes";
 import { ClientState } from "../base/client";
 import { client, now, setClient } from "../base/frame";
 import { alloc, free } from "../base/memory";
@@ -117,7 +117,7 @@ export function beforeQuietWriteTo(database: Database, slot: u32, key: usize, le
 function touchWatched(first: usize, key: usize, length: u32, removal: bool): void {
   for (let ptr = first; ptr != 0; ptr = WatchedKey.at(ptr).slotNext) {
     const watched = WatchedKey.at(ptr);
-    if (watched.keyLength != length || !bytesEqual(watched.key, key, length)) continue;
+    if (!Search.matches(watched.key, watched.keyLength, key, length)) continue;
     if (removal && watched.expired != 0) {
       watched.expired = 0;
       continue;
@@ -143,7 +143,7 @@ function hasExpired(e: usize): bool {
 function isWatched(first: usize, key: usize, length: u32): bool {
   for (let ptr = first; ptr != 0; ptr = WatchedKey.at(ptr).slotNext) {
     const watched = WatchedKey.at(ptr);
-    if (watched.keyLength == length && bytesEqual(watched.key, key, length)) return true;
+    if (Search.matches(watched.key, watched.keyLength, key, length)) return true;
   }
   return false;
 }
@@ -151,7 +151,7 @@ function isWatched(first: usize, key: usize, length: u32): bool {
 function isOwnRecord(ptr: usize, key: usize, length: u32): bool {
   const known = WatchedKey.at(ptr);
   if (known.client != client || known.database != ClientState.at(client).database) return false;
-  return known.keyLength == length && bytesEqual(known.key, key, length);
+  return Search.matches(known.key, known.keyLength, key, length);
 }
 
 /** Adds a key to those that the current client watches. */
@@ -159,8 +159,9 @@ export function watchKey(slot: u32, key: usize, length: u32): void {
   const state = ClientState.at(client);
   const database = databaseAt(state.database);
   const facts = database.factsOf(slot);
+  const isKnown = isWatched(facts.watchers, key, length);
   // A key that the client watches already is in both lists, so the search ends with the shorter one.
-  let own = state.watched;
+  let own: usize = isKnown ? state.watched : 0;
   let ofSlot = facts.watchers;
   while (own != 0 && ofSlot != 0) {
     if (isOwnRecord(own, key, length) || isOwnRecord(ofSlot, key, length)) return;
@@ -176,7 +177,7 @@ export function watchKey(slot: u32, key: usize, length: u32): void {
   watched.expired = e != 0 && hasExpired(e) ? 1 : 0;
   watched.keyLength = length;
   copyBytes(watched.key, key, length);
-  if (!isWatched(facts.watchers, key, length)) Stats.add(Stat.WatchedKeys, 1);
+  if (!isKnown) Stats.add(Stat.WatchedKeys, 1);
   if (state.watchCount == 0) Stats.add(Stat.WatchingClients, 1);
   watched.slotPrevious = 0;
   watched.slotNext = facts.watchers;

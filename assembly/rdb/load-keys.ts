@@ -6,7 +6,7 @@
 import { LoadMode, LoadStatus } from "../abi";
 import { copyBytes } from "../base/bytes";
 import { isReplica, Settings } from "../base/frame";
-import { alloc, canAllocate, free, usedMemory } from "../base/memory";
+import { alloc, canAllocate, free, usableSize } from "../base/memory";
 import { adoptAside, asideDatabase, createAside, dropAside } from "../keyspace/aside";
 import {
   countDatabases,
@@ -18,7 +18,7 @@ import {
   insertSearched,
   removeFound,
 } from "../keyspace/database";
-import { freeEntry } from "../keyspace/entry";
+import { valueBytes as bytesOfValue, freeEntry } from "../keyspace/entry";
 import { isImportMode } from "../keyspace/import-mode";
 import { Journal } from "../keyspace/journal";
 import { journalExpired } from "../keyspace/keyspace";
@@ -195,10 +195,10 @@ function putEntry(key: usize, length: u32, e: usize): bool {
   return stored;
 }
 
+/** A large value is freed only later, so `usedMemory` would not show its size. */
 function measureEntry(e: usize): void {
-  const usedBefore = usedMemory();
+  valueBytes += <f64>(usableSize(e) + bytesOfValue(e, 0));
   freeEntry(e);
-  valueBytes += <f64>(usedBefore - usedMemory());
   keys++;
   forgetKeyFacts();
 }

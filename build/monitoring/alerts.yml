@@ -265,6 +265,30 @@ groups:
             The loss of one more box may stop it, or lose data. "atoll status" on that box gives the reason, and says what
             the keeper is doing.
 
+      - alert: AtollBackupOverdue
+        expr: atoll_backup_state{state="overdue"} == 1
+        for: 10m
+        labels: { severity: critical }
+        annotations:
+          summary: "The site's backup is overdue, says {{ $labels.instance }}"
+          description: '"atoll status" shows the age of the last good one, and why there is no later one.'
+
+      - alert: AtollBackupFails
+        expr: atoll_backup_failure == 1
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "The site's backup fails, says {{ $labels.instance }}"
+          description: "{{ $labels.reason }}."
+
+      - alert: AtollDurableWritesStopped
+        expr: sum without (state) (atoll_durable_state{state=~"waiting|refusing"}) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} confirms no writes"
+          description: The majority of the copies is missing or behind. cluster_durable_trouble in its INFO says what helps.
+
       # A box that is switched off, or a pause for maintenance, is no trouble at first. The state may change meanwhile.
       - alert: AtollKeeperStalled
         expr: sum without (state) (atoll_keeper_state{state=~"forming|waiting|paused"}) > 0

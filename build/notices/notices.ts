@@ -9,6 +9,7 @@ import { FURTHER_PARTS, LUA_PARTS, type Part, RUNTIME_PARTS } from "./parts.ts";
 export const BUNDLED_PACKAGES: Readonly<Record<string, readonly string[]>> = {
   "@msgpack/msgpack": ["LICENSE"],
   assemblyscript: ["NOTICE", "LICENSE"],
+  aws4fetch: ["LICENSE"],
   hono: ["LICENSE"],
   preact: ["LICENSE"],
   uplot: ["LICENSE"],

@@ -8,6 +8,7 @@ export const ownDirectives: ReadonlySet<string> = new Set([
   "cluster-failover-on-shutdown",
   "cluster-internal-networks",
   "cluster-keeper-paused",
+  "cluster-durable",
   "cluster-plain-port",
   "cluster-plain-tls-port",
   "cluster-replicas-vote",

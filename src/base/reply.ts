@@ -138,6 +138,9 @@ export class ReplyEncoder {
   }
 }
 
+/** Longer texts are copied faster by the runtime. */
+const shortBulkMax = 32;
+
 /** A larger buffer is not kept for the next reply. */
 const keptBytesMax = 32 * 1024;
 
@@ -149,6 +152,8 @@ export function doubleText(value: number): string {
   if (Number.isNaN(value)) return "nan";
   if (!Number.isFinite(value)) return value > 0 ? "inf" : "-inf";
   if (value === 0) return Object.is(value, -0) ? "-0" : "0";
+  // In this range, both formats have plain notation.
+  if (value >= 0.001 && value < 10_000) return String(value);
   const [mantissa = "", exponentText = "0"] = Math.abs(value).toExponential().split("e");
   const digits = mantissa.replace(".", "");
   const exponent = Number(exponentText);
@@ -175,7 +180,9 @@ function write(sink: ReplySink, value: ReplyValue, protocol: Protocol): void {
       sink.line("-", oneLine(value.text));
       break;
     case "bulk":
-      sink.blob("$", value.text);
+      if (typeof value.text === "string" && value.text.length <= shortBulkMax)
+        sink.shortBulk(value.text);
+      else sink.blob("$", value.text);
       break;
     case "verbatim":
       if (modern) sink.blob("=", value.text, `${value.format}:`);
@@ -296,8 +303,27 @@ class ReplySink extends ByteSink {
   private endLine(text: Text): void {
     this.append(text);
     this.reserve(2);
-    this.buffer[this.length++] = 0x0d;
-    this.buffer[this.length++] = 0x0a;
+    const { buffer, length } = this;
+    buffer[length] = 0x0d;
+    buffer[length + 1] = 0x0a;
+    this.length = length + 2;
+  }
+
+  /** Writes a bulk string of less than 100 characters in one step. */
+  shortBulk(text: string): void {
+    const count = text.length;
+    this.reserve(count + 7);
+    const { buffer } = this;
+    let at = this.length;
+    buffer[at++] = 0x24;
+    if (count >= 10) buffer[at++] = 0x30 + ((count / 10) | 0);
+    buffer[at++] = 0x30 + (count % 10);
+    buffer[at++] = 0x0d;
+    buffer[at++] = 0x0a;
+    for (let index = 0; index < count; index++) buffer[at++] = text.charCodeAt(index);
+    buffer[at++] = 0x0d;
+    buffer[at++] = 0x0a;
+    this.length = at;
   }
 
   blob(mark: string, text: Text, prefix = ""): void {

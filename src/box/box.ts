@@ -24,6 +24,7 @@ import { readSecrets, type SecretWatcher } from "../secret/secret-file.ts";
 import { addressLines, servedPorts } from "../supervisor/dashboard.ts";
 import { fail, type UpModules } from "../supervisor/modules.ts";
 import { directoryProblem } from "../supervisor/texts.ts";
+import { BoxBackups } from "./backups.ts";
 import { type BoxState, type ControlReply, serveControl } from "./control-socket.ts";
 import { Executable } from "./executable.ts";
 import { findTwin, hearMajority } from "./first-calls.ts";
@@ -35,7 +36,8 @@ import { adviceOf, BoxOutput, protectionLines } from "./output.ts";
 import { BOX_LOG } from "./paths.ts";
 import { isOwnAddress } from "./peers/addresses.ts";
 import { Peers } from "./peers/peers.ts";
-import { hasOwnPassword, settingsProblem } from "./settings.ts";
+import { silences } from "./peers/settings.ts";
+import { hasOwnPassword, ownSettings, settingsProblem } from "./settings.ts";
 import { ShareDesk } from "./share/desk.ts";
 import { takeStep } from "./steps.ts";
 
@@ -57,6 +59,7 @@ export class Box {
   private readonly runId = hex(randomBytes(16));
   private readonly keeper: Keeper;
   private readonly nodes: BoxNodes;
+  private readonly backups: BoxBackups;
   private readonly desk: ShareDesk;
   private readonly output: BoxOutput;
   private readonly executable: Executable;
@@ -71,7 +74,8 @@ export class Box {
   private ended: Look["ended"];
   private ending: "stop" | "restart" | "gone" | undefined;
   private hasLooked = false;
-  private isAnswered = false;
+  /** Of the last round. */
+  private silences: readonly string[] | undefined;
   private restartProblem: string | undefined;
   private memory: { freeBytes: number; totalBytes?: number; atMs: number } = {
     freeBytes: 0,
@@ -91,6 +95,7 @@ export class Box {
         ...options,
         databases: options.plainPort === undefined ? 1 : plainDatabases,
         hasOwnPassword: hasOwnPassword(options),
+        lacksLog: ownSettings(directory, options)?.values["appendonly"] === "no" || undefined,
         release: RELEASE,
       },
       this.runId,
@@ -105,6 +110,9 @@ export class Box {
       print: (text) => this.output.log(text),
       onNews: () => this.news.resolve(),
     });
+    this.backups = new BoxBackups(this.keeper.backups, options, directory, (text) =>
+      this.output.log(text),
+    );
     this.desk = new ShareDesk(this.keeper, {
       readOwn: () => this.nodes.readOwn(),
       onNews: () => this.news.resolve(),
@@ -162,6 +170,7 @@ export class Box {
   /** Each change of the shared text begins with a new record, so the others then get a fresh list of this box's users. */
   private follow(record: BoxRecord): void {
     this.nodes.follow(record);
+    this.backups.follow(record.shared?.text ?? "");
     const userNames = [...new Set(this.nodes.readOwn().userNames)];
     this.keeper.ownUsers = userNames.join().length < ownUsersBytesMax ? userNames : undefined;
   }
@@ -169,6 +178,7 @@ export class Box {
   private async end(): Promise<number | Executable> {
     this.nextRound.resolve();
     this.closePeers();
+    this.backups.stop();
     const isStopped = await this.nodes.stop();
     if (this.ending === "restart") {
       this.output.log(`Running ${this.executable.path} again.`);
@@ -213,6 +223,7 @@ export class Box {
     this.nextRound = Promise.withResolvers<void>();
     this.checkSecrets();
     this.store.retry();
+    this.backups.tidy();
     this.keeper.isUnsaved = this.store.isBehind;
     const nodeLogs = [...this.nodes.processes.values()].map(({ logPath }) => logPath);
     this.logs.trim([join(this.start.directory, BOX_LOG), ...nodeLogs], performance.now());
@@ -257,7 +268,7 @@ export class Box {
     const wallOffsetMs = Date.now() - performance.now();
     keeper.look({ ...seen, freeBytes: this.freeBytes(), wallOffsetMs, ended });
     const answers = (await this.peers?.call(keeper.contacts(), keeper.report())) ?? [];
-    this.isAnswered = answers.every((answer) => "report" in answer);
+    this.silences = answers.flatMap((answer) => ("silence" in answer ? answer.silence : []));
     if (this.ending === undefined) this.perform(keeper.round(answers, performance.now()));
   }
 
@@ -322,6 +333,9 @@ export class Box {
           this.news.resolve();
         });
         break;
+      case "backup":
+        this.backups.begin(this.keeper.report().nodes[0]?.port ?? this.start.options.port);
+        break;
       case "log":
         this.output.log(effect.text);
         break;
@@ -359,10 +373,11 @@ export class Box {
     if (this.keeper.lines().some(({ isOwn, isLeaving }) => isOwn && isLeaving)) {
       return "this box is leaving";
     }
+    const site = this.keeper.record?.site;
     return (
       directoryProblem(options.directory) ??
-      settingsProblem(directory, options) ??
-      (await this.executable.problem(this.keeper.record?.site.isEncrypted === true))
+      settingsProblem(directory, options, site) ??
+      (await this.executable.problem(site?.isEncrypted === true, site?.isDurable))
     );
   }
 
@@ -396,7 +411,7 @@ export class Box {
   }
 
   private async grant(wish: Wish): Promise<string | undefined> {
-    if (wish.kind === "leave" || wish.kind === "dismiss") {
+    if (wish.kind === "leave" || wish.kind === "dismiss" || wish.kind === "durable") {
       // The operator may have just stopped or started a box, which the last round did not see.
       this.news.resolve();
       await this.nextRound.promise;
@@ -423,13 +438,15 @@ export class Box {
       outlook: this.outlook,
       health: this.health,
       boxes: this.boxes,
-      isAnswered: this.isAnswered && this.obstacle === undefined,
+      isAnswered: this.silences?.length === 0 && this.obstacle === undefined,
+      hasLateAnswer: this.silences?.includes(silences.mute),
       settlesInMs: keeper.settlesInMs,
       wantsRestart: keeper.report().wantsRestart,
       restartProblem,
+      isDurable: keeper.record?.site.isDurable === true,
       nodePids: nodes.running.map(({ pid }) => pid),
       advice: this.advice,
-      protection: protectionLines(this.start.options, keeper.record),
+      protection: [...protectionLines(this.start.options, keeper.record), ...this.backups.lines],
       dashboard: addressLines(servedPorts(nodes.running), 17),
     };
   }

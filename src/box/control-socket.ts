@@ -36,8 +36,12 @@ export interface BoxState {
   readonly boxes: readonly BoxLine[];
   /** All boxes that it has called in the last round have answered. */
   readonly isAnswered?: boolean | undefined;
+  /** A box has neither answered nor refused in the last round. */
+  readonly hasLateAnswer?: boolean | undefined;
   /** For so long, a refusal to give up a box may end by itself. */
   readonly settlesInMs?: number | undefined;
+  /** What the record of the site says. Undefined for a release without the mode. */
+  readonly isDurable?: boolean | undefined;
   readonly wantsRestart: boolean;
   /** Why the last restart did not take place. */
   readonly restartProblem?: string | undefined;
@@ -80,6 +84,7 @@ const requestSchema = z.object({
   wish: z.optional(
     z.union([
       z.object({ kind: z.enum(["leave", "stay", "restart"]) }),
+      z.object({ kind: z.literal("durable"), isTrial: z.boolean() }),
       z.object({ kind: z.literal("dismiss"), name: z.string(), losesData: z.boolean() }),
     ]),
   ),

@@ -10,10 +10,11 @@ import { askBox, type BoxState } from "./control-socket.ts";
 import { Executable } from "./executable.ts";
 import { isWell, summaryOf } from "./output.ts";
 import { BOX_LOG } from "./paths.ts";
+import { boxLinkTimes } from "./peers/limits.ts";
 
 const POLL_MS = 50;
 /** Boxes that answer and have no site by then disagree about their options. */
-const FOUNDED_WITHIN_MS = 5_000;
+const FOUNDED_WITHIN_MS = 15_000;
 const SERVED_WITHIN_MS = 30_000;
 /** Set for a box whose log could not be opened for it. */
 const LATE_LOG = "ATOLL_LATE_LOG";
@@ -25,11 +26,17 @@ export function withLateLog(directory: string, modules: UpModules): UpModules {
   return { ...modules, writeToFile: (text) => attempt(() => appendFileSync(path, text)) };
 }
 
-/** Returns true if the cluster is not served yet, but nothing is known to prevent that. */
+/**
+ * Returns true if the cluster is not served yet, but nothing is known to prevent that. `lateMs`: for so long a box has
+ * neither answered nor refused. A slow one needs more than a round for its handshakes.
+ */
 export function isWorthWaiting(
   { outlook, boxes, isAnswered }: Pick<BoxState, "outlook" | "boxes" | "isAnswered">,
   waitedMs: number,
+  lateMs = Infinity,
 ): boolean {
+  const mayAnswer = lateMs < boxLinkTimes.proofMs && waitedMs < SERVED_WITHIN_MS;
+  if (mayAnswer && outlook.state === "forming") return true;
   if (boxes.length === 0) return isAnswered === true && waitedMs < FOUNDED_WITHIN_MS;
   const isForming = outlook.state === "forming";
   // Later, the list may still name a box that has left.
@@ -63,12 +70,15 @@ export async function detach(given: string, modules: UpModules): Promise<number>
     return fail(modules, `cannot start the box in the background: ${messageOf(error)}`);
   }
   let sinceMs: number | undefined;
+  let lateSinceMs: number | undefined;
   while (child.exitCode === null && child.signalCode === null) {
     const reply = await askBox(directory);
     const state = "state" in reply ? reply.state : undefined;
     const isRunning = state?.pid === child.pid && state.phase === "running";
-    if (isRunning) sinceMs ??= performance.now();
-    if (isRunning && !isWorthWaiting(state, performance.now() - sinceMs!)) {
+    const nowMs = performance.now();
+    if (isRunning) sinceMs ??= nowMs;
+    lateSinceMs = isRunning && state.hasLateAnswer ? (lateSinceMs ?? nowMs) : undefined;
+    if (isRunning && !isWorthWaiting(state, nowMs - sinceMs!, lateSinceMs && nowMs - lateSinceMs)) {
       const { outlook, boxes, advice, dashboard } = state;
       const lines = [
         `The box runs in the background (process ${child.pid}).`,

@@ -30,7 +30,7 @@ export class Executable {
   }
 
   /** Returns why that file cannot run a box. */
-  async problem(isEncrypted: boolean): Promise<string | undefined> {
+  async problem(isEncrypted: boolean, isDurable = false): Promise<string | undefined> {
     try {
       const child = Bun.spawn(this.command(["up", "--help"]), {
         stdio: ["ignore", "pipe", "ignore"],
@@ -42,6 +42,8 @@ export class Executable {
         return `${this.path} does not run (${child.signalCode ?? `exit code ${code}`})`;
       if (isEncrypted && !help.includes("--require-tls"))
         return `${this.path} is a release without TLS, and this site is encrypted`;
+      if (isDurable && !help.includes("--durable"))
+        return `${this.path} is a release without the durable mode, which this site has`;
       return help.includes("--join")
         ? undefined
         : `${this.path} is a version without atoll up --join`;

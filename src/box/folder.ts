@@ -1,4 +1,5 @@
 /** `atoll-box.json`, and whether a directory may be used for a box. */
+
 import { chmodSync, copyFileSync, existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join, resolve } from "node:path";
 import * as z from "zod/mini";
@@ -7,6 +8,7 @@ import { toByteText } from "../base/bytes.ts";
 import { PORT_MAX } from "../base/ip.ts";
 import { failureOf } from "../io/files/disk.ts";
 import { codeOf } from "../io/system-error.ts";
+import { NOT_DURABLE } from "../keeper/durable.ts";
 import { type BoxRecord, shortName } from "../keeper/site.ts";
 import { writeIfChanged } from "../supervisor/config-file.ts";
 import { NODES_MAX, RECORD } from "../supervisor/directory.ts";
@@ -16,11 +18,11 @@ import type { BoxOptions } from "./options.ts";
 import { BOX_FILE } from "./paths.ts";
 import { sharedSchema, siteSchema } from "./peers/schema.ts";
 
-/** Raised only by a change that earlier versions must not read. A site that is not encrypted still has 1. */
-const FORMAT = 2;
+/** Raised only by a change that earlier versions must not read. A site that is not durable has 2, or 1 without encryption. */
+const FORMAT = 3;
 
 const fileSchema = z.object({
-  format: z.literal([1, FORMAT]),
+  format: z.literal([1, 2, FORMAT]),
   record: z.object({
     id: z.string().check(z.regex(/^[0-9a-f]{32}$/)),
     site: siteSchema,
@@ -79,7 +81,7 @@ export function keepDamaged(directory: string): string {
 export function writeBoxFile(directory: string, options: BoxOptions, record: BoxRecord): void {
   const { port, isWitness, bind, serverArguments } = options;
   const file = {
-    format: record.site.isEncrypted ? FORMAT : 1,
+    format: record.site.isDurable ? FORMAT : record.site.isEncrypted ? 2 : 1,
     record,
     port,
     isWitness,
@@ -161,6 +163,7 @@ function wordsOf(options: BoxOptions): string[] {
   return [
     ...words,
     ...(options.isWitness ? ["--witness"] : []),
+    ...(options.wantsDurable ? ["--durable"] : []),
     ...(options.requiresTls ? ["--require-tls"] : []),
   ];
 }
@@ -193,6 +196,7 @@ export function matchFolder(
   if (typeof file === "string") return file;
   if (options.requiresTls && !file.record.site.isEncrypted)
     return "--require-tls would shut out boxes of earlier releases. Add it when atoll status says that the site is encrypted";
+  if (options.wantsDurable && !file.record.site.isDurable) return NOT_DURABLE;
   return mismatch(directory, options, file, file.record.site.shape) ?? file.record;
 }
 

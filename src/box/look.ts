@@ -4,6 +4,7 @@ import type { OwnNode } from "../keeper/report.ts";
 import type { Site } from "../keeper/site.ts";
 import { CallFailure } from "../remote/call-failure.ts";
 import { RespClient } from "../remote/resp-client.ts";
+import { readDurableFacts } from "../resp/durable-info.ts";
 import { infoKeyCount, infoNumber, infoText } from "../resp/info-fields.ts";
 import { parseClusterNodes } from "../resp/node-lines.ts";
 import type { Reply } from "../resp/reply.ts";
@@ -51,6 +52,8 @@ export function ownNodeOf(port: number, info: string, nodes: string, jobs: Reply
     isTransferring: infoNumber(info, "master_sync_in_progress") === 1,
     warning: warningOf(info),
     site: readSiteFacts(info),
+    durable: readDurableFacts(info),
+    lacksLog: infoNumber(info, "aof_enabled") === 0 || undefined,
   };
 }
 
@@ -71,6 +74,8 @@ export class NodeLink {
   /** Two looks in a row have found it waiting for its disk. */
   isSyncSlow = false;
   private configVersion: string | undefined;
+  /** Asked once for each connection. */
+  private mayBeDurable: boolean | undefined;
   private wasSyncing = false;
   private digested: { readonly digests: OwnNode["digests"]; readonly atMs: number } | undefined;
   private client: Promise<RespClient> | undefined;
@@ -97,7 +102,9 @@ export class NodeLink {
       const node = ownNodeOf(this.place.port, `${info}\n${clusterInfo}`, nodes, jobs);
       if (node.site?.configVersion !== this.configVersion) this.digested = undefined;
       this.configVersion = node.site?.configVersion;
-      return { ...node, digests: await this.digests(client) };
+      this.mayBeDurable ??=
+        (await client.call("CONFIG", "GET", "cluster-durable")).items.length > 0;
+      return { ...node, mayBeDurable: this.mayBeDurable, digests: await this.digests(client) };
     } catch (error) {
       this.digested = undefined;
       this.failure = CallFailure.from(error);
@@ -133,6 +140,7 @@ export class NodeLink {
     const known = this.client;
     const client = await known?.catch(() => undefined);
     if (client?.isOpen) return client;
+    this.mayBeDurable = undefined;
     if (this.client === known) this.client = undefined;
     this.client ??= RespClient.connect({ ...this.place, ...this.login(), timeoutMs: TIMEOUT_MS });
     return this.client;

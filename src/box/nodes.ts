@@ -149,6 +149,7 @@ export class BoxNodes {
     if (this.record === undefined) this.deleteRemoved();
     const isChanged =
       record.shared?.version !== this.record?.shared?.version ||
+      record.site.isDurable !== this.record?.site.isDurable ||
       record.site.isEncrypted !== this.record?.site.isEncrypted;
     this.record = record;
     if (isChanged) this.renewShare();

@@ -21,6 +21,8 @@ import { splitArguments } from "../config/quoting.ts";
 import { startProblems } from "../config/unsupported-settings.ts";
 import { configEnvironment } from "../io/files/disk.ts";
 import { fileDirectives, ServerTls } from "../io/net/server-tls.ts";
+import { NEEDS_LOG } from "../keeper/durable.ts";
+import type { Site } from "../keeper/site.ts";
 import { lineThatExplains } from "../supervisor/node.ts";
 import { BOX_PORT_DISTANCE, type BoxOptions, PORTS_PER_BOX } from "./options.ts";
 import { SITE_CONFIG } from "./paths.ts";
@@ -43,6 +45,7 @@ const RESERVED: ReadonlyMap<string, string> = new Map([
   ["cluster-node-timeout", "use --node-timeout of atoll up"],
   ["cluster-witness", "use --witness of atoll up"],
   ["cluster-require-tls", "use --require-tls of atoll up"],
+  ["cluster-durable", "use atoll durable, or --durable of atoll up for a new site"],
   ["daemonize", "use --detach of atoll up"],
   ...reserve(FROM_SECRET, "cluster-bus-secret-file cluster-secret-users"),
   ...reserve(FROM_SECRET, "masterauth masteruser primaryauth primaryuser"),
@@ -143,6 +146,8 @@ function readSettings(directory: string, options: BoxOptions): Settings | string
       problemAsNode(settings));
   if (problem !== undefined) return `the nodes would not start: ${fromByteText(problem)}`;
   const names = lines.map(({ name }) => name).filter((name) => findDirective(name) !== undefined);
+  if (options.wantsDurable && names.includes("appendonly") && !settings.get("appendonly"))
+    return `${NEEDS_LOG}; remove appendonly no from ${path}, or from the options after "--"`;
   return storageProblem(settings, names) ?? { settings, names: [...new Set(names)] };
 }
 
@@ -196,8 +201,13 @@ function certificateProblem(settings: Configuration): string | undefined {
   return name && `a certificate of your own needs a ${name} that can be read`;
 }
 
-export function settingsProblem(directory: string, options: BoxOptions): string | undefined {
-  const read = readSettings(directory, options);
+export function settingsProblem(
+  directory: string,
+  options: BoxOptions,
+  site?: Site,
+): string | undefined {
+  const wantsDurable = site?.isDurable ?? options.wantsDurable;
+  const read = readSettings(directory, { ...options, wantsDurable });
   return typeof read === "string"
     ? read
     : (httpPortsProblem(read.settings.get("http-port"), options) ??

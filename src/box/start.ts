@@ -37,7 +37,8 @@ export async function startBox(given: BoxOptions, modules: UpModules): Promise<n
   const isMember = (early ?? options.former) !== undefined;
   // A member must return also with a full disk: its nodes may still run, or serve reads.
   const problem =
-    settingsProblem(directory, options) ?? (isMember ? undefined : probeDisk(directory));
+    settingsProblem(directory, options, early?.site) ??
+    (isMember ? undefined : probeDisk(directory));
   if (problem !== undefined) return fail(modules, problem);
 
   const lock = lockDirectory(directory);

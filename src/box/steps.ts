@@ -21,6 +21,7 @@ export interface StepModules {
 const POLL_MS = 50;
 const KNOWN_WITHIN_MS = 3000;
 const SILENCE_MS_MAX = 10_000;
+const RELEASED_WITHIN_MS = 5000;
 const POLLS_PER_LOOK = 20;
 /** Enough for the 256 MB of one step at 1 Mbit/s. */
 const MOVED_WITHIN_MS = 3_600_000;
@@ -68,7 +69,7 @@ async function perform(
       return isEmpty ? send("REPLICATE", step.primaryId) : notEmpty;
     case "release":
       if (node.primaryId !== step.primaryId) return "the node no longer follows that primary";
-      return send("REPLICATE", "NO", "ONE");
+      return release(link);
     case "failover":
       return node.primaryId === undefined ? undefined : failOver(node, link);
     case "move":
@@ -78,6 +79,17 @@ async function perform(
     case "removeNode":
       return isEmpty ? remove().then(() => undefined) : notEmpty;
   }
+}
+
+/** A member of a durable shard refuses at first, and asks its primary to take it off the list. */
+async function release(link: StepModules["link"]): Promise<string | undefined> {
+  let problem: string | undefined;
+  const hasEnded = async (): Promise<boolean> => {
+    problem = await link.call("CLUSTER", "REPLICATE", "NO", "ONE").then(() => undefined, messageOf);
+    return !problem?.includes("TRYAGAIN");
+  };
+  await poll(hasEnded, RELEASED_WITHIN_MS, POLL_MS);
+  return problem;
 }
 
 function rangeWords(slots: readonly SlotRange[]): string[] {

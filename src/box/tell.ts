@@ -48,11 +48,16 @@ export class Teller {
   ): void {
     const nowMs = performance.now();
     const { bootMs, roomBytes } = terms;
-    // These two differ a little in each round.
+    // These numbers differ a little in each round.
     const text = JSON.stringify([
       outlook,
       share?.version,
-      { ...terms, bootMs: bootMs === undefined, roomBytes: 0 },
+      {
+        ...terms,
+        bootMs: bootMs === undefined,
+        roomBytes: 0,
+        backup: { ...terms.backup, ageSeconds: 0 },
+      },
     ]);
     const last = this.told.get(link);
     if (text === last?.text && nowMs < last.atMs + TELL_EVERY_MS) return;

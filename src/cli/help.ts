@@ -17,6 +17,7 @@ A cluster on several machines (boxes), with the same command on each:
                     start this box; status and down work as above
   restart           restart this box when that is safe, for example after an upgrade
   config            show or change the users and settings of all boxes
+  durable           switch a site of one shard to durable writes
   leave             move this box's data to the others, and take it out
 
 Servers and clusters anywhere:
@@ -25,6 +26,8 @@ Servers and clusters anywhere:
   sentinel check    say whether a failover would succeed
   cli               send commands, as redis-cli does
   cluster           create, check and change a cluster of running nodes
+  backup            save all data to a folder or to S3; list and unpack backups
+  restore           replace all data by that of a backup or an RDB file
   ping              check whether a server replies
   secret            print a new secret for a cluster, or its password or authority
 
@@ -86,7 +89,7 @@ const synonyms: ReadonlyMap<string, string> = new Map([
   ["ps", "status"],
   ["client", "cli"],
   ["version", "--version"],
-  ...["create", "check", "fix", "reshard", "rebalance", "add-node", "del-node", "backup"].map(
+  ...["create", "check", "fix", "reshard", "rebalance", "add-node", "del-node"].map(
     (name) => [name, `cluster ${name}`] as const,
   ),
   ...["get", "set", "info"].map((name) => [name, `cli ${name}`] as const),

@@ -9,6 +9,9 @@ import { type BusMessage, NodeFlag } from "./bus/message.ts";
 import { onAdmin } from "./commands/admin.ts";
 import { ClusterQueries } from "./commands/queries.ts";
 import { ClusterContext, noStats } from "./context.ts";
+import { keepDurable } from "./durable/mode.ts";
+import { newLedger } from "./durable/standing.ts";
+import { Durable } from "./durable/state.ts";
 import type { ClusterEffect, LinkId } from "./effects.ts";
 import type { ClusterEvent } from "./events.ts";
 import { advanceElection } from "./failover/election.ts";
@@ -70,6 +73,11 @@ export class ClusterCore {
     return tickSlackMs(this.context);
   }
 
+  /** The shell reports the progress of the data directly to its core. */
+  get durable(): Durable | null {
+    return this.context.state.durable;
+  }
+
   /** The wall clock time minus the time of `handle`, for the times that users and other nodes see. */
   set wallOffsetMs(offsetMs: number) {
     this.context.wallOffsetMs = offsetMs;
@@ -81,6 +89,10 @@ export class ClusterCore {
     this.eventCount++;
     this.dispatch(event);
     this.doDueWork();
+    if (this.durable !== null) {
+      keepDurable(this.context, this.durable);
+      this.doDueWork();
+    }
     this.publishSlots();
     keepLease(this.context);
     return this.context.takeEffects();
@@ -139,6 +151,7 @@ export class ClusterCore {
         this.onConfigured(event.options);
         return;
       case "dataLoaded":
+        context.handOver.hasLostData = event.hasLostData === true;
         noteLoadedSlots(context, event.slotsWithKeys);
         onDataLoaded(context, event.slotsWithKeys);
         return;
@@ -195,6 +208,7 @@ export class ClusterCore {
     context.log("notice", `${what}, I'm ${context.myself.id}`);
     applyIdentity(context.myself, context.options, null);
     context.due.save = isNew;
+    this.turnDurable();
     context.handOver.isPossible = context.myself.slotCount > 0;
     // The quorum must be known before any decision. Its initial value would be too small.
     countVoters(context);
@@ -209,8 +223,16 @@ export class ClusterCore {
     const { context } = this;
     const previous = context.options;
     context.options = options;
+    this.turnDurable();
     if (applyIdentity(context.myself, options, previous)) context.due.save = true;
     context.due.updateHealth = true;
+  }
+
+  private turnDurable(): void {
+    const { state, options, due } = this.context;
+    if (!options.isDurable || state.durable !== null) return;
+    state.durable = new Durable(state.myself.id, newLedger);
+    due.save = due.durable = true;
   }
 
   /** Does the work that the event made due. One step of a failover may make the next one due. */

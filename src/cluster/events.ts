@@ -44,6 +44,8 @@ export type AdminCommand =
   /** `dbEmpty`: no slot has keys. */
   | { readonly kind: "replicate"; readonly nodeId: string; readonly dbEmpty: boolean }
   | { readonly kind: "failover"; readonly mode: "normal" | "force" | "takeover" }
+  /** FAILOVER LOSE-DATA */
+  | { readonly kind: "acceptLoss" }
   | { readonly kind: "replicateNoOne" }
   | { readonly kind: "reset"; readonly hard: boolean; readonly dbEmpty: boolean }
   /** ADDSLOTS / DELSLOTS: one or more slot numbers as text. */
@@ -126,7 +128,11 @@ export type ClusterEvent =
    * The data set was loaded from disk; these slots have keys. We become the owner of those that are unassigned, and
    * mark those of other nodes as importing.
    */
-  | { readonly kind: "dataLoaded"; readonly slotsWithKeys: readonly number[] }
+  | {
+      readonly kind: "dataLoaded";
+      readonly slotsWithKeys: readonly number[];
+      readonly hasLostData?: boolean;
+    }
   /** An operator has replaced the data files: what our replicas had before does not count. */
   | { readonly kind: "dataRestored" }
   /** This primary has told a replica the ID of its replication history. */

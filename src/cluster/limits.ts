@@ -157,3 +157,12 @@ export const offsetSamplePeriodMs = 250;
 
 /** A replica on an unfit box lets the others go first by this time. */
 export const unfitElectionDelayMs = 2500;
+
+/** In the durable mode, new writes wait while earlier ones have not been confirmed for this long. */
+export const durableLagMsMax = 1000;
+
+/** Large writes may take longer than the node timeout: as long as with a link or disk of this speed. */
+export const durableBytesPerMs = 1000;
+
+/** A replica that was told to leave its shard asks for this long not to be counted any more. */
+export const durableLeaveMs = 10_000;

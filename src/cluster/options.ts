@@ -50,6 +50,8 @@ export interface ClusterOptions {
   readonly isWitness: boolean;
   /** `cluster-replicas-vote`: this node asks that the replicas of a single primary vote. */
   readonly asksForVotes: boolean;
+  /** `cluster-durable`. Once on, the mode stays on. */
+  readonly isDurable?: boolean;
   /** `repl-ping-replica-period`. Data may be older by this time and still be promoted. */
   readonly replicaPingPeriodMs: number;
 }

@@ -16,10 +16,11 @@ import {
   type PingExtensions,
 } from "./bus/message.ts";
 import type { ClusterContext } from "./context.ts";
+import { electingCore } from "./durable/candidates.ts";
 import type { LinkId } from "./effects.ts";
 import { onVoteRequest } from "./failover/ballot.ts";
 import { onVote, repeatVoteRequest } from "./failover/election.ts";
-import { clearFailure, onFail, onNodeReachable } from "./failover/failure.ts";
+import { clearFailure, declareFailed, onFail, onNodeReachable } from "./failover/failure.ts";
 import { noteOffset } from "./failover/lag.ts";
 import { noteList, noteStance, reviseList } from "./failover/listing.ts";
 import { notePausedOffset, onManualFailoverStart } from "./failover/manual-failover.ts";
@@ -158,6 +159,7 @@ function onPing(
   const showsAddress = body.type === "ping" || link.byName;
   if (showsAddress && !sender.inHandshake) updateAddress(context, sender, link, message);
   if (target !== null && body.type === "pong") onNodeReachable(context, target);
+  noteStanding(context, link, sender, body.extensions);
   if (remindOfLaterFile(context, link, sender, message)) return;
   noteRole(context, sender, message);
   noteSlots(context, sender, message);
@@ -170,6 +172,32 @@ function onPing(
   for (const { nodeId, seconds } of [...returned, ...(body.extensions.forgotten ?? [])]) {
     onForgotten(context, nodeId, seconds);
   }
+}
+
+/** A primary may lack the durable mode because it is an old image, or was forced. It would confirm writes by itself. */
+function noteStanding(
+  context: ClusterContext,
+  link: Link,
+  sender: ClusterNode,
+  { standing }: PingExtensions,
+): void {
+  const { state, myself } = context;
+  const { durable } = state;
+  if (durable === null) return;
+  if (standing !== undefined) {
+    durable.core.peers.set(sender.id, standing);
+    sender.standingMs = context.nowMs;
+    return;
+  }
+  // The mode ends only with the process. On an older link, this is a late message from before the switch.
+  if (link.createdMs <= sender.standingMs) return;
+  durable.core.peers.delete(sender.id);
+  if (sender !== myself.primary || electingCore(state) === null) return;
+  if (sender.slotCount === 0) return;
+  if (!sender.isFailed)
+    context.log("warning", "The master lacks the durable mode, so it counts as failed.");
+  // It accepts no writes for a while after each report.
+  declareFailed(context, sender);
 }
 
 function noteRole(context: ClusterContext, sender: ClusterNode, message: BusMessage): void {

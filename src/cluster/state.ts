@@ -8,6 +8,7 @@ import { SLOT_COUNT } from "../base/hash-slot.ts";
 import { majorityOf } from "../base/votes.ts";
 import { NodeFlag, SLOT_BITMAP_BYTES, type Stance } from "./bus/message.ts";
 import type { VoterList } from "./bus/voter-list.ts";
+import type { Durable } from "./durable/state.ts";
 import type { LinkId } from "./effects.ts";
 import type { HeldData } from "./file/nodes-conf.ts";
 import {
@@ -103,6 +104,8 @@ export class ClusterNode {
   shownList: VoterList | null = null;
   /** That list is its own and not empty, and the node accepts no writes. */
   lacksListedMajority = false;
+  /** When it last showed that it has the durable mode. */
+  standingMs = 0;
   /** When we put this node on our list. */
   listedMs = 0;
   link: Link | null = null;
@@ -232,6 +235,8 @@ export class ClusterState {
   /** The last list of voters that we have made or accepted, and the same list while it decides who votes. */
   voterList: VoterList | null = null;
   listInForce: VoterList | null = null;
+  /** Null without the durable mode. Its members take the place of that list. */
+  durable: Durable | null = null;
   /** In a site of several shards: the one node of each box that votes. */
   boxVoterIds: readonly string[] | null = null;
   /** Nodes in PFAIL, counted by the last tick. Gossip contains all of them. */

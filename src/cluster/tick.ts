@@ -77,6 +77,9 @@ export function onTick(context: ClusterContext): void {
 export function tickSlackMs(context: ClusterContext): number {
   const { state, manual, options, nowMs } = context;
   if (state.state !== "ok" || manual.endMs !== 0) return 0;
+  const { durable } = state;
+  if (durable?.service === "waiting" || (durable?.service === "confirming" && durable.isAhead))
+    return 0;
   for (const node of state.nodes.values()) {
     if (node.is(NodeFlag.myself | NodeFlag.noAddress)) continue;
     const troubled = NodeFlag.handshake | NodeFlag.pfail | NodeFlag.fail;

@@ -390,6 +390,8 @@ DELSLOTSRANGE <start slot> <end slot> [<start slot> <end slot> ...]
     Delete slots information which are between <start-slot> and <end-slot> from current node.
 FAILOVER [FORCE|TAKEOVER]
     Promote current replica node to being a master.
+FAILOVER LOSE-DATA
+    Let a durable shard go on with this node's data after the loss of two copies.
 FORGET <node-id>
     Remove a node from the cluster.
 GETKEYSINSLOT <slot> <count>

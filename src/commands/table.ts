@@ -209,9 +209,16 @@ const quickNames: ReadonlySet<string> = new Set(
   ).split(" "),
 );
 
+const dataFlags = CommandFlag.Write | CommandFlag.ReadOnly | CommandFlag.MayReplicate;
+/** Commands without these flags whose replies may show a write. */
+const otherDataNames =
+  /^(?:eval|fcall|exec$|clusterscan$|function\|(?:list|dump)$|cluster\|(?:\w+keysinslot|slot-stats)$)/;
+
 function engineRow(name: string, row: CommandRow): EngineRow {
   const isHeavy = (row.flags & CommandFlag.Fast) === 0 && !quickNames.has(row.name);
-  const flags = isHeavy ? row.flags | CommandFlag.Heavy : row.flags;
+  const usesData = (row.flags & dataFlags) !== 0 || otherDataNames.test(row.fullName);
+  const flags =
+    row.flags | (isHeavy ? CommandFlag.Heavy : 0) | (usesData ? CommandFlag.UsesData : 0);
   const { first: firstKey, last: lastKey, step } = row.range;
   const group = engineGroups[row.group] ?? CommandGroup.Other;
   const subcommands = row.subcommands.map((child) => engineRow(child.name, child));

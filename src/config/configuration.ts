@@ -200,6 +200,7 @@ export class Configuration {
       if (directive.flags.volatile || directive.format(previous) !== this.text(name))
         changed.push(name);
     }
+    if (changed.length === 0) return success(changed);
     const refused = this.notifyListeners(changed, before);
     return refused === undefined ? success(changed) : failure(refused);
   }
@@ -287,8 +288,8 @@ export class Configuration {
   ): SetFailure | undefined {
     const notified: Subscription[] = [];
     for (const subscription of this.subscriptions) {
+      if (!changed.some((name) => subscription.names.has(name))) continue;
       const theirs = changed.filter((name) => subscription.names.has(name));
-      if (theirs.length === 0) continue;
       notified.push(subscription);
       const reason = subscription.listener(theirs);
       if (reason === undefined) continue;

@@ -152,6 +152,14 @@ const refusals: readonly Check[] = [
     },
   },
   {
+    names: ["cluster-durable", "appendonly"],
+    text(configuration) {
+      const hasBase = configuration.get("cluster-enabled") && configuration.get("appendonly");
+      if (hasBase || !configuration.get("cluster-durable")) return undefined;
+      return "cluster-durable needs 'cluster-enabled yes' and 'appendonly yes'.";
+    },
+  },
+  {
     names: tokenNames,
     text(configuration) {
       const tokens = tokenNames.map((name) => configuration.get(name));

@@ -2,6 +2,7 @@
 
 import { sharesOf } from "../base/slot-shares.ts";
 import { majorityOf } from "../base/votes.ts";
+import { isDurable } from "./findings/durable.ts";
 import { votersOf } from "./findings/votes.ts";
 import {
   type Fleet,
@@ -138,6 +139,8 @@ function failoverObstacle(
     return `${primary.label} has no slots to take over.`;
   const absence = absenceOf(replica) ?? (mode === "safe" ? absenceOf(primary) : undefined);
   if (absence !== undefined) return absence;
+  if (mode === "takeover" && isDurable(fleet))
+    return "In the durable mode, no node serves without the majority. The overview says what helps.";
   if (mode !== "safe")
     return isLost(primary) ? undefined : `${primary.label} answers, so no force is needed.`;
   return replica.facts?.link?.state === "up"
@@ -178,6 +181,7 @@ function removalObstacle(fleet: Fleet, node: FleetNode): string | undefined {
 }
 
 function moveObstacle(fleet: Fleet, changes: readonly SlotChange[]): string | undefined {
+  if (isDurable(fleet)) return "In the durable mode, all slots stay in one shard.";
   const absence = slotOwnersOf(fleet).map(absenceOf).find(Boolean);
   if (absence !== undefined) return `${absence} Slots move only while all primaries work.`;
   const busy = fleet.nodes.find(({ migrating }) => migrating.length > 0);

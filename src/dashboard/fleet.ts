@@ -2,6 +2,7 @@
  * The fleet: all nodes that the dashboard's node knows, as the user may see them. It may be a cluster, servers without one,
  * or what a sentinel monitors. Every view starts from it.
  */
+import type { DurableFacts } from "../resp/durable-info.ts";
 import type { KeeperInfo } from "../resp/keeper-info.ts";
 
 export interface Fleet {
@@ -77,6 +78,7 @@ export interface NodeFacts {
     readonly hasFailed: boolean;
     readonly isAppendOnly: boolean;
   };
+  readonly durable?: DurableFacts;
   /** Only for a node of a box. */
   readonly keeper?: KeeperInfo;
   /** Only where the boxes vote: whether this node has the vote of its box, and how many votes there are. */

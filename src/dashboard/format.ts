@@ -1,4 +1,5 @@
 /** Numbers as people read them. */
+import { durationText } from "../base/duration.ts";
 
 const byteUnits = ["B", "KiB", "MiB", "GiB", "TiB"];
 const countUnits = ["", "k", "M", "G", "T"];
@@ -33,19 +34,6 @@ export function counted(count: number, one: string, many = `${one}s`): string {
 /** `part` is from 0 to 1. */
 export function percentText(part: number): string {
   return `${Number((part * 100).toFixed(part < 0.1 ? 1 : 0))} %`;
-}
-
-/** `45 s`, `3 min`, `2 h 5 min`, `4 d 1 h`. */
-export function durationText(seconds: number): string {
-  const whole = Math.max(0, Math.floor(seconds));
-  const minutes = Math.floor(whole / 60);
-  const hours = Math.floor(minutes / 60);
-  const pair = (first: string, rest: number, unit: string): string =>
-    rest === 0 ? first : `${first} ${rest} ${unit}`;
-  if (minutes === 0) return `${whole} s`;
-  if (hours === 0) return `${minutes} min`;
-  if (hours < 24) return pair(`${hours} h`, minutes % 60, "min");
-  return pair(`${countText(Math.floor(hours / 24))} d`, hours % 24, "h");
 }
 
 /** `250 µs`, `12.5 ms`, `3 s`. */

@@ -1,5 +1,7 @@
 /** Is all well with a fleet? If not: what is wrong, and what to do. */
+
 import { oddities, replication, storage } from "./findings/conditions.ts";
+import { durability } from "./findings/durable.ts";
 import { failingOver, lostOthers, lostPrimaries, unprotected } from "./findings/failures.ts";
 import { allSlotCount, type Finding, linkStateOf, ownersOf } from "./findings/finding.ts";
 import { idleKeeper, withKeeper } from "./findings/keeper.ts";
@@ -18,6 +20,7 @@ const rules = [
   lostPrimaries,
   weakVotes,
   lostOthers,
+  durability,
   crowdedVoters,
   storage,
   replication,

@@ -1,5 +1,10 @@
 /** What the nodes say of the keeper, in a cluster that `atoll up --join` runs. */
-import { type Health, type KeeperState, takesSteps } from "../resp/keeper-info.ts";
+import {
+  type BackupStanding,
+  type Health,
+  type KeeperState,
+  takesSteps,
+} from "../resp/keeper-info.ts";
 import type { Fleet, FleetNode } from "./fleet.ts";
 
 export interface Keeping {
@@ -10,6 +15,7 @@ export interface Keeping {
   readonly isActive: boolean;
   /** The verdict on the site. Boxes of release 0.1.0 have none. */
   readonly health: Health | undefined;
+  readonly backup: BackupStanding | undefined;
   /** The nodes that belong to a box. */
   readonly nodes: readonly FleetNode[];
 }
@@ -21,8 +27,8 @@ export function keepingOf(fleet: Fleet): Keeping | undefined {
   const told = nodes.filter((node) => !isUnkept(node));
   const own = nodes.find(({ isSelf }) => isSelf);
   const source = own && !isUnkept(own) ? own : (told[0] ?? own ?? nodes[0]!);
-  const { state, next, health = own?.facts?.keeper?.health } = source.facts!.keeper!;
-  return { state, next, isActive: takesSteps(state), health, nodes };
+  const { state, next, backup, health = own?.facts?.keeper?.health } = source.facts!.keeper!;
+  return { state, next, isActive: takesSteps(state), health, backup, nodes };
 }
 
 /** Returns the keeper's text without the parts that the reason of the verdict has, too. */

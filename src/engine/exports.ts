@@ -163,6 +163,7 @@ export interface EngineExports {
   scriptDeclare(isFunction: number, name: number, length: number, flags: number): void;
   setJournalTargets(targets: number): void;
   journalShowComplete(): void;
+  journalWholeLength(): number;
   scriptContinue(): void;
   scriptShowCaller(): void;
   scriptEnd(): void;

@@ -14,6 +14,11 @@ export class JournalRegion {
     return this.frameWord(Frame.JournalLength);
   }
 
+  /** Also in the middle of a transaction or script, where `length` is 0. */
+  get wholeLength(): number {
+    return this.modules.wasm.journalWholeLength() >>> 0;
+  }
+
   view(): Uint8Array {
     return this.modules.memory.view(this.frameWord(Frame.JournalPtr), this.length);
   }

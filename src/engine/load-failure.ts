@@ -18,13 +18,14 @@ interface LoadFacts {
   readonly fault: RdbFault;
 }
 
-/** A server reads the file with its own directives. `atoll cluster restore` skips nothing, and fills a cluster. */
+/** A server reads the file with its own directives. A restore skips nothing, and fills a cluster or one server. */
 const advice = {
   server: {
     howToSkip: "; with 'rdb-load-unknown skip' the file is loaded without such data",
     databases: "databases",
   },
   restore: { howToSkip: "", databases: "cluster-databases" },
+  restoreOne: { howToSkip: "", databases: "databases" },
 } as const;
 
 /** Returns why an RDB file could not be loaded, in the same words as Redis where it has this error (rdb.c). */

@@ -12,10 +12,12 @@
 import { assert } from "../base/assert.ts";
 import type { Health } from "../resp/keeper-info.ts";
 import type { SiteTerms } from "../resp/site-terms.ts";
+import { BackupSchedule } from "./backups.ts";
 import { farewells, firstSlots, isFailing, isReached, meetings } from "./chores.ts";
 import { SiteClock } from "./clock.ts";
 import { Contacts } from "./contacts.ts";
 import { isWhole } from "./decide.ts";
+import { mayTellMode, switchProblem } from "./durable.ts";
 import type { BoxLine, KeeperEffect, Outlook, Wish } from "./effects.ts";
 import { Founding, isSameList } from "./founding.ts";
 import { healthOf } from "./health.ts";
@@ -30,7 +32,7 @@ import {
   turnTimeouts,
   urgentPauseMs,
 } from "./limits.ts";
-import { canEncrypt, dismissal, Membership, removalProblem, renamed } from "./membership.ts";
+import { canEncrypt, dismissal, Membership, removalProblem } from "./membership.ts";
 import {
   type AbsentNode,
   type Answer,
@@ -67,6 +69,7 @@ export class Keeper {
   outlook: Outlook;
   pauseMs = urgentPauseMs;
   readonly clock = new SiteClock();
+  readonly backups = new BackupSchedule();
   /** Set by the box while its disk lacks the latest record. */
   isUnsaved = false;
   /** Set by the box: see `SharedReport`. */
@@ -137,7 +140,7 @@ export class Keeper {
     return [...boxes.map(({ report }) => report.shared?.ownUsers), ...awaited.map(() => undefined)];
   }
 
-  /** Called before the box starts its nodes, so that they begin with the latest text, and with TLS if the site has it. */
+  /** Called before the box starts its nodes, so that they begin with the latest text, and with the modes that the site has. */
   catchUp(answers: readonly Answer[]): KeeperEffect[] {
     const { stage, record: before } = this;
     if (stage instanceof Founding) return [];
@@ -145,6 +148,8 @@ export class Keeper {
     const sites = answers.flatMap((answer) => ("report" in answer && answer.report.site) || []);
     if (sites.some(({ id, isEncrypted }) => isEncrypted && id === stage.site.id))
       stage.merge({ ...stage.site, isEncrypted: true });
+    if (sites.some(({ id, isDurable }) => isDurable && id === stage.site.id))
+      stage.merge({ ...stage.site, isDurable: true });
     return this.saving(before);
   }
 
@@ -201,6 +206,8 @@ export class Keeper {
       list,
       shape,
       databases: this.settings.databases,
+      wantsDurable: this.settings.wantsDurable === true,
+      lacksLog: this.settings.lacksLog,
       proposal: stage instanceof Founding ? stage.proposal : undefined,
       site: record?.site,
       shared: this.sharedReport,
@@ -216,6 +223,7 @@ export class Keeper {
       release,
       nodeTimeoutMs,
       hasOwnPassword,
+      backup: this.backups.report,
       wantsRestart,
       wantsTurn: (this.asked ?? doing) !== undefined,
       backs: this.backing.runId,
@@ -231,8 +239,12 @@ export class Keeper {
     const { version, text, editIds } = this.shared;
     const isBehind = caller.shared && compareVersions(version, caller.shared.version) > 0;
     const shared = { ...this.sharedReport, ...(isBehind && { content: { text, editIds } }) };
+    // An earlier release would join any site that it is shown, and run nodes without the mode.
+    const isShutOut =
+      this.record?.site.isDurable && caller.wantsDurable === undefined && caller.site === undefined;
     return {
       ...this.report(),
+      ...(isShutOut && { site: undefined }),
       shared,
       clock: this.clock.reading(nowMs),
       ...(isStale && { isStale }),
@@ -262,7 +274,9 @@ export class Keeper {
       voterIds: survey && voterIdsOf(survey),
       isUnfit: (seen.diskTrouble ?? this.clock.trouble(nowMs)) !== undefined,
       ip: calledIp,
+      backup: this.backups.standing,
       isEncrypted: this.record?.site.isEncrypted,
+      isDurable: survey?.site.isDurable && mayTellMode(survey),
     };
   }
 
@@ -299,6 +313,11 @@ export class Keeper {
       const result = dismissal(survey, wish.name, wish.losesData);
       if (result.kind === "refused") return { refusal: result.reason };
       stage.merge(result.site);
+    } else if (wish.kind === "durable") {
+      const refusal = stage.site.isDurable ? undefined : switchProblem(survey);
+      if (refusal !== undefined) return { refusal };
+      if (wish.isTrial) return { effects: [] };
+      stage.merge({ ...stage.site, isDurable: true });
     } else if (wish.kind === "leave") {
       const refusal = removalProblem(survey, id);
       if (refusal !== undefined) return { refusal };
@@ -355,14 +374,15 @@ export class Keeper {
     if (membership.own.state === "gone") return this.end(membership, copies);
     this.name = this.book.ownName(this.report(), answers);
     assert(this.name !== undefined, "a member never loses its name");
-    membership.merge(renamed(membership.site, membership.own, this.name));
+    membership.takeName(this.name, this.runId, this.settings.list);
     const effects = this.finishStep(membership, nowMs);
     const { version } = membership.shared;
     membership.learnText(answers);
     this.calledIp = this.book.calledIp(answers, this.runId);
     const survey = this.takeSurvey(membership, answers, nowMs);
     const { level: before } = this.health;
-    this.health = healthOf(survey);
+    if (this.backups.round(survey, nowMs, this.clock.offsetMs)) effects.push({ kind: "backup" });
+    this.health = healthOf(survey, this.backups.standing);
     // A change of its own entry that the box cannot save would silence it.
     if (this.seen.diskTrouble === undefined)
       membership.setVoter(ownVoterId(survey, this.seen.nodes));

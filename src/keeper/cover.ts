@@ -2,11 +2,13 @@
  * The rules for a site in which not every slot has exactly one answering primary. The keeper elects nobody: only the
  * nodes know which replica may take over. It gives out only slots of which no copy can exist.
  */
+
 import { splitAddress } from "../base/address.ts";
 import { assert } from "../base/assert.ts";
 import { rangesText } from "../resp/node-lines.ts";
 import { isFree, release } from "./arrange.ts";
 import { areSeatsClaiming, isAbandoned } from "./chores.ts";
+import { troubleText } from "./durable.ts";
 import { bySlots, countOf } from "./ranges.ts";
 import type { Survey } from "./survey.ts";
 import { type Decision, firstOf, idle, type Rule, type Task, task, wait } from "./verdict.ts";
@@ -47,7 +49,11 @@ export function coverSlots(survey: Survey): Decision | undefined {
 
 function releaseOrphan(survey: Survey): Task | undefined {
   if (!survey.isComplete) return undefined;
-  const orphan = survey.orphans.find(({ primaryId }) => isAbandoned(survey, primaryId));
+  // A member of a durable shard cannot leave without a primary.
+  const orphan = survey.orphans.find(
+    ({ id, primaryId, durable }) =>
+      isAbandoned(survey, primaryId) && !durable?.memberIds.includes(id),
+  );
   return orphan && release(orphan);
 }
 
@@ -79,6 +85,9 @@ export function lossText(survey: Survey): string {
   }
   const [broken] = damaged;
   const repair = broken && `on ${broken.box.shown}, run ${broken.damage?.command}`;
+  if (best?.durable?.memberIds.length) {
+    return `${slots} have no primary; ${best.shown} reports: ${troubleText(survey, best)}`;
+  }
   if (best !== undefined) {
     const { host } = splitAddress(best.box.member.name);
     const command = `atoll cli -h ${host} -p ${best.port} CLUSTER FAILOVER TAKEOVER`;

@@ -7,6 +7,7 @@
 import { assert } from "../base/assert.ts";
 import { release } from "./arrange.ts";
 import { coverSlots } from "./cover.ts";
+import { isNeeded, stalledOwner } from "./durable.ts";
 import { ailingBoxes, isDoubted } from "./fitness.ts";
 import { staying } from "./membership.ts";
 import { nextMove } from "./moves.ts";
@@ -65,7 +66,7 @@ const repairRules: readonly Rule<Plan>[] = [
   // A node that loads its data is probably the copy that seems to be missing.
   { name: "await a loading node", apply: (plan) => idleWhile(plan, "loading") },
   // A synchronization costs memory and bandwidth, so only one runs at a time.
-  { name: "await a synchronization", apply: ({ arrangement }) => arrangement.synchronization() },
+  { name: "await a synchronization", apply: runningSynchronization },
   // One more copy is always safe. It is wasted if the box only restarts, or its card is only busy, so the judge waits
   // longer then. Beyond a broken link, a copy falls behind with each write.
   {
@@ -87,8 +88,10 @@ const safetyRules: readonly Rule<Plan>[] = [
   // A shard that lacks a replica may not survive the next failure. Only one synchronizes at a time.
   {
     name: "add a missing replica",
-    apply: (plan) => (plan.arrangement.synchronization() ? undefined : addReplica(plan)),
+    apply: (plan) => (runningSynchronization(plan) ? undefined : addReplica(plan)),
   },
+  // Until a durable primary confirms writes, any copy may be the only one with the last of them.
+  { name: "await the majority of the copies", apply: awaitMajority },
   // While the nodes disagree, some reports are out of date, and so is a plan that is made from them.
   { name: "await agreement", apply: ({ survey }) => disagreement(survey) },
   // An operator waits for it, so it comes before mere improvements. It would break off a synchronization.
@@ -155,8 +158,11 @@ const rulesByAim: Readonly<Record<Plan["aim"], readonly Rule<Plan>[]>> = {
 export function decide(survey: Survey): Decision {
   const decision =
     firstOf(siteRules, survey) ?? (survey.isServed ? keepShards(survey) : coverSlots(survey));
-  if (decision?.kind === "task") checkStep(survey, decision.action);
-  return decision ?? idle;
+  if (decision?.kind !== "task") return decision ?? idle;
+  checkStep(survey, decision.action);
+  const reader = survey.boxes.find(({ report }) => report.backup?.isReading);
+  const mustWait = reader !== undefined && decision.action.kind === "move";
+  return mustWait ? wait(`${reader.shown} reads the data for a backup`) : decision;
 }
 
 function keepShards(survey: Survey): Decision | undefined {
@@ -192,14 +198,15 @@ export function restart(survey: Survey): Task | Wait | undefined {
   const box = survey.boxes.find(({ report }) => report.wantsRestart);
   if (box === undefined) return undefined;
   const isReady = isWhole(survey) && survey.nodes.every(({ isOk, isMoving }) => isOk && !isMoving);
-  if (!isReady) return wait(`${box.shown} restarts when each shard has its replicas`);
+  if (!isReady || isNeeded(survey, box))
+    return wait(`${box.shown} restarts when each shard has its replicas`);
   return task(box, { kind: "restart" }, `restart ${box.shown}`);
 }
 
 /** There may be no place for another copy, so it is enough that each shard has a current one without this box. */
 function restartAiling({ survey }: Plan): Task | undefined {
   const [box, ...others] = ailingBoxes(survey);
-  if (!box?.report.wantsRestart || others.length > 0) return undefined;
+  if (!box?.report.wantsRestart || others.length > 0 || isNeeded(survey, box)) return undefined;
   const isSettled = survey.isComplete && disagreement(survey) === undefined;
   const isSpare = survey.owners.every((owner) =>
     [...shardOf(survey, owner).copies.values()].some(
@@ -207,6 +214,16 @@ function restartAiling({ survey }: Plan): Task | undefined {
     ),
   );
   return isSettled && isSpare ? task(box, { kind: "restart" }, `restart ${box.shown}`) : undefined;
+}
+
+/** A durable primary may need two replicas before it gives its data to either. */
+function runningSynchronization({ survey, arrangement }: Plan): Wait | undefined {
+  return stalledOwner(survey) ? undefined : arrangement.synchronization();
+}
+
+function awaitMajority({ survey }: Plan): Wait | undefined {
+  const owner = stalledOwner(survey);
+  return owner && wait(`${owner.shown} confirms no writes yet`);
 }
 
 function awaitMove({ nodes }: Survey): Wait | undefined {
@@ -233,6 +250,8 @@ function idleWhile({ survey, hosts }: Plan, reason: "starting" | "loading"): Ver
 function setAside({ survey }: Plan): Task | undefined {
   const node = survey.damaged.find(({ box }) => box.report.diskTrouble === undefined);
   if (node === undefined || !survey.isAgreed || survey.lostOwnerIds.length > 0) return undefined;
+  // They may have the only copy of confirmed writes. After CLUSTER FAILOVER LOSE-DATA the primary names no members.
+  if (stalledOwner(survey)?.durable?.memberIds.length) return undefined;
   const text = `set the damaged files of ${node.shown} aside`;
   return task(node.box, { kind: "setAside", port: node.port }, text);
 }

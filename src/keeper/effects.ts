@@ -36,6 +36,8 @@ export type KeeperEffect =
   | { readonly kind: "command"; readonly port: number; readonly words: readonly string[] }
   /** Rounds continue while the step runs. `Look.ended` reports its end. */
   | { readonly kind: "begin"; readonly step: Step }
+  /** Runs `atoll backup`, and tells `Keeper.backups` how that goes. */
+  | { readonly kind: "backup" }
   | { readonly kind: "log"; readonly text: string }
   /** A change of the shared text has ended. Without a problem it is confirmed. */
   | { readonly kind: "edited"; readonly id: string; readonly problem?: string | undefined }
@@ -55,6 +57,8 @@ export type Wish =
   /** Takes back "leave" and "restart". */
   | { readonly kind: "stay" }
   | { readonly kind: "restart" }
+  /** Switches the site to the durable mode. A trial only asks whether that would be refused. */
+  | { readonly kind: "durable"; readonly isTrial: boolean }
   /** Gives up a silent box. With `losesData` also the slots that no answering node has a copy of. */
   | { readonly kind: "dismiss"; readonly name: string; readonly losesData: boolean };
 

@@ -4,7 +4,9 @@
  * The ID of a new site is made of the IDs of its founders. Each proposes it, and founds the site only when all propose
  * the same. A box that has a site proposes nothing, so one box that keeps its files prevents a second founding.
  */
+
 import { assert } from "../base/assert.ts";
+import { durableJoinProblem } from "./durable.ts";
 import { boxesMax, membersMax } from "./limits.ts";
 import { nextGeneration } from "./membership.ts";
 import type { Answer, BoxReport, FormerBox } from "./report.ts";
@@ -76,7 +78,7 @@ export function searchSite(own: BoxReport, answers: readonly Answer[]): Search {
     return { kind: "wait", text: `${first.shown} and ${other.shown} belong to different sites` };
   }
   const site = settled.map((each) => each.site).reduce(mergeSites);
-  const text = joinProblem(own, site);
+  const text = durableJoinProblem(own, site) ?? joinProblem(own, site);
   return text === undefined ? { kind: "found", site, isNew: false } : { kind: "wait", text };
 }
 
@@ -114,6 +116,13 @@ function foundSite(own: BoxReport, answers: readonly Answer[]): Search {
 
   const founders = [...new Map(found.map((box) => [box.id, box])).values()];
   founders.sort((left, right) => (left.id < right.id ? -1 : 1));
+  const dissenter = founders.find(({ wantsDurable }) => !wantsDurable !== !own.wantsDurable);
+  if (dissenter !== undefined) {
+    const [one, other] = own.wantsDurable
+      ? ["this box", dissenter.shown]
+      : [dissenter.shown, "this box"];
+    return { kind: "wait", text: `${one} has --durable, but ${other} has not` };
+  }
   // Each founder makes the record by itself, and merging never changes the shape.
   const odd = founders.find(({ shape }) => shapeText(shape) !== shapeText(own.shape));
   if (odd !== undefined) {
@@ -149,6 +158,7 @@ function foundSite(own: BoxReport, answers: readonly Answer[]): Search {
   const site = {
     id: proposal,
     ...abilities,
+    ...(own.wantsDurable && { isDurable: true }),
     shape: own.shape,
     ...databasesOf(founders),
     seats,

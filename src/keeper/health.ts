@@ -4,9 +4,10 @@
  */
 
 import { majorityOf, votesByRole } from "../base/votes.ts";
-import type { Health } from "../resp/keeper-info.ts";
+import type { BackupStanding, Health } from "../resp/keeper-info.ts";
 import type { Refusal } from "../resp/site-terms.ts";
 import { lossText } from "./cover.ts";
+import { isNeeded, stalledOwner, troubleText } from "./durable.ts";
 import { staying } from "./membership.ts";
 import { shardOf } from "./placement.ts";
 import { sizeOf } from "./shape.ts";
@@ -17,7 +18,7 @@ import type { BoxNode, Survey } from "./survey.ts";
 /** More reasons than this are only counted. */
 const reasonsShownMax = 4;
 
-export function healthOf(survey: Survey): Health {
+export function healthOf(survey: Survey, backup?: BackupStanding): Health {
   const absences = survey.absences(false);
   const troubles = [...absences, ...unfitness(survey)];
   const outage = outageOf(survey);
@@ -27,9 +28,11 @@ export function healthOf(survey: Survey): Health {
   }
   // A missing box explains the missing copies and votes.
   const risks = [
+    ...lackOfMode(survey),
     ...troubles,
     ...(absences.length === 0 ? weaknesses(survey) : []),
     ...oddSettings(survey),
+    ...lackOfBackup(backup),
   ];
   return { level: risks.length === 0 ? "healthy" : "at-risk", reason: summary(risks) };
 }
@@ -61,6 +64,9 @@ function outageOf(survey: Survey): string | undefined {
     return "this box takes no writes without the majority; start the other boxes, or repair the network. A box that is lost for good needs a new one under its name";
   }
   if (isLost) return lossText(survey);
+  const stalled = stalledOwner(survey);
+  if (stalled !== undefined)
+    return `${stalled.shown} confirms no writes: ${troubleText(survey, stalled)}`;
   if (stopped !== undefined)
     return `${stopped.shown} takes no writes until the cluster is ok for it`;
   const [refused] = owners.flatMap(({ shown, site }) =>
@@ -94,7 +100,23 @@ function weaknesses(survey: Survey): string[] {
   const { replicas } = sizeOf(survey.site.shape, staying(survey));
   if (replicas === 0) return ["the site was founded with --replicas 0"];
   const ofShards = survey.owners.flatMap((owner) => shardWeakness(survey, owner, replicas) ?? []);
-  return [...ofShards, ...busWeakness(survey), ...voteWeakness(survey)];
+  const ofCopies = ofShards.length > 0 ? ofShards : memberWeakness(survey);
+  return [...ofCopies, ...busWeakness(survey), ...voteWeakness(survey)];
+}
+
+function lackOfBackup(backup: BackupStanding | undefined): string[] {
+  if (backup?.state !== "overdue") return [];
+  return [backup.ageSeconds === undefined ? "no backup is known yet" : "the backup is overdue"];
+}
+
+function lackOfMode({ site, nodes }: Survey): string[] {
+  const lacking = site.isDurable ? nodes.filter(({ durable }) => durable === undefined) : [];
+  return lacking.map(({ shown }) => `${shown} lacks the durable mode`);
+}
+
+function memberWeakness(survey: Survey): string[] {
+  const needed = survey.boxes.find((box) => isNeeded(survey, box));
+  return needed ? [`without ${needed.shown}, too few copies would be left to confirm writes`] : [];
 }
 
 function shardWeakness(survey: Survey, owner: BoxNode, wanted: number): string | undefined {

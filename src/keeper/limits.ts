@@ -63,3 +63,13 @@ export const sharedEditMsMax = 8000;
 export const sharedSpreadMsMax = 1500;
 /** The names of a box's own users in its report. */
 export const ownUsersBytesMax = 8192;
+
+/** A durable shard has at most 15 members. One is the primary, and one place stays free for a copy that moves. */
+export const durableReplicasMin = 2;
+export const durableReplicasMax = 13;
+
+/** A backup is overdue after half an interval more, and at least this. */
+export const backupGraceMsMin = 10_000;
+/** The pause after a failed backup doubles from the first to the second, and is at most the interval. */
+export const backupRetryMsMin = 5000;
+export const backupRetryMsMax = 1_800_000;

@@ -1,6 +1,7 @@
 /** A box that has a site: its record, and the rules by which members change their names, leave, and are given up. */
 
 import { assert } from "../base/assert.ts";
+import { stalledOwner } from "./durable.ts";
 import type { Answer } from "./report.ts";
 import { shapeProblem } from "./shape.ts";
 import { isAhead, learned, noText, type SharedText } from "./shared-state.ts";
@@ -50,6 +51,13 @@ export class Membership {
     this.merge(changeMember(this.site, id, { state }));
   }
 
+  /** A record has the ID of the run that has made it. */
+  takeName(name: string, runId: string, list: readonly string[]): void {
+    const { own } = this;
+    const isProvisional = own.id === runId && own.joinedAs === own.name && !list.includes(own.name);
+    this.merge(renamed(this.site, own, name, isProvisional && list.includes(name)));
+  }
+
   setVoter(voterId: string | undefined): void {
     if (voterId === undefined || voterId === this.own.voterId) return;
     this.merge(changeMember(this.site, this.record.id, { voterId }));
@@ -76,11 +84,14 @@ function changeMember(site: Site, id: string, change: Partial<Member>): Site {
   return withMember(site, { ...member, ...change, version: member.version + 1 });
 }
 
-/** A box that comes to an address with its files takes nobody's place there, and no earlier box takes its own. */
-export function renamed(site: Site, member: Member, name: string): Site {
+/**
+ * A box that comes to an address with its files takes nobody's place there, and no earlier box takes its own. `isLate`: it
+ * has not moved, but had to join under its address, because its call to its own name was not answered in time.
+ */
+export function renamed(site: Site, member: Member, name: string, isLate = false): Site {
   if (name === member.name) return site;
   const isSeat = site.seats.some((seat) => seat.name === name);
-  const joinedAs = site.wasWhole ? "" : isSeat ? name : member.joinedAs;
+  const joinedAs = site.wasWhole ? (isLate ? name : "") : isSeat ? name : member.joinedAs;
   return changeMember(site, member.id, { name, joinedAs, generation: nextGeneration(site) });
 }
 
@@ -143,6 +154,11 @@ export function dismissal(survey: Survey, name: string, losesData: boolean): Dis
   const problem = isRemoval ? removalProblem(survey, box.member.id) : undefined;
   if (problem !== undefined) return refuse(problem);
   const rest = box === undefined ? site : changeMember(site, box.member.id, { state: "gone" });
+  if (stalledOwner(survey) && !losesData) {
+    return refuse(
+      `the site confirms no writes, and ${name} may have confirmed ones that the others lack; start it again, or give them up with --lose-data`,
+    );
+  }
   if (survey.unserved.length === 0) return { kind: "granted", site: rest };
   // Their slots would get a second primary.
   if (survey.unattendedIds.length > 0) {
@@ -152,8 +168,9 @@ export function dismissal(survey: Survey, name: string, losesData: boolean): Dis
   }
   // Data that still exists is never given up, even with --lose-data.
   if (heir !== undefined) {
+    const option = heir.durable ? "LOSE-DATA, which may lose confirmed writes" : "TAKEOVER";
     return refuse(
-      `${heir.shown} has the data of a lost primary; wait for its election, or send it CLUSTER FAILOVER TAKEOVER`,
+      `${heir.shown} has the data of a lost primary; wait for its election, or send it CLUSTER FAILOVER ${option}`,
     );
   }
   if (losesData) return { kind: "granted", site: { ...rest, abandoned: lostOwnerIds } };

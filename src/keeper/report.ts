@@ -4,6 +4,7 @@
  */
 
 import { SLOT_COUNT } from "../base/hash-slot.ts";
+import type { DurableFacts } from "../resp/durable-info.ts";
 import type { Health } from "../resp/keeper-info.ts";
 import { type NodeLine, type SlotRange, slotSignature } from "../resp/node-lines.ts";
 import type { SiteFacts } from "../resp/site-terms.ts";
@@ -28,6 +29,10 @@ export interface BoxSettings {
   readonly hasOwnPassword?: boolean | undefined;
   /** `--require-tls`. Such a box joins only an encrypted site. */
   readonly requiresTls?: boolean | undefined;
+  /** `--durable`. Such a box founds or joins only a durable site. */
+  readonly wantsDurable?: boolean | undefined;
+  /** It was started with `appendonly no` for its nodes. */
+  readonly lacksLog?: boolean | undefined;
   /** "0.2.0, commit 1a2b3c4d". */
   readonly release?: string | undefined;
 }
@@ -37,6 +42,11 @@ export interface FormerBox {
   readonly siteId: string;
   readonly nodeCount: number;
 }
+
+export type DurableReport = Pick<
+  DurableFacts,
+  "state" | "memberIds" | "currentIds" | "trouble" | "waitUs"
+>;
 
 /** What a node's INFO says. */
 export interface NodeFigures {
@@ -63,6 +73,12 @@ export interface NodeFigures {
   readonly warning?: string | undefined;
   /** Undefined for a node of release 0.1.0. */
   readonly site?: SiteFacts | undefined;
+  /** Undefined for a node without the mode. */
+  readonly durable?: DurableReport | undefined;
+  /** Its release has the mode. A box that has crashed and was upgraded takes over older nodes. */
+  readonly mayBeDurable?: boolean | undefined;
+  /** `appendonly no`. */
+  readonly lacksLog?: boolean | undefined;
   /** Of its users, and of the settings that all nodes need alike, by their names in messages. */
   readonly digests?: Readonly<Record<string, string>> | undefined;
 }
@@ -110,6 +126,21 @@ export interface Look {
   readonly ended?: { readonly problem?: string | undefined } | undefined;
 }
 
+/** What a box knows of the site's backups, and what it does for them. */
+export interface BackupReport {
+  readonly planId: string;
+  /** The backup with this number has the data of that moment, by the site's time. */
+  readonly savedMs?: number | undefined;
+  readonly number?: number | undefined;
+  /** "uploading (40 %)". */
+  readonly doing?: string | undefined;
+  /** It reads the nodes, so no slots may move. */
+  readonly isReading?: boolean | undefined;
+  readonly hasUpload?: boolean | undefined;
+  readonly failures: number;
+  readonly problem?: string | undefined;
+}
+
 export interface BoxReport {
   readonly id: string;
   /** New with each start of the box's process. */
@@ -122,6 +153,9 @@ export interface BoxReport {
   readonly shape: Shape;
   /** As in its settings. Earlier releases do not send it. */
   readonly databases?: number | undefined;
+  /** As in its settings. Undefined for a release without the durable mode. */
+  readonly wantsDurable?: boolean | undefined;
+  readonly lacksLog?: boolean | undefined;
   /** The ID of the site that a box without one is ready to found. */
   readonly proposal?: string | undefined;
   readonly site?: Site | undefined;
@@ -151,6 +185,7 @@ export interface BoxReport {
   /** Settings that should be the same on all boxes. */
   readonly nodeTimeoutMs?: number | undefined;
   readonly hasOwnPassword?: boolean | undefined;
+  readonly backup?: BackupReport | undefined;
   /** `atoll restart` waits for its turn. */
   readonly wantsRestart: boolean;
   /** It asks for the turn to take a step, or is taking one. */

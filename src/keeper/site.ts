@@ -43,6 +43,8 @@ export interface Site {
   readonly databases?: number | undefined;
   /** All members have had TLS at one time. From then on nothing passes between them in clear. */
   readonly isEncrypted?: boolean | undefined;
+  /** Its nodes have `cluster-durable`. That is final. */
+  readonly isDurable?: boolean | undefined;
   /** The default of `cluster-shared-users`, which the founders have chosen. */
   readonly sharesUsers?: boolean | undefined;
   readonly seats: readonly Seat[];
@@ -71,6 +73,7 @@ export function mergeSites(own: Site, other: Site): Site {
   const { databases = 1 } = other;
   let base = databases > (own.databases ?? 1) ? { ...own, databases } : own;
   if (other.isEncrypted && !own.isEncrypted) base = { ...base, isEncrypted: true };
+  if (other.isDurable && !own.isDurable) base = { ...base, isDurable: true };
   const site = other.members.reduce(withMember, base);
   const wasWhole = own.wasWhole || other.wasWhole;
   const added = other.abandoned.filter((id) => !own.abandoned.includes(id));

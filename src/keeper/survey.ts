@@ -113,7 +113,8 @@ export class Survey {
       // A primary asks its replicas only while it takes writes.
       const isAsking = primary?.isOk && primary.slots.length > 0;
       const isBehind = isAsking && primary.site?.currentIds.includes(node.id) === false;
-      return isBehind ? { ...node, isSynchronized: false } : node;
+      const isUncounted = primary?.durable?.currentIds.includes(node.id) === false;
+      return isBehind || isUncounted ? { ...node, isSynchronized: false } : node;
     });
   }
 
@@ -237,9 +238,11 @@ export class Survey {
       .sort((left, right) => (right.offset ?? 0) - (left.offset ?? 0));
   }
 
-  /** The first of them that has keys. */
+  /** The first of them that has keys, or is a member of a durable shard. */
   get heir(): BoxNode | undefined {
-    return this.candidates.find(({ hasKeys }) => hasKeys);
+    return this.candidates.find(
+      ({ id, hasKeys, durable }) => hasKeys || durable?.memberIds.includes(id),
+    );
   }
 
   /** The nodes that cannot load their files. */
@@ -311,6 +314,8 @@ function silenceOf(answer: Answer | undefined, site: Site): string {
   if (answer === undefined) return "does not answer";
   if ("silence" in answer) return answer.silence;
   const other = answer.report.site;
+  if (site.isDurable && answer.report.wantsDurable === undefined)
+    return "runs a release without the durable mode, and cannot join";
   if (other === undefined) return "has come back with an empty disk";
   return other.id === site.id ? "is now another box" : "belongs to another site";
 }

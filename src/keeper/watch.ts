@@ -1,4 +1,5 @@
 /** What only time can tell, because rules have no clock: which waits have lasted too long, and which boxes keep failing. */
+import { stalledOwner } from "./durable.ts";
 import {
   absenceTimeouts,
   doubtTimeouts,
@@ -56,7 +57,10 @@ export class Watch {
       const isEndless = nowMs - wait.sinceMs >= transferTimeouts * timeoutMs;
       if (isStill || isEndless || wereOverdue.has(key)) overdue.add(key);
     };
-    for (const node of survey.nodes.flatMap(({ id }) => survey.followersOf(id))) {
+    // No other node would get the data of such a primary sooner.
+    const stalled = stalledOwner(survey);
+    const sources = survey.nodes.filter((node) => node !== stalled);
+    for (const node of sources.flatMap(({ id }) => survey.followersOf(id))) {
       if (!node.isSynchronized) note(nodeKey(node.box, node.port), node.isTransferring === true);
     }
     for (const box of survey.boxes) {

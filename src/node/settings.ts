@@ -1,10 +1,12 @@
 /** Passes the configuration to the engine and the node, at the start and after each CONFIG SET. */
+
 import { Notify } from "../../assembly/abi.ts";
 import { Gate, MaxMemoryPolicy, Setting } from "../../assembly/settings.ts";
 import { versionNumber } from "../base/version.ts";
 import type { DirectiveName, ReadOf } from "../config/directives.ts";
 import { reportedVersion } from "../config/reported-version.ts";
 import { refuseUnsafeSettings } from "../config/unsupported-settings.ts";
+import { typeSettings } from "../engine/type-settings.ts";
 import type { BareNode } from "./bare-node.ts";
 import { fileFamily } from "./persistence/family.ts";
 
@@ -28,17 +30,7 @@ const engineSettings = [
   ["lazyfree-lazy-eviction", Setting.LazyEviction],
   ["import-mode", Setting.ImportMode],
   ["replica-ignore-maxmemory", Setting.ReplicaIgnoreMaxMemory],
-  ["hash-max-listpack-entries", Setting.HashMaxListpackEntries],
-  ["hash-max-listpack-value", Setting.HashMaxListpackValue],
-  ["list-max-listpack-size", Setting.ListMaxListpackSize],
-  ["set-max-intset-entries", Setting.SetMaxIntsetEntries],
-  ["zset-max-listpack-entries", Setting.ZsetMaxListpackEntries],
-  ["zset-max-listpack-value", Setting.ZsetMaxListpackValue],
-  ["stream-node-max-bytes", Setting.StreamNodeMaxBytes],
-  ["stream-node-max-entries", Setting.StreamNodeMaxEntries],
-  ["stream-idmp-duration", Setting.StreamIdmpDuration],
-  ["stream-idmp-maxsize", Setting.StreamIdmpMaxSize],
-  ["hll-sparse-max-bytes", Setting.HllSparseMaxBytes],
+  ...typeSettings,
   ["commandlog-request-larger-than", Setting.LargeRequestBytes],
   ["commandlog-reply-larger-than", Setting.LargeReplyBytes],
 ] as const satisfies readonly (readonly [DirectiveName, Setting])[];

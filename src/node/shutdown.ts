@@ -166,6 +166,7 @@ export class Shutdown {
   }
 
   private isInSync(offset: number): boolean {
+    if (this.cluster?.durable?.holdsReplies) return false;
     return this.node.replication.replicaLags(offset).every(({ bytes }) => bytes === 0);
   }
 

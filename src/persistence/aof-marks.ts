@@ -61,21 +61,32 @@ export class AofMarks {
     this.end = position + mark.length;
     return mark;
   }
+
+  /** The file has got a line of `position-marks.ts`, which tells the offset itself. */
+  skip(bytes: number): void {
+    this.end += bytes;
+  }
 }
 
 /** Returns the point that the end of a file has reached, and what was before the file; undefined if it has no mark. */
 export function reachedPoint(
   file: ReadableFile,
 ): (StreamPoint & { readonly front: Front | undefined }) | undefined {
+  const last = lastMark(file, markPattern);
+  if (last === undefined) return undefined;
+  const [line, replid = "", offset, position] = last;
+  const front = frontBefore(file, Number(position));
+  return { replid, offset: Number(offset) + file.length - Number(position) - line.length, front };
+}
+
+/** Returns the last match whose last group is its own position in the file. */
+export function lastMark(file: ReadableFile, pattern: RegExp): RegExpExecArray | undefined {
   for (let end = file.length; end > 0; end -= distanceBytes) {
     const start = Math.max(0, end - distanceBytes);
     const text = latin1Text(file.read(start, end - start + markBytesMax));
-    const marks = [...text.matchAll(markPattern)];
-    const last = marks.findLast((mark) => Number(mark[3]) === start + mark.index);
-    if (last === undefined) continue;
-    const [line, replid = "", offset, position] = last;
-    const front = frontBefore(file, Number(position));
-    return { replid, offset: Number(offset) + file.length - Number(position) - line.length, front };
+    const marks = [...text.matchAll(pattern)];
+    const last = marks.findLast((mark) => Number(mark.at(-1)) === start + mark.index);
+    if (last !== undefined) return last;
   }
   return undefined;
 }

@@ -104,7 +104,7 @@ export function dismiss(node: BareNode, client: Client): void {
 }
 
 /** The client ends now, so that nothing wakes it. Its link has a limited time to send what is pending. */
-function closeAfterReplies(node: BareNode, client: Client): void {
+export function closeAfterReplies(node: BareNode, client: Client): void {
   if (client.closed) return;
   const { link } = client;
   if (node.publisher.hasWaiting) node.publisher.flushTo(client);

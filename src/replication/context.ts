@@ -1,11 +1,12 @@
 import { latin1 } from "../base/bytes.ts";
 import type { Prng } from "../base/prng.ts";
-import type { LogLevel, ReplicationEffect, ReplicationOptions } from "./events.ts";
+import type { LogLevel, ReplicationEffect, ReplicationOptions, Terms } from "./events.ts";
 import type { StreamHistory } from "./history.ts";
 
 /** What both sides of the replication core share during one event: the time, the options and the effects. */
 export class ReplicationContext {
   nowMs = 0;
+  terms: Terms | null = null;
   private effects: ReplicationEffect[] = [];
 
   constructor(

@@ -8,6 +8,7 @@ import type {
   ReplicationEvent,
   ReplicationHistory,
   ReplicationOptions,
+  Terms,
 } from "./events.ts";
 import { Failover } from "./failover.ts";
 import { StreamHistory } from "./history.ts";
@@ -402,6 +403,12 @@ export class ReplicationCore {
       case "fsynced":
         replica.onFsynced(event.offset);
         return;
+      case "terms":
+        this.onTerms(event.terms);
+        return;
+      case "held":
+        replica.onHeld(event.offset);
+        return;
       case "streamBroken":
         replica.onStreamBroken(event.linkId, event.reason, event.resumable);
         return;
@@ -423,6 +430,14 @@ export class ReplicationCore {
     this.replicaSide.cron();
     this.primarySide.cron(this.cronLoops);
     this.cronLoops += 1;
+  }
+
+  private onTerms(terms: Terms | null): void {
+    const before = this.context.terms;
+    this.context.terms = terms;
+    if (before?.term === terms?.term) return;
+    this.primarySide.dropAll();
+    this.replicaSide.renewLink();
   }
 
   private onConfigure(changes: Partial<ReplicationOptions>): void {

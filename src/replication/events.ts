@@ -78,6 +78,15 @@ export interface PrimaryChoice {
   readonly nodeId?: string;
 }
 
+/** In the durable mode, each link belongs to one term of one leader. */
+export interface Terms {
+  /** Our own. */
+  readonly nodeId: string;
+  /** The term that we lead or follow. 0: there is none, and no data may pass. */
+  readonly term: number;
+  readonly isLeader: boolean;
+}
+
 /** The arguments of PSYNC. */
 export interface SyncRequest {
   readonly replid: string;
@@ -162,6 +171,10 @@ export type ReplicationEvent =
   /** Our append-only file is on disk up to this offset. Null: there is none. Sent when it changes. */
   | { readonly kind: "fsynced"; readonly offset: number | null }
 
+  /** Null: the links are as in Redis. */
+  | { readonly kind: "terms"; readonly terms: Terms | null }
+  /** Takes the place of `fsynced` on the link of a term. */
+  | { readonly kind: "held"; readonly offset: number }
   // --- the link to our primary ---
   | { readonly kind: "primaryConnected"; readonly linkId: number }
   /** The connection failed or was closed. `reason` is a text as from strerror. */
@@ -207,6 +220,14 @@ export type ReplicationEffect =
   | { readonly kind: "streamReady"; readonly clientId: number }
   /** A replica has acknowledged an offset, so WAIT may end (`acknowledgedReplicas`). */
   | { readonly kind: "acknowledged"; readonly clientId: number; readonly offset: number }
+  /** The same for the disk of a replica on the link of a term, and the end of its last link. */
+  | {
+      readonly kind: "memberSynced";
+      readonly nodeId: string;
+      readonly term: number;
+      readonly offset: number;
+    }
+  | { readonly kind: "memberLost"; readonly nodeId: string }
   /** For `min-replicas-to-write`: the number of online replicas whose lag is below the limit. Sent when it changes. */
   | { readonly kind: "goodReplicas"; readonly count: number }
 

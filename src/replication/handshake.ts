@@ -10,6 +10,7 @@ type ExpectedReply =
   | "ping"
   | "auth"
   | "node-id"
+  | "term"
   | "listening-port"
   | "ip-address"
   | "version"
@@ -112,6 +113,10 @@ export class Handshake {
         return failed;
       case "node-id":
         return this.onNodeId(reply);
+      case "term":
+        if (!reply.startsWith("-")) return more;
+        this.context.log("warning", `The MASTER lacks the durable mode: ${reply}`);
+        return failed;
       case "listening-port":
       case "ip-address":
       case "version":
@@ -139,12 +144,14 @@ export class Handshake {
       return failed;
     }
     this.context.log("notice", "Master replied to PING, replication can continue...");
-    const { options } = this.context;
+    const { options, terms } = this.context;
     if (options.primaryAuth !== null) {
       const user = options.primaryUser === null ? [] : [options.primaryUser];
       this.request("auth", ["AUTH", ...user, options.primaryAuth]);
     }
     if (this.nodeId !== null) this.request("node-id", ["CLUSTER", "MYID"]);
+    if (terms !== null)
+      this.request("term", ["REPLCONF", "durable", `${terms.nodeId}:${terms.term}`]);
     const port = options.announcePort > 0 ? options.announcePort : options.port;
     this.request("listening-port", ["REPLCONF", "listening-port", String(port)]);
     if (options.announceIp !== null) {
@@ -214,6 +221,8 @@ export class Handshake {
         : `Unexpected reply to PSYNC from master: ${reply}`,
     );
     if (this.handsOver) return refused;
+    // After SYNC there are no offsets, and so no position.
+    if (this.context.terms !== null) return failed;
     this.context.log("notice", "Retrying with SYNC...");
     this.send(["SYNC"]);
     return { kind: "fullSync", history: null };

@@ -75,6 +75,12 @@ export class PrimarySide implements SnapshotReplicas {
         if (link === undefined) break;
         if (outcome.fsyncedOffset !== null) {
           link.fsyncedOffset = Math.max(link.fsyncedOffset, outcome.fsyncedOffset);
+          if (traits.member !== undefined)
+            this.context.emit({
+              kind: "memberSynced",
+              ...traits.member,
+              offset: link.fsyncedOffset,
+            });
         }
         if (outcome.offset !== null) this.onAck(link, outcome.offset);
         break;
@@ -99,6 +105,10 @@ export class PrimarySide implements SnapshotReplicas {
       return;
     }
     const link = this.newLink(event);
+    if (!this.isOfOurTerm(link)) {
+      refuse("NOMASTERLINK This node does not lead the term of the durable mode");
+      return;
+    }
     if (isFiltered(link.traits.filter) && !link.traits.capaEof) {
       refuse("ERR Filtered replica requires EOF capability");
       return;
@@ -299,6 +309,14 @@ export class PrimarySide implements SnapshotReplicas {
     this.refreshGoodReplicas();
   }
 
+  /** Only a leader's data may replace that of a replica. A tool may fetch any. */
+  private isOfOurTerm({ traits, beforePsync }: ReplicaLink): boolean {
+    const { terms } = this.context;
+    const leads = terms?.isLeader === true && !this.upstream.isReplica();
+    if (traits.member !== undefined) return leads && traits.member.term === terms.term;
+    return terms === null || leads || beforePsync || traits.listeningPort === 0;
+  }
+
   private newLink(event: SyncEvent): ReplicaLink {
     return {
       clientId: event.clientId,
@@ -406,6 +424,10 @@ export class PrimarySide implements SnapshotReplicas {
   private removeLink(link: ReplicaLink): void {
     const { clientId } = link;
     this.links.delete(clientId);
+    const nodeId = link.traits.member?.nodeId;
+    const isSame = ({ traits }: ReplicaLink): boolean => traits.member?.nodeId === nodeId;
+    if (nodeId !== undefined && ![...this.links.values()].some(isSame))
+      this.context.emit({ kind: "memberLost", nodeId });
     this.context.log("warning", `Connection with replica ${linkName(link)} lost.`);
     if (this.links.size === 0) this.noReplicasSinceMs = this.context.nowMs;
     this.snapshots.onReplicaClosed(link);

@@ -68,6 +68,12 @@ function applyOption(traits: ReplicaTraits, option: string, value: string): Repl
         return failed("ERR Unrecognized version format");
       traits.version = value;
       return ok;
+    case "durable": {
+      const [, nodeId, term] = /^([0-9a-z]{40}):([1-9]\d{0,14})$/.exec(value) ?? [];
+      if (nodeId === undefined) return failed("ERR REPLCONF durable needs a node ID and a term");
+      traits.member = { nodeId, term: Number(term) };
+      return ok;
+    }
     case "getack":
       return { kind: "getack" };
     case "rdb-only":

@@ -20,6 +20,8 @@ export interface ReplicaTraits {
   isLaterRedis: boolean;
   /** What Valkey announces since 8.0; empty: nothing. */
   version: string;
+  /** `REPLCONF durable <node ID>:<term>` */
+  member?: { readonly nodeId: string; readonly term: number };
   rdbOnly: boolean;
   filter: SnapshotFilter;
 }

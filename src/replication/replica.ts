@@ -67,6 +67,8 @@ export class ReplicaSide {
   private fsyncedOffset: number | null = null;
   /** The offset at which the primary last asked for ours, if that was not on disk yet. A client may be in WAITAOF. */
   private fsyncAwaited: number | null = null;
+  /** Takes the place of `fsyncedOffset` on the link of a term. */
+  private heldOffset: number | null = null;
   private handshake: Handshake | null = null;
   /** Set while our primary is a replica that should take over: called with its decision. */
   private onTakeover: ((accepted: boolean) => void) | null = null;
@@ -118,6 +120,14 @@ export class ReplicaSide {
       );
     }
     this.state = "connect";
+    this.connectIfKnown();
+  }
+
+  /** Called when the term has changed. */
+  renewLink(): void {
+    if (this.state === "none") return;
+    this.leaveLink();
+    this.shortfall.endWait();
     this.connectIfKnown();
   }
 
@@ -332,6 +342,11 @@ export class ReplicaSide {
     this.sendAck();
   }
 
+  onHeld(offset: number): void {
+    this.heldOffset = offset;
+    this.sendAck();
+  }
+
   /** Unless `resumable`, our data may differ from the primary's history, so a full synchronization is needed. */
   onStreamBroken(linkId: number, reason: string, resumable: boolean): void {
     if (linkId !== this.linkId || this.state !== "connected") return;
@@ -352,7 +367,7 @@ export class ReplicaSide {
 
   sendAck(): void {
     if (this.state !== "connected" || !this.offsetsKnown) return;
-    const { fsyncedOffset } = this;
+    const fsyncedOffset = this.context.terms === null ? this.fsyncedOffset : this.heldOffset;
     const synced = fsyncedOffset === null ? [] : ["FACK", String(fsyncedOffset)];
     this.sendCommand(["REPLCONF", "ACK", String(this.context.history.offset), ...synced]);
   }
@@ -460,6 +475,7 @@ export class ReplicaSide {
 
   private beginStream(resumed: boolean): void {
     this.state = "connected";
+    this.heldOffset = null;
     this.shortfall.onLinkUp(this.context.nowMs);
     this.downSinceMs = null;
     this.lastIoMs = this.context.nowMs;
@@ -483,6 +499,8 @@ export class ReplicaSide {
   private connectIfKnown(): void {
     if (this.state !== "connect" || this.primary?.host === "") return;
     if (this.context.nowMs < this.shortfall.retryAtMs) return;
+    const { terms } = this.context;
+    if (terms?.term === 0 || terms?.isLeader) return;
     this.context.log("notice", `Connecting to MASTER ${this.primaryText()}`);
     this.connect();
   }

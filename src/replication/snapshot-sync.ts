@@ -192,6 +192,8 @@ export class SnapshotSync {
   }
 
   private tryJoin(link: ReplicaLink, running: Snapshot): boolean {
+    // Since that snapshot began, a durable copy may have acknowledged writes. It must not go back behind them.
+    if (link.traits.member !== undefined) return false;
     if (running.form === "streamed") {
       this.context.log(
         "notice",
@@ -255,7 +257,8 @@ export class SnapshotSync {
   private addReplica(link: ReplicaLink, snapshot: Snapshot): void {
     link.state = "waitSnapshotEnd";
     link.snapshotId = snapshot.id;
-    link.position = snapshot.offset;
+    // A backup needs no stream. But a replica may still join a spooled snapshot.
+    if (!link.traits.rdbOnly || snapshot.form === "spooled") link.position = snapshot.offset;
     this.context.emit({ kind: "resetJournalDb" });
     if (link.beforePsync) return;
     const { replid } = this.context.history;

@@ -1,4 +1,5 @@
 /** The keeper's outlook in INFO: a node writes it, and the dashboard and the tools read it. */
+import { durationText } from "../base/duration.ts";
 import { infoText } from "./info-fields.ts";
 
 /** What a box can tell its nodes with CLUSTER KEEPER. `idle`: there is no step to take, but the site is not healthy. */
@@ -16,6 +17,37 @@ export interface Health {
   readonly reason: string;
 }
 
+/** `failing`: the last try has failed, but the last backup is not overdue yet. */
+export const backupStates = ["ok", "failing", "overdue"] as const;
+
+export interface BackupStanding {
+  readonly state: (typeof backupStates)[number];
+  /** Of the last good backup. Undefined if none is known. */
+  readonly ageSeconds: number | undefined;
+  readonly number: number | undefined;
+  /** What runs, and why the last try has failed. */
+  readonly note: string;
+}
+
+export function backupText({ ageSeconds, number, note }: BackupStanding): string {
+  const last =
+    ageSeconds === undefined
+      ? "none is known"
+      : `number ${number} has the data of ${durationText(ageSeconds)} ago`;
+  return note === "" ? last : `${last}; ${note}`;
+}
+
+/** `textOf` returns the value of `state`, `age_seconds`, `number` or `note`. */
+export function readBackup(
+  textOf: (word: string) => string | undefined,
+): BackupStanding | undefined {
+  const state = backupStates.find((each) => each === textOf("state"));
+  const [ageSeconds, number] = ["age_seconds", "number"].map((word) =>
+    /^\d+$/.test(textOf(word) ?? "") ? Number(textOf(word)) : undefined,
+  );
+  return state && { state, ageSeconds, number, note: textOf("note") ?? "" };
+}
+
 export interface KeeperInfo {
   readonly state: KeeperState;
   /** The next step, or what is awaited. */
@@ -24,6 +56,7 @@ export interface KeeperInfo {
   readonly isPausedHere: boolean;
   /** Missing on a node of release 0.1.0. */
   readonly health?: Health;
+  readonly backup?: BackupStanding;
   /** The boxes vote, each through one node, and not the primaries. */
   readonly doBoxesVote?: true;
 }
@@ -37,7 +70,7 @@ export function escapeSeparators(text: string): string {
   return text.replace(/[%:=]/g, encodeURIComponent);
 }
 
-function unescaped(text = ""): string {
+export function unescaped(text = ""): string {
   return text.replace(/%(?:25|3A|3D)/g, decodeURIComponent);
 }
 
@@ -47,8 +80,10 @@ export function readKeeperInfo(info: string): KeeperInfo | undefined {
   const state = keeperStates.find((each) => each === text);
   if (state === undefined) return undefined;
   const level = healthLevels.find((each) => each === infoText(info, "cluster_site_health"));
+  const backup = readBackup((word) => unescaped(infoText(info, `cluster_site_backup_${word}`)));
   return {
     state,
+    ...(backup && { backup }),
     next: unescaped(infoText(info, "cluster_keeper_next")),
     isPausedHere: infoText(info, "cluster_keeper_paused") === "1",
     ...(level && { health: { level, reason: unescaped(infoText(info, "cluster_site_reason")) } }),

@@ -1,6 +1,7 @@
 /** What a box and its nodes tell each other: the options of CLUSTER KEEPER, the node's fields in INFO, and the site's text. */
+
 import { infoNumber, infoText } from "./info-fields.ts";
-import { type Health, healthLevels } from "./keeper-info.ts";
+import { type BackupStanding, type Health, healthLevels, readBackup } from "./keeper-info.ts";
 
 /** Set for a node that a box starts. It then waits for the site's time before it lets any key expire. */
 export const BOX_VARIABLE = "ATOLL_BOX";
@@ -25,12 +26,23 @@ export interface SiteTerms {
   /** How much more a primary may take while its box holds more copies than usual. */
   readonly roomBytes?: number | undefined;
   readonly isEncrypted?: boolean | undefined;
+  readonly isDurable?: boolean | undefined;
+  readonly backup?: BackupStanding | undefined;
   /** A `NodeShare` as JSON, for a node that may lack it. */
   readonly share?: string | undefined;
 }
 
-export function wordsOfTerms({ health, voterIds, isUnfit, ...rest }: SiteTerms): string[] {
-  const values = { ...health, voterIds: voterIds?.join(), isUnfit, ...rest };
+export function wordsOfTerms({ health, voterIds, isUnfit, backup, ...rest }: SiteTerms): string[] {
+  const values = {
+    ...health,
+    voterIds: voterIds?.join(),
+    isUnfit,
+    ...rest,
+    backup_state: backup?.state,
+    backup_age_seconds: backup?.ageSeconds,
+    backup_number: backup?.number,
+    backup_note: backup?.note,
+  };
   return Object.entries(values).flatMap(([name, value]) =>
     value === undefined ? [] : [name, String(value)],
   );
@@ -54,6 +66,8 @@ export function termsOfWords(words: readonly string[]): SiteTerms | undefined {
     isUnfit: values.get("isUnfit") === "true",
     ip: values.get("ip"),
     isEncrypted: values.get("isEncrypted") === "true" || undefined,
+    isDurable: values.get("isDurable") === "true" || undefined,
+    backup: readBackup((word) => values.get(`backup_${word}`)),
     share: values.get("share"),
     ...{ bootMs, machineBytes, shares, roomBytes },
   };

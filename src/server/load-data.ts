@@ -31,11 +31,11 @@ export function loadData(node: Node, data: DataServices, onReady: () => void): v
       process.exit(1);
     }
     const hasGap = hasFile && cluster?.startFiles.hasGap;
-    if (hasGap) node.appendOnly.loadedPoint = { replid: "", offset: 0 };
+    if (hasGap) node.appendOnly.marks.loadedPoint = { replid: "", offset: 0 };
     node.replication.begin(
       hasGap ? null : history,
       hasFile,
-      node.appendOnly.loadedPoint,
+      node.appendOnly.marks.loadedPoint,
       cluster?.startFiles.beginsHistory,
     );
     cluster?.onDataLoaded();

@@ -1,8 +1,10 @@
 /** Connects the sockets of clients to a node. */
+
 import { Region } from "../../assembly/abi.ts";
 import type { ClientHost } from "../io/net/client-host.ts";
 import type { BareNode } from "../node/bare-node.ts";
 import type { Client } from "../node/clients/client.ts";
+import { closeAfterReplies } from "../proxy/local-client.ts";
 import { certificateNames } from "../tls/peer-names.ts";
 
 /** Connections that count for `maxclients`, but are not clients of the node. */
@@ -34,6 +36,11 @@ export function nodeClients(node: BareNode, others?: OtherConnections): ClientHo
     },
     onDrained: (client) => node.lifecycle.onDrained(client),
     onPeerDone: (client) => node.lifecycle.onPeerDone(client),
+    endsLater: (client) => {
+      if (!client.link.heldBytes) return false;
+      closeAfterReplies(node, client);
+      return true;
+    },
     replyBarrier: node.journal.barrier,
     pendingMemory: {
       counts: (client) => client.kind !== "replica",

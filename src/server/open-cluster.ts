@@ -6,7 +6,7 @@ import { BusGuard } from "../io/net/bus-guard.ts";
 import { TcpClusterBus } from "../io/net/cluster-bus.ts";
 import type { ServerTls } from "../io/net/server-tls.ts";
 import { ClusterRuntime } from "../node/cluster/cluster.ts";
-import { clusterOptions, tlsProblem } from "../node/cluster/options.ts";
+import { clusterOptions, durableObstacle, tlsProblem } from "../node/cluster/options.ts";
 import { BOX_VARIABLE, SHARE_FILE } from "../resp/site-terms.ts";
 import { ClusterSecret } from "./cluster-secret.ts";
 import { noteDamage } from "./damage.ts";
@@ -46,6 +46,12 @@ export function openCluster(
     log.warning(
       "cluster-witness is yes, but this node has slots or replicates a primary: exiting.",
     );
+    return undefined;
+  }
+  const isDurable = configuration.get("cluster-durable") || opened.config?.ledger !== undefined;
+  const obstacle = isDurable ? durableObstacle(configuration, opened.config) : undefined;
+  if (obstacle !== undefined) {
+    log.warning(`This node has cluster-durable, but ${obstacle}: exiting.`);
     return undefined;
   }
   const sourceAddress = (): string => configuration.get("bind-source-addr");

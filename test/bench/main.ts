@@ -10,7 +10,9 @@ import { laterProgram, laterServers, missingLater } from "../support/later-serve
 import { requireTool } from "../support/oracle.ts";
 import { elapse } from "../support/time.ts";
 import { type AggregateRow, aggregateRows } from "./aggregates.ts";
+import { measureBackup } from "./backup.ts";
 import { measureClosedBus } from "./closed-bus.ts";
+import { measureDurable } from "./durable/durable.ts";
 import { measureFailover } from "./failover.ts";
 import { measureForwarding } from "./forwarding.ts";
 import { prepare, SYNC_DATA, SYNC_HEADER, type SyncTimes, syncOnce, syncRow } from "./full-sync.ts";
@@ -51,19 +53,20 @@ const HELP = `usage: npm run bench -- [options]
   --tests LIST       (default cost,files,items,start)
                      beside Redis 8.8 and Valkey 9.1: cost, commands (each one), files, items;
                      beside Redis 8.8: start, memory, values, sync, rdb, turns, saving, arguments, failover, stops,
-                     migration, sentinel, rest (with webdis), forwarding (with nutcracker);
-                     alone: replies, growth, rest-memory, closed-bus, dashboard (needs chromium), site
+                     migration, sentinel, rest (with webdis), forwarding (with nutcracker), durable (with etcd);
+                     alone: replies, growth, rest-memory, closed-bus, dashboard (needs chromium), site, backup
   --profile FOLDER   for cost: leaves a profile of Atoll's processes for each row there (needs perf)
   --only PATTERN     for cost, items, commands, replies and growth: the rows whose names match this regular expression;
                      for dashboard such names as "open: overview", "nodes: slots" and "keys: node";
-                     for site: "founding", "founding, kill", "fourth", "return" and "idle"
+                     for site: "founding", "founding, kill", "fourth", "return" and "idle";
+                     for durable: "writes", "ratios" and "pauses"
   --keys N           keys for memory, items, saving and migration; members of the set for turns (default 5000000);
                      keys for dashboard (default 10000000)
   --nodes N          nodes for dashboard (default 100)
-  --node-timeouts L  list of milliseconds, for failover (default 1000,5000)
+  --node-timeouts L  list of milliseconds, for failover (default 1000,5000); durable takes the first
   --gap SECONDS      the longest time between the starts of two boxes, for site (default 60)
   --megabytes N      the data when the fourth box comes, for site (default 1024)
-  --release PATH     the executable of the last release, for cost and forwarding
+  --release PATH     the executable of the last release, for cost, forwarding and durable
 `;
 
 interface Plan {
@@ -109,6 +112,8 @@ const NAMED: ReadonlyMap<string, Benchmark> = new Map<string, Benchmark>([
   ["replies", measureLargeReplies],
   ["growth", measureGrowth],
   ["failover", measureFailover],
+  ["durable", measureDurable],
+  ["backup", measureBackup],
   ["stops", measureStops],
   ["migration", measureMigration],
   ["sentinel", measureSentinel],

@@ -75,7 +75,8 @@ describeWith({ programs: ["dpkg-deb"] }, "npm run release", () => {
     ["secret --pa", "--password"],
     ["lea", "leave"],
     ["leave --lose", "--lose-data"],
-    ["rest", "restart"],
+    ["resta", "restart"],
+    ["restore --nu", "--number"],
     ["restart --di", "--dir"],
     ["server --appendon", "--appendonly"],
     ["sen", "sentinel"],
@@ -193,7 +194,7 @@ function lifeOfPackage(): void {
 
   test("systemd accepts the units", async () => {
     const run = await system.run(
-      "systemd-analyze verify --man=no atoll-server.service atoll-server@7000.service atoll-sentinel.service atoll-site.service atoll-site-cleanup.service",
+      "systemd-analyze verify --man=no atoll-server.service atoll-server@7000.service atoll-sentinel.service atoll-site.service atoll-site-cleanup.service atoll-backup.timer atoll-backup.service",
     );
     expect(run).toMatchObject({ code: 0 });
     expect(run.errors).not.toContain("atoll");
@@ -212,6 +213,11 @@ function lifeOfPackage(): void {
     expect(await system.sh("atoll cli set key main; atoll cli -p 7000 set key other")).toBe(
       "OK\nOK",
     );
+    const backUp = `install -d -o atoll /tmp/backups /var/cache/atoll-backup
+      . /etc/default/atoll-backup; ATOLL_TARGET=/tmp/backups
+      eval "setpriv --reuid atoll --regid atoll --clear-groups $(sed -n s/^ExecStart=//p /usr/lib/systemd/system/atoll-backup.service)"`;
+    expect(await system.sh(backUp)).toMatch(/Backup 1 of .*: 1 keys/);
+    expect(await system.sh(backUp)).toContain("Nothing has changed");
     expect(await system.sh("atoll cli -p 7000 config get bind")).toBe("bind\n127.0.0.1 -::1");
     await system.sh("atoll cli -e config set maxmemory 77mb; atoll cli -e config rewrite");
     expect(
@@ -299,7 +305,7 @@ function lifeOfPackage(): void {
       "dpkg -r atoll; test ! -e /usr/bin/atoll; grep ^maxmemory /etc/atoll/atoll.conf",
     );
     expect(await calls()).toBe(
-      "stop atoll-server.service\nstop atoll-server@7000.service\nstop atoll-sentinel.service\nstop atoll-site.service",
+      "stop atoll-server.service\nstop atoll-server@7000.service\nstop atoll-sentinel.service\nstop atoll-site.service\nstop atoll-backup.timer\nstop atoll-backup.service",
     );
   });
 

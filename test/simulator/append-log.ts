@@ -6,9 +6,11 @@
 import { latin1, latin1Text } from "../../src/base/bytes.ts";
 import type { Prng } from "../../src/base/prng.ts";
 import type { ReplicationFacts } from "../../src/cluster/events.ts";
+import type { DirectiveName } from "../../src/config/directives.ts";
 import type { BareNode } from "../../src/node/bare-node.ts";
 import { AppendOnly, type AppendOnlyModules } from "../../src/node/persistence/append-only.ts";
 import type { SnapshotFile } from "../../src/node/persistence/files.ts";
+import type { PositionOwner } from "../../src/node/persistence/position-log.ts";
 import type { SnapshotSink } from "../../src/node/persistence/snapshots.ts";
 import type { StreamPoint } from "../../src/persistence/aof-marks.ts";
 import { AofScanner } from "../../src/persistence/aof-scan.ts";
@@ -50,18 +52,22 @@ export class AppendLog {
 
   get facts(): Pick<ReplicationFacts, "hasCurrentFile" | "loadedOffset"> {
     const { log } = this;
-    return { hasCurrentFile: log?.isCurrent === true, loadedOffset: log?.loadedPoint?.offset };
+    return {
+      hasCurrentFile: log?.isCurrent === true,
+      loadedOffset: log?.marks.loadedPoint?.offset,
+    };
   }
 
   /** Executes the files, or creates them. Returns how far they reach; undefined if there were none. */
-  start(core: ReplicationCore): StreamPoint | undefined {
+  start(core: ReplicationCore, copy?: PositionOwner): StreamPoint | undefined {
     const log = new AppendOnly(this.node(core), this.modules());
     this.log = log;
+    if (copy !== undefined) log.keepPositions(copy);
     const check = (fault: readonly string[] | undefined): void => {
       if (fault !== undefined) throw new BrokenInvariant(`no start: ${fault.join(" ")}`);
     };
     if (!log.load(check)) check(log.create(undefined));
-    return log.loadedPoint;
+    return log.marks.loadedPoint;
   }
 
   stop(losesPower: boolean): void {
@@ -83,6 +89,14 @@ export class AppendLog {
     this.log?.restart();
   }
 
+  syncPosition(): void {
+    this.log?.positions?.sync();
+  }
+
+  onEmptied(): void {
+    this.log?.onEmptied();
+  }
+
   tick(): void {
     this.log?.cron(this.owner.nowMs());
   }
@@ -98,7 +112,11 @@ export class AppendLog {
   private node(core: ReplicationCore): BareNode {
     const { nowMs, note } = this.owner;
     return {
-      configuration: { get: settings.get.bind(settings), onChange: ignore },
+      configuration: {
+        get: (name: DirectiveName) =>
+          name === "cluster-durable" ? this.log?.positions !== undefined : settings.get(name),
+        onChange: ignore,
+      },
       log: { notice: ignore, warning: note },
       clock: { nowMs, steadyMs: nowMs, monotonicMs: nowMs },
       system: { pid: 0 },
@@ -138,6 +156,7 @@ export class AppendLog {
         this.later(() => this.sink === sink && sink.end());
         return true;
       },
+      fail: ignore,
       abort: () => {
         this.sink = null;
       },

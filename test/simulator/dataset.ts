@@ -10,6 +10,7 @@
 
 import { latin1, latin1Text } from "../../src/base/bytes.ts";
 import type { Prng } from "../../src/base/prng.ts";
+import type { ClusterCore } from "../../src/cluster/core.ts";
 import type { ReplicationFacts } from "../../src/cluster/events.ts";
 import { ReplicationCore } from "../../src/replication/core.ts";
 import type {
@@ -21,6 +22,7 @@ import { encodeCommand } from "../../src/resp/command.ts";
 import { defaultReplicationOptions } from "../support/replication/options.ts";
 import { AppendLog } from "./append-log.ts";
 import { BrokenInvariant } from "./checks.ts";
+import { DurableShell } from "./durable/shell.ts";
 import type { Host, Machine, Network, Packet, Socket } from "./network.ts";
 import type { Write, Writes } from "./writes.ts";
 
@@ -46,7 +48,8 @@ export interface DataWorld {
 
 /** The machine that has this data. */
 export interface Owner {
-  onReplicationChanged(): void;
+  onReplicationChanged(isForced?: boolean): void;
+  readonly core: Pick<ClusterCore, "durable">;
   readonly name: string;
   readonly machine?: Machine | undefined;
   readonly id: string;
@@ -56,6 +59,7 @@ export interface Owner {
   readonly diskMs: number;
   readonly luck: Prng;
   readonly asleepUntilMs: number;
+  readonly isAsleep: boolean;
   /** The replication ID that replicas were told last before the start. */
   readonly historyBeforeStart: string;
   onHistoryShared(replid: string): void;
@@ -93,6 +97,7 @@ export class Dataset implements Host {
   readonly losesMessages = false;
   readonly values = new Map<number, Write>();
   upstream: Upstream | null = null;
+  durable: DurableShell | undefined;
   /** How long a busy replica needs to execute what it receives. */
   lagMs = 0;
   /** Why no data set of a primary can be loaded. */
@@ -176,11 +181,32 @@ export class Dataset implements Host {
     });
     this.core.beginLoading();
     for (const [slot, write] of file?.values ?? []) this.values.set(slot, write);
-    const reached = this.log?.start(this.core);
+    const reached = this.log?.start(this.core, this.openDurable(this.core)?.copy);
     this.startedEmpty = file === null && reached === undefined;
     this.core.endLoading(file?.history ?? null, reached);
     if (owner.machine !== undefined) this.core.vouchForFile(reached);
+    if (reached === undefined) this.durable?.copy.onLoaded(undefined);
+    this.durable?.apply();
     this.tick();
+  }
+
+  private openDurable(replication: ReplicationCore): DurableShell | undefined {
+    const { owner, world } = this;
+    const soon = (action: () => void, delayMs = 0): void =>
+      world.after(delayMs, () => {
+        if (this.core !== replication) return;
+        if (owner.isAsleep) soon(action, 20);
+        else action();
+      });
+    if (owner.core.durable === null) return undefined;
+    this.durable = new DurableShell(owner.core.durable, world.writes, {
+      replication,
+      soon,
+      replicate: (event) => this.handle(event),
+      step: () => owner.onReplicationChanged(true),
+      sync: () => this.log?.syncPosition(),
+    });
+    return this.durable;
   }
 
   /** Ends the process. Without `isSynced`, what was written since the last `sync` is lost. */
@@ -188,6 +214,7 @@ export class Dataset implements Host {
     if (isSynced) this.sync();
     this.log?.stop(!isSynced);
     this.core = null;
+    this.durable = undefined;
     this.upstream = null;
     this.values.clear();
     this.clients.clear();
@@ -244,6 +271,7 @@ export class Dataset implements Host {
   clear(): void {
     this.values.clear();
     this.handle({ kind: "changeReplid" });
+    if (this.durable !== undefined) this.log?.onEmptied();
   }
 
   /** A command of the primary fails here. */
@@ -261,6 +289,7 @@ export class Dataset implements Host {
     const bytes = encodeCommand(words.map(String));
     this.core?.feed(bytes);
     this.log?.append(bytes);
+    this.durable?.onWritten();
     this.pump();
   }
 
@@ -376,6 +405,7 @@ export class Dataset implements Host {
     const wasLinkUp = core.linkUp;
     for (const effect of core.handle(event, this.owner.clockMs)) {
       if (this.core !== core) return;
+      this.durable?.copy.onEffect(effect);
       this.perform(effect);
     }
     this.pump();
@@ -525,6 +555,7 @@ export class Dataset implements Host {
       this.execute(command.words);
       this.core?.appendExecuted(bytes);
       if (!/^(ping|replconf)$/i.test(command.words[0] ?? "")) this.log?.append(bytes);
+      this.durable?.copy.onExecuted();
     }
   }
 

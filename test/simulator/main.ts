@@ -7,6 +7,8 @@
  *   --seed N     only this one, and print what happened: for a cluster only if it fails
  *   --nodes N    with this number of nodes, 4 to 26 (default: 4 to 6)
  *   --one-shard  one primary whose replicas vote (`one-shard.ts`)
+ *   --durable    the same in the durable mode (`durable/schedules.ts`)
+ *   --terms      only the core of that mode, with any node as the primary (`durable/terms.ts`)
  *   --sentinel   sentinels and their servers instead of a cluster (`sentinel/schedules.ts`)
  *   --site       boxes that found and keep a cluster by themselves (`site/schedules.ts`)
  *   --story S    with --site: only schedules of this kind (`site/stories.ts`)
@@ -14,7 +16,10 @@
  *   --scale N    instead: the costs of a cluster of N nodes (`scale.ts`)
  *   --timeout S  with this node timeout in seconds (default 15)
  */
+
 import { parseArgs } from "node:util";
+import { runDurableSeed } from "./durable/schedules.ts";
+import { runTermsSeed } from "./durable/terms.ts";
 import { runSeed, runShardSeed, type SeedResult } from "./random.ts";
 import { LargeCluster } from "./scale.ts";
 import { runSentinelSeed } from "./sentinel/schedules.ts";
@@ -22,11 +27,13 @@ import { runSiteSeed } from "./site/schedules.ts";
 
 const progressEveryMs = 10_000;
 const hourMs = 3_600_000;
+const durableRuns = { durable: runDurableSeed, terms: runTermsSeed };
 const seedMax = 2 ** 32 - 1;
 
 type Options = Partial<Record<(typeof names)[number], number>> & {
   sentinel?: boolean;
   oneShard?: boolean;
+  mode?: keyof typeof durableRuns | undefined;
   site?: boolean;
   story?: string | undefined;
 };
@@ -49,6 +56,8 @@ function readOptions(args: readonly string[]): Options {
       ...Object.fromEntries(names.map((name) => [name, text])),
       sentinel: { type: "boolean" },
       "one-shard": { type: "boolean" },
+      durable: { type: "boolean" },
+      terms: { type: "boolean" },
       site: { type: "boolean" },
       story: text,
     },
@@ -56,6 +65,7 @@ function readOptions(args: readonly string[]): Options {
   const options: Options = {
     sentinel: values.sentinel === true,
     oneShard: values["one-shard"] === true,
+    mode: values.durable ? "durable" : values.terms ? "terms" : undefined,
     site: values.site === true,
     story: values.story,
   };
@@ -109,13 +119,15 @@ function runSeeds(options: Options): boolean {
   return passed === count;
 }
 
-function run(seed: number, { sentinel, oneShard, site, story, nodes }: Options): SeedResult {
+function run(seed: number, { sentinel, oneShard, site, story, nodes, mode }: Options): SeedResult {
+  if (mode) return durableRuns[mode](seed);
   if (site) return runSiteSeed(seed, { story });
   if (oneShard) return runShardSeed(seed, nodes);
   return sentinel ? runSentinelSeed(seed) : runSeed(seed, nodes);
 }
 
-function replay(seed: number, { sentinel, oneShard, site, story, nodes }: Options): string {
+function replay(seed: number, { sentinel, oneShard, site, story, nodes, mode }: Options): string {
+  if (mode) return `npm run simulate -- --${mode} --seed ${seed}`;
   if (site) return `npm run simulate -- --site --seed ${seed}${story ? ` --story ${story}` : ""}`;
   const kind = oneShard ? " --one-shard" : sentinel ? " --sentinel" : "";
   const size = nodes === undefined ? "" : ` --nodes ${nodes}`;

@@ -52,7 +52,7 @@ export function runShardSeed(seed: number, nodes = 3 + (seed % 4)): SeedResult {
   return attempt(simulation, () => runShardSchedule(simulation, nodes - 1, 1));
 }
 
-function attempt(simulation: Simulation, run: () => void): SeedResult {
+export function attempt(simulation: Simulation, run: () => void): SeedResult {
   const startMs = simulation.nowMs;
   let error: unknown;
   try {

@@ -309,9 +309,9 @@ export class SimNode implements Host, Owner {
   }
 
   /** Tells the core about replication when something has changed, as the server does. */
-  onReplicationChanged(): void {
+  onReplicationChanged(isForced = false): void {
     const facts = (this.world.sabotage.facts ?? unchanged)(this.data.facts);
-    if (this.lastFacts !== null && areSameFacts(facts, this.lastFacts)) return;
+    if (!isForced && this.lastFacts !== null && areSameFacts(facts, this.lastFacts)) return;
     this.lastFacts = facts;
     this.perform(this.core.handle({ kind: "replication", facts }, this.clockMs));
   }
@@ -397,7 +397,8 @@ export class SimNode implements Host, Owner {
 
   private checkClaim(): void {
     const { claim, myId } = this.core.queries;
-    if (claim === null) return;
+    // In the durable mode an operator may force any node, and only what clients see counts.
+    if (claim === null || this.core.durable !== null) return;
     const { invariants, nowMs } = this.world;
     const isForced = nowMs - this.forcedMs <= manualFailoverTimeoutMs;
     if (this.promoted) this.checkPromotion(claim.configEpoch, claim.slots, isForced);
@@ -501,6 +502,9 @@ export class SimNode implements Host, Owner {
       case "leaseChanged":
         this.lacksLease = effect.isLacking;
         return;
+      case "durableChanged":
+        this.data.durable?.apply();
+        return;
       case "deleteSlotKeys":
         this.deletedSlots += effect.slots.length;
         for (const slot of effect.slots) this.data.delete(slot);
@@ -528,6 +532,11 @@ export class SimNode implements Host, Owner {
   /** Makes one write to each watched slot that this node serves. */
   private write(): void {
     const { world, data } = this;
+    if (data.durable !== undefined) {
+      if (this.serves(100)) data.write(100, world.nowMs);
+      data.durable.reply(data.values.get(100) ?? null);
+      return;
+    }
     for (const slot of watchedSlots) {
       if (!this.serves(slot)) continue;
       const write = data.write(slot, world.nowMs);
@@ -543,6 +552,7 @@ export class SimNode implements Host, Owner {
   /** Returns true when a client that writes to this slot on this node gets OK. */
   serves(slot: number): boolean {
     if (this.isAsleep || this.paused || this.lacksLease || this.leaving.has(slot)) return false;
+    if ((this.core.durable?.service ?? "confirming") !== "confirming") return false;
     return this.owns(slot) && this.core.queries.state === "ok";
   }
 }

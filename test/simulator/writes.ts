@@ -35,6 +35,9 @@ export interface WriteBounds {
 }
 
 export class Writes {
+  /** In the durable mode: the latest write that a client has seen confirmed, or has read. */
+  lastSeen: Write | null = null;
+  private seenTerm = 0;
   private readonly bySlot = new Map<number, Write[]>();
   private readonly byId: Write[] = [];
   /** The names of the nodes that have confirmed a write. */
@@ -70,6 +73,16 @@ export class Writes {
     const holders = this.holders.get(write) ?? new Set();
     for (const name of names) holders.add(name);
     this.holders.set(write, holders);
+  }
+
+  /** The leader of this term shows a value to a client. One that was replaced may show old data, but no other. */
+  see(value: Write | null, term: number): void {
+    const isLatest = term >= this.seenTerm;
+    const [later, earlier] = isLatest ? [value, this.lastSeen] : [this.lastSeen, value];
+    for (let write = later; write !== earlier; write = write.previous) {
+      if (write === null) throw new BrokenInvariant(`write ${earlier?.id} was seen, and is lost`);
+    }
+    if (isLatest) [this.lastSeen, this.seenTerm] = [value, term];
   }
 
   note(write: Write): void {

@@ -11,6 +11,7 @@ import { soakSeed } from "../support/seed.ts";
 import { until } from "../support/server.ts";
 import { TestSite, type TestSiteOptions } from "../support/site.ts";
 import { Machine, missingWeather } from "../support/weather.ts";
+import { durableFaultNames, soakDurableSite } from "./durable-days.ts";
 
 const usage = `npm run bad-days -- [options]
   --faults N           so many faults (default 200)
@@ -19,6 +20,8 @@ const usage = `npm run bad-days -- [options]
   --node-timeout MS    (default 1000)
   --wait S             a site that needs longer to serve, or to be healthy, has failed (default 60)
   --only A,B           only these faults: ${faultNames.join(", ")}
+  --durable            a durable site, which must lose nothing; adds ${durableFaultNames.slice(faultNames.length).join(", ")}
+  --without-mode       with that: the same faults and checks on a usual site of one shard, which must fail
   --keep-going         after a breach, continue with a new site
   --upgrade-from FILE  no faults: found a site with this executable, and under load upgrade it and change its secret
   --in-1970            with that: one box has this year
@@ -60,7 +63,9 @@ const { values } = parseArgs({
     seed: { type: "string", default: String(soakSeed) },
     "node-timeout": { type: "string", default: "1000" },
     wait: { type: "string", default: "60" },
-    only: { type: "string", default: faultNames.join() },
+    only: { type: "string" },
+    durable: { type: "boolean", default: false },
+    "without-mode": { type: "boolean", default: false },
     "keep-going": { type: "boolean", default: false },
     "upgrade-from": { type: "string" },
     "in-1970": { type: "boolean", default: false },
@@ -68,10 +73,12 @@ const { values } = parseArgs({
   },
 });
 const number = (text: string): number => (/^\d+$/.test(text) ? Number(text) : fail(usage));
-const names = values.only.split(",") as FaultName[];
+const known = values.durable ? durableFaultNames : faultNames;
+const names = (values.only?.split(",") ?? known) as FaultName[];
 const [seed, shards] = [number(values.seed), number(values.shards)];
-if (values.help || ![1, 3].includes(shards) || names.some((name) => !faultNames.includes(name)))
+if (values.help || ![1, 3].includes(shards) || names.some((name) => !known.includes(name)))
   fail(usage);
+if (values["without-mode"] && !values.durable) fail(usage);
 const missing = missingWeather();
 if (missing !== undefined) fail(`cannot run: ${missing}`);
 
@@ -89,11 +96,12 @@ if (values["upgrade-from"] !== undefined) {
 const interruption = new AbortController();
 for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => interruption.abort());
 console.log(`seed ${seed}`);
-const breaches = await soakSite({
+const breaches = await (values.durable ? soakDurableSite : soakSite)({
   seed,
   count: number(values.faults),
   site,
   names,
+  hasMode: !values["without-mode"],
   keepsGoing: values["keep-going"],
   signal: interruption.signal,
   print: console.log,

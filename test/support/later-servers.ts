@@ -18,6 +18,11 @@ const folder =
   process.env["ATOLL_LATER_SERVERS"] ||
   join(process.env["XDG_CACHE_HOME"] || join(homedir(), ".cache"), "atoll");
 
+export const minioProgram = join(folder, "minio", "bin", "minio");
+
+/** Only a benchmark needs it. */
+export const etcdProgram = join(folder, "etcd", "bin", "etcd");
+
 /** Returns the path of one of the server's programs, installed or not. */
 export function laterProgram(
   server: LaterServer,

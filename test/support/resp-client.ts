@@ -64,6 +64,10 @@ export class RespClient {
   closed = false;
   private socket!: Socket;
   private received: Buffer = Buffer.alloc(0);
+  /** Begins with `received`. */
+  private room = this.received;
+  /** Of an incomplete reply at the start of `received`. */
+  private progress = noProgress();
   private waiting: Waiting[] = [];
   private unsent: Buffer = Buffer.alloc(0);
   private closeListeners: (() => void)[] = [];
@@ -189,14 +193,23 @@ export class RespClient {
   }
 
   private onData(chunk: Buffer): void {
-    this.received =
-      this.received.length === 0 ? Buffer.from(chunk) : Buffer.concat([this.received, chunk]);
+    const { length } = this.received;
+    const end = length + chunk.length;
+    // With room to spare, a long reply is not copied again for each chunk.
+    if (length === 0) this.room = Buffer.from(chunk);
+    else {
+      if (end > this.room.length) this.room = Buffer.concat([this.received], 2 * end);
+      chunk.copy(this.room, length);
+    }
+    this.received = this.room.subarray(0, end);
     this.deliver();
   }
 
   private deliver(): void {
     let at = 0;
     while (at < this.received.length) {
+      const isLong = at === 0 && this.received.length > 100_000;
+      if (isLong && !isComplete(this.received, this.progress)) break;
       const parsed = parseReply(this.received, at, this.bytesText);
       if (parsed === null) break;
       if (this.received[at] === 0x3e) {
@@ -209,7 +222,10 @@ export class RespClient {
       }
       at = parsed.end;
     }
-    if (at > 0) this.received = this.received.subarray(at);
+    if (at === 0) return;
+    this.received = this.received.subarray(at);
+    this.room = this.room.subarray(at);
+    this.progress = noProgress();
   }
 
   private onClose(): void {
@@ -218,6 +234,21 @@ export class RespClient {
     for (const waiting of this.waiting.splice(0)) waiting.reject(new Error("connection closed"));
     for (const listener of this.closeListeners.splice(0)) listener();
   }
+}
+
+const noProgress = () => ({ at: 0, missing: 1 });
+
+/** Continues to look for the end of the first reply, so that a long one is parsed only once. */
+function isComplete(bytes: Buffer, progress: ReturnType<typeof noProgress>): boolean {
+  for (; progress.missing > 0; progress.missing--) {
+    const lineEnd = bytes.indexOf("\r\n", progress.at);
+    if (lineEnd < 0) return false;
+    const mark = String.fromCharCode(bytes[progress.at]);
+    const count = Number(bytes.toString("latin1", progress.at + 1, lineEnd));
+    progress.at = lineEnd + 2 + ("$=!".includes(mark) && count >= 0 ? count + 2 : 0);
+    if ("*~>%".includes(mark) && count > 0) progress.missing += mark === "%" ? 2 * count : count;
+  }
+  return progress.at <= bytes.length;
 }
 
 /** Parses one complete reply from `at` on. Returns null if more bytes are needed. Throws if the bytes are not RESP. */

@@ -111,6 +111,8 @@ export async function startServer(options: ServerOptions = {}): Promise<TestServ
   const deadline = Date.now() + (options.startTimeoutMs ?? 10_000);
   for (;;) {
     if (server.process.exitCode !== null || server.process.signalCode !== null) {
+      // Its last lines may still be in the pipe, which a child of it may keep open.
+      await Promise.race([server.outputEnded, pace(2000)]);
       const log = server.log;
       await server.stop();
       throw new Error(`the server ended at start (exit ${server.process.exitCode}):\n${log}`);

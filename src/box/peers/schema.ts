@@ -9,9 +9,16 @@ import { SLOT_COUNT } from "../../base/hash-slot.ts";
 import { PORT_MAX } from "../../base/ip.ts";
 import { printableUnicode } from "../../base/printable.ts";
 import { sharedTextBytesMax } from "../../keeper/limits.ts";
-import type { AbsentNode, BoxReport, NodeReport } from "../../keeper/report.ts";
+import type {
+  AbsentNode,
+  BackupReport,
+  BoxReport,
+  DurableReport,
+  NodeReport,
+} from "../../keeper/report.ts";
 import type { SharedReport, SharedText, TextVersion } from "../../keeper/shared-state.ts";
 import type { Member, Seat, Shape, Site } from "../../keeper/site.ts";
+import { durableStates } from "../../resp/durable-info.ts";
 import { healthLevels } from "../../resp/keeper-info.ts";
 import { refusals, type SiteFacts } from "../../resp/site-terms.ts";
 import { boxListLengthMax, boxTextLengthMax } from "./limits.ts";
@@ -64,6 +71,7 @@ export const siteSchema: z.ZodMiniType<Site> = fields<Site>({
   shape,
   databases: z.optional(count),
   isEncrypted: z.optional(flag),
+  isDurable: z.optional(flag),
   sharesUsers: z.optional(flag),
   seats: listOf(fields<Seat>({ name: word, isWitness: flag })),
   members: listOf(member),
@@ -99,6 +107,14 @@ const siteFacts = fields<SiteFacts>({
   refusal: z.catch(z.optional(z.enum(refusals)), undefined),
 });
 
+const durable = fields<DurableReport>({
+  state: z.catch(z.enum(durableStates), "waiting"),
+  memberIds: listOf(word),
+  currentIds: listOf(word),
+  trouble: sentence,
+  waitUs: z.number(),
+});
+
 const node = fields<NodeReport>({
   id: word,
   port,
@@ -120,6 +136,9 @@ const node = fields<NodeReport>({
   warning: z.optional(sentence),
   isBarred: z.optional(flag),
   site: z.optional(siteFacts),
+  durable: z.optional(durable),
+  mayBeDurable: z.optional(flag),
+  lacksLog: z.optional(flag),
   digests: z.optional(z.record(sentence, word)),
 });
 
@@ -128,6 +147,17 @@ const absentNode = fields<AbsentNode>({
   reason: z.catch(z.enum(["starting", "loading", "down"]), "down"),
   problem: z.optional(sentence),
   damage: z.optional(z.object({ reason: sentence, command: sentence })),
+});
+
+const backup = fields<BackupReport>({
+  planId: word,
+  savedMs: z.optional(count),
+  number: z.optional(count),
+  doing: z.optional(sentence),
+  isReading: z.optional(flag),
+  hasUpload: z.optional(flag),
+  failures: count,
+  problem: z.optional(sentence),
 });
 
 export const reportSchema: z.ZodMiniType<BoxReport> = fields<BoxReport>({
@@ -139,6 +169,8 @@ export const reportSchema: z.ZodMiniType<BoxReport> = fields<BoxReport>({
   list: listOf(word),
   shape,
   databases: z.optional(count),
+  wantsDurable: z.optional(flag),
+  lacksLog: z.optional(flag),
   proposal: z.optional(word),
   site: z.optional(siteSchema),
   shared: z.optional(sharedReport),
@@ -158,6 +190,7 @@ export const reportSchema: z.ZodMiniType<BoxReport> = fields<BoxReport>({
   release: z.optional(sentence),
   nodeTimeoutMs: z.optional(count),
   hasOwnPassword: z.optional(flag),
+  backup: z.optional(backup),
   wantsRestart: flag,
   wantsTurn: flag,
   backs: z.optional(word),

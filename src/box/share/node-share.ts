@@ -1,5 +1,7 @@
 /** The part of the site's text that applies to the nodes of this box. */
+
 import { findDirective } from "../../config/directives.ts";
+import { backupSettings } from "../../keeper/backup-plan.ts";
 import { type SharedText, versionName } from "../../keeper/shared-state.ts";
 import type { NodeShare } from "../../resp/site-terms.ts";
 import { parseText } from "./text.ts";
@@ -16,7 +18,9 @@ export function nodeShareOf(
     findDirective(name)?.directive.flags.sensitive !== true;
   return {
     version: versionName(shared.version),
-    settings: Object.fromEntries([...settings].filter(([name]) => own[name] === undefined)),
+    settings: Object.fromEntries(
+      [...settings].filter(([name]) => own[name] === undefined && !backupSettings.has(name)),
+    ),
     fallbacks: Object.fromEntries(
       [...usual, ...Object.entries(own)].filter(([name]) => isPlain(name)),
     ),

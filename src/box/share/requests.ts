@@ -22,8 +22,15 @@ export interface ShareHost {
   edit(change: TextChange): Promise<string | undefined>;
 }
 
-/** Returns the next text, or why there is none. It may change its argument. */
-type Step = (text: SiteText, stored: string) => SiteText | string;
+/** What one kind of request does. */
+interface Edit {
+  /** Returns the next text, or why there is none. It may change `text`, which is a copy of `before`. */
+  next(text: SiteText, before: SiteText, stored: string): SiteText | string;
+  /** Returns the users that the reply treats as absent from the next text. */
+  unlisted?(before: SiteText): readonly string[];
+  readonly warnings?: readonly string[];
+  readonly isTrial?: boolean;
+}
 
 const SHARES_USERS = "cluster-shared-users";
 
@@ -35,34 +42,27 @@ function baseLine(text: string): string {
 }
 
 export async function answerShare(request: ShareRequest, host: ShareHost): Promise<ShareReply> {
-  if (request.kind === "show")
-    return { lines: [baseLine(host.text), ...(host.text.match(/.+/g) ?? [])], warnings: [] };
-  const warnings: string[] = [];
-  const step =
-    request.kind === "apply"
-      ? applying(request.text, warnings)
-      : request.kind === "setUser"
-        ? settingUser(request)
-        : deletingUsers(request, host);
-  if (typeof step === "string") return { refusal: step, lines: [], warnings };
+  switch (request.kind) {
+    case "show":
+      return { lines: [baseLine(host.text), ...(host.text.match(/.+/g) ?? [])], warnings: [] };
+    case "apply":
+      return carryOut(applying(request, host), host);
+    case "setUser":
+      return carryOut(settingUser(request, host), host);
+    case "deleteUsers":
+      return carryOut(deletingUsers(request, host), host);
+  }
+}
+
+async function carryOut(edit: Edit | string, host: ShareHost): Promise<ShareReply> {
+  if (typeof edit === "string") return { refusal: edit, lines: [], warnings: [] };
   let lines: string[] = [];
   const change: TextChange = (stored) => {
-    const [before, after] = [parseText(stored), step(parseText(stored), stored)];
+    const before = parseText(stored);
+    const after = edit.next(parseText(stored), before, stored);
     if (typeof after === "string") return { refusal: after };
-    keepDeleted(before, after, host, request.kind === "apply");
-    // A file that merely lacks this line must not make ACL DELUSER local again.
-    if (before.settings.get(SHARES_USERS) === "yes" && !after.settings.has(SHARES_USERS))
-      after.settings.set(SHARES_USERS, "yes");
     const text = formatText(after);
-    // ACL DELUSER counts the lines, and must not count a user that only a missing box may have.
-    if (request.kind === "deleteUsers") {
-      const known = new Set([
-        ...request.own,
-        ...host.usersOfBoxes().flat(),
-        ...before.users.keys(),
-      ]);
-      for (const name of request.names) if (!known.has(name)) after.users.delete(name);
-    }
+    for (const name of edit.unlisted?.(before) ?? []) after.users.delete(name);
     lines = [...settingChanges(before, after, host), ...userChanges(before, after, host)];
     return text.length <= sharedTextBytesMax
       ? text
@@ -70,14 +70,12 @@ export async function answerShare(request: ShareRequest, host: ShareHost): Promi
           refusal: `the site's users and settings may have at most ${sharedTextBytesMax / 1024} KB, including deleted-user lines`,
         };
   };
-  const tried = request.kind === "apply" && request.isTrial ? change(host.text) : undefined;
-  const refusal =
-    tried === undefined
-      ? await host.edit(change)
-      : typeof tried === "string"
-        ? undefined
-        : tried.refusal;
-  return { refusal, lines: refusal === undefined ? lines : [], warnings };
+  const refusal = edit.isTrial ? refusalOf(change(host.text)) : await host.edit(change);
+  return { refusal, lines: refusal === undefined ? lines : [], warnings: edit.warnings ?? [] };
+}
+
+function refusalOf(result: ReturnType<TextChange>): string | undefined {
+  return typeof result === "string" ? undefined : result.refusal;
 }
 
 /** A deleted user stays in the text for as long as the files of some box may have it. It would return with the next start there. */
@@ -90,52 +88,68 @@ function keepDeleted(before: SiteText, after: SiteText, host: ShareHost, isFile:
   }
 }
 
-function applying(file: string, warnings: string[]): Step | string {
+function applying(
+  { text: file, isTrial }: ShareRequest & { kind: "apply" },
+  host: ShareHost,
+): Edit | string {
   const checked = checkText(file);
   if (typeof checked === "string") return checked;
-  warnings.push(...checked.warnings);
   const base = new RegExp(`${BASE_MARK}[0-9a-f]{12}`).exec(cleanText(file))?.[0];
-  return (_, stored) =>
-    base === undefined || base === baseLine(stored) || formatText(checked) === stored
-      ? { settings: new Map(checked.settings), users: new Map(checked.users) }
-      : `the configuration has changed since atoll config show made this file. Show it again, or remove the line "${base}" to overwrite those changes`;
+  const next: Edit["next"] = (_, before, stored) => {
+    if (base !== undefined && base !== baseLine(stored) && formatText(checked) !== stored)
+      return `the configuration has changed since atoll config show made this file. Show it again, or remove the line "${base}" to overwrite those changes`;
+    const text = { settings: new Map(checked.settings), users: new Map(checked.users) };
+    keepDeleted(before, text, host, true);
+    // A file that merely lacks this line must not make ACL DELUSER local again.
+    if (before.settings.get(SHARES_USERS) === "yes" && !text.settings.has(SHARES_USERS))
+      text.settings.set(SHARES_USERS, "yes");
+    return text;
+  };
+  return { next, warnings: checked.warnings, isTrial };
 }
 
-function settingUser({
-  name,
-  rules,
-  base,
-  channelDefault,
-}: ShareRequest & { kind: "setUser" }): Step {
-  return (text) => {
+function settingUser(
+  { name, rules, base, channelDefault }: ShareRequest & { kind: "setUser" },
+  host: ShareHost,
+): Edit {
+  const next: Edit["next"] = (text, before) => {
     const known = text.users.get(name);
-    const before =
+    const user =
       known === null
         ? ({ ok: true, value: newUser(channelDefault) } as const)
         : parseUserLine([name, ...(known ?? base)], "resetchannels");
-    const after = before.ok ? withRules(before.value, rules, channelDefault) : before;
+    const after = user.ok ? withRules(user.value, rules, channelDefault) : user;
     if (!after.ok) return ruleFaultText(after.error);
     const words = rulesOf(name, after.value);
     // A node could not start with it.
     if (!parseUserLine([name, ...words], "resetchannels").ok)
       return "these rules cannot be written as a line of redis.conf";
     text.users.set(name, words);
+    keepDeleted(before, text, host, false);
     return text;
   };
+  return { next };
 }
 
 function deletingUsers(
   { names, own }: ShareRequest & { kind: "deleteUsers" },
   host: ShareHost,
-): Step {
-  return (text) => {
+): Edit {
+  const next: Edit["next"] = (text, before) => {
     for (const name of names) {
       if ([own, ...host.usersOfBoxes()].some((list) => list?.includes(name) ?? true))
         text.users.set(name, null);
       else if (text.users.get(name)) text.users.delete(name);
     }
+    keepDeleted(before, text, host, false);
     return text;
   };
+  // ACL DELUSER counts the lines, and must not count a user that only a missing box may have.
+  const unlisted = (before: SiteText): string[] => {
+    const known = new Set([...own, ...host.usersOfBoxes().flat(), ...before.users.keys()]);
+    return names.filter((name) => !known.has(name));
+  };
+  return { next, unlisted };
 }
 
 function settingChanges(before: SiteText, after: SiteText, { ownDirectives }: ShareHost): string[] {

@@ -2,6 +2,7 @@
  * `atoll check-aof`, also called through a link named `redis-check-aof`: checks append-only files, and cuts off an
  * incomplete end or everything after a moment. Texts and exit codes are those of redis-check-aof.
  */
+
 import { readSync, utimesSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { latin1Text, toByteText } from "../../base/bytes.ts";
@@ -9,7 +10,9 @@ import { failureOf, readText } from "../../io/files/disk.ts";
 import { pathBytes } from "../../io/files/path.ts";
 import { compileHostCode } from "../../io/process/compiler-policy.ts";
 import { AofScanner, beginsWithRdb } from "../../persistence/aof-scan.ts";
+import { isTorn } from "../../persistence/aof-tail.ts";
 import { type AofManifest, beginsAsManifest, parseManifest } from "../../persistence/manifest.ts";
+import { lastPosition, positionLine, voidMark } from "../../persistence/position-marks.ts";
 import { answerOptions, CheckedFile, printLine } from "./checked-file.ts";
 import { checkRdbFile } from "./rdb.ts";
 
@@ -29,6 +32,8 @@ interface AofPart {
   readonly title: string;
   /** Only the last file may be cut. */
   readonly isLast: boolean;
+  /** The paths of the incremental files of its manifest. */
+  readonly siblings: readonly string[];
 }
 
 /** The result for one file. After a failure, no other file is checked. */
@@ -88,7 +93,7 @@ async function checkPath(request: Request): Promise<Verdict> {
   file.close();
   if (isManifest) return checkManifest(request);
   printLine("Start checking Old-Style AOF");
-  return checkPart({ name: path, path, title: "AOF", isLast: true }, request);
+  return checkPart({ name: path, path, title: "AOF", isLast: true, siblings: [] }, request);
 }
 
 async function checkManifest(request: Request): Promise<Verdict> {
@@ -105,6 +110,7 @@ async function checkManifest(request: Request): Promise<Verdict> {
         path: join(dirname(request.path), file.name),
         title: file === base ? "BASE AOF" : "INCR AOF",
         isLast: index === files.length - 1,
+        siblings: increments.map(({ name }) => join(dirname(request.path), name)),
       },
       request,
     );
@@ -149,7 +155,7 @@ async function checkPart(part: AofPart, request: Request): Promise<Verdict> {
 function cutAtTimestamp(
   file: CheckedFile,
   { validEnd }: AofScanner,
-  { name, path, isLast }: AofPart,
+  { name, path, isLast, siblings }: AofPart,
   { secondsMax }: Request,
 ): Verdict {
   if (validEnd === 0) {
@@ -161,7 +167,7 @@ function cutAtTimestamp(
 If you insist, please delete all files after this file according to the manifest file and delete the corresponding records in manifest file manually. Then re-run redis-check-aof.`,
     );
   }
-  const failure = file.truncate(validEnd);
+  const failure = cut(file, validEnd, siblings);
   if (failure !== undefined) {
     return failed(`Failed to truncate AOF ${name} to timestamp ${secondsMax}: ${failure}`);
   }
@@ -175,7 +181,7 @@ If you insist, please delete all files after this file according to the manifest
 function judge(
   file: CheckedFile,
   scanner: AofScanner,
-  { name, title, isLast }: AofPart,
+  { name, title, isLast, siblings }: AofPart,
   { fix, secondsMax }: Request,
 ): Verdict {
   const { length } = file;
@@ -200,9 +206,28 @@ function judge(
     `This will shrink the AOF ${name} from ${length} bytes, with ${excess} bytes, to ${validEnd} bytes`,
   );
   if (!confirm()) return failed("Aborting...");
-  const failure = file.truncate(validEnd);
+  const failure = cut(file, validEnd, siblings);
   if (failure !== undefined) return failed(`Failed to truncate AOF ${name}: ${failure}`);
   return passed(`Successfully truncated AOF ${name}`);
+}
+
+/** Returns the reason if that fails. */
+function cut(file: CheckedFile, length: number, siblings: readonly string[]): string | undefined {
+  // The damage may have destroyed this file's marks. The node would then trust the last one of an earlier file.
+  const isCopy = [file.path, ...siblings].some(hasPosition);
+  if (!isCopy || isTorn(file, length)) return file.truncate(length);
+  printLine(
+    "This is a durable copy. It counts again when its node has copied the data from another.",
+  );
+  return file.truncate(length, positionLine(voidMark, length));
+}
+
+function hasPosition(path: string): boolean {
+  const file = CheckedFile.open(path);
+  if (typeof file === "string") return false;
+  const position = lastPosition(file);
+  file.close();
+  return position !== undefined;
 }
 
 /** Waits for an answer on standard input. */

@@ -8,6 +8,7 @@ import {
   ftruncateSync,
   openSync,
   readSync,
+  writeSync,
 } from "node:fs";
 import { didYouMean } from "../../base/spelling.ts";
 import { redisVersion } from "../../base/version.ts";
@@ -23,7 +24,7 @@ export class CheckedFile {
   private constructor(
     /** The name for messages. */
     readonly name: string,
-    private readonly path: string,
+    readonly path: string,
     private readonly descriptor: number,
     readonly length: number,
   ) {}
@@ -52,17 +53,29 @@ export class CheckedFile {
     }
   }
 
+  read(position: number, max: number): Uint8Array {
+    const bytes = new Uint8Array(max);
+    return bytes.subarray(0, readSync(this.descriptor, bytes, 0, max, position));
+  }
+
   /** Returns at most one chunk from the beginning. */
   head(): Uint8Array {
     return this.chunks().next().value ?? new Uint8Array();
   }
 
-  /** Cuts the file off and waits until that is on disk. Returns the reason if that fails. */
-  truncate(length: number): string | undefined {
+  /** Cuts the file off and waits until that is on disk. `end` follows the rest, and is there first. Returns the reason if that fails. */
+  truncate(length: number, end: Uint8Array = new Uint8Array()): string | undefined {
     try {
       const descriptor = openSync(pathBytes(this.path), "r+");
       try {
-        ftruncateSync(descriptor, length);
+        if (end.length > 0) {
+          // After an interruption, the invalid byte keeps the old end from looking whole.
+          const bytes = Uint8Array.of(...end, 0x21);
+          if (writeSync(descriptor, bytes, 0, bytes.length, length) < bytes.length)
+            return "the disk took only a part of a write";
+          fsyncSync(descriptor);
+        }
+        ftruncateSync(descriptor, length + end.length);
         fsyncSync(descriptor);
       } finally {
         closeSync(descriptor);

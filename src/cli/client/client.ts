@@ -20,15 +20,7 @@ export async function cli(words: readonly string[], program = "redis-cli"): Prom
   try {
     const texts = { help: usage(program), version: `redis-cli ${redisVersion}\n` };
     const options = parseOptions(byteArguments(words), output, texts, program === "atoll cluster");
-    if (!options.askPassword)
-      Object.assign(options, options.tls.loginInsteadOf(options.user, options.password));
-    const password = clientVariable("AUTH");
-    if (password !== undefined) options.password ??= toByteText(password);
-    if (options.askPassword) {
-      const line = await readPassword("Please input password: ", output);
-      options.password =
-        options.askPassword === "hex" ? Buffer.from(line, "hex").toString("latin1") : line;
-    }
+    await completeLogin(options, output);
     const code = await run(options, output);
     output.flush();
     return code;
@@ -36,6 +28,19 @@ export async function cli(words: readonly string[], program = "redis-cli"): Prom
     if (!(error instanceof Exit)) throw error;
     output.flush();
     return error.code;
+  }
+}
+
+/** Takes the password from the secret, the environment or the terminal. */
+export async function completeLogin(options: Options, output: Output): Promise<void> {
+  if (!options.askPassword)
+    Object.assign(options, options.tls.loginInsteadOf(options.user, options.password));
+  const password = clientVariable("AUTH");
+  if (password !== undefined) options.password ??= toByteText(password);
+  if (options.askPassword) {
+    const line = await readPassword("Please input password: ", output);
+    options.password =
+      options.askPassword === "hex" ? Buffer.from(line, "hex").toString("latin1") : line;
   }
 }
 

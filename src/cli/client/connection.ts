@@ -10,6 +10,8 @@ export interface Target extends LinkTarget {
   readonly family?: 4 | 6 | undefined;
   /** For connecting. 0: no limit. */
   readonly timeoutMs?: number;
+  /** After so long without an event, a wait ends the connection. */
+  readonly silenceMsMax?: number | undefined;
   /** As in `LinkOptions`. */
   readonly keepsEcho?: boolean;
 }
@@ -23,6 +25,7 @@ export class ServerConnection {
     private readonly replies: Reply[],
     /** Called at the next event of the link. */
     private readonly waiting: (() => void)[],
+    private readonly silenceMsMax: number | undefined,
   ) {}
 
   /** Rejects with an error whose message is the system's reason. */
@@ -42,7 +45,7 @@ export class ServerConnection {
         onLoss: () => wake(waiting),
       },
     );
-    if (link.hasOpened) return new ServerConnection(link, replies, waiting);
+    if (link.hasOpened) return new ServerConnection(link, replies, waiting, target.silenceMsMax);
     throw new Error(link.loss?.code === "timeout" ? "Connection timed out" : link.loss?.text);
   }
 
@@ -51,8 +54,8 @@ export class ServerConnection {
     return this.link.loss?.text;
   }
 
-  close(): void {
-    this.link.close("the connection is closed");
+  close(reason = "the connection is closed"): void {
+    this.link.close(reason);
     wake(this.waiting);
   }
 
@@ -100,7 +103,11 @@ export class ServerConnection {
   }
 
   private nextEvent(): Promise<void> {
-    return new Promise((resolve) => this.waiting.push(resolve));
+    const { silenceMsMax: ms } = this;
+    const event = new Promise<void>((resolve) => this.waiting.push(resolve));
+    if (ms === undefined) return event;
+    const timer = setTimeout(() => this.close(`it gave no answer in ${ms / 1000} s`), ms);
+    return event.finally(() => clearTimeout(timer));
   }
 }
 

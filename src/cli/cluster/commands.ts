@@ -105,6 +105,7 @@ export const commands: Readonly<Record<string, ClusterCommand>> = {
     arity: 2,
     args: "host:port node_id",
     options: [],
+    moreOptions: ["yes"],
     about: "Remove a node that has no slots.",
   },
   failover: {
@@ -157,7 +158,7 @@ export const commands: Readonly<Record<string, ClusterCommand>> = {
     arity: 2,
     args: "host:port backup_directory",
     options: [],
-    moreOptions: ["yes"],
+    moreOptions: ["yes", "force"],
     about: "Replace the keys and functions of the cluster by those of a backup.",
   },
   help: {

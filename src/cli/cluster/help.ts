@@ -38,6 +38,7 @@ const optionTexts: Readonly<Record<string, readonly [value: string, meaning: str
   slave: ["", "add the node as a replica"],
   "master-id": ["<id>", "its primary (default: one with the fewest replicas)"],
   force: ["", "without the primary; writes that the replica lacks are lost"],
+  "restore force": ["", "also if the data seems not to fit"],
   takeover: ["", "also without the votes of other nodes, if most are lost for good"],
   "only-masters": ["", "only to primaries"],
   "only-replicas": ["", "only to replicas"],

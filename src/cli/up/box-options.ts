@@ -7,6 +7,7 @@ import type { BoxOptions } from "../../box/options.ts";
 import { busPortIncrement } from "../../cluster/limits.ts";
 import {
   BadArgument,
+  checkDurable,
   type OptionValues,
   parseAddress,
   parseCount,
@@ -28,6 +29,7 @@ export function boxOptionsOf(values: OptionValues, serverArguments: readonly str
     if (name in values) throw new BadArgument(`--${name} does not go with --join: ${reason}`);
   }
   const { shards, replicas, plainPort, ...shared } = parseShared(values);
+  checkDurable(values, { shards, replicas });
   const port = parseCount("--port", values.port, 1, FIRST_PORT_MAX) ?? 7000;
   const list = parseList(values.join ?? [], port);
   const secretFile = values["secret-file"];
@@ -44,6 +46,7 @@ export function boxOptionsOf(values: OptionValues, serverArguments: readonly str
     isWitness: values.witness ?? false,
     shape: { shards, replicas },
     secretFile,
+    wantsDurable: values.durable,
     requiresTls: values["require-tls"],
     bind: bind && (normalIp(bind) ?? bind),
     plainPort: plainPort || undefined,

@@ -15,6 +15,7 @@ import { rangesText } from "../../resp/node-lines.ts";
 import { NodeProcess } from "../../supervisor/node.ts";
 import { writeText } from "../../terminal/visible.ts";
 import { reportError } from "../shared/own-options.ts";
+import { durableText } from "./durable-status.ts";
 
 /** More ranges than this are only counted. */
 const RANGES_SHOWN_MAX = 4;
@@ -47,7 +48,9 @@ export async function boxStatus(directory: string, isStrict: boolean): Promise<n
   // The command that ends an outage may need it.
   const password = health?.level === "down" && verdict.length > 0 ? advice.slice(0, 1) : [];
   const lines = boxLines(boxes, `process ${pid}, Atoll ${release}`);
-  print([...lines, ...dashboard, ...protection, ...password, ...verdict, last]);
+  const durable = durableText(boxes.flatMap(({ nodes }) => nodes.map((node) => node.durable)));
+  const mode = durable === undefined ? [] : [`Durable writes   ${durable}`];
+  print([...lines, ...dashboard, ...protection, ...mode, ...password, ...verdict, last]);
   // A box of release 0.1.0 gives no verdict.
   const isGood = isStrict ? health?.level === "healthy" : health?.level !== "down";
   return isRunning && outlook.state !== "forming" && isWell(boxes) && isGood ? 0 : 1;

@@ -155,6 +155,8 @@ export class ClusterTopology implements Topology {
       const isRunning = (port: number): boolean => port !== place.port && this.isRunning(port);
       const succession = view && takeoverOf(view.nodes, place.port, isRunning, view.doReplicasVote);
       if (view === undefined || succession === undefined) return;
+      // No durable node serves without the majority, which needs this one back.
+      if (!succession.canElect && this.context.layout.durable) return;
       if (!succession.canElect) await this.forceFailover(succession.replicas);
       deadline ??= Date.now() + view.nodeTimeoutMs * TAKEOVER_TIMEOUTS_MAX;
       if (Date.now() > deadline) return;

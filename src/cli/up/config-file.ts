@@ -55,12 +55,13 @@ export function writePlainPort(place: NodePlace): void {
   writeConfig(place, [...others, ...plainPortLines(place)]);
 }
 
-function clusterLines({ shards }: Shape, nodeTimeoutMs: number): string[] {
+function clusterLines({ shards, durable }: Shape, nodeTimeoutMs: number): string[] {
   return [
     "cluster-enabled yes",
     "cluster-config-file nodes.conf",
     `cluster-node-timeout ${nodeTimeoutMs}`,
     ...(shards === 1 ? ["cluster-replicas-vote yes"] : []),
+    ...(durable ? ["cluster-durable yes", "appendonly yes"] : []),
   ];
 }
 

@@ -15,6 +15,7 @@ import { writeText } from "../../terminal/visible.ts";
 import { judgeFailover } from "../cluster/manager/single-shard.ts";
 import { reportError } from "../shared/own-options.ts";
 import { readCommand } from "./command.ts";
+import { durableText } from "./durable-status.ts";
 import { findLayout, type Layout, placesOf } from "./layout.ts";
 import { storedPassword } from "./sentinel/files.ts";
 import { describeNode, passwordProblem, StatusProbe } from "./status.ts";
@@ -76,6 +77,8 @@ export async function status(argv: readonly string[]): Promise<number> {
   }
   const failover = judgeFailover(nodes.map(({ clusterInfo }) => clusterInfo));
   if (failover?.isOff === false) print(`${failover.text}\n`);
+  const durable = durableText(nodes.map(({ reading }) => reading?.durable));
+  if (durable !== undefined) print(`Durable writes: ${durable}.\n`);
   const answering = nodes.flatMap(({ reading, running }) => (reading && running) ?? []);
   for (const line of addressLines(servedPorts(answering), 0)) print(`${line}\n`);
   const { health, load, isOk } = summarize(

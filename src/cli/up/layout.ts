@@ -82,6 +82,7 @@ function matchDirectory(options: UpOptions): LayoutResult {
     host,
     formed: false,
     ...(options.tls && { tls: true }),
+    ...(options.durable && { durable: true }),
     ...(options.sentinel && { sentinel: true }),
   };
   const path = join(directory, RECORD);
@@ -106,10 +107,11 @@ function matchDirectory(options: UpOptions): LayoutResult {
       reason: `${contains}, not a ${nounOf(asked)}; ${remedy} or choose another --dir`,
     };
   }
-  if (options.tls && !found.tls) {
+  const added = (["tls", "durable"] as const).find((name) => options[name] && !found[name]);
+  if (added !== undefined) {
     return {
       ok: false,
-      reason: `${contains} that was created without --tls; choose another --dir`,
+      reason: `${contains} that was created without --${added}; choose another --dir`,
     };
   }
   const created = { ...found, shards: primariesOf(found) };
@@ -242,6 +244,7 @@ function parseRecord(text: string): Layout | undefined {
     home: typeof home === "string" ? home : undefined,
     ...(typeof realHome === "string" && { realHome }),
     ...(tls === true && { tls }),
+    ...(record["durable"] === true && { durable: true }),
   };
 }
 

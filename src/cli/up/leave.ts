@@ -19,7 +19,8 @@ returns when the box has left and stopped. After Ctrl-C the box continues to lea
   --cancel      the box stays after all
   --box NAME    instead give up another box, which is silent and will not return; atoll status
                 shows the names
-  --lose-data   with --box: also if no other box has a copy of its slots, which then start empty
+  --lose-data   with --box: also if no other box has a copy of its slots, which then start empty,
+                or if a durable site confirms no writes without it
   --dir PATH    the directory of this box (default ./${DIRECTORY}, or else ${SERVICE_DIRECTORY})
 `;
 
@@ -59,6 +60,10 @@ async function dismiss(directory: string, name: string, losesData: boolean): Pro
   newProgress().print(
     `${name} is given up. The other boxes replace its nodes; ${suggest("status", directory)} shows how far they are.`,
   );
+  if (losesData && state.isDurable)
+    newProgress().print(
+      "If too few copies are left, it names the node that needs CLUSTER FAILOVER LOSE-DATA.",
+    );
   return 0;
 }
 

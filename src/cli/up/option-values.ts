@@ -3,6 +3,8 @@
 import { isIP } from "node:net";
 import type { parseArgs } from "node:util";
 import { PORT_MAX } from "../../base/ip.ts";
+import { durableShapeProblem } from "../../keeper/durable.ts";
+import type { Shape } from "../../keeper/site.ts";
 import { DIRECTORY, NODES_MAX } from "../../supervisor/directory.ts";
 
 const REPLICAS_MAX = 10;
@@ -27,6 +29,7 @@ export const OPTIONS = {
   "secret-file": { type: "string" },
   bind: { type: "string" },
   "require-tls": { type: "boolean" },
+  durable: { type: "boolean" },
   witness: { type: "boolean" },
 } as const;
 
@@ -37,7 +40,7 @@ export class BadArgument extends Error {}
 
 export function parseShared(values: OptionValues) {
   return {
-    shards: parseCount("--shards", values.shards, 1, NODES_MAX),
+    shards: parseCount("--shards", values.shards, 1, NODES_MAX) ?? (values.durable ? 1 : undefined),
     replicas: parseCount("--replicas", values.replicas, 0, REPLICAS_MAX),
     plainPort: parseCount("--plain-port", values["plain-port"], 0, PORT_MAX),
     dashboardPort: parseCount("--dashboard-port", values["dashboard-port"], 0, PORT_MAX),
@@ -46,6 +49,11 @@ export function parseShared(values: OptionValues) {
       parseCount("--node-timeout", values["node-timeout"], 1, NODE_TIMEOUT_MS_MAX) ?? 5000,
     detach: values.detach ?? false,
   };
+}
+
+export function checkDurable({ durable, witness = false }: OptionValues, shape: Shape): void {
+  const problem = durable ? durableShapeProblem(shape, witness) : undefined;
+  if (problem !== undefined) throw new BadArgument(problem);
 }
 
 export function parseCount(

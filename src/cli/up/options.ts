@@ -8,6 +8,7 @@ import { type BadArguments, isBad, readOptions } from "../shared/own-options.ts"
 import { boxOptionsOf } from "./box-options.ts";
 import {
   BadArgument,
+  checkDurable,
   OPTIONS,
   type OptionValues,
   parseAddress,
@@ -62,6 +63,7 @@ Nodes that are still running are kept.
 
   --sentinel           instead of a cluster: a primary and two replicas on the ports 7050 to 7052,
                        and three sentinels on 7053 to 7055, which call the primary "mymaster"
+  --durable            one shard of three nodes, which confirms a write when two have it on disk
   --shards N           number of primaries, which share the slots (default 3)
   --replicas N         replicas of each primary (default 1; with --shards 1 it is 2)
   --nodes N            number of nodes (default 6, or what --shards needs)
@@ -96,6 +98,7 @@ box that comes later.
   --secret-file FILE   the same file on each box; atoll secret > FILE creates one
   --bind ADDRESS       use only this address of the machine (default: all)
   --require-tls        refuse clients of other machines that connect without TLS
+  --durable            found a site of one shard that loses no confirmed write with any one box
   --witness            this box holds no data and only votes, as the third beside two others
   --shards N           number of primaries (default: one for each box)
   --replicas N         replicas of each primary, each on another box (default as above)
@@ -105,6 +108,7 @@ box that comes later.
 each other on --port + ${BOX_PORT_DISTANCE}. Permanent settings of a box's nodes belong in <dir>/site.conf.
 
 atoll restart          restarts this box when that is safe, with the executable that is there now
+atoll durable          switches a running site of one shard to durable writes
 atoll leave            moves this box's data to the others, and takes the box out of the cluster
 `;
 
@@ -161,15 +165,20 @@ function localOptionsOf(values: OptionValues, serverArguments: readonly string[]
   if (sentinel && (values.shards ?? values["plain-port"]) !== undefined) {
     return failure("--shards and --plain-port are for a cluster, not for --sentinel");
   }
+  if (sentinel && values.durable) return failure("--durable is for a cluster, not for --sentinel");
   const preset = sentinel ? SENTINEL_SETUP : { nodes: 6, replicas: 1, port: 7000 };
   const portMax = sentinel ? PORT_MAX - preset.nodes + 1 : PORT_MAX - busPortIncrement;
   const { shards, replicas, ...shared } = parseShared(values);
   const nodes = parseCount("--nodes", values.nodes, 1, NODES_MAX);
+  const size =
+    shards === undefined
+      ? { nodes: nodes ?? preset.nodes, replicas: replicas ?? preset.replicas }
+      : { shards, ...sizeForShards(shards, nodes, replicas) };
+  checkDurable(values, size);
   return check({
     ...shared,
-    ...(shards === undefined
-      ? { nodes: nodes ?? preset.nodes, replicas: replicas ?? preset.replicas }
-      : { shards, ...sizeForShards(shards, nodes, replicas) }),
+    ...size,
+    ...(values.durable && { durable: true }),
     port: parseCount("--port", values.port, 1, portMax) ?? preset.port,
     host: parseAddress("--host", values.host ?? "127.0.0.1"),
     tls: values.tls ?? false,

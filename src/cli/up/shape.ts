@@ -4,6 +4,7 @@ import { countPrimaries, PRIMARIES_MIN, replicasOfShard } from "../cluster/membe
 
 export interface Shape extends PortRanges {
   readonly replicas: number;
+  readonly durable?: true;
   /** The number of primaries, if --shards has set it. */
   readonly shards?: number | undefined;
 }

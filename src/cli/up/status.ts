@@ -3,6 +3,7 @@
 import { megabytes } from "../../base/megabytes.ts";
 import { CallFailure, type Refusal } from "../../remote/call-failure.ts";
 import { RespClient } from "../../remote/resp-client.ts";
+import { type DurableFacts, readDurableFacts } from "../../resp/durable-info.ts";
 import { infoKeyCount, infoNumber, infoParts, infoText } from "../../resp/info-fields.ts";
 import type { NodePlace } from "../../supervisor/node.ts";
 import { suspension } from "../../supervisor/processes.ts";
@@ -20,6 +21,7 @@ export interface Watch {
 export interface NodeStatus {
   readonly role: "primary" | "replica" | "sentinel";
   readonly watch?: Watch;
+  readonly durable?: DurableFacts | undefined;
   /** For a replica: the link to its primary is up. Always true for a primary. */
   readonly isLinked: boolean;
   readonly clusterState: string;
@@ -61,6 +63,7 @@ export function readNodeStatus(info: string, clusterInfo: string): NodeStatus {
   return {
     role: isSentinel ? "sentinel" : isReplica ? "replica" : "primary",
     ...(watch && { watch }),
+    durable: readDurableFacts(info),
     isLinked: !isReplica || infoText(info, "master_link_status") === "up",
     clusterState: infoText(clusterInfo, "cluster_state") ?? "unknown",
     slotsOk: infoNumber(clusterInfo, "cluster_slots_ok") ?? 0,

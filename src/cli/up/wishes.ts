@@ -1,4 +1,4 @@
-/** What `atoll leave` and `atoll restart` share: they hand a wish to the box, and follow it until it is fulfilled. */
+/** What `atoll leave`, `restart` and `durable` share: they hand a wish to the box, and follow it until it is fulfilled. */
 
 import {
   askBox,

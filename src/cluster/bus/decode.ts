@@ -11,10 +11,12 @@ import { isAddressText, isAnnouncedName } from "../../base/address.ts";
 import { unreachable } from "../../base/assert.ts";
 import { latin1Part, untilZero } from "../../base/bytes.ts";
 import { isNodeId } from "../../base/identifiers.ts";
+import { parseStanding } from "../durable/standing.ts";
 import {
   EXTENSION_ALIGNMENT,
   EXTENSION_FORGOTTEN,
   EXTENSION_HEADER_BYTES,
+  EXTENSION_STANDING,
   EXTENSION_VOTERS,
   Extension,
   extensionPort,
@@ -184,6 +186,24 @@ function readStance({ bytes }: Reader): Pick<MessageHeader, "stance"> {
   return bits === StanceBits.agrees ? { stance: "agrees" } : {};
 }
 
+function readOwnExtension(
+  extensions: PingExtensions,
+  type: number,
+  payload: Uint8Array,
+): string | undefined {
+  const text = untilZero(latin1Part(payload, 0, payload.length));
+  if (type === EXTENSION_VOTERS) {
+    const voters = parseVoterList(text);
+    if (voters === undefined) return "a malformed list of voters";
+    extensions.voters = voters;
+  } else {
+    const standing = parseStanding(text);
+    if (standing === undefined) return "a malformed standing";
+    extensions.standing = standing;
+  }
+  return undefined;
+}
+
 /** Parses the extensions from `start` to the end of the message. Returns undefined when they do not fill it exactly. */
 function readExtensions(wire: Reader, start: number): PingExtensions | undefined {
   const extensions: PingExtensions = {};
@@ -222,10 +242,9 @@ function readExtensions(wire: Reader, start: number): PingExtensions | undefined
       const start = at + EXTENSION_HEADER_BYTES;
       const nodeId = wire.nodeId(start, Forgotten.nodeId);
       forgotten.push({ nodeId, seconds: wire.uint64(start, Forgotten.seconds) });
-    } else if (type === EXTENSION_VOTERS) {
-      const voters = parseVoterList(untilZero(latin1Part(payload, 0, payload.length)));
-      if (voters === undefined) return wire.refuse("a malformed list of voters");
-      extensions.voters = voters;
+    } else if (type === EXTENSION_VOTERS || type === EXTENSION_STANDING) {
+      const fault = readOwnExtension(extensions, type, payload);
+      if (fault !== undefined) return wire.refuse(fault);
     } else {
       unknown.push({ type, payload });
     }

@@ -3,7 +3,9 @@
  * convert them to bytes and back. The numbers are those of Redis's `cluster.h`. The names are Atoll's own: primary and
  * replica where the protocol says master and slave.
  */
+
 import { SLOT_COUNT } from "../../base/hash-slot.ts";
+import type { Standing } from "../durable/standing.ts";
 import type { VoterList } from "./voter-list.ts";
 
 /** Size of a slot bitmap: slot `s` is bit `s & 7` of byte `s >> 3`. */
@@ -113,6 +115,8 @@ export interface PingExtensions {
   forgotten?: readonly { readonly nodeId: string; readonly seconds: number }[];
   /** Atoll's own, and only for nodes that have a stance: the last list that the sender has saved. */
   voters?: VoterList;
+  /** Atoll's own, in each ping of a node in the durable mode. */
+  standing?: Standing;
   /** Extensions of later versions. They are sent last. */
   unknown?: readonly UnknownExtension[];
 }

@@ -107,11 +107,14 @@ export function flushSlots(context: ClusterContext, dbEmpty: boolean): AdminRepl
   return okReply;
 }
 
+export const hasOneShard = "With 'cluster-durable yes' all slots stay in one shard";
+
 type SetSlot = Extract<AdminCommand, { kind: "setSlot" }>;
 
 export function setSlot(context: ClusterContext, command: SetSlot): AdminReply {
   const { state, myself } = context;
   if (myself.isReplica) return refuse("Please use SETSLOT only with masters.");
+  if (state.durable !== null && command.action.length > 1) return refuse(hasOneShard);
   if (context.options.isWitness && command.action[1] !== undefined) {
     if (command.action[0]?.toLowerCase() === "importing" || command.action[1] === myself.id) {
       return witnessHasNoSlots;

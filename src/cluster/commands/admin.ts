@@ -4,12 +4,20 @@ import { unreachable } from "../../base/assert.ts";
 import { parseInteger } from "../../base/integer.ts";
 import { NodeFlag } from "../bus/message.ts";
 import { type ClusterContext, noElection } from "../context.ts";
+import { electingCore } from "../durable/candidates.ts";
+import { newLedger } from "../durable/standing.ts";
+import { Durable } from "../durable/state.ts";
 import type { AdminReply, RequestId } from "../effects.ts";
 import type { AdminCommand } from "../events.ts";
 import { replacePrimary } from "../failover/election.ts";
 import { dropList } from "../failover/listing.ts";
 import { resetManualFailover } from "../failover/manual-failover.ts";
-import { blacklistMs, busPortIncrement, manualFailoverTimeoutMs } from "../limits.ts";
+import {
+  blacklistMs,
+  busPortIncrement,
+  durableLeaveMs,
+  manualFailoverTimeoutMs,
+} from "../limits.ts";
 import { broadcastPong } from "../membership/gossip.ts";
 import { startHandshake } from "../membership/handshake.ts";
 import { deleteNode, forgetNode } from "../membership/members.ts";
@@ -20,6 +28,7 @@ import {
   changeSlots,
   dropSlots,
   flushSlots,
+  hasOneShard,
   okReply,
   refuse,
   setSlot,
@@ -35,6 +44,8 @@ export function onAdmin(
 }
 
 function run(context: ClusterContext, command: AdminCommand): AdminReply {
+  const dropsSlots = ["delSlots", "delSlotsRange", "flushSlots"].includes(command.kind);
+  if (dropsSlots && electingCore(context.state) !== null) return refuse(hasOneShard);
   switch (command.kind) {
     case "meet":
       return meet(context, command);
@@ -46,6 +57,8 @@ function run(context: ClusterContext, command: AdminCommand): AdminReply {
       return replicateNoOne(context);
     case "failover":
       return failover(context, command.mode);
+    case "acceptLoss":
+      return acceptLoss(context);
     case "reset":
       return reset(context, command.hard, command.dbEmpty);
     case "addSlots":
@@ -128,6 +141,14 @@ function replicateNode(context: ClusterContext, nodeId: string, dbEmpty: boolean
 /** CLUSTER REPLICATE NO ONE of Valkey 9.0: a replica becomes an empty primary, in a shard of its own. */
 function replicateNoOne(context: ClusterContext): AdminReply {
   if (context.myself.isPrimary) return okReply;
+  const { durable } = context.state;
+  if (durable?.core.ids.includes(context.myself.id)) {
+    durable.leavesUntilMs = context.nowMs + durableLeaveMs;
+    const text =
+      "TRYAGAIN This replica has a durable copy. It can leave when three other nodes have one";
+    return { kind: "error", text };
+  }
+  durable?.core.onEmptied();
   context.log("notice", "Leaving the shard to become an empty primary (user request).");
   leaveShard(context);
   resetManualFailover(context);
@@ -153,6 +174,7 @@ function failover(context: ClusterContext, mode: "normal" | "force" | "takeover"
   if (mode === "normal" && (primary.isFailed || primary.link === null)) {
     return refuse("Master is down or failed, please use CLUSTER FAILOVER FORCE");
   }
+  if (context.state.durable?.core.needsReload) return refuse(reloadText);
   // FORCE and TAKEOVER are the decision of an operator who has no better copy.
   const { shortfall } = context.facts;
   if (mode === "normal" && shortfall !== undefined) {
@@ -180,6 +202,25 @@ function failover(context: ClusterContext, mode: "normal" | "force" | "takeover"
   return okReply;
 }
 
+const reloadText = "This node has its data only in its files. Stop and start it first";
+
+/** The only way to a leader that may lack confirmed writes. */
+function acceptLoss(context: ClusterContext): AdminReply {
+  const { state, myself } = context;
+  const { durable } = state;
+  if (!durable?.core.ids.length) return refuse("LOSE-DATA is for a shard with durable writes");
+  if ((myself.primary ?? myself).slotCount === 0) return refuse("This node belongs to no shard");
+  if (durable.core.hasWholeMajority)
+    return refuse("The majority of the copies answers with its data, so none need be lost");
+  if (durable.core.needsReload) return refuse(reloadText);
+  context.log(
+    "warning",
+    "Going on with this node's data, which may lack confirmed writes (user request).",
+  );
+  durable.core.acceptsLoss = true;
+  return myself.isPrimary ? okReply : failover(context, "takeover");
+}
+
 function reset(context: ClusterContext, hard: boolean, dbEmpty: boolean): AdminReply {
   const { state, myself } = context;
   if (myself.isPrimary && !dbEmpty) {
@@ -194,7 +235,8 @@ function reset(context: ClusterContext, hard: boolean, dbEmpty: boolean): AdminR
     state.unassignAll(node);
     if (node !== myself) deleteNode(context, node);
   }
-  if (hard) {
+  // In the durable mode, a node that forgets its promises must be another one.
+  if (hard || state.durable !== null) {
     state.currentEpoch = 0;
     myself.configEpoch = 0;
     state.lastVoteEpoch = 0;
@@ -202,6 +244,11 @@ function reset(context: ClusterContext, hard: boolean, dbEmpty: boolean): AdminR
     context.log("warning", "configEpoch set to 0 via CLUSTER RESET HARD");
     state.rename(myself, context.makeNodeId());
     context.log("warning", `Node hard reset, now I'm ${myself.id}`);
+  }
+  if (state.durable !== null) {
+    state.durable = new Durable(myself.id, newLedger);
+    state.durable.core.onEmptied();
+    context.addLocalEffect({ kind: "durableChanged" });
   }
   context.due.save = true;
   context.due.updateHealth = true;

@@ -9,6 +9,7 @@ import {
   NodeFlag,
 } from "../bus/message.ts";
 import type { ClusterContext } from "../context.ts";
+import { troubleOf } from "../durable/trouble.ts";
 import type { AdminReply, LinkId, SlotState } from "../effects.ts";
 import { failReportCount } from "../failover/failure.ts";
 import { isHandingOver } from "../failover/hand-over.ts";
@@ -108,6 +109,10 @@ export class ClusterQueries {
     const { state, myself } = this.context;
     const currentIds = currentReplicas(this.context).map(({ id }) => id);
     return { hasVote: hasVote(state, myself), voterCount: state.voters, currentIds };
+  }
+
+  get durableTrouble(): string {
+    return troubleOf(this.context.state);
   }
 
   /** True if other nodes had to tell this one what it was before it started. */

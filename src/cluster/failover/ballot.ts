@@ -7,6 +7,7 @@ import { SLOT_COUNT } from "../../base/hash-slot.ts";
 import { type BusMessage, MessageFlag } from "../bus/message.ts";
 import { isAhead } from "../bus/voter-list.ts";
 import type { ClusterContext } from "../context.ts";
+import { electingCore, refusalByPosition } from "../durable/candidates.ts";
 import { listedVotePauseMs, votePauseNodeTimeouts } from "../limits.ts";
 import { isBlacklisted } from "../membership/forgotten.ts";
 import { hasSlot } from "../slots/slot-bitmap.ts";
@@ -109,7 +110,9 @@ function refusalByList(
 ): string | null {
   const list = context.state.listInForce;
   if (list === null) return null;
+  const core = electingCore(context.state);
   const forced = (request.messageFlags & MessageFlag.forceAck) !== 0;
+  if (core !== null) return refusalByPosition(core, sender, forced);
   if (sender.stance === undefined) {
     // As a primary it would not stop in a minority. An operator may choose it, unless the others may have elected one.
     return forced && context.state.state === "ok" ? null : "it does not count votes of replicas";

@@ -8,6 +8,7 @@
 
 import { type BusMessage, MessageFlag, NodeFlag } from "../bus/message.ts";
 import { type CannotFailover, type ClusterContext, noElection } from "../context.ts";
+import { electingCore, rankByPosition } from "../durable/candidates.ts";
 import {
   cannotFailoverQuietMs,
   cannotFailoverRelogMs,
@@ -144,6 +145,7 @@ function mayReplacePrimary(context: ClusterContext, manualReady: boolean): boole
  */
 function dataTooOld(context: ClusterContext): boolean {
   const { nodeTimeoutMs, replicaValidityFactor, replicaPingPeriodMs } = context.options;
+  if (electingCore(context.state) !== null) return false;
   if (replicaValidityFactor === 0 || context.hasMissedNothing) return false;
   let ageMs = context.nowMs - Math.max(context.facts.lastContactMs, context.dataCurrentMs);
   if (ageMs > nodeTimeoutMs) ageMs -= nodeTimeoutMs;
@@ -192,6 +194,8 @@ function delayPerRankMs({ state }: ClusterContext): number {
  */
 function rankAmongSiblings(context: ClusterContext): number {
   const { myself } = context;
+  const core = electingCore(context.state);
+  if (core !== null) return rankByPosition(core, myself);
   const offset = context.comparableOffset;
   let rank = 0;
   for (const replica of myself.primary?.replicas ?? []) {

@@ -66,7 +66,11 @@ export function markFailingIfAgreed(context: ClusterContext, node: ClusterNode):
   for (const reporter of node.failReports.keys()) if (hasVote(state, reporter)) agreed++;
   if (agreed < state.quorum) return;
   context.log("notice", `Marking node ${node.id} as failing (quorum reached).`);
-  setFailed(context, node);
+  declareFailed(context, node);
+}
+
+export function declareFailed(context: ClusterContext, node: ClusterNode): void {
+  if (!node.isFailed) setFailed(context, node);
   context.broadcast(context.message({ type: "fail", nodeId: node.id }));
 }
 

@@ -10,13 +10,16 @@
  * append-only file goes. And there, nodes.conf has the offset at which the primary began to serve under that ID. A file
  * that ends before it is damaged, so a replica that has got further is ahead whatever its history is.
  */
+
 import { NodeFlag } from "../bus/message.ts";
 import type { ClusterContext } from "../context.ts";
+import { electingCore } from "../durable/candidates.ts";
 import { handOverNodeTimeouts, handOverRepeatMs, replicaWaitMsMax } from "../limits.ts";
 
 /** Called when a replica asks to continue from a point that our data has not reached. */
 export function onReplicaAhead(context: ClusterContext): void {
   const { handOver, nowMs } = context;
+  if (electingCore(context.state) !== null) return;
   if (!handOver.isPossible || handOver.startMs !== 0 || !hasSuccessor(context)) return;
   context.log("warning", "A replica has writes that this master has lost: it should take over.");
   handOver.startMs = nowMs;
@@ -32,10 +35,11 @@ export function awaitsReplicas({
   state,
   nowMs,
 }: ClusterContext): boolean {
+  if (electingCore(state) !== null) return false;
   if (!handOver.isPossible || myself.isReplica || state.sharedHistory === "") return false;
-  const expected = myself.replicas.filter(
-    (replica) => !replica.is(NodeFlag.noFailover | NodeFlag.fail),
-  );
+  // A known loss is worth the whole wait: the replica's box may only be slower to start.
+  const excluded = NodeFlag.noFailover | (handOver.hasLostData ? 0 : NodeFlag.fail);
+  const expected = myself.replicas.filter((replica) => !replica.is(excluded));
   return handOver.syncCount < expected.length && nowMs - health.firstLookMs < replicaWaitMsMax;
 }
 
@@ -50,6 +54,7 @@ export function hasSuccessor({ myself }: ClusterContext): boolean {
  */
 export function isHandingOver(context: ClusterContext): boolean {
   const { myself, handOver, options, nowMs } = context;
+  if (myself.isPrimary && context.state.durable?.stepsAside) return true;
   if (myself.isReplica || handOver.startMs === 0 || !hasSuccessor(context)) return false;
   return nowMs - handOver.startMs < options.nodeTimeoutMs * handOverNodeTimeouts;
 }

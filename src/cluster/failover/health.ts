@@ -21,7 +21,9 @@ export function updateHealth(context: ClusterContext): void {
   // While no slot has an owner, there is no majority that could replace anyone.
   if (!inMajority && state.size > 0) health.minorityMs = nowMs;
   const covered = !context.options.requireFullCoverage || allSlotsServed(context);
-  const next = inMajority && covered && !isHandingOver(context) ? "ok" : "fail";
+  const refuses =
+    isHandingOver(context) || (myself.isPrimary && state.durable?.service === "refusing");
+  const next = inMajority && covered && !refuses ? "ok" : "fail";
   if (next === state.state) return;
 
   if (next === "ok" && myself.isPrimary && (isRejoining(context) || awaitsReplicas(context)))

@@ -5,7 +5,9 @@
  *
  * The lease makes this hold when links break: a primary that confirms writes is heard by one voter of any majority.
  */
+
 import type { ClusterContext } from "../context.ts";
+import { electingCore } from "../durable/candidates.ts";
 import { lagMsMax, offsetSamplePeriodMs } from "../limits.ts";
 import type { ClusterNode } from "../state.ts";
 
@@ -42,10 +44,11 @@ function offsetDue({ offsetSamples }: ClusterNode): number {
 
 /** `cluster-replica-validity-factor 0` says that old data is better than none. */
 export function isTooFarBehind(
-  { options }: ClusterContext,
+  { options, state }: ClusterContext,
   primary: ClusterNode | null,
   offset: number,
 ): boolean {
+  if (electingCore(state) !== null) return false;
   return options.replicaValidityFactor !== 0 && primary !== null && offset < offsetDue(primary);
 }
 

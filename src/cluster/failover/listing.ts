@@ -128,10 +128,14 @@ function isWanted(state: ClusterState, ids: readonly string[]): boolean {
 
 /** Returns the IDs of our replicas that could vote and are not listed. */
 function newcomers(state: ClusterState, ids: readonly string[]): string[] {
-  return state.myself.replicas
-    .filter((node) => node.stance !== undefined && isReachable(state, node))
-    .map(({ id }) => id)
-    .filter((id) => !ids.includes(id));
+  return (
+    state.myself.replicas
+      .filter((node) => node.stance !== undefined && isReachable(state, node))
+      .map(({ id }) => id)
+      // Only replicas without the durable mode still use this list. They must not elect one of them.
+      .filter((id) => state.durable?.core.peers.has(id) ?? true)
+      .filter((id) => !ids.includes(id))
+  );
 }
 
 /** Returns true when the node has shown that it does not vote in our shard any more. A replaced primary has not. */

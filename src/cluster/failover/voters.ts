@@ -7,14 +7,17 @@
  * then three voters, and any one of them may fail. With only two voters the loss of either would stop the cluster.
  *
  * Without a witness, the voters of a single shard are those on its primary's list, if it has made one (`listing.ts`).
+ * In the durable mode they are its members.
  *
  * In a site of several shards, each box has one vote, whatever the roles of its nodes. Otherwise a box that has taken
  * over a second primary would be the majority, and nothing could replace it. The boxes name the voters, and change them
  * one at a time (`src/keeper/voters.ts`).
  */
+
 import { doReplicasVote, majorityOf, votesByRole } from "../../base/votes.ts";
 import { NodeFlag } from "../bus/message.ts";
 import type { VoterList } from "../bus/voter-list.ts";
+import { electingCore } from "../durable/candidates.ts";
 import type { ClusterNode, ClusterState } from "../state.ts";
 
 export function hasVote(state: ClusterState, node: ClusterNode): boolean {
@@ -41,6 +44,8 @@ export function updateVoters(state: ClusterState): void {
   const ownsAll = primaries === 1 && (myself.primary ?? myself).slotCount > 0;
   state.size = primaries;
   state.listInForce = ownsAll && !anyWitness ? shardList(state) : null;
+  const members = electingCore(state)?.ledger.members;
+  if (members !== undefined) state.listInForce = { ...members, epoch: members.term, primaryId: "" };
   state.replicasVote = doReplicasVote(primaries, anyWitness, state.listInForce !== null);
   // A listed node counts even if we do not know it.
   state.voters =

@@ -19,6 +19,7 @@ import { withSlip } from "../../base/typing-slips.ts";
 import { splitArguments } from "../../config/quoting.ts";
 import { NodeFlag } from "../bus/message.ts";
 import { parseVoterList, type VoterList } from "../bus/voter-list.ts";
+import { parseLedger } from "../durable/standing.ts";
 import { busPortIncrement } from "../limits.ts";
 import { addSlot, emptySlots, hasSlot } from "../slots/slot-bitmap.ts";
 import { flagOfName, type NodeRecord, type SlotMove } from "./node-line.ts";
@@ -187,6 +188,11 @@ class ConfigParser {
       if (name === "copiedslots") this.copiedSlots = rangesOf(text);
       Object.assign(this.files, fileVariable(name, text));
       if (name === "witnesses") this.witnesses = text.split(",");
+      if (name === "durable") {
+        const ledger = parseLedger(text);
+        if (ledger === undefined) return "a malformed record of the durable mode";
+        this.files.ledger = ledger;
+      }
       if (name === "voters") {
         this.voterList = parseVoterList(text);
         // Without the list, a primary would serve alone while its replicas elect another one.

@@ -3,9 +3,11 @@
  * N lastVoteEpoch N`. The format is that of clusterSaveConfig of Redis 7.0, so each server can load the other's file.
  * `nodes-conf-read.ts` reads it.
  */
+
 import { latin1 } from "../../base/bytes.ts";
 import { NodeFlag } from "../bus/message.ts";
 import { type VoterList, voterListText } from "../bus/voter-list.ts";
+import { type Ledger, ledgerText } from "../durable/standing.ts";
 import { type NodeRecord, nodeLine } from "./node-line.ts";
 
 /**
@@ -38,6 +40,8 @@ export interface ClusterConfig {
   wonEpoch?: number;
   /** Who votes in a cluster of one shard (`listing.ts`). */
   voterList?: VoterList;
+  /** Only in the durable mode. */
+  ledger?: Ledger;
   /** First and last of the slots whose keys are copies that a migration has left. The core does not use them. */
   copiedSlots?: readonly (readonly [number, number])[];
   /** The data files at an orderly stop, and the digest of restored ones. The core does not use them (`start-files.ts`). */
@@ -93,6 +97,7 @@ export function serializeClusterConfig(config: ClusterConfig): Uint8Array {
   if (config.sharedOffset) text += ` sharedOffset ${config.sharedOffset}`;
   if (config.wonEpoch) text += ` wonEpoch ${config.wonEpoch}`;
   if (config.voterList) text += ` voters ${voterListText(config.voterList)}`;
+  if (config.ledger) text += ` durable ${ledgerText(config.ledger)}`;
   if (config.copiedSlots?.length) {
     text += ` copiedSlots ${config.copiedSlots.map((range) => range.join("-")).join(",")}`;
   }

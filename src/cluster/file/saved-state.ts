@@ -1,6 +1,8 @@
 /** Converts the cluster state to the contents of nodes.conf and back. */
+
 import { assert } from "../../base/assert.ts";
 import { NodeFlag } from "../bus/message.ts";
+import { Durable } from "../durable/state.ts";
 import { ClusterNode, ClusterState } from "../state.ts";
 import type { NodeRecord, SlotMove } from "./node-line.ts";
 import type { ClusterConfig } from "./nodes-conf.ts";
@@ -30,6 +32,7 @@ export function toConfig(source: Source): ClusterConfig {
   if (state.sharedOffset > 0) config.sharedOffset = state.sharedOffset;
   if (state.fileFollows) config.fileFollows = true;
   if (state.voterList !== null) config.voterList = state.voterList;
+  if (state.durable !== null) config.ledger = state.durable.core.ledger;
   return config;
 }
 
@@ -79,6 +82,7 @@ export function fromConfig(config: ClusterConfig, nowMs: number): ClusterState {
   state.sharedOffset = config.sharedOffset ?? 0;
   state.sharedHistory = config.sharedHistory ?? "";
   state.voterList = config.voterList ?? null;
+  if (config.ledger !== undefined) state.durable = new Durable(own.id, config.ledger);
   // Until they tell us otherwise, the listed nodes want to stay so.
   const { primaryId = "", ids = [] } = config.voterList ?? {};
   for (const node of state.nodeList) {

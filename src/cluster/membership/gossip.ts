@@ -50,12 +50,15 @@ export function sendPing(
   if (clientIpv6 !== "") extensions.clientIpv6 = clientIpv6;
   if (clientPort !== 0) extensions.clientPort = clientPort;
   if (clientTlsPort !== 0) extensions.clientTlsPort = clientTlsPort;
-  const { voterList } = context.state;
+  const { voterList, durable } = context.state;
   if (voterList !== null && link.node?.stance !== undefined) extensions.voters = voterList;
+  if (durable !== null) extensions.standing = durable.core.standing;
   const gossip = pickGossip(context).map((node) => gossipEntry(context, node));
   // Any replica that waits for this flag would take over, so only the one that we have paused for gets it.
   const isPausedFor = link.node !== null && link.node === context.manual.replica;
-  const flags = MessageFlag.extensions | (isPausedFor ? MessageFlag.paused : 0);
+  // In the durable mode it waits until the last clients have their replies. They would be closed without them.
+  const holdsReplies = durable?.service === "confirming" && durable.isAhead;
+  const flags = MessageFlag.extensions | (isPausedFor && !holdsReplies ? MessageFlag.paused : 0);
   context.send(link, context.message({ type, gossip, extensions }, flags));
 }
 

@@ -42,6 +42,7 @@ export const clusterDirectives = {
   "cluster-require-full-coverage": yesOrNo(true),
   "cluster-witness": yesOrNo(false, { immutable: true }),
   "cluster-keeper-paused": yesOrNo(false),
+  "cluster-durable": yesOrNo(false),
   "cluster-replicas-vote": enumeration("auto", ["auto", "yes", "no"]),
   "cluster-failover-on-shutdown": yesOrNo(false),
   "cluster-replica-no-failover": yesOrNo(false, { alias: "cluster-slave-no-failover" }),

@@ -1,5 +1,6 @@
 /** What the nodes that answer say of themselves: memory, saves, replication and versions. */
 
+import { durationText } from "../../base/duration.ts";
 import {
   type Fleet,
   type FleetNode,
@@ -8,7 +9,7 @@ import {
   nodeAt,
   replicasOf,
 } from "../fleet.ts";
-import { bytesText, durationText, percentText } from "../format.ts";
+import { bytesText, percentText } from "../format.ts";
 import { about, type Finding, isDown, linkStateOf, listed } from "./finding.ts";
 
 /** A node logs a warning at the same share. */

@@ -21,6 +21,9 @@ const judgedKinds = [
   "crowded-votes",
   "no-replica",
   "keeper-waits",
+  "durable-stalled",
+  "durable-tight",
+  "durable-lacking",
 ];
 
 /** A verdict that is not healthy names the copies that matter. */

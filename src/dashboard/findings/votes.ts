@@ -10,6 +10,7 @@ import {
 } from "../../base/votes.ts";
 import { type Fleet, type FleetNode, type Group, nodeAt, roleOf } from "../fleet.ts";
 import { counted } from "../format.ts";
+import { isDurable } from "./durable.ts";
 import {
   about,
   type Finding,
@@ -59,9 +60,12 @@ export function lostMajority(fleet: Fleet): Finding[] {
   const lost = voters.filter(isGivenUp);
   const left = voters.length - lost.length;
   if (voters.length < 2 || left >= majorityOf(voters.length)) return [];
+  const remedy = isDurable(fleet)
+    ? "`CLUSTER FAILOVER LOSE-DATA` with two new replicas, which may lose confirmed writes"
+    : "`CLUSTER FAILOVER TAKEOVER` on a replica, or `CLUSTER FORGET`";
   return about(lost, "bad", "no-majority", ({ names, pick }) => [
     `The cluster is down: it reaches ${left} of its ${voters.length} voters, which is no majority.`,
-    `Start ${names} again, or repair the network. Only if ${pick("it is", "they are")} lost for good, use \`CLUSTER FAILOVER TAKEOVER\` on a replica, or \`CLUSTER FORGET\`.`,
+    `Start ${names} again, or repair the network. Only if ${pick("it is", "they are")} lost for good, use ${remedy}.`,
   ]);
 }
 

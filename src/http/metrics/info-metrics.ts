@@ -3,8 +3,15 @@
 import { linesOf } from "../../node/info/fields.ts";
 import { sections } from "../../node/info/sections.ts";
 import type { Node } from "../../node/node.ts";
+import { durableStates } from "../../resp/durable-info.ts";
 import { infoPairs, infoParts } from "../../resp/info-fields.ts";
-import { healthLevels, keeperStates } from "../../resp/keeper-info.ts";
+import {
+  backupStates,
+  healthLevels,
+  keeperStates,
+  readBackup,
+  unescaped,
+} from "../../resp/keeper-info.ts";
 import { counterNames, gaugeNames } from "./exporter-names.ts";
 import { type Exposition, labelsOf, type MetricType } from "./exposition.ts";
 
@@ -68,6 +75,8 @@ export function addInfoMetrics(output: Exposition, lines: readonly string[]): vo
   addReplicas(output, fields);
   if (fields.has("cluster_keeper_state")) addKeeper(output, fields);
   if (fields.has("cluster_site_health")) addSite(output, fields);
+  addBackup(output, fields);
+  if (fields.has("cluster_durable_state")) addDurable(output, fields);
   if (fields.has("cluster_bus_secrets")) addClosedBus(output, fields);
   if (fields.has("master_host")) addPrimary(output, fields);
 }
@@ -96,6 +105,35 @@ function addSite(output: Exposition, fields: Fields): void {
   const add = output.gauge("atoll_site_health", "1 for the verdict on the site, 0 for the others.");
   for (const level of healthLevels)
     add(Number(level === fields.get("cluster_site_health")), labelsOf({ level }));
+}
+
+function addBackup(output: Exposition, fields: Fields): void {
+  const backup = readBackup((word) => unescaped(fields.get(`cluster_site_backup_${word}`)));
+  if (backup === undefined) return;
+  const add = output.gauge("atoll_backup_state", "1 for the state of the site's backups.");
+  for (const state of backupStates) add(Number(state === backup.state), labelsOf({ state }));
+  if (backup.ageSeconds !== undefined)
+    output.gauge("atoll_backup_age_seconds", "The age of the last good backup.")(backup.ageSeconds);
+  // The names of pieces would make ever new series.
+  const reason = / has failed: (.*)/.exec(backup.note)?.[1]?.replace(/\/\d{8,}-[^\s:]+/g, "");
+  if (reason !== undefined)
+    output.gauge("atoll_backup_failure", "Why the last backup has failed.")(
+      1,
+      labelsOf({ reason }),
+    );
+}
+
+function addDurable(output: Exposition, fields: Fields): void {
+  const text = (word: string): string => fields.get(`cluster_durable_${word}`) ?? "";
+  const add = (type: MetricType, name: string, word: string, value = numberOf(text(word))): void =>
+    output.metric(type, `atoll_durable_${name}`, helpOf(`cluster_durable_${word}`))(value);
+  const addState = output.gauge("atoll_durable_state", "1 for what this node does with writes.");
+  for (const state of durableStates) addState(Number(state === text("state")), labelsOf({ state }));
+  for (const word of ["members", "current"])
+    add("gauge", word, word, text(word).match(/\w+/g)?.length ?? 0);
+  add("gauge", "held_bytes", "held_bytes");
+  for (const word of ["waits", "closed_clients"]) add("counter", `${word}_total`, word);
+  add("counter", "waited_seconds_total", "waited_usec", numberOf(text("waited_usec")) / 1e6);
 }
 
 function addClosedBus(output: Exposition, fields: Fields): void {

@@ -30,6 +30,8 @@ export interface ClientHost<Client> {
    * within a bounded time; `onClosed` comes only after that, even if the peer is gone.
    */
   onInputEnd?(client: Client): void;
+  /** Without `onInputEnd`: returns true if the host still has replies, and closes the link after them. */
+  endsLater?(client: Client): boolean;
   /** Passed before replies leave the process. It may close connections. */
   readonly replyBarrier?: { pass(): void };
   /** The total of the pending bytes of those clients that count. */

@@ -175,11 +175,17 @@ export class Connection<Client> implements ClientLink, ClientSocketEvents {
 
   onInputEnd(): boolean {
     const { client, host } = this;
-    if (client === undefined || host.onInputEnd === undefined) return false;
+    if (client === undefined) return false;
+    if (host.onInputEnd === undefined) return this.endsLater(client);
     const isFirst = !this.inputEnded;
     this.inputEnded = true;
     if (isFirst && !this.ending) host.onInputEnd(client);
     return true;
+  }
+
+  private endsLater(client: Client): boolean {
+    this.inputEnded ||= this.host.endsLater?.(client) === true;
+    return this.inputEnded;
   }
 
   onClose(): void {

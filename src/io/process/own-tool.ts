@@ -12,6 +12,8 @@ export interface ToolStart {
   readonly words: readonly string[];
   /** This and the output have one character for each byte. */
   readonly input: string;
+  /** The names of further variables that it gets. */
+  readonly variables?: RegExp;
   onOutput(text: string): void;
   onErrorOutput(text: string): void;
 }
@@ -25,7 +27,9 @@ export interface RunningTool {
 /** Uses no shell. Throws the system's error. */
 export function startOwnTool(start: ToolStart): RunningTool {
   const program = existsSync(RUNNING_PROGRAM) ? RUNNING_PROGRAM : process.execPath;
-  const kept = Object.entries(process.env).filter(([name]) => keptVariables.test(name));
+  const kept = Object.entries(process.env).filter(
+    ([name]) => keptVariables.test(name) || start.variables?.test(name),
+  );
   const child = Bun.spawn(ownCommand(start.words, program), {
     // Under a name such as `redis-server` the program is a server.
     argv0: "atoll",

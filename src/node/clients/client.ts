@@ -18,13 +18,15 @@ export interface ClientLink {
   /** It takes the replies to many plain clients. The limits on output apply to each of those. */
   readonly isShared?: boolean;
   /** The client of the tunnel that carries this one. */
-  readonly carrier?: Client;
+  readonly carrier?: Client | undefined;
   /** Bytes of replies that have not been written to the socket yet. */
   readonly pendingBytes: number;
+  /** The part of them that waits for a write to be confirmed. */
+  readonly heldBytes?: number;
   /** Number of buffers that hold those bytes. */
   readonly pendingCount: number;
   /** The link's own limit: the most bytes of further replies that it takes now. No longer reply is built. */
-  readonly replyRoom?: number;
+  readonly replyRoom?: number | undefined;
   /** When the primary changes, the link waits a moment to learn from the former one which commands have run. */
   readonly awaitsFate?: boolean;
   /** Called when a reply has exceeded a limit, before the client is closed. Its command has run. */
@@ -162,7 +164,8 @@ export class Client {
   constructor(
     readonly id: number,
     readonly handle: ClientHandle,
-    readonly link: ClientLink,
+    /** The durable mode puts another one in front of it. */
+    public link: ClientLink,
     readonly createdMs: number,
   ) {
     this.lastActiveMs = createdMs;

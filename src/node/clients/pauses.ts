@@ -5,7 +5,14 @@ import { Observers } from "../observers.ts";
 import type { Client } from "./client.ts";
 
 /** Why commands are held back. Several reasons may apply at once (pauseActions in Redis's networking.c). */
-export type PausePurpose = "client" | "shutdown" | "failover" | "migration" | "flush" | "lease";
+export type PausePurpose =
+  | "client"
+  | "shutdown"
+  | "failover"
+  | "migration"
+  | "flush"
+  | "lease"
+  | "durable";
 export type PauseMode = "write" | "all";
 
 interface Pause {

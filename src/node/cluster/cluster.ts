@@ -10,13 +10,14 @@ import { tickMs } from "../../cluster/limits.ts";
 import type { Connect } from "../../resp/link.ts";
 import type { ShareReply, ShareRequest } from "../../resp/site-terms.ts";
 import type { DataNode } from "../data-node.ts";
+import { DurableWrites } from "../durable/durable.ts";
 import { SlotDeletions } from "../migration/slot-deletions.ts";
 import { SlotMigrations } from "../migration/slot-migrations.ts";
 import { Observers } from "../observers.ts";
 import type { DataFiles } from "../persistence/data-files.ts";
 import type { Snapshots } from "../persistence/snapshots.ts";
 import { DuringScript } from "./during-script.ts";
-import { clusterDirectives, clusterOptions } from "./options.ts";
+import { clusterDirectives, clusterOptions, durableObstacle } from "./options.ts";
 import type { BusEvents, ClusterBus, ClusterStore } from "./ports.ts";
 import { ReplicationReport } from "./replication-report.ts";
 import { ClusterRouter } from "./router.ts";
@@ -60,6 +61,7 @@ export class ClusterRuntime implements BusEvents {
   readonly slotDeletions: SlotDeletions;
   readonly migrations: SlotMigrations;
   readonly site: SiteMember;
+  durable: DurableWrites | undefined;
   /** The slots or the state have changed in the core, or slots will be moved. Engine and clients do not know it yet. */
   readonly layoutChanging = new Observers();
   /** What nodes.conf says has changed. */
@@ -87,6 +89,8 @@ export class ClusterRuntime implements BusEvents {
     this.slotDeletions = new SlotDeletions(node);
     this.migrations = new SlotMigrations(this, modules);
     const seed = Number.parseInt(system.randomHex(8), 16);
+    // A directive that was lost must not make writes asynchronous again.
+    if (config?.ledger !== undefined) node.configuration.overwrite("cluster-durable", true);
     const directives = clusterOptions(node.configuration);
     this.historyBeforeStart = config?.sharedHistory ?? "";
     this.offsetBeforeStart = config?.sharedOffset ?? 0;
@@ -124,7 +128,43 @@ export class ClusterRuntime implements BusEvents {
     node.persistence.fileLoaded.add((aux) => this.migrations.primaryMoves.onFileLoaded(aux));
     node.replication.synchronized.add(() => this.report.send());
     this.dispatch({ kind: "start" });
+    if (this.core.durable !== null) this.openDurable().apply();
+    node.configuration.onChange(["cluster-durable"], () => this.turnDurable());
     this.site.start();
+  }
+
+  /** CONFIG SET cluster-durable. Returns the reason if it is refused. */
+  private turnDurable(): string | undefined {
+    const { configuration, persistence } = this.node;
+    const isWanted = configuration.get("cluster-durable");
+    if (this.durable !== undefined) {
+      configuration.overwrite("cluster-durable", true);
+      return isWanted ? undefined : "the durable mode cannot be turned off";
+    }
+    if (!isWanted) return undefined;
+    if (persistence.isLoading) return "the data is being loaded";
+    const obstacle = durableObstacle(configuration, this.core.queries.config());
+    if (obstacle !== undefined) return obstacle;
+    this.site.configure();
+    this.openDurable().begin();
+    return undefined;
+  }
+
+  private openDurable(): DurableWrites {
+    const { core, startFiles } = this;
+    this.durable = new DurableWrites(this.node, {
+      state: () => core.durable!,
+      trouble: () => core.queries.durableTrouble,
+      adoptFiles: () => {
+        if (startFiles.hasOtherLog) return false;
+        // Otherwise a crash would leave files that differ from the record of the stop.
+        startFiles.records = {};
+        this.saved.save(core.queries.config(), "durable");
+        return true;
+      },
+      step: () => this.report.send(),
+    });
+    return this.durable;
   }
 
   /** Called when the data files are loaded, before replication begins. */
@@ -156,8 +196,8 @@ export class ClusterRuntime implements BusEvents {
     for (let slot = 0; hasKeys && slot < SLOT_COUNT; slot++) {
       if (engine.slots.countKeys(slot) > 0 && !copies.has(slot)) slotsWithKeys.push(slot);
     }
-    this.dispatch({ kind: "dataLoaded", slotsWithKeys });
-    const point = this.node.appendOnly.loadedPoint;
+    this.dispatch({ kind: "dataLoaded", slotsWithKeys, hasLostData: this.startFiles.hasLostData });
+    const point = this.node.appendOnly.marks.loadedPoint;
     // Keys that were restored, and never changed since, are at offset 0. They are still more than none.
     if (this.isInSite && point !== undefined)
       this.node.replication.vouchForFile({ ...point, offset: point.offset || Number(hasKeys) });
@@ -190,7 +230,9 @@ export class ClusterRuntime implements BusEvents {
     this.core.wallOffsetMs = clock.wallOffsetMs;
     this.handledKind = event.kind;
     this.perform(this.duringScript.takeHeld());
-    if (event.kind === "tick" || event.kind === "messages" || event.kind === "admin") {
+    // In the durable mode any event may begin a term, which needs the present offset.
+    const needsFacts = event.kind === "tick" || event.kind === "messages" || event.kind === "admin";
+    if (needsFacts || this.durable !== undefined) {
       const facts = this.report.takeChanged();
       if (facts !== undefined)
         this.perform(this.core.handle({ kind: "replication", facts }, nowMs));
@@ -284,6 +326,9 @@ export class ClusterRuntime implements BusEvents {
         if (effect.isLacking) node.pauses.begin("lease", "write", Number.MAX_SAFE_INTEGER);
         else node.pauses.end("lease");
         return;
+      case "durableChanged":
+        this.durable?.apply();
+        return;
       case "replicate":
         if (this.core.queries.isReturning) this.startFiles.onReplaced();
         this.report.onNewPrimary();
@@ -299,6 +344,8 @@ export class ClusterRuntime implements BusEvents {
         });
         return;
       case "becomePrimary":
+        // Replies must be held from the first client on.
+        this.durable?.apply();
         node.replication.becomePrimary();
         this.recordHistory();
         this.migrations.leftovers.deleteSoon();
@@ -366,7 +413,7 @@ export class ClusterRuntime implements BusEvents {
 
   /** True in a site if the append-only file of the start ended before a point that nodes.conf knows (`hand-over.ts`). */
   get wasFileCut(): boolean {
-    const point = this.node.appendOnly.loadedPoint;
+    const point = this.node.appendOnly.marks.loadedPoint;
     if (!this.isInSite || this.historyBeforeStart === "" || point === undefined) return false;
     const isShort = point.replid === "" || point.offset < this.offsetBeforeStart;
     return isShort && !this.startFiles.beginsHistory;
@@ -388,6 +435,7 @@ export class ClusterRuntime implements BusEvents {
     this.dispatch({ kind: "tick" });
     this.migrations.cron(this.report.lastFacts);
     this.site.cron(nowMs);
+    this.durable?.cron(nowMs);
     this.saved.tick();
     this.router.redirectBlocked();
   }

@@ -1,3 +1,5 @@
+import { NodeFlag } from "../../cluster/bus/message.ts";
+import type { ClusterConfig } from "../../cluster/file/nodes-conf.ts";
 import { busPortIncrement } from "../../cluster/limits.ts";
 import type { ClusterOptions } from "../../cluster/options.ts";
 import type { Configuration } from "../../config/configuration.ts";
@@ -32,6 +34,7 @@ export function clusterOptions(configuration: Configuration): ClusterOptions {
     replicaNoFailover: configuration.get("cluster-replica-no-failover"),
     isWitness: configuration.get("cluster-witness"),
     asksForVotes: asksForVotes(configuration),
+    isDurable: configuration.get("cluster-durable"),
     replicaPingPeriodMs: configuration.get("repl-ping-replica-period") * 1000,
   };
 }
@@ -54,6 +57,20 @@ export function tlsProblem(configuration: Configuration): string | undefined {
   }
   if (tls === configuration.get("tls-replication")) return undefined;
   return "tls-cluster and tls-replication differ, so this node cannot replicate another. Set both to the same value.";
+}
+
+/** Returns why a node with this nodes.conf cannot have the durable mode. */
+export function durableObstacle(
+  configuration: Configuration,
+  config: ClusterConfig | null,
+): string | undefined {
+  if (!configuration.get("appendonly")) return "the durable mode needs 'appendonly yes'";
+  // A node that has it already must start, whoever has joined since.
+  const nodes = config === null || config.ledger !== undefined ? [] : config.nodes;
+  if (configuration.get("cluster-witness") || nodes.some(({ flags }) => flags & NodeFlag.witness))
+    return "the durable mode needs three copies, and no witness";
+  const shards = nodes.filter(({ slots }) => slots.some(Boolean)).length;
+  return shards > 1 ? `the durable mode needs a cluster of one shard, not ${shards}` : undefined;
 }
 
 /** Directives that the options depend on. */

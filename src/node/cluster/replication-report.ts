@@ -59,7 +59,7 @@ export class ReplicationReport {
       loading: persistence.isLoading,
       shortfall,
       hasCurrentFile: appendOnly.isCurrent,
-      loadedOffset: appendOnly.loadedPoint?.offset,
+      loadedOffset: appendOnly.marks.loadedPoint?.offset,
     };
   }
 

@@ -11,7 +11,7 @@ import {
 import { printable } from "../../base/printable.ts";
 import type { ClusterCore } from "../../cluster/core.ts";
 import type { ClusterEvent } from "../../cluster/events.ts";
-import type { Health } from "../../resp/keeper-info.ts";
+import type { BackupStanding, Health } from "../../resp/keeper-info.ts";
 import type { Refusal, SiteFacts, SiteTerms } from "../../resp/site-terms.ts";
 import type { DataNode } from "../data-node.ts";
 import { clusterOptions } from "./options.ts";
@@ -43,6 +43,13 @@ export class SiteMember {
     private readonly modules: SiteModules,
   ) {
     this.config = new SiteConfig(node);
+    if (!modules.isStartedByBox) return;
+    // This must come before the listener that turns the mode on, which cannot be undone.
+    node.configuration.onChange(["cluster-durable"], () =>
+      node.configuration.get("cluster-durable") && core.durable === null && !this.terms?.isDurable
+        ? "in a site, atoll durable sets it"
+        : undefined,
+    );
   }
 
   /** Called before the data is loaded. */
@@ -67,6 +74,9 @@ export class SiteMember {
     }
     if (terms.isEncrypted && node.configuration.get("cluster-secret-tls") !== "yes")
       node.configuration.set(["cluster-secret-tls", "yes"]);
+    // That fails while data is being loaded. The box repeats its terms.
+    if (terms.isDurable && !node.configuration.get("cluster-durable"))
+      node.configuration.set(["cluster-durable", "yes"]);
     // This comes before the time, without which the node serves no key.
     if (terms.share !== undefined) this.config.follow(terms.share);
     if (before?.ip !== terms.ip) this.configure();
@@ -96,8 +106,8 @@ export class SiteMember {
 
   cron(nowMs: number): void {
     if (this.awaitsTime) this.limitWaitForTime(nowMs);
+    if (this.terms !== undefined || this.core.durable !== null) this.leaveBadDisk(nowMs);
     if (this.terms === undefined) return;
-    this.leaveBadDisk(nowMs);
     // A connection that a cut or a new address has broken would otherwise last for `repl-timeout`.
     if (this.core.queries.missesWrites) this.node.replication.onWritesMissed(siteLinkSilenceMsMax);
   }
@@ -156,6 +166,18 @@ export class SiteMember {
       health: this.health,
       doBoxesVote,
     };
+  }
+
+  /** The age grows on while the box is silent. Nobody knows then whether the backups go on. */
+  get backup(): BackupStanding | undefined {
+    const told = this.terms?.backup;
+    if (told === undefined) return undefined;
+    const sinceMs = this.node.clock.steadyMs() - this.toldMs;
+    const ageSeconds =
+      told.ageSeconds === undefined ? undefined : told.ageSeconds + Math.floor(sinceMs / 1000);
+    if (sinceMs > siteHealthMsMax && told.state === "ok")
+      return { ...told, ageSeconds, state: "failing", note: "the box of this node is silent" };
+    return { ...told, ageSeconds, note: printable(told.note.slice(0, 2 * keeperTextBytesMax)) };
   }
 
   /** "Healthy" is a claim about now, so it does not outlast the box that has made it. */

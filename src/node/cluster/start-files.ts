@@ -33,8 +33,12 @@ export class StartFiles {
   private restored: DataKind | undefined;
   /** The last process has stopped in order, and no loss is suspected. */
   wasStopped = false;
+  /** A part of the append-only file is known to be lost. */
+  hasLostData = false;
   /** More than the end of the append-only file is lost, so what the files say of their place in the history is void. */
   hasGap = false;
+  /** The append-only file is not that of the orderly stop. */
+  hasOtherLog = false;
   /** True once a copy was made, or when none is needed. */
   private isSettled = false;
   private isLoaded = false;
@@ -65,13 +69,14 @@ export class StartFiles {
     const isOn = node.configuration.get("appendonly");
     const isLogMissing = this.isInSite && isOn && files.modifiedMs("aof") === undefined;
     if (stoppedWith === undefined) {
-      this.hasGap = isLogMissing;
+      this.hasLostData = this.hasGap = isLogMissing;
       return undefined;
     }
     const rdb = files.describe("rdb");
     const aof = isOn ? files.describe("aof") : undefined;
     const isOtherRdb = rdb !== undefined && rdb.digest !== stoppedWith.rdb;
     const isOtherAof = aof !== undefined && aof.digest !== stoppedWith.aof;
+    this.hasOtherLog = isOtherAof;
     // The same fault may have cut the RDB file, so that is no sign of an operator.
     const lost = isOtherAof ? this.lostPart() : undefined;
     if (lost !== undefined) return this.noteLoss(lost);
@@ -106,6 +111,7 @@ export class StartFiles {
   }
 
   private noteLoss(part: LostPart): undefined {
+    this.hasLostData = true;
     this.hasGap = part !== "end";
     this.node.log.warning(
       `The append-only file has lost its ${part} since the last shutdown. This is no restore: a node with more data wins.`,
@@ -117,6 +123,7 @@ export class StartFiles {
     const { node, isRestored } = this;
     const { restoredFrom } = this.records;
     this.isLoaded = true;
+    this.hasOtherLog = false;
     this.isSettled = node.engine.isEmpty;
     this.records = {};
     if (isRestored || restoredFrom !== undefined) {
@@ -125,7 +132,7 @@ export class StartFiles {
       if (isRestored || digest === restoredFrom) this.records = { restoredFrom: digest };
     }
     if (!isPrimary && (isReturning || isRestored)) this.onReplaced();
-    if (!isPrimary || !isRestored) return;
+    if (!isPrimary || !isRestored || node.configuration.get("cluster-durable")) return;
     node.log.warning(
       "The data files were replaced after the last shutdown. This counts as a restore: the replicas get this data.",
     );

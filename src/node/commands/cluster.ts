@@ -204,6 +204,7 @@ function failover(cluster: ClusterRuntime, call: HostCall): ReplyValue {
   if (call.count > 3) return subcommandSyntaxError(call);
   const option = call.word(2);
   if (call.count === 2) return admin(cluster, { kind: "failover", mode: "normal" });
+  if (option === "lose-data") return admin(cluster, { kind: "acceptLoss" });
   if (option !== "force" && option !== "takeover") return syntaxError;
   return admin(cluster, { kind: "failover", mode: option });
 }

@@ -70,7 +70,7 @@ function continueInSlices(
     const isLost =
       replication.isReplica || node.cluster?.migrations.refusalOfChange(slot) !== undefined;
     // These promise that no data changes.
-    const mustWait = pauses.has("client") || pauses.has("failover");
+    const mustWait = pauses.has("client") || pauses.has("failover") || pauses.has("durable");
     if (mustWait && !isLost) return void system.after(pausePollMs, step);
     const reply = isLost ? interrupted : deleteKeys(node, slot, slotDeletionMs);
     node.execution.afterChanges();

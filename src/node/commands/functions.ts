@@ -16,6 +16,7 @@ import {
   set,
   simple,
 } from "../../base/reply.ts";
+import { functionDump, trailerBytes } from "../../engine/function-dump.ts";
 import { encodeCommand } from "../../resp/command.ts";
 import { type HostReply, noReply } from "../host-command.ts";
 import type { Library, LibraryFunction, RestorePolicy } from "../scripts/libraries.ts";
@@ -164,21 +165,8 @@ function stats(call: HostCall): ReplyValue {
   ]);
 }
 
-// FUNCTION DUMP and RESTORE: records as in an RDB file, the version of its format, and a checksum of both.
-
-const rdbVersion = 10;
-const trailerBytes = 10;
-
-function dump(call: HostCall): Uint8Array {
-  const { engine, libraries } = call.node;
-  const { records } = libraries;
-  const payload = new Uint8Array(records.length + trailerBytes);
-  payload.set(records);
-  const view = new DataView(payload.buffer);
-  view.setUint16(records.length, rdbVersion, true);
-  const checksum = engine.checksum(payload.subarray(0, records.length + 2));
-  view.setBigUint64(records.length + 2, checksum, true);
-  return payload;
+function dump({ node }: HostCall): Uint8Array {
+  return functionDump(node.engine, node.libraries.codes);
 }
 
 const policies: readonly string[] = ["append", "replace", "flush"];

@@ -5,6 +5,7 @@ import type { ExecutionParts } from "./parts.ts";
 
 /** The beginning and the end of each client, in all parts that know it. */
 export class Lifecycle {
+  readonly opened = new Observers<Client>();
   readonly closed = new Observers<Client>();
   /** A replica's connection has sent all pending bytes. */
   readonly replicaDrained = new Observers<Client>();
@@ -23,6 +24,7 @@ export class Lifecycle {
     const client = new Client(id, handle, link, clock.monotonicMs());
     access.logOut(client);
     clients.add(client);
+    this.opened.notify(client);
     return client;
   }
 

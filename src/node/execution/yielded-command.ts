@@ -6,8 +6,8 @@ import type { Engine } from "../../engine/engine.ts";
 import type { Client } from "../clients/client.ts";
 import type { HostCommand } from "../host-command.ts";
 
-/** Larger commands are copied as bytes. */
-const textBytesMax = 512;
+/** Commands whose arguments have more bytes are copied as bytes. */
+const textBytesMax = 2048;
 /** RESP adds at most this many bytes to an argument. */
 const framingBytesMax = 16;
 
@@ -36,7 +36,7 @@ export class YieldedCommand implements HostCommand {
     this.id = engine.frameWord(Frame.CommandId);
     this.insideExec = engine.frameWord(Frame.InsideExec) === 1;
     this.requestBytesMax = requestBytesMax(engine);
-    if (this.requestBytesMax > textBytesMax) this.bytes = engine.arguments.copies();
+    if (engine.arguments.totalBytes > textBytesMax) this.bytes = engine.arguments.copies();
     else this.texts = engine.arguments.texts();
   }
 

@@ -164,7 +164,9 @@ function cluster(node: Node): string {
   const text =
     fields`cluster_enabled:${configuration.get("cluster-enabled") ? 1 : 0}\n` +
     keeper(node) +
-    site(node);
+    site(node) +
+    backup(node) +
+    durable(node);
   if (!plain.isInUse) return text;
   const counts = plain.countClients();
   return (
@@ -211,6 +213,35 @@ function site(node: Node): string {
     cluster_site_tls:${node.configuration.get("cluster-secret-tls")}
     cluster_site_config_version:${facts.configVersion ?? ""}
     cluster_site_config_differs:${facts.oddSettings?.join(" ") ?? ""}
+  `;
+}
+
+function backup(node: Node): string {
+  const standing = node.cluster?.site.backup;
+  if (standing === undefined) return "";
+  return fields`
+    cluster_site_backup_state:${standing.state}
+    cluster_site_backup_age_seconds:${standing.ageSeconds ?? -1}
+    cluster_site_backup_number:${standing.number ?? -1}
+    cluster_site_backup_note:${escapeSeparators(standing.note)}
+  `;
+}
+
+function durable(node: Node): string {
+  const facts = node.cluster?.durable?.describe();
+  if (facts === undefined) return "";
+  return fields`
+    cluster_durable_state:${facts.state}
+    cluster_durable_term:${facts.term}
+    cluster_durable_members:${facts.memberIds.join(" ")}
+    cluster_durable_current:${facts.currentIds.join(" ")}
+    cluster_durable_trouble:${escapeSeparators(facts.trouble)}
+    cluster_durable_wait_usec:${facts.waitUs}
+    cluster_durable_waits:${facts.waits}
+    cluster_durable_waited_usec:${facts.waitedUs}
+    cluster_durable_held_clients:${facts.heldClients}
+    cluster_durable_held_bytes:${facts.heldBytes}
+    cluster_durable_closed_clients:${facts.closedClients}
   `;
 }
 

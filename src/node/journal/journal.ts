@@ -54,6 +54,8 @@ export class Journal {
   readonly barrier: ReplyBarrier;
   /** True while the journal goes to replicas. */
   feedsReplicas = false;
+  /** Only in the durable mode: called when writes have been passed to the readers. */
+  onTaken: (() => void) | undefined;
   private replication = noStream;
   private file: FileReader | undefined;
   private slotReader: SlotReader | undefined;
@@ -149,6 +151,7 @@ export class Journal {
     if (toFile) this.file?.onJournal(hasTargets ? journalFor(JournalTarget.File, bytes) : bytes);
     this.slotReader?.onWrites(engine.slots.journalOf(this.slotReader.slots));
     engine.journal.clear();
+    this.onTaken?.();
     const current = this.clients.call.client;
     if (current !== undefined) current.writeOffset = this.replication.writtenOffset;
   }

@@ -6,6 +6,7 @@ import {
   requestRepeatMs,
 } from "../../base/limits.ts";
 import type { BusMessage } from "../../cluster/bus/message.ts";
+import { hasOneShard } from "../../cluster/commands/admin-slots.ts";
 import type { SlotStateRange } from "../../cluster/effects.ts";
 import type { ReplicationFacts } from "../../cluster/events.ts";
 import type { Connect } from "../../resp/link.ts";
@@ -95,6 +96,7 @@ export class SlotMigrations {
     const { queries } = core;
     const busy = busySlots(this.jobs);
     if (!queries.isPrimary) return "ERR Slot migration can only be used on primary nodes.";
+    if (node.configuration.get("cluster-durable")) return `ERR ${hasOneShard}`;
     const seen = new Set<number>();
     for (const { ranges, targetId } of moves) {
       const slots = slotsOf(ranges);

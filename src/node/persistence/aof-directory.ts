@@ -12,6 +12,7 @@ import {
   nextIncrement,
   parseManifest,
 } from "../../persistence/manifest.ts";
+import { lastPosition, type PositionMark } from "../../persistence/position-marks.ts";
 import type { AppendFile, AppendFiles } from "./append-files.ts";
 import type { SnapshotFiles, SnapshotSource } from "./files.ts";
 
@@ -25,6 +26,8 @@ export class AofDirectory {
   private isRead = false;
   /** Saves that wait for the one in progress, in their order. */
   private readonly saves: (() => void)[] = [];
+  /** `readPoint` has found that an earlier file has shrunk. */
+  private hasGap = false;
 
   constructor(
     private readonly configuration: Configuration,
@@ -113,9 +116,19 @@ export class AofDirectory {
       this.modules.log.warning(
         `The files before ${entry.name} have lost ${lostBytes} bytes, so writes are missing. Unless this is a restore, a replica takes over.`,
       );
+      this.hasGap = true;
       break;
     }
     return { replid: "", offset: 0 };
+  }
+
+  /** Returns the last mark of the durable mode. Must follow `readPoint`. */
+  readPosition(): PositionMark | undefined {
+    for (const entry of this.hasGap ? [] : this.manifest.increments.toReversed()) {
+      const mark = this.withSource(entry, lastPosition);
+      if (mark !== undefined) return mark;
+    }
+    return undefined;
   }
 
   private withSource<T>(entry: AofFileEntry, use: (source: SnapshotSource) => T): T | undefined {

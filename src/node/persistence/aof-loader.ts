@@ -214,7 +214,11 @@ export class AofLoader {
       ];
     }
     const isDamaged = !this.hasTornEnd(file, offset);
-    if (isDamaged && cutBytes > configuration.get("aof-load-corrupt-tail-max-size")) {
+    // A durable copy may have acknowledged what follows the damage.
+    const mayCut =
+      !configuration.get("cluster-durable") &&
+      cutBytes <= configuration.get("aof-load-corrupt-tail-max-size");
+    if (isDamaged && !mayCut) {
       return [
         `The append only file ${place}, is damaged: ${cutBytes} bytes follow the last valid command.`,
         `Bad file format reading the append only file ${file.name}: make a backup of your AOF file, then use ./redis-check-aof --fix <filename.manifest>`,

@@ -16,6 +16,7 @@ import type { AofDirectory } from "./aof-directory.ts";
 import type { AppendFile } from "./append-files.ts";
 import type { SnapshotFile, SnapshotFiles } from "./files.ts";
 import type { DatasetLoader } from "./loader.ts";
+import type { PositionLog } from "./position-log.ts";
 import type { SnapshotSink, Snapshots } from "./snapshots.ts";
 
 export type RewriteStart = "started" | "scheduled" | "busy" | "failed";
@@ -41,6 +42,7 @@ export interface RewrittenLog {
   /** True while writes are refused until a rewrite is complete. */
   readonly isLost: boolean;
   readonly currentBytes: number;
+  readonly positions: PositionLog | undefined;
   /** Continues the log in this file, from this moment on. */
   continueIn(file: AppendFile): void;
   /** Called when the base file is complete; `bytes` is its length. */
@@ -217,8 +219,8 @@ export class AofRewriter {
   /** Called when the new base file is durable. */
   private adoptBase(rewrite: Rewrite, failure: string | undefined): void {
     if (this.current !== rewrite) return;
-    if (failure !== undefined) {
-      this.end(failure);
+    if (failure !== undefined || this.log.positions?.secure() === false) {
+      this.end(failure ?? "the new incremental file cannot be written");
       return;
     }
     const { base, firstKept } = rewrite;
@@ -252,7 +254,10 @@ export class AofRewriter {
     const base = nextBase(directory.manifest, directory.fileName, format);
     const bytes = this.writeBaseNow(base, format);
     const manifest = withBase(withIncrement(directory.manifest, next.entry), base, next.entry);
-    const failure = typeof bytes === "string" ? bytes : directory.saveNow(manifest);
+    const failure =
+      typeof bytes === "string"
+        ? bytes
+        : (this.log.positions?.secureNew(next.file) ?? directory.saveNow(manifest));
     if (failure === undefined) {
       this.noteSize(bytes as number);
       return next.file;

@@ -9,6 +9,7 @@ export interface AofWriterEvents {
   onFault(reason: string | undefined): void;
   onLost(reason: string): void;
   onDelayed(): void;
+  onFree(): void;
 }
 
 /** Connects an `AofWriter` with the node's configuration, log and statistics. */
@@ -20,9 +21,10 @@ export function writerHost(
   const { configuration, log, clock } = node;
   return {
     get policy() {
-      return configuration.get("appendfsync");
+      return configuration.get("cluster-durable") ? "durable" : configuration.get("appendfsync");
     },
     get maySync() {
+      if (configuration.get("cluster-durable")) return true;
       return !(snapshots.running && configuration.get("no-appendfsync-on-rewrite"));
     },
     monotonicMs: () => clock.monotonicMs(),
@@ -57,6 +59,7 @@ export function writerHost(
       );
       events.onLost(reason);
     },
+    onFree: events.onFree,
     onDelayed: () => {
       events.onDelayed();
       log.notice(

@@ -5,8 +5,8 @@ import type { AppendFile } from "./append-files.ts";
 /** Short writes that are held share blocks, which grow to this size. */
 const heldBlockBytes = 64 * 1024;
 
-/** `appendfsync` */
-export type SyncPolicy = "always" | "everysec" | "no";
+/** `appendfsync`, or the durable mode. There no reply relies on held bytes, so a write that may block is never worth it. */
+export type SyncPolicy = "always" | "everysec" | "no" | "durable";
 
 /** A sync has failed, or more writes have waited for a full disk than may be held. */
 export type Loss = "sync" | "overflow";
@@ -29,6 +29,8 @@ export interface AofWriterHost {
   onLost(cause: Loss, reason: string): void;
   /** Called when bytes had to be written although the disk was still busy with a sync (`aof_delayed_fsync`). */
   onDelayed(): void;
+  /** Called when a sync in the background has ended. */
+  onFree?(): void;
 }
 
 /**
@@ -73,6 +75,16 @@ export class AofWriter {
 
   get bufferBytes(): number {
     return this.heldBytes;
+  }
+
+  /** Where the next bytes will be in the current file. */
+  get endBytes(): number {
+    return this.file.length + this.heldBytes;
+  }
+
+  /** True if a sync of everything can start now. */
+  get isFree(): boolean {
+    return !this.isSyncing && this.previous === undefined && this.heldBytes === 0 && !this.lost;
   }
 
   get hasPendingSync(): boolean {
@@ -173,12 +185,13 @@ export class AofWriter {
     const nowMs = this.host.monotonicMs();
     if (this.heldBytes > 0) {
       const isWaiting = this.isSyncing || this.previous !== undefined;
+      if (isWaiting && this.host.policy === "durable") return;
       if (isWaiting && nowMs - this.heldSinceMs < aofDelayMsMax) return;
       if (isWaiting) this.host.onDelayed();
       if (!this.writeHeld()) return;
     }
     const isDue = nowMs - this.lastSyncMs >= aofSyncPeriodMs;
-    if (this.isDirty && isDue && this.host.policy !== "no") this.startSync(nowMs);
+    if (this.isDirty && isDue && this.host.policy !== "no") this.startSync();
   }
 
   /** Makes `onSynced` report the current offset after the next tick, even if nothing is written meanwhile. */
@@ -187,22 +200,26 @@ export class AofWriter {
     this.lastSyncMs = Number.NEGATIVE_INFINITY;
   }
 
-  private startSync(nowMs: number): void {
+  /** `done` is called only if the sync starts and succeeds. */
+  startSync(done?: () => void): void {
     if (this.isSyncing || this.previous !== undefined || !this.host.maySync) return;
     const offset = this.host.takeOffset();
     // The offset must not include what the file lacks.
     if (this.hasFailed) return;
     const { changes } = this;
     this.isSyncing = true;
-    this.lastSyncMs = nowMs;
+    this.lastSyncMs = this.host.monotonicMs();
     this.file.sync((failure) => {
       this.isSyncing = false;
       if (this.closed || !this.hasSynced(failure)) return;
       if (this.heldBytes > 0) this.writeHeld();
       // `syncNow` may have overtaken this sync.
-      if (changes <= this.syncedChanges) return;
-      this.syncedChanges = changes;
-      this.host.onSynced(offset, 0);
+      if (changes > this.syncedChanges) {
+        this.syncedChanges = changes;
+        this.host.onSynced(offset, 0);
+      }
+      done?.();
+      this.host.onFree?.();
     });
   }
 
@@ -225,6 +242,7 @@ export class AofWriter {
       this.syncedChanges = Math.max(this.syncedChanges, changes);
       this.closePrevious();
       this.writeHeld();
+      this.host.onFree?.();
     });
     return file.length;
   }

@@ -1,7 +1,6 @@
 import { Frame } from "../../../assembly/abi.ts";
 import { Gate, Setting } from "../../../assembly/settings.ts";
 import { cronSlackMs } from "../../base/limits.ts";
-import { AofMarks, type StreamPoint } from "../../persistence/aof-marks.ts";
 import { emptyManifest, nextBase, withIncrement } from "../../persistence/manifest.ts";
 import type { BareNode } from "../bare-node.ts";
 import { baseFormat, timestampLine } from "./aof-base.ts";
@@ -15,7 +14,9 @@ import type { AppendFile, AppendFiles } from "./append-files.ts";
 import type { AppendOnlyFacts } from "./facts.ts";
 import type { SnapshotFiles } from "./files.ts";
 import type { DatasetLoader } from "./loader.ts";
+import { PositionLog, type PositionOwner } from "./position-log.ts";
 import type { Snapshots } from "./snapshots.ts";
+import { StreamMarks } from "./stream-marks.ts";
 
 export interface AppendOnlyModules {
   readonly appendFiles: AppendFiles;
@@ -38,7 +39,7 @@ export class AppendOnly implements RewrittenLog {
   readonly rewriter: AofRewriter;
   private readonly directory: AofDirectory;
   /** Undefined while nothing is written: the append-only file is off, or must first be rewritten. */
-  private writer: AofWriter | undefined;
+  writer: AofWriter | undefined;
   /**
    * True after the append-only file was switched on, and after a full synchronization, until a rewrite is complete: the
    * files of the manifest belong to older data.
@@ -62,17 +63,16 @@ export class AppendOnly implements RewrittenLog {
   private baseOffset = 0;
   /** Seconds in the last annotation (`aof-timestamp-enabled`). */
   private lastTimestamp = 0;
-  /** Those of the current file. Only a cluster has a use for them. */
-  private marks: AofMarks | undefined;
-  /** In a cluster: the point of the replication stream that the loaded files reach. */
-  loadedPoint: StreamPoint | undefined;
-  private hasNewHistory = false;
+  readonly marks: StreamMarks;
+  /** Only in the durable mode. */
+  positions: PositionLog | undefined;
 
   constructor(
     private readonly node: BareNode,
     private readonly modules: AppendOnlyModules,
   ) {
     const { configuration, log } = node;
+    this.marks = new StreamMarks(node);
     this.directory = new AofDirectory(configuration, { ...modules, log });
     this.rewriter = new AofRewriter(node, { ...modules, directory: this.directory }, this);
     configuration.onChange(["appendonly"], () => {
@@ -141,48 +141,32 @@ export class AppendOnly implements RewrittenLog {
     // A command such as INFO takes the journal before the replies to the client's earlier writes are sent.
     const current = node.clients.call.client;
     if (current !== undefined) node.journal.barrier.noteWriter(current);
-    this.mark(bytes.length);
+    this.marks.write(this.writer, bytes.length);
     this.writer?.append(bytes);
   }
 
-  /** Appends a mark if one is due. A primary's stream already has the `nextBytes` that will follow it. */
-  private mark(nextBytes = 0): void {
-    const { writer, marks } = this;
-    if (writer === undefined || marks === undefined) return;
-    const { replicationId, streamOffset, isReplica } = this.node.journal.stream;
-    const position = writer.fileBytes + writer.bufferBytes;
-    const offset = Math.max(0, streamOffset - nextBytes);
-    const isUnmoved =
-      nextBytes === 0 && (offset === this.keptPoint?.offset || (isReplica && offset === 0));
-    const point = isUnmoved ? this.keptPoint : undefined;
-    const mark = marks.at(
-      position,
-      point?.replid ?? replicationId,
-      point?.offset ?? offset,
-      !isReplica,
-    );
-    if (mark !== undefined) writer.append(mark);
+  /** Appends a line that is not part of the stream. */
+  annotate(line: Uint8Array): void {
+    this.marks.skip(line.length);
+    this.writer?.append(line);
   }
 
-  /** A new process has a new ID, and a replica counts from 0. Until the stream moves, the data is still where the files were. */
-  private get keptPoint(): StreamPoint | undefined {
-    return this.hasNewHistory || this.loadedPoint?.replid === "" ? undefined : this.loadedPoint;
+  /** Turns the durable mode on, in which `appendfsync` has no effect. */
+  keepPositions(owner: PositionOwner): void {
+    this.node.journal.barrier.pass();
+    this.positions = new PositionLog(owner, this);
+    this.applyPolicy();
   }
 
   /** Records that the data is of the present history, even if nothing is written in it. */
   markHistory(): void {
-    this.hasNewHistory = true;
-    this.mark();
+    this.marks.hasNewHistory = true;
+    this.marks.write(this.writer);
     this.requestSync();
   }
 
   private resetMarks(): void {
-    if (!this.node.configuration.get("cluster-enabled")) return;
-    const { base, increments } = this.directory.manifest;
-    // An RDB file shows by itself whether it is whole.
-    const hasCommands = increments.length > 1 || base?.name.endsWith(".rdb") === false;
-    const front = { baseSequence: this.baseSequence, bytes: this.olderBytes };
-    this.marks = new AofMarks(hasCommands ? front : undefined);
+    this.marks.reset(this.directory.manifest, this.baseSequence, this.olderBytes);
   }
 
   /** The cron must come on time while something is not durable yet. */
@@ -191,6 +175,7 @@ export class AppendOnly implements RewrittenLog {
   }
 
   cron(nowMs: number): void {
+    this.positions?.sync();
     this.writer?.tick();
     // Not at once: a writer may be lost in the middle of a command, or of a step of the rewrite.
     if (this.writer?.isLost === true) this.abandonFiles();
@@ -227,7 +212,8 @@ export class AppendOnly implements RewrittenLog {
   private applyPolicy(): void {
     const { writer, node } = this;
     node.journal.barrier.isActive = writer !== undefined;
-    const waits = writer !== undefined && node.configuration.get("appendfsync") === "always";
+    const waits =
+      this.positions === undefined && node.configuration.get("appendfsync") === "always";
     node.journal.barrier.log = waits ? writer : undefined;
   }
 
@@ -252,9 +238,11 @@ export class AppendOnly implements RewrittenLog {
         this.directory.markLost();
         this.applyGate(reason);
       },
+      onFree: () => this.positions?.sync(),
       onDelayed: () => this.delayedSyncs++,
     });
     this.writer = new AofWriter(file, host);
+    this.positions?.onNewFile();
     node.journal.setFile(this);
     this.applyGate();
     this.applyPolicy();
@@ -301,9 +289,10 @@ export class AppendOnly implements RewrittenLog {
       this.olderBytes = 0;
       this.openWriter(file);
     } else this.olderBytes += writer.switchTo(file);
+    this.positions?.onNewFile();
     // The files with the earlier marks will be deleted.
     this.resetMarks();
-    this.mark();
+    this.marks.write(this.writer);
   }
 
   onRewritten(bytes: number): void {
@@ -311,13 +300,14 @@ export class AppendOnly implements RewrittenLog {
     this.olderBytes = bytes;
     this.baseSequence = this.directory.manifest.base?.sequence ?? 0;
     this.resetMarks();
-    this.mark();
+    this.marks.write(this.writer);
     this.requestSync();
     // The new incremental file must prove itself, whatever `appendfsync` says.
     if (this.isLost && this.writer?.syncNow() === true) this.onRenewed();
     if (!this.isLost) this.directory.unmarkLost();
     // The base file is on disk, whatever `appendfsync` says.
     if (this.isCurrent && this.baseOffset > this.syncedOffset) this.noteSynced(this.baseOffset);
+    this.positions?.sync();
   }
 
   onFailed(): void {
@@ -353,7 +343,7 @@ export class AppendOnly implements RewrittenLog {
    * new data is complete.
    */
   restart(): void {
-    this.hasNewHistory = true;
+    this.marks.hasNewHistory = true;
     if (this.writer === undefined) return;
     this.abandonFiles();
     this.rewriter.scheduled = true;
@@ -362,7 +352,7 @@ export class AppendOnly implements RewrittenLog {
   /** Called when all keys were deleted without a command. Blocks, so that a restart does not bring them back. */
   onEmptied(): void {
     if (!this.isOn || this.loading !== undefined) return;
-    this.hasNewHistory = true;
+    this.marks.hasNewHistory = true;
     if (!this.renewNow()) this.rewriter.scheduled = true;
   }
 
@@ -381,7 +371,7 @@ export class AppendOnly implements RewrittenLog {
     const mustRenew = this.isLost && !node.gates.has(Gate.Loading);
     if (mustRenew ? !this.renewNow() : !isSynced) return "Error writing the AOF file, can't exit";
     // Without this, the pings since the last write would look like lost writes. That is no reason not to exit.
-    this.mark();
+    this.marks.write(this.writer);
     this.writer?.syncNow();
     return undefined;
   }
@@ -443,7 +433,7 @@ export class AppendOnly implements RewrittenLog {
       node.log.notice(`DB loaded from append only file: ${seconds.toFixed(3)} seconds`);
       this.olderBytes = outcome.totalBytes;
       rewriter.noteSize(outcome.baseBytes);
-      if (node.configuration.get("cluster-enabled")) this.loadedPoint = directory.readPoint();
+      if (node.configuration.get("cluster-enabled")) this.readMarks();
       // DEBUG LOADAOF also works while the append-only file is off.
       done(this.isOn ? this.resume() : undefined);
     };
@@ -475,6 +465,14 @@ export class AppendOnly implements RewrittenLog {
     this.olderBytes = bytes;
     rewriter.noteSize(this.olderBytes);
     return this.open();
+  }
+
+  private readMarks(): void {
+    const { directory, positions } = this;
+    const point = directory.readPoint();
+    const position = positions && directory.readPosition();
+    this.marks.loadedPoint = position?.term ? { ...point, offset: position.offset } : point;
+    positions?.owner.onLoaded(position);
   }
 
   /** Continues the files that were loaded, unless they are lost: then they may be whole only in the system's cache. */
@@ -524,6 +522,8 @@ export class AppendOnly implements RewrittenLog {
     this.openWriter(file);
     this.baseSequence = this.directory.manifest.base?.sequence ?? 0;
     this.resetMarks();
+    // The last mark of the loaded files may be void, and the next start would not know that.
+    this.positions?.secure();
     this.noteSynced(node.journal.stream.writtenOffset);
     this.directory.deleteHistory();
   }

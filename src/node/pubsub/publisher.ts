@@ -357,7 +357,7 @@ export class Publisher {
   subscribe(client: Client, kind: TopicKind, name: string): void {
     this.sendWaiting(client);
     this.topics(kind).add(name, client);
-    this.updateSubscribed(client);
+    if (!this.subscribers.has(client)) this.updateSubscribed(client);
     this.confirm(client, pushWords[kind].begin, name, this.countFor(client, kind));
   }
 
@@ -365,8 +365,9 @@ export class Publisher {
     // Messages that were published before the end of a subscription are sent first.
     this.sendWaiting(client);
     this.topics(kind).remove(name, client);
-    this.confirm(client, pushWords[kind].end, name, this.countFor(client, kind));
-    this.updateSubscribed(client);
+    const count = this.countFor(client, kind);
+    this.confirm(client, pushWords[kind].end, name, count);
+    if (count === 0) this.updateSubscribed(client);
   }
 
   unsubscribeAll(client: Client, kind: TopicKind): void {

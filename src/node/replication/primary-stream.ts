@@ -1,5 +1,6 @@
 import { ClientFlag, Client as Field } from "../../../assembly/abi.ts";
 import { assert } from "../../base/assert.ts";
+import { ByteQueue } from "../../base/byte-queue.ts";
 import { latin1Text } from "../../base/bytes.ts";
 import { inputSliceMs, streamAheadBytesMax, streamPieceBytes } from "../../base/limits.ts";
 import type { LinkSocket } from "../../resp/link.ts";
@@ -58,9 +59,7 @@ export class PrimaryStream {
   /**
    * Input that the engine has received but not executed: parts of a command or transaction that is still incomplete.
    */
-  private unexecuted: Uint8Array[] = [];
-  /** Index of the first element of `unexecuted` that has not been reported. */
-  private unexecutedIndex = 0;
+  private unexecuted = new ByteQueue();
   /** The piece that is being executed, and how many of its bytes have been reported. */
   private currentPiece: Uint8Array | undefined;
   private pieceReportedBytes = 0;
@@ -127,8 +126,7 @@ export class PrimaryStream {
     this.waiting = [];
     this.waitingBytes = 0;
     this.readingPaused = false;
-    this.unexecuted = [];
-    this.unexecutedIndex = 0;
+    this.unexecuted = new ByteQueue();
     this.currentPiece = undefined;
   }
 
@@ -185,7 +183,7 @@ export class PrimaryStream {
     if (this.client !== client) return;
     this.reportExecuted();
     if (this.pieceReportedBytes < piece.length)
-      this.unexecuted.push(piece.slice(this.pieceReportedBytes));
+      this.unexecuted.add(piece.subarray(this.pieceReportedBytes));
     this.currentPiece = undefined;
   }
 
@@ -209,15 +207,19 @@ export class PrimaryStream {
 
   private executeWaiting(): void {
     const { client } = this;
-    const oldest = this.waiting[0];
+    const { clock } = this.node;
+    this.endMs = clock.monotonicMs() + inputSliceMs;
     // If the engine stopped in the middle of a piece, `onPieceCompleted` is called first.
-    this.endMs = this.node.clock.monotonicMs() + inputSliceMs;
-    if (oldest === undefined || client?.state !== ClientState.Ready) return;
-    const taken = this.executeSlice(oldest);
-    if (this.client !== client) return;
-    this.waitingBytes -= taken;
-    if (taken === oldest.length) this.waiting.shift();
-    else this.waiting[0] = oldest.subarray(taken);
+    if (this.waiting.length === 0 || client?.state !== ClientState.Ready) return;
+    // Each turn may read a chunk. With only one executed per turn, all later input would be copied and wait, too.
+    for (let oldest = this.waiting[0]; oldest !== undefined; oldest = this.waiting[0]) {
+      const taken = this.executeSlice(oldest);
+      if (this.client !== client) return;
+      this.waitingBytes -= taken;
+      if (taken === oldest.length) this.waiting.shift();
+      else this.waiting[0] = oldest.subarray(taken);
+      if (taken < oldest.length || clock.monotonicMs() >= this.endMs) break;
+    }
     if (this.readingPaused && this.waitingBytes <= streamAheadBytesMax / 2) {
       this.readingPaused = false;
       this.socket?.resumeReading();
@@ -250,19 +252,7 @@ export class PrimaryStream {
 
   /** Removes and returns the oldest unreported bytes, at most `max`. */
   private takeUnreported(max: number): Uint8Array {
-    const { unexecuted, unexecutedIndex } = this;
-    const oldest = unexecuted[unexecutedIndex];
-    if (oldest !== undefined) {
-      if (oldest.length > max) {
-        unexecuted[unexecutedIndex] = oldest.subarray(max);
-        return oldest.subarray(0, max);
-      }
-      if (++this.unexecutedIndex === unexecuted.length) {
-        this.unexecuted = [];
-        this.unexecutedIndex = 0;
-      }
-      return oldest;
-    }
+    if (this.unexecuted.length > 0) return this.unexecuted.take(max);
     const { currentPiece, pieceReportedBytes } = this;
     assert(
       currentPiece !== undefined && currentPiece.length - pieceReportedBytes >= max,

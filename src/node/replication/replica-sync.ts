@@ -250,7 +250,8 @@ export class ReplicaSync {
     node.gates.set(Gate.Loading, false);
     if (flushed === undefined) return;
     node.engine.flush(-1, false);
-    modules.loader.hasLostData ||= flushed === "data";
+    // The files of a durable copy have a position, even without keys.
+    modules.loader.hasLostData ||= flushed === "data" || node.configuration.get("cluster-durable");
     modules.events.onDataLost("it has no data, because a load of its master's data did not end");
   }
 

@@ -56,6 +56,8 @@ export class NodeReplication implements ReplicationStream {
   readonly acknowledged = new Observers();
   /** An effect of the core is about to be performed. */
   readonly performing = new Observers<ReplicationEffect>();
+  /** The data is loaded, and the first link is about to be opened. */
+  readonly beginning = new Observers();
   core: ReplicationCore;
   private readonly outputs: ReplicaOutputs;
   readonly upstream: Upstream;
@@ -139,6 +141,7 @@ export class NodeReplication implements ReplicationStream {
       this.handle({ kind: "dataLost", reason: leftOutText(leftOutKeys) });
     }
     this.applyState();
+    this.beginning.notify();
     this.handle({ kind: "tick" });
   }
 
@@ -351,7 +354,7 @@ export class NodeReplication implements ReplicationStream {
 
   // The core.
 
-  private handle(event: ReplicationEvent): void {
+  handle(event: ReplicationEvent): void {
     this.node.journal.take();
     const { linkUp, shortfall } = this.core;
     const effects = this.core.handle(event, this.node.clock.steadyMs());
@@ -374,6 +377,9 @@ export class NodeReplication implements ReplicationStream {
       case "acknowledged":
         node.clients.waits.check(node.clock.steadyMs());
         this.acknowledged.notify();
+        return;
+      case "memberSynced":
+      case "memberLost":
         return;
       case "goodReplicas":
         this.goodReplicas = effect.count;

@@ -4,6 +4,7 @@ import type { ReplicationEffect, ReplicationEvent } from "../../replication/even
 import type { Connect } from "../../resp/link.ts";
 import type { BareNode } from "../bare-node.ts";
 import type { Client } from "../clients/client.ts";
+import { Observers } from "../observers.ts";
 import type { AppendOnly } from "../persistence/append-only.ts";
 import type { SnapshotFiles } from "../persistence/files.ts";
 import type { DatasetLoader } from "../persistence/loader.ts";
@@ -50,6 +51,10 @@ interface Link {
 export class Upstream {
   /** How far the append-only file went that was loaded at the start; 0 once its data is replaced. */
   offsetAtStart = 0;
+  /** More of the stream was executed, and no command of it has failed. */
+  readonly executed = new Observers();
+  /** The old data is deleted, and the new data has not come. */
+  readonly dataLost = new Observers();
   private readonly stream: PrimaryStream;
   private readonly sync: ReplicaSync;
   private readonly unsaved: UnsavedWrites;
@@ -77,6 +82,7 @@ export class Upstream {
         this.unsaved.check();
         modules.core().appendExecuted(bytes);
         modules.onExecuted();
+        if (this.link?.isBroken === false) this.executed.notify();
       },
       onKilled: () => this.endLink("killed by a client"),
       onBroken: () =>
@@ -96,7 +102,10 @@ export class Upstream {
         },
         onFailed: (linkId, reason) => dispatch({ kind: "rdbFailed", linkId, reason }),
         onReplacing: (hadKeys, keys) => this.onReplacing(hadKeys, keys),
-        onDataLost: (reason) => dispatch({ kind: "dataLost", reason }),
+        onDataLost: (reason) => {
+          this.dataLost.notify();
+          dispatch({ kind: "dataLost", reason });
+        },
       },
     });
   }

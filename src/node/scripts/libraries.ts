@@ -1,9 +1,11 @@
 /** Function libraries: what FUNCTION manages and FCALL calls. */
+
 import { ScriptFlag } from "../../../assembly/abi.ts";
 import { unlessRefused } from "../../base/allocation.ts";
-import { concat, latin1Text } from "../../base/bytes.ts";
+import { latin1Text } from "../../base/bytes.ts";
 import type { ReplyValue } from "../../base/reply.ts";
 import { splitArguments } from "../../config/quoting.ts";
+import { functionRecords } from "../../engine/function-dump.ts";
 import { type LuaState, LuaType } from "../../lua/api.ts";
 import type { LuaLibrary } from "../../lua/library.ts";
 import type { Clock } from "../clock.ts";
@@ -29,7 +31,6 @@ const badName =
   "Library names can only contain letters, numbers, or underscores(_) and must be at least one character long";
 /** A client's library must be loaded within this time, in milliseconds. */
 const loadMsMax = 500;
-const functionOpcode = 0xf5;
 
 /** What `FUNCTION RESTORE` does with libraries that exist. */
 export type RestorePolicy = "append" | "replace" | "flush";
@@ -171,12 +172,14 @@ export class FunctionLibraries {
     if (existing) return `Library ${existing} already exists`;
     const taken = new Set<string>();
     for (const { functions } of created.values()) {
-      for (const name of functions.keys()) {
-        const owner = policy === "flush" ? undefined : this.find(name)?.library;
-        const stays = owner !== undefined && !created.has(owner.name);
-        if (stays || taken.has(name.toLowerCase())) return `Function ${name} already exists`;
-      }
+      for (const name of functions.keys())
+        if (taken.has(name.toLowerCase())) return `Function ${name} already exists`;
       for (const name of functions.keys()) taken.add(name.toLowerCase());
+    }
+    // These come second, as in Redis. `atoll restore` relies on it.
+    for (const name of created.values().flatMap(({ functions }) => functions.keys())) {
+      const owner = policy === "flush" ? undefined : this.find(name)?.library;
+      if (owner !== undefined && !created.has(owner.name)) return `Function ${name} already exists`;
     }
     return undefined;
   }
@@ -242,7 +245,7 @@ export class FunctionLibraries {
   }
 
   get records(): Uint8Array {
-    return concat(this.codes.flatMap(recordOf));
+    return functionRecords(this.codes);
   }
 
   replace(codes: readonly Uint8Array[]): string[] {
@@ -397,16 +400,4 @@ function readHeader(code: Uint8Array): LibraryHeader | string {
   if (!nameForm.test(name)) return badName;
   const engine = (parts[0] as string).slice(2);
   return engine.toLowerCase() === "lua" ? { name, length } : `Engine '${engine}' not found`;
-}
-
-/** Returns the record of an RDB file: opcode, length, code. */
-function recordOf(code: Uint8Array): Uint8Array[] {
-  const length = new Uint8Array(5);
-  length[0] = 0x80;
-  new DataView(length.buffer).setUint32(1, code.length);
-  if (code.length < 64) return [Uint8Array.of(functionOpcode, code.length), code];
-  if (code.length < 16384) {
-    return [Uint8Array.of(functionOpcode, 0x40 | (code.length >> 8), code.length & 0xff), code];
-  }
-  return [Uint8Array.of(functionOpcode), length, code];
 }

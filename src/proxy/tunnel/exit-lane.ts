@@ -157,11 +157,13 @@ export class ExitLane extends Lane implements ClientLink {
     // As on a socket, a client that waits for a key or a pause ends with its peer's input.
     const waits = state === ClientState.Blocked || state === ClientState.Paused;
     if (waits && (this.isInputOver || this.isPaused)) this.closeWaiting(direct);
-    else if (this.isInputOver && state === ClientState.Ready) this.closeAfterSending();
+    else if (this.isInputOver && state === ClientState.Ready)
+      direct.client.link.closeAfterSending();
   }
 
   private closeWaiting(direct: DirectClient): void {
-    if (this.pendingBytes > 0) direct.onPeerDone();
+    if (direct.client.link.heldBytes) direct.onInputEnd();
+    else if (this.pendingBytes > 0) direct.onPeerDone();
     else this.close(FrameType.End);
   }
 

@@ -57,6 +57,10 @@ const document = JSON.stringify({
 });
 const filled = { filledBy: "-n 200000 -P 100 -t set" };
 const large = "-c 4 -r 20 -d 524288 -t";
+const longSets = Array.from(
+  { length: 16 },
+  (_, at) => `SET key:${at % 5}:# ${"x".repeat(4096)}`,
+).join(" ; ");
 const message = "bench xxxxxxxxxxxxxxxx";
 const publish = `PUBLISH ${message}`;
 const user = {
@@ -80,6 +84,8 @@ export const WORKS: readonly Work[] = [
   work("GET, one client", "-c 1 -t get", [1, 4000, 1], filled),
   work("SET, one client", "-c 1 -t set", [1, 2500, 1]),
   work("SET of 4 KB", "-d 4096 -r 5000 -t set", [16, 8000, 1]),
+  // redis-benchmark times a pipeline only up to its first reply.
+  work("16 SETs of 4 KB, to the last reply", { clients: 50, sends: longSets }, [1, 1000, 1]),
   work("SET of 512 KB", `${large} set`, [1, 100]),
   work("GET of 512 KB", `${large} get`, [1, 400], { filledBy: `-n 100 ${large} set` }),
   work("SET by a limited user", `${asUser} -t set`, [16, 60_000], user),

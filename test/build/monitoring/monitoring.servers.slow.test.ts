@@ -64,8 +64,8 @@ async function startBoxed() {
   return node;
 }
 
-function tell(node: HttpNode, level) {
-  const terms = wordsOfTerms({ health: { level, reason: "a reason" }, isUnfit: false });
+function tell(node: HttpNode, level, backup?) {
+  const terms = wordsOfTerms({ health: { level, reason: "a reason" }, isUnfit: false, backup });
   return node.client.must("CLUSTER", "KEEPER", "idle", "nothing to do", ...terms);
 }
 
@@ -90,9 +90,12 @@ function labelsIn(text: string): string[] {
 
 test("Atoll serves each metric that the files name, with the labels that they use", async () => {
   const told = await startBoxed();
-  await tell(told, "healthy");
+  await tell(told, "healthy", { state: "failing", ageSeconds: 5, note: "a has failed: full" });
   const served = new Map<string, string[]>([["up", []]]);
-  for (const node of [...all, told]) {
+  const durable = await HttpNode.start(
+    ..."--cluster-enabled yes --cluster-durable yes --appendonly yes".split(" "),
+  );
+  for (const node of [...all, told, durable]) {
     for (const series of Object.keys(await node.metrics()))
       served.set(series.replace(/\{.*/, ""), series.match(/(?<=[{,])\w+(?==")/g) ?? []);
   }

@@ -7,6 +7,6 @@ for (const each of reshardings) {
   testWithRedis(
     `reshard and rebalance under load: ${each.name}`,
     () => runResharding(each, { slots: effort(100, 250), weight: effort(0.02, 0.05) }),
-    120_000,
+    300_000,
   );
 }

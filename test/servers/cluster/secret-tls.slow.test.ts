@@ -79,6 +79,8 @@ test.each(["openssl", "built-in"])(
       ]),
     ).toEqual(["OK", 1]);
     expect(await primary.client.must("INFO")).toContain("sync_partial_ok:0");
+    // A handshake tells that a node is a replica, but only its next message says whose.
+    await primary.says(`slave ${await primary.client.must("CLUSTER", "MYID")}`, "CLUSTER", "NODES");
     expect(String(await primary.client.must("CLUSTER", "SHARDS"))).toContain(
       `tls-port,${replica.port}`,
     );

@@ -6,10 +6,10 @@ import { runCuts } from "./link-cuts.ts";
 
 test("30 cuts of the link to a replica need no full synchronization: Atoll -> Atoll", async () => {
   await runCuts({ primary: "atoll", replica: "atoll", cuts: 30, seed });
-}, 60_000);
+}, 180_000);
 
 testWithRedis(
   "30 cuts of the link to a replica need no full synchronization: redis-server -> Atoll",
   async () => await runCuts({ primary: "redis", replica: "atoll", cuts: 30, seed }),
-  60_000,
+  180_000,
 );

@@ -194,16 +194,22 @@ for (const shards of ["1", "3"]) {
       await site.found();
       const keys = Array.from({ length: 60 }, (_, index) => `kept${index}`);
       const askAll = async (command: string, ...rest: string[]) => {
-        const owners = ownersOf(await site.untilCopied(true));
+        const [owner] = ownersOf(await site.untilCopied(true));
+        // A healthy site may still give each box its primary back.
+        const ask = (node: BoxNode, key: string): Promise<unknown> =>
+          node.must(command, key, ...rest).catch((error) => {
+            const target = /^MOVED \d+ (.*)/.exec(error.message)?.[1];
+            if (target === undefined) throw error;
+            return ask(site.members.find(({ address }) => address === target)!, key);
+          });
         const replies = [];
-        for (const key of keys) {
-          const tries = owners.map(({ node }) => node.must(command, key, ...rest));
-          await Promise.allSettled(tries);
-          replies.push(await Promise.any(tries));
-        }
+        for (const key of keys) replies.push(await ask(owner.node, key));
         return new Set(replies);
       };
-      const whileStopped = async (change: (node: BoxNode, isPrimary: boolean) => void) => {
+      const whileStopped = async (
+        change: (node: BoxNode, isPrimary: boolean) => void,
+        lateMs = 0,
+      ) => {
         const nodes = site.members;
         // Otherwise the roles would change while the boxes stop.
         for (const node of nodes)
@@ -215,7 +221,13 @@ for (const shards of ["1", "3"]) {
           change(node, roles.includes("myself,master"));
           node.disconnect();
         }
-        for (const box of site.boxes) box.start();
+        for (const box of site.boxes.slice(1)) box.start();
+        await elapse(lateMs);
+        site.box(0).start();
+      };
+      const setNodeTimeout = (ms: number) => {
+        for (const box of site.boxes)
+          box.args = box.args.with(box.args.indexOf("--node-timeout") + 1, `${ms}`);
       };
       const copy = (node: BoxNode, from: string, to: string) =>
         execFileSync("cp", ["-a", `${from}/.`, to], { cwd: folderOf(node) });
@@ -223,9 +235,13 @@ for (const shards of ["1", "3"]) {
       await askAll("SET", "old");
       await whileStopped((node) => copy(node, "appendonlydir", "backup"));
       await askAll("SET", "new");
-      await whileStopped((node, isPrimary) => isPrimary && halveLastFile(node));
+      // The late box counts as failed by then.
+      await whileStopped((node, isPrimary) => isPrimary && halveLastFile(node), 4000);
       expect(await askAll("GET")).toEqual(new Set(["new"]));
+      // A primary that starts later than this is replaced, and its files do not count.
+      setNodeTimeout(5000);
       await whileStopped((node, isPrimary) => isPrimary && copy(node, "backup", "appendonlydir"));
+      setNodeTimeout(1000);
       expect(await askAll("GET")).toEqual(new Set(["old"]));
 
       for (const damage of [

@@ -132,3 +132,14 @@ test("an encoder keeps its buffer for the next reply, unless that has become lar
   expect(encode(bulk(long)).text).toBe(`$100000\r\n${long}\r\n`);
   expect(encode(integer(2)).buffer.length).toBeLessThan(1000);
 });
+
+test("bulk strings of every short length", () => {
+  const texts = Array.from({ length: 120 }, (_, length) => "x".repeat(length));
+  const expected = texts.map((text) => `$${text.length}\r\n${text}\r\n`).join("");
+  expect(utf8Text(encodeReply(bulks(texts), 2))).toBe(`*120\r\n${expected}`);
+});
+
+test("doubles with many places have an exponent only outside 0.001 to 10000", () => {
+  const texts = ["9.999999e-4", "0.0010000001", "9999.9999999", "1.00000000001e+4"];
+  for (const text of texts) expect(doubleText(Number(text))).toBe(text);
+});

@@ -84,7 +84,7 @@ test("a damaged record is not used, and one of a later version stops the start",
     expect(readBoxFile(directory)).toContain("atoll-box.json is damaged");
     expect(matchFolder(directory, boxOptions())).toBeUndefined();
   }
-  writeFileSync(path, text.replace('"format": 1', '"format": 3'));
+  writeFileSync(path, text.replace('"format": 1', '"format": 4'));
   expect(matchFolder(directory, boxOptions())).toContain("from a later version");
 });
 
@@ -159,4 +159,13 @@ test("commands use the service's directory only if it has a box and there is no 
   expect(defaultDirectory(missing, service)).toBe(service);
   expect(defaultDirectory(local, service)).toBe(local);
   expect(defaultDirectory(missing, newFolder())).toBe(missing);
+});
+
+test("only a durable site takes --durable, and has a record that earlier releases refuse", () => {
+  const options = boxOptions("--durable");
+  const plain = boxRecord({ shards: 1 });
+  expect(matchFolder(member(plain), options)).toContain("atoll durable");
+  const record = { ...plain, site: { ...plain.site, isDurable: true } };
+  const directory = member(record);
+  expect([matchFolder(directory, options), readBoxFile(directory).format]).toEqual([record, 3]);
 });

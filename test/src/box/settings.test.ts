@@ -11,6 +11,7 @@ test.each([
   ["--maxmemory 1gb --DIR /", "dir cannot be set"],
   ["--cluster-bus-secret-file x", "follows from --secret-file"],
   ["--appendonly no", "would store nothing; also set save"],
+  ["--cluster-durable yes", "use atoll durable"],
   ["--daemonize yes", "use --detach"],
   ["--maxmemory lots", "argument must be a memory value"],
   ["--maxmemoyr 1", "Did you mean '--maxmemory'?"],
@@ -81,4 +82,11 @@ test("http-port counts up, and no node starts with settings that have become wro
   expect(third("")).toEqual(["--hz", "20"]);
   expect(third("http-port 9121")).toEqual(["--hz", "20", "--http-port", "9123"]);
   expect(() => third("cluster-bus-accept-open yes")).toThrow("always closed");
+});
+
+test("a durable box needs appendonly, by its flag or by its site", () => {
+  const words = ["--", "--appendonly", "no", "--save", "60 1"];
+  const text = "durable writes need appendonly yes";
+  expect(settingsProblem(newFolder(), boxOptions("--durable", ...words))).toContain(text);
+  expect(settingsProblem(newFolder(), boxOptions(...words), { isDurable: true })).toContain(text);
 });

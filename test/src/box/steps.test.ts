@@ -97,3 +97,14 @@ test("a move is cancelled when the link to its target breaks", async () => {
     done: ["MIGRATESLOTS SLOTSRANGE 1 5 NODE b", "CANCELSLOTMIGRATIONS"],
   });
 });
+
+test("a release is repeated while a durable member says TRYAGAIN, and not after another error", async () => {
+  const release = (...errors: string[]) => {
+    const call = async () => errors.length > 0 && Promise.reject(new Error(errors.shift()));
+    return takeStep(
+      { kind: "release", port: 1, primaryId: "b" },
+      { link: { look: async () => replica, call } },
+    );
+  };
+  expect([await release("TRYAGAIN"), await release("ERR")]).toEqual([undefined, "ERR"]);
+});

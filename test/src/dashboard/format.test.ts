@@ -1,11 +1,6 @@
 import { expect, test } from "bun:test";
-import {
-  bytesText,
-  counted,
-  durationText,
-  percentText,
-  roughText,
-} from "../../../src/dashboard/format.ts";
+import { durationText } from "../../../src/base/duration.ts";
+import { bytesText, counted, percentText, roughText } from "../../../src/dashboard/format.ts";
 
 test("sizes and counts take the next unit before they reach its size", () => {
   expect([0, 1023, 1536, 1024 ** 2 - 1, 4 * 1024 ** 3].map(bytesText)).toEqual([

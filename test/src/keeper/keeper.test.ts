@@ -421,3 +421,9 @@ describe("encryption and the shared text", () => {
     expect(effects.flat().filter(({ kind }) => kind === "edited")).toMatchObject([{ problem }]);
   });
 });
+
+test("a durable site hides from a new box of an earlier release", () => {
+  const { keeper } = new Bench({ a: "X", b: "x", c: "x" }, { site: { isDurable: true } });
+  const shown = (more) => keeper.onCall(emptyReport("d", more), "10.0.0.4", 0).site?.id;
+  expect([shown({}), shown({ wantsDurable: false })]).toEqual([undefined, "site"]);
+});

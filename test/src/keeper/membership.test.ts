@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { firstRecord } from "../../../src/keeper/founding.ts";
-import { dismissal, removalProblem, renamed } from "../../../src/keeper/membership.ts";
+import { dismissal, Membership, removalProblem, renamed } from "../../../src/keeper/membership.ts";
 import { type Site, succeeds } from "../../../src/keeper/site.ts";
 import { type Boxes, type Details, emptyReport, member, siteOf, surveyOf, usual } from "./sites.ts";
 
@@ -88,4 +88,13 @@ describe("the operator gives up a box", () => {
     expect(dismiss(boxes, "c", false, { nodes })).toStartWith("c answers");
     expect(dismiss(boxes, "c", true, { nodes })).toEqual({ gone: [], abandoned: ["Z"] });
   });
+});
+
+test("a box with an empty disk that finds its name late takes its place", () => {
+  const takesPlace = (runId: string) => {
+    const box = new Membership(firstRecord(emptyReport("new"), "10.0.0.2:7000", siteOf(usual)));
+    box.takeName("b:7000", runId, ["a:7000", "b:7000", "c:7000"]);
+    return succeeds(box.own, entry(box.site, "b"));
+  };
+  expect(["new", "a later run"].map(takesPlace)).toEqual([true, false]);
 });

@@ -110,6 +110,9 @@ test("an atomic migration ends the way before it takes its first write", async (
   await expectSilentEnd([client]);
   target.resume();
   for (const index of [first, second, empty]) await plain.untilWay(index, "spread");
+  // The handover pauses writes, and a paused write of a client that half-closes is dropped.
+  await until(() => primary.log.includes("succeeded; writes were paused"), 20_000);
+  await plain.cluster.untilAgreed();
 });
 
 test("a client that half-closes gets its replies from several shards, too", async () => {

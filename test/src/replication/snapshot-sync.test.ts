@@ -148,3 +148,11 @@ describe("full synchronization", () => {
     ]);
   });
 });
+
+test("no stream is kept for a backup", () => {
+  const primary = new Transcript({ options: { backlogBytes: 16 * 1024, streamMemoryBytes: 0 } });
+  primary.replconf(7, "capa", "eof", "rdb-only", "1");
+  expect(primary.sync(7)).toContain("startSnapshot 1 streamed [7] all at 0");
+  for (let count = 0; count < 1000; count++) primary.feed("x".repeat(1000));
+  expect(primary.core.streamMemoryBytes).toBeLessThan(100_000);
+});

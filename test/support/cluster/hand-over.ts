@@ -33,7 +33,7 @@ export class HandOver {
     it.cluster = await TestCluster.start({
       kinds: Array(nodes).fill("atoll"),
       nodeTimeoutMs,
-      args: ["--cluster-require-full-coverage", "no"],
+      args: ["--cluster-require-full-coverage", "no", "--enable-debug-command", "yes"],
       ownArgs: { 1: ["--cluster-announce-port", String(port)] },
     });
     [it.source, it.target] = [it.cluster.member(0), it.cluster.member(1)];

@@ -106,6 +106,7 @@ export const hostCalls: readonly HostCall[] = [
     engine.journal.append(prng.below(3) - 1, message);
     if (prng.chance(0.3)) engine.journal.forgetDatabase();
     engine.journal.database;
+    engine.journal.wholeLength;
   },
   ({ engine, prng }) => {
     const database = prng.below(databases);

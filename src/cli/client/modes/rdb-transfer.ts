@@ -26,7 +26,10 @@ export async function sendReplconf(
   return false;
 }
 
-export async function startSync(connection: ServerConnection, output: Output): Promise<RdbEnd> {
+export async function startSync(
+  connection: ServerConnection,
+  onFailure: (reason: string) => never,
+): Promise<RdbEnd> {
   connection.sendBytes(latin1("SYNC\r\n"));
   const lines = new LineReader(shortReplyLimits.bytesMax);
   let line = "";
@@ -34,11 +37,11 @@ export async function startSync(connection: ServerConnection, output: Output): P
   while (line === "") {
     const bytes = await connection.bytes();
     const taken = bytes && lines.take(bytes);
-    if (typeof taken !== "object") fail(output, "Error reading bulk length while SYNCing");
+    if (typeof taken !== "object") onFailure("Error reading bulk length while SYNCing");
     connection.unread(Buffer.from(taken.rest));
     line = taken.line ?? "";
   }
-  if (line.startsWith("-")) fail(output, `SYNC with master failed: ${line}`);
+  if (line.startsWith("-")) onFailure(`SYNC with master failed: ${line}`);
   if (!line.startsWith("$EOF:")) return { length: Number(line.slice(1)) };
   return { mark: Buffer.from(line.slice("$EOF:".length), "latin1") };
 }

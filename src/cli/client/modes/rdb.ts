@@ -27,7 +27,7 @@ export async function saveRdb(
   output: Output,
   path: string,
 ): Promise<void> {
-  const end = await startSync(connection, output);
+  const end = await startSync(connection, (reason) => fail(output, reason));
   output.printError(
     "mark" in end
       ? `SYNC sent to master, writing bytes of bulk transfer until EOF marker to '${path}'\n`

@@ -21,7 +21,7 @@ export async function printReplication(
   connection: ServerConnection,
   { options, output }: Conversation,
 ): Promise<never> {
-  const end = await startSync(connection, output);
+  const end = await startSync(connection, (reason) => fail(output, reason));
   const what = "mark" in end ? "bytes of bulk transfer until EOF marker" : "";
   output.printError(
     what === "" && "length" in end

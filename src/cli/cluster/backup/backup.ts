@@ -1,14 +1,20 @@
 /** `backup`: writes an RDB file of each primary, and the configuration of all nodes as JSON. */
+
 import { writeFileSync } from "node:fs";
+import { BackupFault } from "../../../backup/store.ts";
+import { messageOf } from "../../../base/attempt.ts";
 import { latin1 } from "../../../base/bytes.ts";
 import { saveRdb } from "../../client/modes/rdb.ts";
 import { checkCluster } from "../check/check.ts";
 import { addressIn } from "../manager/addresses.ts";
 import type { ClusterManager } from "../manager/manager.ts";
 import { type ManagedNode, slotsText } from "../manager/node.ts";
+import { openPart } from "./backup-files.ts";
+import { BackupReader } from "./backup-reader.ts";
+import { openForSync, type Shard, shardOf } from "./shards.ts";
+import { say } from "./steps.ts";
 
 export async function backup(manager: ClusterManager, args: readonly string[]): Promise<boolean> {
-  const { output } = manager;
   const { host, port } = addressIn(manager, args.slice(0, 1));
   const directory = args[1] ?? "";
   const folder = directory.endsWith("/") ? directory : `${directory}/`;
@@ -16,11 +22,13 @@ export async function backup(manager: ClusterManager, args: readonly string[]): 
   const isOk = await checkCluster(manager);
   const errorCount = isOk ? 0 : manager.errors.length;
   const descriptions = manager.nodes.map((node) => describeAsJson(node, errorCount));
-  for (const node of manager.primaries) {
-    if (node.connection === undefined) return false;
-    manager.log("info", `>>> Node ${node.address} -> Saving RDB...\n`);
-    const name = `redis-node-${node.host}-${node.port}-${node.id}.rdb`;
-    await saveRdb(node.connection, output, folder + name);
+  if (manager.primaries.some(({ connection }) => connection === undefined)) return false;
+  try {
+    await saveShards(manager, folder);
+  } catch (error) {
+    if (!(error instanceof BackupFault)) throw error;
+    say(manager, "error", `${error.message}.`);
+    return false;
   }
   const path = `${folder}nodes.json`;
   manager.log("info", `Saving cluster configuration to: ${path}\n`);
@@ -40,6 +48,33 @@ export async function backup(manager: ClusterManager, args: readonly string[]): 
   }
   manager.log("success", `[OK] Backup created into: ${directory}\n`);
   return true;
+}
+
+/** Unlike `atoll backup`, this also saves a cluster with problems, and files that Atoll cannot decode. So does redis-cli. */
+async function saveShards(manager: ClusterManager, folder: string): Promise<void> {
+  const shards: Shard[] = [];
+  for (const node of manager.primaries)
+    shards.push(
+      await shardOf(manager, node, (await manager.tryCall(node, "INFO"))?.text ?? "", true),
+    );
+  if (shards.length === 0) return;
+  const reader = await BackupReader.open(manager, shards, "backup").catch((error) =>
+    say(manager, "warning", `The files are not checked: ${messageOf(error)}.`),
+  );
+  for (const shard of shards) {
+    const { address, host, port, id, slots } = shard.node;
+    const path = `${folder}redis-node-${host}-${port}-${id}.rdb`;
+    manager.log("info", `>>> Node ${address} -> Saving RDB...\n`);
+    await saveRdb(await openForSync(manager, shard), manager.output, path);
+    if (!reader) continue;
+    const part = openPart(path, slots);
+    try {
+      reader.check(part);
+    } catch (error) {
+      if (!(error instanceof BackupFault) || reader.isDamaged) throw error;
+      say(manager, "warning", `This file is not checked: ${error.message}.`);
+    }
+  }
 }
 
 /** In the same form as redis-cli, for programs that read its backups. */

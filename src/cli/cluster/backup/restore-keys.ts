@@ -1,33 +1,30 @@
-/** Sends the keys of a backup to a primary, for `restore`. */
-import { keyHashSlot } from "../../../base/hash-slot.ts";
+/** Finds the primary for each key of a backup, and sends it there. */
 import { encodeAround, encodeCommand } from "../../../resp/command.ts";
-import type { ClusterManager } from "../manager/manager.ts";
-import type { ManagedNode } from "../manager/node.ts";
-import type { BackupKey } from "./backup-files.ts";
+import { infoVersion } from "../../../resp/info-fields.ts";
+import type { BackupPart } from "./backup-files.ts";
+import type { BackupKey, BackupReader } from "./backup-reader.ts";
+import { nextReply, refusalOf, type Shard } from "./shards.ts";
 
-/**
- * FLUSHALL also works where RESTORE does not: while the cluster is down, or for a user without that command. So a RESTORE
- * is tried that can only fail, for its payload or for memory that FLUSHALL will free.
- */
-export async function whyNoRestore(
-  manager: ClusterManager,
-  node: ManagedNode,
-): Promise<string | undefined> {
-  let number = 0;
-  while (!node.slots.has(keyHashSlot(String(number)))) number++;
-  const reply = await manager.tryCall(node, "RESTORE", String(number), "0", "", "REPLACE");
-  const text = reply?.text ?? "the connection is lost";
-  return /^(ERR DUMP payload|OOM )/.test(text) ? undefined : text;
+/** Returns the keys in batches, by their new primary. Those of slots that belonged to other nodes have none. */
+export function* sharesOf(
+  reader: BackupReader,
+  part: BackupPart,
+  shards: readonly Shard[],
+): Generator<Map<Shard | undefined, BackupKey[]>> {
+  const owners: Shard[] = [];
+  for (const shard of shards) for (const slot of shard.node.slots) owners[slot] = shard;
+  const valkeys = new Set(shards.filter(({ info }) => infoVersion(info, "valkey") !== undefined));
+  for (const batch of reader.batches(part, (slot) => valkeys.has(owners[slot]!)))
+    yield Map.groupBy(batch, ({ slot }) => (part.slots.has(slot) ? owners[slot] : undefined));
 }
 
-/** Sends all keys at once. Returns false, and prints why, if one is refused. */
-export async function sendKeys(
-  manager: ClusterManager,
-  node: ManagedNode,
-  keys: readonly BackupKey[],
-): Promise<boolean> {
-  const { connection } = node;
-  if (connection === undefined) return false;
+/** Some clients say "never" with the largest integer, which a double rounds up. */
+function timeText(ms: number): string {
+  return String(ms < 2 ** 63 ? ms : 2n ** 63n - 1n);
+}
+
+/** Sends all keys at once. */
+export async function sendKeys({ node }: Shard, keys: readonly BackupKey[]): Promise<void> {
   const pieces: Uint8Array[] = [];
   let selected = node.databaseCount > 1 ? -1 : 0;
   let replies = keys.length;
@@ -38,15 +35,12 @@ export async function sendKeys(
       replies++;
     }
     pieces.push(
-      ...encodeAround(["RESTORE", key, String(expiresMs)], [payload], ["ABSTTL", "REPLACE"]),
+      ...encodeAround(["RESTORE", key, timeText(expiresMs)], [payload], ["ABSTTL", "REPLACE"]),
     );
   }
-  connection.sendBytes(Buffer.concat(pieces));
+  node.connection!.sendBytes(Buffer.concat(pieces));
   for (; replies > 0; replies--) {
-    const reply = await connection.reply().catch(({ message }: Error) => message);
-    if (typeof reply !== "string" && reply.type !== "error") continue;
-    manager.printReplyError(node, typeof reply === "string" ? reply : reply.text);
-    return false;
+    const reply = await nextReply(node);
+    if (reply.type === "error") throw refusalOf(node, "keys", reply);
   }
-  return true;
 }

@@ -1,233 +1,208 @@
 /**
- * `restore`: replaces the keys and function libraries of a running cluster by those of a backup. Each key goes to the
- * primary that has its slot today, so the cluster may have other nodes than that of the backup. Nothing is deleted before
- * all files have been read once.
+ * Replaces the keys and function libraries of a running server or cluster by those of a backup. Each key goes to the
+ * primary that has its slot today. Nothing is deleted before all files have been read once.
  */
-
+import { BackupFault } from "../../../backup/store.ts";
+import type { Address } from "../../../base/address.ts";
+import { fromByteText } from "../../../base/bytes.ts";
 import { SLOT_COUNT } from "../../../base/hash-slot.ts";
-import { infoNumber, infoVersion } from "../../../resp/info-fields.ts";
+import { infoKeyCount, infoNumber, infoText } from "../../../resp/info-fields.ts";
 import { checkCluster } from "../check/check.ts";
 import { addressIn } from "../manager/addresses.ts";
-import { forEachDatabase } from "../manager/databases.ts";
 import { warnOfKeeper } from "../manager/keeper.ts";
 import type { ClusterManager } from "../manager/manager.ts";
-import type { ManagedNode } from "../manager/node.ts";
-import {
-  BackupFault,
-  type BackupPart,
-  BackupReader,
-  openBackup,
-  type PartFacts,
-} from "./backup-files.ts";
-import { sendKeys, whyNoRestore } from "./restore-keys.ts";
+import { slotsText } from "../manager/node.ts";
+import { type BackupPart, openFolder } from "./backup-files.ts";
+import { BackupReader } from "./backup-reader.ts";
+import { checkShard, type Load, rehearse, sum } from "./restore-check.ts";
+import { sendKeys, sharesOf } from "./restore-keys.ts";
+import { ask, findShards, holdsMark, type Shard, settingOf, UNFINISHED_KEY } from "./shards.ts";
+import { say, stepsOf } from "./steps.ts";
 
 const REPLICAS_WITHIN_MS = 10_000;
+const FLUSH: [string, string] = ["FLUSHALL", "SYNC"];
 
-/** A primary, with its INFO and what it holds before the restore. */
-interface Target {
-  readonly node: ManagedNode;
-  readonly info: string;
-  readonly keys: number;
-  readonly libraries: number;
+interface Target extends Shard {
+  readonly hasLibraries: boolean;
+  /** They replace its libraries. */
+  readonly commands: readonly [string, ...string[]][];
 }
 
-type CheckedPart = BackupPart & PartFacts;
+interface RestoreOptions {
+  readonly source: string;
+  /** What a second attempt needs to find the same backup. */
+  readonly sameOptions?: string | undefined;
+  /** Also refuses what might not fit, and bad functions. Scripts rely on `cluster restore` to bring the keys back then. */
+  readonly isWary: boolean;
+}
 
-export async function restore(manager: ClusterManager, args: readonly string[]): Promise<boolean> {
-  const { host, port } = addressIn(manager, args.slice(0, 1));
-  const directory = args[1] ?? "";
-  const opened = openBackup(directory);
-  if (typeof opened === "string") return refuse(manager, opened);
-  await manager.load({ host, port });
-  await warnOfKeeper(manager, "interrupt the restore by moving slots");
-  if (!(await checkCluster(manager, { isQuiet: true }))) {
-    return refuse(manager, "The cluster has problems, which 'fix' may repair");
-  }
-  const targets = await readTargets(manager);
-  if (targets === undefined) return false;
-  const reader = await BackupReader.open(
-    Math.min(...targets.map(({ node }) => node.databaseCount)),
-  );
-  if (typeof reader === "string") return refuse(manager, reader);
-  let parts: readonly CheckedPart[];
+/** The old data is gone. */
+class Unfinished extends BackupFault {}
+
+/** Completes the message of a restore that has failed. */
+export function unchanged(error: unknown): unknown {
+  const isEarly = error instanceof BackupFault && !(error instanceof Unfinished);
+  return isEarly ? new BackupFault(`${error.message}. Nothing was changed`) : error;
+}
+
+/** `atoll cluster restore`. */
+export async function restore(
+  manager: ClusterManager,
+  [server = "", path = ""]: readonly string[],
+): Promise<boolean> {
+  const address = addressIn(manager, [server]);
   try {
-    manager.log("info", `>>> Checking ${opened.length} RDB files in ${directory}\n`);
-    parts = opened.map((part) => ({ ...part, ...reader.check(part.file) }));
+    const parts = openFolder(path);
+    // This command refuses a server without cluster mode.
+    await manager.load(address);
+    await restoreParts(manager, address, parts, { source: fromByteText(path), isWary: false });
+    return true;
   } catch (error) {
-    if (error instanceof BackupFault) return refuse(manager, error.message);
-    throw error;
+    const fault = unchanged(error);
+    if (!(fault instanceof BackupFault)) throw fault;
+    say(manager, "error", `${fault.message}.`);
+    return false;
   }
-  if (!(await mayReplace(manager, parts, targets))) return false;
-  for (const { node } of targets) {
-    const obstacle = await whyNoRestore(manager, node);
-    if (obstacle !== undefined)
-      return refuse(manager, `Node ${node.address} refuses keys: ${obstacle}`);
+}
+
+export async function restoreParts(
+  manager: ClusterManager,
+  address: Address,
+  parts: readonly BackupPart[],
+  { source, sameOptions = "", isWary }: RestoreOptions,
+): Promise<void> {
+  const shards = await findShards(manager, address);
+  if (shards[0]?.isCluster !== false) {
+    await warnOfKeeper(manager, "interrupt the restore by moving slots");
+    if (!(await checkCluster(manager, { isQuiet: true })))
+      throw new BackupFault("The cluster has problems, which 'atoll cluster fix' may repair");
+  } else if (infoText(shards[0].info, "role") !== "master")
+    throw new BackupFault(`${shards[0].node.address} is a replica. Use the address of its primary`);
+  const reader = await BackupReader.open(manager, shards, "restore");
+  const loads = rehearse(manager, reader, parts, shards, isWary);
+  const total = sum(loads.map(({ keys }) => keys));
+  const missing = SLOT_COUNT - new Set(parts.flatMap(({ slots }) => [...slots])).size;
+  if (missing > 0)
+    say(manager, "warning", `The backup lacks ${missing} slots. They will be empty.`);
+
+  let targets = await checkedTargets(manager, address, shards, loads);
+  const keys = sum(targets.map(({ info }) => infoKeyCount(info)));
+  if (
+    !manager.clusterOptions.has("yes") &&
+    (keys > 0 || targets.some(({ hasLibraries }) => hasLibraries))
+  ) {
+    manager.progress?.clear();
+    const question = `Delete the ${keys} keys and the function libraries of the ${shards[0]?.isCluster ? "cluster" : "server"} at ${manager.nodes[0]?.address}, and restore the ${total} keys of the backup?`;
+    if (!(await manager.confirm(question))) throw new BackupFault("The restore was not confirmed");
+    targets = await checkedTargets(manager, address, shards, loads);
   }
-  const count = await replace(manager, reader, parts, targets).catch((error) => {
+  try {
+    await replace(manager, targets, () =>
+      fill(reader, parts, targets, stepsOf(manager)("Restoring", total, "keys")),
+    );
+  } catch (error) {
     if (!(error instanceof BackupFault)) throw error;
-    manager.log("error", `[ERR] ${error.message}\n`);
-    return undefined;
-  });
-  manager.progress?.clear();
-  manager.progress = undefined;
-  if (count === undefined || !(await secure(manager, targets))) {
-    return manager.refuse(
-      "[ERR] The restore is not complete. Remove the cause and run it again.\n",
+    throw new Unfinished(
+      `${error.message}. The restore is not complete. Remove the cause and run it again${sameOptions}`,
     );
   }
-  manager.log("success", `[OK] ${count} keys restored from: ${directory}\n`);
-  return true;
+  say(manager, "success", `${total} keys restored from: ${source}`);
 }
 
-function refuse(manager: ClusterManager, reason: string): false {
-  return manager.refuse(`[ERR] ${reason}. Nothing was changed.\n`);
-}
-
-function sum(numbers: readonly number[]): number {
-  return numbers.reduce((total, number) => total + number, 0);
-}
-
-async function readTargets(manager: ClusterManager): Promise<Target[] | undefined> {
+/** Looks again, because the check and the question take their time. */
+async function checkedTargets(
+  manager: ClusterManager,
+  address: Address,
+  before: readonly Shard[],
+  loads: readonly Load[],
+): Promise<Target[]> {
+  const shards = await findShards(manager, address);
+  const layoutOf = (some: readonly Shard[]): string =>
+    some.map(({ node }) => slotsText(node.slots)).join(";");
+  if (layoutOf(shards) !== layoutOf(before)) throw new BackupFault("Slots have moved meanwhile");
   const targets: Target[] = [];
-  for (const node of manager.primaries.filter(({ slots }) => slots.size > 0)) {
-    const info = await manager.call(node, "INFO");
-    const sizes = await forEachDatabase(manager, node, () => manager.call(node, "DBSIZE"));
-    if (info === undefined || sizes === undefined) return undefined;
+  for (const [index, shard] of shards.entries()) {
+    const load = loads[index]!;
     // Before Redis 7 the reply is an error, which has no items.
-    const libraries = (await manager.tryCall(node, "FUNCTION", "LIST"))?.items.length ?? 0;
-    targets.push({
-      node,
-      info: info.text,
-      keys: sum(sizes.map(({ text }) => Number(text))),
-      libraries,
-    });
+    const hasLibraries = Boolean(
+      (await manager.tryCall(shard.node, "FUNCTION", "LIST"))?.items.length,
+    );
+    const commands: [string, ...string[]][] = [];
+    if (hasLibraries) commands.push(["FUNCTION", "FLUSH"]);
+    for (const code of load.libraries) commands.push(["FUNCTION", "LOAD", "REPLACE", code]);
+    await checkShard(manager, shard, load, [FLUSH, ...commands]);
+    targets.push({ ...shard, hasLibraries, commands });
   }
   return targets;
 }
 
-/** Checks that the backup fits, and asks before anything is deleted. */
-async function mayReplace(
-  manager: ClusterManager,
-  parts: readonly CheckedPart[],
-  targets: readonly Target[],
-): Promise<boolean> {
-  const bytes = sum(parts.map((part) => part.bytes));
-  const room = sum(
-    targets.map(({ info }) => infoNumber(info, "maxmemory") || Number.POSITIVE_INFINITY),
-  );
-  if (bytes > room) {
-    return refuse(
-      manager,
-      `The backup needs ${bytes} bytes, and 'maxmemory' of all masters is ${room}`,
-    );
+/** A primary that gets nothing for long must not close its connection as idle. */
+async function fill(
+  reader: BackupReader,
+  parts: readonly BackupPart[],
+  shards: readonly Shard[],
+  count: (keys: number) => void,
+): Promise<void> {
+  for (const part of parts) {
+    for (const shares of sharesOf(reader, part, shards)) {
+      const sent = shards.map(async (shard) => {
+        const keys = shares.get(shard);
+        await (keys ? sendKeys(shard, keys) : ask(shard.node, "DBSIZE"));
+        count(keys?.length ?? 0);
+      });
+      await Promise.all(sent);
+    }
   }
-  const missing = SLOT_COUNT - new Set(parts.flatMap(({ slots }) => [...slots])).size;
-  if (missing > 0) {
-    manager.log("warning", `*** The backup lacks ${missing} slots. They will be empty.\n`);
-  }
-  const keys = sum(targets.map((target) => target.keys));
-  if (keys === 0 && targets.every(({ libraries }) => libraries === 0)) return true;
-  const question =
-    `Delete the ${keys} keys and the function libraries of the cluster, ` +
-    `and restore the ${sum(parts.map((part) => part.keys))} keys of the backup?`;
-  return (await manager.confirm(question)) || refuse(manager, "The restore was not confirmed");
 }
 
-/** Returns the number of restored keys; undefined after a failure. */
 async function replace(
   manager: ClusterManager,
-  reader: BackupReader,
-  parts: readonly CheckedPart[],
   targets: readonly Target[],
-): Promise<number | undefined> {
-  const owners: Target[] = [];
-  for (const target of targets) {
-    for (const slot of target.node.slots) owners[slot] = target;
-    if (!(await prepare(manager, target, parts))) return undefined;
-  }
-  manager.beginProgress("Restoring", sum(parts.map(({ keys }) => keys)), "keys");
-  const valkeys = new Set(targets.filter(({ info }) => infoVersion(info, "valkey") !== undefined));
-  let count = 0;
-  for (const { file, slots } of parts) {
-    manager.log("info", `>>> Restoring ${file.name}\n`);
-    let foreign = 0;
-    for (const batch of reader.batches(file, (slot) => valkeys.has(owners[slot] as Target))) {
-      const own = batch.filter(({ slot }) => slots.has(slot));
-      const shares = Map.groupBy(own, ({ slot }) => owners[slot] as Target);
-      const sent = await Promise.all(
-        [...shares].map(([{ node }, keys]) => sendKeys(manager, node, keys)),
-      );
-      if (sent.includes(false)) return undefined;
-      count += own.length;
-      foreign += batch.length - own.length;
-      manager.progress?.advance(batch.length);
-    }
-    if (foreign > 0) {
-      manager.log(
-        "warning",
-        `*** Left out ${foreign} keys of slots that belonged to other nodes.\n`,
-      );
-    }
-  }
-  return count;
+  sendAll: () => Promise<void>,
+): Promise<void> {
+  const { node: first } = targets.find(holdsMark)!;
+  await ask(first, ...FLUSH);
+  // A mark that this user cannot delete would stop all later backups.
+  const mayMark = (await manager.tryCall(first, "DEL", UNFINISHED_KEY))?.type === "integer";
+  const mark = async (): Promise<boolean> => {
+    if (!mayMark) return false;
+    if (first.databaseCount > 1) await manager.tryCall(first, "SELECT", "0");
+    return (await manager.tryCall(first, "SET", UNFINISHED_KEY, "1"))?.text === "OK";
+  };
+  const wasMarked = await mark();
+  for (const { node } of targets) if (node !== first) await ask(node, ...FLUSH);
+  await sendAll();
+  // It may have been evicted.
+  const isMarked = (await mark()) || wasMarked;
+  const faults: unknown[] = [];
+  const note = (fault: unknown): unknown => faults.push(fault);
+  // The libraries come last. If a shard refuses them, that costs neither the keys nor the other shards' libraries.
+  for (const target of targets) await complete(target).catch(note);
+  if (isMarked && faults.length === 0) await ask(first, "DEL", UNFINISHED_KEY).catch(note);
+  await Promise.all(targets.map((target) => secure(manager, target).catch(note)));
+  if (faults.length > 0) throw faults[0];
 }
 
-/** Empties a primary, and gives it the libraries of the nodes that had its slots. That with the most has the last word. */
-async function prepare(
-  manager: ClusterManager,
-  { node, libraries }: Target,
-  parts: readonly CheckedPart[],
-): Promise<boolean> {
-  const sources = parts
-    .map((part) => ({ part, shared: part.slots.intersection(node.slots).size }))
-    .filter(({ shared }) => shared > 0)
-    .sort((left, right) => left.shared - right.shared);
-  const commands = [
-    ["FLUSHALL"],
-    ...(libraries > 0 ? [["FUNCTION", "FLUSH"]] : []),
-    ...sources.flatMap(({ part }) =>
-      part.libraries.map((code) => ["FUNCTION", "LOAD", "REPLACE", code]),
-    ),
-  ];
-  for (const command of commands) {
-    if ((await manager.call(node, ...command)) === undefined) return false;
-  }
-  return true;
-}
-
-function evictedKeys(info: string): number {
-  return infoNumber(info, "evicted_keys") ?? 0;
-}
-
-/** Waits for the replicas, and starts a save where FLUSHALL has left an empty file. Returns false if keys were evicted. */
-async function secure(manager: ClusterManager, targets: readonly Target[]): Promise<boolean> {
-  let isWhole = true;
-  for (const { node, info } of targets) {
-    const { address, replicaCount } = node;
-    const waited = await manager.call(
-      node,
-      "WAIT",
-      String(replicaCount),
-      String(REPLICAS_WITHIN_MS),
+/** Waits for the replicas, and starts a save where FLUSHALL has left an empty file. */
+async function secure(manager: ClusterManager, { node }: Shard): Promise<void> {
+  const { address, replicaCount } = node;
+  const waitMs = Math.min(REPLICAS_WITHIN_MS, (manager.silenceMsMax ?? Infinity) / 2);
+  const waited = await ask(node, "WAIT", String(replicaCount), String(waitMs));
+  if (Number(waited.text) < replicaCount)
+    say(
+      manager,
+      "warning",
+      `Only ${waited.text} of ${replicaCount} replicas of ${address} have the data yet.`,
     );
-    const stats = await manager.call(node, "INFO", "stats");
-    if (waited === undefined || stats === undefined) return false;
-    if (Number(waited.text) < replicaCount) {
-      manager.log(
-        "warning",
-        `*** Only ${waited.text} of ${replicaCount} replicas of ${address} have the data yet.\n`,
-      );
-    }
-    const evicted = evictedKeys(stats.text) - evictedKeys(info);
-    if (evicted > 0) {
-      manager.log(
-        "error",
-        `[ERR] Node ${address} has evicted ${evicted} keys: its memory is too small.\n`,
-      );
-      isWhole = false;
-    }
-    const savePoints = await manager.tryCall(node, "CONFIG", "GET", "save");
-    if (savePoints?.items[1]?.text) await manager.tryCall(node, "BGSAVE", "SCHEDULE");
-  }
-  return isWhole;
+  if (await settingOf(manager, node, "save")) await manager.tryCall(node, "BGSAVE", "SCHEDULE");
+}
+
+async function complete({ node, info, commands }: Target): Promise<void> {
+  for (const words of commands) await ask(node, ...words);
+  const evictedIn = (text: string): number => infoNumber(text, "evicted_keys") ?? 0;
+  const evicted = evictedIn((await ask(node, "INFO", "stats")).text) - evictedIn(info);
+  if (evicted > 0)
+    throw new BackupFault(
+      `Node ${node.address} has evicted ${evicted} keys: its memory is too small`,
+    );
 }

@@ -3,6 +3,7 @@
 import type { Address } from "../../../base/address.ts";
 import { messageOf } from "../../../base/attempt.ts";
 import { encodeCommand } from "../../../resp/command.ts";
+import { readDurableFacts } from "../../../resp/durable-info.ts";
 import { infoNumber } from "../../../resp/info-fields.ts";
 import { readKeeperInfo } from "../../../resp/keeper-info.ts";
 import { type NodeLine, parseClusterNodes } from "../../../resp/node-lines.ts";
@@ -44,6 +45,8 @@ export class ClusterManager implements ClusterTool {
   isFixing = false;
   /** During long work, on a terminal or with --progress. */
   progress: Progress | undefined;
+  /** For connections that are opened from now on. */
+  silenceMsMax: number | undefined;
   private readonly knowsColours = process.env["TERM"]?.includes("xterm") ?? false;
   private answers: PipedLines | undefined;
 
@@ -144,7 +147,13 @@ export class ClusterManager implements ClusterTool {
   /** Connects and logs in. Returns the reason of a failure; the connection is undefined if there is none. */
   async open(node: ManagedNode, withinMs = VIEW_WITHIN_MS): Promise<string | undefined> {
     const { user, password, timeoutMs, tls, family } = this.options;
-    const target = { host: node.host, port: node.port, tls, family };
+    const target = {
+      host: node.host,
+      port: node.port,
+      tls,
+      family,
+      silenceMsMax: this.silenceMsMax,
+    };
     // The node of the command line may be far away. The others may have addresses that lead nowhere.
     const isFirst = this.nodes.length === 0;
     const limitMs = timeoutMs === 0 && !isFirst ? CONNECT_WITHIN_MS : timeoutMs;
@@ -236,6 +245,7 @@ export class ClusterManager implements ClusterTool {
       this.log("error", `[ERR] Node ${node.address} ${reason}\n`);
       return undefined;
     }
+    node.durable = readDurableFacts(info.text);
     node.keeperState = readKeeperInfo(info.text)?.state;
     return this.updateNode(node);
   }

@@ -1,5 +1,6 @@
 /** A node as the cluster manager knows it: its connection, and its own line of CLUSTER NODES. */
 
+import type { DurableFacts } from "../../../resp/durable-info.ts";
 import { infoNumber } from "../../../resp/info-fields.ts";
 import type { KeeperState } from "../../../resp/keeper-info.ts";
 import { type NodeLine, rangesText, type SlotRange } from "../../../resp/node-lines.ts";
@@ -27,6 +28,8 @@ export class ManagedNode {
   hasPlainPort: boolean | undefined;
   /** Undefined until the node was asked, and outside of a site. */
   keeperState: KeeperState | undefined;
+  /** Undefined until the node was asked, and without the mode. */
+  durable: DurableFacts | undefined;
   /** 0: not known yet. See `forEachDatabase`. */
   databaseCount = 0;
 

@@ -17,7 +17,7 @@ export class ProgressLines implements Progress {
   private reportedAt = 0;
   private readonly timer = setInterval(() => this.report(), REPEAT_MS);
 
-  constructor() {
+  constructor(private readonly stopMsMax = toolStopMsMax) {
     process.once("SIGINT", () => this.stop());
     // It may come twice: from the program, and from a supervisor that ends all processes of a service.
     process.on("SIGTERM", () => this.stop());
@@ -53,20 +53,29 @@ export class ProgressLines implements Progress {
 
   clear(): void {}
 
-  end(): void {
+  /** The next step counts other units. */
+  restart(): void {
+    this.state.total = this.finishedCount = 0;
+  }
+
+  /** `result` becomes the last line. */
+  end(result?: object): void {
     clearInterval(this.timer);
+    if (result === undefined) return;
+    this.report();
+    this.report(result);
   }
 
   private stop(): void {
     this.isStopping = true;
     // A node may not answer.
-    setTimeout(() => process.exit(1), toolStopMsMax);
+    setTimeout(() => process.exit(1), this.stopMsMax);
   }
 
-  private report(): void {
+  private report(line: object = { progress: this.state }): void {
     this.reportedAt = performance.now();
     try {
-      writeAll(1, Buffer.from(`${JSON.stringify({ progress: this.state })}\n`));
+      writeAll(1, Buffer.from(`${JSON.stringify(line)}\n`));
     } catch {
       if (!this.isStopping) this.stop();
     }

@@ -93,7 +93,7 @@ interface Size {
 
 function sizeByShards(manager: ClusterManager): Size {
   const { nodes } = manager;
-  const primaryCount = manager.number("shards", 0);
+  const primaryCount = manager.number("shards", 1);
   if (!Number.isInteger(primaryCount) || primaryCount < 1 || primaryCount > nodes.length) {
     manager.fail(
       `[ERR] The number of shards must be from 1 to ${nodes.length}, the number of nodes.\n`,
@@ -129,7 +129,14 @@ function sizeByReplicas(manager: ClusterManager): Size | false {
 
 function plan(manager: ClusterManager): boolean {
   const { nodes, output, clusterOptions } = manager;
-  const size = clusterOptions.has("shards") ? sizeByShards(manager) : sizeByReplicas(manager);
+  const isDurable = nodes.some(({ durable }) => durable !== undefined);
+  const fits = nodes.length >= VOTERS_MIN && nodes.every(({ durable }) => durable !== undefined);
+  if (isDurable && !(fits && manager.number("shards", 1) === 1))
+    return manager.refuse(
+      "[ERR] Durable writes need one shard of at least three nodes, all with 'cluster-durable yes'.\n",
+    );
+  const size =
+    isDurable || clusterOptions.has("shards") ? sizeByShards(manager) : sizeByReplicas(manager);
   if (size === false) return false;
   const { primaryCount, replicas } = size;
   const ordered = alternateHosts(nodes);

@@ -33,9 +33,10 @@ export async function failover(manager: ClusterManager, args: readonly string[])
   const mode = ["takeover", "force"].find((name) => manager.clusterOptions.has(name));
   const obstacle = mode === undefined ? await obstacleOf(manager, replica, primary) : undefined;
   if (obstacle !== undefined) {
-    return manager.refuse(
-      `[ERR] ${obstacle}. A forced failover (--force) loses the writes that the replica lacks.\n`,
-    );
+    const effect = replica.durable
+      ? "succeeds only if the replica has all confirmed writes"
+      : "loses the writes that the replica lacks";
+    return manager.refuse(`[ERR] ${obstacle}. A forced failover (--force) ${effect}.\n`);
   }
   const { size } = primary.slots;
   manager.log("info", `>>> ${replica.address} takes over ${size} slots from ${primary.address}\n`);
@@ -47,13 +48,20 @@ export async function failover(manager: ClusterManager, args: readonly string[])
   await poll(hasEnded, PROMOTED_WITHIN_MS);
   if (replica.isLost) return false;
   if (replica.isReplica) {
+    const remedy = replica.durable
+      ? "CLUSTER FAILOVER LOSE-DATA goes on without it, and may lose confirmed writes"
+      : "--takeover needs none";
     const cause =
       mode === undefined
         ? "it did not catch up with its primary in time, or got too few votes"
-        : "it got too few votes. If the majority is lost for good, --takeover needs none";
+        : `it got too few votes. If the majority is lost for good, ${remedy}`;
     return manager.refuse(`[ERR] Node ${replica.address} has not taken over: ${cause}.\n`);
   }
   await untilKnown(manager);
+  if (replica.durable && mode === "takeover")
+    manager.warnOnce(
+      "It serves only with the majority of the durable copies; see cluster_durable_trouble in its INFO.",
+    );
   manager.log("success", `[OK] ${replica.address} is the primary now.\n`);
   return true;
 }

@@ -1,6 +1,8 @@
 /** `add-node` and `del-node`. */
 
 import { deletedNodeUnaware } from "../../../base/tool-warnings.ts";
+import { VOTERS_MIN } from "../../../base/votes.ts";
+import { readDurableFacts } from "../../../resp/durable-info.ts";
 import { checkCluster } from "../check/check.ts";
 import { addressIn, meet } from "../manager/addresses.ts";
 import { untilAllConnected, untilNodesAgree, waitForJoin } from "../manager/join.ts";
@@ -134,6 +136,8 @@ export async function deleteNode(
         : `[ERR] Node ${node.address} is not empty! Reshard data away and try again.\n`,
     );
   }
+  if (!(await mayDropCopy(manager, node)))
+    return manager.refuse("[ERR] Nothing was changed. Add another replica first.\n");
   manager.log("info", ">>> Sending CLUSTER FORGET messages to the cluster...\n");
   for (const other of manager.nodes) {
     if (other === node) continue;
@@ -147,6 +151,24 @@ export async function deleteNode(
   }
   manager.log("info", ">>> Sending CLUSTER RESET SOFT to the deleted node.\n");
   return (await manager.call(node, "CLUSTER", "RESET", "SOFT")) !== undefined;
+}
+
+/** A reset counts as the loss of a box, which a durable shard survives only once. */
+async function mayDropCopy(
+  manager: ClusterManager,
+  { id, address }: ManagedNode,
+): Promise<boolean> {
+  if (manager.nodes.every(({ durable }) => durable === undefined)) return true;
+  const infos = await Promise.all(
+    manager.nodes.map((it) => manager.tryCall(it, "INFO", "cluster")),
+  );
+  const all = infos.flatMap((info) => readDurableFacts(info?.text ?? "") ?? []);
+  if (!all.some(({ memberIds }) => memberIds.includes(id))) return true;
+  const currentIds = all.find(({ state }) => state === "confirming")?.currentIds ?? [];
+  if (currentIds.filter((each) => each !== id).length >= VOTERS_MIN) return true;
+  return manager.confirm(
+    `Without ${address}, fewer than three durable copies are current, so confirmed writes can be lost. Remove it?`,
+  );
 }
 
 /** From Redis 7.2 on, and with Atoll, nodes tell each other whom to forget. So this one may have done it already. */

@@ -1,5 +1,7 @@
 /** What the question before an action says. It follows the fleet, which may change while the question is open. */
 
+import { durationText } from "../../../base/duration.ts";
+import { VOTERS_MIN } from "../../../base/votes.ts";
 import {
   isAnswering,
   movedBytes,
@@ -9,9 +11,10 @@ import {
   slotChanges,
   slotOwnersOf,
 } from "../../action-plans.ts";
+import { confirmingOf, isDurable } from "../../findings/durable.ts";
 import { namesOf } from "../../findings/finding.ts";
 import { type Fleet, type FleetNode, nodeAt, replicasOf, slotCountOf } from "../../fleet.ts";
-import { bytesText, counted, countText, durationText } from "../../format.ts";
+import { bytesText, counted, countText } from "../../format.ts";
 import { keepingOf } from "../../keeper.ts";
 import type { Action, FailoverMode, Job } from "../../protocol.ts";
 
@@ -99,6 +102,8 @@ function ofFailover(fleet: Fleet, replica: FleetNode, mode: FailoverMode): Forec
   if (others.length > 0) sentences.push(`${namesOf(others)} will follow ${now}.`);
   if (mode === "safe")
     sentences.push(`Writes${isCluster ? " to these slots" : ""} pause for a moment; none is lost.`);
+  else if (isDurable(fleet))
+    sentences.push(`That succeeds only if ${now} has all confirmed writes.`);
   else warnings.push(`${former} does not answer. Writes that have not reached ${now} are lost.`);
   if (mode === "takeover")
     warnings.push(
@@ -183,6 +188,12 @@ function ofRemoval(fleet: Fleet, node: FleetNode): Forecast {
   if (move && count + gained === 2 && !doOthersVote)
     warnings.push(
       "Two primaries are left. They do not fail over by themselves: one is no majority.",
+    );
+  const isMember = fleet.nodes.some(({ facts }) => facts?.durable?.memberIds.includes(node.id));
+  const currentIds = confirmingOf(fleet)?.currentIds.filter((id) => id !== node.id) ?? [];
+  if (isMember && currentIds.length < VOTERS_MIN)
+    warnings.push(
+      `Without ${label}, fewer than three durable copies are current, so confirmed writes can be lost. Add another replica first.`,
     );
   if (node.isWitness) warnings.push("Without its vote, the cluster may not fail over by itself.");
   if (node.isSelf) warnings.push(`${label} serves this page, which will then show only this node.`);

@@ -1,7 +1,8 @@
 /** What the parts of the view share. */
+
 import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
-import { durationText } from "../../format.ts";
+import { durationText } from "../../../base/duration.ts";
 import type { Words } from "../../protocol.ts";
 import { type Loaded, useLoaded } from "../data/hooks.ts";
 import { shown } from "../data/text.ts";

@@ -1,15 +1,9 @@
 /** The node's numbers at this moment. */
 
 import type { JSX } from "preact";
+import { durationText } from "../../../base/duration.ts";
 import { memoryPartHigh } from "../../findings/conditions.ts";
-import {
-  bytesText,
-  counted,
-  countText,
-  durationText,
-  percentText,
-  roughText,
-} from "../../format.ts";
+import { bytesText, counted, countText, percentText, roughText } from "../../format.ts";
 import { Figure, Meter } from "../parts/parts.tsx";
 import { units } from "./plots.ts";
 import {

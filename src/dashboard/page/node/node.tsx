@@ -1,8 +1,9 @@
 /** The view of one node. */
+
 import type { JSX } from "preact";
 import { useRef } from "preact/hooks";
+import { durationText } from "../../../base/duration.ts";
 import { type FleetNode, nodeAt } from "../../fleet.ts";
-import { durationText } from "../../format.ts";
 import { call, command } from "../data/api.ts";
 import { useLoaded, useSurroundings } from "../data/hooks.ts";
 import { useRoute } from "../data/route.ts";

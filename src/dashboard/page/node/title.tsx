@@ -1,8 +1,9 @@
 /** Which node this is, its place in the fleet, and the way to the other nodes. */
 
 import { Fragment, type JSX } from "preact";
+import { durationText } from "../../../base/duration.ts";
 import { type FleetNode, replicasOf, roleOf, slotCountOf } from "../../fleet.ts";
-import { bytesText, counted, durationText } from "../../format.ts";
+import { bytesText, counted } from "../../format.ts";
 import { NodeActions } from "../actions/buttons.tsx";
 import { useSurroundings } from "../data/hooks.ts";
 import { hrefWith } from "../data/route.ts";

@@ -1,5 +1,7 @@
 /** The fleet in figures. Replicas repeat what their primaries hold and do, so only their clients count. */
+
 import type { JSX } from "preact";
+import { confirmingOf, isDurable } from "../../findings/durable.ts";
 import { allSlotCount, isDown, machinesOf, ownersOf, slotSumOf } from "../../findings/finding.ts";
 import { type FleetNode, keyCountOf, type NodeFacts } from "../../fleet.ts";
 import { bytesText, counted, countText, percentText, roughText } from "../../format.ts";
@@ -19,6 +21,7 @@ export function Totals(): JSX.Element {
   const { fleet } = useSurroundings();
   const { nodes } = fleet;
   const owners = ownersOf(fleet);
+  const leader = confirmingOf(fleet);
   const known = owners.filter(({ facts }) => facts !== null);
   const upCount = nodes.filter((node) => !isDown(node) && node.standing === "up").length;
   const served = fleet.cluster?.isDown ? 0 : slotSumOf(owners.filter((node) => !isDown(node)));
@@ -39,6 +42,16 @@ export function Totals(): JSX.Element {
       {fleet.kind === "cluster" && (
         <Figure label="Slots served" value={countText(served)}>
           {served === allSlotCount ? "all of them" : `${countText(allSlotCount - served)} are not`}
+        </Figure>
+      )}
+      {isDurable(fleet) && (
+        <Figure
+          label="Durable writes wait"
+          value={leader?.waitUs ? `${(leader.waitUs / 1000).toFixed(1)} ms` : "–"}
+        >
+          {leader
+            ? `${leader.currentIds.length} of ${leader.memberIds.length} copies are current`
+            : "none is confirmed"}
         </Figure>
       )}
       {fleet.kind === "sentinel" && (

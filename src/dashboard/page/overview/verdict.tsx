@@ -1,4 +1,5 @@
 /** The one sentence, and below it the keeper's work and the further findings. */
+
 import type { JSX } from "preact";
 import { useMemo } from "preact/hooks";
 import type { Finding } from "../../findings/finding.ts";
@@ -6,6 +7,7 @@ import { headlineOf, reassuranceOf } from "../../health.ts";
 import { keepingOf } from "../../keeper.ts";
 import { useSurroundings } from "../data/hooks.ts";
 import { Badge } from "../parts/parts.tsx";
+import { Backups } from "./backups.tsx";
 import { Keeper } from "./keeper.tsx";
 
 const badges = {
@@ -39,6 +41,7 @@ export function Verdict({ findings }: { findings: readonly Finding[] }): JSX.Ele
         )}
       </div>
       {keeping && <Keeper keeping={keeping} />}
+      {keeping?.backup && <Backups standing={keeping.backup} />}
       {others.length > 0 && (
         <ul class="overview-findings">
           {others.map(({ kind, severity, text, advice }) => (

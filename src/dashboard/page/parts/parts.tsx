@@ -2,7 +2,8 @@
 
 import type { ComponentChildren, JSX } from "preact";
 import { useId } from "preact/hooks";
-import { countText, durationText } from "../../format.ts";
+import { durationText } from "../../../base/duration.ts";
+import { countText } from "../../format.ts";
 import { type Loaded, useSurroundings } from "../data/hooks.ts";
 import { shown } from "../data/text.ts";
 import "./parts.css";

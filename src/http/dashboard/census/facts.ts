@@ -1,7 +1,9 @@
 /** Evaluates INFO of Atoll, Redis and Valkey. */
+
 import { keeperTextBytesMax } from "../../../base/limits.ts";
 import { printableUnicode } from "../../../base/printable.ts";
 import type { NodeFacts } from "../../../dashboard/fleet.ts";
+import { readDurableFacts } from "../../../resp/durable-info.ts";
 import { infoDatabases, infoNumber, infoText } from "../../../resp/info-fields.ts";
 import { type KeeperInfo, readKeeperInfo } from "../../../resp/keeper-info.ts";
 import { readSiteFacts } from "../../../resp/site-terms.ts";
@@ -23,6 +25,8 @@ export function factsOf(answer: Answer, primary: Answer | undefined, nowMs: numb
   const limit = number("maxmemory");
   const policy = infoText(info, "maxmemory_policy") ?? "";
   const hasVictims = policy.startsWith("volatile") && databases.some(({ expires }) => expires > 0);
+  const durable = readDurableFacts(info);
+  const trouble = printableUnicode(durable?.trouble.slice(0, 2 * keeperTextBytesMax) ?? "");
   const keeper = readKeeperInfo(info);
   const site = keeper?.doBoxesVote && readSiteFacts(info);
   return {
@@ -38,17 +42,19 @@ export function factsOf(answer: Answer, primary: Answer | undefined, nowMs: numb
     commandsPerSecond: number("instantaneous_ops_per_sec"),
     link: isReplica(answer) ? linkOf(answer, primary) : null,
     save: saveOf(info, nowMs),
+    ...(durable && { durable: { ...durable, trouble } }),
     ...(keeper && { keeper: withPrintableTexts(keeper) }),
     ...(site && { boxVotes: { hasOne: site.hasVote, count: site.voterCount } }),
   };
 }
 
-function withPrintableTexts({ next, health, ...rest }: KeeperInfo): KeeperInfo {
-  const reason = printableUnicode(health?.reason.slice(0, 2 * keeperTextBytesMax) ?? "");
+function withPrintableTexts({ next, health, backup, ...rest }: KeeperInfo): KeeperInfo {
+  const shown = (text: string): string => printableUnicode(text.slice(0, 2 * keeperTextBytesMax));
   return {
     ...rest,
     next: printableUnicode(next.slice(0, keeperTextBytesMax)),
-    ...(health && { health: { ...health, reason } }),
+    ...(health && { health: { ...health, reason: shown(health.reason) } }),
+    ...(backup && { backup: { ...backup, note: shown(backup.note) } }),
   };
 }
 

@@ -51,7 +51,8 @@ export async function removeNode(work: Work, node: FleetNode): Promise<string> {
     }
   }
   work.summary = `Removing ${node.label}.`;
-  const warnings = await runTool(work, "del-node", from, node.id);
+  // The page has asked, with the same warning.
+  const warnings = await runTool(work, "del-node", from, node.id, "--cluster-yes");
   const left = `${node.label} has left the cluster.`;
   if (warnings.includes(deletedNodeUnaware))
     return `${left} It does not know that: delete its nodes.conf before it starts again.`;

@@ -1,6 +1,8 @@
 /** The calls `start-job`, `job` and `stop-job`. A node runs one job at a time, and remembers the last one. */
+
 import { messageOf } from "../../../base/attempt.ts";
 import { toByteText } from "../../../base/bytes.ts";
+import { durationText } from "../../../base/duration.ts";
 import {
   jobLineLengthMax,
   jobStallMsMax,
@@ -11,7 +13,6 @@ import { logText, printableUnicode } from "../../../base/printable.ts";
 import { nodesIn, obstacleTo, sentinelCount } from "../../../dashboard/action-plans.ts";
 import { actionCommands, rightName } from "../../../dashboard/action-rights.ts";
 import { type Fleet, nodeAt } from "../../../dashboard/fleet.ts";
-import { durationText } from "../../../dashboard/format.ts";
 import type { Action, Job } from "../../../dashboard/protocol.ts";
 import type { BareNode } from "../../../node/bare-node.ts";
 import type { Census } from "../census/census.ts";

@@ -1,5 +1,7 @@
 /** Runs `atoll cluster` as the user, and follows its output. */
+
 import { messageOf } from "../../../base/attempt.ts";
+import { byLines } from "../../../base/by-lines.ts";
 import { fromByteText, toByteText } from "../../../base/bytes.ts";
 import { jobLineLengthMax, jobResultBytesMax } from "../../../base/limits.ts";
 import { printableUnicode } from "../../../base/printable.ts";
@@ -68,16 +70,6 @@ function parseReport(line: string): Report {
   } catch {
     return {};
   }
-}
-
-/** Lines that are too long lose their ends. */
-function byLines(lengthMax: number, use: (line: string) => void): (text: string) => void {
-  let open = "";
-  return (text) => {
-    const lines = (open + text).split("\n").map((line) => line.slice(0, lengthMax));
-    open = lines.pop()!;
-    lines.forEach(use);
-  };
 }
 
 /** These follow the error that names the cause. They are the words of redis-cli, which the tool must keep. */

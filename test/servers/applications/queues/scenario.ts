@@ -3,11 +3,12 @@
  * them, or after it has done them. The producer gets the other half at once. Each job appends its number and the time
  * to a file, so the count does not depend on the server.
  */
+
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { RespClient } from "../../../support/resp-client.ts";
-import { pace, within } from "../../../support/time.ts";
+import { elapse, pace, within } from "../../../support/time.ts";
 import type { Broker } from "./brokers.ts";
 import { environmentFor, type QueueSystem } from "./systems.ts";
 
@@ -30,6 +31,8 @@ export interface QueueResult {
 
 /** The run fails if no job is accepted or done for this time. */
 const PROGRESS_WITHIN_MS = 90_000;
+/** More than the timeout of Sidekiq's BRPOP. */
+const FETCH_MS_MAX = 2500;
 const POLL_MS = 50;
 
 export async function runQueue(
@@ -51,9 +54,16 @@ export async function runQueue(
     }
     const killedAtMs = Date.now();
     await broker.fail();
-    run.enqueue(half, jobCount);
+    // Its worker may give up a BRPOP from the outage at any moment, and would drop the reply. Those end first.
+    const mustWait = moment === "idle" && system.name === "Sidekiq";
+    if (!mustWait) run.enqueue(half, jobCount);
     await broker.recover();
     const servedAfterMs = Date.now() - killedAtMs;
+    if (mustWait) {
+      await run.until("a worker that waits again", () => run.isWorkerBlocked());
+      await elapse(FETCH_MS_MAX);
+      run.enqueue(half, jobCount);
+    }
     await run.until("the second half", () => run.lines("producer").length === jobCount);
     await run.until("an empty queue", async () => (await run.count("LLEN", system.queueKey)) === 0);
     // Workers fetch jobs ahead, and give them back when they are stopped.

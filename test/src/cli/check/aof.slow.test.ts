@@ -1,4 +1,5 @@
 /** `atoll check-aof` gives the verdicts of redis-check-aof for the same files. */
+
 import { expect, test } from "bun:test";
 import { readFileSync, statSync, utimesSync } from "node:fs";
 import { join } from "node:path";
@@ -19,6 +20,7 @@ import {
   useFiles,
 } from "../../../support/file-checks.ts";
 import { describeWithRedis } from "../../../support/oracle.ts";
+import { atollCommand } from "../../../support/server.ts";
 
 const torn = `${set}${command("MULTI")}${set}*3\r\n$3\r\nSE`;
 
@@ -91,6 +93,22 @@ describeWithRedis("the tools for files", () => {
     utimesSync(directory, 1000, 1000);
     await atoll("redis-check-aof", ["--truncate-to-timestamp", "150", "plain"], directory);
     expect(statSync(directory).mtimeMs).toBeGreaterThan(1_000_000);
+  });
+
+  test("check-aof cuts a durable copy only with its void mark", async () => {
+    const kept = set.repeat(40_000);
+    const damaged = `?${set}${set}`;
+    const directory = directoryWith({
+      [first]: "#HELD:aaaaaaaa:1:9:0\r\n",
+      [last]: kept + damaged,
+    });
+    const end = () => readFileSync(join(directory, last), "latin1").slice(kept.length);
+    // The limit lets the file shrink, but refuses the mark.
+    const limited = Bun.$`echo y | prlimit --fsize=${kept.length}: ${atollCommand()} check-aof --fix ${join(directory, manifest)}`;
+    expect(await limited.nothrow().text()).toContain("durable copy");
+    expect(end()).toBe(damaged);
+    await atoll("redis-check-aof", ["--fix", manifest], directory, "y\n");
+    expect(end()).toBe(`#HELD:00000000:0:0:${kept.length}\r\n`);
   });
 
   test("an incomplete annotation is cut off, too: the next command would become part of it", async () => {

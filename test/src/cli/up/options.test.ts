@@ -116,3 +116,13 @@ test("--sentinel has ports of its own, no bus ports and a fixed number of nodes"
   expect(reasonOf("--sentinel", "--port", "65531")).toContain("from 1 to 65530");
   expect(reasonOf("--sentinel", "--replicas", "1")).toContain("are for a cluster");
 });
+
+test.each([
+  ["--sentinel", "not for --sentinel"],
+  ["--shards 2", "need --shards 1"],
+  ["--nodes 2", "need --replicas from 2"],
+  ["--join a,b,c --secret-file k --replicas 1", "need --replicas from 2"],
+  ["--join a,b,c --secret-file k --witness", "a witness holds none"],
+])("--durable does not go with %s", (words, reason) => {
+  expect(parseUpArguments(["--durable", ...words.split(" ")]).reason).toContain(reason);
+});

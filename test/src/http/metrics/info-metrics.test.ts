@@ -28,3 +28,43 @@ test.each([
 test("a node without a verdict has no such series", () => {
   expect(siteSamples()).toBeNull();
 });
+
+test("the durable mode has counts in place of IDs, and seconds", () => {
+  const output = new Exposition();
+  const fields =
+    "state:waiting members:a,b,c current: held_bytes:5 waits:7 closed_clients:1 waited_usec:1500000";
+  addInfoMetrics(
+    output,
+    fields.split(" ").map((field) => `cluster_durable_${field}`),
+  );
+  expect(output.text().match(/(?<=^atoll_durable_).*/gm)).toEqual([
+    'state{state="none"} 0',
+    'state{state="confirming"} 0',
+    'state{state="waiting"} 1',
+    'state{state="refusing"} 0',
+    "members 3",
+    "current 0",
+    "held_bytes 5",
+    "waits_total 7",
+    "closed_clients_total 1",
+    "waited_seconds_total 1.5",
+  ]);
+});
+
+test("backups have an age, and a reason without the name of a piece", () => {
+  const output = new Exposition();
+  const fields = [
+    "state:failing",
+    "age_seconds:70",
+    'note:b has failed%3A Cannot write /"usb"/00000007-ab/1.000003%3A full',
+  ];
+  addInfoMetrics(
+    output,
+    fields.map((field) => `cluster_site_backup_${field}`),
+  );
+  expect(output.text().match(/(?<=^atoll_backup_).* [^0]\d*$/gm)).toEqual([
+    'state{state="failing"} 1',
+    "age_seconds 70",
+    'failure{reason="Cannot write /\\"usb\\": full"} 1',
+  ]);
+});

@@ -219,6 +219,26 @@ describeWithBrowser("the overview", () => {
     expect(await health.innerText()).toMatch(/Idle\s+nothing to do/);
     await tab.expectSound("site-at-risk");
 
+    const backup = {
+      state: "overdue",
+      ageSeconds: 180_000,
+      number: 7,
+      note: "<i>b</i> has failed: the target is full",
+    };
+    const keeper = { ...fleet.nodes[0].facts.keeper, backup };
+    const ids = fleet.nodes.slice(0, 3).map(({ id }) => id);
+    const durable = {
+      state: "confirming",
+      memberIds: ids,
+      currentIds: ids,
+      trouble: "",
+      waitUs: 2400,
+    };
+    fleet = changed(fleet, { ...fleet.nodes.map(() => ({ facts: { keeper, durable } })) });
+    await tab.untilText(`number 7 has the data of 2 d 2 h ago; ${backup.note}`);
+    await tab.untilText("2.4 ms");
+    await tab.expectSound("site-backups");
+
     fleet = judged(changed(boxes, { 1: failedNode }), "down", "x".repeat(500));
     fleet = { ...fleet, cluster: { isDown: true, replicasVote: false } };
     await untilSentence(tab, "The site is down.");

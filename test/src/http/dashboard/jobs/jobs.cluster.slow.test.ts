@@ -349,7 +349,8 @@ test("with TLS and a password: the census, a failover and a rebalance; the tool 
     await cluster.untilAgreed();
     expect(await run({ kind: "rebalance" })).toStartWith("done: 4,096 slots");
     await expectAllKeys(cluster);
-    // The census still has its connections.
+    // The census keeps these connections. Those from before may have been idle for too long.
+    await untilCensus(client);
     await cluster.member(0).must("CONFIG", "SET", "tls-protocols", "TLSv1.3");
     await cluster.member(3).must("CONFIG", "SET", "tls-protocols", "TLSv1.2");
     const removal = await run({ kind: "remove-node", node: cluster.member(4).address });

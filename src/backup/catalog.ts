@@ -1,0 +1,166 @@
+/** What a store holds, which backup a restore means, and which ones may go. Numbers decide, never clocks. */
+import {
+  decodeManifest,
+  folderOf,
+  folderPattern,
+  MANIFEST,
+  type Manifest,
+  objectBytesMax,
+  pieceNames,
+  totalOf,
+} from "./format.ts";
+import { BackupFault, type Store } from "./store.ts";
+
+/** The folder of one backup. With neither a manifest nor a flaw, its upload is not finished. */
+export interface Entry {
+  readonly source: string;
+  readonly number: number;
+  readonly folder: string;
+  readonly sizes: Map<string, number>;
+  manifest?: Manifest;
+  /** A clause. Nothing deletes such a backup. */
+  flaw?: string;
+}
+
+export type Backup = Entry & { readonly manifest: Manifest };
+
+export function isWhole(entry: Entry): entry is Backup {
+  return entry.manifest !== undefined;
+}
+
+export function isFinished({ sizes }: Entry): boolean {
+  return sizes.has(MANIFEST);
+}
+
+/** Reads no manifest. Objects with other names than ours are left out. */
+export async function listEntries(store: Store, only?: string): Promise<Entry[]> {
+  const entries = new Map<string, Entry>();
+  for (const [name, size] of await store.list(only)) {
+    const [, folder = "", file = ""] =
+      /^(.*)\/((?:manifest|\d+\.\d{6})(?:\.tmp)?)$/.exec(name) ?? [];
+    const [, source, number] = folderPattern.exec(folder) ?? [];
+    if (source === undefined || source !== (only ?? source)) continue;
+    const entry = entries.get(folder) ?? {
+      source,
+      number: Number(number),
+      folder,
+      sizes: new Map(),
+    };
+    entry.sizes.set(file, size);
+    entries.set(folder, entry);
+  }
+  return [...entries.values()];
+}
+
+/** Returns the entries of each source, the oldest first. */
+export async function readCatalog(store: Store, only?: string): Promise<Entry[]> {
+  const entries = await listEntries(store, only);
+  for (const entry of entries.filter(isFinished)) {
+    const { folder, source } = entry;
+    const manifest = await readManifest(store, entry);
+    if (typeof manifest === "string") entry.flaw = manifest;
+    else if (folderOf(source, manifest) !== folder) entry.flaw = "has the manifest of another one";
+    else if (!hasPieces(entry, manifest)) entry.flaw = "has missing or damaged pieces";
+    else entry.manifest = manifest;
+  }
+  const timeOf = ({ manifest }: Entry): number => manifest?.createdMs ?? 0;
+  return entries.sort(
+    (one, other) =>
+      one.source.localeCompare(other.source) ||
+      one.number - other.number ||
+      timeOf(one) - timeOf(other),
+  );
+}
+
+/** Returns the flaw, if there is one. */
+async function readManifest(store: Store, { folder, sizes }: Entry): Promise<Manifest | string> {
+  const size = sizes.get(MANIFEST)!;
+  if (size > objectBytesMax) return "has a damaged manifest";
+  return store
+    .read(`${folder}/${MANIFEST}`, size)
+    .then(decodeManifest, (fault: BackupFault) =>
+      fault.kind === "refused" ? `is not readable (${fault.message})` : Promise.reject(fault),
+    );
+}
+
+export function hasPieces({ sizes }: Entry, manifest: Manifest): boolean {
+  const found = pieceNames(manifest).map((name) => sizes.get(name) ?? Number.NaN);
+  const total = found.reduce((sum, size) => sum + size, 0);
+  return (
+    total === totalOf(manifest, "storedBytes") && found.every((size) => size <= objectBytesMax)
+  );
+}
+
+export function nextNumber(entries: readonly Entry[]): number {
+  return entries.filter(isFinished).reduce((most, { number }) => Math.max(most, number), 0) + 1;
+}
+
+/** A shard with fewer keys halves by chance. */
+const shardKeysMin = 10;
+const halvingsMax = 10;
+
+/** Returns true if `other` lacks more than half of the keys or bytes: of all, or of one shard, as after FLUSHALL in a cluster. */
+export function dwarfs({ manifest: one }: Backup, { manifest: other }: Backup): boolean {
+  const twins = new Map(other.files.map((file) => [String(file.slots), file]));
+  const shards = one.files.filter(({ keys }) => keys >= shardKeysMin);
+  return (["keys", "bytes"] as const).some(
+    (field) =>
+      totalOf(one, field) > 2 * totalOf(other, field) ||
+      shards.some((file) => file[field] > 2 * (twins.get(String(file.slots)) ?? file)[field]),
+  );
+}
+
+/**
+ * Returns what may be deleted of one source, and what is spared although it is beyond `keep`. The data may have been
+ * emptied by mistake, so `keep` much larger backups stay, and beyond these each that is much larger than all of them.
+ */
+export function rotate(
+  entries: readonly Entry[],
+  keep: number,
+): { surplus: Entry[]; spared: Backup[] } {
+  const backups = entries.filter(isWhole).reverse();
+  const kept = backups.slice(0, keep);
+  // An upload with the number of the newest may still be running.
+  const surplus = entries.filter(
+    (each) => !isFinished(each) && each.number < (kept[0]?.number ?? 0),
+  );
+  const spared: Backup[] = [];
+  for (const old of backups.slice(keep)) {
+    const isLarger = (other: Backup): boolean => dwarfs(old, other);
+    const stays =
+      kept.some(isLarger) &&
+      (spared.length < keep || (spared.length < keep + halvingsMax && spared.every(isLarger)));
+    (stays ? spared : surplus).push(old);
+  }
+  return { surplus, spared };
+}
+
+/** The manifest goes first, so that an interruption leaves no backup with holes. */
+export async function removeEntry(store: Store, entry: Entry, onStep: () => void): Promise<void> {
+  for (const name of new Set([...(isFinished(entry) ? [MANIFEST] : []), ...entry.sizes.keys()])) {
+    await store.remove(`${entry.folder}/${name}`);
+    onStep();
+  }
+}
+
+/** Returns the backup with this number, or the newest. It does not guess where the newest may be the wrong one. */
+export function choose(entries: readonly Entry[], address: string, number?: number): Backup {
+  const finished = entries.filter(isFinished);
+  const filled = finished.filter((each) => !isWhole(each) || totalOf(each.manifest, "keys") > 0);
+  // The site that waits for the restore may have saved its own emptiness already.
+  const sources = [...new Set((filled.length > 0 ? filled : finished).map(({ source }) => source))];
+  const fault = (text: string): Error => new BackupFault(`${text}; see atoll backup --list`);
+  if (sources.length > 1)
+    throw fault(`${address} has backups of ${sources.length} sources. Choose one with --name`);
+  const found = finished.findLast(
+    (each) => each.source === sources[0] && each.number === (number ?? each.number),
+  );
+  if (found === undefined) throw fault(`${address} has no backup${number ? ` ${number}` : ""}`);
+  if (!isWhole(found))
+    throw fault(`Backup ${found.number} ${found.flaw}. Choose another with --number`);
+  if (number === undefined && filled.length > 0 && !filled.includes(found))
+    throw fault(
+      `The newest backup has no keys, but backup ${filled.at(-1)?.number} has. Choose one with --number`,
+    );
+  return found;
+}

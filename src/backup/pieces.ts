@@ -1,0 +1,93 @@
+/** The pieces of one backup in a local folder: RDB files become pieces, and pieces become RDB files. */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { attempt } from "../base/attempt.ts";
+import { freeBuffer } from "../base/bytes.ts";
+import { systemErrorText } from "../io/system-error.ts";
+import { type Manifest, type Packer, pieceBytes, pieceName, type StoredFile } from "./format.ts";
+import { BackupFault } from "./store.ts";
+
+/** Cuts one RDB file into pieces while it arrives. */
+export class PieceWriter {
+  private readonly buffer = new Uint8Array(pieceBytes);
+  private readonly hasher = new Bun.CryptoHasher("sha256");
+  private readonly counts = { bytes: 0, pieces: 0, storedBytes: 0 };
+  private length = 0;
+
+  constructor(
+    private readonly packer: Packer,
+    private readonly file: number,
+    private readonly save: (name: string, parts: readonly Uint8Array[]) => void,
+  ) {}
+
+  push(bytes: Uint8Array): void {
+    for (let at = 0; at < bytes.length; ) {
+      const part = bytes.subarray(at, at + pieceBytes - this.length);
+      this.buffer.set(part, this.length);
+      this.length += part.length;
+      at += part.length;
+      if (this.length === pieceBytes) this.flush();
+    }
+  }
+
+  end(): Omit<StoredFile, "slots" | "keys"> {
+    if (this.length > 0) this.flush();
+    freeBuffer(this.buffer);
+    return { ...this.counts, sha256: this.hasher.digest("hex") };
+  }
+
+  private flush(): void {
+    const { counts, file, length } = this;
+    const parts = this.packer.pack(this.buffer.subarray(0, length), file, counts.pieces);
+    this.save(pieceName(file, counts.pieces++), parts);
+    for (const part of parts) {
+      this.hasher.update(part);
+      counts.storedBytes += part.length;
+    }
+    counts.bytes += length;
+    this.length = 0;
+    collectPieces();
+  }
+}
+
+/** The runtime would let a hundred megabytes of used pieces pile up. */
+export function collectPieces(): void {
+  Bun.gc(true);
+}
+
+export function readPiece(folder: string, name: string): Uint8Array {
+  collectPieces();
+  try {
+    return readFileSync(join(folder, name));
+  } catch (error) {
+    throw new BackupFault(`Cannot read ${join(folder, name)}: ${systemErrorText(error)}`);
+  }
+}
+
+/** Returns true if the pieces are those of the manifest. That needs no key. */
+export function areIntact(folder: string, { files }: Manifest, onStep: () => void): boolean {
+  return files.every(({ pieces, sha256 }, file) => {
+    const hasher = new Bun.CryptoHasher("sha256");
+    for (let piece = 0; piece < pieces; piece++) {
+      hasher.update(readPiece(folder, pieceName(file, piece)));
+      onStep();
+    }
+    return hasher.digest("hex") === sha256;
+  });
+}
+
+/** Returns one RDB file, piece by piece. */
+export function* unpackFile(
+  folder: string,
+  { files }: Manifest,
+  file: number,
+  packer: Packer,
+): Generator<Uint8Array> {
+  for (let piece = 0; piece < files[file]!.pieces; piece++) {
+    const name = pieceName(file, piece);
+    const stored = readPiece(folder, name);
+    const content = attempt(() => packer.unpack(stored, file, piece));
+    if (content === undefined) throw new BackupFault(`${join(folder, name)} is damaged`);
+    yield content;
+  }
+}

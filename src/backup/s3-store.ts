@@ -1,0 +1,218 @@
+/** A place in a bucket as a store. The runtime's own client has no deadlines, and always signs with this machine's time. */
+import { AwsV4Signer } from "aws4fetch";
+import * as z from "zod/mini";
+import { attempt, messageOf } from "../base/attempt.ts";
+import { codeOf } from "../io/system-error.ts";
+import type { S3Access } from "./s3-access.ts";
+import { BackupFault, deadlineMs, listedMax, type Store } from "./store.ts";
+
+const triesMax = 3;
+/** For a listing of 1000 names, each of at most 1024 bytes, or an error. */
+const textBytesMax = 2 * 1024 * 1024;
+const skewMsMax = 60_000;
+
+const entry = z.object({ Key: z.string(), Size: z.string() });
+const listing = z.object({
+  ListBucketResult: z.object({
+    Contents: z.optional(z.union([entry, z.array(entry)])),
+    IsTruncated: z.optional(z.string()),
+    NextContinuationToken: z.optional(z.string()),
+  }),
+});
+const text = z.optional(z.string());
+const refusal = z.object({ Error: z.object({ Code: text, Message: text, Region: text }) });
+
+const meanings: readonly (readonly [RegExp, string])[] = [
+  [/InvalidAccessKeyId/, "the server does not know this AWS_ACCESS_KEY_ID"],
+  [/SignatureDoesNotMatch/, "AWS_SECRET_ACCESS_KEY is wrong"],
+  [/StorageFull|Quota|status 507|no space left/, "the target is full"],
+  // MinIO says this when its disk fills up during a request.
+  [/IncompleteBody/, "the target is full, or a proxy cuts requests short"],
+];
+
+interface Call {
+  readonly method: "GET" | "PUT" | "DELETE";
+  /** "" is the listing. */
+  readonly name: string;
+  readonly query?: string;
+  readonly body?: Uint8Array;
+  /** The size of the object. */
+  readonly bytes?: number;
+}
+
+interface Failure {
+  readonly reason: string;
+  readonly mayPass: boolean;
+  readonly kind?: BackupFault["kind"];
+}
+
+export class S3Store implements Store {
+  private readonly bucket: string;
+  private readonly prefix: string;
+  private region: string;
+  /** The server's clock minus ours. */
+  private skewMs = 0;
+
+  constructor(
+    readonly address: string,
+    private readonly access: S3Access,
+    private readonly timeoutMs: number,
+  ) {
+    const [, bucket = "", ...folders] = address.split("/").filter(Boolean);
+    this.bucket = bucket;
+    this.prefix = folders.map((folder) => `${folder}/`).join("");
+    this.region = access.region;
+  }
+
+  async list(source?: string): Promise<Map<string, number>> {
+    const sizes = new Map<string, number>();
+    const first = `?list-type=2&prefix=${encoded(this.prefix + (source ? `${source}/` : ""))}`;
+    for (
+      let query = first, pages = 0;
+      sizes.size <= listedMax && pages < listedMax / 100;
+      pages++
+    ) {
+      const page = decode(
+        listing,
+        await this.request({ method: "GET", name: "", query }),
+      )?.ListBucketResult;
+      if (page === undefined || (page.IsTruncated === "true" && !page.NextContinuationToken))
+        throw new BackupFault(
+          `${this.base} does not list ${this.address} as S3 does; check AWS_ENDPOINT_URL`,
+        );
+      for (const { Key, Size } of [page.Contents ?? []].flat())
+        sizes.set(Key.slice(this.prefix.length), Number(Size));
+      if (page.IsTruncated !== "true") return sizes;
+      query = `${first}&continuation-token=${encoded(page.NextContinuationToken!)}`;
+    }
+    throw new BackupFault(`${this.address} has more than ${listedMax} objects`);
+  }
+
+  read(name: string, bytes: number): Promise<Uint8Array> {
+    return this.request({ method: "GET", name, bytes });
+  }
+
+  async write(name: string, body: Uint8Array): Promise<void> {
+    await this.request({ method: "PUT", name, body, bytes: body.length });
+  }
+
+  async remove(name: string): Promise<void> {
+    await this.request({ method: "DELETE", name });
+  }
+
+  /** Amazon's certificate does not cover a bucket with dots as a part of the host. */
+  private get base(): string {
+    const { bucket, region, access } = this;
+    const { endpoint, hasBucketInHost } = access;
+    if (endpoint !== undefined)
+      return hasBucketInHost ? endpoint.replace("://", `://${bucket}.`) : `${endpoint}/${bucket}`;
+    const host = `s3.${region}.amazonaws.com${region.startsWith("cn-") ? ".cn" : ""}`;
+    return /^[a-z\d-]+$/.test(bucket) ? `https://${bucket}.${host}` : `https://${host}/${bucket}`;
+  }
+
+  private async request(call: Call): Promise<Uint8Array> {
+    const ms = deadlineMs(this.timeoutMs, call.bytes ?? 0);
+    for (let tries = 1; ; tries++) {
+      const result = await this.send(call, ms).catch((error) => lossOf(error, this.base, ms));
+      if (result instanceof Uint8Array) return result;
+      if (!result.mayPass || tries === triesMax) {
+        const verb = { GET: call.name ? "read" : "list", PUT: "write", DELETE: "delete" }[
+          call.method
+        ];
+        const place = `s3://${this.bucket}/${this.prefix}${call.name}`;
+        throw new BackupFault(
+          `Cannot ${verb} ${place}: ${this.withoutKeys(result.reason)}`,
+          result.kind,
+        );
+      }
+      await Bun.sleep((this.timeoutMs / 20) * tries ** 2);
+    }
+  }
+
+  private async send(call: Call, ms: number): Promise<Uint8Array | Failure> {
+    const { method, name, query, body, bytes = 0 } = call;
+    const { accessKeyId, secretAccessKey, sessionToken, authorities } = this.access;
+    const url = `${this.base}/${query ?? encoded(this.prefix + name).replaceAll("%2F", "/")}`;
+    const { headers } = await new AwsV4Signer({
+      ...{ method, url, accessKeyId, secretAccessKey, service: "s3", region: this.region },
+      ...(sessionToken && { sessionToken }),
+      datetime: new Date(Date.now() + this.skewMs).toISOString().replace(/[:-]|\.\d+/g, ""),
+      // The server checks what it gets. Buckets with locked objects demand MD5 for that.
+      headers: {
+        "x-amz-content-sha256": Bun.SHA256.hash(body ?? "", "hex"),
+        ...(body && { "content-md5": Bun.MD5.hash(body, "base64") }),
+      },
+    }).sign();
+    const response = await fetch(url, {
+      ...{ method, headers, body: body ?? null, timeout: false },
+      ...(authorities && { tls: { ca: authorities } }),
+      redirect: "manual",
+      signal: AbortSignal.timeout(ms),
+    });
+    const content = await contentOf(response, Math.max(bytes, textBytesMax));
+    const isGone = method === "DELETE" && response.status === 404;
+    return response.ok || isGone ? content : this.learnFrom(response, content);
+  }
+
+  /** A refusal may tell the right time and region. */
+  private learnFrom({ status, headers }: Response, content: Uint8Array): Failure {
+    const { Code = `status ${status}`, Message, Region } = decode(refusal, content)?.Error ?? {};
+    const region = headers.get("x-amz-bucket-region") ?? Region ?? "";
+    const skewMs = Date.parse(headers.get("date") ?? "") - Date.now();
+    const isElsewhere = /^[\w-]+$/.test(region) && region !== this.region;
+    const isSkewed = Math.abs(skewMs - this.skewMs) > skewMsMax;
+    if (isElsewhere) this.region = region;
+    if (isSkewed) this.skewMs = skewMs;
+    const meaning = meanings.find(([pattern]) => pattern.test(`${Code} ${Message}`))?.[1];
+    const isBusy = status >= 500 || status === 429 || /Timeout|Digest|SHA256|Incomplete/.test(Code);
+    return {
+      reason: `${meaning ?? Message?.replace(/\.$/, "") ?? "the server refuses"} (${Code})`,
+      kind: meaning?.includes("is full") ? "full" : isBusy ? undefined : "refused",
+      mayPass: isElsewhere || isSkewed || isBusy,
+    };
+  }
+
+  /** A server may quote what it has got. */
+  private withoutKeys(reason: string): string {
+    const { accessKeyId, secretAccessKey, sessionToken } = this.access;
+    return [sessionToken, secretAccessKey, accessKeyId]
+      .reduce<string>((rest, key) => (key ? rest.replaceAll(key, "***") : rest), reason)
+      .replace(/\p{C}+/gu, " ")
+      .slice(0, 300);
+  }
+}
+
+/** As the signature has it. */
+function encoded(word: string): string {
+  const escaped = (sign: string): string => `%${sign.charCodeAt(0).toString(16).toUpperCase()}`;
+  return encodeURIComponent(word).replace(/[!'()*]/g, escaped);
+}
+
+function decode<Type>(schema: z.ZodMiniType<Type>, content: Uint8Array): Type | undefined {
+  return attempt(() => z.parse(schema, Bun.XML.parse(new TextDecoder().decode(content))));
+}
+
+async function contentOf({ body }: Response, bytesMax: number): Promise<Uint8Array> {
+  const chunks: Uint8Array[] = [];
+  let length = 0;
+  for await (const chunk of body ?? []) {
+    length += chunk.length;
+    if (length > bytesMax) throw new Error("its reply is too long");
+    chunks.push(chunk);
+  }
+  return Buffer.concat(chunks);
+}
+
+function lossOf(error: unknown, base: string, ms: number): Failure {
+  const host = base.split("/")[2];
+  if (error instanceof Error && error.name === "TimeoutError")
+    return { reason: `${host} gave no answer in ${Math.ceil(ms / 1000)} s`, mayPass: true };
+  const code = codeOf(error);
+  const cause = messageOf(error).replace(/\.(?: .*)?$/s, "");
+  if (!/CERT|SIGNATURE/.test(code))
+    return { reason: `the connection to ${host} has failed: ${cause}`, mayPass: true };
+  const advice = /NOT_YET_VALID|EXPIRED/.test(code)
+    ? `This machine's clock shows ${new Date().toISOString().slice(0, 10)}`
+    : "AWS_CA_BUNDLE can name a file with its authority";
+  return { reason: `${host} is not trusted: ${cause}. ${advice}`, mayPass: false };
+}

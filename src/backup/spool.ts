@@ -1,0 +1,77 @@
+/**
+ * The local folder in which a backup waits for its upload, or for its restore. So the server is done before a slow link
+ * begins, and a cut transfer continues. Nothing here is synced: the manifest's digests tell what a power failure has left.
+ */
+import {
+  appendFileSync,
+  mkdirSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+} from "node:fs";
+import { join } from "node:path";
+import { attempt } from "../base/attempt.ts";
+import { failureOf, freeRoom } from "../io/files/disk.ts";
+import { lockFile } from "../io/files/file-lock.ts";
+import { decodeManifest, encodeManifest, MANIFEST, type Manifest } from "./format.ts";
+import { BackupFault } from "./store.ts";
+
+/** A server may use the same disk. */
+const roomBytesMin = 64 * 1024 * 1024;
+
+export class Spool {
+  readonly folder: string;
+
+  /** Each `purpose` has a folder of its own below `parent`, which one process uses at a time. */
+  constructor(
+    private readonly parent: string,
+    purpose: string,
+  ) {
+    this.folder = join(parent, Bun.SHA256.hash(purpose, "hex").slice(0, 16));
+    let isTaken = false;
+    this.must(() => {
+      mkdirSync(this.folder, { recursive: true, mode: 0o700 });
+      isTaken = lockFile(openSync(`${this.folder}.lock`, "a", 0o600)) === false;
+    });
+    if (isTaken) throw new BackupFault("The same command is running already on this machine");
+  }
+
+  get manifest(): Manifest | undefined {
+    const manifest = attempt(() => decodeManifest(readFileSync(join(this.folder, MANIFEST))));
+    return typeof manifest === "object" ? manifest : undefined;
+  }
+
+  saveManifest(manifest: Manifest): void {
+    this.save(MANIFEST, [encodeManifest(manifest)]);
+  }
+
+  sizeOf(name: string): number | undefined {
+    return attempt(() => statSync(join(this.folder, name)).size);
+  }
+
+  save(name: string, parts: readonly Uint8Array[]): void {
+    const path = join(this.folder, name);
+    this.must(() => {
+      rmSync(path, { force: true });
+      const bytes = parts.reduce((sum, { length }) => sum + length, 0);
+      if (freeRoom(this.folder) - bytes < roomBytesMin)
+        throw new Error("its disk would have less than 64 MB left");
+      for (const part of parts) appendFileSync(path, part, { mode: 0o600 });
+    });
+  }
+
+  clear(): void {
+    this.must(() => {
+      for (const name of [MANIFEST, ...readdirSync(this.folder)])
+        rmSync(join(this.folder, name), { force: true });
+    });
+  }
+
+  private must(action: () => void): void {
+    const failure = failureOf(action);
+    if (failure !== undefined)
+      throw new BackupFault(`Cannot write to the work folder ${this.parent}: ${failure}`);
+  }
+}

@@ -1,0 +1,105 @@
+/** Moves a backup between the spool and a store. What has arrived before is not sent again. */
+import {
+  type Backup,
+  type Entry,
+  hasPieces,
+  isFinished,
+  listEntries,
+  nextNumber,
+  removeEntry,
+} from "./catalog.ts";
+import {
+  encodeManifest,
+  folderOf,
+  MANIFEST,
+  type Manifest,
+  pieceNames,
+  totalOf,
+} from "./format.ts";
+import { areIntact, collectPieces, readPiece } from "./pieces.ts";
+import type { Spool } from "./spool.ts";
+import { BackupFault, type Store } from "./store.ts";
+
+/** Begins a step of long work. Returns the function that counts what is done. */
+export type BeginStep = (title: string, total: number, unit: string) => (count?: number) => void;
+
+/**
+ * Two boxes may upload at once, on both sides of a broken network. Each has a folder of its own, and the one that finds
+ * its number taken gives up. Only a later number deletes an unfinished folder, or an upload that finds the target full.
+ * So the caller reads the catalog again before it relies on the new backup.
+ */
+export async function upload(
+  store: Store,
+  spool: Spool,
+  { source, manifest }: Pick<Backup, "source" | "manifest">,
+  before: readonly Entry[],
+  begin: BeginStep,
+): Promise<void> {
+  const folder = folderOf(source, manifest);
+  const ownIn = (entries: readonly Entry[]): Entry | undefined =>
+    entries.find((each) => each.folder === folder);
+  const arrived = ownIn(before)?.sizes;
+  const missing = pieceNames(manifest).filter((name) => arrived?.get(name) !== spool.sizeOf(name));
+  const count = begin("Uploading", missing.length, "pieces");
+  for (const name of missing) {
+    const write = (): Promise<void> =>
+      store.write(`${folder}/${name}`, readPiece(spool.folder, name));
+    await write().catch(async (fault: BackupFault) => {
+      const entries = fault.kind === "full" ? await listEntries(store, source) : [];
+      const others = entries.filter((each) => !isFinished(each) && each.folder !== folder);
+      if (others.length === 0) throw fault;
+      for (const other of others) await removeEntry(store, other, () => undefined);
+      await write();
+    });
+    count();
+  }
+  const entries = await listEntries(store, source);
+  const own = ownIn(entries);
+  if (nextNumber(entries) > manifest.number) {
+    if (own !== undefined)
+      await removeEntry(store, own, begin("Deleting", own.sizes.size, "pieces"));
+    spool.clear();
+    throw new BackupFault(`Another program has made backup ${manifest.number} meanwhile`);
+  }
+  if (own === undefined || !hasPieces(own, manifest))
+    throw new BackupFault(`${store.address} does not list all pieces that it has taken`);
+  // With a key that may write but not read, each try would otherwise leave one more backup that nobody can check.
+  const last = pieceNames(manifest).at(-1)!;
+  const stored = await store.read(`${folder}/${last}`, own.sizes.get(last)!);
+  if (Buffer.compare(stored, readPiece(spool.folder, last)) !== 0) {
+    await removeEntry(store, own, () => undefined);
+    throw new BackupFault(`${store.address} returns other bytes than it has taken`);
+  }
+  await store.write(`${folder}/${MANIFEST}`, encodeManifest(manifest));
+  spool.clear();
+}
+
+export function verify(folder: string, manifest: Manifest, begin: BeginStep): boolean {
+  return areIntact(folder, manifest, begin("Verifying", totalOf(manifest, "pieces"), "pieces"));
+}
+
+/** Fills the spool with verified pieces, also from a folder: a share may hang or vanish after the old data is deleted. */
+export async function download(
+  store: Store,
+  spool: Spool,
+  backup: Backup,
+  begin: BeginStep,
+): Promise<void> {
+  const { manifest, sizes } = backup;
+  const isContinued = spool.manifest?.id === manifest.id;
+  if (!isContinued) spool.clear();
+  spool.saveManifest(manifest);
+  const missing = pieceNames(manifest).filter((name) => spool.sizeOf(name) !== sizes.get(name));
+  const count = begin("Downloading", missing.length, "pieces");
+  for (const name of missing) {
+    spool.save(name, [await store.read(`${backup.folder}/${name}`, sizes.get(name)!)]);
+    collectPieces();
+    count();
+  }
+  if (verify(spool.folder, manifest, begin)) return;
+  spool.clear();
+  if (isContinued) return download(store, spool, backup, begin);
+  throw new BackupFault(
+    `Backup ${manifest.number} is damaged: a checksum differs. Choose another with --number`,
+  );
+}

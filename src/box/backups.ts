@@ -1,0 +1,168 @@
+/** Runs `atoll backup` for the site, in a process of its own, and tells the schedule how that goes. */
+
+import { rm } from "node:fs/promises";
+import { join, resolve } from "node:path";
+import { addressText } from "../base/address.ts";
+import { attempt, messageOf } from "../base/attempt.ts";
+import { byLines } from "../base/by-lines.ts";
+import { fromByteText, toByteText } from "../base/bytes.ts";
+import { printableUnicode } from "../base/printable.ts";
+import { type RunningTool, startOwnTool } from "../io/process/own-tool.ts";
+import { type BackupPlan, backupPlanOf } from "../keeper/backup-plan.ts";
+import type { BackupResult, BackupSchedule } from "../keeper/backups.ts";
+import { backupText } from "../resp/keeper-info.ts";
+import type { BoxOptions } from "./options.ts";
+import { parseText } from "./share/text.ts";
+
+const WORK_FOLDER = "backup-work";
+/** More than the three tries of the longest request. */
+const STALL_MS = 20 * 60_000;
+const LINE_BYTES_MAX = 16_384;
+const REASON_LENGTH_MAX = 400;
+
+/** A line of `--progress`. */
+interface Line extends Omit<BackupResult, "hasProgressed"> {
+  readonly progress?: { readonly step: string; readonly done: number; readonly total: number };
+  readonly ok?: boolean;
+}
+
+interface Run {
+  tool?: RunningTool;
+  readonly watchdog: ReturnType<typeof setTimeout>;
+  lastLine?: string;
+  result?: Line;
+  hasProgressed: boolean;
+}
+
+export class BoxBackups {
+  private plan: BackupPlan | undefined;
+  private run: Run | undefined;
+  /** The fewest so far. A target that drops pieces must not count as progress. */
+  private piecesLeft = Infinity;
+  private loggedError: string | undefined;
+  /** The backup that was the last when the work folder was used. */
+  private workedAfter: { readonly number: number | undefined } | undefined;
+
+  constructor(
+    private readonly schedule: BackupSchedule,
+    private readonly options: BoxOptions,
+    private readonly directory: string,
+    private readonly log: (text: string) => void,
+  ) {}
+
+  /** For `atoll status`. */
+  get lines(): string[] {
+    const { standing } = this.schedule;
+    if (standing === undefined || this.plan === undefined) return [];
+    return [`Backups          to ${this.plan.target}; ${backupText(standing)}`];
+  }
+
+  /** `text` is that of the site. */
+  follow(text: string): void {
+    const { settings } = parseText(text);
+    const settingOf = (name: string): string | undefined =>
+      settings.get(name) && fromByteText(settings.get(name)!);
+    const plan = backupPlanOf(settingOf, (key) => Bun.SHA256.hash(key, "hex").slice(0, 16));
+    if (JSON.stringify(plan) === JSON.stringify(this.plan)) return;
+    this.stop();
+    if (this.plan !== undefined && plan?.id !== this.plan.id) this.removeWork();
+    this.plan = plan;
+    this.schedule.follow(plan);
+  }
+
+  /** Frees the disk of a cut upload when a later backup exists. */
+  tidy(): void {
+    const { number } = this.schedule.report ?? {};
+    if (this.run !== undefined || number === undefined) return;
+    this.workedAfter ??= { number };
+    if (this.workedAfter.number === number) return;
+    this.workedAfter = { number };
+    this.removeWork();
+  }
+
+  /** `port` is that of a node of this box. */
+  begin(port: number): void {
+    const { options, plan } = this;
+    // The same round may have brought another plan.
+    if (plan === undefined || this.schedule.report?.doing === undefined) return;
+    const watchdog = setTimeout(
+      () => this.end(run, { error: "It has made no progress for 20 minutes" }),
+      STALL_MS,
+    );
+    const run: Run = { watchdog, hasProgressed: false };
+    this.run = run;
+    try {
+      run.tool = startOwnTool({
+        words: [
+          ...[
+            "backup",
+            addressText(options.bind ?? "127.0.0.1", port),
+            plan.target,
+            ...plan.words,
+            "--progress",
+          ],
+          ...[
+            "--secret-file",
+            resolve(options.secretFile),
+            "--work-dir",
+            join(this.directory, WORK_FOLDER),
+          ],
+        ],
+        input: "",
+        variables: /^(?:AWS_\w+|HOME|(?:HTTPS?|NO)_PROXY|NODE_EXTRA_CA_CERTS)$/i,
+        onOutput: byLines(LINE_BYTES_MAX, (line) => this.onLine(run, line)),
+        onErrorOutput: byLines(LINE_BYTES_MAX, (line) => {
+          const [, text] = /^(?:\*\*\*|\[OK\](?=.* is in )) (.*)/.exec(line) ?? [];
+          if (text !== undefined) this.log(printableUnicode(text));
+        }),
+      });
+      const killed = { error: "Its process has ended without a result; memory may be short" };
+      void run.tool.ended.then(() => this.end(run, run.result ?? killed));
+    } catch (error) {
+      this.end(run, { error: `Its process cannot start: ${messageOf(error)}` });
+    }
+  }
+
+  /** The next run continues an upload. */
+  stop(): void {
+    clearTimeout(this.run?.watchdog);
+    this.run?.tool?.signal("SIGKILL");
+    this.run = undefined;
+  }
+
+  private onLine(run: Run, text: string): void {
+    if (run !== this.run || text === run.lastLine) return;
+    run.lastLine = text;
+    run.watchdog.refresh();
+    const line: Line | undefined = attempt(() => JSON.parse(fromByteText(text)));
+    if (line?.ok !== undefined) run.result = line;
+    if (!line?.progress?.step) return;
+    const { step, done, total } = line.progress;
+    if (step === "Reading") this.piecesLeft = Infinity;
+    if (step === "Uploading" && done > 0 && total - done < this.piecesLeft) {
+      this.piecesLeft = total - done;
+      run.hasProgressed = done < total;
+    }
+    const percent = Math.floor((100 * done) / Math.max(1, total));
+    this.schedule.onProgress(`${step.toLowerCase()} (${percent} %)`, step === "Reading");
+  }
+
+  private end(run: Run, result: Line): void {
+    if (run !== this.run) return;
+    this.stop();
+    const error =
+      result.error && printableUnicode(toByteText(result.error.slice(0, REASON_LENGTH_MAX)));
+    if (error !== undefined && error !== this.loggedError)
+      this.log(`The backup has failed: ${error}.`);
+    this.loggedError = error;
+    this.schedule.onEnded(
+      { ...result, error, hasProgressed: run.hasProgressed },
+      performance.now(),
+    );
+    this.workedAfter = { number: this.schedule.report?.number };
+  }
+
+  private removeWork(): void {
+    rm(join(this.directory, WORK_FOLDER), { recursive: true, force: true }).catch(() => undefined);
+  }
+}

@@ -1,0 +1,181 @@
+/** Fetches the data of each shard, checks it, and puts it into the spool. */
+
+import { hostname } from "node:os";
+import { type Manifest, Packer, type StoredFile } from "../../backup/format.ts";
+import { PieceWriter } from "../../backup/pieces.ts";
+import type { Spool } from "../../backup/spool.ts";
+import { BackupFault } from "../../backup/store.ts";
+import type { Address } from "../../base/address.ts";
+import { SLOT_COUNT } from "../../base/hash-slot.ts";
+import { isLoopback } from "../../base/ip.ts";
+import { isRunningJob } from "../../box/look.ts";
+import { readText } from "../../io/files/disk.ts";
+import { infoKeyCount, infoNumber, infoText } from "../../resp/info-fields.ts";
+import { recordsIn } from "../../resp/reply.ts";
+import { hex, randomBytes, type Secret } from "../../secret/secret.ts";
+import { receiveRdb, startSync } from "../client/modes/rdb-transfer.ts";
+import { BackupReader } from "../cluster/backup/backup-reader.ts";
+import {
+  ask,
+  findShards,
+  holdsMark,
+  openForSync,
+  type Shard,
+  settingOf,
+  timeOf,
+  UNFINISHED_KEY,
+  unreadable,
+} from "../cluster/backup/shards.ts";
+import { say, stepsOf } from "../cluster/backup/steps.ts";
+import type { ClusterManager } from "../cluster/manager/manager.ts";
+import { slotRanges, slotsText } from "../cluster/manager/node.ts";
+
+/** Returns the name under which this source keeps its backups. */
+export async function nameOf(
+  manager: ClusterManager,
+  { host, port }: Address,
+  [shard]: readonly Shard[],
+): Promise<string> {
+  const siteId = shard && (await settingOf(manager, shard.node, "cluster-bus-site"));
+  const machine = isLoopback(host) || host === "localhost" ? machineName() : host;
+  const name = siteId ? `site-${siteId}` : `${machine.toLowerCase()}-${port}`;
+  return name.slice(-100).replace(/^\W|[^\w.-]/g, "_");
+}
+
+/** Many machines have the same host name. */
+function machineName(): string {
+  const id = readText("/etc/machine-id");
+  return id.ok && id.value
+    ? `${hostname()}-${Bun.SHA256.hash(id.value, "hex").slice(0, 6)}`
+    : hostname();
+}
+
+export function runOf(shards: readonly Shard[]): string {
+  return Bun.SHA256.hash(shards.map(({ info }) => infoText(info, "run_id")).join(), "hex");
+}
+
+/** Returns a digest that is another one after any write. A restart, a failover or a save changes it, too. */
+export function stateOf(shards: readonly Shard[]): string {
+  const counters = ["run_id", "rdb_changes_since_last_save", "rdb_last_save_time"];
+  const others = ["rdb_saves", "role", "master_replid2", "slave_repl_offset"];
+  const states = shards.map(({ info }) => [
+    counters.map((field) => infoText(info, field) ?? hex(randomBytes(8))),
+    others.map((field) => infoText(info, field)),
+    infoKeyCount(info),
+  ]);
+  return Bun.SHA256.hash(JSON.stringify([states, layoutOf(shards)]), "hex");
+}
+
+/** The epoch shows a slot that has left and come back. */
+function layoutOf(shards: readonly Shard[]): string {
+  return shards.map(({ node }) => [node.id, node.epoch, slotsText(node.slots)]).join();
+}
+
+/** Returns the shards if each key is in exactly one of them. */
+export async function settledShards(manager: ClusterManager, address: Address): Promise<Shard[]> {
+  const shards = await findShards(manager, address);
+  const slots = shards.flatMap(({ node }) => [...node.slots]);
+  const missing = SLOT_COUNT - new Set(slots).size;
+  if (missing > 0) throw new BackupFault(`${missing} slots have no primary that answers`);
+  if ((await manager.tryCall(shards.find(holdsMark)!.node, "EXISTS", UNFINISHED_KEY))?.text === "1")
+    throw new BackupFault(
+      `A restore runs, or has failed. Finish it, or delete the key ${UNFINISHED_KEY}`,
+    );
+  for (const { node, info, isCluster } of shards) {
+    if (infoText(info, "master_link_status") === "down")
+      throw new BackupFault(`${node.address} has lost its primary, so its data may be outdated`);
+    if (!isCluster) continue;
+    const { text } = await ask(node, "CLUSTER", "INFO");
+    if (infoText(text, "cluster_state") !== "ok")
+      throw new BackupFault(`The cluster is down for ${node.address}, whose data may be outdated`);
+    const isMoving =
+      slots.length > SLOT_COUNT ||
+      node.migrating.size + node.importing.size > 0 ||
+      (infoNumber(text, "cluster_slot_migration_active_tasks") ?? 0) > 0 ||
+      recordsIn(await manager.tryCall(node, "CLUSTER", "GETSLOTMIGRATIONS")).some(isRunningJob);
+    if (isMoving)
+      throw new BackupFault(
+        `${node.address} moves slots. Wait for that, or see atoll cluster check`,
+      );
+  }
+  return shards;
+}
+
+export interface Capture {
+  readonly address: Address;
+  readonly shards: readonly Shard[];
+  readonly spool: Spool;
+  readonly number: number;
+  readonly keep: number | undefined;
+  readonly secret: Secret | undefined;
+}
+
+/** Fills the empty spool. After a failure it is empty again. */
+export async function capture(
+  manager: ClusterManager,
+  { address, shards, spool, number, keep, secret }: Capture,
+): Promise<Manifest> {
+  const id = hex(randomBytes(16));
+  const packer = new Packer(id, secret);
+  const files: StoredFile[] = [];
+  const reader = await BackupReader.open(manager, shards, "backup");
+  const keyCount = shards.reduce((sum, { info }) => sum + infoKeyCount(info), 0);
+  const count = stepsOf(manager)("Reading", keyCount, "keys");
+  try {
+    for (const [file, shard] of shards.entries()) {
+      const { node } = shard;
+      const writer = new PieceWriter(packer, file, (name, parts) => spool.save(name, parts));
+      reader.begin(`The data of ${node.address}`, true);
+      await fetchData(manager, shard, (bytes) => {
+        count(reader.push(bytes));
+        writer.push(bytes);
+      });
+      const { keys, unknownKeys } = reader.end();
+      if (unknownKeys > 0)
+        say(
+          manager,
+          "warning",
+          `${node.address} has ${unknownKeys} keys of types that Atoll lacks. Such a backup can be unpacked, but not restored.`,
+        );
+      const slots = slotRanges(node.slots).map(({ first, last }): [number, number] => [
+        first,
+        last,
+      ]);
+      files.push({ slots, keys: keys + unknownKeys, ...writer.end() });
+    }
+    if (layoutOf(await settledShards(manager, address)) !== layoutOf(shards))
+      throw new BackupFault("Slots have changed their primary during the backup");
+    const manifest = packer.signed({
+      format: 1,
+      id,
+      number,
+      keep,
+      createdMs: timeOf(shards),
+      state: stateOf(shards),
+      run: runOf(shards),
+      files,
+    });
+    spool.saveManifest(manifest);
+    return manifest;
+  } catch (error) {
+    spool.clear();
+    throw error;
+  }
+}
+
+async function fetchData(
+  manager: ClusterManager,
+  shard: Shard,
+  consume: (bytes: Uint8Array) => void,
+): Promise<void> {
+  const fail = (reason?: string): never => {
+    throw unreadable(shard.node, reason);
+  };
+  const connection = await openForSync(manager, shard);
+  await ask(shard.node, "REPLCONF", "capa", "eof");
+  const end = await startSync(connection, (reason) =>
+    fail(reason.includes("failed") ? reason : undefined),
+  );
+  await receiveRdb(connection, end, consume, fail);
+  connection.close();
+}

@@ -1,0 +1,38 @@
+/** `atoll restore`: finds the backup, and passes it to the restore of `atoll cluster`. */
+import { toByteText } from "../../base/bytes.ts";
+import { type BackupPart, isPlainBackup, openBackup } from "../cluster/backup/backup-files.ts";
+import { restoreParts, unchanged } from "../cluster/backup/restore.ts";
+import { findShards } from "../cluster/backup/shards.ts";
+import { commonHelp, runJob } from "./job.ts";
+import { withBackup } from "./open.ts";
+
+const HELP = `usage: atoll restore HOST:PORT SOURCE [--number N] [--yes]
+
+Replaces all keys and functions of a server or a cluster. It checks everything first, and asks.
+SOURCE is a target of atoll backup, an RDB file, or a folder of atoll cluster backup.
+
+  --number N               which backup (default: the newest)
+  --yes                    do not ask
+  --force                  also if the data seems not to fit, or the functions are refused
+${commonHelp}`;
+
+/** Returns the exit code. */
+export function restore(argv: readonly string[]): Promise<number> {
+  return runJob("restore", argv, HELP, async (job) => {
+    const [server = "", source = ""] = job.expect("HOST:PORT SOURCE");
+    const address = job.address(server);
+    const use = (parts: BackupPart[], sameOptions?: string): Promise<void> =>
+      restoreParts(job.manager, address, parts, { source, sameOptions, isWary: true });
+    try {
+      if (isPlainBackup(toByteText(source))) {
+        job.expect("HOST:PORT FILES", "number", "name", "key-file");
+        return await use(openBackup(toByteText(source)));
+      }
+      // A wrong address or password must show before a long download.
+      await findShards(job.manager, address);
+      await withBackup(job, source, use);
+    } catch (error) {
+      throw unchanged(error);
+    }
+  });
+}

@@ -1,0 +1,134 @@
+/** The servers that hold all keys: the primaries of a cluster, or one server, which then counts as the owner of all slots. */
+
+import { BackupFault } from "../../../backup/store.ts";
+import type { Address } from "../../../base/address.ts";
+import { messageOf } from "../../../base/attempt.ts";
+import { fromByteText } from "../../../base/bytes.ts";
+import { keyHashSlot } from "../../../base/hash-slot.ts";
+import { closedByServer } from "../../../remote/open-link.ts";
+import { infoDatabases, infoNumber, infoText } from "../../../resp/info-fields.ts";
+import type { Reply } from "../../../resp/reply.ts";
+import type { ServerConnection } from "../../client/connection.ts";
+import type { ClusterManager } from "../manager/manager.ts";
+import { isPlainPort, ManagedNode } from "../manager/node.ts";
+import { slotsIn } from "./backup-files.ts";
+
+/** This key exists from a restore's FLUSHALL to its end, also after a failure. No backup is made of such data. */
+export const UNFINISHED_KEY = "atoll-restore-is-unfinished";
+
+export function holdsMark({ node }: Shard): boolean {
+  return node.slots.has(keyHashSlot(UNFINISHED_KEY));
+}
+
+export interface Shard {
+  readonly node: ManagedNode;
+  readonly info: string;
+  readonly isCluster: boolean;
+}
+
+/** Connects anew. Returns those that answer, in the order of their slots. */
+export async function findShards(manager: ClusterManager, address: Address): Promise<Shard[]> {
+  for (const { connection } of manager.nodes.splice(0)) connection?.close();
+  const first = new ManagedNode(address.host, address.port);
+  const failure = await manager.open(first);
+  if (failure !== undefined)
+    throw new BackupFault(`Cannot connect to ${first.address}: ${fromByteText(failure)}`);
+  const { text } = await ask(first, "INFO").catch(({ message }: Error) => {
+    const mayNeedTls = first.connection?.failure === closedByServer && !manager.options.tls.isOn;
+    throw new BackupFault(mayNeedTls ? `${message}. It may need --tls` : message);
+  });
+  if (isPlainPort(text))
+    throw new BackupFault(`${first.address} is a plain port. Use the node's usual port`);
+  if (infoText(text, "sentinel_masters") !== undefined)
+    throw new BackupFault(`${first.address} is a sentinel. Use the address of the primary`);
+  const isCluster = infoNumber(text, "cluster_enabled") === 1;
+  if (isCluster) {
+    first.connection?.close();
+    await manager.load(address);
+  } else {
+    first.slots = slotsIn();
+    first.replicaCount = infoNumber(text, "connected_slaves") ?? 0;
+    manager.nodes = [first];
+  }
+  const shards: Shard[] = [];
+  for (const node of manager.primaries.filter(({ slots }) => slots.size > 0))
+    shards.push(await shardOf(manager, node, (await ask(node, "INFO")).text, isCluster));
+  const firstSlot = ({ node }: Shard): number => node.slots.values().next().value ?? 0;
+  return shards.sort((one, other) => firstSlot(one) - firstSlot(other));
+}
+
+export async function shardOf(
+  manager: ClusterManager,
+  node: ManagedNode,
+  info: string,
+  isCluster: boolean,
+): Promise<Shard> {
+  const setting = await settingOf(manager, node, isCluster ? "cluster-databases" : "databases");
+  const used = (infoDatabases(info).at(-1)?.database ?? 0) + 1;
+  node.databaseCount = Number(setting ?? Math.max(used, isCluster ? 1 : 16));
+  return { node, info, isCluster };
+}
+
+/** Returns a new connection that is ready for SYNC. The server may have closed the idle one while another shard was read. */
+export async function openForSync(
+  manager: ClusterManager,
+  { node, info }: Shard,
+): Promise<ServerConnection> {
+  node.connection?.close();
+  const failure = await manager.open(node);
+  if (failure !== undefined) throw unreadable(node, failure);
+  const now = await manager.tryCall(node, "INFO", "server");
+  if (now === undefined) throw unreadable(node);
+  if (infoText(now.text, "run_id") !== infoText(info, "run_id"))
+    throw unreadable(node, now.type === "error" ? fromByteText(now.text) : "it has restarted");
+  // Otherwise Valkey 9 chooses an old format, and gives up at a hash with expiring fields.
+  const version = infoText(info, "valkey_version");
+  if (version !== undefined) await manager.tryCall(node, "REPLCONF", "version", version);
+  // Servers before Redis 6.2 refuse this one.
+  await manager.tryCall(node, "REPLCONF", "rdb-only", "1");
+  return node.connection!;
+}
+
+export function unreadable(node: ManagedNode, reason = node.connection?.failure): BackupFault {
+  return new BackupFault(`Cannot read the data of ${node.address}: ${reason}`);
+}
+
+/** The servers' clock decides when keys expire. That of this machine may be wrong. */
+export function timeOf(shards: readonly Shard[]): number {
+  const times = shards.map(
+    ({ info }) => (infoNumber(info, "server_time_usec") ?? Date.now() * 1000) / 1000,
+  );
+  return Math.floor(Math.min(...times));
+}
+
+/** Returns undefined if the server lacks the directive, or hides it. */
+export async function settingOf(
+  manager: ClusterManager,
+  node: ManagedNode,
+  name: string,
+): Promise<string | undefined> {
+  return (await manager.tryCall(node, "CONFIG", "GET", name))?.items[1]?.text;
+}
+
+/** Returns the next reply, also if it is an error. */
+export function nextReply({ connection, address }: ManagedNode): Promise<Reply> {
+  return connection!.reply().catch((error) => {
+    throw new BackupFault(`The connection to ${address} is lost: ${messageOf(error)}`);
+  });
+}
+
+export function refusalOf({ address }: ManagedNode, what: string, { text }: Reply): BackupFault {
+  if (/^(?:MOVED|ASK) /.test(text))
+    return new BackupFault(`A failover or a move has taken slots from ${address}`);
+  return new BackupFault(
+    `Node ${address} refuses ${what}: ${fromByteText(text).replace(/\.$/, "")}`,
+  );
+}
+
+/** Throws for an error reply. */
+export async function ask(node: ManagedNode, ...words: [string, ...string[]]): Promise<Reply> {
+  node.connection!.send(words);
+  const reply = await nextReply(node);
+  if (reply.type === "error") throw refusalOf(node, words[0], reply);
+  return reply;
+}

@@ -1,0 +1,16 @@
+/** What `atoll status` says about the durable mode. */
+import type { DurableReport } from "../../keeper/report.ts";
+
+/** Takes the facts of all nodes. Returns undefined if none has the mode. */
+export function durableText(nodes: readonly (DurableReport | undefined)[]): string | undefined {
+  const all = nodes.filter((facts) => facts !== undefined);
+  if (all.length === 0) return undefined;
+  const leader = all.find(({ state }) => state === "confirming");
+  if (all.every(({ state, memberIds }) => state === "none" && memberIds.length === 0))
+    return "not in force yet: the primary and two replicas must have the mode";
+  if (leader === undefined)
+    return `not confirming: ${all.find(({ trouble }) => trouble)?.trouble ?? "no primary with the mode answers"}`;
+  const { currentIds, memberIds, waitUs } = leader;
+  const wait = waitUs > 0 ? `, a write waits ${(waitUs / 1000).toFixed(1)} ms` : "";
+  return `confirming, ${currentIds.length} of ${memberIds.length} copies are current${wait}`;
+}

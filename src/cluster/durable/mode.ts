@@ -1,0 +1,116 @@
+/**
+ * Connects the durable core with the cluster. It tells the core the roles, and steers elections towards a node that can
+ * become the leader. It also decides how long clients wait. A mistake here stops writes, but loses none.
+ */
+
+import { majorityOf } from "../../base/votes.ts";
+import { NodeFlag } from "../bus/message.ts";
+import type { ClusterContext } from "../context.ts";
+import { awaitsReplicas, isHandingOver } from "../failover/hand-over.ts";
+import { countVoters } from "../failover/health.ts";
+import {
+  durableBytesPerMs,
+  durableLagMsMax,
+  listedVotersMin,
+  replicaWaitMsMax,
+  tickMs,
+} from "../limits.ts";
+import { broadcastPong } from "../membership/gossip.ts";
+import { canLead, isAhead } from "./candidates.ts";
+import type { View } from "./core.ts";
+import { isMajority } from "./rules.ts";
+import { standingText } from "./standing.ts";
+import type { Durable, Service } from "./state.ts";
+
+/** Called at the end of each event. */
+export function keepDurable(context: ClusterContext, durable: Durable): void {
+  const { core } = durable;
+  const { ledger, mandate, isLeader } = core;
+  for (const id of core.peers.keys()) if (context.state.find(id) === null) core.peers.delete(id);
+  const view = viewOf(context, durable);
+  core.step(view);
+  if (core.ledger !== ledger) context.due.save = context.due.durable = true;
+  if (String(core.ids) !== String(ledger.members.ids)) {
+    context.log("notice", `Durable writes need ${majorityOf(core.ids.length)} of ${core.ids}.`);
+    countVoters(context);
+    context.due.updateHealth = true;
+  }
+  if (core.isLeader && !isLeader) context.log("notice", `Leading term ${core.ledger.term}.`);
+  durable.isNew &&= core.mandate === null;
+  const stepsAside = view.isPrimary && shouldStepAside(context, durable);
+  if (stepsAside && !durable.stepsAside)
+    context.log(
+      "warning",
+      "A replica has data that this master lacks or still loads: it should take over.",
+    );
+  const service = serviceOf(context, durable);
+  const isChanged = service !== durable.service || stepsAside !== durable.stepsAside;
+  durable.stepsAside = stepsAside;
+  durable.service = service;
+  if (isChanged) context.due.updateHealth = true;
+  if (isChanged || core.ledger !== ledger || core.mandate !== mandate)
+    context.addLocalEffect({ kind: "durableChanged" });
+  announce(context, durable);
+}
+
+function viewOf(context: ClusterContext, { core, isNew, leavesUntilMs }: Durable): View {
+  const { state, myself, facts, health, nowMs } = context;
+  // Before the first list, a primary that has restarted learns in the usual way whether a replica has more.
+  const isInDoubt = core.ids.length === 0 && (awaitsReplicas(context) || isHandingOver(context));
+  const isAlone = state.nodeList.every((node) => node === myself || node.slotCount === 0);
+  return {
+    isPrimary: myself.slotCount > 0 && isAlone && !isInDoubt,
+    primaryId: myself.primary?.id ?? "",
+    offset: facts.offset,
+    isLoading: facts.loading || core.position === null,
+    wantsToLeave: nowMs < leavesUntilMs,
+    isPatient: isNew && nowMs - (health.firstLookMs || nowMs) < replicaWaitMsMax,
+    isDown: (id) => state.find(id)?.is(NodeFlag.fail | NodeFlag.pfail) ?? true,
+  };
+}
+
+/** The primary then reports itself as failed (`hand-over.ts`). */
+function shouldStepAside({ myself, facts }: ClusterContext, { core }: Durable): boolean {
+  if (core.isLeader || core.acceptsLoss || core.ids.length === 0) return false;
+  const own = core.standing;
+  const ready = myself.replicas.filter(
+    (node) => !node.is(NodeFlag.fail | NodeFlag.pfail) && canLead(core.peers.get(node.id)),
+  );
+  // After a load, which may take long, the replicas would have to copy all data. They need neither if they are the majority.
+  const isLoading = facts.loading || core.position === null;
+  if (isLoading && !isMajority(core.ids, (id) => ready.some((node) => node.id === id)))
+    return false;
+  return ready.some(
+    (node) =>
+      !node.is(NodeFlag.noFailover) && (!canLead(own) || isAhead(core.peers.get(node.id)!, own)),
+  );
+}
+
+/** Writes wait while the majority is missing or far behind, so that a failover or a short cut causes no error. */
+function serviceOf(context: ClusterContext, durable: Durable): Service {
+  const { myself, state, options, nowMs } = context;
+  const { core } = durable;
+  const { hasMajority } = core;
+  // While this process stands still, acknowledgements wait in its sockets.
+  durable.waitedMs += Math.min(nowMs - (durable.lookedMs || nowMs), 2 * tickMs);
+  durable.lookedMs = nowMs;
+  if (myself.slotCount === 0 || (hasMajority && core.confirmed >= durable.awaitedOffset)) {
+    durable.waitedMs = 0;
+    durable.awaitedOffset = myself.slotCount === 0 ? 0 : durable.writtenOffset;
+  }
+  if (myself.slotCount === 0) return "none";
+  const transferMs = hasMajority ? (durable.writtenOffset - core.confirmed) / durableBytesPerMs : 0;
+  const isOverdue = durable.waitedMs > options.nodeTimeoutMs + Math.max(0, transferMs);
+  if (hasMajority && durable.waitedMs <= durableLagMsMax && !isOverdue) return "confirming";
+  const isHopeless = core.ids.length === 0 && myself.replicas.length + 1 < listedVotersMin;
+  return isOverdue || isHopeless || state.state === "fail" ? "refusing" : "waiting";
+}
+
+/** Others wait for each change but that of the offset. */
+function announce(context: ClusterContext, durable: Durable): void {
+  const { standing } = durable.core;
+  const position = standing.position && { term: standing.position.term, offset: 0 };
+  const text = standingText({ ...standing, position });
+  if (text !== durable.announced) broadcastPong(context, "all");
+  durable.announced = text;
+}

@@ -1,0 +1,56 @@
+/** Tells an operator why a shard in the durable mode confirms no writes. */
+
+import { addressText } from "../../base/address.ts";
+import { majorityOf } from "../../base/votes.ts";
+import { NodeFlag } from "../bus/message.ts";
+import { isReachable } from "../failover/voters.ts";
+import type { ClusterNode, ClusterState } from "../state.ts";
+import { canLead, isAhead } from "./candidates.ts";
+import { isStarting } from "./standing.ts";
+
+/** Returns "" if this node knows of no obstacle. */
+export function troubleOf(state: ClusterState): string {
+  if (state.durable === null) return "";
+  const { core, service } = state.durable;
+  const { myself } = state;
+  const isOrphan = myself.primary !== null && !isReachable(state, myself.primary);
+  if (service === "confirming" || (service === "none" && !isOrphan)) return "";
+  if (state.size > 1) return "the cluster has several shards";
+  if (core.ids.length === 0 || core.acceptsLoss)
+    return "it waits for two replicas in the durable mode";
+  const copies = state.nodeList.flatMap((node) => {
+    const standing = node === myself ? core.standing : core.peers.get(node.id);
+    const counts = standing && core.ids.includes(node.id) && isReachable(state, node);
+    return counts ? { node, standing } : [];
+  });
+  const needed = majorityOf(core.ids.length);
+  if (core.isLeader && copies.length >= needed) {
+    const holders = core.holders(core.confirmed + 1);
+    const late = copies.filter(({ node }) => node !== myself && !holders.includes(node.id));
+    const names = late.map(({ node }) => nameOf(node)).join(" and ") || "this node";
+    return `the last writes are not on enough disks; check the disk and the replication of ${names}`;
+  }
+  const whole = copies.filter(({ standing }) => standing.position !== null);
+  if (copies.some(({ standing }) => isStarting(standing)))
+    return "a copy has not loaded its data yet";
+  const best = whole.filter(
+    (one) => !whole.some(({ standing }) => isAhead(standing, one.standing)),
+  );
+  const name = best[0] === undefined ? "the node with the best data" : nameOf(best[0].node);
+  if (whole.length < needed)
+    return (
+      `${whole.length} of ${core.ids.length} copies answer with their data, and ${needed} are needed. If the others are ` +
+      `lost for good, replace them; CLUSTER FAILOVER LOSE-DATA on ${name} then goes on, and may lose confirmed writes`
+    );
+  if (best.every(({ node }) => node.isReplica && node.is(NodeFlag.noFailover)))
+    return `${name} has the last writes, but cluster-replica-no-failover; send it CLUSTER FAILOVER FORCE`;
+  if (!best.some(({ standing }) => canLead(standing)))
+    return `${name} has the best files, but cannot lead now; stop and start it, or wait for the other copies`;
+  if (isOrphan && best[0]?.standing.position?.term === 0)
+    return `the primary has failed before its first durable write; if no replica takes over, send CLUSTER FAILOVER FORCE to ${name}`;
+  return "the copies are choosing the one with the last writes";
+}
+
+function nameOf({ ip, port }: ClusterNode): string {
+  return addressText(ip, port);
+}

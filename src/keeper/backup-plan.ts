@@ -1,0 +1,80 @@
+/** The lines of the site's text that are for the boxes, and not for the nodes. So no client can read or change them. */
+import { containsSecret } from "../base/secret-text.ts";
+
+export interface BackupPlan {
+  /** Equal where the same backups count: for the same target and key file. */
+  readonly id: string;
+  readonly intervalMs: number;
+  readonly target: string;
+  /** The options of `atoll backup`. */
+  readonly words: readonly string[];
+}
+
+const dayMs = 86_400_000;
+const unitsMs: Readonly<Record<string, number>> = {
+  m: 60_000,
+  h: 3_600_000,
+  d: dayMs,
+};
+
+export function durationMs(text: string): number | undefined {
+  const [, count, unit = ""] = /^([1-9]\d{0,6})([smhd]?)$/.exec(text) ?? [];
+  return count === undefined ? undefined : Number(count) * (unitsMs[unit] ?? 1000);
+}
+
+export function countOf(text: string): number | undefined {
+  return /^0*[1-9]\d{0,14}$/.test(text) ? Number(text) : undefined;
+}
+
+/** Returns a clause. It does not quote the text, which may have a key. */
+export function targetProblem(text: string): string | undefined {
+  if (text === "" || /\p{Cc}/u.test(text)) return "is empty, or has a control character";
+  if (!/^(?:s3:|\w+:\/)/i.test(text)) return undefined;
+  const isValid = /^s3:\/\/\w[\w.-]+(?:\/[^?@]*)?$/.test(text) && !/\/\.\.?(?:\/|$)/.test(text);
+  return isValid
+    ? undefined
+    : "must be a folder or s3://bucket/name. Keys and the server belong in AWS_* variables, or a file";
+}
+
+function pathProblem(text: string): string | undefined {
+  return /^\/\P{Cc}+$/u.test(text) && !containsSecret(text)
+    ? undefined
+    : "needs a path that begins with /";
+}
+
+/** Each returns what is wrong with a value, as a clause. */
+export const backupSettings: ReadonlyMap<string, (text: string) => string | undefined> = new Map([
+  [
+    "backup-target",
+    (text) => targetProblem(text) ?? (text.startsWith("s3:") ? undefined : pathProblem(text)),
+  ],
+  [
+    "backup-interval",
+    (text) => (durationMs(text) ? undefined : "needs a time such as 30m, 6h or 1d"),
+  ],
+  ["backup-keep", (text) => (countOf(text) ? undefined : "needs a whole number from 1 on")],
+  ["backup-key-file", pathProblem],
+  ["backup-credentials-file", pathProblem],
+]);
+
+/** Returns undefined without a target. */
+export function backupPlanOf(
+  settingOf: (name: string) => string | undefined,
+  digest: (text: string) => string,
+): BackupPlan | undefined {
+  const target = settingOf("backup-target");
+  if (target === undefined) return undefined;
+  const intervalMs = durationMs(settingOf("backup-interval") ?? "") ?? dayMs;
+  const files = ["key-file", "credentials-file"].flatMap((name) => {
+    const path = settingOf(`backup-${name}`);
+    return path === undefined ? [] : [`--${name}`, path];
+  });
+  const words = [
+    "--keep",
+    settingOf("backup-keep") ?? "30",
+    "--if-older",
+    settingOf("backup-interval") ?? "1d",
+    ...files,
+  ];
+  return { id: digest(`${target}\n${settingOf("backup-key-file")}`), intervalMs, target, words };
+}

@@ -1,0 +1,160 @@
+/**
+ * When this box makes the site's backup. It takes no turn, because an upload may last for hours, and repairs must go on.
+ *
+ *   1. A backup is due when no box knows of one within the interval. Nothing is stored: a run reads that from the target.
+ *   2. The box with the fewest failures makes it. So all try in turn, and each pauses longer after each of its failures.
+ *   3. A failure after some progress does not count, so that the same box continues its upload.
+ *   4. None begins during a step of the keeper, and no move begins while the nodes are read (`decide.ts`).
+ *
+ * If two boxes run at once all the same, that only wastes work: `src/backup/transfer.ts`.
+ */
+import { assert } from "../base/assert.ts";
+import type { BackupStanding } from "../resp/keeper-info.ts";
+import type { BackupPlan } from "./backup-plan.ts";
+import {
+  backupGraceMsMin,
+  backupRetryMsMax,
+  backupRetryMsMin,
+  clockToleranceMs,
+} from "./limits.ts";
+import type { BackupReport } from "./report.ts";
+import type { Box, Survey } from "./survey.ts";
+
+export interface BackupResult {
+  readonly savedMs?: number | undefined;
+  readonly number?: number | undefined;
+  readonly error?: string | undefined;
+  readonly hasProgressed: boolean;
+}
+
+export class BackupSchedule {
+  /** Undefined without a plan. */
+  report: BackupReport | undefined;
+  standing: BackupStanding | undefined;
+  private plan: BackupPlan | undefined;
+  private retryMs = 0;
+  private mostFailures = 0;
+
+  /** The box has ended any run of the earlier plan. */
+  follow(plan: BackupPlan | undefined): void {
+    const known = plan?.id === this.plan?.id ? this.report : undefined;
+    this.plan = plan;
+    this.report = plan && {
+      planId: plan.id,
+      failures: 0,
+      savedMs: known?.savedMs,
+      number: known?.number,
+    };
+    this.retryMs = 0;
+  }
+
+  /** Returns true if this box must begin a run. `offsetMs` leads from `nowMs` to the site's time. */
+  round(survey: Survey, nowMs: number, offsetMs: number | undefined): boolean {
+    const { plan, report: known } = this;
+    this.standing = undefined;
+    if (plan === undefined || known === undefined) return false;
+    const siteMs = nowMs + (offsetMs ?? Number.NaN);
+    const boxes = survey.boxes.filter(
+      ({ report }) => report.backup?.planId === plan.id && !report.isStale,
+    );
+    const reports = boxes.map(reportIn);
+    this.mostFailures = Math.max(0, ...reports.map(({ failures }) => failures));
+    const own = learned(known, reports, siteMs, plan);
+    this.report = own;
+    const ageMs = own.savedMs === undefined ? undefined : Math.max(0, siteMs - own.savedMs);
+    this.standing = standingOf(plan, own, ageMs, boxes);
+    const [maker] = boxes.filter(({ member }) => !member.isWitness).sort(byFitness);
+    const isDue = (ageMs ?? Infinity) >= plan.intervalMs && nowMs >= this.retryMs;
+    const isBusy =
+      survey.boxes.some(({ report }) => report.wantsTurn || report.backup?.doing !== undefined) ||
+      survey.nodes.some(({ isMoving }) => isMoving);
+    const isReady =
+      offsetMs !== undefined &&
+      survey.isMajority() &&
+      survey.isServed &&
+      survey.owners.every(({ isOk }) => isOk);
+    if (!isDue || isBusy || !isReady || maker?.report.runId !== survey.own.runId) return false;
+    assert(own.doing === undefined, "a box has one run at a time");
+    this.onProgress("beginning", false);
+    return true;
+  }
+
+  onProgress(doing: string, isReading: boolean): void {
+    this.report &&= { ...this.report, doing, isReading };
+  }
+
+  onEnded({ savedMs, number, error, hasProgressed }: BackupResult, nowMs: number): void {
+    const { report, plan } = this;
+    assert(report !== undefined && plan !== undefined, "a run has a plan");
+    // A box that has restarted joins the others' count, or it would get many tries in a row.
+    const counted = hasProgressed
+      ? report.failures
+      : Math.max(report.failures + 1, this.mostFailures);
+    const failures = error === undefined ? 0 : counted;
+    const isLater = savedMs !== undefined && savedMs > (report.savedMs ?? -1);
+    const hasUpload = error !== undefined && (hasProgressed || report.hasUpload);
+    this.report = {
+      ...report,
+      ...(isLater && { savedMs, number }),
+      doing: undefined,
+      isReading: false,
+      problem: error,
+      failures,
+      hasUpload,
+    };
+    const pauseMs = backupRetryMsMin * 2 ** (hasProgressed ? 0 : failures);
+    this.retryMs = nowMs + Math.min(pauseMs, plan.intervalMs, backupRetryMsMax);
+  }
+}
+
+/** A time from the future is from a wrong clock, and would hold up all backups. */
+function learned(
+  known: BackupReport,
+  reports: readonly BackupReport[],
+  siteMs: number,
+  { intervalMs }: BackupPlan,
+): BackupReport {
+  const isPast = ({ savedMs = Infinity }: BackupReport): boolean =>
+    savedMs <= siteMs + clockToleranceMs;
+  let own = isPast(known) ? known : { ...known, savedMs: undefined };
+  for (const { savedMs = 0, number, problem } of reports.filter(isPast)) {
+    if (savedMs <= (own.savedMs ?? -1)) continue;
+    own = { ...own, savedMs, number };
+    // The box that has succeeded keeps the work, because this one's count stays above its.
+    if (problem === undefined || siteMs - savedMs < intervalMs)
+      own = { ...own, problem: undefined, hasUpload: false, failures: Math.min(own.failures, 1) };
+  }
+  return own;
+}
+
+function reportIn({ report }: Box): BackupReport {
+  assert(report.backup !== undefined, "only boxes with the plan count");
+  return report.backup;
+}
+
+function byFitness(one: Box, other: Box): number {
+  const rank = (box: Box): number => 2 * reportIn(box).failures + Number(!reportIn(box).hasUpload);
+  return rank(one) - rank(other) || (one.member.id < other.member.id ? -1 : 1);
+}
+
+function standingOf(
+  { intervalMs }: BackupPlan,
+  own: BackupReport,
+  ageMs: number | undefined,
+  boxes: readonly Box[],
+): BackupStanding {
+  const maker = boxes.find((box) => reportIn(box).doing !== undefined);
+  const failed = boxes.find((box) => reportIn(box).problem !== undefined);
+  const isOverdue =
+    ageMs === undefined || ageMs > intervalMs + Math.max(intervalMs / 2, backupGraceMsMin);
+  const notes = [
+    maker ? `${maker.shown} is ${reportIn(maker).doing}` : [],
+    failed ? `${failed.shown} has failed: ${reportIn(failed).problem}` : [],
+  ];
+  return {
+    state: isOverdue ? "overdue" : failed ? "failing" : "ok",
+    ageSeconds: ageMs === undefined ? undefined : Math.floor(ageMs / 1000),
+    number: own.number,
+    note: notes.flat().join("; "),
+  };
+}

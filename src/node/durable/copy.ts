@@ -1,0 +1,100 @@
+import type { DurableCore } from "../../cluster/durable/core.ts";
+import type { Mandate } from "../../cluster/durable/rules.ts";
+import { noPosition } from "../../cluster/durable/standing.ts";
+import { ownerOf, type PositionMark } from "../../persistence/position-marks.ts";
+import type { ReplicationCore } from "../../replication/core.ts";
+import type { ReplicationEffect, ReplicationEvent } from "../../replication/events.ts";
+import type { PositionOwner } from "../persistence/position-log.ts";
+
+export interface CopyHost {
+  readonly core: DurableCore;
+  readonly replication: Pick<ReplicationCore, "isReplica" | "linkUp" | "offset" | "shortfall">;
+  /** Called before the loaded files grow. Returns false if they have changed since the last orderly stop. */
+  adoptFiles(): boolean;
+  replicate(event: ReplicationEvent): void;
+  takeJournal(): void;
+  /** Calls `PositionLog.sync` at the end of the turn. */
+  syncSoon(): void;
+  /** Sends the cluster's core an event. */
+  step(): void;
+  /** More may be confirmed. */
+  onProgress(): void;
+}
+
+/** This node's copy of the data: connects the durable core with replication and with the append-only file. */
+export class DurableCopy implements PositionOwner {
+  /** The stream that replication has been told of. During a script the core may be further. */
+  private stream: Mandate | null = null;
+  private leads = false;
+  private acknowledged = -1;
+
+  constructor(private readonly host: CopyHost) {}
+
+  /** Called when the core's ledger or mandate may have changed, and the ledger is saved. */
+  follow(): void {
+    const { host } = this;
+    const { mandate, isLeader, ledger, id } = host.core;
+    this.stream = mandate;
+    this.leads = isLeader;
+    const term = mandate?.term ?? 0;
+    const terms = ledger.term === 0 ? null : { nodeId: id, term, isLeader };
+    host.replicate({ kind: "terms", terms });
+    this.acknowledged = -1;
+    this.acknowledge();
+    host.syncSoon();
+  }
+
+  /** Called before replication performs the effect. */
+  onEffect(effect: ReplicationEffect): void {
+    const { host } = this;
+    if (effect.kind === "streamBegin") {
+      if (!effect.resumed) host.core.hasData = host.replication.shortfall === undefined;
+      this.acknowledged = -1;
+      this.onExecuted();
+    } else if (effect.kind === "memberLost") host.core.onUnlinked(effect.nodeId);
+    else if (effect.kind === "memberSynced") {
+      host.core.onAcknowledged(effect.nodeId, effect.term, effect.offset);
+      host.onProgress();
+    }
+  }
+
+  /** Called when this replica has executed more of the stream, and no command of it has failed. */
+  onExecuted(): void {
+    const { core, replication } = this.host;
+    if (this.stream === null || this.leads || !core.hasData) return;
+    core.reach(this.stream, replication.offset);
+    this.host.syncSoon();
+  }
+
+  onLoaded(mark: PositionMark | undefined): void {
+    const { core } = this.host;
+    const isOurs = mark?.owner === ownerOf(core.id) && this.host.adoptFiles();
+    core.onLoaded(isOurs ? { term: mark.term, offset: mark.offset } : noPosition);
+  }
+
+  takePosition(): PositionMark {
+    const { core, replication } = this.host;
+    this.host.takeJournal();
+    if (this.stream !== null && this.leads && !replication.isReplica)
+      core.reach(this.stream, replication.offset);
+    const { term, offset } = (core.hasData && core.position) || noPosition;
+    return { owner: ownerOf(core.id), term, offset };
+  }
+
+  onSynced(position: PositionMark): void {
+    const { host } = this;
+    if (position.owner !== ownerOf(host.core.id)) return;
+    if (host.core.onSynced(position)) host.step();
+    else if (this.leads) host.onProgress();
+    else this.acknowledge();
+  }
+
+  private acknowledge(): void {
+    const { stream, host } = this;
+    if (stream === null || this.leads || !host.replication.linkUp) return;
+    const offset = host.core.acknowledged(stream.term);
+    if (offset <= this.acknowledged) return;
+    this.acknowledged = offset;
+    host.replicate({ kind: "held", offset });
+  }
+}

@@ -1,0 +1,164 @@
+import { Gate } from "../../../assembly/settings.ts";
+import type { Durable, Service } from "../../cluster/durable/state.ts";
+import { lagMsMax } from "../../cluster/limits.ts";
+import type { DurableFacts } from "../../resp/durable-info.ts";
+import type { DataNode } from "../data-node.ts";
+import { type CopyHost, DurableCopy } from "./copy.ts";
+import { HeldReplies } from "./held-replies.ts";
+
+export interface DurableModules {
+  /** CLUSTER RESET replaces it. */
+  readonly state: () => Durable;
+  readonly trouble: () => string;
+  readonly adoptFiles: CopyHost["adoptFiles"];
+  readonly step: () => void;
+}
+
+/** The figures of one moment, for those of the last seconds. */
+interface Sample {
+  readonly atMs: number;
+  readonly confirmed: number;
+  readonly waits: number;
+  readonly waitedMs: number;
+}
+
+/** The durable mode of a node: performs what `src/cluster/durable/` decides. Without the mode there is no such object. */
+export class DurableWrites {
+  private readonly copy: DurableCopy;
+  private readonly held: HeldReplies;
+  private service: Service = "none";
+  private hasBegun = false;
+  private isSyncDue = false;
+  private isProgressDue = false;
+  private readonly samples: Sample[] = [];
+
+  constructor(
+    private readonly node: DataNode,
+    private readonly modules: DurableModules,
+  ) {
+    const { replication, journal, system } = node;
+    this.held = new HeldReplies(node);
+    this.copy = new DurableCopy({
+      get core() {
+        return modules.state().core;
+      },
+      get replication() {
+        return replication.core;
+      },
+      adoptFiles: modules.adoptFiles,
+      replicate: (event) => replication.handle(event),
+      takeJournal: () => journal.take(),
+      syncSoon: this.syncSoon,
+      step: () => system.soon(modules.step),
+      onProgress: this.onProgress,
+    });
+    replication.beginning.add(() => this.begin());
+    replication.performing.add((effect) => this.copy.onEffect(effect));
+    replication.upstream.executed.add(() => this.copy.onExecuted());
+    replication.upstream.dataLost.add(() => {
+      modules.state().core.hasData = false;
+    });
+    journal.onTaken = () => {
+      if (replication.isReplica) return;
+      modules.state().writtenOffset = this.held.writtenOffset = replication.streamOffset;
+      if (this.service === "refusing") node.gates.set(Gate.Unconfirmed, true);
+      this.syncSoon();
+    };
+    node.gates.set(Gate.Durable, true);
+    node.appendOnly.keepPositions(this.copy);
+  }
+
+  /** Called when the data is loaded, before replication begins. Offsets have another origin from here on. */
+  begin(): void {
+    const state = this.modules.state();
+    if (state.core.position === null) this.copy.onLoaded(undefined);
+    this.node.journal.take();
+    state.writtenOffset = this.held.writtenOffset = 0;
+    this.hasBegun = true;
+    this.apply();
+  }
+
+  /** Performs the effect `durableChanged`. */
+  apply(): void {
+    const { node, held } = this;
+    const state = this.modules.state();
+    const { service } = state;
+    // Replication must not connect while the files are being loaded.
+    if (this.hasBegun) this.copy.follow();
+    this.release();
+    if (service === "none" || service === "refusing") held.closeClients();
+    if (service === "refusing" && held.isHolding) held.closeRunning();
+    if (service === "none") state.writtenOffset = held.writtenOffset = 0;
+    held.isHolding = service === "confirming" || service === "waiting";
+    node.gates.set(Gate.NoMajority, service === "refusing");
+    node.gates.set(Gate.Unconfirmed, service === "refusing" && state.isAhead);
+    if (service === this.service) return;
+    if (service === "refusing" && this.service !== "none")
+      node.log.warning(`Refusing writes: ${this.modules.trouble()}.`);
+    this.service = service;
+    // The pause also stops expiry and eviction. Each call lets the paused commands meet the gates again.
+    if (service === "none" || service === "confirming") node.pauses.end("durable");
+    else node.pauses.begin("durable", "write", Number.MAX_SAFE_INTEGER);
+  }
+
+  get holdsReplies(): boolean {
+    return this.held.clientCount > 0;
+  }
+
+  cron(nowMs: number): void {
+    const { samples, held } = this;
+    // Offsets of different terms cannot be compared.
+    if (held.confirmedOffset < 0) samples.length = 0;
+    samples.push({ atMs: nowMs, confirmed: held.confirmedOffset, ...held.stats });
+    while (nowMs - (samples[1]?.atMs ?? nowMs) >= lagMsMax) samples.shift();
+  }
+
+  describe(): DurableFacts {
+    const { core, service } = this.modules.state();
+    const { stats, clientCount, bytes } = this.held;
+    const [then = { ...stats, confirmed: 0 }] = this.samples;
+    const recentMs = (stats.waitedMs - then.waitedMs) / Math.max(1, stats.waits - then.waits);
+    const hasBadDisk = service !== "none" && this.node.gates.has(Gate.DiskError | Gate.AofError);
+    return {
+      state: hasBadDisk ? "refusing" : service,
+      term: core.ledger.term,
+      memberIds: core.acceptsLoss ? [] : core.ids,
+      currentIds: core.holders(Math.max(0, then.confirmed)),
+      trouble: hasBadDisk ? "the primary cannot write its files" : this.modules.trouble(),
+      waitUs: Math.round(recentMs * 1000),
+      waits: stats.waits,
+      waitedUs: Math.round(stats.waitedMs * 1000),
+      heldClients: clientCount,
+      heldBytes: bytes,
+      closedClients: stats.closedClients,
+    };
+  }
+
+  /** After the replicas have been sent the writes of this turn, so that their syncs overlap with ours. */
+  private readonly syncSoon = (): void => {
+    if (!this.isSyncDue) this.node.system.soon(this.sync);
+    this.isSyncDue = true;
+  };
+
+  private readonly sync = (): void => {
+    this.isSyncDue = false;
+    this.node.appendOnly.positions?.sync();
+  };
+
+  private readonly onProgress = (): void => {
+    if (!this.isProgressDue) this.node.system.soon(this.progress);
+    this.isProgressDue = true;
+  };
+
+  private readonly progress = (): void => {
+    this.isProgressDue = false;
+    this.release();
+    if (this.service !== "confirming") this.modules.step();
+  };
+
+  private release(): void {
+    this.held.confirmedOffset = this.modules.state().core.confirmed;
+    // Clients that continue must not write in the middle of it.
+    this.node.execution.asTurn(() => this.held.release());
+  }
+}

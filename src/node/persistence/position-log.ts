@@ -1,0 +1,80 @@
+import { type PositionMark, positionLine } from "../../persistence/position-marks.ts";
+import type { AofWriter } from "./aof-writer.ts";
+import type { AppendFile } from "./append-files.ts";
+
+/** The durable mode, as the append-only file sees it. */
+export interface PositionOwner {
+  /** Called once, with the last mark of the loaded files if these are whole. */
+  onLoaded(mark: PositionMark | undefined): void;
+  /** Passes all writes so far to the file, and returns their position. */
+  takePosition(): PositionMark;
+  /** A restart would find this position, or one with the same data. */
+  onSynced(position: PositionMark): void;
+}
+
+interface Log {
+  readonly writer: AofWriter | undefined;
+  readonly isCurrent: boolean;
+  annotate(line: Uint8Array): void;
+}
+
+/**
+ * Syncs the append-only file without pause, each time with a mark of its position. Syncs run in the background, so a slow
+ * disk stops nothing else. All writes that arrive during one share the next.
+ */
+export class PositionLog {
+  /** The last mark in the current file, and where it ends. */
+  private last: (PositionMark & { readonly end: number }) | undefined;
+  /** Counts the files, and says which one has a mark on disk. */
+  private fileNumber = 0;
+  private securedNumber = -1;
+
+  constructor(
+    readonly owner: PositionOwner,
+    private readonly log: Log,
+  ) {}
+
+  onNewFile(): void {
+    this.last = undefined;
+    this.fileNumber++;
+  }
+
+  /** Must be called after the position has changed, and when the writer is free again. */
+  sync(): void {
+    const { log, fileNumber } = this;
+    const { writer } = log;
+    if (writer?.isFree !== true) return;
+    const position = this.mark(writer);
+    const report = (): void => {
+      this.securedNumber = Math.max(this.securedNumber, fileNumber);
+      // After a full synchronization, a restart finds the old files until the new ones are complete.
+      if (log.writer === writer && log.isCurrent) this.owner.onSynced(position);
+    };
+    if (writer.isDirty) writer.startSync(report);
+    else report();
+  }
+
+  /** Makes sure that the current file has a mark on disk, so that earlier ones may go. Returns false if that fails. */
+  secure(): boolean {
+    const { writer } = this.log;
+    if (writer === undefined || this.securedNumber === this.fileNumber) return true;
+    this.mark(writer);
+    return writer.syncNow();
+  }
+
+  /** Does the same with a file that has no writer yet. Returns the reason if that fails. */
+  secureNew(file: AppendFile): string | undefined {
+    return file.append(positionLine(this.owner.takePosition(), file.length)) ?? file.syncNow();
+  }
+
+  /** Pings change only the offset. They get no mark, so an idle node writes nothing. */
+  private mark(writer: AofWriter): PositionMark {
+    const position = this.owner.takePosition();
+    const { last } = this;
+    const isImplied = last?.end === writer.endBytes && last.term === position.term;
+    if (isImplied) return position;
+    this.log.annotate(positionLine(position, writer.endBytes));
+    this.last = { ...position, end: writer.endBytes };
+    return position;
+  }
+}

@@ -1,0 +1,35 @@
+/**
+ * In the durable mode, each sync of an append-only file ends with an annotation that says whose stream the data before it
+ * has, and how far:
+ *
+ *   #HELD:<first characters of the node's ID>:<term>:<offset>:<position of this line in the file> CRLF
+ *
+ * It reaches the disk with the data, so it never claims more than the file has. Files of another node claim nothing.
+ */
+import { latin1 } from "../base/bytes.ts";
+import { lastMark } from "./aof-marks.ts";
+import type { ReadableFile } from "./aof-tail.ts";
+
+export interface PositionMark {
+  readonly owner: string;
+  readonly term: number;
+  readonly offset: number;
+}
+
+const pattern = /#HELD:([0-9a-z]{8}):(\d{1,15}):(\d{1,15}):(\d{1,15})\r\n/g;
+
+/** Ends a file that has lost synced bytes. Its earlier marks would claim less than the node has acknowledged. */
+export const voidMark: PositionMark = { owner: "00000000", term: 0, offset: 0 };
+
+export function ownerOf(nodeId: string): string {
+  return nodeId.slice(0, 8);
+}
+
+export function positionLine({ owner, term, offset }: PositionMark, at: number): Uint8Array {
+  return latin1(`#HELD:${owner}:${term}:${offset}:${at}\r\n`);
+}
+
+export function lastPosition(file: ReadableFile): PositionMark | undefined {
+  const [, owner, term, offset] = lastMark(file, pattern) ?? [];
+  return owner === undefined ? undefined : { owner, term: Number(term), offset: Number(offset) };
+}

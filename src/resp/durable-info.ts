@@ -1,0 +1,46 @@
+/** The fields of INFO CLUSTER about the durable mode. docs/durable.md explains each. */
+
+import { infoNumber, infoText } from "./info-fields.ts";
+import { unescaped } from "./keeper-info.ts";
+
+export const durableStates = ["none", "confirming", "waiting", "refusing"] as const;
+
+export interface DurableFacts {
+  /** What a primary does with writes. "none": the node has no slots. */
+  readonly state: (typeof durableStates)[number];
+  readonly term: number;
+  /** The nodes whose majority counts. On the primary: those of them whose disks have all but the last two seconds. */
+  readonly memberIds: readonly string[];
+  readonly currentIds: readonly string[];
+  /** Why no write is confirmed, as far as this node knows; else "". */
+  readonly trouble: string;
+  /** The mean wait of a reply in the last two seconds; 0 if none has waited. */
+  readonly waitUs: number;
+  /** Totals since the start. */
+  readonly waits: number;
+  readonly waitedUs: number;
+  readonly closedClients: number;
+  readonly heldClients: number;
+  readonly heldBytes: number;
+}
+
+/** Returns undefined for a node without the mode. */
+export function readDurableFacts(info: string): DurableFacts | undefined {
+  const text = (name: string): string => infoText(info, `cluster_durable_${name}`) ?? "";
+  const number = (name: string): number => infoNumber(info, `cluster_durable_${name}`) ?? 0;
+  const state = durableStates.find((each) => each === text("state"));
+  if (state === undefined) return undefined;
+  return {
+    state,
+    term: number("term"),
+    memberIds: text("members").match(/\w+/g) ?? [],
+    currentIds: text("current").match(/\w+/g) ?? [],
+    trouble: unescaped(text("trouble")),
+    waitUs: number("wait_usec"),
+    waits: number("waits"),
+    waitedUs: number("waited_usec"),
+    closedClients: number("closed_clients"),
+    heldClients: number("held_clients"),
+    heldBytes: number("held_bytes"),
+  };
+}

@@ -1,0 +1,201 @@
+/** The durable mode: its writes beside those of Redis and etcd, its cost for other commands, and its pauses. */
+import { readFileSync } from "node:fs";
+import { until } from "../../support/server.ts";
+import { elapse } from "../../support/time.ts";
+import { CLIENTS, fill, KEYSPACE, type Measured, runLoad } from "../load.ts";
+import { type Programs, progress, say } from "../pair.ts";
+import { median, percentile, table, times, verdict } from "../report.ts";
+import { cpuMsOf } from "../server.ts";
+import { startEtcd } from "./etcd.ts";
+import { type Shard, type Store, startShard } from "./stores.ts";
+
+interface Plan {
+  readonly rounds: number;
+  readonly scale: number;
+  readonly only: RegExp;
+  readonly nodeTimeoutsMs: readonly number[];
+}
+
+const WRITE_MS = 1200;
+const IDLE_MS = 10_000;
+const LOAD_SECONDS = 0.4;
+/** Until the runtime has compiled the code. */
+const WARM_ROUNDS = 4;
+const REPLICA_PAUSE_MS_MAX = 100;
+/** Beyond the node timeout. */
+const PRIMARY_PAUSE_MS_MAX = 3000;
+
+export async function measureDurable(plan: Plan, programs: Programs): Promise<void> {
+  for (const [name, measure] of Object.entries({ writes, ratios, pauses })) {
+    if (!plan.only.test(name)) continue;
+    progress(`durable: ${name}`);
+    const text = await measure(plan, programs);
+    progress("");
+    say(`\n${text}`);
+  }
+}
+
+/** Returns the results of each subject. Their order changes with each round. */
+async function alternate<Subject, Result>(
+  subjects: readonly Subject[],
+  rounds: number,
+  measure: (subject: Subject) => Promise<Result>,
+): Promise<Result[][]> {
+  const sides = subjects.map((subject) => ({ subject, results: [] as Result[] }));
+  for (let round = 0; round < rounds; round++)
+    for (const { subject, results } of round % 2 === 0 ? sides : sides.toReversed())
+      results.push(await measure(subject));
+  return sides.map(({ results }) => results);
+}
+
+/** The mean of the copies. The kernel does not count the file system's journal. */
+function writtenBytes({ pids }: Store): number {
+  const of = (pid: number): number =>
+    Number(/^write_bytes: (\d+)/m.exec(readFileSync(`/proc/${pid}/io`, "latin1"))![1]);
+  return pids.reduce((sum, pid) => sum + of(pid), 0) / pids.length;
+}
+
+const WRITE_COLUMNS = ["per second", "p50 µs", "p99 µs", "bytes per copy", "client's µs"];
+
+/** Each client sends a write when its last one is confirmed. Returns the figures of `WRITE_COLUMNS`. */
+async function writeFor(store: Store, clients: number, lengthMs: number): Promise<number[]> {
+  const waitsUs: number[] = [];
+  const [bytes, cpuMs, startedMs] = [writtenBytes(store), cpuMsOf(process.pid), performance.now()];
+  const loops = store.puts.slice(0, clients).map(async (put) => {
+    while (performance.now() < startedMs + lengthMs) {
+      const digits = String(Math.floor(Math.random() * KEYSPACE)).padStart(12, "0");
+      const sentMs = performance.now();
+      await put(`key:${digits}`, `val:${digits}`);
+      waitsUs.push(1000 * (performance.now() - sentMs));
+    }
+  });
+  await Promise.all(loops);
+  const perSecond = (1000 * waitsUs.length) / (performance.now() - startedMs);
+  const totals = [writtenBytes(store) - bytes, 1000 * (cpuMsOf(process.pid) - cpuMs)];
+  const each = totals.map((total) => total / waitsUs.length);
+  return [perSecond, percentile(waitsUs, 50), percentile(waitsUs, 99), ...each];
+}
+
+async function writes({ rounds, scale }: Plan, programs: Programs): Promise<string> {
+  await using stack = new AsyncDisposableStack();
+  const stores = [
+    await startShard(stack, "durable", programs.atoll),
+    await startShard(stack, "redis", programs.redis),
+    await startShard(stack, "redis, pipelined", programs.redis),
+    await startEtcd(stack, CLIENTS),
+  ];
+  for (const store of stores) await writeFor(store, CLIENTS, 2 * WRITE_MS * scale);
+  const rows = [["", "clients", ...WRITE_COLUMNS, "durable is", "bar"]];
+  for (const clients of [1, CLIENTS]) {
+    const found = await alternate(stores, rounds, (each) =>
+      writeFor(each, clients, WRITE_MS * scale),
+    );
+    const figures = found.map((all) =>
+      WRITE_COLUMNS.map((_, at) => median(all.map((one) => one[at]))),
+    );
+    for (const [index, own] of figures.entries()) {
+      const ratio = figures[0][0] / own[0];
+      const bar = index === 0 ? [] : [times(ratio), verdict(ratio > 1, "> 1")];
+      rows.push([stores[index].name, `${clients}`, ...own.map((each) => each.toFixed(0)), ...bar]);
+    }
+  }
+  // Work that follows the last write must not count as idle.
+  await elapse(WRITE_MS);
+  const before = stores.map(writtenBytes);
+  await elapse(IDLE_MS * scale);
+  const idle = stores.map(
+    (each, at) => `${each.name} ${Math.round(writtenBytes(each) - before[at])}`,
+  );
+  return (
+    `Confirmed writes, three copies; redis gets WAITAOF 1 1 0 after each SET\n\n${table(rows)}` +
+    `\nBytes per copy in ${(IDLE_MS * scale) / 1000} idle seconds: ${idle.join(", ")}\n`
+  );
+}
+
+async function ratios({ rounds, scale }: Plan, programs: Programs): Promise<string> {
+  await using stack = new AsyncDisposableStack();
+  const rows = [
+    ["", "clients", "per second", "against", "by processor time", "range", "ratio", "bar"],
+  ];
+  const start = async (name: "durable" | "mode off" | "release", command: readonly string[]) => {
+    const shard = await startShard(stack, name, command);
+    await fill(shard.servers[0], KEYSPACE);
+    return shard;
+  };
+  const compare = async (pair: Shard[], command: string, ratioMin: number): Promise<void> => {
+    for (const clients of [CLIENTS, 1]) {
+      const args = ["-t", command, "-c", `${clients}`, "-d", "16"];
+      const load = (requests: number) => (shard: Shard) =>
+        runLoad(programs.benchmark, shard.servers[0], { args, pipeline: 1, requests });
+      const [[first]] = await alternate(pair, 1, load(Math.max(5000, 500 * clients)));
+      const requests = Math.ceil(first.perSecond * LOAD_SECONDS * scale);
+      await alternate(pair, WARM_ROUNDS, load(requests));
+      const [ours, theirs] = await alternate(pair, 2 * rounds, load(requests));
+      const quotients = (figure: keyof Measured): number[] =>
+        ours.map((each, at) => each[figure] / theirs[at][figure]);
+      const rates = quotients("perSecond");
+      rows.push([
+        `${command}, ${pair[0].name} against ${pair[1].name}`,
+        `${clients}`,
+        ...[ours, theirs].map((all) => median(all.map(({ perSecond }) => perSecond)).toFixed(0)),
+        times(1 / median(quotients("cpuMicros"))),
+        `${times(Math.min(...rates))} to ${times(Math.max(...rates))}`,
+        times(median(rates)),
+        verdict(median(rates) >= ratioMin, `>= ${ratioMin}`),
+      ]);
+    }
+  };
+  // Both sides of a pair are new, so that the runtime's compilers have seen the same.
+  const off = () => start("mode off", programs.atoll);
+  await compare([await start("durable", programs.atoll), await off()], "GET", 0.95);
+  if (programs.release !== undefined) {
+    const pair = [await off(), await start("release", programs.release)];
+    for (const command of ["GET", "SET"]) await compare(pair, command, 0.98);
+  }
+  return `With redis-benchmark; the median of ${2 * rounds} pairs of runs\n\n${table(rows)}`;
+}
+
+/** Kills a server while one client writes. Returns the longest time without a confirmation from then on. */
+async function pauseMs(programs: Programs, nodeTimeoutMs: number, victim: number): Promise<number> {
+  await using stack = new AsyncDisposableStack();
+  const shard = await startShard(stack, "durable", programs.atoll, nodeTimeoutMs);
+  await writeFor(shard, 1, 500);
+  let at = 0;
+  const isConfirmed = async (): Promise<boolean> => {
+    const reply = await shard.clients[at % 3].call("SET", "key", "value").catch(String);
+    if (reply !== "OK") at++;
+    return reply === "OK";
+  };
+  process.kill(shard.pids[victim], "SIGKILL");
+  let [lastMs, longestMs] = [performance.now(), 0];
+  // The moment at which the others declare the failure belongs to it.
+  const endMs = lastMs + nodeTimeoutMs + 1000;
+  while (lastMs < endMs) {
+    await until(
+      isConfirmed,
+      60_000,
+      () => `a write\n${shard.servers.map(({ log }) => log).join("\n")}`,
+    );
+    longestMs = Math.max(longestMs, performance.now() - lastMs);
+    lastMs = performance.now();
+  }
+  return Math.round(longestMs);
+}
+
+async function pauses(plan: Plan, programs: Programs): Promise<string> {
+  const [timeoutMs] = plan.nodeTimeoutsMs;
+  const rounds = Math.ceil(plan.rounds / 2);
+  const [replica, primary] = await alternate([1, 0], rounds, (at) =>
+    pauseMs(programs, timeoutMs, at),
+  );
+  const row = (name: string, found: number[], barMs: number): string[] => [
+    name,
+    found.join(", "),
+    verdict(Math.max(...found) < barMs, `< ${barMs}`),
+  ];
+  return `The longest pause of writes after kill -9, node timeout ${timeoutMs}\n\n${table([
+    ["", "ms in each round", "bar"],
+    row("a replica", replica, REPLICA_PAUSE_MS_MAX),
+    row("the primary", primary, timeoutMs + PRIMARY_PAUSE_MS_MAX),
+  ])}`;
+}

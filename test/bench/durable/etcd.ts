@@ -1,0 +1,105 @@
+/** Three members of etcd with its default settings, and a gRPC client for `Put`. */
+import { once } from "node:events";
+import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { connect } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { etcdProgram } from "../../support/later-servers.ts";
+import { BUS_PORT_OFFSET, freePort } from "../../support/ports.ts";
+import { until } from "../../support/server.ts";
+import type { Put, Store } from "./stores.ts";
+
+export async function startEtcd(stack: AsyncDisposableStack, clients: number): Promise<Store> {
+  if (!existsSync(etcdProgram)) throw new Error("no etcd here; .ci/later-servers etcd installs it");
+  const cwd = mkdtempSync(join(tmpdir(), "atoll-bench-"));
+  stack.defer(() => rmSync(cwd, { recursive: true }));
+  const ports = [freePort(), freePort(), freePort()];
+  const url = (port: number): string => `http://127.0.0.1:${port}`;
+  const peer = (port: number): string => url(port + BUS_PORT_OFFSET);
+  const pids = ports.map((port) => {
+    const command = [
+      ...[etcdProgram, "--name", `${port}`],
+      ...["--listen-client-urls", url(port), "--advertise-client-urls", url(port)],
+      ...["--listen-peer-urls", peer(port), "--initial-advertise-peer-urls", peer(port)],
+      ...["--initial-cluster", ports.map((each) => `${each}=${peer(each)}`).join()],
+    ];
+    const child = Bun.spawn(command, { cwd, stdout: "ignore", stderr: "ignore" });
+    stack.defer(async () => {
+      child.kill("SIGKILL");
+      await child.exited;
+    });
+    return child.pid;
+  });
+  let leader = 0;
+  const hasLeader = async (): Promise<boolean> => {
+    for (const port of ports) {
+      const metrics = await fetch(`${url(port)}/metrics`).then((reply) => reply.text(), String);
+      if (/^etcd_server_is_leader 1/m.test(metrics)) leader = port;
+    }
+    return leader > 0;
+  };
+  await until(hasLeader, 30_000, () => "the leader of etcd");
+  // As with etcd's own library, all callers share a connection.
+  return { name: "etcd", pids, puts: Array(clients).fill(await connectGrpc(stack, leader)) };
+}
+
+const Frame = { data: 0, headers: 1, reset: 3, settings: 4, ping: 6, window: 8 };
+const Flag = { endStream: 1, ack: 1, endHeaders: 4 };
+const HEAD_BYTES = 9;
+
+/** All texts here are Latin-1, and shorter than 127 bytes. */
+const counted = (text: string): string => String.fromCharCode(text.length) + text;
+
+function frame(type: number, flags: number, stream: number, body: string): string {
+  const id = [24, 16, 8, 0].map((shift) => (stream >> shift) & 0xff);
+  return String.fromCharCode(0, 0, body.length, type, flags, ...id) + body;
+}
+
+/** HPACK: POST, http, and three fields that enter the table. Later requests name their places in it. */
+const FIRST_HEADERS = `\x83\x86\x44${counted("/etcdserverpb.KV/Put")}\x41${counted("etcd")}\x5f${counted("application/grpc")}`;
+const LATER_HEADERS = "\x83\x86\xc0\xbf\xbe";
+
+/** Writes the frames of HTTP/2 itself, so that the client takes as little processor time from etcd as that for RESP does. */
+async function connectGrpc(stack: AsyncDisposableStack, port: number): Promise<Put> {
+  const socket = connect({ host: "127.0.0.1", port, noDelay: true }).setDefaultEncoding("latin1");
+  stack.defer(() => void socket.destroy());
+  await once(socket, "connect");
+  socket.write(`PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n${frame(Frame.settings, 0, 0, "")}`);
+  socket.write(frame(Frame.window, 0, 0, "\x7f\0\0\0"));
+  const calls = new Map<number, PromiseWithResolvers<void>>();
+  let rest = Buffer.alloc(0);
+  socket.on("data", (chunk: Buffer) => {
+    rest = Buffer.concat([rest, chunk]);
+    while (rest.length >= HEAD_BYTES) {
+      const end = HEAD_BYTES + rest.readUIntBE(0, 3);
+      if (rest.length < end) return;
+      const [type, flags, stream] = [rest[3], rest[4], rest.readUInt32BE(5)];
+      if (type === Frame.settings && flags === 0) socket.write(frame(type, Flag.ack, 0, ""));
+      if (type === Frame.ping)
+        socket.write(frame(type, Flag.ack, 0, rest.toString("latin1", HEAD_BYTES, end)));
+      // A call that fails ends without a message.
+      const isEnd = type === Frame.reset || (type === Frame.headers && flags & Flag.endStream);
+      if (isEnd) calls.get(stream)?.reject(new Error("etcd refused a write"));
+      if (type === Frame.data) {
+        calls.get(stream)?.resolve();
+        calls.delete(stream);
+      }
+      rest = rest.subarray(end);
+    }
+  });
+  socket.on("close", () => {
+    for (const call of calls.values()) call.reject(new Error("etcd closed the connection"));
+  });
+  let stream = -1;
+  return (key, value) => {
+    stream += 2;
+    const call = Promise.withResolvers<void>();
+    calls.set(stream, call);
+    const request = `\x0a${counted(key)}\x12${counted(value)}`;
+    socket.write(
+      frame(Frame.headers, Flag.endHeaders, stream, stream === 1 ? FIRST_HEADERS : LATER_HEADERS) +
+        frame(Frame.data, Flag.endStream, stream, `\0\0\0\0${counted(request)}`),
+    );
+    return call.promise;
+  };
+}

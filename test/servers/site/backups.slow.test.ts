@@ -1,0 +1,145 @@
+/** A site makes its backups by itself, and they bring its data back after the loss of all boxes. */
+import { expect, test } from "bun:test";
+import { mkdirSync, renameSync, writeFileSync } from "node:fs";
+import { basename, join } from "node:path";
+import { Cluster } from "ioredis";
+import { BackupRig, FAR_MS, KEYS, missingMinio } from "../../support/backups.ts";
+import { missingLater } from "../../support/later-servers.ts";
+import { unless } from "../../support/needs.ts";
+import { until } from "../../support/server.ts";
+import { SITE_TIMEOUT_MS, TestSite } from "../../support/site.ts";
+import { pace } from "../../support/time.ts";
+
+async function found(rig: BackupRig, ...args: string[]) {
+  const site = rig.use(await TestSite.create({ args }));
+  await site.found();
+  const { host, password } = site.box(0);
+  const client = new Cluster([{ host, port: site.port }], { redisOptions: { password } }).on(
+    "error",
+    () => undefined,
+  );
+  rig.defer(() => client.disconnect());
+  return { site, client };
+}
+
+async function apply(site: TestSite, ...lines: string[]) {
+  writeFileSync(join(site.box(0).setup.home, "shared.conf"), lines.join("\n"));
+  await site.box(0).must("config", "apply", "shared.conf");
+}
+
+async function untilStatus(site: TestSite, pattern: RegExp): Promise<RegExpExecArray> {
+  let text = "";
+  const matches = async () => {
+    ({ text } = await site.running[0].run("status"));
+    return pattern.test(text) || pace(300).then(() => false);
+  };
+  await until(matches, 90_000, () => `${pattern} in\n${text}\n${site.history}`);
+  return pattern.exec(text)!;
+}
+
+for (const kind of ["MinIO", "a folder"]) {
+  unless(missingMinio ?? missingLater(["redis8"]), test)(
+    `a site under load saves to ${kind}, is destroyed, and returns in another size`,
+    async () => {
+      await using rig = new BackupRig();
+      const { site, client } = await found(rig);
+      const target = kind === "MinIO" ? "s3://bucket/plant-7" : rig.home;
+      if (kind === "MinIO") await rig.minio({ host: site.network?.address(-1) });
+      const variables = Object.entries(rig.env).filter(([name]) => name.startsWith("AWS_"));
+      writeFileSync(rig.path("s3.env"), variables.map((pair) => pair.join("=")).join("\n"));
+      writeFileSync(rig.path("backup.key"), site.newSecret());
+      const keys = Array.from({ length: 2000 }, (_, at) => `key${at}`);
+      await Promise.all(keys.map((key, at) => client.set(key, at, "PXAT", FAR_MS + at)));
+      let [isLoaded, written] = [true, 0];
+      const load = (async () => {
+        while (isLoaded) written = await client.rpush("load", written);
+      })();
+      const files = [
+        `backup-credentials-file ${rig.path("s3.env")}`,
+        `backup-key-file ${rig.path("backup.key")}`,
+      ];
+      await apply(site, `backup-target ${target}`, "backup-interval 1s", "backup-keep 2", ...files);
+      await untilStatus(site, /number (?:[3-9]|\d\d) has the data/);
+      isLoaded = false;
+      await load;
+      const shown = [
+        await site.box(1).must("config", "show"),
+        await site.members[0].must("CONFIG", "GET", "*"),
+        site.history,
+      ].join();
+      for (const key of Object.values(KEYS)) expect(shown).not.toContain(key);
+      client.disconnect();
+      await Promise.all(site.boxes.map((box) => box.kill()));
+      for (const box of site.boxes) box.emptyDisk();
+
+      const next = await found(rig, "--shards", "1", "--durable");
+      const { host, setup } = next.site.box(1);
+      await rig.must(
+        `restore ${host}:${next.site.port} ${target} --key-file backup.key --secret-file ${setup.home}/site.key`,
+      );
+      const read = (key: string) =>
+        Promise.all([next.client.get(key), next.client.pexpiretime(key)]);
+      expect(await Promise.all(keys.map(read))).toEqual(
+        keys.map((_, at) => [`${at}`, FAR_MS + at]),
+      );
+      const list = await next.client.lrange("load", 0, -1);
+      expect(list.length).toBeWithin(1, written + 1);
+      expect(list.map(Number)).toEqual([...list.keys()]);
+
+      await rig.must(`backup --unpack ${target} files --key-file backup.key`);
+      const loaded = [];
+      for (const path of rig.files("files/*.rdb")) {
+        const { ask } = await rig.server({
+          real: "redis8",
+          args: ["--dir", rig.path("files"), "--dbfilename", basename(path)],
+        });
+        loaded.push(...((await ask("KEYS key*")) as string[]));
+      }
+      expect(loaded.sort()).toEqual(keys.sort());
+    },
+    SITE_TIMEOUT_MS,
+  );
+}
+
+test(
+  "a missing disk is named and is no health; unchanged data is not saved again; another box takes over",
+  async () => {
+    await using rig = new BackupRig();
+    const { site } = await found(rig, "--shards", "1");
+    const target = rig.path("usb");
+    mkdirSync(target);
+    await apply(site, `backup-target ${target}`, "backup-interval 1s");
+    await untilStatus(site, /number 1 has the data/);
+    await site.untilHealthy();
+    renameSync(target, rig.path("unplugged"));
+    await untilStatus(
+      site,
+      /has failed: Cannot read \S+usb: No such file or directory.*the backup is overdue/s,
+    );
+    await site.until((states) =>
+      states.every(({ verdict }) => verdict.includes("overdue")) ? undefined : "not overdue",
+    );
+    expect(await site.members[0].must("INFO", "cluster")).toMatch(
+      /backup_state:overdue\r\n.*age_seconds:\d\d+\r\n.*number:1\r\n.*No such file/,
+    );
+    renameSync(rig.path("unplugged"), target);
+    await site.untilHealthy();
+    expect(await rig.numbers(target)).toEqual([1]);
+
+    const makerOf = async (number: number) => {
+      const find = () =>
+        site.running.find(({ output }) => output.includes(`Backup ${number} of site-`));
+      const primary = (await site.untilServed()).find(({ slots }) => slots.length > 0)!;
+      await primary.node.must("INCR", "key");
+      await until(
+        () => find() !== undefined,
+        60_000,
+        () => site.history,
+      );
+      return find()!;
+    };
+    await (await makerOf(2)).kill();
+    await makerOf(3);
+  },
+  SITE_TIMEOUT_MS,
+);

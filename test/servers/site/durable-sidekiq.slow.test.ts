@@ -1,0 +1,130 @@
+/**
+ * Debian's Sidekiq on the plain port of the first box, while each box in turn loses power. Sidekiq fetches with BRPOP. If
+ * the pop survives and its reply does not, the job is neither queued nor run. Each thread has one such pop at a time.
+ */
+import { expect, test } from "bun:test";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { cutPower, whenRepaired } from "../../soak/durable-days.ts";
+import { PLAIN_PORT } from "../../support/ledger.ts";
+import { missingProgram, unless } from "../../support/needs.ts";
+import { parseReply } from "../../support/resp-client.ts";
+import { SITE_TIMEOUT_MS, TestSite } from "../../support/site.ts";
+import type { BoxNode } from "../../support/site-box.ts";
+import { Machine, missingWeather } from "../../support/weather.ts";
+import { QueueRun } from "../applications/queues/scenario.ts";
+import { queueSystems } from "../applications/queues/systems.ts";
+
+const JOBS = Number(process.env["ATOLL_JOBS"] ?? 10_000);
+/** Sidekiq's default. */
+const THREADS = 10;
+/** Is written when a run begins, since each numbers its jobs from 0. */
+const RUN_KEY = "run";
+const sidekiq = queueSystems.find(({ name }) => name === "Sidekiq")!;
+
+/** Replays the primary's append-only file. Returns the jobs that a pop has taken; only workers pop. */
+function poppedJobs({ box, port }: BoxNode): Set<number> {
+  const files = [
+    ...new Bun.Glob("*/*.incr.aof").scanSync({
+      cwd: join(box.directory, `${port}`),
+      absolute: true,
+    }),
+  ];
+  const bytes = Buffer.concat(files.sort().map((path) => readFileSync(path)));
+  const [queue, popped] = [[] as number[], new Set<number>()];
+  for (let at = 0; at < bytes.length; ) {
+    if (bytes[at] === 0x23) {
+      at = bytes.indexOf("\n", at) + 1 || bytes.length;
+      continue;
+    }
+    const command = parseReply(bytes, at);
+    if (command === null) break;
+    at = command.end;
+    const [name, key, ...jobs] = command.value as string[];
+    if (key === RUN_KEY) popped.clear();
+    if (key !== sidekiq.queueKey) continue;
+    const numbers = jobs.map((job) => JSON.parse(job).args[0]);
+    if (/^lpush$/i.test(name)) queue.push(...numbers);
+    else if (/^rpush$/i.test(name)) queue.unshift(...numbers.reverse());
+    else if (/^rpop$/i.test(name)) popped.add(queue.shift()!);
+    else throw new Error(`${name} has changed the queue`);
+  }
+  return popped;
+}
+
+/** The power fails while the producer enqueues, and the worker has a backlog. */
+async function runWithCut(site: TestSite, victim: Machine, jobs: number) {
+  const { host, password } = site.box(0);
+  const env = ["env", `REDIS_URL=redis://:${encodeURIComponent(password)}@${host}:${PLAIN_PORT}`];
+  const [producer, worker] = [sidekiq.producer, sidekiq.worker].map((words) => [...env, ...words]);
+  const run = new QueueRun({ ...sidekiq, producer, worker }, PLAIN_PORT);
+  const ask = (...words: string[]) => whenRepaired(site, true, (node) => node.must(...words));
+  const done = (): number[] => run.lines("done").map(([number]) => Number(number));
+  try {
+    await ask("INCR", RUN_KEY);
+    const backlog = Math.floor(0.7 * jobs);
+    run.enqueue(0, backlog);
+    await run.until("the backlog", () => run.lines("producer").length === backlog);
+    run.startWorker();
+    await run.until("a busy worker", () => done().length > THREADS);
+    run.enqueue(backlog, jobs);
+    await run.until("a busy producer", () => run.accepted.length > backlog);
+    const lastBeforeCut = run.accepted.at(-1)!;
+    await cutPower([victim]);
+    const doneAtCut = done().length;
+    await site.untilServed();
+    victim.box.start();
+    await run.until("all jobs", () => run.lines("producer").length === jobs);
+    await run.until("an empty queue", async () => (await ask("LLEN", sidekiq.queueKey)) === 0);
+    await run.stopWorker();
+    const queued = (await ask("LRANGE", sidekiq.queueKey, "0", "-1")) as string[];
+    const ran = new Set(done());
+    const kept = new Set([...ran, ...queued.map((job) => JSON.parse(job).args[0])]);
+    const missing = run.accepted.filter((number) => !kept.has(number));
+    const popped = await whenRepaired(site, true, poppedJobs);
+    expect(missing.filter((number) => !popped.has(number))).toEqual([]);
+    return {
+      accepted: run.accepted.length,
+      refused: jobs - run.accepted.length,
+      ran: ran.size,
+      twice: done().length - ran.size,
+      queued: queued.length,
+      doneAtCut,
+      lastBeforeCut,
+      missing,
+    };
+  } finally {
+    await run.end();
+  }
+}
+
+unless(missingWeather() ?? missingProgram("sidekiq"), test)(
+  "a power cut costs Sidekiq only the jobs that its threads were fetching",
+  async () => {
+    await using site = await TestSite.create({
+      args: ["--durable", "--plain-port", `${PLAIN_PORT}`],
+    });
+    const left = site.boxes.map((box) => new Machine(site, box));
+    await site.found();
+    while (left.length > 0) {
+      const primary = await whenRepaired(site, true, ({ box }) => box);
+      // The primary, unless it has had its turn.
+      const [victim] = left.splice(
+        left.findIndex(({ box }) => box === primary),
+        1,
+      );
+      const result = await runWithCut(site, victim, Math.floor((JOBS + left.length) / 3));
+      const role = victim.box === primary ? "primary" : "replica";
+      const { missing, doneAtCut } = result;
+      console.log(
+        `${victim.box.name}, ${role}: ${missing.length} missing ${JSON.stringify(result)}`,
+      );
+      const carriesWorker = victim.box === primary || victim.box === site.box(0);
+      expect(missing.length).toBeLessThanOrEqual(carriesWorker ? THREADS : 0);
+      expect(doneAtCut + THREADS).toBeLessThan(result.lastBeforeCut);
+      // Pops take the oldest jobs. A lost push would be among the newest.
+      expect(missing.filter((number) => number >= doneAtCut + THREADS)).toEqual([]);
+    }
+  },
+  SITE_TIMEOUT_MS,
+);

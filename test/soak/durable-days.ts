@@ -1,0 +1,159 @@
+/** The bad days of a durable site: all faults and rules of `BadDays`, some more faults, and no loss at all. */
+import { execFileSync } from "node:child_process";
+import { readdirSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { Prng } from "../../src/base/prng.ts";
+import { readDurableFacts } from "../../src/resp/durable-info.ts";
+import { BadDays, type Outcome, type SoakOptions } from "../servers/site/bad-days.ts";
+import { type FaultName, faultNames } from "../servers/site/faults.ts";
+import { LEDGER_ARGS, Ledger } from "../support/ledger.ts";
+import { until } from "../support/server.ts";
+import { ownersOf, type TestSite } from "../support/site.ts";
+import type { BoxNode } from "../support/site-box.ts";
+import { randomMoment } from "../support/time.ts";
+import type { Machine } from "../support/weather.ts";
+
+const BOOT_MS_MAX = 700;
+
+/** Their nodes stop at the same moment, so that none has time to sync what another has sent. */
+export async function cutPower(machines: readonly Machine[]): Promise<void> {
+  const nodes = machines.flatMap(({ box }) => box.nodes);
+  const pids = await Promise.all(nodes.map((node) => node.pid()));
+  for (const pid of pids) process.kill(pid, "SIGSTOP");
+  await Promise.all(machines.map((machine) => machine.losePower()));
+}
+
+function emptyDisk({ box: { directory } }: Machine): void {
+  for (const name of readdirSync(directory)) rmSync(join(directory, name), { recursive: true });
+  execFileSync("sync", ["--file-system", directory]);
+}
+
+/** Afterwards the boxes start in any order. */
+const moreFaults: Record<string, (days: BadDays, victim: Machine) => Promise<void>> = {
+  "power-all": ({ machines }) => cutPower(machines),
+  "power-all-two-back": async (days, victim) => {
+    await cutPower(days.machines);
+    for (const { box } of days.machines) if (box !== victim.box) box.start();
+    await days.untilServed([victim]);
+  },
+  "empty-disk": async (_, victim) => {
+    await cutPower([victim]);
+    emptyDisk(victim);
+  },
+  "power-all-one-empty": async ({ machines }, victim) => {
+    await cutPower(machines);
+    emptyDisk(victim);
+  },
+};
+
+export const durableFaultNames = [...faultNames, ...Object.keys(moreFaults)];
+
+/** Waits for three current copies, since a second lost disk before that is beyond the promise. Then asks the primary. */
+export async function whenRepaired<Result>(
+  site: TestSite,
+  hasMode: boolean,
+  ask: (primary: BoxNode) => Result | Promise<Result>,
+): Promise<Result> {
+  let result: Result;
+  let failure: unknown;
+  const isAnswered = async (): Promise<boolean> => {
+    try {
+      const states = await site.untilCopied(true);
+      const [{ node }] = ownersOf(states);
+      const facts = readDurableFacts(String(await node.must("INFO", "cluster")));
+      if (hasMode && states.filter(({ id }) => facts?.currentIds.includes(id)).length < 3)
+        throw new Error(JSON.stringify(facts));
+      result = await ask(node);
+      return true;
+    } catch (reason) {
+      failure = reason;
+      return false;
+    }
+  };
+  await until(isAnswered, site.waitMs, () => `three copies (${failure})\n${site.history}`);
+  return result!;
+}
+
+async function strike(days: BadDays, name: string, random: Prng): Promise<Outcome> {
+  const { site, machines } = days;
+  if (!(name in moreFaults)) {
+    // The long ones test the verdict.
+    const lastsMs = random.chance(0.2) ? 4000 : random.below(1000);
+    return days.strike(name as FaultName, { lastsMs });
+  }
+  const [{ node }] = ownersOf(await site.untilServed());
+  const victim = random.pick([...machines, machines[site.boxes.indexOf(node.box)]]);
+  for (const box of site.boxes)
+    box.output += `>> ${new Date().toISOString()} ${name}, victim ${victim.box.name}\n`;
+  const struckMs = performance.now();
+  await moreFaults[name](days, victim);
+  const boots = site.boxes.map(async (box) => {
+    await randomMoment(random, BOOT_MS_MAX);
+    if (!box.isRunning) box.start();
+  });
+  await Promise.all(boots);
+  return { ...(await days.recover()), outageMs: days.clients.outageMs(struckMs), cut: undefined };
+}
+
+export interface DurableOptions extends Omit<SoakOptions, "names"> {
+  readonly names: readonly string[];
+  /** If false, the same run strikes a usual site of one shard, and must find losses. */
+  readonly hasMode: boolean;
+}
+
+/** Returns the number of breaches. */
+export async function soakDurableSite(options: DurableOptions): Promise<number> {
+  const { seed, count, names, hasMode, keepsGoing, signal, print } = options;
+  const args = [...(hasMode ? ["--durable"] : ["--shards", "1"]), ...LEDGER_ARGS];
+  // Even the safest settings without the mode must lose writes.
+  if (!hasMode) args.push("--appendfsync", "always");
+  const random = new Prng(seed);
+  const startedMs = performance.now();
+  const seconds = (milliseconds: number): string => `${(milliseconds / 1000).toFixed(1)} s`;
+  const age = (): string => seconds(performance.now() - startedMs);
+  const deck: string[] = [];
+  let [number, breaches, verdicts, longestMs] = [0, 0, 0, 0];
+  const isOver = () => number >= count || signal?.aborted || (breaches > 0 && !keepsGoing);
+  while (!isOver()) {
+    await using days = await BadDays.create(random.uint32(), { ...options.site, args });
+    const { site } = days;
+    await days.found();
+    await using ledger = new Ledger(site, Number(options.site.nodeTimeoutMs ?? 1000) + 2000);
+    await ledger.untilAllWork(site.waitMs);
+    await whenRepaired(site, hasMode, () => {});
+    let name = "";
+    const check = async ({ lost, outageMs, cut }: Outcome): Promise<void> => {
+      await ledger.untilAllWork(site.waitMs);
+      const problems = await whenRepaired(site, hasMode, (primary) => ledger.audit(primary));
+      if (lost > 0) problems.push(`${lost} confirmed writes to the other lists are lost`);
+      if (problems.length > 0) throw new Error([...problems, site.history].join("\n"));
+      longestMs = Math.max(longestMs, outageMs);
+      if (cut) verdicts++;
+      const head = `${String(number).padStart(4)} ${age().padStart(8)}  ${name.padEnd(21)}`;
+      const verdict = cut ? `; said healthy, so ${cut} lost power` : "";
+      print(`${head}served after ${seconds(outageMs)}${verdict}`);
+    };
+    try {
+      while (!isOver()) {
+        if (deck.length === 0) deck.push(...names);
+        [name] = deck.splice(random.below(deck.length), 1);
+        number++;
+        await check(await strike(days, name, random));
+        name = "(afterwards)";
+        if (random.chance(0.1)) await check(await days.strikeWhenHealthy());
+      }
+    } catch (reason) {
+      breaches++;
+      print(`BREACH at fault ${number}, ${name}: ${reason}`);
+    }
+    for (const [way, { confirmed, refused, unknown, read }] of Object.entries(ledger.counts))
+      print(
+        `${way}: ${confirmed} writes confirmed, ${refused} refused, ${unknown} unanswered; ${read} reads`,
+      );
+  }
+  print(
+    `seed ${seed}: ${number} faults and ${verdicts} tested verdicts in ${age()}; ` +
+      `longest outage ${seconds(longestMs)}; ${breaches} breaches`,
+  );
+  return breaches;
+}

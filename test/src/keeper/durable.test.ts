@@ -1,0 +1,120 @@
+import { expect, test } from "bun:test";
+import { mayTellMode, switchProblem } from "../../../src/keeper/durable.ts";
+import { searchSite } from "../../../src/keeper/founding.ts";
+import { healthOf } from "../../../src/keeper/health.ts";
+import { dismissal } from "../../../src/keeper/membership.ts";
+import { mergeSites } from "../../../src/keeper/site.ts";
+import { Watch } from "../../../src/keeper/watch.ts";
+import { answer, answersOf, emptyReport, next, siteOf, surveyOf } from "./sites.ts";
+
+const three = { a: "X", b: "x", c: "x" };
+const ids = ["X", "b0", "c0"];
+const site = { shape: { shards: 1 }, isDurable: true };
+const stalled = { state: "refusing", currentIds: [], trouble: "too few copies" };
+const tight = { memberIds: [...ids, "lost"] };
+
+/** `facts` are those of the primary. */
+function durable(facts = {}, nodes = {}) {
+  const none = { state: "none", memberIds: ids, currentIds: [], trouble: "", waitUs: 0 };
+  const primary = { ...none, state: "confirming", currentIds: ids, ...facts };
+  return { site, nodes: { all: { durable: none }, "a:7000": { durable: primary }, ...nodes } };
+}
+
+test("the mode only turns on", () => {
+  const [off, on] = [siteOf(three), siteOf(three, site)];
+  expect([mergeSites(off, on).isDurable, mergeSites(on, off).isDurable]).toEqual([true, true]);
+});
+
+test("founders must agree", () => {
+  const reports = [..."abc"].map((id) => emptyReport(id, { wantsDurable: id !== "c" }));
+  const answers = reports.map((report) => answer(report));
+  expect(searchSite(reports[0], answers).text).toBe("this box has --durable, but c has not");
+});
+
+test.each([
+  [{ isWitness: true }, site, "takes no witness"],
+  [{ lacksLog: true }, site, "appendonly"],
+  [{ wantsDurable: true }, {}, "atoll durable"],
+])("a box with %j does not join", (own, site, text) => {
+  expect(searchSite(emptyReport("d", own), answersOf(three, { site })).text).toContain(text);
+});
+
+const able = { wantsDurable: false };
+const ready = {
+  site,
+  boxes: { a: able, b: able, c: able },
+  nodes: { all: { mayBeDurable: true } },
+};
+test.each([
+  ["granted", {}, {}],
+  ["--shards 1", {}, { site: {} }],
+  ["a witness", { c: "- witness" }, {}],
+  ["c does not answer", { c: "x silent" }, {}],
+  ["c runs a release", {}, { boxes: { a: able, b: able } }],
+  ["a:7000 runs a release", {}, { nodes: {} }],
+  ["b has appendonly no", {}, { nodes: { ...ready.nodes, "b:7000": { lacksLog: true } } }],
+  ["two current replicas", { c: "x?" }, {}],
+])("the switch: %s", (text, boxes, details) => {
+  expect(
+    switchProblem(surveyOf({ ...three, ...boxes }, { ...ready, ...details })) ?? "granted",
+  ).toContain(text);
+});
+
+test("the primary is switched after two replicas", () => {
+  const late = durable({}, { "c:7000": { durable: undefined } });
+  expect([late, durable()].map((it) => mayTellMode(surveyOf(three, it)))).toEqual([false, true]);
+});
+
+test.each([
+  ["healthy", "", durable()],
+  ["at-risk", "c:7000 lacks the durable mode", durable({}, { "c:7000": { durable: undefined } })],
+  ["at-risk", "c:7000 is no current copy", durable({ currentIds: ["X", "b0"] })],
+  ["at-risk", "too few copies would be left", durable(tight)],
+  ["down", "confirms no writes: too few copies", durable(stalled)],
+])("the verdict: %s %s", (level, reason, details) => {
+  expect(healthOf(surveyOf(three, details))).toEqual({
+    level,
+    reason: expect.stringContaining(reason),
+  });
+});
+
+test("a primary without a majority gets its second replica at once, and neither is overdue", () => {
+  const boxes = { a: "X", b: "x?", c: "-" };
+  for (const more of [{}, { d: "- silent" }])
+    expect(next({ ...boxes, ...more }, durable(stalled))).toBe("make c:7000 a replica of a:7000");
+  expect(next(three, durable(stalled))).toBe("a:7000 confirms no writes yet");
+  const watch = new Watch(1);
+  for (const nowMs of [0, 1e6]) watch.observe(surveyOf(boxes, durable(stalled)), [], nowMs);
+  expect(watch.overdue.size).toBe(0);
+});
+
+test("damaged files are set aside only while writes are confirmed, or after LOSE-DATA", () => {
+  const absent = [{ port: 7000, reason: "down", damage: { reason: "", command: "check-aof" } }];
+  const step = (facts) =>
+    next({ ...three, c: "down" }, { ...durable(facts), boxes: { c: { absent } } });
+  expect(step({})).toContain("aside");
+  // A second copy on that box would make it a majority.
+  expect(step(stalled)).toBeUndefined();
+  expect(step({ ...stalled, memberIds: [] })).toContain("aside");
+  const survey = surveyOf(
+    { ...three, c: "down" },
+    { ...durable(stalled), boxes: { c: { absent } } },
+  );
+  expect(healthOf(survey).reason).toEndWith("on c with check-aof");
+});
+
+test("a box that the majority needs does not restart", () => {
+  const boxes = { ...three, b: "x restart" };
+  expect(next(boxes, durable())).toBe("restart b");
+  expect(next(boxes, durable(tight))).toContain("restarts when");
+});
+
+test("a box that may have the last writes is given up only with --lose-data", () => {
+  const survey = surveyOf({ ...three, c: "x silent", d: "-" }, durable(stalled));
+  expect([false, true].map((loses) => dismissal(survey, "c", loses).kind)).toEqual([
+    "refused",
+    "granted",
+  ]);
+  const orphaned = surveyOf({ b: "x?", a: "X silent", c: "-", d: "-" }, durable());
+  expect(dismissal(orphaned, "a", true).reason).toContain("LOSE-DATA");
+});

@@ -1,0 +1,167 @@
+/**
+ * Clients that append unique values to a list, and others that read its end: on the usual port, the plain port and REST
+ * of each box. No value is sent twice. The ledger remembers what they were told.
+ */
+
+import { connect } from "./confirmed-writes.ts";
+import { type Argument, ReplyError, type RespClient } from "./resp-client.ts";
+import { until } from "./server.ts";
+import type { TestSite } from "./site.ts";
+import { BoxNode, type TestBox } from "./site-box.ts";
+import { pace, within } from "./time.ts";
+
+export const PLAIN_PORT = 6379;
+const REST_PORT = 8400;
+const TOKEN = "ledger";
+/** The last options of `atoll up`, for boxes with networks of their own. */
+export const LEDGER_ARGS = [
+  ...["--plain-port", `${PLAIN_PORT}`, "--", "--http-port", `${REST_PORT}`],
+  ...["--http-bind", "0.0.0.0", "--http-rest", "yes", "--http-rest-token", TOKEN],
+];
+
+const LIST = "ledger";
+const PAUSE_MS = 40;
+const READ_VALUES = 20;
+const PAGE = 2000;
+
+interface Line {
+  /** Returns a `ReplyError` for a refusal. Rejects if the command's fate is unknown. */
+  call(...command: Argument[]): Promise<unknown>;
+  close?(): void;
+}
+
+function respLine(node: BoxNode, patienceMs: number): Line {
+  let client: Promise<RespClient> | undefined;
+  return {
+    async call(...command) {
+      client ??= connect(node);
+      const open = await within(client, 500, node.address);
+      return within(open.call(...command), patienceMs, node.address);
+    },
+    close() {
+      client?.then((open) => open.close()).catch(() => undefined);
+      client = undefined;
+    },
+  };
+}
+
+function restLine(box: TestBox, patienceMs: number): Line {
+  return {
+    async call(...command) {
+      const response = await fetch(`http://${box.host}:${REST_PORT}`, {
+        method: "POST",
+        headers: { Authorization: `Bearer ${TOKEN}` },
+        body: JSON.stringify(command),
+        // On a connection that was used before, `fetch` may repeat a request.
+        keepalive: false,
+        signal: AbortSignal.timeout(patienceMs),
+      });
+      const { result, error } = await response.json();
+      if (response.status === 500) throw new Error(error);
+      return response.ok ? result : new ReplyError(`${response.status} ${error}`);
+    },
+  };
+}
+
+type Way = "usual" | "plain" | "REST";
+type Fate = "confirmed" | "read" | "refused" | "unknown";
+
+interface Entry {
+  readonly fate: Fate;
+  readonly where: string;
+  readonly atMs: number;
+  readonly error?: string;
+}
+
+const noCounts = (): Record<Fate, number> => ({ confirmed: 0, read: 0, refused: 0, unknown: 0 });
+
+export class Ledger {
+  /** Of commands. */
+  readonly counts = { usual: noCounts(), plain: noCounts(), REST: noCounts() };
+  private readonly promised = new Map<string, Entry>();
+  private readonly refused = new Map<string, Entry>();
+  private readonly loops: Promise<void>[] = [];
+  private sent = 0;
+  private isStopping = false;
+
+  /** `patienceMs` must exceed the node timeout, so that the clients see what becomes of held replies. */
+  constructor(site: TestSite, patienceMs: number) {
+    for (const box of site.boxes) {
+      // A read behind a write would wait for that write in any case. So readers have their own connections.
+      for (const writes of [true, false]) {
+        this.loops.push(
+          this.run(box, "usual", respLine(new BoxNode(box, site.port), patienceMs), writes),
+          this.run(box, "plain", respLine(new BoxNode(box, PLAIN_PORT), patienceMs), writes),
+          this.run(box, "REST", restLine(box, patienceMs), writes),
+        );
+      }
+    }
+  }
+
+  /** Waits for one more confirmed write and read on each kind of port. */
+  untilAllWork(timeoutMs: number): Promise<void> {
+    const counts = () =>
+      Object.values(this.counts).flatMap(({ confirmed, read }) => [confirmed, read]);
+    const before = counts();
+    const haveGrown = () => counts().every((count, at) => count > before[at]);
+    return until(haveGrown, timeoutMs, () => `all ports: ${JSON.stringify(this.counts)}`);
+  }
+
+  /** Compares the whole list with all that clients were told, and returns the breaches. Throws if the primary changes. */
+  async audit(primary: BoxNode): Promise<string[]> {
+    const due = [...this.promised.keys()];
+    const found = new Set<string>();
+    const doubled: string[] = [];
+    const length = Number(await primary.must("LLEN", LIST));
+    for (let at = 0; at < length; at += PAGE) {
+      for (const value of (await primary.must("LRANGE", LIST, at, at + PAGE - 1)) as string[]) {
+        if (found.has(value)) doubled.push(value);
+        found.add(value);
+      }
+    }
+    this.promise(found, { fate: "read", where: "an audit", atMs: Date.now() });
+    const lost = due.filter((value) => !found.has(value));
+    const risen = [...this.refused.keys()].filter((value) => this.promised.has(value));
+    return [
+      ...breach("lost", lost, this.promised),
+      ...breach("doubled", doubled, this.promised),
+      ...breach("there although refused", risen, this.refused),
+    ];
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.isStopping = true;
+    await Promise.all(this.loops);
+  }
+
+  private promise(values: Iterable<string>, entry: Entry): void {
+    for (const value of values) if (!this.promised.has(value)) this.promised.set(value, entry);
+  }
+
+  private async run(box: TestBox, way: Way, line: Line, writes: boolean): Promise<void> {
+    const where = `${box.name} (${way})`;
+    const note = (fate: Fate, error?: string): Entry => {
+      this.counts[way][fate]++;
+      return { fate, where, atMs: Date.now(), error };
+    };
+    for (; !this.isStopping; await pace(PAUSE_MS)) {
+      const value = String(this.sent++);
+      const command = writes ? ["RPUSH", LIST, value] : ["LRANGE", LIST, -READ_VALUES, -1];
+      const reply = await line.call(...command).catch(() => line.close?.());
+      if (Array.isArray(reply)) this.promise(reply, note("read"));
+      if (!writes) continue;
+      if (typeof reply === "number") this.promised.set(value, note("confirmed"));
+      else if (reply instanceof ReplyError) this.refused.set(value, note("refused", reply.message));
+      else note("unknown");
+    }
+    line.close?.();
+  }
+}
+
+function breach(what: string, values: string[], entries: ReadonlyMap<string, Entry>): string[] {
+  const examples = values.slice(0, 3).map((value) => {
+    const { fate, where, atMs, error = "" } = entries.get(value)!;
+    return `\n  ${value}: ${fate} by ${where} at ${new Date(atMs).toISOString()} ${error}`;
+  });
+  return values.length === 0 ? [] : [`${values.length} values are ${what}${examples.join("")}`];
+}
