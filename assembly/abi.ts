@@ -360,6 +360,7 @@ export enum ValueType {
   Set = 2,
   SortedSet = 3,
   Hash = 4,
+  Json = 5,
   Stream = 6,
 }
 
@@ -386,6 +387,8 @@ export enum Encoding {
   ListpackEx = 10,
   /** A large hash in which a field has had an expiry time. OBJECT ENCODING replies hashtable. */
   HashTableEx = 11,
+  /** OBJECT ENCODING replies raw, as for all values of modules. */
+  Json = 12,
 }
 
 /**
@@ -497,6 +500,8 @@ export enum LoadStatus {
   NoDatabase = 11,
   /** A value of a type that Atoll does not have, but can leave out. */
   Unsupported = 12,
+  /** A JSON document that is invalid, beyond the limits, or in an unknown form. */
+  BadDocument = 13,
 }
 
 /** How an RDB file is loaded; any number of these together. */

@@ -29,6 +29,8 @@ function onlyRemoves(id: u32): bool {
     id == Command.HGetDel ||
     id == Command.SRem ||
     id == Command.SPop ||
+    id == Command.JsonDel ||
+    id == Command.JsonForget ||
     id == Command.FlushDb ||
     id == Command.FlushAll
   );

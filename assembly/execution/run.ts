@@ -16,6 +16,7 @@ import { asking, echo, ping, readOnly } from "../types/connection";
 import { runGeo } from "../types/geo/geo";
 import { runHash } from "../types/hash/hash";
 import { runHyperLogLog } from "../types/hyperloglog/hyperloglog";
+import { runJson } from "../types/json/json";
 import { clusterScan } from "../types/keys/cluster-scan";
 import { dbSize, flushCommand, randomKey, select, swapDb } from "../types/keys/databases";
 import { dump } from "../types/keys/dump";
@@ -227,6 +228,8 @@ function runGroup(row: CommandRow): void {
       return runBitmap(id);
     case CommandGroup.HyperLogLog:
       return runHyperLogLog(id);
+    case CommandGroup.Json:
+      return runJson(id);
     default:
       unreachable();
   }

@@ -1,10 +1,12 @@
 /** Checks the invariants of databases and of all values in them, for tests. */
+
 import { ValueType } from "../abi";
 import { BUCKET, OVERFLOW_MAX, WIDTH } from "../base/bucket";
-import { alloc, canAllocate, free } from "../base/memory";
+import { alloc, canAllocate, free, usableSize } from "../base/memory";
 import { beginHashes, checkHash, checkNames } from "../structures/hash/check";
 import { NEVER } from "../structures/hash/expiring-fields";
 import { hashNextExpiry } from "../structures/hash/value";
+import { checkJson, Json } from "../structures/json/value";
 import { checkQuicklist } from "../structures/list/quicklist";
 import { checkSet } from "../structures/set-value";
 import { checkSortedSet } from "../structures/sorted-set/value";
@@ -50,6 +52,8 @@ function checkValue(database: Database, slot: u32, e: usize): bool {
       return checkSortedSet(encoding, ptr);
     case ValueType.Hash:
       return checkHashEntry(database, slot, e);
+    case ValueType.Json:
+      return <usize>Json.size(ptr) <= usableSize(ptr) && checkJson(ptr, 0);
     default:
       return unreachable();
   }

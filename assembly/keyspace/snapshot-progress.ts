@@ -48,6 +48,7 @@ export function isBig(e: usize): bool {
     case Encoding.Listpack:
     case Encoding.ListpackEx:
     case Encoding.IntSet:
+    case Encoding.Json:
       return false;
     default:
       unreachable();

@@ -12,9 +12,9 @@ import {
 } from "../structures/sorted-set/value";
 import { streamBytes, streamCopy, streamCount, streamFreeSome } from "../structures/stream/value";
 
-/** Returns the number of elements; 1 for a string. */
+/** Returns the number of elements; 1 for a string or a document. */
 export function valueCount(type: u32, encoding: u32, ptr: usize): u32 {
-  if (type == <u32>ValueType.String) return 1;
+  if (type == <u32>ValueType.String || type == <u32>ValueType.Json) return 1;
   switch (type) {
     case ValueType.List:
       return listCount(encoding, ptr);
@@ -45,6 +45,8 @@ export function valueSize(type: u32, encoding: u32, ptr: usize, samples: u32): u
       return hashBytes(encoding, ptr, samples);
     case ValueType.Stream:
       return streamBytes(encoding, ptr, samples);
+    case ValueType.Json:
+      return usableSize(ptr);
     default:
       return unreachable();
   }
@@ -52,7 +54,7 @@ export function valueSize(type: u32, encoding: u32, ptr: usize, samples: u32): u
 
 /** Frees up to `budget` elements and returns their number. When it is less than `budget`, the whole value is freed. */
 export function freeSomeOf(type: u32, encoding: u32, ptr: usize, budget: u32): u32 {
-  if (type == <u32>ValueType.String) {
+  if (type == <u32>ValueType.String || type == <u32>ValueType.Json) {
     free(ptr);
     return 1;
   }
@@ -74,7 +76,7 @@ export function freeSomeOf(type: u32, encoding: u32, ptr: usize, budget: u32): u
 
 /** Returns a deep copy of the value, or 0 when memory is short. */
 export function copyOf(type: u32, encoding: u32, ptr: usize): usize {
-  if (type == <u32>ValueType.String) {
+  if (type == <u32>ValueType.String || type == <u32>ValueType.Json) {
     const size = usableSize(ptr);
     if (!canAllocate(size)) return 0;
     const copy = alloc(size);

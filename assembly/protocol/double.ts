@@ -42,6 +42,12 @@ function initDouble(): void {
 
 initDouble();
 
+/** For a power of -22 to 22 both numbers are exact, so the one operation rounds correctly (Clinger 1990). */
+export function timesPowerOfTen(whole: f64, power: i32): f64 {
+  const factor = load<f64>(EXACT_POWERS + ((<usize>abs(power)) << 3));
+  return power < 0 ? whole / factor : whole * factor;
+}
+
 let parsedValue: f64 = 0;
 
 /** Returns the result of the last successful `parseDouble` or `parseBound`. */
@@ -78,9 +84,7 @@ export function parseDouble(ptr: usize, length: i32): bool {
     const mantissa = digits();
     const power = exponent();
     if (mantissa <= 1 << 53 && power >= -22 && power <= 22) {
-      // Both are exact, so one operation rounds correctly (Clinger 1990).
-      const factor = load<f64>(EXACT_POWERS + ((<usize>abs(power)) << 3));
-      value = power < 0 ? <f64>mantissa / factor : <f64>mantissa * factor;
+      value = timesPowerOfTen(<f64>mantissa, power);
     } else {
       convertDecimal();
       value = roundToDouble();
@@ -164,8 +168,8 @@ function scaled(scale: usize, value: u64): u64 {
   return whole | <u64>((middle & LOW_63) != 0);
 }
 
-let shortDigits: u64 = 0;
-let shortExponent: i32 = 0;
+export let shortDigits: u64 = 0;
+export let shortExponent: i32 = 0;
 
 /** Finds the shortest `shortDigits` * 10^`shortExponent` for the bits of a positive finite double. */
 function shortest(bits: u64): void {
@@ -248,6 +252,15 @@ function shortDecimal(value: f64): bool {
   return false;
 }
 
+/** Sets `shortDigits` and `shortExponent` for a finite double that is not below 0. */
+export function findShortest(value: f64): void {
+  shortDigits = 0;
+  shortExponent = 0;
+  if (value == 0) return;
+  if (!shortDecimal(value)) shortest(reinterpret<u64>(value));
+  dropZeros();
+}
+
 /**
  * Writes a double as Redis 7.2 and later reply with it (`d2string`): `nan`, `inf`, `-inf`, `-0`; an integer up to
  * 2^62 in full; other numbers with the shortest digits that read back the same. Returns the length, at most 24.
@@ -267,8 +280,8 @@ export function writeDouble(out: usize, value: f64, usesGrisu: bool): i32 {
     if (usesGrisu) {
       shortDigits = grisuDigits(reinterpret<u64>(value));
       shortExponent = grisuExponent;
-    } else if (!shortDecimal(value)) shortest(reinterpret<u64>(value));
-    dropZeros();
+      dropZeros();
+    } else findShortest(value);
   }
   return sign + layOut(out + <usize>sign, shortDigits, shortExponent);
 }
@@ -309,6 +322,15 @@ function layOut(out: usize, found: u64, power: i32): i32 {
   if (power < 0 && (power > -7 || abs(scientific) < 4))
     return layOutFraction(out, found, count, power);
   return layOutScientific(out, found, count, scientific, 1);
+}
+
+/** Writes `found` * 10^`power` so that JSON tells it from an integer: `3.0`, `0.25`, `1e+16`. */
+export function layOutFloat(out: usize, found: u64, power: i32): i32 {
+  const count = digitCount(found);
+  const scientific = count + power - 1;
+  if (scientific < -5 || scientific > 15) return layOutScientific(out, found, count, scientific, 1);
+  if (power < 0) return layOutFraction(out, found, count, power);
+  return layOutFraction(out, found * powerOfTen(power + 1), scientific + 2, -1);
 }
 
 /** Writes with a decimal point and without an exponent; `power` is below 0. */

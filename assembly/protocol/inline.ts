@@ -42,7 +42,7 @@ export function parseInline(client: ClientState): Parse {
   return Parse.Command;
 }
 
-function hexDigit(byte: u32): i32 {
+export function hexDigit(byte: u32): i32 {
   if (byte >= 48 && byte <= 57) return <i32>byte - 48;
   const lower = byte | 32;
   return lower >= 97 && lower <= 102 ? <i32>lower - 87 : -1;

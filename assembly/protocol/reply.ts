@@ -98,6 +98,16 @@ function leaveInPlace(ptr: usize, length: u32): bool {
   return true;
 }
 
+/** A bulk string whose bytes the caller writes. Returns their address; 0 when the reply is lost. */
+export function replyBulkSpace(length: u32): usize {
+  if (!ensureLongReplySpace(<usize>length + 32)) return 0;
+  replyHeader(36, length);
+  const at = replyAt;
+  store<u16>(at + length, CRLF);
+  setReplyAt(at + length + 2);
+  return at;
+}
+
 /** An integer as a bulk string. */
 export function replyBulkInt(value: i64): void {
   ensureReplySpace(48);

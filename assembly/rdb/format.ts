@@ -56,7 +56,7 @@ export enum RdbType {
   ZSet = 3,
   Hash = 4,
   ZSet2 = 5,
-  /** Values of modules, which Atoll refuses. */
+  /** Values of modules. Atoll has only JSON documents. */
   Module2 = 7,
   HashZipmap = 9,
   ListZiplist = 10,

@@ -153,7 +153,7 @@ export function endValue(): bool {
   let stored = true;
   if (loadedEmpty()) {
     // Redis skips keys without elements, which older versions could leave behind.
-    if (valueTypeOf(Loading.rdbType) >= 0) LeftOut.noteEmpty(keptKey, keptLength);
+    if (!canSkip(Loading.rdbType)) LeftOut.noteEmpty(keptKey, keptLength);
     else LeftOut.noteUnknown(Loading.rdbType, keptKey, keptLength);
     dropLoading();
     forgetKeyFacts();

@@ -6,7 +6,6 @@ import { LoadStatus } from "../abi";
 import { copyBytes } from "../base/bytes";
 import { ByteStream, publishFrame, Streams } from "../base/frame";
 import { free } from "../base/memory";
-import { RdbType } from "./format";
 import { RdbReader, RdbString } from "./reader";
 import { canSkip } from "./skip";
 
@@ -109,19 +108,14 @@ export class LoadFault {
 }
 
 /**
- * Refuses a value of a type that Atoll does not support. The log names its key and, if it has one, its module. So
- * this function waits for their bytes, unless the key is long.
+ * Refuses a value of a type that Atoll does not support. The log names its key, so this function waits for that,
+ * unless it is long.
  */
 export function refuseType(type: u32): bool {
   RdbReader.value = 0;
   if (RdbReader.string(0)) {
     LoadFault.note(type, RdbString.ptr, RdbString.length);
     free(RdbString.owned);
-    if (type == RdbType.Module2) {
-      if (!RdbReader.length()) return false;
-      LoadFault.detail = RdbReader.value;
-      return RdbReader.refuse(LoadStatus.ModuleData);
-    }
   } else if (RdbReader.status == LoadStatus.More && RdbReader.value <= <u64>KEY_BYTES_MAX) {
     return false;
   } else LoadFault.note(type, 0, 0);

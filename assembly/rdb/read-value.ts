@@ -3,9 +3,11 @@
  * `continueValue` reads one element at a time, so that a value can be read before all of it has arrived. Both return
  * false when they fail, with the reason in `RdbReader.status`. A failed call has changed only the reader.
  */
+
 import { LoadStatus, ValueType } from "../abi";
 import { freeSomeOf, valueCount } from "../keyspace/value";
 import { RdbType } from "./format";
+import { beginModuleValue } from "./json";
 import { beginList, continueList } from "./list";
 import { beginHash, continueHash } from "./read-hash";
 import { beginStream, continueStream } from "./read-stream";
@@ -52,6 +54,8 @@ export function valueTypeOf(rdbType: u32): i32 {
     case RdbType.StreamListpacks4:
     case RdbType.StreamListpacks5:
       return ValueType.Stream;
+    case RdbType.Module2:
+      return ValueType.Json;
     default:
       return -1;
   }
@@ -73,6 +77,8 @@ export function beginValue(rdbType: u32): bool {
       return beginHash(rdbType);
     case ValueType.Stream:
       return beginStream(rdbType);
+    case ValueType.Json:
+      return beginModuleValue();
     default:
       if (canSkip(rdbType)) return beginSkipped(rdbType);
       return RdbReader.refuse(LoadStatus.UnknownType);
@@ -91,6 +97,8 @@ export function continueValue(): bool {
       return continueHash();
     case ValueType.Stream:
       return continueStream();
+    case ValueType.Json:
+      return continueSkipped();
     default:
       return continueSkipped();
   }

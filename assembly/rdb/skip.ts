@@ -12,7 +12,7 @@ import { Loading } from "./read-value-state";
 import { RdbReader } from "./reader";
 
 /** Kinds of items that modules store (RDB_MODULE_OPCODE). */
-enum ModuleItem {
+export enum ModuleItem {
   End = 0,
   Signed = 1,
   Unsigned = 2,

@@ -1,4 +1,5 @@
 /** Writes the RDB record of an entry: its attributes, type, key and value. The file of each type writes its values. */
+
 import { Encoding, ValueType } from "../abi";
 import { now } from "../base/frame";
 import { RAW_HEADER } from "../base/pending-input";
@@ -7,6 +8,7 @@ import { lfuDecayed, lfuPolicy, policyUsesClock } from "../keyspace/keyspace";
 import { writeInt64 } from "../protocol/number";
 import { Opcode, RdbType, VALKEY_TYPES } from "./format";
 import { hashRdbType, saveHash } from "./hash";
+import { saveJson } from "./json";
 import { listRdbType, saveList } from "./list";
 import { SaveCursor, StepLimits } from "./save-cursor";
 import { saveSet, setRdbType } from "./set";
@@ -74,6 +76,8 @@ export function writeSome(cursor: SaveCursor): bool {
       return saveHash(cursor);
     case ValueType.Stream:
       return saveStream(cursor);
+    case ValueType.Json:
+      return saveJson(cursor.ptr);
     default:
       return unreachable();
   }
@@ -103,6 +107,8 @@ export function rdbType(e: usize): u32 {
       return hashRdbType(Entry.encoding(e), Entry.pointer(e));
     case ValueType.Stream:
       return streamRdbType(Entry.encoding(e), Entry.pointer(e));
+    case ValueType.Json:
+      return RdbType.Module2;
     default:
       return unreachable();
   }

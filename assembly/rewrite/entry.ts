@@ -1,8 +1,11 @@
 /** Writes an entry as the commands that create its key, as BGREWRITEAOF of Redis does without an RDB preamble. */
+
 import { Encoding, ValueType } from "../abi";
 import { Entry } from "../keyspace/entry";
+import { saveMeasuredText } from "../rdb/json";
 import { SaveCursor, StepLimits } from "../rdb/save-cursor";
 import { RdbWriter } from "../rdb/writer";
+import { Text } from "../structures/json/text";
 import { CommandWriter } from "./command-writer";
 import { rewriteHash, rewriteList, rewriteSet, rewriteSortedSet } from "./elements";
 import { rewriteStream } from "./stream";
@@ -52,6 +55,8 @@ function writeSomeOfValue(cursor: SaveCursor): bool {
       return rewriteHash(cursor);
     case ValueType.Stream:
       return rewriteStream(cursor);
+    case ValueType.Json:
+      return writeDocument(cursor.ptr);
     default:
       return unreachable();
   }
@@ -74,5 +79,15 @@ function writeLongString(cursor: SaveCursor): bool {
   }
   if (!cursor.writeStringPieces()) return false;
   CommandWriter.endLong();
+  return true;
+}
+
+function writeDocument(document: usize): bool {
+  CommandWriter.keyed("JSON.SET");
+  CommandWriter.word(".");
+  CommandWriter.beginLong(Text.measureValue(document));
+  saveMeasuredText();
+  CommandWriter.endLong();
+  CommandWriter.end();
   return true;
 }

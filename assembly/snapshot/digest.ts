@@ -3,6 +3,7 @@
  * the one of redis-server 7.0 (debug.c), so that two servers can be compared. `digest-sum.ts` computes the sums; the
  * file of each type in assembly/rdb adds its values.
  */
+
 import { Encoding, ValueType } from "../abi";
 import { writeText } from "../base/bytes";
 import { publishFrame, Streams } from "../base/frame";
@@ -16,6 +17,7 @@ import { digestList } from "../rdb/list";
 import { digestSet } from "../rdb/set";
 import { digestSortedSet } from "../rdb/sorted-set";
 import { digestStream } from "../rdb/stream";
+import { Json } from "../structures/json/value";
 import { mix, xor } from "./digest-sum";
 
 const keyDigest: usize = memory.data(32, 16);
@@ -48,6 +50,9 @@ function mixValue(sum: usize, e: usize): void {
       break;
     case ValueType.Stream:
       digestStream(sum, Entry.encoding(e), Entry.pointer(e));
+      break;
+    case ValueType.Json:
+      mix(sum, Entry.pointer(e), Json.size(Entry.pointer(e)));
       break;
     default:
       unreachable();

@@ -16,6 +16,7 @@ const titles: Readonly<Record<string, string>> = {
   bitmap: "Bitmaps",
   hyperloglog: "HyperLogLog",
   geo: "Geo",
+  json: "JSON",
   pubsub: "Publish and subscribe",
   transactions: "Transactions",
   scripting: "Scripts and functions",

@@ -5,7 +5,7 @@
  */
 import { words } from "../commands/flags.ts";
 
-const categories = "@array @bloom @cms @cuckoo @json @search @tdigest @timeseries @topk";
+const categories = "@array @bloom @cms @cuckoo @search @tdigest @timeseries @topk";
 
 const ofRedis =
   "arcount ardel ardelrange arget argetrange argrep arinfo arinsert arlastitems arlen armget armset " +

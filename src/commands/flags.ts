@@ -58,6 +58,7 @@ export const categoryNames = [
   "connection",
   "transaction",
   "scripting",
+  "json",
 ] as const;
 
 export type Category = (typeof categoryNames)[number];

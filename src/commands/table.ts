@@ -13,6 +13,7 @@ import { genericCommands } from "./generic.ts";
 import { geoCommands } from "./geo.ts";
 import { hashCommands } from "./hash.ts";
 import { hyperLogLogCommands } from "./hyperloglog.ts";
+import { jsonCommands } from "./json.ts";
 import { listCommands } from "./list.ts";
 import { monitoringCommands } from "./monitoring.ts";
 import { pubSubCommands } from "./pubsub.ts";
@@ -40,6 +41,7 @@ const dataServerRows: readonly CommandRow[] = [
   ...bitmapCommands,
   ...hyperLogLogCommands,
   ...geoCommands,
+  ...jsonCommands,
   ...sortCommands,
   ...scriptingCommands,
   ...serverCommands,
@@ -197,6 +199,7 @@ const engineGroups: Readonly<Record<string, CommandGroup>> = {
   stream: CommandGroup.Stream,
   bitmap: CommandGroup.Bitmap,
   hyperloglog: CommandGroup.HyperLogLog,
+  json: CommandGroup.Json,
 };
 
 /** Commands without Redis's flag `fast` that take about a microsecond, unless their reply or their value is large. */
@@ -228,7 +231,7 @@ function engineRow(name: string, row: CommandRow): EngineRow {
 
 /** Returns the `Command` member of a top-level command, by its original name. */
 export function commandId(name: string): Command {
-  const id = idsByName.get(name.replaceAll("-", ""));
+  const id = idsByName.get(name.replace(/[-.]/g, ""));
   assert(id !== undefined, `command "${name}" has no id in assembly/command-ids.ts`);
   return id;
 }

@@ -64,6 +64,11 @@ export function loadFailure(
         "corrupt",
         `The RDB file contains module data I can't load: no matching module type '${moduleName(detail)}' ${place}${howToSkip}`,
       );
+    case LoadStatus.BadDocument:
+      return fail(
+        "corrupt",
+        `A JSON document in format ${detail & 1023n} cannot be read ${place}: it must be valid, in format 2, 3 or 4, and within 128 levels and 64 MB${howToSkip}`,
+      );
     case LoadStatus.ModuleAux:
       return fail(
         "corrupt",

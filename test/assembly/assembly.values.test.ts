@@ -25,6 +25,7 @@ const samples: readonly (readonly [ValueType, Encoding, ...commands: string[]])[
   [ValueType.Hash, Encoding.HashTable, `HSET k a 1 b ${long}`],
   [ValueType.Hash, Encoding.HashTableEx, `HSET k a 1 b ${long}`, expireField],
   [ValueType.Stream, Encoding.Stream, "XADD k 1-1 a 1", "XGROUP CREATE k g 0"],
+  [ValueType.Json, Encoding.Json, 'JSON.SET k $ {"b":[1,2.0,null],"a":"x"}'],
 ];
 
 test("each type and each encoding has a sample", () => {

@@ -77,6 +77,8 @@ export function typeName(type: u32): string {
       return "hash";
     case ValueType.Stream:
       return "stream";
+    case ValueType.Json:
+      return "ReJSON-RL";
     default:
       return unreachable();
   }

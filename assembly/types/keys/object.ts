@@ -34,6 +34,7 @@ export function encodingName(e: usize): string {
       return stringLength(e) <= EMBEDDED_MAX ? "embstr" : "raw";
     case Encoding.InlineRaw:
     case Encoding.Raw:
+    case Encoding.Json:
       return "raw";
     case Encoding.Listpack:
       return "listpack";

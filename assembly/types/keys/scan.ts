@@ -1,6 +1,6 @@
 /** KEYS and SCAN. */
 
-import { Stat } from "../../abi";
+import { Stat, ValueType } from "../../abi";
 import { Arg, closeReplyGap, openReplyGap, Streams } from "../../base/frame";
 import { Stats } from "../../base/stats";
 import { SLOT_COUNT } from "../../keyspace/database";
@@ -120,7 +120,8 @@ function replyCollected(): void {
     if (wanted != 0) {
       // Redis looks up the key to find its type, and counts that.
       Stats.add(isExpired(e) ? Stat.KeyspaceMisses : Stat.KeyspaceHits, 1);
-      const name = typeName(Entry.type(e));
+      // `Arg.is` needs lower case.
+      const name = Entry.type(e) == ValueType.Json ? "rejson-rl" : typeName(Entry.type(e));
       if (!Arg.is(wanted, name)) continue;
     }
     if (isExpired(e) && !isImportSource()) {

@@ -1,0 +1,84 @@
+/**
+ * JSON documents in files. They are values of the module type ReJSON-RL (see `skip.ts`), whose first item is a string.
+ *
+ *   version 2   the text, and items about an index that are ignored      early RedisJSON 2
+ *   version 3   the text                                                 Redis up to 8.6, valkey-json, and Atoll
+ *   version 4   CBOR                                                     Redis 8.8
+ */
+import { Encoding, LoadStatus } from "../abi";
+import { Settings } from "../base/frame";
+import { alloc, canAllocate, free } from "../base/memory";
+import { Setting } from "../settings";
+import { Build } from "../structures/json/build";
+import { parseCbor } from "../structures/json/cbor";
+import { parseJson } from "../structures/json/parse";
+import { Fault, resetScratch } from "../structures/json/scratch";
+import { Text } from "../structures/json/text";
+import { jsonCopy } from "../structures/json/value";
+import { RdbType } from "./format";
+import { LoadFault } from "./load-report";
+import { Loading } from "./read-value-state";
+import { RdbReader, RdbString } from "./reader";
+import { beginSkipped, ModuleItem } from "./skip";
+import { RdbWriter } from "./writer";
+
+const JSON_MODULE: u64 = 0x45e25238df912c00;
+const VERSION_BITS: u64 = 1023;
+const OLDEST_VERSION: u64 = 2;
+const TEXT_VERSION: u64 = 3;
+const CBOR_VERSION: u64 = 4;
+/** A longer text is written without a copy, and so without compression. */
+const COMPRESSED_BYTES_MAX: u32 = 1 << 20;
+
+export function saveJson(document: usize): bool {
+  RdbWriter.length64(JSON_MODULE + TEXT_VERSION);
+  RdbWriter.length(ModuleItem.String);
+  const length = Text.measureValue(document);
+  if (Text.ptr != 0) RdbWriter.string(Text.ptr, length);
+  else if (length <= COMPRESSED_BYTES_MAX && canAllocate(length * 4)) {
+    const text = alloc(length);
+    Text.copyTo(text);
+    RdbWriter.string(text, length);
+    free(text);
+  } else {
+    RdbWriter.length(length);
+    saveMeasuredText();
+  }
+  RdbWriter.length(ModuleItem.End);
+  return true;
+}
+
+export function saveMeasuredText(): void {
+  const at = RdbWriter.spaceFor(<usize>Text.length);
+  if (at == 0) return;
+  Text.copyTo(at);
+  RdbWriter.advance(<usize>Text.length);
+}
+
+/** Begins the value of any module. `continueSkipped` reads the rest. `Loading.ptr` stays 0 for a value that is left out. */
+export function beginModuleValue(): bool {
+  if (!beginSkipped(RdbType.Module2)) return false;
+  const identity = RdbReader.value;
+  const version = identity & VERSION_BITS;
+  const isJson = identity - version == JSON_MODULE;
+  if (isJson && version >= OLDEST_VERSION && version <= CBOR_VERSION && !readDocument(version))
+    return false;
+  if (Loading.ptr != 0 || Settings.isOn(Setting.RdbLoadUnknown)) return true;
+  LoadFault.detail = identity;
+  return RdbReader.refuse(isJson ? LoadStatus.BadDocument : LoadStatus.ModuleData);
+}
+
+/** Returns true also if the string holds no valid document. */
+function readDocument(version: u64): bool {
+  if (!RdbReader.length()) return false;
+  if (RdbReader.value != <u64>ModuleItem.String) return RdbReader.corrupt();
+  if (!RdbReader.string(1)) return false;
+  const parse = version == CBOR_VERSION ? parseCbor : parseJson;
+  const isValid = parse(RdbString.ptr, RdbString.length);
+  free(RdbString.owned);
+  Loading.encoding = Encoding.Json;
+  if (isValid) Loading.ptr = jsonCopy(Build.at(0));
+  const lacksMemory = isValid ? Loading.ptr == 0 : Fault.isOfMemory;
+  resetScratch();
+  return !lacksMemory || RdbReader.outOfMemory();
+}

@@ -1,0 +1,143 @@
+/** Follows a compiled path through a document. Matches come in the order of RFC 9535. */
+import { Build } from "./build";
+import { compareJson, Order } from "./compare";
+import { Op, Path, PathNode } from "./path";
+import { Fault, Scratch, Work } from "./scratch";
+import { Json, Tag } from "./value";
+
+@unmanaged
+export class Match {
+  value: usize;
+  /** The container; 0 for the root. */
+  parent: usize;
+  /** The member's name, or the value itself. */
+  start: usize;
+  /** The number of containers around the value. */
+  depth: u32;
+
+  @inline static get count(): u32 {
+    return Scratch.matches.length / <u32>offsetof<Match>();
+  }
+
+  @inline static at(index: u32): Match {
+    return changetype<Match>(Scratch.matches.base + index * offsetof<Match>());
+  }
+
+  @inline static keep(count: u32): void {
+    Scratch.matches.length = count * <u32>offsetof<Match>();
+  }
+}
+
+const STEPS_PER_MATCH: u32 = 4;
+
+let root: usize = 0;
+
+/** Adds the matches of the current path. Returns false after a fault. */
+export function findMatches(document: usize): bool {
+  root = document;
+  follow(Path.first, 0, document, 0);
+  return !Fault.any;
+}
+
+/** Returns the value of the element or member at `start`. */
+function valueAt(parent: usize, start: usize): usize {
+  return parent != 0 && Json.isObject(parent) ? Json.end(start) : start;
+}
+
+function follow(segmentPtr: usize, parent: usize, start: usize, depth: u32): void {
+  const value = valueAt(parent, start);
+  if (segmentPtr == 0) {
+    const ptr = Scratch.matches.take(<u32>offsetof<Match>());
+    if (!Work.spend(STEPS_PER_MATCH)) return;
+    const match = changetype<Match>(ptr);
+    match.value = value;
+    match.parent = parent;
+    match.start = start;
+    match.depth = depth;
+    return;
+  }
+  if (!Json.isContainer(value)) return;
+  const segment = PathNode.at(segmentPtr);
+  for (let at = segment.child; at != 0 && Work.spend(1); at = PathNode.at(at).next) {
+    const selector = PathNode.at(at);
+    if (selector.op == Op.Name) followName(selector, segment.next, value, depth + 1);
+    else if (selector.op == Op.Index || selector.op == Op.Slice)
+      followRange(selector, segment.next, value, depth + 1);
+    else followEach(selector.child, segment.next, value, depth + 1);
+  }
+  if (segment.op == Op.Descendants) followEach(0, segmentPtr, value, depth + 1);
+}
+
+function followName(selector: PathNode, rest: usize, object: usize, depth: u32): void {
+  if (!Json.isObject(object)) return;
+  const name = Build.at(selector.operand);
+  const end = Json.end(object);
+  let at = Json.body(object);
+  let passed: u32 = 0;
+  for (; at < end && !Json.isSame(at, name); passed++) at = Json.end(Json.end(at));
+  // Long names take longer to compare.
+  const steps =
+    Json.size(name) > 64 ? passed + ((<u32>(at - object) + Json.size(name)) >> 6) : passed;
+  if (Work.spend(steps) && at < end) follow(rest, object, at, depth);
+}
+
+/** An index below 0 counts from the end. */
+export function fromStart(index: i64, count: i64): i64 {
+  return index < 0 ? index + count : index;
+}
+
+function followRange(selector: PathNode, rest: usize, array: usize, depth: u32): void {
+  if (Json.isObject(array)) return;
+  const count = <i64>Json.count(array);
+  // A short array has no count, and was walked for it.
+  if (Json.tag(array) == Tag.Array) Work.spend(<u32>count);
+  const first = fromStart(selector.operand, count);
+  const isSlice = selector.op == Op.Slice;
+  const stop = min(isSlice ? fromStart(selector.stop, count) : first + 1, count);
+  let at = Json.body(array);
+  let gap = <u32>max<i64>(first, 0);
+  for (let index = <i64>gap; index < stop && Work.spend(gap); index += gap) {
+    at = Json.skip(at, gap);
+    follow(rest, array, at, depth);
+    gap = isSlice ? selector.step : 1;
+  }
+}
+
+/** Follows the children that pass a test; 0: all. */
+function followEach(test: usize, rest: usize, container: usize, depth: u32): void {
+  const end = Json.end(container);
+  for (let at = Json.body(container); at < end && Work.spend(1); ) {
+    const value = valueAt(container, at);
+    if (test == 0 || passes(PathNode.at(test), value)) follow(rest, container, at, depth);
+    at = Json.end(value);
+  }
+}
+
+function passes(test: PathNode, value: usize): bool {
+  if (!Work.spend(1)) return false;
+  const first = PathNode.at(test.child);
+  if (test.op == Op.Not) return !passes(first, value);
+  if (test.op == Op.Any || test.op == Op.All) {
+    const decisive = test.op == Op.Any;
+    for (let at = test.child; at != 0; at = PathNode.at(at).next) {
+      if (passes(PathNode.at(at), value) == decisive) return decisive;
+    }
+    return !decisive;
+  }
+  if (test.op == Op.Literal) return Json.tag(Build.at(test.operand)) != Tag.False;
+  if (test.op != Op.Compare) return valueOfTerm(test, value, u32.MAX_VALUE) != 0;
+  const left = valueOfTerm(first, value, 1);
+  const right = valueOfTerm(PathNode.at(first.next), value, 1);
+  const order = left == 0 || right == 0 ? Order.Unlike : compareJson(left, right, false);
+  return (order & test.operand) != 0;
+}
+
+/** Returns the first value; 0 if there is none, or more than `countMax`. */
+function valueOfTerm(term: PathNode, current: usize, countMax: u32): usize {
+  if (term.op == Op.Literal) return Build.at(term.operand);
+  const before = Match.count;
+  follow(term.child, 0, term.op == Op.Root ? root : current, 0);
+  const count = Match.count - before;
+  Match.keep(before);
+  return count == 0 || count > countMax || Fault.any ? 0 : Match.at(before).value;
+}
