@@ -68,11 +68,11 @@ export function beginModuleValue(): bool {
   return RdbReader.refuse(isJson ? LoadStatus.BadDocument : LoadStatus.ModuleData);
 }
 
-/** Returns true also if the string holds no valid document. */
+/** Returns true also if the first item is no valid document. */
 function readDocument(version: u64): bool {
-  if (!RdbReader.length()) return false;
-  if (RdbReader.value != <u64>ModuleItem.String) return RdbReader.corrupt();
-  if (!RdbReader.string(1)) return false;
+  if (!RdbReader.hasBytes(1)) return false;
+  if (<i32>load<u8>(RdbReader.at) != ModuleItem.String) return true;
+  if (!RdbReader.skip(1) || !RdbReader.string(1)) return false;
   const parse = version == CBOR_VERSION ? parseCbor : parseJson;
   const isValid = parse(RdbString.ptr, RdbString.length);
   free(RdbString.owned);

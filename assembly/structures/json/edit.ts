@@ -1,7 +1,7 @@
 /**
  * Changes a document at any number of places, or not at all.
  *
- *   1. The command adds edits, while the document stays as it is.
+ *   1. The command adds edits, while the document stays as it is. Two of one owner are the same, or do not overlap.
  *   2. `planEdits` turns them into splices of bytes, also for the headers around them, and takes the memory. It drops an
  *      edit that is repeated, or that lies in what another one removes.
  *   3. `applyEdits` moves each part between two splices once. It cannot fail.

@@ -8,7 +8,7 @@ import { findMatches, Match } from "../../structures/json/find";
 import { floatOf } from "../../structures/json/number";
 import { Path } from "../../structures/json/path";
 import { Fault } from "../../structures/json/scratch";
-import { Json } from "../../structures/json/value";
+import { Json, Kind } from "../../structures/json/value";
 import { Doc, hasAtMost, pathArgument } from "./common";
 
 export function jsonDel(): void {
@@ -35,11 +35,13 @@ export function jsonClear(): void {
   if (!hasAtMost(3) || !pathArgument(2) || !Doc.search(true)) return;
   const zero = Build.offset;
   Build.integer(0);
+  const emptyArray = Build.open(Kind.Array);
+  const emptyObject = Build.open(Kind.Object);
   for (let i: u32 = 0; i < Match.count && !Fault.any; i++) {
     const value = Match.at(i).value;
     if (isJsonNumber(value) && floatOf(value) != 0) Edits.replace(Match.at(i), zero);
     else if (Json.isContainer(value) && Json.length(value) != 0)
-      Edits.remove(value, Json.body(value), Json.end(value), Json.count(value));
+      Edits.replace(Match.at(i), Json.isObject(value) ? emptyObject : emptyArray);
   }
   replyInt(Doc.commit("json.clear") ? Edits.plannedCount : 0);
 }
