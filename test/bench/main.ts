@@ -17,6 +17,7 @@ import { measureFailover } from "./failover.ts";
 import { measureForwarding } from "./forwarding.ts";
 import { prepare, SYNC_DATA, SYNC_HEADER, type SyncTimes, syncOnce, syncRow } from "./full-sync.ts";
 import { measureGrowth } from "./growth.ts";
+import { measureJson } from "./json.ts";
 import { measureLargeReplies } from "./large-replies.ts";
 import { fill } from "./load.ts";
 import { measureLongArguments } from "./long-arguments.ts";
@@ -52,7 +53,7 @@ const HELP = `usage: npm run bench -- [options]
   --mode MODE        standalone, cluster or both, for memory, values and start (default cluster)
   --tests LIST       (default cost,files,items,start)
                      beside Redis 8.8 and Valkey 9.1: cost, commands (each one), files, items;
-                     beside Redis 8.8: start, memory, values, sync, rdb, turns, saving, arguments, failover, stops,
+                     beside Redis 8.8: start, memory, values, sync, rdb, turns, saving, arguments, failover, stops, json,
                      migration, sentinel, rest (with webdis), forwarding (with nutcracker), durable (with etcd);
                      alone: replies, growth, rest-memory, closed-bus, dashboard (needs chromium), site, backup
   --profile FOLDER   for cost: leaves a profile of Atoll's processes for each row there (needs perf)
@@ -66,7 +67,7 @@ const HELP = `usage: npm run bench -- [options]
   --node-timeouts L  list of milliseconds, for failover (default 1000,5000); durable takes the first
   --gap SECONDS      the longest time between the starts of two boxes, for site (default 60)
   --megabytes N      the data when the fourth box comes, for site (default 1024)
-  --release PATH     the executable of the last release, for cost, forwarding and durable
+  --release PATH     the executable of the last release, for cost, forwarding, durable and json
 `;
 
 interface Plan {
@@ -114,6 +115,7 @@ const NAMED: ReadonlyMap<string, Benchmark> = new Map<string, Benchmark>([
   ["failover", measureFailover],
   ["durable", measureDurable],
   ["backup", measureBackup],
+  ["json", measureJson],
   ["stops", measureStops],
   ["migration", measureMigration],
   ["sentinel", measureSentinel],

@@ -33,12 +33,18 @@ function image(record: string): Buffer {
 
 /** The 64-bit identity of the module type `ReJSON-RL`, version 3, encoded as a length. */
 const json = "\x81\x45\xe2\x52\x38\xdf\x91\x2c\x03";
+const series = "\x81\x4d\x20\xc1\xf9\x36\x0f\x10\x00";
 
 const refused: readonly [name: string, record: string, lines: readonly string[]][] = [
   [
     "a module's value",
-    `\x07\x05doc:1${json}\x02\x01\x00`,
-    ["no matching module type 'ReJSON-RL'", '(key "doc:1", type 7, at byte 16)'],
+    `\x07\x05doc:1${series}\x02\x01\x00`,
+    ["no matching module type 'TSDB-TYPE'", '(key "doc:1", type 7, at byte 16)'],
+  ],
+  [
+    "an invalid document",
+    `\x07\x05doc:1${json}\x05\x01{\x00`,
+    ['A JSON document in format 3 cannot be read (key "doc:1", type 7, at byte 16)'],
   ],
   [
     "what a module keeps beside its values",

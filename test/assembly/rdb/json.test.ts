@@ -1,0 +1,72 @@
+/** Documents in files. The samples are written from the descriptions of the formats. */
+import { expect } from "bun:test";
+import { LoadStatus } from "../../../assembly/abi.ts";
+import { Setting } from "../../../assembly/settings.ts";
+import { signed } from "../../support/engine/payload.ts";
+import { loadAll, snapshotOf } from "../../support/engine/rdb.ts";
+import { bytes, key, rdbFile, text } from "../../support/engine/rdb-file.ts";
+import { testEngines } from "../../support/engine/transcript.ts";
+import { moduleValue } from "../types/json/fuzz.ts";
+
+const fileOf = (value) => rdbFile("REDIS0014", key(7, "k", value), key(0, "next", text("v")));
+const cbor = (hex) => moduleValue(4, Buffer.from(hex.replaceAll(" ", ""), "hex"));
+
+testEngines("each form loads, also byte by byte, and is written as text", (session) => {
+  for (const [value, expected] of [
+    [moduleValue(3, '{"a": [3.0]}'), '{"a":[3.0]}'],
+    [moduleValue(2, "[1]", 2, 1, 5, text("index"), 5, text("key")), "[1]"],
+    [cbor("a2 6162 83f4f5f6 6161 3903e7"), '{"b":[false,true,null],"a":-1000}'],
+    [cbor("9f f94200 fabfc00000 1bffffffffffffffff bfff ff"), "[3.0,-1.5,18446744073709551615,{}]"],
+    [cbor("84 d84042ff01 d84842ff01 d8454200ff d84d4200ff"), "[[255,1],[-1,1],[65280],[-256]]"],
+    [cbor("82 d84644feffffff d84f48feffffffffffffff"), "[[4294967294],[-2]]"],
+    [cbor("82 d8544400c10002 da0001000042c03f"), "[[-2.5,0.000030517578125],[1.5]]"],
+    [cbor("82 d8554400002040 d856489a9999999999b93f"), "[[2.5],[0.1]]"],
+  ]) {
+    expect(loadAll(session.engine, fileOf(value), 1)).toBe(LoadStatus.Done);
+    expect(session.call("JSON.GET", "k")).toBe(expected);
+    expect(bytes(session.call("DUMP", "k"))).toEqual(signed(bytes(7, moduleValue(3, expected))));
+  }
+});
+
+testEngines(
+  "a document that cannot be read stops the load, or is left out on request",
+  (session) => {
+    const wrong = [
+      "a10101",
+      "61ff",
+      "f97e00",
+      "4100",
+      "d8454100",
+      "d841420001",
+      "0101",
+      `${"81".repeat(129)}00`,
+    ];
+    for (const value of [
+      moduleValue(3, "{"),
+      moduleValue(0, "1"),
+      moduleValue(5, "1"),
+      ...wrong.map(cbor),
+    ]) {
+      session.engine.setSetting(Setting.RdbLoadUnknown, 0);
+      expect(loadAll(session.engine, fileOf(value))).toBe(LoadStatus.BadDocument);
+      session.engine.setSetting(Setting.RdbLoadUnknown, 1);
+      expect(loadAll(session.engine, fileOf(value))).toBe(LoadStatus.Done);
+      expect(session.call("RESTORE", "k", 0, signed(bytes(7, value)))).toEqual({
+        error: "ERR Bad data format",
+      });
+      expect(session.call("KEYS", "*")).toEqual(["next"]);
+    }
+  },
+);
+
+testEngines("documents of all sizes survive a snapshot with compression", (session) => {
+  session.engine.setSetting(Setting.RdbCompression, 1);
+  for (const count of [0, 100, 20_000, 300_000]) {
+    const content = count === 0 ? "12" : JSON.stringify(Array(count).fill(null));
+    session.call("JSON.SET", "k", "$", content);
+    const file = snapshotOf(session.engine);
+    expect(file.length < 5000).toBe(content.length < 1 << 20);
+    expect(loadAll(session.engine, file)).toBe(LoadStatus.Done);
+    expect(session.call("JSON.GET", "k")).toBe(content);
+  }
+});

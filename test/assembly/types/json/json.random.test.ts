@@ -1,0 +1,13 @@
+import { effort } from "../../../support/effort.ts";
+import { testEngines } from "../../../support/engine/transcript.ts";
+import { testSeed } from "../../../support/seed.ts";
+import { runFuzz } from "./fuzz.ts";
+import { runModel } from "./model.ts";
+
+testEngines("random paths and changes give the results of the model", (session) =>
+  runModel(session, testSeed, effort(80, 300)),
+);
+
+testEngines("damaged texts, paths and payloads neither trap nor leak", (session) =>
+  runFuzz(session, testSeed, effort(500, 2000)),
+);

@@ -1,0 +1,142 @@
+/** JSON documents: their memory, the cost of reading and changing a field, and what other commands pay for the type. */
+import { Prng } from "../../src/base/prng.ts";
+import { RespClient } from "../support/resp-client.ts";
+import { runLoad } from "./load.ts";
+import { type Programs, progress, type Size, say, startPair, stopPair } from "./pair.ts";
+import { median, table, times } from "./report.ts";
+import { BenchServer } from "./server.ts";
+
+const prng = new Prng(1);
+const shapes = {
+  devices: () => ({
+    id: `sensor-${prng.hex(6)}`,
+    online: prng.chance(0.5),
+    celsius: prng.below(900) / 10,
+    seen: 1_800_000_000 + prng.below(1e6),
+    tags: ["hall", "north"],
+  }),
+  numbers: () => prng.below(100_000) / 100,
+  "long strings": () => ({ note: prng.hex(200) }),
+};
+const script =
+  "local d = cjson.decode(redis.call('GET', KEYS[1])) d.state = ARGV[1] return redis.call('SET', KEYS[1], cjson.encode(d))";
+
+function listOf(make: () => unknown, bytes: number): unknown[] {
+  const list = [];
+  for (let length = 0; length < bytes; length += JSON.stringify(list.at(-1)).length + 1)
+    list.push(make());
+  return list;
+}
+
+async function measureMemory(server: BenchServer, client: RespClient): Promise<void> {
+  const sizes = [400, 1000, 4000, 17_000, 50_000];
+  const rows = [["used_memory by text, with the keys", ...sizes.map(String)]];
+  for (const [name, make] of Object.entries(shapes)) {
+    const row = [name];
+    for (const size of sizes) {
+      await client.must("FLUSHALL", "SYNC");
+      const before = await server.usedMemoryBytes();
+      let bytes = 0;
+      for (let at = 0; bytes < 8e6; at++) {
+        const text = JSON.stringify(listOf(make, size));
+        await client.must("JSON.SET", `{doc}:${at}`, "$", text);
+        bytes += text.length;
+      }
+      row.push(times(((await server.usedMemoryBytes()) - before) / bytes));
+    }
+    rows.push(row);
+  }
+  say(`\n${table(rows)}`);
+}
+
+/** The median of the ratios, and their range. The two take turns in being first. */
+async function compared(name: string, rounds: number, ...sides: (() => Promise<number>)[]) {
+  progress(name);
+  const ratios = [];
+  for (let round = 0; round <= rounds; round++) {
+    const figures = [];
+    for (const side of round % 2 === 0 ? [0, 1] : [1, 0]) figures[side] = await sides[side]();
+    if (round > 0) ratios.push(figures[0] / figures[1]);
+  }
+  return [name, ...[median(ratios), Math.min(...ratios), Math.max(...ratios)].map(times)];
+}
+
+export async function measureJson({ rounds }: Size, programs: Programs): Promise<void> {
+  const pair = await startPair("standalone", programs);
+  const [atoll, redis] = await Promise.all(
+    [pair.atoll, pair.redis].map(({ port }) => RespClient.connect({ port })),
+  );
+  const load =
+    (server, line, requests = 400_000) =>
+    async () =>
+      (await runLoad(programs.benchmark, server, { args: line.split(" "), pipeline: 16, requests }))
+        .perSecond;
+  const appending = (bytes: number) => async () => {
+    await atoll.must(
+      "JSON.SET",
+      "log",
+      "$",
+      JSON.stringify({ values: listOf(shapes.numbers, bytes), unit: "V" }),
+    );
+    return 1 / (await load(pair.atoll, "JSON.ARRAPPEND log $.values 1", 20_000)());
+  };
+  const start = (command) => BenchServer.start({ name: "atoll", command, mode: "standalone" });
+  const starting = (command) => async () => {
+    const server = await start(command);
+    await server.stop();
+    return server.startMs;
+  };
+  const rows = [["pipelines of 16", "median", "least", "most"]];
+  const releases = [];
+  try {
+    await measureMemory(pair.atoll, atoll);
+    const fields = Array.from({ length: 40 }, (_, at) => [
+      at === 20 ? "state" : `field${at}`,
+      prng.hex(12),
+    ]);
+    await atoll.must("HSET", "hash", ...fields.flat());
+    await atoll.must("JSON.SET", "doc", "$", JSON.stringify(Object.fromEntries(fields)));
+    await redis.must("SET", "doc", JSON.stringify(Object.fromEntries(fields)));
+    const sha = await redis.must("SCRIPT", "LOAD", script);
+    rows.push(
+      await compared(
+        "throughput: JSON.GET by HGET",
+        rounds,
+        load(pair.atoll, "JSON.GET doc $.state"),
+        load(pair.atoll, "HGET hash state"),
+      ),
+      await compared(
+        "throughput: JSON.SET by Redis's script",
+        rounds,
+        load(pair.atoll, "JSON.SET doc $.state 1__rand_int__"),
+        load(pair.redis, `EVALSHA ${sha} 1 doc __rand_int__`, 30_000),
+      ),
+      await compared("time: append to 1 MB by 100 KB", rounds, appending(1e6), appending(1e5)),
+    );
+    if (programs.release !== undefined) {
+      rows.push(
+        await compared(
+          "time: start by release",
+          rounds * 8,
+          starting(programs.atoll),
+          starting(programs.release),
+        ),
+      );
+      for (const command of [programs.atoll, programs.release]) releases.push(await start(command));
+      for (const line of ["SET __rand_int__ v", "GET __rand_int__", "HSET h __rand_int__ v"])
+        rows.push(
+          await compared(
+            `throughput: ${line.split(" ")[0]} by release`,
+            rounds,
+            ...releases.map((each) => load(each, line)),
+          ),
+        );
+    }
+  } finally {
+    atoll.close();
+    redis.close();
+    await Promise.all([stopPair(pair), ...releases.map((each) => each.stop())]);
+  }
+  progress("");
+  say(`\n${table(rows)}`);
+}
