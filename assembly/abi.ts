@@ -141,6 +141,8 @@ export enum Stat {
   InvalidationLost = 22,
   /** 1: a command that `Setting.OlderReplicas` lack was journaled. The host logs that, and resets this. */
   LaterEffect = 27,
+  /** 1: a JSON document was changed, restored, or written to a snapshot. The host names replicas without JSON, and resets this. */
+  DocumentWritten = 28,
   /** Clients that watch keys, and the different keys that they watch. */
   WatchingClients = 29,
   WatchedKeys = 30,

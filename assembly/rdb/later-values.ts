@@ -2,7 +2,8 @@
  * Values that Redis 7.0 has no type for: hashes with expiring fields, and streams with the state that Redis 8.6 and 8.8
  * have added. Only these are written differently for the two families (`RdbWriter.family`).
  */
-import { Family, ValueType } from "../abi";
+import { Family, Stat, ValueType } from "../abi";
+import { Stats } from "../base/stats";
 import {
   countDatabases,
   Database,
@@ -25,6 +26,11 @@ export function isLaterValue(e: usize): bool {
   return type >= VALKEY_TYPES_FIRST;
 }
 
+/** Both families have the same format for a document, but only with a module. */
+export function noteIfDocument(e: usize): void {
+  if (Entry.type(e) == ValueType.Json) Stats.set(Stat.DocumentWritten, 1);
+}
+
 /** How many of these values the last snapshot has written. The host tells their readers apart, and logs. */
 export class LaterValues {
   static hashes: u32 = 0;
@@ -36,6 +42,7 @@ export class LaterValues {
   }
 
   static count(e: usize): void {
+    noteIfDocument(e);
     if (!isLaterValue(e)) return;
     if (Entry.type(e) == ValueType.Stream) LaterValues.streams++;
     else LaterValues.hashes++;

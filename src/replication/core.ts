@@ -15,7 +15,7 @@ import { StreamHistory } from "./history.ts";
 import { infoReplication, type RoleReply, roleReply } from "./info.ts";
 import { CRON_PERIOD_MS } from "./limits.ts";
 import { PrimarySide } from "./primary.ts";
-import { mayLackLaterCommands } from "./readers.ts";
+import { mayLackJson, mayLackLaterCommands } from "./readers.ts";
 import { ReplicaSide } from "./replica.ts";
 import { linkLag, linkName, type ReplicaLag } from "./replica-link.ts";
 
@@ -95,6 +95,11 @@ export class ReplicationCore {
   /** Returns the names of the replicas that may not know the stream commands of Redis 8.8. */
   olderReplicas(): string[] {
     return [...this.primarySide.links.values()].filter(mayLackLaterCommands).map(linkName);
+  }
+
+  /** Returns the names of the replicas that have not announced JSON. */
+  replicasWithoutJson(): string[] {
+    return [...this.primarySide.links.values()].filter(mayLackJson).map(linkName);
   }
 
   /** Returns the names of the snapshot's replicas that have not told their version. */

@@ -158,7 +158,8 @@ export class Handshake {
       this.request("ip-address", ["REPLCONF", "ip-address", options.announceIp]);
     }
     if (this.sendsVersion) this.request("version", ["REPLCONF", "version", valkeyVersion]);
-    this.request("capa", ["REPLCONF", "capa", "eof", "capa", "psync2", "capa", "atoll"]);
+    const capabilities = ["eof", "psync2", "atoll", "json"].flatMap((name) => ["capa", name]);
+    this.request("capa", ["REPLCONF", ...capabilities]);
     return more;
   }
 

@@ -3,7 +3,7 @@
  *
  *   Valkey 8 and later                     version 9.1.0
  *   Redis 8                                capa rdb-channel-repl, unless `repl-rdb-channel` is off
- *   Atoll                                  capa atoll
+ *   Atoll                                  capa atoll, and capa json if it has documents
  *   Redis 7, Valkey 7.2, earlier Atolls    nothing
  *   `--rdb` of each family's cli           rdb-only 1
  */
@@ -32,6 +32,11 @@ export function isUnknownReader({ traits }: ReplicaLink): boolean {
 /** Returns true for a replica that may not know XIDMPRECORD, XCFGSET and XNACK. */
 export function mayLackLaterCommands({ traits }: ReplicaLink): boolean {
   return !traits.isLaterRedis && !traits.rdbOnly;
+}
+
+/** Redis and Valkey do not tell whether they have the module. */
+export function mayLackJson({ traits, beforePsync }: ReplicaLink): boolean {
+  return !traits.capaJson && !traits.rdbOnly && !beforePsync;
 }
 
 export function lacksExpiringFields(link: ReplicaLink): boolean {

@@ -88,6 +88,7 @@ function applyOption(traits: ReplicaTraits, option: string, value: string): Repl
 function applyCapability(traits: ReplicaTraits, name: string): void {
   if (name === "eof") traits.capaEof = true;
   else if (name === "psync2") traits.capaPsync2 = true;
+  else if (name === "json") traits.capaJson = true;
   else if (name === "atoll" || name === "rdb-channel-repl") traits.isLaterRedis = true;
 }
 

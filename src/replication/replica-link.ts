@@ -16,6 +16,7 @@ export interface ReplicaTraits {
   announcedIp: string;
   capaEof: boolean;
   capaPsync2: boolean;
+  capaJson: boolean;
   /** It is an Atoll or a Redis 8. */
   isLaterRedis: boolean;
   /** What Valkey announces since 8.0; empty: nothing. */
@@ -58,6 +59,7 @@ export function newTraits(): ReplicaTraits {
     announcedIp: "",
     capaEof: false,
     capaPsync2: false,
+    capaJson: false,
     isLaterRedis: false,
     version: "",
     rdbOnly: false,

@@ -34,6 +34,8 @@ export class Downstream {
   private snapshotId = 0;
   /** The replicas that `warnOfLaterCommands` has named last. */
   private warnedOf = "";
+  /** The same for `warnOfDocuments`. */
+  private namedForDocuments = "";
 
   constructor(
     private readonly node: BareNode,
@@ -44,6 +46,7 @@ export class Downstream {
       /** Called when a replica can take more of the stream. */
       readonly onDrained: () => void;
       readonly olderReplicas: () => readonly string[];
+      readonly replicasWithoutJson: () => readonly string[];
       readonly unknownReaders: (snapshotId: number) => readonly string[];
       readonly streamDatabase: () => number;
     },
@@ -144,6 +147,20 @@ export class Downstream {
     );
   }
 
+  /** Called regularly, and for each part of a snapshot: a replica may leave as soon as it meets a document. */
+  warnOfDocuments(): void {
+    const { engine, log } = this.node;
+    if (engine.counters.stat(Stat.DocumentWritten) === 0) return;
+    engine.counters.resetStat(Stat.DocumentWritten);
+    const names = this.modules.replicasWithoutJson().join(", ");
+    if (names === "" || names === this.namedForDocuments) return;
+    this.namedForDocuments = names;
+    log.warning(
+      `These replicas may be unable to hold the JSON documents of this server: ${names}. An earlier Atoll cannot: upgrade it. ` +
+        "Redis and Valkey need their JSON module: without it they skip writes to documents, and cannot load a snapshot.",
+    );
+  }
+
   private close(clientId: number, afterOutput: boolean): void {
     const client = this.node.clients.get(clientId);
     if (client === undefined) return;
@@ -188,17 +205,19 @@ export class Downstream {
     this.modules.dispatch({ kind: "snapshotFailed", snapshotId, reason });
   }
 
-  /** Returns the sink, with a warning at its end for the replicas that may be too old for the data. */
+  /** Returns the sink, with warnings about the replicas that may be too old for the data. */
   private watched(sink: SnapshotSink, snapshotId: number, family: Family): SnapshotSink {
-    if (family !== Family.Redis) return sink;
     return {
       get ready() {
         return sink.ready;
       },
-      write: (bytes) => sink.write(bytes),
+      write: (bytes) => {
+        this.warnOfDocuments();
+        return sink.write(bytes);
+      },
       end: () => {
-        for (const name of this.modules.unknownReaders(snapshotId))
-          warnOfLaterTypes(this.node, name);
+        const readers = family === Family.Redis ? this.modules.unknownReaders(snapshotId) : [];
+        for (const name of readers) warnOfLaterTypes(this.node, name);
         sink.end();
       },
       failed: (reason) => sink.failed(reason),

@@ -102,6 +102,7 @@ export class NodeReplication implements ReplicationStream {
       dispatch,
       onDrained: () => this.flushSoon(),
       olderReplicas: () => this.core.olderReplicas(),
+      replicasWithoutJson: () => this.core.replicasWithoutJson(),
       unknownReaders: (snapshotId) => this.core.unknownReaders(snapshotId),
       streamDatabase: () => this.streamDatabase,
     });
@@ -325,6 +326,7 @@ export class NodeReplication implements ReplicationStream {
     stats.replicationOutput.sample(stats.replicationOutputBytes, nowMs);
     if (this.outputs.count > 0) this.outputs.check();
     this.downstream.warnOfLaterCommands();
+    this.downstream.warnOfDocuments();
     this.handle({ kind: "tick" });
     // Sends acknowledgement requests that a pause held back.
     if (this.ackRequestDue) this.flushSoon();

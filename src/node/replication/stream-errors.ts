@@ -12,6 +12,10 @@ const dataErrors = [
   /^ERR The (ID specified in X\w+|entries_added specified in XSETID) is (equal or )?smaller/,
   /^ERR The (stream has exhausted|XGROUP subcommand requires the key to exist)/,
   /^ERR (Library|Function) .*(already exists|not found)/,
+  // JSON. The limits of size and depth are not here: a primary of another kind may have higher ones.
+  /^ERR (could not perform this operation on a key|new objects must be created at the root)/,
+  /^ERR (Path does not exist|wrong static path|index out of bounds)/,
+  /^ERR (result is not a number|numeric overflow)/,
 ];
 
 /** Returns true if writes of the replica's own clients can cause this error. */
