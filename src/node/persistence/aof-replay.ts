@@ -1,6 +1,8 @@
-import { ClientFlag, Client as Field, Stat } from "../../../assembly/abi.ts";
+import { ClientFlag, CommandStat, Client as Field, Stat } from "../../../assembly/abi.ts";
 import { latin1Text } from "../../base/bytes.ts";
 import { aofPieceBytes, loadChunkBytes, startLoadSliceMs } from "../../base/limits.ts";
+import { jsonCommands } from "../../commands/json.ts";
+import { statIndex } from "../../commands/table.ts";
 import type { BareNode } from "../bare-node.ts";
 import { type Client, ClientState } from "../clients/client.ts";
 import { noEnds, SocketlessLink } from "../clients/socketless-link.ts";
@@ -48,6 +50,7 @@ export class AofReplay {
   private readonly client: Client;
   /** Value of `Engine.consumed` at offset `start`. */
   private readonly consumedAtStart: number;
+  private readonly jsonFailuresAtStart: number;
   private readonly pace: Pace;
   private position: number;
   private broken = false;
@@ -90,6 +93,7 @@ export class AofReplay {
     engine.setClientFlag(client.handle, ClientFlag.Primary, true);
     engine.setClientFlag(client.handle, ClientFlag.Internal, true);
     this.consumedAtStart = engine.consumed(client.handle);
+    this.jsonFailuresAtStart = this.countJsonFailures();
     client.onCaughtUp = () => this.continueLater();
   }
 
@@ -147,6 +151,18 @@ export class AofReplay {
       this.isRefused = refusal.test(line.slice(1));
       if (this.error === "" || this.isRefused) this.error = line.slice(1);
     }
+    if (this.isRefused || this.countJsonFailures() <= this.jsonFailuresAtStart) return;
+    this.isRefused = true;
+    this.error = text.match(/(?<=^-).*/m)?.[0] ?? this.error;
+  }
+
+  /** A file has only the JSON writes that succeeded. So after any error of theirs, a document differs from the writer's. */
+  private countJsonFailures(): number {
+    const { counters } = this.node.engine;
+    return jsonCommands.reduce(
+      (sum, row) => sum + counters.commandStat(statIndex(row), CommandStat.Failed),
+      0,
+    );
   }
 
   private finish(): void {
