@@ -40,6 +40,7 @@ const notInTime = "The target has not taken over the slots in time";
  *   CLUSTER SYNCSLOTS MARK                   ->    +ACK, when this is executed, replicated and in its AOF
  *                                                  (+SAVED before it, if it has an AOF)
  *   writes are paused; the last writes, MARK ->    +ACK
+ *   MARK, with nothing before it             ->    +ACK
  *   CLUSTER SYNCSLOTS PAUSED                 ->    takes over the slots, and the cluster bus tells all nodes
  *
  * After PAUSED the target decides. Writes that the source accepted now could be lost, so they stay paused until the
@@ -55,6 +56,8 @@ export class SlotExport {
   private heldBytes = 0;
   /** Bytes of the stream since the last MARK. */
   private sinceMark = 0;
+  /** The last MARK was sent in the pause, and directly followed another one. */
+  private isMarkRepeated = false;
   private pausedSinceMs = 0;
   /** PAUSED was sent. */
   private isOffered = false;
@@ -208,6 +211,7 @@ export class SlotExport {
 
   private mark(): void {
     if (hasEnded(this.job)) return;
+    this.isMarkRepeated = this.job.state === "pausing" && this.sinceMark === 0;
     this.sinceMark = 0;
     this.send("CLUSTER", "SYNCSLOTS", "MARK");
   }
@@ -217,7 +221,7 @@ export class SlotExport {
   private onCaughtUp(): void {
     // CLIENT PAUSE promises that the data stays as it is. The target needs a fresh MARK after that.
     if (this.node.pauses.has("client")) this.node.system.after(exportRetryMs, () => this.mark());
-    else if (this.job.state === "pausing") this.offer();
+    else if (this.job.state === "pausing") this.offerOrMark();
     else if (this.sinceMark > exportLagBytes) this.mark();
     else this.sendLastWrites();
   }
@@ -230,9 +234,16 @@ export class SlotExport {
     // These are the last writes. What follows in the journal are the deletions of the keys when the target has them.
     node.journal.take();
     node.journal.setSlotReader(undefined);
-    if (hasEnded(this.job)) return;
-    if (this.sinceMark > 0) this.mark();
-    else this.offer();
+    this.mark();
+  }
+
+  /**
+   * The ACK of release 0.1.0 can overtake the error of a command just before the MARK, such as JSON.SET. That target would
+   * take the slots without the key. The error does arrive before the next ACK.
+   */
+  private offerOrMark(): void {
+    if (this.isMarkRepeated) this.offer();
+    else this.mark();
   }
 
   private offer(): void {
