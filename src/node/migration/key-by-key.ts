@@ -6,8 +6,10 @@ import {
   keyByKeyRetryMs,
 } from "../../base/limits.ts";
 import type { Text } from "../../base/reply.ts";
+import { documentsStayText } from "../../resp/capabilities.ts";
 import type { Connect } from "../../resp/link.ts";
 import type { Reply } from "../../resp/reply.ts";
+import { findRefusedSlot } from "./documents.ts";
 import { copyLibraries, warnOfLibrary } from "./libraries.ts";
 import { LocalPeer } from "./local-peer.ts";
 import { type Peer, peerCredentials, RemotePeer } from "./peer.ts";
@@ -57,7 +59,11 @@ export class KeyByKeyMigration {
     const next = (reply: Reply): void => {
       this.databaseCount = Number(reply.items[1]?.text ?? 1);
       const warn = (reason: string): void => warnOfLibrary(log, job, reason);
-      copyLibraries(peers, warn, () => this.moveNext());
+      const scope = { slots: new Set(this.slots), databaseCount: this.databaseCount };
+      findRefusedSlot(peers, scope, (slot) => {
+        if (slot === undefined) copyLibraries(peers, warn, () => this.moveNext());
+        else this.end("failed", documentsStayText(slot, "the source", "the target"));
+      });
     };
     // If CONFIG is not allowed, there is most likely only one.
     this.call(this.source, question, next, /^(?!IOERR)/);

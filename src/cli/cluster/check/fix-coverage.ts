@@ -4,6 +4,7 @@ import { SLOT_COUNT } from "../../../base/hash-slot.ts";
 import { Exit } from "../../client/exit.ts";
 import type { ClusterManager } from "../manager/manager.ts";
 import { type ManagedNode, slotsText } from "../manager/node.ts";
+import { canHoldSlots } from "../move/documents.ts";
 import { moveStrayKeys } from "../move/move-slot.ts";
 import { soleOwnerForPlainClients, warnOfSecondShard } from "../move/second-shard.ts";
 import { holdingsOf, nodeWithMostKeys, takeSlot } from "../move/slots.ts";
@@ -112,7 +113,7 @@ async function cover(
 
 async function gather(manager: ClusterManager, { slot, holders }: Uncovered): Promise<boolean> {
   const owner = await nodeWithMostKeys(manager, holders, slot);
-  if (owner === undefined) return false;
+  if (owner === undefined || !(await canHoldSlots(manager, holders, owner, [slot]))) return false;
   manager.log("info", `>>> Covering slot ${slot} moving keys to ${owner.address}\n`);
   if (!(await takeSlot(manager, owner, slot))) return false;
   for (const node of holders) {

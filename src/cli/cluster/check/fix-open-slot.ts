@@ -2,6 +2,7 @@
 
 import type { ClusterManager } from "../manager/manager.ts";
 import type { ManagedNode } from "../manager/node.ts";
+import { canHoldSlots } from "../move/documents.ts";
 import { moveSlot, moveStrayKeys } from "../move/move-slot.ts";
 import {
   closeSlot,
@@ -28,6 +29,7 @@ export async function fixOpenSlot(manager: ClusterManager, slot: number): Promis
   const { migrating, importing } = open;
   if (migrating.length === 1 && importing.length === 1) {
     const [source, target] = [migrating[0]!, importing[0]!];
+    if (!(await canHoldSlots(manager, [source], target, [slot]))) return false;
     manager.log(
       "info",
       `>>> Case 1: Moving slot ${slot} from ${source.address} to ${target.address}\n`,
@@ -101,6 +103,7 @@ async function chooseOwner(
     manager.log("error", "[ERR] Can't select a slot owner. Impossible to fix.\n");
     return undefined;
   }
+  if (!(await canHoldSlots(manager, manager.primaries, owner, [slot]))) return undefined;
   manager.log("warning", `*** Configuring ${owner.address} as the slot owner\n`);
   const isOwner =
     (await closeSlot(manager, owner, slot)) && (await takeSlotFromAll(manager, owner, slot));

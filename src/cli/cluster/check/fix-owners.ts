@@ -3,6 +3,7 @@
 import { SLOT_COUNT } from "../../../base/hash-slot.ts";
 import type { ClusterManager } from "../manager/manager.ts";
 import type { ManagedNode } from "../manager/node.ts";
+import { canHoldSlots } from "../move/documents.ts";
 import { moveStrayKeys } from "../move/move-slot.ts";
 import {
   countKeysInSlot,
@@ -41,7 +42,7 @@ async function fixOwners(
 ): Promise<boolean> {
   manager.log("info", `>>> Fixing multiple owners for slot ${slot}...\n`);
   const owner = (await nodeWithMostKeys(manager, owners, slot)) ?? owners[0];
-  if (owner === undefined) return false;
+  if (owner === undefined || !(await canHoldSlots(manager, owners, owner, [slot]))) return false;
   manager.log("info", `>>> Setting slot ${slot} owner: ${owner.address}\n`);
   if (!(await takeSlotFromAll(manager, owner, slot))) return false;
   for (const node of manager.primaries) {

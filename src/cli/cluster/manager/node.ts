@@ -30,6 +30,8 @@ export class ManagedNode {
   keeperState: KeeperState | undefined;
   /** Undefined until the node was asked, and without the mode. */
   durable: DurableFacts | undefined;
+  /** The slots in which it has JSON documents. Undefined until the node was searched. */
+  documentSlots: ReadonlySet<number> | undefined;
   /** 0: not known yet. See `forEachDatabase`. */
   databaseCount = 0;
 

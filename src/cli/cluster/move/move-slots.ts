@@ -6,6 +6,7 @@
 import type { ClusterManager } from "../manager/manager.ts";
 import { type ManagedNode, slotsText } from "../manager/node.ts";
 import { commonFamily, moveAtOnce, replacesLibraries } from "./atomic-move.ts";
+import { canHoldSlots } from "./documents.ts";
 import { copyLibraries } from "./libraries.ts";
 import { moveSlot } from "./move-slot.ts";
 
@@ -44,6 +45,7 @@ async function moveAll(
 ): Promise<boolean> {
   const { clusterOptions, output, progress } = manager;
   if (isStopped(manager)) return false;
+  if (!(await canHoldSlots(manager, [source], target, slots))) return false;
   const isForced = clusterOptions.has("use-atomic-slot-migration");
   const family = (await commonFamily(manager, source, target)) ?? (isForced ? "valkey" : undefined);
   const hasLines = isShown && progress === undefined;

@@ -1,0 +1,163 @@
+/** Slots with documents move only to nodes that can hold them. Documents in the durable mode. */
+import { afterEach, beforeEach, expect, test } from "bun:test";
+import { latin1Text } from "../../../src/base/bytes.ts";
+import { readDurableFacts } from "../../../src/resp/durable-info.ts";
+import { BackupRig } from "../../support/backups.ts";
+import {
+  type ClusterMember,
+  TestCluster,
+  type TestClusterOptions,
+} from "../../support/cluster/cluster.ts";
+import { testWithRedis } from "../../support/oracle.ts";
+import { until } from "../../support/server.ts";
+import { expectDocuments, PATIENT, SLOT, serves, WAIT_MS, writeDocument } from "./documents.ts";
+
+let rig: BackupRig;
+beforeEach(() => {
+  rig = new BackupRig();
+});
+afterEach(() => rig.disposeAsync());
+
+async function start(primaries: number, options: TestClusterOptions) {
+  const cluster = rig.adopt(await TestCluster.start({ ...PATIENT, ...options }), (each) =>
+    each.stop(),
+  );
+  await cluster.form(primaries);
+  return { cluster, source: cluster.member(0), target: cluster.member(1) };
+}
+
+/** Returns the log's words about the end of the job. */
+async function migrate(source: ClusterMember, target: ClusterMember, slot = SLOT): Promise<string> {
+  const from = source.log.length;
+  const end = () =>
+    new RegExp(`to ${target.id} ((?:succeeded|failed|ended).*)\n`).exec(
+      source.log.slice(from),
+    )?.[1] ?? "";
+  await source.must("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", slot, slot, "NODE", target.id);
+  await until(() => end() !== "", WAIT_MS);
+  return end();
+}
+
+async function openSlot(source: ClusterMember, target: ClusterMember): Promise<void> {
+  await target.must("CLUSTER", "SETSLOT", SLOT, "IMPORTING", source.id);
+  await source.must("CLUSTER", "SETSLOT", SLOT, "MIGRATING", target.id);
+}
+
+test("a document moves with its slot in one step, and back by MIGRATE", async () => {
+  const { source, target } = await start(2, { kinds: ["atoll", "atoll"] });
+  await writeDocument(source, "b");
+  expect(await migrate(source, target)).toStartWith("succeeded");
+  await expectDocuments(target, "b");
+  await until(async () => (await source.must("CLUSTER", "COUNTKEYSINSLOT", SLOT)) === 0, WAIT_MS);
+  await openSlot(target, source);
+  await rig.must(`cluster fix ${source.address}`);
+  await expectDocuments(source, "b");
+});
+
+test("no slot is offered to a target whose ACK overtakes its error, as in release 0.1.0", async () => {
+  let received = "";
+  let isErrorDue = false;
+  let beforeAck = async (): Promise<unknown> => undefined;
+  using earlier = Bun.listen({
+    hostname: "127.0.0.1",
+    port: 0,
+    socket: {
+      async data(socket, bytes) {
+        const text = latin1Text(bytes);
+        if (isErrorDue) socket.write("-ERR unknown command 'JSON.SET'\r\n");
+        received += text;
+        if (text.includes("BEGIN")) socket.write("+OK\r\n");
+        if (!text.includes("MARK")) return;
+        isErrorDue = received.includes("JSON.SET");
+        if (!isErrorDue) await beforeAck();
+        socket.write("+ACK\r\n");
+      },
+    },
+  });
+  const { source, target } = await start(2, { kinds: ["atoll", "atoll"] });
+  await target.must("CONFIG", "SET", "cluster-announce-port", earlier.port);
+  await until(async () => (await source.viewOf(target))?.port === earlier.port, WAIT_MS);
+  beforeAck = () => writeDocument(source, "b");
+  for (const place of ["among the last writes", "in the snapshot"]) {
+    [received, isErrorDue] = ["", false];
+    expect(await migrate(source, target), place).toContain("unknown command");
+    expect(received, place).not.toContain("PAUSED");
+  }
+  await expectDocuments(source, "b");
+});
+
+testWithRedis("a server without JSON gets no slot with a document", async () => {
+  const { source, target } = await start(2, {
+    kinds: ["atoll", "redis"],
+    ownArgs: { 0: ["--cluster-databases", "2"] },
+  });
+  const refusal = `Slot ${SLOT} has JSON documents`;
+  const ownSlots = () =>
+    Promise.all(
+      [source, target].map(
+        async (each) =>
+          /myself.* connected(.*)/.exec(String(await each.must("CLUSTER", "NODES")))?.[1],
+      ),
+    );
+  const expectRefused = async (line: string, reason = refusal) => {
+    const before = await ownSlots();
+    expect(await rig.run(line)).toMatch(new RegExp(`^1 .*${reason}`, "s"));
+    expect(await ownSlots()).toEqual(before);
+  };
+  const reshard = `cluster reshard ${source.address} --from ${source.id} --to ${target.id} --yes --slots`;
+  const fix = `cluster fix ${source.address}`;
+  // The search needs several calls, and a second database.
+  await source.must("MSET", "{b}1", 1, "{b}2", 2);
+  await source.must("SELECT", 1);
+  await source.must("EVAL", "for i = 1, 3000 do redis.call('set', '{f}' .. i, i) end", 1, "f");
+  await writeDocument(source, "b");
+
+  await rig.must(`${reshard} 1`);
+  await expectRefused(`${reshard} ${SLOT}`);
+  expect(await migrate(source, target)).toContain(refusal);
+  expect(await migrate(source, target, 1)).toBe("ended: success");
+
+  // Another tool opens the slot, and moves most of its keys.
+  await openSlot(source, target);
+  await expectRefused(fix);
+  await source.must("SELECT", 0);
+  await source.must("MIGRATE", target.host, target.port, "", 0, WAIT_MS, "KEYS", "{b}1", "{b}2");
+  await source.must("SELECT", 1);
+  await expectRefused(fix);
+  await target.must("ACL", "SETUSER", "default", "-command");
+  await expectRefused(fix);
+  await source.must("ACL", "SETUSER", "default", "-scan");
+  await expectRefused(fix, "NOPERM");
+  await source.must("ACL", "SETUSER", "default", "+scan");
+  await expectDocuments(source, "b");
+
+  // An interrupted repair leaves the slot closed, or without an owner.
+  for (const each of [source, target]) await each.must("CLUSTER", "SETSLOT", SLOT, "STABLE");
+  await expectRefused(`${fix} --search-multiple-owners`);
+  await source.must("CLUSTER", "DELSLOTS", SLOT);
+  expect(await rig.run(fix, {}, "yes\n")).toContain(refusal);
+  expect(await source.must("CLUSTER", "COUNTKEYSINSLOT", SLOT)).toBe(1);
+});
+
+test("in the durable mode, a confirmed document survives the loss of the primary", async () => {
+  const args = ["--appendonly", "yes", "--cluster-durable", "yes"];
+  const { cluster, source } = await start(1, {
+    kinds: ["atoll", "atoll", "atoll"],
+    args,
+    nodeTimeoutMs: 4000,
+  });
+  await until(
+    async () =>
+      readDurableFacts(String(await source.must("INFO", "cluster")))?.currentIds.length === 3,
+    WAIT_MS,
+  );
+  await until(async () => (await source.call("SET", "ready", 1)) === "OK", WAIT_MS);
+  await writeDocument(source, "b");
+  await source.kill();
+  let successor = source;
+  await until(async () => {
+    for (const each of cluster.runningMembers) if (await serves(each)) successor = each;
+    return successor !== source;
+  }, WAIT_MS);
+  await expectDocuments(successor, "b");
+});
