@@ -4,10 +4,9 @@
  * to exclude that.
  */
 
-import { ClientFlag, Stat } from "../abi";
+import { ClientFlag } from "../abi";
 import { ClientState } from "../base/client";
 import { client, clientFlags, now, sampledPercent } from "../base/frame";
-import { Stats } from "../base/stats";
 import { Command, CommandGroup } from "../command-ids";
 import { CommandRow } from "../command-table";
 import { Tracking } from "../keyspace/tracking";
@@ -230,14 +229,8 @@ function runGroup(row: CommandRow): void {
     case CommandGroup.HyperLogLog:
       return runHyperLogLog(id);
     case CommandGroup.Json:
-      return runJsonAndNoteWrite(id);
+      return runJson(id);
     default:
       unreachable();
   }
-}
-
-function runJsonAndNoteWrite(id: u32): void {
-  const changes = Stats.get(Stat.Dirty);
-  runJson(id);
-  if (Stats.get(Stat.Dirty) != changes) Stats.set(Stat.DocumentWritten, 1);
 }

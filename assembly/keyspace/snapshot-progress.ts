@@ -41,6 +41,7 @@ export function isBig(e: usize): bool {
     case Encoding.SkipList:
     case Encoding.Quicklist:
     case Encoding.Stream:
+    case Encoding.Json:
       break;
     case Encoding.Int:
     case Encoding.Inline:
@@ -48,7 +49,6 @@ export function isBig(e: usize): bool {
     case Encoding.Listpack:
     case Encoding.ListpackEx:
     case Encoding.IntSet:
-    case Encoding.Json:
       return false;
     default:
       unreachable();

@@ -14,11 +14,13 @@ import { parseCbor } from "../structures/json/cbor";
 import { parseJson } from "../structures/json/parse";
 import { Fault, resetScratch } from "../structures/json/scratch";
 import { Text } from "../structures/json/text";
-import { jsonCopy } from "../structures/json/value";
+import { PART_BYTES, writeTextPart } from "../structures/json/text-parts";
+import { Json, jsonCopy } from "../structures/json/value";
 import { RdbType } from "./format";
 import { LoadFault } from "./load-report";
 import { Loading } from "./read-value-state";
 import { RdbReader, RdbString } from "./reader";
+import { SaveCursor, StepLimits } from "./save-cursor";
 import { beginSkipped, ModuleItem } from "./skip";
 import { RdbWriter } from "./writer";
 
@@ -27,32 +29,56 @@ const VERSION_BITS: u64 = 1023;
 const OLDEST_VERSION: u64 = 2;
 const TEXT_VERSION: u64 = 3;
 const CBOR_VERSION: u64 = 4;
-/** A longer text is written without a copy, and so without compression. */
-const COMPRESSED_BYTES_MAX: u32 = 1 << 20;
+/** A larger document is written in parts, and so without compression. */
+const COMPRESSED_BYTES_MAX: u32 = 256 << 10;
+const PARTS_PER_STEP: u32 = 8;
 
-export function saveJson(document: usize): bool {
-  RdbWriter.length64(JSON_MODULE + TEXT_VERSION);
-  RdbWriter.length(ModuleItem.String);
-  const length = Text.measureValue(document);
-  if (Text.ptr != 0) RdbWriter.string(Text.ptr, length);
-  else if (length <= COMPRESSED_BYTES_MAX && canAllocate(length * 4)) {
-    const text = alloc(length);
-    Text.copyTo(text);
-    RdbWriter.string(text, length);
-    free(text);
-  } else {
-    RdbWriter.length(length);
-    saveMeasuredText();
-  }
+export function saveJson(cursor: SaveCursor): bool {
+  const isSmall =
+    cursor.step == 0 && cursor.index == 0 && Json.size(cursor.ptr) <= COMPRESSED_BYTES_MAX;
+  if (!(isSmall && saveCompressed(cursor.ptr)) && !saveTextParts(cursor, beginLongText))
+    return false;
   RdbWriter.length(ModuleItem.End);
   return true;
 }
 
-export function saveMeasuredText(): void {
-  const at = RdbWriter.spaceFor(<usize>Text.length);
-  if (at == 0) return;
-  Text.copyTo(at);
-  RdbWriter.advance(<usize>Text.length);
+function beginText(): void {
+  RdbWriter.length64(JSON_MODULE + TEXT_VERSION);
+  RdbWriter.length(ModuleItem.String);
+}
+
+function beginLongText(length: u32): void {
+  beginText();
+  RdbWriter.length(length);
+}
+
+/** Returns false, and writes nothing, when memory is short. */
+function saveCompressed(document: usize): bool {
+  const length = Text.measureValue(document);
+  if (Text.ptr == 0 && !canAllocate(length * 4)) return false;
+  const copy: usize = Text.ptr == 0 ? alloc(length) : 0;
+  if (copy != 0) Text.copyTo(copy);
+  beginText();
+  RdbWriter.string(copy != 0 ? copy : Text.ptr, length);
+  free(copy);
+  return true;
+}
+
+/** Goes through the document twice: for the length of its text, which `begin` writes, and for the text. Returns true at the end. */
+export function saveTextParts(cursor: SaveCursor, begin: (length: u32) => void): bool {
+  for (let i: u32 = 0; i < PARTS_PER_STEP; i++) {
+    writeTextPart(cursor.ptr, cursor.index, changetype<usize>(cursor));
+    if (cursor.step == 0) cursor.at += Text.length;
+    else RdbWriter.bytes(Text.ptr, <u32>Text.length);
+    cursor.index += PART_BYTES;
+    if (cursor.index < Json.size(cursor.ptr)) continue;
+    if (cursor.step++ > 0) return true;
+    cursor.index = 0;
+    begin(<u32>cursor.at);
+  }
+  // The first pass writes nothing, so no other limit ends its slice.
+  StepLimits.elementsLeft = 1;
+  return false;
 }
 
 /** Begins the value of any module. `continueSkipped` reads the rest. `Loading.ptr` stays 0 for a value that is left out. */

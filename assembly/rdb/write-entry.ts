@@ -77,7 +77,7 @@ export function writeSome(cursor: SaveCursor): bool {
     case ValueType.Stream:
       return saveStream(cursor);
     case ValueType.Json:
-      return saveJson(cursor.ptr);
+      return saveJson(cursor);
     default:
       return unreachable();
   }

@@ -94,7 +94,7 @@ export class CommandWriter {
   }
 
   static bytes(ptr: usize, length: u32): void {
-    const at = CommandWriter.argument(length);
+    const at = CommandWriter.argument(length, length);
     if (at == 0) return;
     copyBytes(at, ptr, length);
     store<u16>(at + length, CRLF);
@@ -113,10 +113,10 @@ export class CommandWriter {
     CommandWriter.bytes(text, writeId(text, ms, seq));
   }
 
-  /** Writes the length of an argument. Returns the address for its bytes and the end of the line, or 0. */
-  private static argument(length: u32): usize {
+  /** Writes the length of an argument. Returns the address for `reserved` bytes and the end of the line, or 0. */
+  private static argument(length: u32, reserved: u32): usize {
     count++;
-    const at = RdbWriter.spaceFor(<usize>length + LINE_BYTES + 2);
+    const at = RdbWriter.spaceFor(<usize>reserved + LINE_BYTES + 2);
     if (at == 0) return 0;
     const header = writeLine(at, 36, length);
     RdbWriter.advance(header);
@@ -126,7 +126,7 @@ export class CommandWriter {
   // An argument that is written in pieces: `beginLong`, the bytes with `RdbWriter.bytes`, `endLong`.
 
   static beginLong(length: u32): void {
-    CommandWriter.argument(length);
+    CommandWriter.argument(length, 0);
   }
 
   static endLong(): void {

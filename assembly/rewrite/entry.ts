@@ -2,10 +2,9 @@
 
 import { Encoding, ValueType } from "../abi";
 import { Entry } from "../keyspace/entry";
-import { saveMeasuredText } from "../rdb/json";
+import { saveTextParts } from "../rdb/json";
 import { SaveCursor, StepLimits } from "../rdb/save-cursor";
 import { RdbWriter } from "../rdb/writer";
-import { Text } from "../structures/json/text";
 import { CommandWriter } from "./command-writer";
 import { rewriteHash, rewriteList, rewriteSet, rewriteSortedSet } from "./elements";
 import { rewriteStream } from "./stream";
@@ -56,7 +55,7 @@ function writeSomeOfValue(cursor: SaveCursor): bool {
     case ValueType.Stream:
       return rewriteStream(cursor);
     case ValueType.Json:
-      return writeDocument(cursor.ptr);
+      return writeDocument(cursor);
     default:
       return unreachable();
   }
@@ -82,12 +81,15 @@ function writeLongString(cursor: SaveCursor): bool {
   return true;
 }
 
-function writeDocument(document: usize): bool {
+function beginDocument(length: u32): void {
   CommandWriter.keyed("JSON.SET");
   CommandWriter.word(".");
-  CommandWriter.beginLong(Text.measureValue(document));
-  saveMeasuredText();
-  CommandWriter.endLong();
+  CommandWriter.beginLong(length);
   CommandWriter.end();
+}
+
+function writeDocument(cursor: SaveCursor): bool {
+  if (!saveTextParts(cursor, beginDocument)) return false;
+  CommandWriter.endLong();
   return true;
 }

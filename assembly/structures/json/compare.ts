@@ -47,8 +47,8 @@ export function compareJson(left: usize, right: usize, isStrict: bool): Order {
 }
 
 function haveEqualChildren(left: usize, right: usize, isStrict: bool): bool {
-  const count = Json.count(right);
-  if (Json.count(left) != count) return false;
+  const count = Work.count(right);
+  if (Work.count(left) != count) return false;
   const isObject = Json.isObject(left);
   if (isObject && !Work.spend(count + ((Json.size(left) + Json.size(right)) >> 6))) return false;
   const table = isObject ? Names.of(right, count) : Scratch.tables.length;

@@ -2,9 +2,9 @@
  * Changes a document at any number of places, or not at all.
  *
  *   1. The command adds edits, while the document stays as it is. Two of one owner are the same, or do not overlap.
- *   2. `planEdits` turns them into splices of bytes, also for the headers around them, and takes the memory. It drops an
+ *   2. `planEdits` turns them into splices of bytes, also for the headers around them. It drops an
  *      edit that is repeated, or that lies in what another one removes.
- *   3. `applyEdits` moves each part between two splices once. It cannot fail.
+ *   3. `applyEdits` takes the memory, and then moves each part between two splices once.
  */
 import { copyBytes } from "../../base/bytes";
 import { canAllocate, resize, roundedSize, usableSize } from "../../base/memory";
@@ -40,6 +40,7 @@ const TIGHT_BYTES_MAX: u32 = 64 << 10;
 let document: usize = 0;
 let order: u32 = 0;
 let nextEdit: u32 = 0;
+let growth: i64 = 0;
 
 export class Edits {
   /** How many the last plan has kept. */
@@ -155,26 +156,34 @@ function planInside(value: usize): i64 {
   return length + spliceAt(header).length - <i64>(end - value);
 }
 
-/** Needs at least one edit. Returns the unchanged document, which may have moved. There may be a fault. */
-export function planEdits(root: usize): usize {
+/** Needs at least one edit. Returns false after a fault. */
+export function planEdits(root: usize): bool {
   document = root;
   nextEdit = 0;
   Edits.plannedCount = 0;
   order = sortedTable(Edits.count, compareEdits);
   // A path that matches the root matches nothing else.
-  const growth = editAt(0).owner == 0 ? keepEdit(editAt(0)) : planInside(root);
+  growth = editAt(0).owner == 0 ? keepEdit(editAt(0)) : planInside(root);
   Scratch.tables.length = order;
-  const size = Json.size(root);
-  let wanted = size + <u32>growth;
-  if (Fault.any || <usize>wanted <= usableSize(root)) return root;
-  if (size > TIGHT_BYTES_MAX) wanted += wanted >> 5;
-  if (canAllocate(wanted)) return resize(root, size, wanted);
-  Fault.set(NO_MEMORY);
-  return root;
+  return !Fault.any;
 }
 
-/** Returns the changed document, which may have moved. */
+/** Returns the document, which may have moved. After a fault it is unchanged. */
 export function applyEdits(root: usize): usize {
+  const oldSize = Json.size(root);
+  const size = oldSize + <u32>growth;
+  const spare: u32 = size > TIGHT_BYTES_MAX ? size >> 5 : 0;
+  if (<usize>size > usableSize(root)) {
+    if (canAllocate(size + spare)) root = resize(root, oldSize, size + spare);
+    else Fault.set(NO_MEMORY);
+  }
+  if (Fault.any) return root;
+  applySplices(root);
+  const isLoose = growth < 0 && usableSize(root) > roundedSize(size + spare * 2);
+  return isLoose && canAllocate(size) ? resize(root, size, size) : root;
+}
+
+function applySplices(root: usize): void {
   const total = Scratch.splices.length;
   const step = <u32>offsetof<Splice>();
   const oldSize = Json.size(root);
@@ -186,7 +195,6 @@ export function applyEdits(root: usize): usize {
     shift += splice.length - (splice.end - splice.start);
     if (shift < 0) memory.copy(root + splice.end + shift, root + splice.end, partEnd - splice.end);
   }
-  const size = oldSize + shift;
   let partEnd = oldSize;
   for (let at = total; at > 0; at -= step) {
     const splice = spliceAt(at - step);
@@ -197,7 +205,4 @@ export function applyEdits(root: usize): usize {
   }
   Scratch.edits.length = 0;
   Scratch.splices.length = 0;
-  const spare = size > TIGHT_BYTES_MAX ? size >> 4 : 0;
-  const isLoose = size < oldSize && usableSize(root) > roundedSize(size + spare);
-  return isLoose && canAllocate(size) ? resize(root, size, size) : root;
 }

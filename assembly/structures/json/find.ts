@@ -31,10 +31,12 @@ export class Match {
 const STEPS_PER_MATCH: u32 = 4;
 
 let root: usize = 0;
+let searchNumber: i32 = 0;
 
 /** Adds the matches of the current path. Returns false after a fault. */
 export function findMatches(document: usize): bool {
   root = document;
+  searchNumber = max(searchNumber + 1, 1);
   follow(Path.first, 0, document, 0);
   return !Fault.any;
 }
@@ -88,9 +90,7 @@ export function fromStart(index: i64, count: i64): i64 {
 
 function followRange(selector: PathNode, rest: usize, array: usize, depth: u32): void {
   if (Json.isObject(array)) return;
-  const count = <i64>Json.count(array);
-  // A short array has no count, and was walked for it.
-  if (Json.tag(array) == Tag.Array) Work.spend(<u32>count);
+  const count = <i64>Work.count(array);
   const first = fromStart(selector.operand, count);
   const isSlice = selector.op == Op.Slice;
   const stop = min(isSlice ? fromStart(selector.stop, count) : first + 1, count);
@@ -135,9 +135,12 @@ function passes(test: PathNode, value: usize): bool {
 /** Returns the first value; 0 if there is none, or more than `countMax`. */
 function valueOfTerm(term: PathNode, current: usize, countMax: u32): usize {
   if (term.op == Op.Literal) return Build.at(term.operand);
+  if (term.op == Op.Root && term.operand == searchNumber) return term.found;
   const before = Match.count;
   follow(term.child, 0, term.op == Op.Root ? root : current, 0);
   const count = Match.count - before;
   Match.keep(before);
-  return count == 0 || count > countMax || Fault.any ? 0 : Match.at(before).value;
+  term.operand = searchNumber;
+  term.found = count == 0 || count > countMax || Fault.any ? 0 : Match.at(before).value;
+  return term.found;
 }

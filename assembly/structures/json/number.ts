@@ -10,7 +10,6 @@ import { writeInt64, writeUint64 } from "../../protocol/number";
 import { Char } from "./input";
 import { Json, Tag } from "./value";
 
-export const NUMBER_BYTES_MAX: u32 = 10;
 export const NUMBER_TEXT_MAX: u32 = 32;
 /** Up to here digits and powers of ten are exact doubles, so one operation gives the number back. */
 const DECIMAL_DIGITS_MAX: u64 = ((<u64>1) << 47) - 1;
@@ -25,7 +24,7 @@ function signedBefore(end: usize, bytes: u32): i64 {
   return load<i64>(end - 8) >> (64 - <i64>bytes * 8);
 }
 
-/** The two writers need `NUMBER_BYTES_MAX`, and return the size. */
+/** The two writers need 10 bytes of space, and return the size. */
 export function storeInteger(at: usize, number: i64): u32 {
   if (<u64>number < <u64>(Tag.Integer - Tag.Small)) {
     store<u8>(at, Tag.Small + <i32>number);

@@ -9,6 +9,8 @@ import { DOCUMENT_BYTES_MAX, Kind, Tag } from "./value";
 
 export function parseJson(ptr: usize, length: u32): bool {
   Input.begin(ptr, length);
+  if (Input.takeWord("\xef\xbb\xbf"))
+    return Fault.set("ERR invalid JSON: it begins with a byte order mark");
   // The stored form is seldom longer than the text, so the buffer need not double.
   if (!Scratch.values.reserve(min(length, DOCUMENT_BYTES_MAX) + 64) || !parseValue(0)) return false;
   return Input.peek() == Char.End || Input.fail("ERR invalid JSON: trailing characters");

@@ -52,6 +52,8 @@ export class PathNode {
   operand: i32;
   stop: i32;
   step: i32;
+  /** The value of a term in the search whose number is in `operand`. */
+  found: usize;
 
   @inline static at(ptr: usize): PathNode {
     return changetype<PathNode>(ptr);

@@ -1,7 +1,7 @@
 /** What one JSON command, or the load of one document, works with: buffers, a bound of its work, and its first fault. */
 import { alloc, canAllocate, free } from "../../base/memory";
 import { partialSort } from "../partial-sort";
-import { DOCUMENT_BYTES_MAX } from "./value";
+import { DOCUMENT_BYTES_MAX, Json } from "./value";
 
 export const NO_MEMORY = "OOM command not allowed when used memory > 'maxmemory'.";
 export const TOO_LARGE = "ERR a JSON document is limited to 64 MB";
@@ -31,13 +31,25 @@ export class Fault {
 
 const STEPS_AT_LEAST: i64 = 4 << 20;
 const STEPS_PER_BYTE: i64 = 16;
+/** Enough to look at each value of the largest document. */
+const STEPS_FOR_BYTES_MAX: i64 = 80 << 20;
 
 /** A step is about one value that is looked at, or 16 bytes of text. */
 export class Work {
   static left: i64 = STEPS_AT_LEAST;
+  static allowed: i64 = 0;
 
   @inline static allowFor(bytes: u32): void {
-    Work.left += STEPS_PER_BYTE * bytes;
+    const steps = min(STEPS_PER_BYTE * bytes, STEPS_FOR_BYTES_MAX - Work.allowed);
+    Work.allowed += steps;
+    Work.left += steps;
+  }
+
+  /** As `Json.count`, which has to walk through a short container. */
+  static count(container: usize): u32 {
+    const count = Json.count(container);
+    if (Json.length(container) < 256) Work.spend(count);
+    return count;
   }
 
   /** Returns false when the work must stop, also after any other fault. */
@@ -125,6 +137,7 @@ export function resetScratch(): void {
   }
   Fault.any = false;
   Work.left = STEPS_AT_LEAST;
+  Work.allowed = 0;
 }
 
 resetScratch();

@@ -105,7 +105,7 @@ function runPass(ptr: usize, bytes: u64): void {
   writer();
 }
 
-function putByte(byte: i32): void {
+export function putByte(byte: i32): void {
   if (Text.length < room) store<u8>(target + <usize>Text.length, byte);
   Text.length++;
 }
@@ -121,7 +121,8 @@ function putArgument(index: u32): void {
 
 function breakLine(): void {
   putArgument(Layout.newline);
-  if (Layout.indent != 0) for (let i: u32 = 0; i < level; i++) putArgument(Layout.indent);
+  if (Layout.indent == 0 || Arg.length(Layout.indent) == 0) return;
+  for (let i: u32 = 0; i < level; i++) putArgument(Layout.indent);
 }
 
 function putContainer(container: usize, isObject: bool): void {
@@ -139,9 +140,13 @@ function putContainer(container: usize, isObject: bool): void {
   Text.close(isObject ? Char.CloseBrace : Char.CloseBracket, first == end);
 }
 
-function putString(plain: usize, length: u32): void {
-  const end = plain + length;
+function putString(ptr: usize, length: u32): void {
   putByte(Char.Quote);
+  putEscaped(ptr, ptr + length);
+  putByte(Char.Quote);
+}
+
+export function putEscaped(plain: usize, end: usize): void {
   for (let at = skipPlain(plain, end, Char.Quote); at < end; at++) {
     const byte = <i32>load<u8>(at);
     if (byte >= Char.Space && byte != Char.Quote && byte != Char.Backslash) continue;
@@ -151,7 +156,6 @@ function putString(plain: usize, length: u32): void {
     at = skipPlain(plain, end, Char.Quote) - 1;
   }
   putBytes(plain, <u32>(end - plain));
-  putByte(Char.Quote);
 }
 
 function putEscape(byte: i32): void {

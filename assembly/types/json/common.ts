@@ -1,7 +1,8 @@
 /** What the JSON commands share. They report an error as a `Fault`, which replaces the reply that they have begun. */
-import { ClientFlag, Encoding, Notify, ValueType } from "../../abi";
+import { ClientFlag, Encoding, Notify, Stat, ValueType } from "../../abi";
 import { Arg, argc, clientFlags, dropReply, replyLost, slot } from "../../base/frame";
 import { free } from "../../base/memory";
+import { Stats } from "../../base/stats";
 import { Entry, setPointer } from "../../keyspace/entry";
 import { Journal } from "../../keyspace/journal";
 import {
@@ -123,11 +124,10 @@ export class Doc {
   static change(): bool {
     // A client must not lose an element with its reply.
     if (Fault.any || Edits.count == 0 || (replyLost && !isReplayed())) return false;
-    setPointer(Doc.entry, Encoding.Json, planEdits(Doc.root));
-    if (Fault.any) return false;
+    if (!planEdits(Doc.root)) return false;
     willChange(currentDatabase(), Doc.keySlot, Doc.entry);
     setPointer(Doc.entry, Encoding.Json, applyEdits(Doc.root));
-    return true;
+    return !Fault.any;
   }
 
   /** Gives the key a new document. It keeps its expiry time. */
@@ -161,6 +161,7 @@ export class Doc {
       Arg.length(Doc.argument),
     );
     DirtyCount.increment();
+    Stats.set(Stat.DocumentWritten, 1);
   }
 
   /** Ends a command that has changed its only key. */

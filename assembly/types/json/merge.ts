@@ -27,8 +27,9 @@ function mergeMatches(): void {
     if (previous != 0 && match.value < Json.end(previous))
       Fault.set("ERR an object cannot be merged into matches that contain each other");
     previous = match.value;
+    const size = Json.size(match.value);
     // The patch is in the same buffer, and must not move. A merged header exceeds its two sources by at most 2 bytes.
-    const bytes = Json.size(match.value) + Given.length * 2;
+    const bytes = size + Given.length + min(size, Given.length);
     if (
       !Given.fitAt(match.depth) ||
       !Work.spend(Given.length >> 4) ||

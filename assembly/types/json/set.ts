@@ -171,6 +171,5 @@ function setInDraft(draft: usize, key: u32): usize {
   // Redis passes on a command of which only some paths had a place.
   if (Edits.count == 0 && !isReplayed()) Fault.set(NO_PATH);
   if (Edits.count == 0 || Fault.any) return draft;
-  draft = planEdits(draft);
-  return Fault.any ? draft : applyEdits(draft);
+  return planEdits(draft) ? applyEdits(draft) : draft;
 }

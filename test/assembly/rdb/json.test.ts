@@ -1,12 +1,15 @@
 /** Documents in files. The samples are written from the descriptions of the formats. */
 import { expect } from "bun:test";
-import { LoadStatus } from "../../../assembly/abi.ts";
+import { LoadStatus, SnapshotForm } from "../../../assembly/abi.ts";
 import { Setting } from "../../../assembly/settings.ts";
+import { Prng } from "../../../src/base/prng.ts";
+import { decode } from "../../support/engine/harness.ts";
 import { signed } from "../../support/engine/payload.ts";
-import { loadAll, snapshotOf } from "../../support/engine/rdb.ts";
+import { loadAll, NOW, snapshotOf, takeSnapshotBytes } from "../../support/engine/rdb.ts";
 import { bytes, key, rdbFile, text } from "../../support/engine/rdb-file.ts";
 import { testEngines } from "../../support/engine/transcript.ts";
 import { moduleValue } from "../types/json/fuzz.ts";
+import { randomValue } from "../types/json/random.ts";
 
 const fileOf = (value) => rdbFile("REDIS0014", key(7, "k", value), key(0, "next", text("v")));
 const cbor = (hex) => moduleValue(4, Buffer.from(hex.replaceAll(" ", ""), "hex"));
@@ -66,6 +69,58 @@ testEngines("documents of all sizes survive a snapshot with compression", (sessi
     session.call("JSON.SET", "k", "$", content);
     const file = snapshotOf(session.engine);
     expect(file.length < 5000).toBe(content.length < 1 << 20);
+    expect(loadAll(session.engine, file)).toBe(LoadStatus.Done);
+    expect(session.call("JSON.GET", "k")).toBe(content);
+  }
+});
+
+function largeText(seed: number): string {
+  const prng = new Prng(seed);
+  const value = {
+    ["n".repeat(20_000)]: Array.from({ length: 400 }, () => randomValue(prng, 4)),
+    dense: Array(20_000).fill([{ "": [] }, -1e15 + 0.5, ""]),
+  };
+  return Buffer.from(JSON.stringify(value)).toString("latin1");
+}
+
+testEngines(
+  "a large document is saved in small parts, also while others are written",
+  (session) => {
+    const { engine } = session;
+    const content = largeText(1);
+    session.call("JSON.SET", "k", "$", content);
+    engine.snapshot.begin(new Uint8Array(0), NOW, SnapshotForm.Commands);
+    session.call("JSON.SET", "later", "$", largeText(2));
+    const parts = [];
+    while (engine.snapshot.next(1000)) {
+      parts.push(takeSnapshotBytes(engine));
+      if (parts.length % 9 === 0) session.call("DUMP", "later");
+      if (parts.length === 3) expect(session.call("DEL", "k")).toBe(1);
+    }
+    parts.push(takeSnapshotBytes(engine));
+    engine.snapshot.end();
+    expect(Math.max(...parts.map(({ length }) => length))).toBeLessThan(200_000);
+    expect(decode(bytes(...parts).toString("latin1")).at(-1)).toEqual([
+      "JSON.SET",
+      "k",
+      ".",
+      content,
+    ]);
+  },
+);
+
+testEngines("a snapshot has the old document, whenever it grows", (session) => {
+  const content = largeText(3);
+  session.call("JSON.SET", "k", "$", content);
+  for (const moment of [1, 5, 30]) {
+    // A write that selects its database inside of a transaction does not wait for the snapshot.
+    for (const words of [["SELECT", 1], ["MULTI"], ["SELECT", 0]]) session.call(...words);
+    session.call("JSON.ARRINSERT", "k", "dense", 0, content);
+    let slices = 0;
+    const file = snapshotOf(session.engine, 1000, () => {
+      if (++slices === moment) session.call("EXEC");
+    });
+    expect(session.call("JSON.ARRLEN", "k", "dense")).toBe(20_001);
     expect(loadAll(session.engine, file)).toBe(LoadStatus.Done);
     expect(session.call("JSON.GET", "k")).toBe(content);
   }

@@ -15,6 +15,7 @@ export interface Build {
   readonly name: "engine-release" | "engine-verify";
   readonly exports: Record<string, Exported | undefined>;
   readonly memory: WebAssembly.Memory;
+  readonly guard: ReplyGuard;
   /** The start of `SCRATCH_BYTES` of zeroed memory. The engine does not use it before it is started. */
   readonly scratch: number;
 }
@@ -61,15 +62,17 @@ const moduleOf = memoize(async (name: Build["name"]) => {
 export async function loadBuilds(wallMs = () => 0): Promise<Build[]> {
   const builds: Build[] = [];
   for (const name of ["engine-release", "engine-verify"] as const) {
+    const guard = new ReplyGuard();
     const instance = new WebAssembly.Instance(await moduleOf(name), {
       clock: { wallMs },
-      guard: new ReplyGuard().imports,
+      guard: guard.imports,
     });
     const memory = instance.exports["memory"] as WebAssembly.Memory;
     builds.push({
       name,
       exports: instance.exports as Record<string, Exported>,
       memory,
+      guard,
       scratch: memory.buffer.byteLength - SCRATCH_BYTES,
     });
   }

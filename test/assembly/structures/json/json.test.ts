@@ -25,6 +25,7 @@ testLines(
   set k $ 1e999 => ERR number out of range at byte 6
   set k $ "\\x" => ERR invalid escape in a string at byte 3
   set k $ "\\ud83d" => ERR lone surrogate in a string at byte 8
+  set k $ \ufeff{} => ERR invalid JSON: it begins with a byte order mark
   EXISTS k => :0`,
 );
 

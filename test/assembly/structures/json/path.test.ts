@@ -43,3 +43,9 @@ testEngines("length and nesting of a path are bounded", (session) => {
   expect(session.call("JSON.GET", "k", ".a".repeat(32_768))).toBeNull();
   expect(session.call("JSON.GET", "k", ".a".repeat(32_769)).error).toContain("64 KB");
 });
+
+testEngines("a term with $ is found once for each document", (session) => {
+  const numbers = (count) => JSON.stringify([...Array(count).keys()]);
+  session.call("JSON.MSET", "a", "$", numbers(9000), "b", "$", numbers(3));
+  expect(session.call("JSON.MGET", "a", "b", "$[?@>=$[-1]]")).toEqual(["[8999]", "[2]"]);
+});

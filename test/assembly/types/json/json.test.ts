@@ -271,8 +271,12 @@ testEngines("whichever allocation fails, a write happens whole or not at all", (
   for (const write of writes) {
     const whole = outcome(write, -1);
     const before = usedMemory();
-    for (let checks = 0; checks < 25; checks++)
-      expect([whole, ["OOM", items]]).toContainEqual(outcome(write, checks));
+    const outcomes = Array.from({ length: 25 }, (_, checks) => outcome(write, checks));
+    for (const each of outcomes) expect([whole, ["OOM", items]]).toContainEqual(each);
+    expect(outcomes.at(-1)).toEqual([undefined, whole[1]]);
+    // Only this build counts its checks.
+    if (session.instance.name.includes("verify") && write.length > 2)
+      expect(outcomes[1][0]).toBe("OOM");
     expect(usedMemory()).toBe(before);
   }
 });
@@ -300,7 +304,7 @@ testEngines("what would explode is refused, and changes nothing", (session) => {
   for (const path of [
     `$${"..*".repeat(9)}`,
     `$${"[0,0]".repeat(60)}.a`,
-    "$..[?$..[?$..[?$..[?$..a]]]]",
+    "$..[?@..[?@..[?@..[?@..a]]]]",
   ])
     expect(session.call("JSON.DEL", "k", path).error).toContain("too many");
   expect(session.call("JSON.ARRAPPEND", "k", "$..*", long).error).toContain("limited to 64 MB");
@@ -317,4 +321,11 @@ testEngines("a replica applies what its primary has accepted", (session) => {
   expect(session.call("JSON.GET", "k")).toContain("[2]");
   primary.call("JSON.MSET", "k", "$.a.b", "1", "other", "$", "1");
   expect(session.call("JSON.GET", "other")).toBe("1");
+});
+
+testEngines("an element stays if its reply is above the client's limit", (session) => {
+  session.call("JSON.SET", "k", "$", `["${"x".repeat(2 << 20)}"]`);
+  session.instance.build.guard.room = () => 0;
+  expect(session.call("JSON.ARRPOP", "k")).toHaveProperty("error");
+  expect(session.call("JSON.ARRLEN", "k")).toBe(1);
 });
