@@ -7,7 +7,8 @@ import { bytesText, counted } from "../../format.ts";
 import { Badge, Card, Empty, Table, WhenLoaded } from "../parts/parts.tsx";
 import { hrefToKey } from "./address.ts";
 import { Collection } from "./collection.tsx";
-import { kinds } from "./kinds.ts";
+import { DocumentValue } from "./document-value.tsx";
+import { json, kinds } from "./kinds.ts";
 import { Bytes, ttlText, useFresh, useRights } from "./pieces.tsx";
 import { type Desk, deleteForm, expiryForm, renameForm } from "./questions.tsx";
 import { StringValue } from "./string-value.tsx";
@@ -116,6 +117,8 @@ function Content(props: PanelProps & { summary: Summary }): JSX.Element {
         </Empty>
       ) : kind.elements ? (
         <Collection {...props} kind={kind} elements={kind.elements} />
+      ) : kind === json ? (
+        <DocumentValue {...props} />
       ) : (
         <StringValue {...props} />
       )}

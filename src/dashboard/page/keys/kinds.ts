@@ -28,7 +28,8 @@ export interface Input {
 
 export interface Kind {
   readonly title: string;
-  readonly lengthCommand: string;
+  /** The words before the key. */
+  readonly lengthCommand: Words;
   lengthText(length: number): string;
   readonly inputs: readonly Input[];
   /** Stores an element, and creates the key if need be. Throws if the values are invalid. */
@@ -72,6 +73,12 @@ function isFree(command: Words, noun: string): Check {
 export function changeString(key: string, old: string, value: string): Change {
   const check = isStill(["GETRANGE", key, "0", `${wholeValueBytesMax}`], old, "the value");
   return { key, checks: [exists(key), check], writes: [["SET", key, value, "KEEPTTL"]] };
+}
+
+/** JSON.SET keeps the expiry. */
+export function changeDocument(key: string, old: string, text: string): Change {
+  const check = isStill(["JSON.GET", key], old, "the document");
+  return { key, checks: [exists(key), check], writes: [json.put(key, [text])] };
 }
 
 /** HSET removes the expiry of a field. */
@@ -144,7 +151,7 @@ const member: Input = { label: "Member", form: "value" };
 
 const string: Kind = {
   title: "String",
-  lengthCommand: "STRLEN",
+  lengthCommand: ["STRLEN"],
   lengthText: bytesText,
   inputs: [value],
   put: (key, values) => ["SET", key, ...values],
@@ -152,7 +159,7 @@ const string: Kind = {
 
 const hash: Kind = {
   title: "Hash",
-  lengthCommand: "HLEN",
+  lengthCommand: ["HLEN"],
   lengthText: (length) => counted(length, "field"),
   inputs: [field, value],
   put: putField,
@@ -167,7 +174,7 @@ const hash: Kind = {
 
 const list: Kind = {
   title: "List",
-  lengthCommand: "LLEN",
+  lengthCommand: ["LLEN"],
   lengthText: (length) => counted(length, "element"),
   inputs: [value],
   put: (key, values) => ["RPUSH", key, ...values],
@@ -203,7 +210,7 @@ const list: Kind = {
 
 const set: Kind = {
   title: "Set",
-  lengthCommand: "SCARD",
+  lengthCommand: ["SCARD"],
   lengthText: (length) => counted(length, "member"),
   inputs: [member],
   put: putMember,
@@ -217,7 +224,7 @@ const set: Kind = {
 
 const zset: Kind = {
   title: "Sorted set",
-  lengthCommand: "ZCARD",
+  lengthCommand: ["ZCARD"],
   lengthText: (length) => counted(length, "member"),
   inputs: [member, { label: "Score", form: "word", preset: "0" }],
   put: putScore,
@@ -236,7 +243,7 @@ const zset: Kind = {
 
 const stream: Kind = {
   title: "Stream",
-  lengthCommand: "XLEN",
+  lengthCommand: ["XLEN"],
   lengthText: (length) => counted(length, "entry", "entries"),
   inputs: [
     { label: "ID", form: "word", preset: "*", hint: "With * the server chooses it." },
@@ -265,9 +272,18 @@ function validId(text: string): string {
   throw new Error("An ID looks like 1700000000000-0. With * the server chooses it.");
 }
 
+/** A document stays text, which the server checks: JavaScript would round long integers, and turn 3.0 into 3. */
+export const json: Kind = {
+  title: "JSON",
+  lengthCommand: ["JSON.DEBUG", "MEMORY"],
+  lengthText: bytesText,
+  inputs: [{ label: "Document", form: "value", preset: "{}" }],
+  put: (key, values) => ["JSON.SET", key, "$", ...values],
+};
+
 /** By the reply of TYPE. */
 export const kinds: ReadonlyMap<string, Kind> = new Map(
-  Object.entries({ string, hash, list, set, zset, stream }),
+  Object.entries({ string, hash, list, set, zset, stream, "ReJSON-RL": json }),
 );
 
 export function sampleOf(inputs: readonly Input[]): string[] {

@@ -75,7 +75,7 @@ function refusalOf(command: Words): Reply {
 
 /** Rights depend on keys and options, so long values stay here. */
 function withoutValues(command: Words): Words {
-  const lastKeyAt = ["MEMORY", "XINFO", "RENAMENX"].includes(command[0]!) ? 2 : 1;
+  const lastKeyAt = ["MEMORY", "JSON.DEBUG", "XINFO", "RENAMENX"].includes(command[0]!) ? 2 : 1;
   return command.map((word, at) => (at > lastKeyAt && word.length > 32 ? "" : word));
 }
 

@@ -2,7 +2,7 @@
 import { keyListedNameBytesMax, wholeValueBytesMax } from "../../../base/limits.ts";
 import { isError, type Reply } from "../../../resp/reply.ts";
 import type { Words } from "../../protocol.ts";
-import { type Kind, keyIsGone, kinds } from "./kinds.ts";
+import { json, type Kind, keyIsGone, kinds } from "./kinds.ts";
 import { accepted, type Change, checkThat, type Store } from "./store.ts";
 
 export interface Summary {
@@ -31,7 +31,7 @@ export async function summarize(store: Store, key: string): Promise<Summary> {
     ["MEMORY", "USAGE", key],
   ]);
   const kind = kinds.get(accepted(type!).text);
-  const [length] = await store.ask(kind ? [[kind.lengthCommand, key]] : []);
+  const [length] = await store.ask(kind ? [[...kind.lengthCommand, key]] : []);
   return { ...summaryOf(type!, ttl, length), memoryBytes: numberIn(memory) };
 }
 
@@ -46,10 +46,10 @@ export async function summarizeAll(
   );
   const lengthCommands = keys.flatMap((key, at) => {
     const kind = kinds.get(replies[at]!.text);
-    return kind ? [[kind.lengthCommand, key]] : [];
+    return kind ? [[...kind.lengthCommand, key]] : [];
   });
   const lengthReplies = await store.ask(lengthCommands);
-  const lengths = new Map(lengthCommands.map(([, key], at) => [key, lengthReplies[at]]));
+  const lengths = new Map(lengthCommands.map((words, at) => [words.at(-1), lengthReplies[at]]));
   return new Map(
     keys.map((key, at) => {
       const type = replies[at]!;
@@ -80,6 +80,15 @@ export async function readString(
   return bytes.length > wholeValueBytesMax
     ? readString(store, key)
     : { bytes, length: bytes.length };
+}
+
+/** Returns the text of a document, unless that is large: no command reads a range of the text. */
+export async function readDocument(store: Store, key: string): Promise<{ text?: string }> {
+  const size = await store.read([...json.lengthCommand, key]);
+  if (Number(size.text) > wholeValueBytesMax) return {};
+  const { type, text } = await store.read(["JSON.GET", key]);
+  if (type === "nil") throw new Error(keyIsGone);
+  return { text };
 }
 
 const nameIsTaken = "A key of this name exists already. Choose another name, or delete that key.";

@@ -116,6 +116,31 @@ describeWithBrowser("the view of keys", () => {
     expect([await call("GET", key), await call("PEXPIRETIME", key)]).toEqual(["mine é ", farMs]);
   });
 
+  test("creates, shows and edits a JSON document as text", async () => {
+    const text = `{"id":9007199254740993,"level":3.0,"2":"${markup}","1":["Zoë"]}`;
+    await tab.go("#/keys?type=ReJSON-RL");
+    await tab.untilText("No key");
+    await tab.press("New key");
+    await answer("Create", { Name: "device:7", Document: text, "Time to live": "9 h" });
+    await tab.untilText('"id": 9007199254740993');
+    await tab.untilText(markup);
+    await tab.expectSound("keys-json");
+    const expiry = await call("PEXPIRETIME", "device:7");
+    expect(expiry).toBeGreaterThan(0);
+    await tab.press("Edit");
+    const shown = await dialog().getByLabel("Document").inputValue();
+    expect(shown).toContain('\n  "level": 3.0,');
+    await fill({ Document: `${shown},` });
+    await tab.press("Save");
+    await dialog().getByRole("alert").waitFor();
+    await tab.expectSound("keys-json-invalid");
+    await answer("Save", { Document: shown.replace("Zoë", "Åsa") });
+    await tab.untilText("Åsa");
+    expect(await call("JSON.GET", "device:7")).toBe(text.replace("Zoë", "Åsa"));
+    expect(await call("PEXPIRETIME", "device:7")).toBe(expiry);
+    await call("DEL", "device:7");
+  });
+
   test("edits each kind of collection", async () => {
     await open("app:user:1042");
     await pressIn("settings", "Show");

@@ -7,7 +7,12 @@ import {
 } from "../../../../../src/base/limits.ts";
 import { decodeReplies } from "../../../../../src/dashboard/page/data/replies.ts";
 import { patternOf } from "../../../../../src/dashboard/page/keys/escapes.ts";
-import { changeString, kinds } from "../../../../../src/dashboard/page/keys/kinds.ts";
+import {
+  changeDocument,
+  changeString,
+  json,
+  kinds,
+} from "../../../../../src/dashboard/page/keys/kinds.ts";
 import { type Item, pageCountOf } from "../../../../../src/dashboard/page/keys/pages.ts";
 import { Search } from "../../../../../src/dashboard/page/keys/search.ts";
 import { type Calls, Store } from "../../../../../src/dashboard/page/keys/store.ts";
@@ -15,6 +20,7 @@ import {
   createKey,
   exactTtlText,
   expire,
+  readDocument,
   readString,
   renameKey,
   summarizeAll,
@@ -286,6 +292,27 @@ function onServer(real: ServerOptions["real"]): void {
     });
     await expect(store.apply(changeString("app:1", "abc", ""))).rejects.toThrow("may not run SET");
     expect(await other.call("ACL", "LOG")).toEqual([]);
+  });
+
+  // The other servers are packaged without JSON.
+  if (real) return;
+
+  test("a document is not saved over a change of someone else", async () => {
+    await store.apply(createKey("k", json, ["[3]"]));
+    beforeMulti = () => other.must("JSON.SET", "k", "$[0]", "3.0");
+    await expect(store.apply(changeDocument("k", "[3]", "[4]"))).rejects.toThrow(
+      "changed the document",
+    );
+    expect(await readDocument(store, "k")).toEqual({ text: "[3.0]" });
+  });
+
+  test("a large document is measured, but not loaded", async () => {
+    const key = "k".repeat(40);
+    await other.must("ACL", "SETUSER", "u", "resetkeys", `~${key}`);
+    await other.must("JSON.SET", key, "$", `"${"x".repeat(wholeValueBytesMax)}"`);
+    expect((await summarizeAll(store, [key])).get(key).length).toBeGreaterThan(wholeValueBytesMax);
+    expect(await readDocument(store, key)).toEqual({});
+    expect(sent.flat()).not.toContain("JSON.GET");
   });
 }
 
