@@ -1,4 +1,4 @@
-/** MGET, MSET, DEL, UNLINK, EXISTS and TOUCH on keys of several slots. */
+/** MGET, JSON.MGET, MSET, DEL, UNLINK, EXISTS and TOUCH on keys of several slots. */
 import { ByteSink } from "../../base/byte-sink.ts";
 import { latin1, latin1Part } from "../../base/bytes.ts";
 import { type Call, callOf, isErrorBytes, tooLong } from "./call.ts";
@@ -13,13 +13,18 @@ export interface Joining {
   output(bytes: Uint8Array, start: number, end: number): void;
 }
 
+/** Returns the index after the keys and their values. JSON.MGET has its path there. */
+function endOfKeys({ range }: Rule["row"], request: Request): number {
+  return request.count + 1 + range.last;
+}
+
 /** Returns false for a command of one slot, which stays whole and atomic. */
 export function needsSplit({ row }: Rule, request: Request): boolean {
   const { step } = row.range;
-  if (request.count <= 1 + step) return false;
+  const end = endOfKeys(row, request);
+  if (end <= 1 + step) return false;
   const slot = request.slotOf(1);
-  for (let at = 1 + step; at < request.count; at += step)
-    if (request.slotOf(at) !== slot) return true;
+  for (let at = 1 + step; at < end; at += step) if (request.slotOf(at) !== slot) return true;
   return false;
 }
 
@@ -38,12 +43,15 @@ export function* split(
     return;
   }
   const slots = row.name === "mset" ? pairsBySlot(request) : undefined;
-  const count = slots?.size ?? request.count - 1;
+  const end = endOfKeys(row, request);
+  const path = end < request.count ? [request.word(end)] : [];
+  const count = slots?.size ?? end - 1;
   const collect = joiner(row.name, count, client);
   const name = request.word(0);
-  for (const [slot, words] of slots ?? singleKeys(request)) {
-    const call = callOf([name, ...words], slot, writes);
-    if (slots === undefined) {
+  for (const [slot, words] of slots ?? singleKeys(request, end)) {
+    const call = callOf([name, ...words, ...path], slot, writes);
+    // A part that does not mark its key stays in order with all calls of its slot.
+    if (slots === undefined && path.length === 0) {
       call.keyEnd = call.end - 2;
       call.keyStart = call.keyEnd - (words[0] as Uint8Array).length;
     }
@@ -53,8 +61,8 @@ export function* split(
 }
 
 /** A part with several keys would have to wait while their slot is being moved. */
-function* singleKeys(request: Request): Generator<[number, Uint8Array[]], void> {
-  for (let at = 1; at < request.count; at++) yield [request.slotOf(at), [request.word(at)]];
+function* singleKeys(request: Request, end: number): Generator<[number, Uint8Array[]], void> {
+  for (let at = 1; at < end; at++) yield [request.slotOf(at), [request.word(at)]];
 }
 
 /** Keys with the same hash tag still change together. */
@@ -71,14 +79,15 @@ function pairsBySlot(request: Request): Map<number, Uint8Array[]> {
 
 /** Returns the function that takes the replies of the parts, in their order. */
 function joiner(name: string, count: number, client: Joining): (reply: Uint8Array) => void {
-  let values = name === "mget" ? new ByteSink() : undefined;
+  const hasValues = name === "mget" || name === "json.mget";
+  let values = hasValues ? new ByteSink() : undefined;
   values?.append(`*${count}\r\n`);
   let left = count;
   let total = 0;
   let failure: Uint8Array | undefined;
   return (reply) => {
     if (isErrorBytes(reply)) failure ??= reply;
-    else if (name !== "mget") total += Number(latin1Part(reply, 1, reply.length - 2));
+    else if (!hasValues) total += Number(latin1Part(reply, 1, reply.length - 2));
     else if ((values?.length ?? 0) + reply.length > client.replyBytesMax)
       failure ??= tooLong(client.replyBytesMax);
     else values?.appendPart(reply, oneValueHeader.length, reply.length);

@@ -1,0 +1,110 @@
+/** The JSON calls of unchanged client libraries, on a single server and on a cluster. */
+import { afterAll, beforeAll, describe, expect, test } from "bun:test";
+import { join } from "node:path";
+import { Redis } from "@upstash/redis";
+import { createClient, createCluster } from "redis";
+import { HttpNode } from "../../src/http/support.ts";
+import { unless } from "../../support/needs.ts";
+import { PlainCluster } from "../../support/plain.ts";
+import { freePorts } from "../../support/ports.ts";
+import { outputOf } from "../../support/programs.ts";
+import { pythonWithRedis } from "../../support/writers.ts";
+import { restArguments, token } from "../rest/sdk-scenarios.ts";
+import { type Call, device, key, nodeRedisCalls, upstashCalls } from "./calls.ts";
+
+const python = pythonWithRedis();
+const testWithPython = unless(python === undefined ? "no redis-py here" : undefined, test);
+let single: HttpNode;
+let plain: PlainCluster;
+let clusterHttpPort: number;
+
+beforeAll(async () => {
+  single = await HttpNode.start(...restArguments);
+  clusterHttpPort = freePorts(1);
+  const ownArgs = [["--http-port", `${clusterHttpPort}`, ...restArguments]];
+  plain = await PlainCluster.start({ shards: 2, ownArgs, nodeTimeoutMs: 60_000 });
+  await plain.untilWay(0, "spread");
+});
+afterAll(() => Promise.all([HttpNode.stopAll(), plain?.stop()]));
+
+async function expectAllCalls(json, calls: readonly Call[]): Promise<void> {
+  const offered = new Set<string>();
+  // Names in capitals are the same functions.
+  for (const name in json) if (/^[a-z]/.test(name)) offered.add(name);
+  expect(new Set(calls.map(([name]) => name))).toEqual(offered);
+  for (const [name, args, result, changes] of calls) {
+    await json.set(key, "$", device);
+    expect(await json[name](...args), name).toEqual(result);
+    expect(await json.get(key), name).toEqual({ ...device, ...changes });
+  }
+}
+
+describe.each([
+  ["single", () => single.port],
+  ["cluster", () => plain.member(0).port],
+  ["plain port", () => plain.plainPort(0)],
+])("%s", (kind, port) => {
+  test.each([2, 3])("the package redis, RESP%d", async (RESP) => {
+    const url = `redis://127.0.0.1:${port()}`;
+    const client =
+      kind === "cluster"
+        ? createCluster({ rootNodes: [{ url }], RESP })
+        : createClient({ url, RESP });
+    await client.connect();
+    try {
+      await expectAllCalls(client.json, nodeRedisCalls);
+    } finally {
+      client.destroy();
+    }
+  });
+
+  testWithPython("redis-py", async () => {
+    const script = join(import.meta.dir, "redis_py_calls.py");
+    expect(await outputOf([python, script, `${port()}`, kind])).toBe("untried: []");
+  });
+});
+
+test.each([
+  ["single", () => single.httpPort],
+  ["cluster", () => clusterHttpPort],
+])("@upstash/redis, %s", async (_, port) => {
+  const options = { token, retry: false, enableTelemetry: false, enableAutoPipelining: false };
+  await expectAllCalls(
+    new Redis({ url: `http://127.0.0.1:${port()}`, ...options }).json,
+    upstashCalls,
+  );
+});
+
+describe("on the plain port, with a and b in different shards", () => {
+  test.each([2, 3])("JSON.MGET reads all shards, RESP%d", async (protocol) => {
+    const client = await plain.connect(0);
+    await client.must("HELLO", protocol);
+    const lines = [
+      "JSON.SET a $ [1]",
+      "JSON.SET b $ [2.0]",
+      "SET text 1",
+      "JSON.MGET a none b text a $[0]",
+      "JSON.MGET b a [0]",
+      "JSON.MGET a .",
+      "JSON.MGET a b $[",
+      "DEL a b",
+    ];
+    const replies = await client.pipeline(lines.map((line) => line.split(" ")));
+    expect(replies.slice(3)).toEqual([
+      ["[1]", null, "[2.0]", null, "[1]"],
+      ["2.0", "1"],
+      ["[1]"],
+      expect.any(Error),
+      2,
+    ]);
+  });
+
+  test("JSON.MSET is refused, and changes nothing", async () => {
+    const client = await plain.connect(0);
+    for (const [first, second] of ["ab", "ba"])
+      expect(String(await client.call("JSON.MSET", first, "$", 1, second, "$", 2))).toContain(
+        "CROSSSLOT",
+      );
+    expect(await client.call("EXISTS", "a", "b")).toBe(0);
+  });
+});
