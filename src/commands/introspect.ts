@@ -6,7 +6,6 @@ import {
   bulk,
   bulkMap,
   bulks,
-  emptyArray,
   error,
   integer,
   KeptReply,
@@ -18,6 +17,7 @@ import {
   type Text,
 } from "../base/reply.ts";
 import { flagNames } from "./flags.ts";
+import { jsonModule } from "./json.ts";
 import { type FoundKey, findKeys, type KeySpec } from "./key-specs.ts";
 import type { CommandRow } from "./row.ts";
 import { type Argument, parseSyntax } from "./syntax.ts";
@@ -71,8 +71,7 @@ export function commandList(table: CommandTable, filter: readonly string[]): Rep
   if (filter.length !== 3 || by.toLowerCase() !== "filterby") return syntaxError;
   switch (kind.toLowerCase()) {
     case "module":
-      // Atoll has no modules.
-      return emptyArray;
+      return namesWhere(table, (row) => value === jsonModule.name && row.group === "json");
     case "aclcat":
       return namesWhere(table, (row) =>
         (row.categories as readonly string[]).includes(value.toLowerCase()),

@@ -412,7 +412,7 @@ USAGE <key> [SAMPLES <count>]
         tips: "nondeterministic_output_order",
         since: "4.0.0",
         complexity: "O(N) where N is the number of modules",
-        summary: "Returns an empty list",
+        summary: "Lists the built-in JSON commands as a module",
       },
       {
         name: "load",
@@ -438,14 +438,14 @@ USAGE <key> [SAMPLES <count>]
         flags: "admin noscript no_async_loading protected",
         since: "4.0.0",
         complexity: "O(1)",
-        summary: "Replies that there is no such module",
+        summary: "Refuses to unload a module",
         syntax: "name",
       },
       helpRow("5.0.0"),
     ],
     help: `
 LIST
-    Return an empty list: Atoll cannot load Redis modules.
+    Return what is built in. Atoll cannot load Redis modules.
 LOAD <path> [<arg> ...]
 LOADEX <path> [CONFIG <name> <value> ...] [ARGS <arg> ...]
 UNLOAD <name>

@@ -1,4 +1,4 @@
-import type { Redis } from "../../assembly/settings.ts";
+import { Redis } from "../../assembly/settings.ts";
 import { redisVersion, versionNumber } from "../base/version.ts";
 import type { Configuration } from "./configuration.ts";
 
@@ -13,6 +13,11 @@ export function reportsAtLeast(configuration: Configuration, version: Redis): bo
   const text = reportedVersion(configuration);
   if (text !== parsed.text) parsed = { text, number: versionNumber(text) };
   return parsed.number >= version;
+}
+
+/** Whether the lists of modules and of ACL categories name JSON. Its commands work with any reported version. */
+export function announcesJson(configuration: Configuration): boolean {
+  return reportsAtLeast(configuration, Redis.V7_2);
 }
 
 let parsed = { text: "", number: 0 };

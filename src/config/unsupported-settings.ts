@@ -187,11 +187,14 @@ function textsOf(checks: readonly Check[], configuration: Configuration): string
   return checks.flatMap(({ text }) => text(configuration) ?? []);
 }
 
+/** The files of RedisJSON and valkey-json. Their commands are built in, so the file is never opened. */
+const jsonLibrary = /(?:^|\/)(?:lib)?(?:re|redis)?json\.so$/;
+
 /** Returns the reasons why the server must not start with this configuration, one line each. */
 export function startProblems(configuration: Configuration): readonly string[] {
-  const modules = configuration.fileOnly.modules.map(
-    ([path]) => `'loadmodule ${path}': modules are not available yet.`,
-  );
+  const modules = configuration.fileOnly.modules
+    .filter(([path = ""]) => !jsonLibrary.test(path))
+    .map(([path]) => `'loadmodule ${path}': modules are not available yet.`);
   return [...modules, ...textsOf(refusals, configuration)];
 }
 

@@ -37,7 +37,7 @@ import {
 } from "../../base/reply.ts";
 import { categoryNames, findCategory } from "../../commands/flags.ts";
 import { arityFits, rowsInCategory, statIndex } from "../../commands/table.ts";
-import { reportsAtLeast } from "../../config/reported-version.ts";
+import { announcesJson, reportsAtLeast } from "../../config/reported-version.ts";
 import type { ShareRequest } from "../../resp/site-terms.ts";
 import { loadAclFile, saveAclFile } from "../access/stored-users.ts";
 import type { HostReply } from "../host-command.ts";
@@ -152,7 +152,10 @@ function deleteUsers(call: HostCall<AnyNode>): HostReply {
 
 function listCategory(call: BareCall): ReplyValue {
   if (call.count > 3) return subcommandSyntaxError(call);
-  if (call.count === 2) return bulks(categoryNames);
+  if (call.count === 2) {
+    const hasJson = announcesJson(call.node.configuration);
+    return bulks(categoryNames.filter((name) => hasJson || name !== "json"));
+  }
   const category = findCategory(call.word(2));
   if (category !== undefined) {
     const rows = rowsInCategory(category).filter((row) => call.node.commands.rowOf(statIndex(row)));

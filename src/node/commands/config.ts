@@ -9,6 +9,7 @@ import { statCount } from "../../commands/table.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import { missingFile } from "../../config/directive.ts";
 import { setFailureText } from "../../config/errors.ts";
+import { quote } from "../../config/quoting.ts";
 import { rewriteConfiguration } from "../../config/rewrite.ts";
 import { dropIgnoredPassword, userLines } from "../access/stored-users.ts";
 import { isLocal } from "../clients/client.ts";
@@ -77,8 +78,13 @@ export function rewriteFile(call: HostCall, withDefaults = false): ReplyValue {
   }
   dropIgnoredPassword(call.node);
   const users = userLines(call.node);
+  // Redis needs these lines if the file goes back to it. An included file may repeat them.
+  const modules = new Set(
+    configuration.fileOnly.modules.map((words) => words.map(quote).join(" ")),
+  );
   const text = rewriteConfiguration(old.ok ? old.value : "", configuration, {
     users,
+    modules: [...modules],
     withDefaults,
   });
   const failure = replaceFile(configFile, text);

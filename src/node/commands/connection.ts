@@ -2,16 +2,7 @@ import { ClientFlag, Client as Field } from "../../../assembly/abi.ts";
 import { Command } from "../../../assembly/command-ids.ts";
 import { Redis } from "../../../assembly/settings.ts";
 import { latin1 } from "../../base/bytes.ts";
-import {
-  bulk,
-  bulkMap,
-  emptyArray,
-  error,
-  integer,
-  ok,
-  type ReplyValue,
-  simple,
-} from "../../base/reply.ts";
+import { bulk, bulkMap, error, integer, ok, type ReplyValue, simple } from "../../base/reply.ts";
 import { reportedVersion, reportsAtLeast } from "../../config/reported-version.ts";
 import { forwarderPrefix, scriptErrorMarkField } from "../clients/plain-client.ts";
 import type { AnyNode } from "../node.ts";
@@ -19,6 +10,7 @@ import { aclHandler } from "./acl.ts";
 import { clientHandler } from "./client.ts";
 import { badClientName, isClientName } from "./client-name.ts";
 import { type Handler, type HostCall, parseNumber, syntaxError } from "./host-call.ts";
+import { moduleList } from "./module.ts";
 
 /** ACL AUTH HELLO QUIT RESET CLIENT. */
 export const connectionHandlers: ReadonlyMap<Command, Handler<AnyNode>> = new Map<
@@ -117,7 +109,7 @@ function greeting(call: HostCall<AnyNode>): ReplyValue {
       "role",
       bulk(node.replication.isReplica && !client.plain ? "replica" : "master"),
     ]);
-  entries.push(["modules", emptyArray]);
+  entries.push(["modules", moduleList(node.configuration)]);
   if (zone !== "") entries.push(["availability_zone", bulk(zone)]);
   if (client.wantsScriptErrorMark) entries.push([scriptErrorMarkField, integer(1)]);
   return bulkMap(entries);

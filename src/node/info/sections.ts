@@ -2,8 +2,9 @@
 import { Stat } from "../../../assembly/abi.ts";
 import { Redis } from "../../../assembly/settings.ts";
 import { atollVersion, gitDirty, gitSha } from "../../base/version.ts";
+import { jsonModule } from "../../commands/json.ts";
 import type { Configuration } from "../../config/configuration.ts";
-import { reportedVersion, reportsAtLeast } from "../../config/reported-version.ts";
+import { announcesJson, reportedVersion, reportsAtLeast } from "../../config/reported-version.ts";
 import { escapeSeparators } from "../../resp/keeper-info.ts";
 import { noNews } from "../history/keeper-news.ts";
 import type { AnyNode, Node } from "../node.ts";
@@ -44,7 +45,7 @@ export const sections: readonly Section[] = [
     text: (node) => node.replication.infoText(),
   },
   sharedSections.cpu,
-  { name: "modules", title: "Modules", byDefault: true, text: () => "" },
+  { name: "modules", title: "Modules", byDefault: true, text: modules },
   {
     name: "commandstats",
     title: "Commandstats",
@@ -145,6 +146,12 @@ function clients(node: AnyNode): string {
     total_blocking_keys:${node.clients.blocked.keyCount}
     total_blocking_keys_on_nokey:${node.clients.blocked.neededKeyCount}
   `;
+}
+
+function modules({ configuration }: Node): string {
+  if (!announcesJson(configuration)) return "";
+  const { name, version } = jsonModule;
+  return `module:name=${name},ver=${version},api=1,filters=0,usedby=[],using=[],options=[]\r\n`;
 }
 
 function cpu(node: AnyNode): string {

@@ -155,6 +155,12 @@ export const differences: readonly Difference[] = [
         .replace(/\$\d+\r\n/g, "+"),
   },
   {
+    title: "JSON is built in, and has an ACL category",
+    from: later,
+    on: /^acl cat$/,
+    rewrite: (reply) => reply.replace(/^\*\d+/, "*").replace("$4\r\njson\r\n", ""),
+  },
+  {
     title: "There are no arrays, so no ACL category for them",
     from: redis8,
     on: /^acl cat$/,
@@ -167,13 +173,16 @@ export const differences: readonly Difference[] = [
     unsent: /^(?:multi$|watch |client reply )/,
   },
   {
-    title: "HELLO names the server `redis`, and lists no modules",
+    title: "HELLO names the server `redis`, and lists only the module `ReJSON`",
     from: later,
     on: /^(?:hello|module list)/,
     rewrite: (reply) =>
       reply
         .replace("$6\r\nvalkey", "$5\r\nredis")
-        .replace(/\*1\r\n[*%]\d\r\n\$4\r\nname\r\n\$\d\r\n(?:lua|vectorset)\r\n.*/s, "*0\r\n"),
+        .replace(
+          /\*1\r\n[*%]\d\r\n\$4\r\nname\r\n\$\d\r\n(?:lua|vectorset|ReJSON)\r\n.*/s,
+          "*0\r\n",
+        ),
   },
   {
     title: "Errors have the words of Redis",

@@ -25,6 +25,12 @@ test("loadmodule stops the start", () => {
   expect(startProblems(loaded("loadmodule /usr/lib/search.so"))).toHaveLength(1);
 });
 
+test("loadmodule of a JSON module does not, because that is built in", () => {
+  const problems = (path: string) => startProblems(loaded(`loadmodule ${path}`)).length;
+  expect(["/lib/rejson.so a 1", "librejson.so", "./libjson.so"].map(problems)).toEqual([0, 0, 0]);
+  expect(["geojson.so", "rejson.so/search.so"].map(problems)).toEqual([1, 1]);
+});
+
 test.each([
   ["cluster-enabled yes", ["cluster-bus-port-protected-mode", "yes"], "tls-cluster is disabled"],
   [

@@ -1,0 +1,36 @@
+/** The built-in JSON, where programs look for its module. */
+import { expect, test } from "bun:test";
+import { readFileSync } from "node:fs";
+import { Shared } from "../../../support/shared-server.ts";
+
+const shared = new Shared({ config: 'loadmodule "/no such/rejson.so"\n'.repeat(2) });
+
+test.each([
+  ["7.0.15", false],
+  ["7.2.0", true],
+  ["7.4.0", true],
+])("as version %s, JSON is announced: %p", async (version, isShown) => {
+  await shared.client.must("CONFIG", "SET", "reported-redis-version", version);
+  const list = isShown ? [["name", "ReJSON", "ver", 80800, "path", "", "args", []]] : [];
+  expect(await shared.call("MODULE", "LIST")).toEqual(list);
+  expect((await shared.call("HELLO")).slice(-2)).toEqual(["modules", list]);
+  expect(await shared.call("INFO", "modules")).toMatch(
+    isShown ? /\nmodule:name=ReJSON,ver=80800,.*\r\n$/ : /^# Modules\r\n$/,
+  );
+  expect((await shared.call("ACL", "CAT")).includes("json")).toBe(isShown);
+  expect(await shared.fails("MODULE", "UNLOAD", "ReJSON")).toContain(
+    isShown ? "can't unload" : "no such module",
+  );
+  expect(await shared.call("JSON.SET", "k", "$", "1")).toBe("OK");
+});
+
+test("COMMAND LIST finds the commands by their module", async () => {
+  const list = (...filter: string[]) => shared.call("COMMAND", "LIST", "FILTERBY", ...filter);
+  expect(await list("MODULE", "ReJSON")).toEqual(await list("PATTERN", "json.*"));
+});
+
+test("CONFIG REWRITE keeps the line that Redis would need, once", async () => {
+  await shared.client.must("CONFIG", "REWRITE");
+  const text = readFileSync((await shared.info("server")).get("config_file"), "utf8");
+  expect(text.match(/^loadmodule.*/gm)).toEqual(['loadmodule "/no such/rejson.so"']);
+});
