@@ -9,7 +9,7 @@ import { PROGRESS_EVERY, untilInterrupted, visitKeys } from "./scan.ts";
 
 interface TypeTotals {
   readonly name: string;
-  /** The command that returns the size; undefined for types of modules. */
+  /** The command that returns the size; undefined for unknown types. */
   readonly sizeCommand: string | undefined;
   readonly unit: string;
   count: number;
@@ -18,8 +18,10 @@ interface TypeTotals {
   biggestKey: string;
 }
 
-/** In the order of redis-cli's summary. */
-export const knownTypes: readonly (readonly [name: string, sizeCommand: string, unit: string])[] = [
+type KnownType = readonly [name: string, sizeCommand: string, unit: string];
+
+/** In the order of redis-cli's summary, which names them even if no key has them. */
+const basicTypes: readonly KnownType[] = [
   ["list", "LLEN", "items"],
   ["hash", "HLEN", "fields"],
   ["string", "STRLEN", "bytes"],
@@ -27,6 +29,15 @@ export const knownTypes: readonly (readonly [name: string, sizeCommand: string, 
   ["set", "SCARD", "members"],
   ["zset", "ZCARD", "members"],
 ];
+
+const knownTypes: readonly KnownType[] = [
+  ...basicTypes,
+  ["ReJSON-RL", "JSON.DEBUG MEMORY", "bytes"],
+];
+
+export function knownType(type: string): KnownType | undefined {
+  return knownTypes.find(([name]) => name === type);
+}
 
 /** The type that redis-cli names first if it has seen no key, or one key. Its hash table is still growing then. */
 const firstOfFew = ["hash", "string"];
@@ -58,7 +69,7 @@ class Search {
 
   constructor(private readonly conversation: Conversation) {
     this.byMemory = conversation.options.mode === "memkeys";
-    this.types = new Map(knownTypes.map(([name, ...rest]) => [name, this.totals(name, ...rest)]));
+    this.types = new Map(basicTypes.map(([name]) => [name, this.totals(name)]));
   }
 
   async add(keys: readonly string[], progress: string): Promise<void> {
@@ -100,7 +111,8 @@ class Search {
     );
   }
 
-  private totals(name: string, sizeCommand?: string, unit = "?"): TypeTotals {
+  private totals(name: string): TypeTotals {
+    const [, sizeCommand, unit = "?"] = knownType(name) ?? [];
     const shownUnit = this.byMemory ? "bytes" : unit;
     return { name, sizeCommand, unit: shownUnit, count: 0, size: 0, biggest: 0, biggestKey: "" };
   }
@@ -124,7 +136,7 @@ class Search {
       const type = types[index];
       if (type === undefined) return undefined;
       if (this.byMemory) return ["MEMORY", "USAGE", key, ...samples];
-      return type.sizeCommand === undefined ? undefined : [type.sizeCommand, key];
+      return type.sizeCommand === undefined ? undefined : [...type.sizeCommand.split(" "), key];
     });
     const replies = await callAll(
       this.conversation,
@@ -135,7 +147,7 @@ class Search {
       const reply = replies.shift();
       if (reply?.type === "integer") return Number(reply.text);
       const name = this.byMemory ? "MEMORY USAGE" : command[0];
-      const key = this.byMemory ? command[2] : command[1];
+      const key = this.byMemory ? command[2] : command.at(-1);
       this.conversation.output.printError(
         `Warning:  ${name} on '${key}' failed (may have changed type)\n`,
       );

@@ -2,7 +2,7 @@
 import { quote } from "../../../config/quoting.ts";
 import type { Conversation } from "../conversation.ts";
 import { refuse } from "../output.ts";
-import { callAll, countKeys, knownTypes } from "./big-keys.ts";
+import { callAll, countKeys, knownType } from "./big-keys.ts";
 import { fixed, humanBytes } from "./numbers.ts";
 import { untilInterrupted, visitKeys } from "./scan.ts";
 
@@ -10,7 +10,7 @@ interface KeyFacts {
   readonly key: string;
   readonly type: string;
   readonly bytes: number;
-  /** Elements, or the bytes of a string. 0 for types of modules. */
+  /** Elements, or the bytes of a string or a document. 0 for unknown types. */
   readonly length: number;
 }
 
@@ -60,21 +60,17 @@ async function measure(conversation: Conversation, keys: readonly string[]): Pro
       bytes: Number(replies[2 * at + 1]!.text),
     }))
     .filter(({ type, bytes }) => type !== "none" && bytes > 0);
-  const counted = found.filter(({ type }) => known(type) !== undefined);
+  const counted = found.filter(({ type }) => knownType(type) !== undefined);
   const lengths = await callAll(
     conversation,
-    counted.map(({ key, type }) => [known(type)![1], key]),
+    counted.map(({ key, type }) => [...knownType(type)![1].split(" "), key]),
   );
   const lengthOf = new Map(counted.map(({ key }, at) => [key, Number(lengths[at]!.text) || 0]));
   return found.map((facts) => ({ ...facts, length: lengthOf.get(facts.key) ?? 0 }));
 }
 
-function known(type: string): (typeof knownTypes)[number] | undefined {
-  return knownTypes.find(([name]) => name === type);
-}
-
 function lengthText(type: string, length: number): string {
-  const unit = known(type)?.[2];
+  const unit = knownType(type)?.[2];
   return unit === undefined ? "-" : unit === "bytes" ? humanBytes(length) : `${length} ${unit}`;
 }
 
