@@ -24,7 +24,10 @@ const ofValkey =
   "acl|delrole acl|digest acl|getrole acl|roles acl|setrole phdel phget phgetall phmget phmset " +
   "phpathcount phpathdel phpathexists phpathscan phprefixes phscan phset";
 
-/** The commands of the modules that come with those servers, such as `json.get` and `ft.config|set`. */
+/**
+ * The commands of the modules that come with those servers, such as `bf.add` and `ft.config|set`. Atoll has those of
+ * JSON, but files of earlier releases may have any name that begins with `json.`.
+ */
 const ofModules =
   /^(?:bf|cf|cms|_?ft|json|search|tdigest|timeseries|topk|ts)\.[\w.]+(?:\|[\w-]+)?$/;
 

@@ -153,7 +153,8 @@ function nameFault(name: string, isAllowed: boolean): string | undefined {
   // What remains is a command with its first argument, such as `select|0`. That can only be allowed.
   const bar = name.lastIndexOf("|");
   const row = isAllowed && bar >= 0 ? originalRow(name.slice(0, bar)) : undefined;
-  if (row === undefined) return ruleFaults.unknownName;
+  // A release without JSON could not load such a rule for its commands.
+  if (row === undefined || row.group === "json") return ruleFaults.unknownName;
   if (row.fullName !== row.name) return ruleFaults.argumentOfSubcommand;
   if (name.endsWith("|")) return ruleFaults.syntax;
   if (row.subcommands.length > 0) return ruleFaults.unknownName;

@@ -211,6 +211,9 @@ export const unmeasured: Readonly<Record<string, string>> = {
     "script|flush function|load function|delete function|flush function|restore",
   "does other work in each server": `debug pfdebug pfselftest lolwut latency|doctor latency|graph memory|doctor
     memory|malloc-stats memory|purge hotkeys|get hotkeys|reset script|debug module|load module|loadex module|unload`,
+  "the packaged Redis and Valkey lack the module": `json.arrappend json.arrindex json.arrinsert json.arrlen json.arrpop
+    json.arrtrim json.clear json.debug|memory json.del json.forget json.get json.merge json.mget json.mset json.numincrby
+    json.nummultby json.numpowby json.objkeys json.objlen json.resp json.set json.strappend json.strlen json.toggle json.type`,
   "only Atoll has it":
     "acl|resttoken cluster|keeper history|hour history|day history|events history|help",
   "needs a setting or a primary's link": "object|freq client|import-source xidmprecord",

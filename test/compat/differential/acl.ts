@@ -2,6 +2,8 @@
 import type { Prng } from "../../../src/base/prng.ts";
 import { categoryNames } from "../../../src/commands/flags.ts";
 
+export const categoriesOf70 = categoryNames.filter((name) => name !== "json");
+
 const hash = "2bb80d537b1da3e38bd30361aa855686bde0eacd7162fef6a25fe97bf527a25b";
 const userRules = [
   ..."on OFF nopass resetpass >secret >other > <secret reset clearselectors".split(" "),
@@ -25,7 +27,7 @@ export function nameRule(prng: Prng): string {
 
 export function commandRule(prng: Prng): string {
   if (prng.chance(0.1)) return prng.pick(["+select|0", "+GET|A", "allcommands", "nocommands"]);
-  const name = prng.chance(0.6) ? `@${prng.pick(categoryNames)}` : prng.pick(commandNames);
+  const name = prng.chance(0.6) ? `@${prng.pick(categoriesOf70)}` : prng.pick(commandNames);
   return prng.pick(["+", "+", "-"]) + name;
 }
 

@@ -3,8 +3,12 @@
 import { beforeEach, expect, test } from "bun:test";
 import { latin1 } from "../../../src/base/bytes.ts";
 import { Prng } from "../../../src/base/prng.ts";
-import { categoryNames } from "../../../src/commands/flags.ts";
-import { aclCommand, commandRule, nameRule } from "../../compat/differential/acl.ts";
+import {
+  aclCommand,
+  categoriesOf70,
+  commandRule,
+  nameRule,
+} from "../../compat/differential/acl.ts";
 import { generateSteps } from "../../compat/differential/generate.ts";
 import { effort } from "../../support/effort.ts";
 import { asOracle, describeWithRedis } from "../../support/oracle.ts";
@@ -120,7 +124,7 @@ describeWithRedis("ACL beside redis-server", () => {
     const [ours = [], theirs = []] = (await Promise.all(
       [atoll, real].map((side) => side.call("COMMAND", "LIST")),
     )) as string[][];
-    for (const category of categoryNames) {
+    for (const category of categoriesOf70) {
       const names = async (side: Shared) =>
         ((await side.call("ACL", "CAT", category)) as string[])
           .filter((name) => ours.includes(name) && theirs.includes(name))

@@ -27,7 +27,7 @@ test.each([
 
 test.each([
   ...["HELLO", "XREAD STREAMS block 0", "MULTI; SET a 1; EXEC", "READONLY; GET a", "ASKING; GET a"],
-  ...["CLIENT LIST", "JSON.GET a"],
+  ...["CLIENT LIST", "JSON.GET a", "FT.INFO a"],
 ])("%s is always sent", (text) => expect(sent(text)).toEqual([true, true]));
 
 test.each(["DEBUG SLEEP 0", "DEBUG OTHER", "MODULE LOAD a", "CONFIG SET save 1 DIR /"])(
