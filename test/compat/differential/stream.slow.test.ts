@@ -3,7 +3,7 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { Prng } from "../../../src/base/prng.ts";
 import { effort } from "../../support/effort.ts";
-import { describeWithRedis } from "../../support/oracle.ts";
+import { asOracle, describeWithRedis } from "../../support/oracle.ts";
 import { startServer, type TestServer } from "../../support/server.ts";
 import { fixedStreams, randomCuts } from "./stream.ts";
 import { compareStreams, randomStreams } from "./stream-run.ts";
@@ -19,7 +19,10 @@ for (const password of [undefined, "secret"]) {
     beforeAll(async () => {
       const args = ["--save", "", "--proto-max-bulk-len", "1mb"];
       if (password !== undefined) args.push("--requirepass", password);
-      [real, atoll] = await Promise.all([startServer({ real: true, args }), startServer({ args })]);
+      [real, atoll] = await Promise.all([
+        startServer({ real: true, args }),
+        startServer({ args: [...args, ...asOracle] }),
+      ]);
     });
     afterAll(() => Promise.all([real.stop(), atoll.stop()]));
 

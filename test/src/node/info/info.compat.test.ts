@@ -20,6 +20,5 @@ testWithLater(laterServers, "INFO has every field that both later servers have",
     fieldNames({ real: "redis8" }),
     fieldNames({ real: "valkey9" }),
   ]);
-  // Both have a built-in module.
-  expect(redis.filter((name) => valkey.includes(name) && !ours.includes(name))).toEqual(["module"]);
+  expect(redis.filter((name) => valkey.includes(name) && !ours.includes(name))).toEqual([]);
 });
