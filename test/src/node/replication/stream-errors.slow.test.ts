@@ -70,7 +70,7 @@ test("an unknown command in the stream is treated as a failed one", async () => 
   try {
     await replica.client.must("REPLICAOF", "127.0.0.1", primary.port);
     await until(async () => (await field(replica, "replication", "master_link_status")) === "up");
-    primary.send("*2\r\n$8\r\nJSON.SET\r\n$1\r\nk\r\n");
+    primary.send("*2\r\n$6\r\nTS.ADD\r\n$1\r\nk\r\n");
     await until(() => primary.requests.length === 2);
     expect(primary.requests[1]).toBe("? -1");
   } finally {
