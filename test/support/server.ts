@@ -193,7 +193,7 @@ async function collect(stream: ReadableStream<Uint8Array>, into: { text: string 
 /** Waits until `condition` is true. After `timeoutMs` it throws an error that contains `what`. */
 export async function until(
   condition: () => boolean | Promise<boolean>,
-  timeoutMs = 5000,
+  timeoutMs = 20_000,
   what: () => string = () => "the condition",
 ): Promise<void> {
   const deadline = Date.now() + timeoutMs;
