@@ -8,7 +8,7 @@ import { byteOf, Char, ESCAPE_LETTERS, ESCAPED, placeIn, skipPlain } from "./inp
 import { NUMBER_TEXT_MAX, writeJsonNumber } from "./number";
 import { Json, Kind, Tag } from "./value";
 
-const KEPT_BYTES: u32 = 64 << 10;
+export const KEPT_BYTES: u32 = 64 << 10;
 const kept: usize = memory.data(KEPT_BYTES, 16);
 const piece: usize = memory.data(NUMBER_TEXT_MAX, 16);
 

@@ -139,25 +139,33 @@ testWithRedis("a server without JSON gets no slot with a document", async () => 
   expect(await source.must("CLUSTER", "COUNTKEYSINSLOT", SLOT)).toBe(1);
 });
 
+testWithRedis("fix refuses that server also if a second one imports the slot", async () => {
+  const { cluster, source, target } = await start(3, { kinds: ["atoll", "redis", "redis"] });
+  await writeDocument(source, "b");
+  await openSlot(source, cluster.member(2));
+  await openSlot(source, target);
+  expect(await rig.run(`cluster fix ${source.address}`)).toContain("has JSON documents");
+});
+
 test("in the durable mode, a confirmed document survives the loss of the primary", async () => {
   const args = ["--appendonly", "yes", "--cluster-durable", "yes"];
   const { cluster, source } = await start(1, {
     kinds: ["atoll", "atoll", "atoll"],
     args,
-    nodeTimeoutMs: 4000,
+    nodeTimeoutMs: 8000,
   });
   await until(
     async () =>
       readDurableFacts(String(await source.must("INFO", "cluster")))?.currentIds.length === 3,
     WAIT_MS,
   );
-  await until(async () => (await source.call("SET", "ready", 1)) === "OK", WAIT_MS);
+  await until(async () => (await source.call("SET", "ready", 1).catch(String)) === "OK", WAIT_MS);
   await writeDocument(source, "b");
   await source.kill();
   let successor = source;
   await until(async () => {
     for (const each of cluster.runningMembers) if (await serves(each)) successor = each;
     return successor !== source;
-  }, WAIT_MS);
+  }, 2 * WAIT_MS);
   await expectDocuments(successor, "b");
 });

@@ -35,5 +35,5 @@ export async function expectDocuments(server: Server, ...keys: string[]): Promis
 }
 
 export async function serves(member: ClusterMember): Promise<boolean> {
-  return typeof (await member.call("EXISTS", "b")) === "number";
+  return typeof (await member.call("EXISTS", "b").catch(String)) === "number";
 }

@@ -146,6 +146,7 @@ async function chooseTarget(manager: ClusterManager, open: OpenSlot): Promise<bo
     );
     return closeAll(manager, slot, [source, ...importing]);
   }
+  if (!(await canHoldSlots(manager, [source], target, [slot]))) return false;
   manager.log(
     "info",
     `>>> Case 3: Moving slot ${slot} from ${source.address} to ${target.address} and closing it on ` +

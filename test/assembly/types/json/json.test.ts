@@ -329,3 +329,18 @@ testEngines("an element stays if its reply is above the client's limit", (sessio
   expect(session.call("JSON.ARRPOP", "k")).toHaveProperty("error");
   expect(session.call("JSON.ARRLEN", "k")).toBe(1);
 });
+
+testEngines("neither repeated keys nor short arrays escape the bound of work", (session) => {
+  const zeros = (count) => Array(count).fill(0);
+  session.call(
+    "JSON.SET",
+    "k",
+    "$",
+    JSON.stringify({ a: zeros(255), b: zeros(254), c: zeros(20_000), s: "x".repeat(100_000) }),
+  );
+  expect(session.call("JSON.GET", "k", "$.c[?$.a==$.b]").error).toContain("too many");
+  // Each comparison of the strings is 6250 steps, and alone they are allowed.
+  const path = "$.a[?$.s<$.s]";
+  expect(session.call("JSON.MGET", "k", path)).toEqual(["[]"]);
+  expect(session.call("JSON.MGET", ...Array(60).fill("k"), path).error).toContain("too many");
+});
