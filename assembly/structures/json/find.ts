@@ -1,6 +1,6 @@
 /** Follows a compiled path through a document. Matches come in the order of RFC 9535. */
 import { Build } from "./build";
-import { compareJson, Order } from "./compare";
+import { compareJson } from "./compare";
 import { Op, Path, PathNode } from "./path";
 import { Fault, Scratch, Work } from "./scratch";
 import { Json, Tag } from "./value";
@@ -31,6 +31,7 @@ export class Match {
 const STEPS_PER_MATCH: u32 = 4;
 
 let root: usize = 0;
+let openTests: u32 = 0;
 let searchNumber: i32 = 0;
 
 /** Adds the matches of the current path. Returns false after a fault. */
@@ -46,19 +47,20 @@ function valueAt(parent: usize, start: usize): usize {
   return parent != 0 && Json.isObject(parent) ? Json.end(start) : start;
 }
 
+function addMatch(value: usize, parent: usize, start: usize, depth: u32): void {
+  const match = changetype<Match>(Scratch.matches.take(<u32>offsetof<Match>()));
+  // A match that is kept costs more than one that a filter only looks at.
+  if (!Work.spend(openTests == 0 ? STEPS_PER_MATCH : 1)) return;
+  match.value = value;
+  match.parent = parent;
+  match.start = start;
+  match.depth = depth;
+}
+
 function follow(segmentPtr: usize, parent: usize, start: usize, depth: u32): void {
   const value = valueAt(parent, start);
-  if (segmentPtr == 0) {
-    const ptr = Scratch.matches.take(<u32>offsetof<Match>());
-    if (!Work.spend(STEPS_PER_MATCH)) return;
-    const match = changetype<Match>(ptr);
-    match.value = value;
-    match.parent = parent;
-    match.start = start;
-    match.depth = depth;
-    return;
-  }
-  if (!Json.isContainer(value)) return;
+  if (segmentPtr == 0) addMatch(value, parent, start, depth);
+  if (segmentPtr == 0 || !Json.isContainer(value)) return;
   const segment = PathNode.at(segmentPtr);
   for (let at = segment.child; at != 0 && Work.spend(1); at = PathNode.at(at).next) {
     const selector = PathNode.at(at);
@@ -125,22 +127,37 @@ function passes(test: PathNode, value: usize): bool {
     return !decisive;
   }
   if (test.op == Op.Literal) return Json.tag(Build.at(test.operand)) != Tag.False;
-  if (test.op != Op.Compare) return valueOfTerm(test, value, u32.MAX_VALUE) != 0;
-  const left = valueOfTerm(first, value, 1);
-  const right = valueOfTerm(PathNode.at(first.next), value, 1);
-  const order = left == 0 || right == 0 ? Order.Unlike : compareJson(left, right, false);
-  return (order & test.operand) != 0;
+  const before = Match.count;
+  openTests++;
+  const holds = test.op == Op.Compare ? comparesAny(test, value) : addTerm(test, value) > before;
+  openTests--;
+  Match.keep(before);
+  return holds;
 }
 
-/** Returns the first value; 0 if there is none, or more than `countMax`. */
-function valueOfTerm(term: PathNode, current: usize, countMax: u32): usize {
-  if (term.op == Op.Literal) return Build.at(term.operand);
-  if (term.op == Op.Root && term.operand == searchNumber) return term.found;
+/** As in Redis 8.8, a comparison holds if it does for any match of each side. */
+function comparesAny(test: PathNode, current: usize): bool {
+  const first = Match.count;
+  const middle = addTerm(PathNode.at(test.child), current);
+  const end = addTerm(PathNode.at(PathNode.at(test.child).next), current);
+  for (let left = first; left < middle; left++) {
+    for (let right = middle; right < end && !Fault.any; right++) {
+      const order = compareJson(Match.at(left).value, Match.at(right).value, false);
+      if ((order & test.operand) != 0) return true;
+    }
+  }
+  return false;
+}
+
+/** Adds the values of a term to the matches. Returns the number of all matches. */
+function addTerm(term: PathNode, current: usize): u32 {
   const before = Match.count;
-  follow(term.child, 0, term.op == Op.Root ? root : current, 0);
-  const count = Match.count - before;
-  Match.keep(before);
-  term.operand = searchNumber;
-  term.found = count == 0 || count > countMax || Fault.any ? 0 : Match.at(before).value;
-  return term.found;
+  if (term.op == Op.Literal) addMatch(Build.at(term.operand), 0, 0, 0);
+  else if (term.op == Op.Current) follow(term.child, 0, current, 0);
+  else if (term.operand != searchNumber) {
+    follow(term.child, 0, root, 0);
+    if (Match.count - before <= 1) term.operand = searchNumber;
+    term.found = Match.count > before ? Match.at(before).value : 0;
+  } else if (term.found != 0) addMatch(term.found, 0, 0, 0);
+  return Match.count;
 }

@@ -50,8 +50,8 @@ function parseName(): bool {
   return Input.takeMark(Char.Colon) || Input.fail("ERR invalid JSON: expected a colon");
 }
 
-/** Reads a string between the current byte and its like: paths also have single quotes. */
-export function parseString(): bool {
+/** Reads a string between the current byte and its like. Paths also have single quotes, and raw control characters. */
+export function parseString(isInPath: bool = false): bool {
   const quote = Input.next;
   const start = Build.open(Kind.String);
   let plain = ++Input.at;
@@ -59,7 +59,8 @@ export function parseString(): bool {
     Input.at = skipPlain(Input.at, Input.end, quote);
     const byte = Input.next;
     if (byte == Char.End) return Input.fail("ERR a string has no closing quote");
-    if (byte < Char.Space) return Input.fail("ERR a control character in a string is not escaped");
+    if (byte < Char.Space && !isInPath)
+      return Input.fail("ERR a control character in a string is not escaped");
     if (byte == quote || byte == Char.Backslash) {
       if (!Build.bytes(plain, <u32>(Input.at++ - plain))) return false;
       if (byte == quote) return Build.close(start, 0);

@@ -52,7 +52,7 @@ export class PathNode {
   operand: i32;
   stop: i32;
   step: i32;
-  /** The value of a term in the search whose number is in `operand`. */
+  /** The only value of a term with `$`, or 0, in the search whose number is in `operand`. */
   found: usize;
 
   @inline static at(ptr: usize): PathNode {
@@ -108,6 +108,10 @@ function expect(isMet: bool): void {
   if (!isMet) Input.fail(placeIn("(+-*/%", Input.next) < 0 ? "ERR invalid path" : NO_FUNCTIONS);
 }
 
+function isAtQuote(): bool {
+  return Input.next == Char.Quote || Input.next == Char.Apostrophe;
+}
+
 function isAtSegment(): bool {
   return !Fault.any && (Input.next == Char.Dot || Input.next == Char.OpenBracket);
 }
@@ -152,9 +156,9 @@ function parseSelector(): usize {
   if (Input.takeMark(Char.Star)) return newNode(Op.Every, 0);
   if (Input.take(Char.Question))
     return newNode(Op.Filter, parseNested(NESTING_OF_FILTER, parseAny));
-  if (Input.next == Char.Quote || Input.next == Char.Apostrophe) {
+  if (isAtQuote()) {
     const name = newNode(Op.Name, 0, Build.offset);
-    parseString();
+    parseString(true);
     return name;
   }
   const start = Input.at;
@@ -212,13 +216,15 @@ function parseTest(): usize {
   const orders = parseOperator();
   if (orders == 0 || Fault.any) return left;
   append(left, parseTerm());
-  return newNode(Op.Compare, left, orders);
+  const comparison = newNode(Op.Compare, left, abs(orders));
+  return orders < 0 ? newNode(Op.Not, comparison) : comparison;
 }
 
+/** Returns the bits of `Order`; below 0 for their negation, and 0 without an operator. */
 function parseOperator(): i32 {
   Input.peek();
   if (Input.takeWord("==")) return Order.Equal;
-  if (Input.takeWord("!=")) return ~Order.Equal;
+  if (Input.takeWord("!=")) return -Order.Equal;
   if (Input.takeWord("<=")) return Order.Less | Order.Equal;
   if (Input.takeWord(">=")) return Order.Greater | Order.Equal;
   if (Input.takeWord("<")) return Order.Less;
@@ -235,7 +241,7 @@ function parseTerm(): usize {
   skipName();
   const isCall = Input.next == Char.OpenParenthesis;
   Input.at = start;
-  if (Input.next == Char.Apostrophe) parseString();
+  if (isAtQuote()) parseString(true);
   else parseScalar(isCall ? NO_FUNCTIONS : "ERR invalid path");
   return node;
 }

@@ -1,7 +1,8 @@
 /** JSON.SET and JSON.MSET. */
 import { compareBytes } from "../../base/bytes";
-import { Arg, argc } from "../../base/frame";
+import { Arg, argc, commandId } from "../../base/frame";
 import { canAllocate, free } from "../../base/memory";
+import { Command } from "../../command-ids";
 import { Journal } from "../../keyspace/journal";
 import { currentDatabase } from "../../keyspace/keyspace";
 import { largestTable } from "../../keyspace/slot-table";
@@ -93,7 +94,11 @@ function cutLastSegment(): PathNode {
 
 function addMember(root: usize): void {
   const selector = cutLastSegment();
-  if (selector.op == Op.Index) Fault.set("ERR index out of bounds");
+  if (selector.op == Op.Index) {
+    // JSON.MSET has its own rule for a path without a place.
+    if (commandId != Command.JsonMSet) Fault.set("ERR index out of bounds");
+    return;
+  }
   if (!findMatches(root) || Match.count == 0) return;
   const object = Match.at(0).value;
   if (!Json.isObject(object) || !Given.fitAt(Match.at(0).depth + 1)) return;

@@ -5,13 +5,17 @@ import { testLines } from "../../types/json/transcript.ts";
 testLines(
   "the known differences from RFC 9535",
   `
-  set k $ {"a-b/c:1":1,"7":2,"$x":3,"l":[{"v":[1]},{"v":[1,1]}]} => OK
+  set k $ {"a-b/c:1":1,"7":2,"$x":3,"l":[{"v":[1]},{"v":[2,1]}]} => OK
   get k $.a-b/c:1 => [1]
   get k $.7 => [2]
   get k $x => 3
   get k $.l.[00].v => [[1]]
   get k $.l[?@.x==@.y] => []
-  get k $.l[?@.v.*==1] => [{"v":[1]}]
+  get k $.l[?@.v.*==1] => [{"v":[1]},{"v":[2,1]}]
+  get k $.l[?@.v.*!=2] => [{"v":[1]}]
+  get k $[?@==$..v.*] => [1,2]
+  set k $["\t"] "\\t" => OK
+  get k $[?@=="\t"] => ["\\t"]
   get k $.l[?false] => []
   get k $.l[::-1] => ERR invalid path: the step of a slice must be above 0 at byte 9
   get k $.l[::0] => ERR invalid path: the step of a slice must be above 0 at byte 8

@@ -319,7 +319,7 @@ testEngines("a replica applies what its primary has accepted", (session) => {
   expect(session.call(...costly).error).toContain("too many");
   primary.call(...costly);
   expect(session.call("JSON.GET", "k")).toContain("[2]");
-  primary.call("JSON.MSET", "k", "$.a.b", "1", "other", "$", "1");
+  primary.call("JSON.MSET", "k", "$.a.b", "1", "k", "$[5]", "1", "other", "$", "1");
   expect(session.call("JSON.GET", "other")).toBe("1");
 });
 
