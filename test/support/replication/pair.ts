@@ -75,7 +75,7 @@ export async function follow(replica: Peer, primary: Peer): Promise<void> {
   await replica.client.must("REPLICAOF", "127.0.0.1", primary.server.port);
 }
 
-/** Waits until the replica's link is up and both servers have the same offset. */
+/** Waits until the replica's link is up at both ends, and both servers have the same offset. */
 export async function settled(primary: Peer, replica: Peer, timeoutMs = 30_000): Promise<void> {
   let last = "";
   await until(
@@ -86,6 +86,9 @@ export async function settled(primary: Peer, replica: Peer, timeoutMs = 30_000):
       ];
       const offset = there.get("master_repl_offset");
       last = `${here.get("master_link_status")} ${offset} ${here.get("slave_repl_offset")}`;
+      // Redis counts the replica only when it has seen its saving child end, which can be after the replica's load.
+      const syncing = new RegExp(`,port=${replica.server.port},state=(?!online)`);
+      if ([...there.values()].some((line) => syncing.test(line))) return false;
       return here.get("master_link_status") === "up" && here.get("slave_repl_offset") === offset;
     },
     timeoutMs,
