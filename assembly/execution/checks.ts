@@ -36,7 +36,7 @@ import {
   queuedSize,
 } from "../keyspace/transaction";
 import { keySlot } from "../protocol/crc16";
-import { endError, errorText, replyError, replySimple } from "../protocol/reply";
+import { endError, errorText, NO_MEMORY, replyError, replySimple } from "../protocol/reply";
 import { Restoring } from "../rdb/restoring";
 import { Gate, Redis, Setting } from "../settings";
 import { ClusterCursor } from "../types/keys/cluster-cursor";
@@ -188,7 +188,7 @@ function checkNode(row: CommandRow, flags: u32, inMulti: bool): Verdict {
     // One that has begun is completed, as if it were not divided into slices.
     const begins = Restoring.client != client;
     if (queues || ((flags & CommandFlag.DenyOom) != 0 && begins)) {
-      return reject(row, "OOM command not allowed when used memory > 'maxmemory'.");
+      return reject(row, NO_MEMORY);
     }
   }
   const writes = isWrite ? writeRefusal() : row.id == Command.Ping ? diskRefusal() : "";
@@ -243,7 +243,7 @@ function queue(row: CommandRow): Verdict {
     return Verdict.Replied;
   }
   if (!canAllocate(queuedSize())) {
-    return reject(row, "OOM command not allowed when used memory > 'maxmemory'.");
+    return reject(row, NO_MEMORY);
   }
   queueCommand(changetype<usize>(row), effectiveFlags(row));
   replySimple("QUEUED");

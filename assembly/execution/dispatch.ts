@@ -54,7 +54,7 @@ import { Tracking } from "../keyspace/tracking";
 import { beginExec, nextQueued } from "../keyspace/transaction";
 import { keySlot } from "../protocol/crc16";
 import { Parse } from "../protocol/query";
-import { replyError } from "../protocol/reply";
+import { NO_MEMORY, replyError } from "../protocol/reply";
 import { Gate } from "../settings";
 import { checkAll, slotOfArgument, WATCHED_FLAGS } from "./checks";
 import { reportSizes } from "./command-sizes";
@@ -346,7 +346,7 @@ function runMonitored(state: ClientState, row: CommandRow): i32 {
 function runCommand(state: ClientState, row: CommandRow): i32 {
   const write = (row.flags & CommandFlag.Write) != 0;
   if (write && !reserveMemory(row)) {
-    replyError("OOM command not allowed when used memory > 'maxmemory'.");
+    replyError(NO_MEMORY);
     return endCommand(state, row);
   }
   if (row.id == Command.Exec) {
@@ -414,7 +414,7 @@ function runQueued(state: ClientState, row: CommandRow): i32 {
   const isMonitored = (gates & Gate.Monitored) != 0;
   if (isMonitored) beginRecord(row, KeyEvent.Command);
   if (write && !reserveMemory(row)) {
-    replyError("OOM command not allowed when used memory > 'maxmemory'.");
+    replyError(NO_MEMORY);
   } else run(row);
   if (isMonitored) endRecord();
   return endCommand(state, row);

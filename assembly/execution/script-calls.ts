@@ -61,7 +61,7 @@ import { evict } from "../keyspace/eviction";
 import { beginUnit, endUnit, setJournalTargets } from "../keyspace/journal";
 import { refreshClock } from "../keyspace/keyspace";
 import { Lookahead } from "../keyspace/prefetch";
-import { replyError } from "../protocol/reply";
+import { NO_MEMORY, replyError } from "../protocol/reply";
 import { Gate, Setting } from "../settings";
 import {
   ANY_SLOT_FLAGS,
@@ -100,7 +100,6 @@ let argumentsCapacity: usize = 0;
 
 const masterDown =
   "MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'.";
-const outOfMemory = "OOM command not allowed when used memory > 'maxmemory'.";
 
 let caller: usize = 0;
 let callerCommand: u32 = 0;
@@ -213,7 +212,7 @@ function mayBegin(flags: u32): bool {
   }
   const needsMemory = (flags & (ScriptFlag.AllowOom | ScriptFlag.NoWrites)) == 0;
   if (needsMemory && (gates & Gate.MaxMemory) != 0 && evict() == EvictionResult.Nothing) {
-    return refuseScript(outOfMemory);
+    return refuseScript(NO_MEMORY);
   }
   return true;
 }
@@ -291,7 +290,7 @@ function checkAndCall(): i32 {
   if (isMonitored) beginRecord(row, KeyEvent.ScriptCommand);
   if ((flags & CommandFlag.Host) != 0) return yieldToHost(row);
   if ((flags & CommandFlag.Write) != 0 && !reserveMemory(row)) {
-    replyError(outOfMemory);
+    replyError(NO_MEMORY);
   } else run(row);
   if (isMonitored) endRecord();
   if (hasUntrackedKeys && isCached(row)) trackDeclaredKeys();
@@ -343,7 +342,7 @@ function checkGates(row: CommandRow): bool {
     }
   }
   if (memoryIsFull && (flags & CommandFlag.DenyOom) != 0 && (options & ScriptFlag.AllowOom) == 0) {
-    refuseCall(row, outOfMemory);
+    refuseCall(row, NO_MEMORY);
     return false;
   }
   return true;

@@ -23,6 +23,11 @@ import { digitCount, textOfEight, writeInt64 } from "./number";
 
 const CRLF: u16 = 0x0a0d;
 
+export const NO_MEMORY = "OOM command not allowed when used memory > 'maxmemory'.";
+export const SYNTAX = "ERR syntax error";
+export const NOT_INTEGER = "ERR value is not an integer or out of range";
+export const WRONG_TYPE = "WRONGTYPE Operation against a key holding the wrong kind of value";
+
 /** `+OK` */
 export function replyOk(): void {
   ensureReplySpace(8);
@@ -266,19 +271,19 @@ export function replyError(text: string): void {
 }
 
 export function replyOutOfMemory(): void {
-  replyError("OOM command not allowed when used memory > 'maxmemory'.");
+  replyError(NO_MEMORY);
 }
 
 export function replySyntaxError(): void {
-  replyError("ERR syntax error");
+  replyError(SYNTAX);
 }
 
 export function replyNotInteger(): void {
-  replyError("ERR value is not an integer or out of range");
+  replyError(NOT_INTEGER);
 }
 
 export function replyWrongType(): void {
-  replyError("WRONGTYPE Operation against a key holding the wrong kind of value");
+  replyError(WRONG_TYPE);
 }
 
 export function replyStringTooLong(): void {

@@ -8,9 +8,10 @@
  */
 import { copyBytes } from "../../base/bytes";
 import { canAllocate, resize, roundedSize, usableSize } from "../../base/memory";
+import { NO_MEMORY } from "../../protocol/reply";
 import { Build } from "./build";
 import { Match } from "./find";
-import { Fault, NO_MEMORY, Scratch, sortedTable } from "./scratch";
+import { Fault, Scratch, sortedTable } from "./scratch";
 import { Json } from "./value";
 
 @unmanaged

@@ -1,9 +1,9 @@
 /** What one JSON command, or the load of one document, works with: buffers, a bound of its work, and its first fault. */
 import { alloc, canAllocate, free } from "../../base/memory";
+import { NO_MEMORY } from "../../protocol/reply";
 import { partialSort } from "../partial-sort";
 import { DOCUMENT_BYTES_MAX, Json } from "./value";
 
-export const NO_MEMORY = "OOM command not allowed when used memory > 'maxmemory'.";
 export const TOO_LARGE = "ERR a JSON document is limited to 64 MB";
 export const TOO_DEEP = "ERR recursion limit exceeded";
 const TOO_MUCH_WORK = "ERR the path has too many matches, or takes too many steps";

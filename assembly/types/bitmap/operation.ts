@@ -6,7 +6,7 @@ import { compareBytes } from "../../base/bytes";
 import { Arg, argc, journalOn } from "../../base/frame";
 import { Database } from "../../keyspace/database";
 import { Journal } from "../../keyspace/journal";
-import { replyError } from "../../protocol/reply";
+import { replyError, SYNTAX } from "../../protocol/reply";
 
 /** X is the first source, and Y the OR of the others. */
 export enum Operation {
@@ -59,7 +59,7 @@ export function parseOperation(): Operation {
     return isSingle
       ? refuse("ERR BITOP ANDOR must be called with at least two source keys.")
       : Operation.AndOr;
-  return refuse("ERR syntax error");
+  return refuse(SYNTAX);
 }
 
 /** Returns whether old operations would need a temporary key, so that the result itself must be journaled. */

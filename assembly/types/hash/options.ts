@@ -14,6 +14,7 @@ import {
   errorText,
   replyError,
   replyInvalidExpiry,
+  SYNTAX,
 } from "../../protocol/reply";
 import { expiryOption, isReplayed, Option } from "../string/options";
 
@@ -139,7 +140,7 @@ export function parseFieldOptions(sets: bool): bool {
       if (!FieldOptions.insteadOfTime) at++;
     } else if (!(sets ? parseExistence(at) : refuseUnknown(at))) return false;
   }
-  return FieldOptions.first != 0 || refuse("ERR syntax error");
+  return FieldOptions.first != 0 || refuse(SYNTAX);
 }
 
 function parseFieldList(at: u32, sets: bool): bool {
@@ -194,9 +195,7 @@ function parseExistence(at: u32): bool {
   }
   if (!Arg.is(at, "nx") && !Arg.is(at, "xx")) return refuseUnknown(at);
   takeCondition(at);
-  return (
-    !FieldOptions.has(Condition.Nx) || !FieldOptions.has(Condition.Xx) || refuse("ERR syntax error")
-  );
+  return !FieldOptions.has(Condition.Nx) || !FieldOptions.has(Condition.Xx) || refuse(SYNTAX);
 }
 
 function refuseUnknown(at: u32): bool {

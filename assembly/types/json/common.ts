@@ -15,7 +15,16 @@ import {
 } from "../../keyspace/keyspace";
 import { notify } from "../../keyspace/notify";
 import { parsedInt64, parseInt64 } from "../../protocol/number";
-import { replyArray, replyBulkSpace, replyDouble, replyInt, replyNull } from "../../protocol/reply";
+import {
+  NOT_INTEGER,
+  replyArray,
+  replyBulkSpace,
+  replyDouble,
+  replyInt,
+  replyNull,
+  SYNTAX,
+  WRONG_TYPE,
+} from "../../protocol/reply";
 import { Build } from "../../structures/json/build";
 import { applyEdits, Edits, planEdits } from "../../structures/json/edit";
 import { findMatches, Match } from "../../structures/json/find";
@@ -29,7 +38,6 @@ import { DirtyCount } from "../dirty";
 
 export const NO_KEY = "ERR could not perform this operation on a key that doesn't exist";
 export const NO_PATH = "ERR Path does not exist";
-export const SYNTAX = "ERR syntax error";
 export const ANY_KIND: i32 = -1;
 
 /** A write that a primary or a file has accepted is not refused for its cost. */
@@ -52,7 +60,7 @@ export function hasAtMost(count: u32): bool {
 export function integerArgument(index: u32, absent: i64): i64 {
   if (index >= argc) return absent;
   if (parseInt64(Arg.ptr(index), <i32>Arg.length(index))) return parsedInt64();
-  Fault.set("ERR value is not an integer or out of range");
+  Fault.set(NOT_INTEGER);
   return absent;
 }
 
@@ -110,8 +118,7 @@ export class Doc {
   static open(argument: u32, isWrite: bool): bool {
     if (Fault.any) return false;
     if (Doc.lookUp(argument, isWrite)) Work.allowFor(Json.size(Doc.root));
-    else if (Doc.entry != 0)
-      Fault.set("WRONGTYPE Operation against a key holding the wrong kind of value");
+    else if (Doc.entry != 0) Fault.set(WRONG_TYPE);
     return Doc.entry != 0 && !Fault.any;
   }
 

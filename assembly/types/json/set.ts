@@ -6,14 +6,14 @@ import { Command } from "../../command-ids";
 import { Journal } from "../../keyspace/journal";
 import { currentDatabase } from "../../keyspace/keyspace";
 import { largestTable } from "../../keyspace/slot-table";
-import { replyNull, replyOk } from "../../protocol/reply";
+import { NO_MEMORY, replyNull, replyOk, SYNTAX } from "../../protocol/reply";
 import { Build } from "../../structures/json/build";
 import { applyEdits, Edits, planEdits } from "../../structures/json/edit";
 import { findMatches, Match } from "../../structures/json/find";
 import { Op, Path, PathNode } from "../../structures/json/path";
-import { Fault, NO_MEMORY, Scratch, sortedTable } from "../../structures/json/scratch";
+import { Fault, Scratch, sortedTable } from "../../structures/json/scratch";
 import { Json, jsonCopy } from "../../structures/json/value";
-import { Doc, Given, isReplayed, NO_PATH, pathArgument, SYNTAX } from "./common";
+import { Doc, Given, isReplayed, NO_PATH, pathArgument } from "./common";
 
 const ONLY_AT_ROOT = "ERR new objects must be created at the root";
 

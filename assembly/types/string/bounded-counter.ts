@@ -24,6 +24,7 @@ import {
   replyError,
   replyInt,
   replyNotInteger,
+  SYNTAX,
 } from "../../protocol/reply";
 import { DirtyCount } from "../dirty";
 import { deleteKey, journalSet, notifyKey } from "./common";
@@ -82,7 +83,7 @@ function parseOptions(): bool {
   Whole.increment = 1;
   for (let i: u32 = 2; i < argc; i++) {
     if (parseFlag(i)) continue;
-    if (i + 1 == argc) return refuse("ERR syntax error");
+    if (i + 1 == argc) return refuse(SYNTAX);
     if (!parseValued(i++)) return false;
   }
   if (!(byFloat ? parseFloatBounds() : parseIntegerBounds())) return false;
@@ -112,7 +113,7 @@ function parseValued(at: u32): bool {
     byFloat = Arg.is(at, "byfloat");
     incrementAt = at + 1;
     return parseIncrement();
-  } else return refuse("ERR syntax error");
+  } else return refuse(SYNTAX);
   return true;
 }
 
