@@ -6,11 +6,12 @@ import { join } from "node:path";
 import { source as axeSource } from "axe-core";
 import { type Browser, chromium, type Page, type Request } from "playwright-core";
 import { describeWith } from "./needs.ts";
+import { otherKernel } from "./other-kernel.ts";
 
 const program = Bun.which("chromium");
 
 export function describeWithBrowser(name: string, body: () => void): void {
-  describeWith({ programs: ["chromium"] }, name, body);
+  describeWith({ programs: ["chromium", "cc"] }, name, body);
 }
 
 /** The list replaces that of Playwright. */
@@ -45,7 +46,9 @@ export class TestBrowser {
 
   static async start(): Promise<TestBrowser> {
     const args = ["--disable-gpu", "--no-proxy-server", `--disable-features=${unwanted.join()}`];
-    return new TestBrowser(await chromium.launch({ executablePath: program!, args }));
+    // Chromium drops its waiting requests when an address changes, and other tests make networks.
+    const env = { ...process.env, ...otherKernel("steady-network") };
+    return new TestBrowser(await chromium.launch({ executablePath: program!, args, env }));
   }
 
   /** Opens the dashboard of an HTTP port on 127.0.0.1, with no cookies of other tabs. */
