@@ -221,6 +221,8 @@ test("there is no backup while slots move, or a primary is silent", async () => 
   await last.must("CONFIG", "SET", "repl-diskless-sync-delay", 600);
   const running = rig.run(line);
   await until(async () => (await last.fields("replication")).has("slave0"), 30_000);
+  // The import raises the epoch. Otherwise a ping of the old owner could take the slot back.
+  await first.must("CLUSTER", "SETSLOT", 16_383, "IMPORTING", last.id);
   for (const node of [first, last]) await node.must("CLUSTER", "SETSLOT", 16_383, "NODE", first.id);
   await last.must("CONFIG", "SET", "repl-diskless-sync-delay", 0);
   expect(await running).toMatch(/^1 .*changed their primary during the backup/s);

@@ -81,6 +81,8 @@ describe("on a terminal", () => {
     // The paste arrives in two parts.
     await type('echo "c\t', 'echo "c ');
     await type('d"\r', '"c\\td"');
+    // Until the prompt is back, the terminal itself takes Ctrl-D.
+    await seen(`"c\\td"\r\n\r\x1b[J127.0.0.1:${server.port}> `);
     child.terminal?.write("\x04");
     expect(await child.exited).toBe(0);
   });
