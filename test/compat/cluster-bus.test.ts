@@ -122,9 +122,12 @@ describeWithTools(["redis-server"], "the bus, spoken with redis-server", () => {
   }, 25_000);
 
   test("redis-server stores the hostname that we announce", async () => {
-    peer.say(link, { type: "ping", gossip: [], extensions: { hostname: "peer.atoll.example" } });
+    // A PONG without the name would erase it.
+    peer.pongExtensions = { hostname: "peer.atoll.example" };
+    peer.say(link, { type: "ping", gossip: [], extensions: peer.pongExtensions });
     const named = async (): Promise<boolean> => (await view(0)).includes(",peer.atoll.example ");
     await until(named, 5000, () => "our hostname");
+    peer.pongExtensions = {};
     ping();
     await until(
       async () => !(await named()),

@@ -1,5 +1,6 @@
 /** Tests the core as a member of a cluster of real redis-server nodes. All of them must accept it as a normal node. */
 import { afterAll, expect, test } from "bun:test";
+import { parseClusterNodes } from "../../src/resp/node-lines.ts";
 import { BusShell } from "../support/cluster/bus-shell.ts";
 import { describeWithTools } from "../support/oracle.ts";
 import { freePort } from "../support/ports.ts";
@@ -99,6 +100,7 @@ describeWithTools(["redis-server"], "the core in a cluster of redis-server nodes
     await first.client.must("PUBLISH", "news", "hello");
     await until(() => shells.every(({ published }) => published.includes("hello")));
 
+    await until(() => haveSettledEpochs(reals, shells));
     await spare.client.must("CLUSTER", "FAILOVER", "FORCE");
     await until(
       () => primary.core.queries.primaryId === spare.id,
@@ -147,6 +149,20 @@ describeWithTools(["redis-server"], "the core in a cluster of redis-server nodes
     ).toEqual([]);
   }, 60_000);
 });
+
+/** A vote is refused if the voter knows a later epoch, or takes the candidate for a primary. */
+async function haveSettledEpochs(reals: RealNode[], shells: BusShell[]): Promise<boolean> {
+  const views = shells.map(({ core }) => [core.queries.nodes(false), core.queries.info()]);
+  for (const node of reals) views.push([await text(node, "NODES"), await text(node, "INFO")]);
+  const seen = new Set<string>();
+  for (const [nodes = "", info = ""] of views) {
+    const primaries = parseClusterNodes(nodes).filter(({ isPrimary }) => isPrimary);
+    if (new Set(primaries.map(({ epoch }) => epoch)).size < primaries.length) return false;
+    const claims = primaries.map(({ id, epoch }) => `${id} ${epoch}`).sort();
+    seen.add(`${/cluster_current_epoch:\d+/.exec(info)} ${claims}`);
+  }
+  return seen.size === 1;
+}
 
 function portOf(shell: BusShell): number {
   return Number(shell.core.queries.shards()[0]?.nodes[0]?.find(([name]) => name === "port")?.[1]);

@@ -2,7 +2,7 @@
 import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type Argument, encodeCommand, type RespClient } from "./resp-client.ts";
+import { type Argument, type Caller, encodeCommand, type RespClient } from "./resp-client.ts";
 import { startServer, type TestServer, until } from "./server.ts";
 import { infoFields } from "./shared-server.ts";
 
@@ -53,6 +53,13 @@ export const digest = (client: RespClient): Promise<unknown> => client.must("DEB
 export async function send(client: RespClient, ...commands: Argument[][]): Promise<void> {
   client.send(Buffer.concat(commands.map(encodeCommand)));
   for (const _ of commands) await client.next();
+}
+
+/** Waits until all writes are in the file. During a sync they stay in memory, where a SIGKILL loses them. */
+export function untilAppended(client: Caller): Promise<void> {
+  return until(async () =>
+    String(await client.call("INFO", "persistence")).includes("aof_buffer_length:0"),
+  );
 }
 
 export async function rewrite(client: RespClient): Promise<void> {

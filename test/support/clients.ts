@@ -59,6 +59,7 @@ export function runAtollAs(
 /** Runs the client on a terminal. Returns all that it has written there. */
 export async function runOnTerminal(args: readonly string[], tool = "cli"): Promise<ClientRun> {
   let output = "";
+  const closed = Promise.withResolvers<void>();
   const child = Bun.spawn([...atollCommand(), tool, ...args], {
     env: { ...process.env, TERM: "dumb" },
     terminal: {
@@ -67,9 +68,13 @@ export async function runOnTerminal(args: readonly string[], tool = "cli"): Prom
       data: (_, bytes) => {
         output += Buffer.from(bytes).toString("latin1");
       },
+      exit: () => closed.resolve(),
     },
   });
-  return { code: await child.exited, output, errors: "" };
+  // The last output may arrive after the exit.
+  const [code] = await Promise.all([child.exited, closed.promise]);
+  child.terminal?.close();
+  return { code, output, errors: "" };
 }
 
 export function runRedisCli(

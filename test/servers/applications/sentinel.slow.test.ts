@@ -1,6 +1,6 @@
 /** Client libraries in their Sentinel modes. Each is set up once, and only repeats a write that has failed. */
 
-import { expect, test } from "bun:test";
+import { test } from "bun:test";
 import { Queue, Worker } from "bullmq";
 import { Redis } from "ioredis";
 import { createSentinel } from "redis";
@@ -90,7 +90,7 @@ test(
   `ioredis, node-redis, BullMQ and redis-py${python ? "" : " (not installed)"} follow a demoted and a killed primary`,
   () =>
     TestGroup.run(
-      { servers: ["atoll", "atoll"], sentinels: ["atoll", "atoll", "atoll"] },
+      { servers: ["atoll", "atoll"], sentinels: ["atoll", "atoll", "atoll"], downAfterMs: 2000 },
       async (group) => {
         const addresses = (): Sentinels =>
           group.sentinels.map(({ host, port }) => ({ host, port }));
@@ -104,7 +104,7 @@ test(
 
           // The old primary lives on, so only the sentinel can make its clients leave.
           const demoted = await group.untilSettled();
-          expect(await group.sentinels[0]?.must("SENTINEL", "FAILOVER", GROUP)).toBe("OK");
+          await group.sentinels[0]?.beginFailover();
           await until(async () => (await group.untilSettled()) !== demoted, SETTLE_MS);
           await untilAllWrite(group, writers);
 

@@ -6,7 +6,7 @@ import { atollCommand } from "../../support/server.ts";
 let cluster: TestCluster;
 
 beforeAll(async () => {
-  cluster = await TestCluster.start({ kinds: ["atoll", "atoll"] });
+  cluster = await TestCluster.start({ kinds: ["atoll", "atoll"], nodeTimeoutMs: 15_000 });
   await cluster.form(2);
   for (const member of cluster.members) {
     await member.must("ACL", "SETUSER", "admin", "on", ">secret", "~*", "+@all");

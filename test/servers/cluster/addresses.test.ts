@@ -14,7 +14,7 @@ describe("addresses of a cluster", () => {
 
   beforeAll(async () => {
     const args = ["--bind", "127.0.0.1", "::1"];
-    cluster = await TestCluster.start({ kinds: ["atoll", "atoll"], args });
+    cluster = await TestCluster.start({ kinds: ["atoll", "atoll"], args, nodeTimeoutMs: 4000 });
     [first, second] = [cluster.member(0), cluster.member(1)];
   }, TIMEOUT_MS);
 

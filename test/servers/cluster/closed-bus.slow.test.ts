@@ -221,7 +221,6 @@ test("a closed cluster with TLS carries long messages, and fails over", async ()
     kinds: atolls(4),
     args: [...secret, ...tls],
     places,
-    nodeTimeoutMs: 1500,
   });
   await cluster.form(3);
   await untilBusField(cluster.member(0), "links_sealed", 6);

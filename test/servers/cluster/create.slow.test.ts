@@ -37,7 +37,7 @@ describe("forming a cluster", () => {
     ["redis-cli"],
     "redis-cli --cluster create over six nodes, then --cluster check",
     async () => {
-      cluster = await TestCluster.start({ kinds: SIX });
+      cluster = await TestCluster.start({ kinds: SIX, nodeTimeoutMs: 4000 });
       const addresses = cluster.members.map(({ address }) => address);
       const created = await redisCli(
         ...["--cluster", "create", ...addresses],
@@ -70,7 +70,7 @@ describe("forming a cluster", () => {
   test(
     "MEET, ADDSLOTS and REPLICATE by hand give cluster_state:ok",
     async () => {
-      cluster = await TestCluster.start({ kinds: SIX });
+      cluster = await TestCluster.start({ kinds: SIX, nodeTimeoutMs: 4000 });
       const [first, second, third, ...replicas] = cluster.members;
       const primaries = [first!, second!, third!];
       for (const member of cluster.members.slice(1)) {

@@ -196,7 +196,7 @@ describe("a primary is lost under load", () => {
       shard: 1,
       lose: async (primary) => {
         const client = await primary.running.connect();
-        client.call("DEBUG", "SLEEP", "5").catch(() => null);
+        client.call("DEBUG", "SLEEP", "10").catch(() => null);
       },
       bringBack: async () => {},
       hangs: true,

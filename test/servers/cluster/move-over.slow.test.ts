@@ -34,7 +34,7 @@ testWithRedis(
   "no confirmed write is lost",
   async () => {
     const kinds = ["redis", "redis", "redis", "atoll", "atoll", "atoll"] as const;
-    const cluster = await TestCluster.start({ kinds });
+    const cluster = await TestCluster.start({ kinds, nodeTimeoutMs: 3000 });
     try {
       await cluster.form(3);
       const pairs = [0, 1, 2].map((index) => [cluster.member(index), cluster.member(index + 3)]);

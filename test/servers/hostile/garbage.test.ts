@@ -80,7 +80,7 @@ describe("invalid input", () => {
   let node: ClusterMember;
 
   beforeAll(async () => {
-    cluster = await TestCluster.start({ kinds: ["atoll", "atoll"] });
+    cluster = await TestCluster.start({ kinds: ["atoll", "atoll"], nodeTimeoutMs: 15_000 });
     await cluster.form(2);
     node = cluster.member(0);
   }, TIMEOUT_MS);

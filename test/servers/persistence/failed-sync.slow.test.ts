@@ -201,8 +201,8 @@ test.concurrent("nodes.conf is written to a new file after a failed sync in the 
   const { server, client } = await system.start([], { cluster: true });
   const path = system.file("nodes.conf");
   await client.must("CLUSTER", "ADDSLOTS", 1, 3, 5);
-  system.fail("sync.once", "EIO", "*/nodes.conf");
   const { ino } = statSync(path);
+  system.fail("sync.once", "EIO", "*/nodes.conf");
   await client.must("CLUSTER", "DELSLOTS", 5);
   await server.untilLogged(`Could not sync ${path}, will write it again: Input/output error`);
   await until(() => statSync(path).ino !== ino && !existsSync(`${path}.synced`));

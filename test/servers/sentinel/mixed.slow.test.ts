@@ -63,7 +63,7 @@ testWithRedis(
   "Redis leads with Atoll's votes; Atoll takes over its file, and leads with Redis's votes",
   () =>
     TestGroup.run(
-      { servers: ["atoll", "redis"], sentinels: ["redis", "atoll", "atoll"] },
+      { servers: ["atoll", "redis"], sentinels: ["redis", "atoll", "atoll"], downAfterMs: 2000 },
       async (group) => {
         const [first, second] = group.sentinels as [SentinelProcess, SentinelProcess];
         await group.store("key");

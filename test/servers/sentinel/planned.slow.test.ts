@@ -26,7 +26,7 @@ test.each([
       // A period below the time for a new link. The other sentinel must not step in.
       if (helloMs === 1) await group.sentinels[1].kill();
       await group.sentinels[0].must("SENTINEL", "DEBUG", "publish-period", helloMs);
-      await group.sentinels[0].must("SENTINEL", "FAILOVER", GROUP, ...mode);
+      await group.sentinels[0].beginFailover(...mode);
       await until(() => Bun.peek.status(written) !== "pending", SETTLE_MS);
       expect(String(await written)).toMatch(/closed|READONLY/);
       await until(
@@ -59,7 +59,7 @@ test(
           return isLinked && replica.flags === "slave" && flags === "master";
         };
         await until(isReady, SETTLE_MS);
-        await sentinel.must("SENTINEL", "FAILOVER", GROUP, "COORDINATED");
+        await sentinel.beginFailover("COORDINATED");
         await until(async () => (await sentinel.primary()).port === `${next.port}`, SETTLE_MS);
       }
       expect(sentinel.log).not.toContain("refuses FAILOVER");

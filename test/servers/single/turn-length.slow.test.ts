@@ -5,7 +5,7 @@
 
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { loadThreadUsage } from "../../../src/io/process/thread-usage.ts";
-import { settle } from "../../support/barriers.ts";
+import { settle, untilCronRuns } from "../../support/barriers.ts";
 import { effort } from "../../support/effort.ts";
 import type { RespClient } from "../../support/resp-client.ts";
 import { startServer, type TestServer, until } from "../../support/server.ts";
@@ -40,6 +40,8 @@ describe("DEBUG TURN-LENGTH", () => {
 
   test("reports what the longest turn has done", async () => {
     await client.must("DEBUG", "POPULATE", 200_000);
+    // Its first run compiles much code, and may take longer than KEYS.
+    await untilCronRuns(client, 1);
     await client.must("DEBUG", "TURN-LENGTH", "START");
     await client.must("KEYS", "none*");
     await client.must("PING");
@@ -52,6 +54,8 @@ describe("DEBUG TURN-LENGTH", () => {
   });
 
   test("counts the turns with each kind of work, since START", async () => {
+    // The cron counts the keys, too, for the history.
+    await client.must("DEBUG", "PAUSE-CRON", 1);
     await client.must("DEBUG", "TURN-LENGTH", "START");
     for (let turns = 1; turns <= 3; turns++) {
       await client.must("DEBUG", "HTSTATS", 0);
@@ -62,6 +66,7 @@ describe("DEBUG TURN-LENGTH", () => {
     }
     await client.must("DEBUG", "TURN-LENGTH", "START");
     expect(await turnsWith(client, "keyCount")).toBe(0);
+    await client.must("DEBUG", "PAUSE-CRON", 0);
     await meterFields(client, "STOP");
   });
 

@@ -85,8 +85,13 @@ test(
       for (const secrets of [[old, next], [next]]) {
         for (const box of site.boxes) {
           box.writeSecrets(...secrets);
-          // Nodes look at the file once a second.
+          // The box's own process looks at the file in each round.
           await elapse(1500);
+          const wanted = `bus_secrets:${secrets.length}`;
+          for (const node of box.nodes) {
+            const info = () => node.must("CLUSTER", "INFO").then(String, String);
+            await until(async () => (await info()).includes(wanted), 60_000);
+          }
         }
       }
     });

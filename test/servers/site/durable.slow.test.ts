@@ -12,7 +12,7 @@ async function primaryOf(site: TestSite) {
 test(
   "a durable site is founded, and goes on without two disks only when it is told to",
   async () => {
-    await using site = await TestSite.create({ args: ["--durable"], nodeTimeoutMs: 500 });
+    await using site = await TestSite.create({ args: ["--durable"], nodeTimeoutMs: 1500 });
     await site.found();
     const primary = await primaryOf(site);
     expect(readDurableFacts(String(await primary.must("INFO")))?.currentIds).toHaveLength(3);

@@ -2,7 +2,7 @@
  * Tests operators' work on a cluster: manual failovers, forgetting and resetting nodes, and running with missing nodes.
  */
 import { afterEach, describe, expect, test } from "bun:test";
-import { untilPongs } from "../../support/barriers.ts";
+import { settle, untilPongs } from "../../support/barriers.ts";
 import { type ClusterMember, TestCluster } from "../../support/cluster/cluster.ts";
 import { hashSlot } from "../../support/hash-slot.ts";
 import { ReplyError } from "../../support/resp-client.ts";
@@ -115,7 +115,13 @@ describe("operating a cluster", () => {
       await until(
         async () => (await ofSecond!.viewOf(second!))?.flags.join().includes("fail") === true,
       );
-      expect(await errorOf(ofSecond!, "CLUSTER", "FAILOVER")).toBe(
+      // Each tick dials the primary again, and the command is accepted until that has failed.
+      let refusal: unknown;
+      await until(async () => {
+        refusal = await ofSecond!.call("CLUSTER", "FAILOVER");
+        return refusal !== "OK";
+      });
+      expect((refusal as ReplyError).message).toBe(
         "ERR Master is down or failed, please use CLUSTER FAILOVER FORCE",
       );
       for (const replica of [ofSecond!, ofThird!]) {
@@ -178,6 +184,8 @@ describe("operating a cluster", () => {
       expect(await first!.call("SET", key, "here")).toBe("OK");
       expect(await second!.call("CLUSTER", "DELSLOTS", hashSlot(lost))).toBe("OK");
       for (const member of [first!, third!]) {
+        // An earlier ping of the owner would bring the slot back.
+        await settle(member);
         // The other nodes remove the owner only when they get the command too.
         expect(await member.call("CLUSTER", "DELSLOTS", hashSlot(lost))).toBe("OK");
       }

@@ -11,7 +11,13 @@ const [first, second, empty] = [0, 1, 2];
 
 beforeAll(async () => {
   const args = ["--cluster-databases", "4", "--appendonly", "yes", "--enable-debug-command", "yes"];
-  plain = await PlainCluster.start({ shards: 1, replicas: 1, empty: 1, args });
+  plain = await PlainCluster.start({
+    shards: 1,
+    replicas: 1,
+    empty: 1,
+    args,
+    nodeTimeoutMs: 15_000,
+  });
 }, 120_000);
 afterAll(() => plain.stop());
 

@@ -102,6 +102,8 @@ describeWithTools(["redis-server"], "replication with redis-server 7.0.15", () =
   test("failover to it and back needs no full synchronization", async () => {
     const real = await realServer();
     const node = shell();
+    // The first tick pings the replicas. During the promotion, that would put this node ahead of the new primary.
+    node.handle({ kind: "tick" });
     await real.client.must("REPLICAOF", "127.0.0.1", node.port);
     await until(() => node.core.role().role === "master" && node.core.replicaCount === 1);
     node.write("SELECT", "0");

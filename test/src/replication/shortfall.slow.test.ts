@@ -52,10 +52,10 @@ for (const mode of ["disabled", "on-empty-db", "swapdb"]) {
   test(`data that does not load replaces nothing, with repl-diskless-load ${mode}`, async () => {
     await start(stringRecord("new", "1") + unknownType, ["--repl-diskless-load", mode]);
     const before = fileText("dump.rdb");
+    // During a second attempt, the replica could reply with LOADING.
+    primary.answersMax = 1;
     await follow();
     await untilLacks('Unknown RDB encoding type (key "secret"');
-    primary.image = imageOf(stringRecord("new", "1"));
-    primary.imageSent = 0;
     expect(fileText("dump.rdb")).toBe(before);
     expect(await replica.client.must("KEYS", "*")).toEqual(["old"]);
     expect(await field(replica, "replication", "slave_priority")).toBe("0");
@@ -120,9 +120,9 @@ for (const [name, oldKeys, preload] of [
     await start(megabytes(3) + twice, ["--enable-debug-command", "yes"], preload);
     await replica.client.must("DEBUG", "POPULATE", oldKeys, "old", 10_000);
     await replica.client.must("SET", "old", "not saved");
+    primary.answersMax = 1;
     await follow();
     await untilLacks("duplicated key");
-    primary.imageSent = 0;
     const values = () => replica.client.call("MGET", "old", "k0");
     await until(async () => Array.isArray(await values()));
     expect(await values()).toEqual(["not saved", null]);

@@ -9,6 +9,7 @@ import {
   type MessageHeader,
   type MessageTypeName,
   NodeFlag,
+  type PingExtensions,
   SLOT_BITMAP_BYTES,
 } from "../../../src/cluster/bus/message.ts";
 import { freePort } from "../ports.ts";
@@ -29,6 +30,7 @@ export class BusPeer {
   /** Errors of the framer or the decoder. Empty when the codec is correct. */
   readonly refused: string[] = [];
   readonly header: MessageHeader;
+  pongExtensions: PingExtensions = {};
   private readonly sockets = new Set<Socket<Link>>();
   private listener: { stop(closeAll?: boolean): void } | undefined;
 
@@ -117,7 +119,7 @@ export class BusPeer {
       const { message } = decoded;
       this.heard.push({ bytes: frame.slice(), message });
       if (message.body.type === "ping" || message.body.type === "meet") {
-        this.say(socket, { type: "pong", gossip: [], extensions: {} });
+        this.say(socket, { type: "pong", gossip: [], extensions: this.pongExtensions });
       }
     }
     if (reason !== undefined) {

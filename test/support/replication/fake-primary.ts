@@ -21,6 +21,8 @@ export class FakePrimary {
   acknowledged = -1;
   /** Reply to PSYNC with +CONTINUE from now on. */
   resumes = false;
+  /** After so many, a PSYNC gets no reply. */
+  answersMax = Number.POSITIVE_INFINITY;
   /** The RDB file for a full synchronization. */
   image: Buffer = imageOf("");
   /** How much of it is sent. */
@@ -89,6 +91,7 @@ export class FakePrimary {
 
   private onPsync(replid: string, offset: string): void {
     this.requests.push(`${replid} ${offset}`);
+    if (this.requests.length > this.answersMax) return;
     if (this.resumes) {
       this.send(`+CONTINUE ${this.replid}\r\n`);
       return;

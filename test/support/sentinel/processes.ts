@@ -87,6 +87,17 @@ export class SentinelProcess extends ConfiguredMember {
     return String(await this.must("SENTINEL", "MYID"));
   }
 
+  /** Sends SENTINEL FAILOVER, which is refused while the last answer of the replica is too old. */
+  async beginFailover(...mode: string[]): Promise<void> {
+    let reply = "";
+    const isDecided = async (): Promise<boolean> => {
+      reply = String(await this.call("SENTINEL", "FAILOVER", GROUP, ...mode));
+      return !reply.includes("NOGOODSLAVE");
+    };
+    await until(isDecided, SETTLE_MS, () => "a replica that can be promoted");
+    if (reply !== "OK") throw new Error(`SENTINEL FAILOVER at ${this.port}: ${reply}`);
+  }
+
   /** The address that it gives to clients. */
   async primaryAddress(): Promise<string> {
     return ((await this.must("SENTINEL", "GET-MASTER-ADDR-BY-NAME", GROUP)) as Reply[]).join(":");

@@ -141,7 +141,7 @@ describe("a call", () => {
     const held: (() => void)[] = [];
     const slow = openSealedMock((answer, bytes) => {
       held.push(() => answer(bytes));
-      if (held.length > 1) for (const release of held) release();
+      if (a.report.id === "second") for (const release of held.splice(0)) release();
     });
     const a = openBox("first", { times: { answerMs: 30, redialMs: 1, redialMsMax: 1 } });
     await until(async () => (await a.ask(slow.name)) === "does not answer" && held.length > 0);

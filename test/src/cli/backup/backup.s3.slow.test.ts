@@ -162,7 +162,6 @@ test.each([
 ])("a server that %s is named", async (_, answer, cause) => {
   await using rig = new BackupRig();
   const env = await listen(rig, (socket) => socket.on("data", () => socket.write(answer)));
-  expect(await rig.run(`backup --list ${target} --timeout 1`, { ...KEYS, ...env })).toContain(
-    cause,
-  );
+  const line = `backup --list ${target} --timeout ${cause.includes("no answer") ? 1 : 4}`;
+  expect(await rig.run(line, { ...KEYS, ...env })).toContain(cause);
 });

@@ -34,7 +34,8 @@ testWithRedis("reports have the form of redis-benchmark", async () => {
   const redis = [requireTool("redis-benchmark")];
   for (const args of [
     ["-n", "300", "-t", "ping,set,lrange_100,mset", "-r", "50"],
-    ["-n", "300", "-c", "3", "-P", "4", "-q", "-t", "get,zadd"],
+    // For a run within one millisecond, redis-benchmark prints the rate "inf".
+    ["-n", "6000", "-c", "3", "-P", "4", "-q", "-t", "get,zadd"],
     ["-n", "300", "--csv", "-d", "100"],
     ["-n", "200", "-k", "0", "-q", "incr", "counter"],
   ]) {

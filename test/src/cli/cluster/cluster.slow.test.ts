@@ -199,6 +199,11 @@ describeWithTools(["redis-cli"], "a cluster of Atoll nodes", () => {
     expect(await child.exited, output).toBe(1);
     expect((await target.viewOf(source))?.slots).toEqual(slots);
     await source.must("CONFIG", "SET", "rdb-key-save-delay", 0);
+    // The target refuses SETSLOT until it has noticed the end.
+    await until(async () => {
+      const jobs = (await target.must("CLUSTER", "GETSLOTMIGRATIONS")) as unknown[];
+      return jobs.every((job) => /state,(success|failed|cancelled)/.test(String(job)));
+    });
   }, 30_000);
 
   test("an interrupted migration is found and finished", async () => {

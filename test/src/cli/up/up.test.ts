@@ -182,6 +182,9 @@ describe("atoll up", () => {
       expect(second.errors).toEndWith("atoll down --dir data stops it\n");
 
       // Two of three primaries are killed. The owner of k1 has not saved, so its replica's data must be used.
+      const replica = await RespClient.connect({ host: "127.0.0.1", port: port + 5 });
+      await until(async () => (await replica.send(["DBSIZE"])).text === "1");
+      replica.close();
       const killed = [port + 1, port + 2];
       for (const each of killed) process.kill(nodePid(each), "SIGKILL");
       for (const each of killed) {
@@ -293,6 +296,7 @@ describe("atoll up", () => {
         expect(await killed.stop("SIGKILL")).not.toBe(0);
         const pids = [0, 1, 2].map((index) => pidOf(first + index));
         process.kill(pids[0] ?? 0, "SIGKILL");
+        await until(async () => !existsSync(`/proc/${pids[0]}/cwd`) && !(await isListening(first)));
 
         const detached = up("--detach");
         expect(await detached.ended()).toBe(0);

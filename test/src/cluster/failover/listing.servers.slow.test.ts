@@ -6,7 +6,7 @@ import { testWithRedis } from "../../../support/oracle.ts";
 import { freePorts } from "../../../support/ports.ts";
 import { until } from "../../../support/server.ts";
 
-const NODE_TIMEOUT_MS = 500;
+const NODE_TIMEOUT_MS = 2000;
 
 async function field(member: ClusterMember, name: string): Promise<string | undefined> {
   return (await member.fields("cluster")).get(`cluster_${name}`);

@@ -8,7 +8,7 @@ import { parseClusterConfig } from "../../../../src/cluster/file/nodes-conf-read
 import { addSlot, emptySlots } from "../../../../src/cluster/slots/slot-bitmap.ts";
 import { config, me, other, record, text, third } from "../../../support/cluster/nodes-conf.ts";
 import { describeWithTools } from "../../../support/oracle.ts";
-import { spawnServer, startServer } from "../../../support/server.ts";
+import { spawnServer, startServer, until } from "../../../support/server.ts";
 
 describe("writing", () => {
   test("omits nodes in handshake", () => {
@@ -52,9 +52,12 @@ describeWithTools(["redis-server"], "our files in redis-server", () => {
     const { directory } = first;
     const server = await startServer({ real: true, cluster: true, directory });
     const client = await server.connect();
-    const view = String(await client.must("CLUSTER", "NODES"))
-      .trim()
-      .split("\n");
+    let view: string[] = [];
+    // Redis shows a node as connected while it dials it.
+    await until(async () => {
+      view = String(await client.must("CLUSTER", "NODES")).split("\n");
+      return view.filter((line) => line.includes(" disconnected")).length === 2;
+    });
     expect(String(await client.must("CLUSTER", "INFO"))).toContain("current_epoch:12\r\n");
     for (const node of nodes) {
       // Our own port is the server's, and ping times are reset.

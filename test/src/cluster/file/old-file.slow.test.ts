@@ -43,7 +43,7 @@ test("a primary returns with a file from when it was a replica", async () => {
   await until(async () => (await second.fields("replication")).get("role") === "master", 10_000);
   await cluster.untilOk();
   await second.must("SET", key, "1");
-  expect(await second.must("WAIT", 1, 1000)).toBe(1);
+  expect(await second.must("WAIT", 1, 0)).toBe(1);
   await restartWith(second, file);
   await expectKept("1");
   expect([first, second].filter((node) => node.isRunning)).toHaveLength(2);
@@ -64,7 +64,7 @@ test("a primary returns with a file from before it got a slot", async () => {
   )!;
   await source.must("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", slot, slot, "NODE", target.id);
   await until(async () => (await target.call("SET", key, "2")) === "OK", 10_000);
-  expect(await target.must("WAIT", 1, 1000)).toBe(1);
+  expect(await target.must("WAIT", 1, 0)).toBe(1);
   await cluster.untilOk();
   await restartWith(target, file);
   await expectKept("2");

@@ -7,6 +7,7 @@ import {
   dashboardArgs,
   startDashboard,
 } from "../../../support/dashboard.ts";
+import { untilCensus } from "../../../support/jobs.ts";
 import { testWithLater } from "../../../support/later-servers.ts";
 import { freePorts } from "../../../support/ports.ts";
 import { startServer, until } from "../../../support/server.ts";
@@ -68,6 +69,7 @@ test("in a cluster it connects as the nodes do: with TLS, and not to the address
   running.push(cluster);
   await cluster.form(2);
   const client = new DashboardClient(httpPort);
+  await untilCensus(client);
   expect(await problemsOf(client)).toEqual(cluster.members.map(({ address }) => [address, null]));
   expect(await client.run(cluster.member(1).address, "PING")).toBe("+PONG\r\n");
 });
@@ -86,6 +88,7 @@ test("a replica reaches its primary with TLS", async () => {
     args: [...args, ...replicaOf],
   });
   running.push(server);
+  await untilCensus(client);
   expect(await problemsOf(client)).toEqual([port, port + 1].map((it) => [`127.0.0.1:${it}`, null]));
 });
 

@@ -12,7 +12,11 @@ test("a connection that lasts gets the timer of tcp-keepalive", async () => {
   );
   // The state and the queues are followed by the kind of timer, and its time in hundredths of a second: proc(5).
   const timer = new RegExp(`:${local} \\w+:${remote} 01 \\S+ 02:(\\w+)`);
-  const left = () => timer.exec(readFileSync("/proc/net/tcp", "latin1"))?.[1];
-  await until(() => left() !== undefined);
-  expect(Number.parseInt(left() ?? "", 16)).toBeLessThanOrEqual(300 * 100);
+  let left: string | undefined;
+  // A reading may skip a line while other sockets close.
+  await until(() => {
+    left = timer.exec(readFileSync("/proc/net/tcp", "latin1"))?.[1];
+    return left !== undefined;
+  });
+  expect(Number.parseInt(left ?? "", 16)).toBeLessThanOrEqual(300 * 100);
 });

@@ -103,6 +103,7 @@ describe("a primary that stops with failover", () => {
       client.close();
       await primary!.callWithoutReply("SHUTDOWN", "NOSAVE", "FAILOVER");
       await primary!.untilEnded(10_000);
+      await primary!.running.outputEnded;
       expect(primary!.log).toContain("No replica takes over before this master stops.");
     },
     TIMEOUT_MS,

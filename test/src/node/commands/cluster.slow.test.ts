@@ -174,6 +174,8 @@ describe("CLUSTER subcommands of later versions", () => {
       for (const primary of [second!, third!, second!, third!, first!]) {
         await primary().must("CONFIG", "SET", "repl-diskless-sync-delay", "0");
         await replica!().must("CLUSTER", "REPLICATE", primary().id);
+        // A node that loads the snapshot refuses MYSHARDID.
+        await cluster.untilInSync();
         const follows = async () => (await shardOf(replica!)) === (await shardOf(primary));
         await until(follows, 5000, () => "the other shard's ID");
       }

@@ -166,12 +166,13 @@ describe("events", () => {
   });
 
   test("DOCTOR explains each of them", async () => {
+    // No event may be added between the replies that are compared.
+    await shared.call("CONFIG", "SET", "latency-monitor-threshold", "0");
     const report = String(await shared.call("LATENCY", "DOCTOR"));
     const latest = (await shared.call("LATENCY", "LATEST")) as Reply[][];
     expect(latest.length).toBeGreaterThan(4);
     for (const [name] of latest) expect(report).toContain(`. ${name}: `);
     expect(report).not.toContain("undefined");
-    await shared.call("CONFIG", "SET", "latency-monitor-threshold", "0");
     expect(await shared.call("LATENCY", "RESET")).toBe(latest.length);
     expect(String(await shared.call("LATENCY", "DOCTOR"))).toContain("monitoring is off");
   });

@@ -34,6 +34,12 @@ async function replies(client: RespClient, ...lines: readonly string[]): Promise
   return all;
 }
 
+/** Sends the lines in one write, so that a rewrite which one of them starts is still running for the next. */
+async function repliesAtOnce(client: RespClient, ...lines: readonly string[]): Promise<string[]> {
+  const all = await client.pipeline(lines.map((line) => line.split(" ")));
+  return all.map((reply, at) => `${lines[at]}: ${JSON.stringify(reply)}`);
+}
+
 async function persistence(client: RespClient): Promise<Map<string, string>> {
   return infoFields(String(await client.must("INFO", "persistence")));
 }
@@ -60,14 +66,14 @@ testWithRedis("during a BGSAVE and in transactions", async () => {
 
 testWithRedis("during a rewrite of the append-only file", async () => {
   await expectSame(async (client) => {
-    const during = await replies(
-      client,
-      ...["DEBUG POPULATE 10", "CONFIG SET rdb-key-save-delay 50000", "BGREWRITEAOF"],
-      ...["BGSAVE", "CONFIG SET rdb-key-save-delay 0", "SET a 1", "SAVE"],
-    );
+    const during = [
+      ...(await replies(client, "DEBUG POPULATE 10", "CONFIG SET rdb-key-save-delay 50000")),
+      ...(await repliesAtOnce(client, "BGREWRITEAOF", "BGSAVE")),
+      ...(await replies(client, "CONFIG SET rdb-key-save-delay 0", "SET a 1", "SAVE")),
+    ];
     const saved = await saveFacts(client);
     await untilField(client, "aof_rewrite_in_progress", "0");
-    const scheduled = await replies(
+    const scheduled = await repliesAtOnce(
       client,
       ...["CONFIG SET rdb-key-save-delay 50000", "BGREWRITEAOF", "SET b 1", "BGSAVE SCHEDULE"],
     );

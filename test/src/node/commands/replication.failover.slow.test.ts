@@ -96,6 +96,7 @@ test("SHUTDOWN waits for a replica and pauses writes; ABORT ends both", async ()
   replica.server.process.kill("SIGCONT");
   await primary.server.process.exited;
   expect(primary.server.process.exitCode).toBe(0);
+  await primary.server.outputEnded;
   expect(primary.server.log).toContain("1 of 1 replicas are in sync when shutting down.");
   await until(async () => (await replica.client.must("GET", "a")) === "2");
 }, 60_000);
@@ -111,6 +112,7 @@ test("SHUTDOWN ends after shutdown-timeout without its replica, and NOW does not
     await primary.client.must("SET", "a", 1);
     primary.client.call("SHUTDOWN", ...now).catch(() => undefined);
     await primary.server.process.exited;
+    await primary.server.outputEnded;
     expect(primary.server.log).toMatch(
       /Lagging replica 127\.0\.0\.1:\d+ reported offset \d+ behind master, lag=\d, state=online\./,
     );

@@ -54,7 +54,7 @@ describe("SLOWLOG", () => {
     await shared.call("SET", "a", "x".repeat(200));
     await shared.call("CONFIG", "SET", "masterauth", "secret");
     await shared.call("DEBUG", "SLEEP", "0.02");
-    await shared.call("CONFIG", "SET", "slowlog-log-slower-than", "10000");
+    await shared.call("CONFIG", "SET", "slowlog-log-slower-than", "-1");
     const entries = (await shared.call("SLOWLOG", "GET", "-1")) as Reply[][];
     const lines = entries.map((entry) => (entry[3] as string[]).join(" "));
     expect(lines).toContain(`SET a ${"x".repeat(128)}... (72 more bytes)`);

@@ -147,6 +147,8 @@ describeWithTools(["redis-server"], "slots move between Atoll and redis-server",
       const cluster = await TestCluster.start({
         kinds: ["atoll", "redis"],
         args: ["--appendonly", "yes", "--cluster-require-full-coverage", "no"],
+        // With `everysec`, confirmed keys wait in memory during a sync, and the kill would lose them.
+        ownArgs: { 1: ["--appendfsync", "no"] },
         nodeTimeoutMs: 5000,
       });
       try {

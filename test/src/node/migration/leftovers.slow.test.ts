@@ -1,6 +1,7 @@
 /** Atomic migrations between nodes with append-only files, and what a restart makes of keys in other nodes' slots. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { cpSync, readFileSync } from "node:fs";
+import { untilAppended } from "../../../support/append-only.ts";
 import { untilCronRuns } from "../../../support/barriers.ts";
 import { type ClusterMember, TestCluster } from "../../../support/cluster/cluster.ts";
 import { hashSlot } from "../../../support/hash-slot.ts";
@@ -54,6 +55,7 @@ test("the source keeps its keys until they are on the target's disk", async () =
 
 test("a restarted target deletes its copies even if the source answers only later", async () => {
   await moveWithoutSync("f");
+  await untilAppended(target);
   await target.kill();
   await source.must("ACL", "SETUSER", "default", "-cluster");
   await target.start();
@@ -76,8 +78,10 @@ test("after a restart of both nodes, the copies are hidden, hinder nothing, and 
   for (const key of keys) await until(async () => (await keysOnTarget(key)) === 2, 20_000);
   // Its reply follows the write to the append-only file.
   await target.must("SET", "{a}1", "its own");
+  await untilAppended(target);
   await target.kill();
   for (const key of keys) await source.must("DEL", `${key}deleted`);
+  await untilAppended(source);
   await source.kill();
   await target.start();
   expect(await keysOnTarget(left)).toBe(2);
@@ -101,6 +105,7 @@ test("after a restart of both nodes, the copies are hidden, hinder nothing, and 
 test("after a restart of both nodes, the source deletes the keys that it had given away", async () => {
   const [files, earlier] = [`${source.directory}/appendonlydir`, `${source.directory}/earlier`];
   await source.must("SET", "s", "old");
+  await untilAppended(source);
   cpSync(files, earlier, { recursive: true });
   // So the source does not notice that its deletions are complete. They are undone below.
   await source.must("DEBUG", "PAUSE-CRON", 1);

@@ -119,7 +119,10 @@ test(
 test(
   "a migration that is cancelled, or whose target dies, leaves everything with the source",
   async () => {
-    const cluster = await TestCluster.start({ kinds: Array(3).fill("atoll") });
+    const cluster = await TestCluster.start({
+      kinds: Array(3).fill("atoll"),
+      nodeTimeoutMs: 15_000,
+    });
     try {
       await cluster.form(3);
       const [target, source, other] = [cluster.member(0), cluster.member(1), cluster.member(2)];
@@ -151,7 +154,10 @@ test(
 test(
   "CLUSTER MIGRATION: the node that gets the slots is told, and can cancel",
   async () => {
-    const cluster = await TestCluster.start({ kinds: Array(3).fill("atoll") });
+    const cluster = await TestCluster.start({
+      kinds: Array(3).fill("atoll"),
+      nodeTimeoutMs: 15_000,
+    });
     try {
       await cluster.form(3);
       const [target, source] = [cluster.member(0), cluster.member(1)];
@@ -243,6 +249,10 @@ test(
       await fill(source, 1000);
       const range = ["SLOTSRANGE", slots!.first, slots!.last];
       await source.must("CLUSTER", "MIGRATESLOTS", ...range, "NODE", target.id);
+      // It refuses CLUSTER while it loads the data of its new primary.
+      await until(
+        async () => (await source.fields("replication")).get("master_link_status") === "up",
+      );
       expect(await untilEnded(source)).toBe("success");
       await until(async () => (await source.viewOf(source))?.primaryId === target.id);
       await cluster.untilOk();
@@ -309,6 +319,7 @@ test(
       replica.resume();
       await until(async () => (await source.fields("replication")).get("role") === "slave", 10_000);
       await until(async () => (await replica.call("GET", moving)) === "confirmed", 20_000);
+      await cluster.untilInSync();
       expect(await newest(source, "state")).toBe("cancelled");
     } finally {
       await cluster.stop();

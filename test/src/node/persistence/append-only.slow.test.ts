@@ -18,6 +18,7 @@ import {
   rewrite,
   run,
   send,
+  untilAppended,
   untilRewritten,
   withDirectory,
 } from "../../../support/append-only.ts";
@@ -44,6 +45,7 @@ describe("writes are there after a crash", () => {
               ["LPOP", "l"],
               ["EXEC"],
             );
+            if (policy === "everysec") await untilAppended(client);
             return digest(client);
           },
           options,
@@ -238,6 +240,7 @@ describe("files of other versions and settings", () => {
           await client.must("SET", "b", "1");
           await until(() => existsSync(join(directory, "appendonlydir/appendonly.aof.manifest")));
           await client.must("SET", "c", "1");
+          await untilAppended(client);
         },
         { args: off, end: "SIGKILL" },
       );

@@ -315,9 +315,14 @@ describeWithTools(["redis-server"], "keyspace notifications equal redis-server's
         const told: string[] = [];
         for (const [waits = "", ...lines] of scripts) {
           const blocked = await server.connect();
-          const reply = blocked.call(...waits.split(" "));
-          await until(async () =>
-            String(await client.must("INFO", "clients")).includes("blocked_clients:1"),
+          let hasTimedOut = false;
+          const reply = blocked.call(...waits.split(" ")).then((value) => {
+            hasTimedOut = value === null;
+          });
+          await until(
+            async () =>
+              hasTimedOut ||
+              String(await client.must("INFO", "clients")).includes("blocked_clients:1"),
           );
           for (const line of lines) await client.call(...line.split(" "));
           await reply;
@@ -385,7 +390,8 @@ describeWithTools(["redis-server"], "keyspace notifications equal redis-server's
         await client.open(server.port);
         await client.say("HELLO 3");
         await client.say("PSUBSCRIBE __keyevent*");
-        const text = await client.sayAll(script.split(";").map((line) => line.trim()));
+        const commands = script.split(";").map((line) => line.trim());
+        const text = await client.sayAll([...commands, "PING the-end"], "the-end");
         client.close();
         await control.must("CONFIG", "SET", "notify-keyspace-events", settings.split(",")[1] ?? "");
         control.close();

@@ -48,6 +48,18 @@ function untilOffset(offset: number): Promise<void> {
   return until(async () => Number(await field("slave_repl_offset")) === offset, 20_000);
 }
 
+/** Sends `long`, and runs the command while that is being executed. Returns its reply. */
+async function interruptStream(...command: string[]): Promise<unknown> {
+  const head = increment.repeat(1000);
+  primary.send(head);
+  await untilOffset(select.length + head.length);
+  // Without the pause, the replica could reach the end before the command arrives.
+  await client.must("CLIENT", "PAUSE", 600_000, "WRITE");
+  primary.send(long.slice(head.length));
+  await until(async () => Number(await field("slave_read_repl_offset")) > 500_000);
+  return (await client.pipeline([["CLIENT", "UNPAUSE"], command]))[1];
+}
+
 test("small commands are executed in many turns", async () => {
   const end = select.length + long.length;
   await expectSlices(client, "incr", () => {
@@ -93,9 +105,7 @@ test("everything that a primary sent before it died is executed, and not request
 }, 30_000);
 
 test("a promotion drops input that was not executed, and the offset is correct", async () => {
-  primary.send(long);
-  await until(async () => (await applied()) > 0, 5000);
-  await client.must("REPLICAOF", "NO", "ONE");
+  expect(await interruptStream("REPLICAOF", "NO", "ONE")).toBe("OK");
   const count = await applied();
   const offset = Number(await field("master_repl_offset"));
   expect(count).toBeLessThan(commandCount);
@@ -106,10 +116,8 @@ test("a promotion drops input that was not executed, and the offset is correct",
 }, 30_000);
 
 test("after CLIENT KILL the stream continues at the right offset", async () => {
-  primary.send(long);
-  await until(async () => (await applied()) > 0, 5000);
   primary.resumes = true;
-  expect(await client.must("CLIENT", "KILL", "TYPE", "master")).toBe(1);
+  expect(await interruptStream("CLIENT", "KILL", "TYPE", "master")).toBe(1);
   await until(() => primary.requests.length === 2, 5000);
   const count = await applied();
   expect(count).toBeLessThan(commandCount);

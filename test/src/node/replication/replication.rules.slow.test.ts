@@ -62,6 +62,9 @@ describe("commands and gates", () => {
 
   test("a write right before SHUTDOWN NOW still reaches the replica", async () => {
     const [primary, replica] = await pair();
+    // The stream begins only when the primary has read the replica's first acknowledgement.
+    await primary.client.must("SET", "first", 1);
+    await settled(primary, replica);
     primary.client.send("SET last 1\r\nSHUTDOWN NOW NOSAVE\r\n");
     await primary.server.process.exited;
     await until(async () => (await replica.client.call("GET", "last")) === "1", 2000);
@@ -100,10 +103,11 @@ describe("commands and gates", () => {
       ["SET", "a", 1],
       ["WAIT", 1, 5000],
       ["SET", "b", 1],
+      ["WAIT", 1, 0],
       ["WAIT", 2, 60],
       ["PING"],
     ]);
-    expect(replies).toEqual(["OK", 1, "OK", 1, "PONG"]);
+    expect(replies).toEqual(["OK", 1, "OK", 1, 1, "PONG"]);
     expect(await replica.client.must("GET", "b")).toBe("1");
     const line = await field(primary, "replication", "slave0");
     expect(line).toMatch(/^ip=127.0.0.1,port=\d+,state=online,offset=\d+,lag=[01]$/);

@@ -180,8 +180,9 @@ test("an RDB file has the libraries", async () => {
 test("a script that has written cannot be ended", async () => {
   const [server, client] = await start({ args: ["--busy-reply-threshold", "20"] });
   const other = await server.connect();
-  const script =
-    "redis.call('SET', 'stop', 'no') local n = 0 while n < 3e7 do n = n + 1 end return n";
+  const script = `redis.call('SET', 'stop', 'no')
+    repeat for i = 1, 1e5 do end until string.find(redis.call('INFO', 'errorstats'), 'UNKILLABLE')
+    local n = 0 while n < 3e7 do n = n + 1 end return n`;
   const reply = client.call("EVAL", script, 0);
   await until(async () => String(await other.call("SCRIPT", "KILL")).includes("UNKILLABLE"));
   expect(await reply).toBe(30_000_000);

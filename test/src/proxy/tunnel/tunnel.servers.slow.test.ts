@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { Tunnel } from "../../../../src/proxy/tunnel/tunnel.ts";
 import { openDataServices } from "../../../../src/server/data-services.ts";
 import { bareNode } from "../../../support/bare-node.ts";
-import { untilBlocked } from "../../../support/barriers.ts";
+import { settle, untilBlocked } from "../../../support/barriers.ts";
 import { NODE_TIMEOUT_MS } from "../../../support/cluster/cluster.ts";
 import { effort } from "../../../support/effort.ts";
 import { testWithLater } from "../../../support/later-servers.ts";
@@ -44,6 +44,8 @@ describe("through a replica", () => {
     expect(await valueAt("hz")).toBe("10");
     await (await plain.connect(0)).must("CONFIG", "SET", name, "");
     await until(async () => (await valueAt(name)) === "");
+    // The primary does not send the same value again until it has read the reply.
+    await settle(plain.member(0));
     await replica.must("ACL", "SETUSER", "default", "-config");
     await client.must("CONFIG", "SET", name, "");
     await until(() => /Cannot pass notify.*NOPERM/.test(plain.member(0).log));

@@ -13,6 +13,8 @@ describeWithRedis("modes", () => {
   const directory = mkdtempSync(join(tmpdir(), "atoll-modes-"));
   beforeAll(async () => {
     const args = ["--maxmemory-policy", "allkeys-lfu", "--repl-diskless-sync-delay", "0"];
+    // Otherwise the counters of --hotkeys fall when a minute ends between two runs.
+    args.push("--lfu-decay-time", "0");
     [redis, atoll] = await Promise.all([startServer({ real: true, args }), startServer({ args })]);
     const input = `
       set "a string" 12345\nset b\\xff x\nrpush list a b c\nsadd set 1 2\nhset hash f v\nzadd zset 1 a

@@ -21,6 +21,8 @@ test("a cluster is created, gains a replica, and loses it", async () => {
       "--cluster-master-id",
       second.id,
     );
+    // A replica refuses CLUSTER NODES while it loads.
+    await cluster.untilInSync();
     expect(await added.must("CLUSTER", "NODES")).toContain(`myself,slave ${second.id}`);
     await manage("del-node", first.address, added.id);
     for (const member of [first, second, third]) {

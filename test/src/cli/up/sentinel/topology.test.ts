@@ -48,7 +48,8 @@ afterAll(async () => {
 });
 
 test("it starts with TLS and a password, survives the primary's death, and continues after a stop", async () => {
-  const options = ["--sentinel", "--tls", "--port", String(first), "--node-timeout", "1000"];
+  // The status is read once a second, and must find the primary down before it is replaced.
+  const options = ["--sentinel", "--tls", "--port", String(first), "--node-timeout", "4000"];
   const serverOptions = ["--requirepass", password, "--maxmemory", "77mb"];
   const started = await inDirectory("up", ...options, "-d", "--", ...serverOptions);
   expect(started).toMatchObject({ code: 0, errors: "" });

@@ -219,6 +219,7 @@ describeWithBrowser("the view of keys", () => {
       ),
     ).toBe(1);
     await open(markup, "<*");
+    await untilNames(1);
     await pressIn(markup, "Delete");
     expect(await dialog().innerText()).toContain(markup);
     expect([await names(), await tab.page.locator("img").count()]).toEqual([[markup], 0]);

@@ -236,6 +236,7 @@ describeWithRedis("slots that move one by one", () => {
     const { toolPid } = await begin();
     expect(await fleet.member(0).running.signal("SIGTERM")).toBe(0);
     expect(() => process.kill(Number(toolPid), 0)).toThrow();
+    await fleet.member(0).running.outputEnded;
     expect(fleet.member(0).log).toContain("Stopping the dashboard's action before shutting down.");
     await fleet.member(0).start();
     await expectNoOpenSlot();
