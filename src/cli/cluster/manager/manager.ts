@@ -7,7 +7,7 @@ import { readDurableFacts } from "../../../resp/durable-info.ts";
 import { infoNumber } from "../../../resp/info-fields.ts";
 import { readKeeperInfo } from "../../../resp/keeper-info.ts";
 import { type NodeLine, parseClusterNodes } from "../../../resp/node-lines.ts";
-import type { Reply } from "../../../resp/reply.ts";
+import { isError, type Reply } from "../../../resp/reply.ts";
 import { ServerConnection } from "../../client/connection.ts";
 import { Exit } from "../../client/exit.ts";
 import type { ClusterOptions, Options } from "../../client/options.ts";
@@ -28,6 +28,7 @@ const VIEW_WITHIN_MS = 60_000;
 /** For a node that the cluster has found silent already. */
 const FAILED_WITHIN_MS = 3000;
 const LISTED_SLOTS_MAX = 10;
+const LOADING_POLL_MS = 100;
 
 export class ClusterManager implements ClusterTool {
   /** The nodes that can be reached. The first one is that of the command line. */
@@ -47,6 +48,8 @@ export class ClusterManager implements ClusterTool {
   progress: Progress | undefined;
   /** For connections that are opened from now on. */
   silenceMsMax: number | undefined;
+  /** How much longer calls may wait, in all, for nodes that load their data. */
+  loadingWaitMs = 0;
   private readonly knowsColours = process.env["TERM"]?.includes("xterm") ?? false;
   private answers: PipedLines | undefined;
 
@@ -170,8 +173,14 @@ export class ClusterManager implements ClusterTool {
 
   /** Returns the reply, also if it is an error, or undefined if the connection fails. */
   async tryCall(node: ManagedNode, ...args: string[]): Promise<Reply | undefined> {
-    node.connection?.send(args);
-    return this.nextReply(node);
+    for (;;) {
+      node.connection?.send(args);
+      const reply = await this.nextReply(node);
+      if (!reply || !isError(reply, /^LOADING /) || this.loadingWaitMs <= 0) return reply;
+      this.warnOnce(`Waiting for ${node.address}, which is loading its data.`);
+      this.loadingWaitMs -= LOADING_POLL_MS;
+      await Bun.sleep(LOADING_POLL_MS);
+    }
   }
 
   async view(

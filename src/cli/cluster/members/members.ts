@@ -14,6 +14,9 @@ import { reportAllDifferences, wouldLoseLibraries } from "../move/libraries.ts";
 import { warnOfSecondShard } from "../move/second-shard.ts";
 import { hasKnownId, isEmpty, removeSlots } from "./create.ts";
 
+/** A primary that has lost its last slot becomes a replica. While it loads, it cannot be reset. */
+const LOADING_WAIT_MS = 30_000;
+
 export async function addNode(manager: ClusterManager, args: readonly string[]): Promise<boolean> {
   const member = addressIn(manager, args.slice(1));
   const { host, port } = addressIn(manager, args.slice(0, 1));
@@ -122,6 +125,7 @@ export async function deleteNode(
   const { host, port } = addressIn(manager, args.slice(0, 1));
   const id = args[1] ?? "";
   manager.log("info", `>>> Removing node ${id} from cluster ${host}:${port}\n`);
+  manager.loadingWaitMs = LOADING_WAIT_MS;
   await manager.load({ host, port });
   await warnOfKeeper(manager);
   const lost = manager.unreachable.find((each) => each.id === id.toLowerCase());
