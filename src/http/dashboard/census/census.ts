@@ -48,6 +48,11 @@ export class Census {
     return this.takerOf(visitor).fleet();
   }
 
+  /** For an action, which must not take a slow node for a lost one. */
+  patientFleet(visitor: Visitor): Promise<Fleet> {
+    return this.takerOf(visitor).patientFleet();
+  }
+
   /** While a page is open, this causes no census of its own. */
   recentFleet(visitor: Visitor): Promise<Fleet> {
     return this.takerOf(visitor).recentFleet();
@@ -87,6 +92,14 @@ class CensusTaker {
       this.running = undefined;
     });
     return this.running;
+  }
+
+  async patientFleet(): Promise<Fleet> {
+    const fleet = await this.fleet();
+    if (!(await this.readings.untilAnswered())) return fleet;
+    // A census that has begun meanwhile lacks the late replies, too.
+    await this.running;
+    return this.fleet();
   }
 
   async recentFleet(): Promise<Fleet> {

@@ -32,6 +32,7 @@ export class Readings {
   /** When the last answer came. */
   answeredMs = Number.NEGATIVE_INFINITY;
   private readonly asking = new Set<string>();
+  private readonly pending = new Set<Promise<Reading>>();
   /** Denials, and readings that came too late for their census. */
   private readonly kept = new Map<string, { reading: Reading; untilMs: number }>();
 
@@ -51,11 +52,19 @@ export class Readings {
       isLate = true;
       return kept;
     });
-    const asked = this.ask(address).then((reading) => {
-      this.keep(address, reading, isLate);
-      return reading;
-    });
+    const asked: Promise<Reading> = this.ask(address)
+      .then((reading) => {
+        this.keep(address, reading, isLate);
+        return reading;
+      })
+      .finally(() => this.pending.delete(asked));
+    this.pending.add(asked);
     return Promise.race([asked, timeout]);
+  }
+
+  /** Waits for the replies that were overdue, at most `censusReplyMsMax`. Returns false if there were none. */
+  async untilAnswered(): Promise<boolean> {
+    return (await Promise.allSettled(this.pending)).length > 0;
   }
 
   async ask(address: string): Promise<Reading> {

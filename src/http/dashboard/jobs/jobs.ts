@@ -45,7 +45,7 @@ export class Jobs {
   /** `peer` is the visitor's address, for the log. Throws a `CallRefusal` if the job does not begin. */
   async start(visitor: Visitor, action: Action, peer: string): Promise<Job> {
     const { census, node } = this.modules;
-    const fleet = await census.fleet(visitor);
+    const fleet = await census.patientFleet(visitor);
     const lack = lackOf(visitor, fleet.kind, action);
     if (lack !== undefined) throw lack;
     if (action.kind === "failover" && fleet.kind === "servers" && (await isMonitored(visitor)))

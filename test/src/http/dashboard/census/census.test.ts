@@ -58,6 +58,7 @@ function setUp(mode, infos, ownReplies = {}, forbidden = "") {
     world,
     fleet,
     start: () => census.fleet(visitor),
+    startPatiently: () => census.patientFleet(visitor),
     timesAsked,
     knows: (address) => census.knows(visitor, address),
   };
@@ -104,6 +105,16 @@ describe("a cluster", () => {
       ],
       migrating: [[5, "[fd00::2]:7001"]],
     });
+  });
+
+  test("an action waits for a node that is too slow for the page", async () => {
+    const reply = Promise.withResolvers();
+    const { fleet, startPatiently } = pair({ [other]: reply.promise });
+    const forAction = startPatiently();
+    expect(outline(await fleet())).toContain("7001 primary - up silent");
+    await new Promise(setImmediate);
+    reply.resolve(primary("b"));
+    expect(outline(await forAction)).toContain("7001 primary - up ok");
   });
 
   test("sends no password to a handshake, and gives each address to one node", async () => {
