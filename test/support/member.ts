@@ -1,7 +1,7 @@
 /** A process of a test's cluster or Sentinel group, which the test may stop, kill and start again. */
 import type { LaterServer } from "./later-servers.ts";
 import { type Argument, type Reply, ReplyError, RespClient } from "./resp-client.ts";
-import { type ServerOptions, startServer, type TestServer } from "./server.ts";
+import { type ServerOptions, startServer, type TestServer, until } from "./server.ts";
 import { within } from "./time.ts";
 
 export type NodeKind = "atoll" | "redis" | LaterServer;
@@ -106,9 +106,14 @@ export abstract class Member {
     }
   }
 
-  /** Does the same as `call`, but throws on an error reply. */
+  /** Does the same as `call`, but throws on an error reply. CLUSTER waits while a new replica loads its data. */
   async must(...args: Argument[]): Promise<Reply> {
-    const reply = await this.call(...args);
+    let reply: Reply = null;
+    const isAnswered = async (): Promise<boolean> => {
+      reply = await this.call(...args);
+      return args[0] !== "CLUSTER" || !String(reply).startsWith("ReplyError: LOADING");
+    };
+    await until(isAnswered, undefined, () => `the end of the load at ${this.port}`);
     if (reply instanceof ReplyError) {
       throw new Error(`${args.join(" ")} at ${this.port}: ${reply.message}`);
     }

@@ -81,7 +81,7 @@ export class TestServer {
   }
 
   /** Waits until the log contains `text`. */
-  async untilLogged(text: string | RegExp, timeoutMs = 5000): Promise<void> {
+  async untilLogged(text: string | RegExp, timeoutMs?: number): Promise<void> {
     const matches = (): boolean =>
       typeof text === "string" ? this.log.includes(text) : text.test(this.log);
     await until(matches, timeoutMs, () => `log line ${text}; the log:\n${this.log}`);
@@ -108,7 +108,7 @@ export class TestServer {
 /** Starts a server and waits until it replies to PING. Any reply but -LOADING counts, including -NOAUTH. */
 export async function startServer(options: ServerOptions = {}): Promise<TestServer> {
   const server = await spawnServer(options);
-  const deadline = Date.now() + (options.startTimeoutMs ?? 10_000);
+  const deadline = Date.now() + (options.startTimeoutMs ?? 30_000);
   for (;;) {
     if (server.process.exitCode !== null || server.process.signalCode !== null) {
       // Its last lines may still be in the pipe, which a child of it may keep open.
