@@ -203,8 +203,7 @@ testSite(
     site.box(2).wrapper = ["env", "ATOLL_TLS=built-in"];
     for (const box of site.boxes) box.start();
     await site.untilCopied();
-    const epochs = (states) =>
-      ownersOf(states).map(({ id, configEpoch }) => `${id} ${configEpoch}`);
+    const epochs = (states) => ownersOf(states).map(({ id, epoch }) => `${id} ${epoch}`);
     const before = epochs(
       await site
         .untilOutlook(/^(?:idle|waiting)/)

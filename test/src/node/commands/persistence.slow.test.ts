@@ -29,15 +29,19 @@ async function expectSame(
 async function replies(client: RespClient, ...lines: readonly string[]): Promise<string[]> {
   const all: string[] = [];
   for (const line of lines) {
-    all.push(`${line}: ${JSON.stringify(await client.call(...line.split(" ")))}`);
+    all.push(`${line}: ${shown(await client.call(...line.split(" ")))}`);
   }
   return all;
+}
+
+function shown(reply: unknown): string {
+  return reply instanceof Error ? String(reply) : JSON.stringify(reply);
 }
 
 /** Sends the lines in one write, so that a rewrite which one of them starts is still running for the next. */
 async function repliesAtOnce(client: RespClient, ...lines: readonly string[]): Promise<string[]> {
   const all = await client.pipeline(lines.map((line) => line.split(" ")));
-  return all.map((reply, at) => `${lines[at]}: ${JSON.stringify(reply)}`);
+  return all.map((reply, at) => `${lines[at]}: ${shown(reply)}`);
 }
 
 async function persistence(client: RespClient): Promise<Map<string, string>> {
