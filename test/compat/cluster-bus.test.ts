@@ -74,7 +74,7 @@ describeWithTools(["redis-server"], "the bus, spoken with redis-server", () => {
     await until(everyoneKnows, 10_000, () => "four nodes that know each other");
     await call(3, "CLUSTER", "REPLICATE", id(2));
     peer = await BusPeer.listen(peerId);
-  }, 30_000);
+  });
 
   afterAll(async () => {
     peer?.close();
@@ -119,7 +119,7 @@ describeWithTools(["redis-server"], "the bus, spoken with redis-server", () => {
     }
     const line = (await view(0)).split("\n").find((text) => text.startsWith(peerId)) ?? "";
     expect(line).toContain(`127.0.0.1:${peer.header.port}@${peer.header.busPort}`);
-  }, 25_000);
+  });
 
   test("redis-server stores the hostname that we announce", async () => {
     // A PONG without the name would erase it.
@@ -152,7 +152,7 @@ describeWithTools(["redis-server"], "the bus, spoken with redis-server", () => {
     await other.hear("ping", ({ sender }) => sender === id(0));
     other.close();
     expect(other.refused).toEqual([]);
-  }, 10_000);
+  });
 
   test("CLUSTER MEET sends us a MEET", async () => {
     const other = await BusPeer.listen("c0ffee0000000000000000000000000000000002");
@@ -163,7 +163,7 @@ describeWithTools(["redis-server"], "the bus, spoken with redis-server", () => {
     await until(known, 5000, () => "our PONG to be understood");
     other.close();
     expect(other.refused).toEqual([]);
-  }, 10_000);
+  });
 
   test("PUBLISH and SPUBLISH arrive", async () => {
     await call(0, "PUBLISH", "news of the day", "\u00e9 hello");
@@ -183,7 +183,7 @@ describeWithTools(["redis-server"], "the bus, spoken with redis-server", () => {
     const sharded = keep("publishShard", await peer.hear("publishShard"));
     if (sharded.message.body.type !== "publishShard") throw new Error("unreachable");
     expect(textsIn(sharded.message.body)).toEqual([["age", "42"]]);
-  }, 10_000);
+  });
 
   test("our PUBLISH reaches their subscribers", async () => {
     const client = await server(0).connect();
@@ -208,7 +208,7 @@ describeWithTools(["redis-server"], "the bus, spoken with redis-server", () => {
     );
     const ack = keep("failoverAuthAck", await peer.hear("failoverAuthAck"));
     expect(ack.message.currentEpoch).toBe(currentEpoch);
-  }, 10_000);
+  });
 
   test("redis-server replies to an outdated slot claim with UPDATE", async () => {
     peer.header.flags = NodeFlag.primary | NodeFlag.myself;
@@ -222,7 +222,7 @@ describeWithTools(["redis-server"], "the bus, spoken with redis-server", () => {
     expect(message.body.configEpoch).toBe(2);
     expect(slotRangesText(message.body.slots)).toBe("800-899");
     ping();
-  }, 10_000);
+  });
 
   test("redis-server moves a slot after our UPDATE", async () => {
     const slots = new Uint8Array(2048);
@@ -253,7 +253,7 @@ describeWithTools(["redis-server"], "the bus, spoken with redis-server", () => {
     const synced = async (): Promise<boolean> =>
       (await call(3, "INFO", "replication")).includes("master_link_status:up");
     await until(synced, 10_000, () => "node 3 in step with node 2");
-  }, 20_000);
+  });
 
   test("after a primary's death, FAIL and a vote request arrive", async () => {
     await server(2).signal("SIGKILL");
@@ -269,7 +269,7 @@ describeWithTools(["redis-server"], "the bus, spoken with redis-server", () => {
       return isPing(body) && body.gossip.some(({ flags }) => (flags & NodeFlag.fail) !== 0);
     });
     keep("pingOfFailed", gossiped);
-  }, 20_000);
+  });
 
   test("CLUSTER NODES can be parsed and written back to the same lines", async () => {
     await call(0, "CLUSTER", "SETSLOT", 701, "MIGRATING", id(1));

@@ -147,7 +147,7 @@ describeWithTools(["redis-server"], "the core in a cluster of redis-server nodes
     expect(
       shells.flatMap(({ log }) => log).filter((line) => line.startsWith("undecodable")),
     ).toEqual([]);
-  }, 60_000);
+  });
 });
 
 /** A vote is refused if the voter knows a later epoch, or takes the candidate for a primary. */

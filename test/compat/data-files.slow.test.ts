@@ -94,16 +94,11 @@ const routes = [
 ] as const;
 
 describeWithRedis("an RDB file crosses", () => {
-  test.each(firstOf(1, routes))(
-    "%s",
-    (_, makers) =>
-      cross(makers, ["--save", "900 1"], async (client) => {
-        await client.must("SAVE");
-        expect(readFileSync(join(directory, "dump.rdb")).toString("latin1", 0, 9)).toBe(
-          "REDIS0010",
-        );
-      }),
-    30_000,
+  test.each(firstOf(1, routes))("%s", (_, makers) =>
+    cross(makers, ["--save", "900 1"], async (client) => {
+      await client.must("SAVE");
+      expect(readFileSync(join(directory, "dump.rdb")).toString("latin1", 0, 9)).toBe("REDIS0010");
+    }),
   );
 });
 
@@ -124,16 +119,13 @@ for (const [format, preamble, head] of [
   ["commands", "no", "#TS:"],
 ] as const) {
   describeWithRedis(`append-only files cross, with a base of ${format}`, () => {
-    test.each(firstOf(1, routes))(
-      "%s",
-      (_, makers) =>
-        cross(makers, [...logged, "--aof-use-rdb-preamble", preamble], async (client) => {
-          await rewrite(client);
-          const [base] = readdirSync(folder).filter((name) => name.includes(".base."));
-          expect(readFileSync(join(folder, base as string), "latin1")).toStartWith(head);
-          await client.must("INCR", "crossings");
-        }),
-      30_000,
+    test.each(firstOf(1, routes))("%s", (_, makers) =>
+      cross(makers, [...logged, "--aof-use-rdb-preamble", preamble], async (client) => {
+        await rewrite(client);
+        const [base] = readdirSync(folder).filter((name) => name.includes(".base."));
+        expect(readFileSync(join(folder, base as string), "latin1")).toStartWith(head);
+        await client.must("INCR", "crossings");
+      }),
     );
 
     test("as the single file of Redis 6", async () => {
@@ -146,7 +138,7 @@ for (const [format, preamble, head] of [
         writeFileSync(join(directory, "appendonly.aof"), whole);
         expect(await visit(real, logged)).toEqual(before);
       }
-    }, 30_000);
+    });
   });
 }
 

@@ -265,7 +265,7 @@ describeWithRedis("host commands as redis-server answers them", () => {
       };
       const [ours, theirs] = await both(transcript);
       expect(ours).toBe(withLaterValues(theirs));
-    }, 15_000);
+    });
   }
 
   test("INFO has the same sections and fields in the same order", async () => {

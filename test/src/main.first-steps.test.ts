@@ -149,7 +149,7 @@ test("atoll up prints few lines and commands that work, and status says why a no
   } finally {
     expect(shell(`"$0" down ${place}`)).toMatchObject({ code: 0 });
   }
-}, 60_000);
+});
 
 test("in a deleted directory, all works that does not need it", async () => {
   const enter = 'mkdir "$1" && cd "$1" && rmdir "$1" && shift && exec "$@"';

@@ -191,7 +191,7 @@ export function missingNetwork(): string | undefined {
 }
 
 /** Like `test`, for a test that needs a `TestNetwork`. */
-export function testWithNetwork(name: string, body: () => Promise<void>, timeoutMs: number): void {
+export function testWithNetwork(name: string, body: () => Promise<void>, timeoutMs?: number): void {
   const reason = missingNetwork();
   if (reason === undefined) test(name, body, timeoutMs);
   else standIn(name, reason);

@@ -78,7 +78,7 @@ for (const { name, start } of builds) {
       expect(session.call("EXISTS", "{t}h0")).toBe(0);
       expect(session.call("HLEN", "{t}h300")).toBe(1);
       expect(sound(instance)).toBe(true);
-    }, 30_000);
+    });
 
     test("the expiry cycle has a limited budget and reaches all fields", async () => {
       const instance = await start();

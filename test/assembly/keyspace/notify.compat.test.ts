@@ -34,7 +34,7 @@ describeWithTools(["redis-server"], "keyspace notifications", () => {
       await startServer({ args: [...args, ...asOracle] }),
       await startServer({ real: true, args }),
     );
-  }, 60_000);
+  });
   afterAll(async () => {
     for (const server of servers) await server.stop();
   });

@@ -75,7 +75,7 @@ test("a large table can be searched, scanned, expired and flushed while it is re
     expect(engine.usedMemory).toBe(before);
     expect(sound(instance)).toBe(true);
   }
-}, 60_000);
+});
 
 test("a database can be flushed while its tables are resized", async () => {
   for (const instance of firstOf(1, await startEngines())) {
@@ -102,4 +102,4 @@ test("a database can be flushed while its tables are resized", async () => {
     }
     expect(sound(instance)).toBe(true);
   }
-}, 60_000);
+});

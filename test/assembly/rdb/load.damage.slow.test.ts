@@ -10,5 +10,5 @@ for (const instance of await startEngines()) {
     const accepted = loadDamaged(instance, seed, count);
     expect(accepted).toBeGreaterThan(count / 20);
     expect(accepted).toBeLessThan(count / 2);
-  }, 60_000);
+  });
 }

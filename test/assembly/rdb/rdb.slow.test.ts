@@ -122,7 +122,7 @@ describeWithRedis("the engine compared with redis-server", () => {
       ]);
       await compare(server, session, checked, "RESTORE");
     });
-  }, 30_000);
+  });
 
   test("LCS has the same replies", async () => {
     await withRedis(async (server) => {
@@ -149,7 +149,7 @@ describeWithRedis("the engine compared with redis-server", () => {
       commands.push(["LCS", "a", "b", "IDX", "LEN"], ["LCS", "a", "b", "WHAT"], ["LCS", "a"]);
       await compare(server, session, commands, `seed ${seed}`);
     });
-  }, 30_000);
+  });
 
   test("redis-server loads a snapshot of the engine", async () => {
     const { instance, session } = await startOne();
@@ -168,7 +168,7 @@ describeWithRedis("the engine compared with redis-server", () => {
     } finally {
       rmSync(directory, { recursive: true, force: true });
     }
-  }, 30_000);
+  });
 
   test("the engine loads a snapshot of redis-server", async () => {
     await withRedis(async (server) => {
@@ -199,7 +199,7 @@ describeWithRedis("the engine compared with redis-server", () => {
       }
       client.close();
     });
-  }, 30_000);
+  });
 
   test("DEBUG POPULATE creates the same keys", async () => {
     await withRedis(async (server) => {
@@ -218,5 +218,5 @@ describeWithRedis("the engine compared with redis-server", () => {
       }
       client.close();
     });
-  }, 30_000);
+  });
 });

@@ -33,7 +33,7 @@ for (const { title, args, protocols } of configurations) {
 
     beforeAll(async () => {
       pair = await Pair.start({ cluster: true, args });
-    }, 30_000);
+    });
     afterAll(() => pair.stop());
 
     for (const protocol of protocols) {

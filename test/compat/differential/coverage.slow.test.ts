@@ -26,4 +26,4 @@ test("random commands cover every command except those listed with a reason", ()
   }
   expect(coverage.missing("all")).toEqual([]);
   expect(coverage.needless()).toEqual([]);
-}, 60_000);
+});

@@ -20,7 +20,7 @@ describeWithRedis("replicas of the other kind have the same data after random co
 
   beforeAll(async () => {
     pair = await Pair.start({ replicas: true });
-  }, 30_000);
+  });
   afterAll(() => pair.stop());
 
   const count = effort(2000, 10_000);
@@ -28,7 +28,7 @@ describeWithRedis("replicas of the other kind have the same data after random co
     const options = { seed, commands: count, protocol: 2, cluster: false } as const;
     const failure = await runDifferential(pair, options);
     if (failure !== undefined) expect.unreachable(failure.report);
-  }, 60_000);
+  });
 });
 
 describeWithRedis("random commands get redis-server's replies", () => {

@@ -36,7 +36,7 @@ for (const oracle of laterServers) {
 
     beforeAll(async () => {
       pair = await Pair.start({ oracle });
-    }, 30_000);
+    });
     afterAll(() => pair.stop());
 
     for (const protocol of [2, 3] as const) {

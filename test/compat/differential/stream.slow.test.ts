@@ -33,11 +33,11 @@ for (const password of [undefined, "secret"]) {
         { bytes, cuts: randomCuts(prng, bytes.length) },
       ]);
       expect((await compareStreams(real, atoll, streams)).join("\n\n")).toBe("");
-    }, 60_000);
+    });
 
     test(`random streams of seed ${seed}`, async () => {
       const reports = await compareStreams(real, atoll, randomStreams(seed, effort(100, 1500)));
       expect(reports.join("\n\n"), `ATOLL_SEED=${seed}`).toBe("");
-    }, 60_000);
+    });
   });
 }

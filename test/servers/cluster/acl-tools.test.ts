@@ -14,7 +14,7 @@ beforeAll(async () => {
     await member.must("CONFIG", "SET", "masteruser", "node", "masterauth", "x");
     await member.must("ACL", "SETUSER", "default", "off");
   }
-}, 60_000);
+});
 
 afterAll(() => cluster.stop());
 

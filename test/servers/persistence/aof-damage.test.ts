@@ -7,4 +7,4 @@ import { loadDamaged } from "./simulation-process.ts";
 
 test("damaged append-only files are loaded or refused", async () => {
   await loadDamaged(testSeed, effort(100, 500));
-}, 30_000);
+});

@@ -9,5 +9,5 @@ for (const policy of ["always", "everysec"] as const) {
   test(`kill -9 under writes, appendfsync ${policy}`, async () => {
     const { answered } = await runCrashes({ policy, rounds: effort(2, 4), seed, writeMsMax: 100 });
     expect(answered).toBeGreaterThan(0);
-  }, 60_000);
+  });
 }

@@ -74,6 +74,6 @@ unless(missingMount, describe)("a full disk", () => {
         await server.signal("SIGKILL");
         unmount(directory);
       }
-    }, 60_000);
+    });
   }
 });

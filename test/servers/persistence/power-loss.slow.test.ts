@@ -7,12 +7,12 @@ import { failSyncs, interruptSaves, losePower } from "./simulation-process.ts";
 
 test("after a power loss, files are whole and have what was promised", async () => {
   await losePower(testSeed, effort(2, 6));
-}, 30_000);
+});
 
 test("nodes.conf and mounted files are whole after a power loss at any point, also on a full disk", async () => {
   await interruptSaves(testSeed, effort(30, 120));
-}, 30_000);
+});
 
 test("a failed sync is noticed by all that overlap with it, and a manifest in doubt keeps its files", async () => {
   await failSyncs();
-}, 30_000);
+});

@@ -51,4 +51,4 @@ test("neither PING nor WAIT changes the offset during a failover's pause", async
     60_000,
   );
   stream.close();
-}, 60_000);
+});

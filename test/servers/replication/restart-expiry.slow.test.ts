@@ -49,8 +49,8 @@ function letTimePass(home: string, atMs: number): void {
 }
 
 const eachKind = (name: string, run: (kind: Kind) => Promise<void>): void => {
-  test(`${name} (Atoll)`, () => run("atoll"), 60_000);
-  testWithRedis(`${name} (redis-server)`, () => run("redis"), 60_000);
+  test(`${name} (Atoll)`, () => run("atoll"));
+  testWithRedis(`${name} (redis-server)`, () => run("redis"));
 };
 
 describe("a primary that restarts", () => {
@@ -156,4 +156,4 @@ test("a replica according to nodes.conf reports its role at once and loads its w
   await again.client.must("CLUSTER", "RESET");
   expect(await again.client.must("DBSIZE")).toBe(0);
   expect(await field(again, "replication", "master_replid2")).toBe("0".repeat(40));
-}, 60_000);
+});

@@ -19,13 +19,8 @@ async function expiresOwnKeys(kind: Kind): Promise<void> {
   expect(await field(replica, "stats", "slave_expires_tracked_keys")).toBe("1");
 }
 
-test(
-  "Atoll deletes expired keys of a writable replica's own clients",
-  () => expiresOwnKeys("atoll"),
-  60_000,
-);
-testWithRedis(
-  "redis-server deletes expired keys of a writable replica's own clients",
-  () => expiresOwnKeys("redis"),
-  60_000,
+test("Atoll deletes expired keys of a writable replica's own clients", () =>
+  expiresOwnKeys("atoll"));
+testWithRedis("redis-server deletes expired keys of a writable replica's own clients", () =>
+  expiresOwnKeys("redis"),
 );

@@ -99,5 +99,4 @@ testWithRedis(
         expect(await askForVote(sentinel, primary, epoch, late)).toEqual(["*", epoch]);
       }
     }),
-  60_000,
 );

@@ -49,7 +49,7 @@ test("an idle server wakes up once a second, and on time when there is work", as
   } finally {
     await server.stop();
   }
-}, 60_000);
+});
 
 test("a node of an idle cluster wakes up for little except its peers' messages", async () => {
   const cluster = await TestCluster.start({
@@ -62,7 +62,7 @@ test("a node of an idle cluster wakes up for little except its peers' messages",
   } finally {
     await cluster.stop();
   }
-}, 60_000);
+});
 
 test("a node whose idle peer dies does not wait for a late tick to notice it", async () => {
   const preload = fileURLToPath(new URL("../../support/endless-slack.ts", import.meta.url));
@@ -85,4 +85,4 @@ test("a node whose idle peer dies does not wait for a late tick to notice it", a
   } finally {
     await cluster.stop();
   }
-}, 60_000);
+});

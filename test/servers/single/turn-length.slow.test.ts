@@ -152,6 +152,6 @@ describe("large values are freed in slices", () => {
       await client.must("FLUSHALL");
       await untilFreed();
       expect(await memoryField("used_memory")).toBeLessThan(before + 4_000_000);
-    }, 60_000);
+    });
   }
 });

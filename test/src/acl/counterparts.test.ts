@@ -13,7 +13,7 @@ beforeAll(async () => {
   cluster = await TestCluster.start({ kinds: ["atoll"], args });
   await cluster.form(1);
   node = cluster.member(0);
-}, 60_000);
+});
 
 afterAll(() => cluster.stop());
 
@@ -78,7 +78,7 @@ test("without FLUSHALL under its name, only a rule that names them allows its su
   } finally {
     await renamed.stop();
   }
-}, 60_000);
+});
 
 test("each later command that works on data without naming keys has a counterpart", () => {
   const ofData = new Set(["keyspace", "read", "write"].flatMap(rowsInCategory));

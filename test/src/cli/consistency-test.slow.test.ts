@@ -37,4 +37,4 @@ test("reads and writes are counted, and so are lost writes", async () => {
   } finally {
     await cluster.stop();
   }
-}, 60_000);
+});

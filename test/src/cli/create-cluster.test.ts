@@ -53,4 +53,4 @@ test("three nodes are started, joined, asked and stopped", async () => {
   expect(readdirSync(directory)).toContain(`nodes-${first}.conf`);
   await run("clean");
   expect(readdirSync(directory)).toEqual(["config.sh"]);
-}, 60_000);
+});

@@ -217,7 +217,7 @@ describeWithTools(["redis-server"], "shard channels when the cluster is down", (
       }),
     );
     expect(told[0]).toEqual(told[1] as string[]);
-  }, 20_000);
+  });
 });
 
 async function owners(cluster: TestCluster): Promise<Map<string, (slot: number) => boolean>> {

@@ -276,4 +276,4 @@ test("random messages from peers keep the invariants", () => {
       throw error;
     }
   }
-}, 60_000);
+});

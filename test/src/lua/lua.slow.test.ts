@@ -59,7 +59,7 @@ describeWithTools(["redis-server"], "the same as from redis-server", () => {
       const call = ["EVAL", script, "0", argument];
       expect(await atoll.rawCall(...call), call.join(" ")).toBe(await redis.rawCall(...call));
     }
-  }, 60_000);
+  });
 
   test("patterns", async () => {
     const seed = Number(process.env["ATOLL_SEED"] ?? 1);
@@ -73,7 +73,7 @@ describeWithTools(["redis-server"], "the same as from redis-server", () => {
       const start = String(random.below(20) - 5);
       await compare(["EVAL", patternScript, "0", text, pattern, replacement, start]);
     }
-  }, 20_000);
+  });
 });
 
 /** FUNCTION LIST and maps of Lua have no order. */

@@ -55,7 +55,7 @@ describe("a key with a password", () => {
     );
     expect(screen).not.toContain("sam");
     expect(await child.exited, screen).toBe(0);
-  }, 60_000);
+  });
 
   test("is the first line of the input if there is no terminal", async () => {
     const run = async (input: string, words: string[]): Promise<string> => {

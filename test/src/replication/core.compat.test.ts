@@ -73,7 +73,7 @@ describeWithTools(["redis-server"], "replication with redis-server 7.0.15", () =
         "SET k w",
       ]);
       expect(await real.client.must("INFO", "stats")).toMatch(/sync_full:1\r\nsync_partial_ok:1/);
-    }, 10_000);
+    });
   }
 
   for (const load of ["disabled", "swapdb"]) {
@@ -96,7 +96,7 @@ describeWithTools(["redis-server"], "replication with redis-server 7.0.15", () =
       await until(async () => (await real.client.must("GET", "k")) === "w");
       expect(node.core.counters.full).toBe(1);
       expect(node.core.counters.partialOk).toBe(1);
-    }, 10_000);
+    });
   }
 
   test("failover to it and back needs no full synchronization", async () => {
@@ -130,7 +130,7 @@ describeWithTools(["redis-server"], "replication with redis-server 7.0.15", () =
     expect(node.core.counters).toEqual({ full: 1, partialOk: 1, partialError: 1 });
     const theirs = String(await real.client.must("INFO", "replication"));
     expect(fieldNames(mine)).toEqual(fieldNames(theirs));
-  }, 10_000);
+  });
 
   test("between two of them, the stream is passed on unchanged", async () => {
     const [top, bottom] = await Promise.all([realServer(), realServer()]);
@@ -152,5 +152,5 @@ describeWithTools(["redis-server"], "replication with redis-server 7.0.15", () =
       await field(bottom.client, "master_repl_offset"),
     ];
     await until(async () => new Set(await offsets()).size === 1);
-  }, 10_000);
+  });
 });

@@ -48,7 +48,7 @@ afterEach(async () => {
     await setup.run("down");
     rmSync(setup.directory, { recursive: true, force: true });
   }
-}, 60_000);
+});
 
 const occupy = (port: number) => Bun.listen({ hostname: "127.0.0.1", port, socket: { data() {} } });
 const statusAt = (url: string) =>

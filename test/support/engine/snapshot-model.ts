@@ -241,7 +241,7 @@ export async function testSnapshots(
           expect(loadAll(target.engine, snapshotOf(engine, 100_000))).toBe(LoadStatus.Done);
           expect(target.engine.debug.digest()).toBe(settled);
           loader.free();
-        }, 60_000);
+        });
       }
     });
   }

@@ -352,4 +352,4 @@ test("the cost of growing is spread evenly over inserts", () => {
   expect({ worst, fair: worst.perInsert < 8 }).toEqual({ worst, fair: true });
   expect(table.sound()).toBe(true);
   table.free();
-}, 60_000);
+});

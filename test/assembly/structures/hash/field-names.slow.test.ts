@@ -192,7 +192,7 @@ for (const instance of await startEngines()) {
       session.call("FLUSHALL");
       expect(uses(instance)).toBe(0);
       session.free();
-    }, 60_000);
+    });
   });
 }
 

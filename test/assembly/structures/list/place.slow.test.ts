@@ -6,38 +6,34 @@ import { sampleOf } from "../../../support/property.ts";
 import { testSeed } from "../../../support/seed.ts";
 import { startServer } from "../../../support/server.ts";
 
-testWithRedis(
-  "list nodes are split and merged as in redis-server",
-  async () => {
-    const args = ["--enable-debug-command", "yes", "--rdbcompression", "no"];
-    const server = await startServer({ real: true, args });
-    try {
-      const client = await server.connect({ binary: true });
-      const [, instance] = await startEngines();
-      const session = new Session(instance!);
-      const commands = sampleOf(listCommands.map(asSent), 400 * limits.length);
-      for (const [fill, threshold] of limits) {
-        limit(instance!, fill, threshold);
-        await client.call("config", "set", "list-max-listpack-size", String(fill));
-        await client.call("debug", "quicklist-packed-threshold", `${threshold}b`);
-        await client.call("flushall");
-        session.call("flushall");
-        for (const [i, command] of commands.splice(0, 400).entries()) {
-          await client.call(...command.map((arg) => Buffer.from(arg, "latin1")));
-          session.call(...command);
-          const ours = session.call("dump", command[1]!);
-          const real = (await client.call("dump", command[1]!)) as Uint8Array | null;
-          const shown = real === null ? null : Buffer.from(real).toString("latin1");
-          if (shown !== ours) {
-            const text = command.map((arg) => arg.slice(0, 40)).join(" ");
-            throw new Error(`seed ${testSeed}, fill ${fill} ${threshold}, command ${i}: ${text}`);
-          }
+testWithRedis("list nodes are split and merged as in redis-server", async () => {
+  const args = ["--enable-debug-command", "yes", "--rdbcompression", "no"];
+  const server = await startServer({ real: true, args });
+  try {
+    const client = await server.connect({ binary: true });
+    const [, instance] = await startEngines();
+    const session = new Session(instance!);
+    const commands = sampleOf(listCommands.map(asSent), 400 * limits.length);
+    for (const [fill, threshold] of limits) {
+      limit(instance!, fill, threshold);
+      await client.call("config", "set", "list-max-listpack-size", String(fill));
+      await client.call("debug", "quicklist-packed-threshold", `${threshold}b`);
+      await client.call("flushall");
+      session.call("flushall");
+      for (const [i, command] of commands.splice(0, 400).entries()) {
+        await client.call(...command.map((arg) => Buffer.from(arg, "latin1")));
+        session.call(...command);
+        const ours = session.call("dump", command[1]!);
+        const real = (await client.call("dump", command[1]!)) as Uint8Array | null;
+        const shown = real === null ? null : Buffer.from(real).toString("latin1");
+        if (shown !== ours) {
+          const text = command.map((arg) => arg.slice(0, 40)).join(" ");
+          throw new Error(`seed ${testSeed}, fill ${fill} ${threshold}, command ${i}: ${text}`);
         }
       }
-      client.close();
-    } finally {
-      await server.stop();
     }
-  },
-  30_000,
-);
+    client.close();
+  } finally {
+    await server.stop();
+  }
+});

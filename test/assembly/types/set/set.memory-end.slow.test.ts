@@ -77,5 +77,5 @@ for (const [name, member] of [
       ).toBe(5_000);
       expect(sound(instance)).toBe(true);
     }
-  }, 60_000);
+  });
 }

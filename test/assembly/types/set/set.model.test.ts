@@ -29,7 +29,7 @@ for (const instance of await startEngines()) {
           runModel(instance, intsetMax, steps),
         );
       }
-    }, 60_000);
+    });
   });
 }
 

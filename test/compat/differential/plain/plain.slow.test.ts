@@ -39,7 +39,7 @@ function describeRuns(
 
     beforeAll(async () => {
       pair = await Pair.start(options);
-    }, 60_000);
+    });
     afterAll(() => pair.stop());
 
     for (const protocol of [2, 3] as const) {

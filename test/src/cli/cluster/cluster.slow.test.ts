@@ -54,7 +54,7 @@ describeWithTools(["redis-cli"], "a cluster of Atoll nodes", () => {
     const filled = await expectSameRun(["-c", "-p", String(cluster.member(0).port)], { input });
     expect(filled.output.match(/^OK$/gm)).toHaveLength(50);
     expect(filled.output).toContain("-> Redirected to slot [");
-  }, 30_000);
+  });
 
   test("the same output as redis-cli", async () => {
     const first = address(0);
@@ -80,7 +80,7 @@ describeWithTools(["redis-cli"], "a cluster of Atoll nodes", () => {
     }
     await expectSameRun(["--cluster", "check", "127.0.0.1:1"], { env: { TERM: "xterm" } });
     await expectSameRun(["--cluster", "check", first], { env: { TERM: "xterm" } });
-  }, 30_000);
+  });
 
   test("reshard moves slots with their keys", async () => {
     // The key with the lowest slot, which belongs to the first node, so that few slots are moved.
@@ -104,7 +104,7 @@ describeWithTools(["redis-cli"], "a cluster of Atoll nodes", () => {
     );
     expect(await cluster.member(target).call("GET", key!)).toBe(key!.replace("key", "value"));
     expect(await manage("check", address(1))).toMatchObject({ code: 0 });
-  }, 60_000);
+  });
 
   test("--json prints one object, and the messages go to standard error", async () => {
     const checked = await manage("check", address(0), "--json");
@@ -168,7 +168,7 @@ describeWithTools(["redis-cli"], "a cluster of Atoll nodes", () => {
     const back = await manage("rebalance", address(0));
     expect(back.output).toMatch(/^Moving (\d+) slots from .* to .*\n#+$/m);
     expect(back).toMatchObject({ code: 0 });
-  }, 60_000);
+  });
 
   test("Ctrl-C during a reshard leaves the slots with their owner", async () => {
     const [source, target] = [cluster.member(0), cluster.member(1)];
@@ -204,7 +204,7 @@ describeWithTools(["redis-cli"], "a cluster of Atoll nodes", () => {
       const jobs = (await target.must("CLUSTER", "GETSLOTMIGRATIONS")) as unknown[];
       return jobs.every((job) => /state,(success|failed|cancelled)/.test(String(job)));
     });
-  }, 30_000);
+  });
 
   test("an interrupted migration is found and finished", async () => {
     const slot = String(keyHashSlot("key2"));
@@ -220,7 +220,7 @@ describeWithTools(["redis-cli"], "a cluster of Atoll nodes", () => {
     expect(output).toContain(`>>> Case 1: Moving slot ${slot} from ${source.address}`);
     expect(code, output + errors).toBe(0);
     expect(await target.call("GET", "key2")).toBe("value2");
-  }, 30_000);
+  });
 
   test("each command can follow at once, also for a node that was removed before", async () => {
     const node = cluster.member(3);
@@ -236,7 +236,7 @@ describeWithTools(["redis-cli"], "a cluster of Atoll nodes", () => {
       await expectOk("rebalance", address(0), "--cluster-weight", `${node.id}=0`);
       await expectOk("del-node", address(0), node.id);
     }
-  }, 60_000);
+  });
 
   test("add-node, del-node and backup", async () => {
     const added = await manage("add-node", address(3), address(0));
@@ -254,7 +254,7 @@ describeWithTools(["redis-cli"], "a cluster of Atoll nodes", () => {
     const removed = await manage("del-node", address(0), idOf(4));
     expect(removed.output).toEndWith(">>> Sending CLUSTER RESET SOFT to the deleted node.\n");
     expect(removed).toMatchObject({ code: 0 });
-  }, 60_000);
+  });
 
   test("del-node removes a node that has died, and call takes arguments with a minus sign", async () => {
     const dead = cluster.member(4);
@@ -270,7 +270,7 @@ describeWithTools(["redis-cli"], "a cluster of Atoll nodes", () => {
     expect(called.output).toContain(`${address(1)}: -1\n`);
     const missing = await manage("del-node", address(0), "nosuch");
     expect(missing.output).toEndWith("[ERR] No such node ID nosuch\n");
-  }, 30_000);
+  });
 
   test("import copies the keys of a single server", async () => {
     const server = await startServer();
@@ -290,5 +290,5 @@ describeWithTools(["redis-cli"], "a cluster of Atoll nodes", () => {
     } finally {
       await server.stop();
     }
-  }, 30_000);
+  });
 });

@@ -46,7 +46,7 @@ describeWithRedis(
         /flags,slave,.*link-status,ok/.test(await call(index, "SENTINEL", "REPLICAS", "m")) &&
         (await call(index, "SENTINEL", "SENTINELS", "m")).includes("flags,sentinel,link");
       await until(async () => (await isReady(2)) && (await isReady(3)), 30_000);
-    }, 60_000);
+    });
 
     afterAll(() => Promise.all(all.map((server) => server.stop())));
 
@@ -111,6 +111,6 @@ describeWithRedis(
       };
       await until(isFound, 30_000, () => output);
       expect(output).toContain("Problem: No sentinel can be elected: only 1 of 2");
-    }, 60_000);
+    });
   },
 );

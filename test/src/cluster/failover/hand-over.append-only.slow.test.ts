@@ -21,7 +21,7 @@ beforeEach(async () => {
   [primary, replica] = [cluster.member(0), cluster.member(3)];
   await primary.must("SET", "{b}", "old");
   await primary.must("WAIT", 1, 0);
-}, 60_000);
+});
 afterEach(() => cluster.stop());
 
 /** Waits until one of the two serves the key. Returns its role before the restart, and the value. */

@@ -21,7 +21,7 @@ beforeAll(async () => {
   const kinds = ["atoll", "atoll", other, "atoll", other] as const;
   cluster = await TestCluster.start({ kinds, nodeTimeoutMs });
   await cluster.form(3);
-}, 60_000);
+});
 afterAll(() => cluster.stop());
 
 const roleOf = async (member: ClusterMember): Promise<string> =>
@@ -52,29 +52,25 @@ for (const { name, primary, replica: other, key, saves } of [
   },
 ]) {
   const testOrSkip = unless(other === 4 ? missingRedis : undefined, test);
-  testOrSkip(
-    `a primary restarts ${name}`,
-    async () => {
-      const [old, replica] = [cluster.member(primary), cluster.member(other)];
-      await old.must("SET", `${key}1`, "saved");
-      if (saves) await old.must("SAVE");
-      await old.must("SET", `${key}2`, "not saved");
-      expect(await old.must("WAIT", 1, 5000)).toBe(1);
+  testOrSkip(`a primary restarts ${name}`, async () => {
+    const [old, replica] = [cluster.member(primary), cluster.member(other)];
+    await old.must("SET", `${key}1`, "saved");
+    if (saves) await old.must("SAVE");
+    await old.must("SET", `${key}2`, "not saved");
+    expect(await old.must("WAIT", 1, 5000)).toBe(1);
 
-      await old.kill();
-      await old.start();
-      await until(
-        async () => (await replica.call("SET", `${key}3`, "new").catch(() => "")) === "OK",
-        20_000,
-        () =>
-          `the replica to take over; its log:\n${replica.log}\nthe log of the old one:\n${old.log}`,
-      );
-      await until(async () => (await roleOf(old)) === "slave", 10_000);
-      await cluster.untilOk();
-      for (const [at, value] of ["saved", "not saved", "new"].entries()) {
-        expect(await replica.must("GET", `${key}${at + 1}`)).toBe(value);
-      }
-    },
-    60_000,
-  );
+    await old.kill();
+    await old.start();
+    await until(
+      async () => (await replica.call("SET", `${key}3`, "new").catch(() => "")) === "OK",
+      20_000,
+      () =>
+        `the replica to take over; its log:\n${replica.log}\nthe log of the old one:\n${old.log}`,
+    );
+    await until(async () => (await roleOf(old)) === "slave", 10_000);
+    await cluster.untilOk();
+    for (const [at, value] of ["saved", "not saved", "new"].entries()) {
+      expect(await replica.must("GET", `${key}${at + 1}`)).toBe(value);
+    }
+  });
 }

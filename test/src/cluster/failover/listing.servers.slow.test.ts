@@ -56,5 +56,4 @@ testWithRedis(
       await cluster.stop();
     }
   },
-  60_000,
 );

@@ -4,4 +4,4 @@ import { runWitnessKills } from "../../../servers/cluster/witness-kills.ts";
 
 test("either data node may die, and the other serves all slots", async () => {
   expect(await runWitnessKills({ rounds: 3, seed: 3 })).toBeGreaterThan(0);
-}, 60_000);
+});

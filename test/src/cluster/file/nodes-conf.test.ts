@@ -76,7 +76,7 @@ describeWithTools(["redis-server"], "our files in redis-server", () => {
     expect(back.config).toMatchObject({ currentEpoch: 12, lastVoteEpoch: 11 });
     expect(back.config.nodes.length).toBe(3);
     await first.stop();
-  }, 15_000);
+  });
 
   test("a file that was edited by hand gives the same cluster in both", async () => {
     const edited = [
@@ -114,7 +114,7 @@ describeWithTools(["redis-server"], "our files in redis-server", () => {
     }
     expect(views[1]).toBe(views[0] ?? "");
     expect(views[0]).toContain("current_epoch:7");
-  }, 15_000);
+  });
 
   test("the file of a new redis-server node is written back unchanged", async () => {
     const server = await startServer({ real: true, cluster: true });
@@ -123,5 +123,5 @@ describeWithTools(["redis-server"], "our files in redis-server", () => {
     await server.stop();
     expect(latin1Text(serializeClusterConfig(config(text)))).toBe(text);
     expect(text).toContain(" :0@0 myself,master - 0 0 0 connected\n");
-  }, 15_000);
+  });
 });

@@ -20,7 +20,7 @@ beforeAll(async () => {
     args: ["--appendonly", "yes"],
   });
   await cluster.form(3);
-}, 60_000);
+});
 afterAll(() => cluster.stop());
 
 const fileOf = ({ directory }: ClusterMember): string => join(directory, "nodes.conf");
@@ -47,7 +47,7 @@ test("a primary returns with a file from when it was a replica", async () => {
   await restartWith(second, file);
   await expectKept("1");
   expect([first, second].filter((node) => node.isRunning)).toHaveLength(2);
-}, 60_000);
+});
 
 test("a primary returns with a file from before it got a slot", async () => {
   const [target, other] = [cluster.member(1), cluster.member(2)];
@@ -68,4 +68,4 @@ test("a primary returns with a file from before it got a slot", async () => {
   await cluster.untilOk();
   await restartWith(target, file);
   await expectKept("2");
-}, 60_000);
+});

@@ -25,7 +25,7 @@ test("a replica that was emptied stays empty", async () => {
   } finally {
     await cluster.stop();
   }
-}, 60_000);
+});
 
 test.each([
   ["REPLICATE NO ONE", "before"],
@@ -56,7 +56,6 @@ test.each([
       await cluster.stop();
     }
   },
-  60_000,
 );
 
 test("after all have lost power, a replica replaces the primary that does not return", async () => {
@@ -74,4 +73,4 @@ test("after all have lost power, a replica replaces the primary that does not re
   } finally {
     await cluster.stop();
   }
-}, 60_000);
+});

@@ -18,7 +18,7 @@ beforeAll(async () => {
   await cluster.form(3);
   await cluster.untilInSync();
   [primary, replica] = [cluster.member(0), cluster.member(3)];
-}, 60_000);
+});
 afterAll(() => cluster.stop());
 
 test("a script with a shebang stays in the slot of its keys", async () => {

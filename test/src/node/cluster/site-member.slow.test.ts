@@ -59,7 +59,7 @@ test("no key expires by the machine's clock: not when that jumps, and not at a s
   } finally {
     await node.server.stop();
   }
-}, 60_000);
+});
 
 test("a node that is never told the time serves in the end, and only its box may tell it", async () => {
   const node = await startNode(newFolder());
@@ -76,4 +76,4 @@ test("a node that is never told the time serves in the end, and only its box may
   } finally {
     await node.server.stop();
   }
-}, 60_000);
+});

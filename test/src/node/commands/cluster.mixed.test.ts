@@ -36,7 +36,7 @@ describeWithLater(["valkey9"], "later commands in a mixed cluster", () => {
       cluster.member(2),
       cluster.member(3),
     ];
-  }, 60_000);
+  });
 
   afterAll(() => cluster.stop());
 

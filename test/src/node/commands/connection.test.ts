@@ -213,7 +213,7 @@ describe("limits", () => {
     }
     expect(got).toBe(wanted + 1);
     await server.stop();
-  }, 20_000);
+  });
 
   test("a client may send a long pipeline before it reads the first reply", async () => {
     const server = await startServer();
@@ -237,7 +237,7 @@ describe("limits", () => {
     expect(left).toBe(0);
     socket.destroy();
     await server.stop();
-  }, 30_000);
+  });
 
   test("such a client is closed when it sends more than client-query-buffer-limit", async () => {
     const server = await startServer({ args: ["--client-query-buffer-limit", "1mb"] });
@@ -251,7 +251,7 @@ describe("limits", () => {
     expect(await other.call("PING")).toBe("PONG");
     socket.destroy();
     await server.stop();
-  }, 30_000);
+  });
 
   test("client-output-buffer-limit closes with Redis's log line", async () => {
     const server = await startServer({

@@ -51,4 +51,4 @@ test("DEBUG CLUSTERLINK KILL and DROP-CLUSTER-PACKET-FILTER disturb the cluster 
   await first.must("PUBLISH", "news", "kept");
   expect(await subscriber.next()).toEqual(["message", "news", "kept"]);
   subscriber.close();
-}, 30_000);
+});

@@ -67,6 +67,6 @@ describeWithTools(["redis-server"], "published messages and replicas", () => {
       await settled(primary, replica);
       ear.close();
       upperEar.close();
-    }, 20_000);
+    });
   }
 });

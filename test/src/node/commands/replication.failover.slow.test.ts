@@ -56,16 +56,12 @@ async function exchangesRoles(primaryKind: Kind, replicaKind: Kind): Promise<voi
   expect(await replica.client.call("INCR", "counter")).toBe(confirmed + 1);
 }
 
-test("FAILOVER exchanges roles: Atoll -> Atoll", () => exchangesRoles("atoll", "atoll"), 60_000);
-testWithRedis(
-  "FAILOVER exchanges roles: Atoll -> redis-server",
-  () => exchangesRoles("atoll", "redis"),
-  60_000,
+test("FAILOVER exchanges roles: Atoll -> Atoll", () => exchangesRoles("atoll", "atoll"));
+testWithRedis("FAILOVER exchanges roles: Atoll -> redis-server", () =>
+  exchangesRoles("atoll", "redis"),
 );
-testWithRedis(
-  "FAILOVER exchanges roles: redis-server -> Atoll",
-  () => exchangesRoles("redis", "atoll"),
-  60_000,
+testWithRedis("FAILOVER exchanges roles: redis-server -> Atoll", () =>
+  exchangesRoles("redis", "atoll"),
 );
 
 test("SHUTDOWN waits for a replica and pauses writes; ABORT ends both", async () => {
@@ -99,7 +95,7 @@ test("SHUTDOWN waits for a replica and pauses writes; ABORT ends both", async ()
   await primary.server.outputEnded;
   expect(primary.server.log).toContain("1 of 1 replicas are in sync when shutting down.");
   await until(async () => (await replica.client.must("GET", "a")) === "2");
-}, 60_000);
+});
 
 test("SHUTDOWN ends after shutdown-timeout without its replica, and NOW does not wait", async () => {
   for (const [now, timeout] of [
@@ -118,4 +114,4 @@ test("SHUTDOWN ends after shutdown-timeout without its replica, and NOW does not
     );
     expect(primary.server.log).toContain("0 of 1 replicas are in sync when shutting down.");
   }
-}, 60_000);
+});

@@ -31,13 +31,9 @@ async function waitsForItself(kind: Kind): Promise<void> {
   other.close();
 }
 
-testWithRedis(
-  "WAIT on Atoll considers only writes of its own connection",
-  () => waitsForItself("atoll"),
-  60_000,
+testWithRedis("WAIT on Atoll considers only writes of its own connection", () =>
+  waitsForItself("atoll"),
 );
-testWithRedis(
-  "WAIT on redis-server considers only writes of its own connection",
-  () => waitsForItself("redis"),
-  60_000,
+testWithRedis("WAIT on redis-server considers only writes of its own connection", () =>
+  waitsForItself("redis"),
 );

@@ -507,7 +507,7 @@ describeWithTools(
         const [ours, theirs] = await playBoth(atoll, redis, lines);
         if (!Bun.deepEquals(ours, theirs)) console.log(lines.join("\n"));
         expect(ours).toEqual(theirs);
-      }, 20_000);
+      });
     }
 
     test("a blocking command is counted once", async () => {
@@ -626,7 +626,7 @@ describeWithTools(
       expect(served.every((index) => index % 10 !== 9)).toBe(true);
       expect(await control.call("EXISTS", "k")).toBe(0);
       for (const client of [...clients, control]) client.close();
-    }, 20_000);
+    });
   },
 );
 
@@ -648,7 +648,7 @@ describeWithTools(["redis-server"], "blocked clients of a cluster", () => {
       control.close();
     });
     await Promise.all(ready);
-  }, 20_000);
+  });
   afterAll(async () => {
     await Promise.all([atoll.stop(), redis.stop()]);
   });
@@ -679,7 +679,7 @@ describeWithTools(["redis-server"], "blocked clients of a cluster", () => {
       );
       expect(transcripts[0]).toEqual(transcripts[1] as Transcript);
     }
-  }, 20_000);
+  });
 
   test("are redirected when their slot moves", async () => {
     const [control, waiting, other] = await Promise.all([
@@ -700,5 +700,5 @@ describeWithTools(["redis-server"], "blocked clients of a cluster", () => {
     expect(String(await reply)).toContain(`MOVED ${own} 127.0.0.1:${redis.port}`);
     expect(await waiting.call("PING")).toBe("PONG");
     for (const client of [control, waiting, other]) client.close();
-  }, 20_000);
+  });
 });

@@ -37,4 +37,4 @@ test("commands allocate no JavaScript objects, and an idle server's cron almost 
   // The tick of the replication core takes about 200 bytes.
   expect(collections(log, "IDLE", "CANARY BEGINS")).toBeLessThan(30);
   expect(collections(log, "CANARY BEGINS", "CANARY\n")).toBeGreaterThan(3);
-}, 30_000);
+});

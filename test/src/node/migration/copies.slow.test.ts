@@ -18,7 +18,7 @@ beforeEach(async () => {
   await cluster.form(2, () => 1);
   [source, target, replica] = [cluster.member(0), cluster.member(1), cluster.member(2)];
   await source.must("MSET", ...Array.from({ length: 300 }, (_, at) => [`{b}${at}`, at]).flat());
-}, 60_000);
+});
 
 afterEach(() => cluster.stop());
 

@@ -18,7 +18,7 @@ beforeAll(async () => {
   [source, target] = [cluster.member(0), cluster.member(1)];
   await cluster.form(2);
   await target.must("MSET", "{a}1", "its own", "{a}2", "its own");
-}, 60_000);
+});
 
 afterAll(() => cluster.stop());
 

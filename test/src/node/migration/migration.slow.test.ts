@@ -17,7 +17,7 @@ beforeAll(async () => {
   cluster = await TestCluster.start({ kinds: ["atoll", "atoll"], args, nodeTimeoutMs: 15_000 });
   await cluster.form(2);
   clients = await Promise.all(cluster.members.map((member) => member.running.connect()));
-}, 60_000);
+});
 
 afterAll(async () => {
   for (const client of clients) client.close();

@@ -16,7 +16,7 @@ let target: ClusterMember;
 beforeAll(async () => {
   handOver = await HandOver.start(4, 3, 3000);
   ({ cluster, source, target } = handOver);
-}, 60_000);
+});
 
 afterAll(() => handOver.stop());
 

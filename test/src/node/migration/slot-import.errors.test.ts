@@ -23,4 +23,4 @@ test("the source gets the error before the ACK, on which it would give the slot 
   } finally {
     await cluster.stop();
   }
-}, 60_000);
+});

@@ -17,7 +17,7 @@ beforeAll(async () => {
   cluster = await TestCluster.start({ kinds: Array(3).fill("atoll"), args, nodeTimeoutMs: 15_000 });
   await cluster.form(2, () => 1);
   [source, target, replica] = [cluster.member(0), cluster.member(1), cluster.member(2)];
-}, 60_000);
+});
 
 afterAll(() => cluster.stop());
 

@@ -337,7 +337,7 @@ describeWithTools(["redis-server"], "keyspace notifications equal redis-server's
       }),
     );
     expect(ours).toEqual(theirs as string[]);
-  }, 20_000);
+  });
 
   test("a subscriber gets notifications about its own commands in order with the replies", async () => {
     const heard = await Promise.all(

@@ -173,7 +173,7 @@ describeWithTools(["redis-server"], "random pipelines", () => {
     } finally {
       await Promise.all(servers.map((server) => server.stop()));
     }
-  }, 60_000);
+  });
 });
 
 /** Returns everything that each line has sent to the two clients. */

@@ -70,7 +70,7 @@ test("a transfer that fails keeps the old data; a later state of it can be read 
   await server.untilLogged("Internal error in RDB reading -> the file ended too early");
   expect(await client.must("GET", "mine")).toBe("old");
   expect(await client.must("DBSIZE")).toBe(Number(await source.client.must("DBSIZE")) + 1);
-}, 60_000);
+});
 
 // redis-server as the replica shows that the test asks for what Redis does.
 for (const [primaryKind, replicaKind] of [

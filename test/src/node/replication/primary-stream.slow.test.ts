@@ -24,9 +24,9 @@ beforeEach(async () => {
   server = await startServer({ args: ["--enable-debug-command", "yes", "--save", ""] });
   client = await server.connect();
   await client.must("REPLICAOF", "127.0.0.1", primary.port);
-  await until(async () => (await field("master_link_status")) === "up", 5000);
+  await until(async () => (await field("master_link_status")) === "up");
   primary.send(select);
-  await until(async () => Number(await field("slave_repl_offset")) === select.length, 5000);
+  await until(async () => Number(await field("slave_repl_offset")) === select.length);
 });
 
 afterEach(async () => {
@@ -67,21 +67,21 @@ test("small commands are executed in many turns", async () => {
     return untilOffset(end);
   });
   expect((await applied()) * increment.length).toBe(end - select.length);
-  await until(() => primary.acknowledged === end, 3000);
-}, 30_000);
+  await until(() => primary.acknowledged === end);
+});
 
 test("expensive commands in one packet are executed in many turns", async () => {
   const members = Array.from({ length: 5000 }, (_, at) => `$8\r\n${String(at).padStart(8)}\r\n`);
   const fill = `*5002\r\n$4\r\nSADD\r\n$3\r\nset\r\n${members.join("")}`;
   const copy = "*3\r\n$11\r\nSUNIONSTORE\r\n$3\r\nsum\r\n$3\r\nset\r\n";
   primary.send(fill);
-  await until(async () => (await client.must("EXISTS", "set")) === 1, 5000);
+  await until(async () => (await client.must("EXISTS", "set")) === 1);
   await expectSlices(client, "sunionstore", () => {
     primary.send(copy.repeat(500));
     return untilOffset(select.length + fill.length + copy.length * 500);
   });
   expect(await client.must("SCARD", "sum")).toBe(5000);
-}, 30_000);
+});
 
 test("transactions are not divided, and GETACK between them gets the offset before it", async () => {
   const body = increment.repeat(1000);
@@ -90,9 +90,9 @@ test("transactions are not divided, and GETACK between them gets the offset befo
   primary.send(unit.repeat(200) + ask);
   const end = select.length + unit.length * 200;
   for (let seen = 0; seen < 200_000; seen = await applied()) expect(seen % 1000).toBe(0);
-  await until(() => primary.acknowledged >= end, 3000);
-  await until(async () => Number(await field("slave_repl_offset")) === end + ask.length, 3000);
-}, 30_000);
+  await until(() => primary.acknowledged >= end);
+  await until(async () => Number(await field("slave_repl_offset")) === end + ask.length);
+});
 
 test("everything that a primary sent before it died is executed, and not requested again", async () => {
   const half = increment.slice(0, 9);
@@ -102,7 +102,7 @@ test("everything that a primary sent before it died is executed, and not request
   expect(await applied()).toBe(commandCount);
   const next = select.length + long.length + 1;
   expect(primary.requests[1]).toBe(`${primary.replid} ${next}`);
-}, 30_000);
+});
 
 test("a promotion drops input that was not executed, and the offset is correct", async () => {
   expect(await interruptStream("REPLICAOF", "NO", "ONE")).toBe("OK");
@@ -113,19 +113,19 @@ test("a promotion drops input that was not executed, and the offset is correct",
   expect(await field("role")).toBe("master");
   await settle(client);
   expect(await applied()).toBe(count);
-}, 30_000);
+});
 
 test("after CLIENT KILL the stream continues at the right offset", async () => {
   primary.resumes = true;
   expect(await interruptStream("CLIENT", "KILL", "TYPE", "master")).toBe(1);
-  await until(() => primary.requests.length === 2, 5000);
+  await until(() => primary.requests.length === 2);
   const count = await applied();
   expect(count).toBeLessThan(commandCount);
   const next = select.length + count * increment.length + 1;
   expect(primary.requests[1]).toBe(`${primary.replid} ${next}`);
   primary.send(long.slice(count * increment.length));
   await until(async () => (await applied()) === commandCount, 20_000);
-}, 30_000);
+});
 
 test("the RDB file of a full synchronization is loaded in many turns", async () => {
   const source = await startServer({ args: ["--enable-debug-command", "yes", "--save", ""] });
@@ -141,4 +141,4 @@ test("the RDB file of a full synchronization is loaded in many turns", async () 
     filler.close();
     await source.stop();
   }
-}, 30_000);
+});

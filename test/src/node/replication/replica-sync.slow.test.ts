@@ -82,7 +82,7 @@ test("rdb-del-sync-files leaves no file if persistence is off", async () => {
   await until(async () => (await field(primary, "stats", "sync_full")) === "2");
   await settled(primary, replica);
   expect(readdirSync(home)).toEqual(["dump.rdb"]);
-}, 60_000);
+});
 
 test("a BGSAVE that runs during a full synchronization does not restore the old data", async () => {
   home = mkdtempSync(join(tmpdir(), "atoll-received-"));
@@ -100,7 +100,7 @@ test("a BGSAVE that runs during a full synchronization does not restore the old 
   await replica.server.signal("SIGKILL");
   const alone = await peers.start("atoll", [], home);
   expect(await alone.client.must("KEYS", "*")).toEqual(["new"]);
-}, 60_000);
+});
 
 test("commands that arrive while the file is loaded are applied after it", async () => {
   home = mkdtempSync(join(tmpdir(), "atoll-received-"));
@@ -121,7 +121,7 @@ test("commands that arrive while the file is loaded are applied after it", async
   } finally {
     primary.stop();
   }
-}, 60_000);
+});
 
 test("an RDB file that cannot be loaded does not stop the next start", async () => {
   home = mkdtempSync(join(tmpdir(), "atoll-received-"));

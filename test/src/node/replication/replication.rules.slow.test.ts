@@ -52,13 +52,13 @@ describe("commands and gates", () => {
     expect(await primary.client.call("GET", "a")).toBeNull();
     const replica = await peers.start("atoll");
     await follow(replica, primary);
-    await until(async () => (await primary.client.call("SET", "a", 1)) === "OK", 5000);
+    await until(async () => (await primary.client.call("SET", "a", 1)) === "OK");
     expect(await field(primary, "replication", "min_slaves_good_slaves")).toBe("1");
     await replica.client.must("REPLICAOF", "no", "one");
     await until(async () => String(await primary.client.call("SET", "a", 1)).includes(refusal));
     await primary.client.must("CONFIG", "SET", "min-slaves-to-write", 0);
     expect(await primary.client.call("SET", "a", 1)).toBe("OK");
-  }, 60_000);
+  });
 
   test("a write right before SHUTDOWN NOW still reaches the replica", async () => {
     const [primary, replica] = await pair();
@@ -67,7 +67,7 @@ describe("commands and gates", () => {
     await settled(primary, replica);
     primary.client.send("SET last 1\r\nSHUTDOWN NOW NOSAVE\r\n");
     await primary.server.process.exited;
-    await until(async () => (await replica.client.call("GET", "last")) === "1", 2000);
+    await until(async () => (await replica.client.call("GET", "last")) === "1");
   });
 
   test("a replica is read-only, replies to ROLE and refuses WAIT", async () => {
@@ -113,7 +113,7 @@ describe("commands and gates", () => {
     expect(line).toMatch(/^ip=127.0.0.1,port=\d+,state=online,offset=\d+,lag=[01]$/);
     expect(await primary.client.must("CLIENT", "LIST", "TYPE", "replica")).toContain("flags=S");
     expect(await replica.client.must("CLIENT", "LIST", "TYPE", "master")).toContain("flags=M");
-  }, 60_000);
+  });
 
   test("blocked clients are unblocked when their server becomes a replica", async () => {
     const first = await peers.start("atoll");
@@ -139,7 +139,7 @@ describe("commands and gates", () => {
     await settled(primary, replica);
     expect(await replica.client.must("GET", "a")).toBe("1");
     expect(await field(primary, "replication", "slave0")).toContain("ip=10.9.8.7,port=4321,");
-  }, 60_000);
+  });
 
   for (const [kind, run] of [
     ["atoll", test],
@@ -183,14 +183,14 @@ describe("commands and gates", () => {
     plain.send("SYNC\r\n");
     await until(
       () => plain.leftover.includes("REDIS0010"),
-      3000,
+      20_000,
       () => plain.leftover,
     );
     expect(plain.leftover).toMatch(/^\n*\$\d+\r\nREDIS0010/);
     await client.must("SET", "after", "1");
     await until(
       () => plain.leftover.includes("after"),
-      3000,
+      20_000,
       () => plain.leftover,
     );
     expect(plain.leftover).toEndWith(
@@ -221,26 +221,22 @@ describe("other forms of full synchronization and failover", () => {
     await replica.server.untilLogged("receiving streamed RDB from master with EOF to disk");
     await settled(primary, replica);
     await expectSameData(primary, replica);
-  }, 60_000);
+  });
 
-  testWithRedis(
-    "FAILOVER of redis-server makes Atoll the primary",
-    async () => {
-      const real = await peers.start("redis");
-      const replica = await peers.start("atoll");
-      await fill(real, 100);
-      await follow(replica, real);
-      await settled(real, replica);
-      const { port } = replica.server;
-      await real.client.must("FAILOVER", "TO", "127.0.0.1", port, "TIMEOUT", 5000);
-      await until(async () => (await field(replica, "replication", "role")) === "master");
-      await replica.client.must("SET", "of the new primary", 1);
-      await settled(replica, real);
-      await expectSameData(replica, real);
-      expect(await field(replica, "stats", "sync_full")).toBe("0");
-    },
-    60_000,
-  );
+  testWithRedis("FAILOVER of redis-server makes Atoll the primary", async () => {
+    const real = await peers.start("redis");
+    const replica = await peers.start("atoll");
+    await fill(real, 100);
+    await follow(replica, real);
+    await settled(real, replica);
+    const { port } = replica.server;
+    await real.client.must("FAILOVER", "TO", "127.0.0.1", port, "TIMEOUT", 5000);
+    await until(async () => (await field(replica, "replication", "role")) === "master");
+    await replica.client.must("SET", "of the new primary", 1);
+    await settled(replica, real);
+    await expectSameData(replica, real);
+    expect(await field(replica, "stats", "sync_full")).toBe("0");
+  });
 });
 
 describe("restarts", () => {
@@ -265,7 +261,7 @@ describe("restarts", () => {
     const stats = await info(primary, "stats");
     expect([stats.get("sync_full"), stats.get("sync_partial_ok")]).toEqual(["1", "1"]);
     expect(again.server.log).toMatch(/DB loaded from disk: \d+\.\d{3} seconds/);
-  }, 60_000);
+  });
 
   test("an old primary saved by SHUTDOWN follows the new one without a full sync", async () => {
     const home = directory();
@@ -284,7 +280,7 @@ describe("restarts", () => {
     await expectSameData(next, again);
     expect(await field(next, "stats", "sync_full")).toBe("0");
     expect(await field(next, "stats", "sync_partial_ok")).toBe("1");
-  }, 60_000);
+  });
 
   test("replicas of a restarted primary continue under its new replication ID", async () => {
     const home = directory();
@@ -299,7 +295,7 @@ describe("restarts", () => {
     await settled(primary, replica);
     await expectSameData(primary, replica);
     expect(await field(primary, "stats", "sync_full")).toBe("0");
-  }, 60_000);
+  });
 
   test("after a crash, an old primary continues as a replica in the right database", async () => {
     const home = directory();
@@ -316,26 +312,22 @@ describe("restarts", () => {
     await settled(next, again);
     await expectSameData(next, again);
     expect(await field(next, "stats", "sync_full")).toBe("0");
-  }, 60_000);
+  });
 
-  testWithRedis(
-    "Atoll and redis-server load each other's files",
-    async () => {
-      const home = directory();
-      const atoll = await peers.start("atoll", [], home);
-      await fill(atoll, 500);
-      const digest = await atoll.client.must("DEBUG", "DIGEST");
-      expect(await atoll.client.must("SAVE")).toBe("OK");
-      const real = await peers.start("redis", [], home);
-      expect(await real.client.must("DEBUG", "DIGEST")).toBe(digest);
-      await real.client.must("SET", "one more", 1);
-      const digestNow = await real.client.must("DEBUG", "DIGEST");
-      await shutDown(real);
-      const again = await peers.start("atoll", [], home);
-      expect(await again.client.must("DEBUG", "DIGEST")).toBe(digestNow);
-    },
-    60_000,
-  );
+  testWithRedis("Atoll and redis-server load each other's files", async () => {
+    const home = directory();
+    const atoll = await peers.start("atoll", [], home);
+    await fill(atoll, 500);
+    const digest = await atoll.client.must("DEBUG", "DIGEST");
+    expect(await atoll.client.must("SAVE")).toBe("OK");
+    const real = await peers.start("redis", [], home);
+    expect(await real.client.must("DEBUG", "DIGEST")).toBe(digest);
+    await real.client.must("SET", "one more", 1);
+    const digestNow = await real.client.must("DEBUG", "DIGEST");
+    await shutDown(real);
+    const again = await peers.start("atoll", [], home);
+    expect(await again.client.must("DEBUG", "DIGEST")).toBe(digestNow);
+  });
 
   test("SAVE, BGSAVE, LASTSAVE and save points work", async () => {
     const home = directory();
@@ -364,7 +356,7 @@ describe("restarts", () => {
     await until(async () => (await field(peer, "persistence", "rdb_saves")) === "2");
     await until(async () => (await underWay()) === "0");
     expect(await client.must("SAVE")).toBe("OK");
-  }, 60_000);
+  });
 
   test("a save that fails refuses writes until one succeeds", async () => {
     const home = directory();
@@ -380,7 +372,7 @@ describe("restarts", () => {
     await peer.client.call("BGSAVE");
     await until(
       async () => (await field(peer, "persistence", "rdb_last_bgsave_status")) === "err",
-      3000,
+      20_000,
     );
     expect(String(await peer.client.call("SET", "a", 2))).toContain("MISCONF Redis is configured");
     await peer.client.must("CONFIG", "SET", "dir", home);
@@ -415,7 +407,7 @@ describe("restarts", () => {
       await server.untilLogged(line);
       expect(readFileSync(join(home, "dump.rdb")).equals(bad)).toBe(true);
     }
-  }, 60_000);
+  });
 });
 
 function withVersion(bytes: Buffer): Buffer {

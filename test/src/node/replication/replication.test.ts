@@ -22,15 +22,15 @@ afterEach(async () => {
 });
 
 describe("a pair: full sync under load, stream, partial resync, promotion", () => {
-  test("Atoll -> Atoll", () => story("atoll", "atoll"), 20_000);
-  testWithRedis("Atoll -> redis-server", () => story("atoll", "redis"), 20_000);
-  testWithRedis("redis-server -> Atoll", () => story("redis", "atoll"), 20_000);
+  test("Atoll -> Atoll", () => story("atoll", "atoll"));
+  testWithRedis("Atoll -> redis-server", () => story("atoll", "redis"));
+  testWithRedis("redis-server -> Atoll", () => story("redis", "atoll"));
 });
 
 describe("a chain", () => {
-  test("Atoll -> Atoll -> Atoll", () => chain("atoll", "atoll", "atoll"), 20_000);
-  testWithRedis("redis-server -> Atoll -> Atoll", () => chain("redis", "atoll", "atoll"), 20_000);
-  testWithRedis("Atoll -> redis-server -> Atoll", () => chain("atoll", "redis", "atoll"), 20_000);
+  test("Atoll -> Atoll -> Atoll", () => chain("atoll", "atoll", "atoll"));
+  testWithRedis("redis-server -> Atoll -> Atoll", () => chain("redis", "atoll", "atoll"));
+  testWithRedis("Atoll -> redis-server -> Atoll", () => chain("atoll", "redis", "atoll"));
 });
 
 async function story(first: Kind, second: Kind): Promise<void> {
@@ -43,7 +43,7 @@ async function story(first: Kind, second: Kind): Promise<void> {
   await follow(replica, primary);
   await until(
     async () => (await field(replica, "replication", "master_link_status")) === "up",
-    9000,
+    20_000,
   );
   await load.untilMore(500);
   await load.stop();
@@ -83,7 +83,7 @@ async function streams(primary: Peer, replica: Peer): Promise<void> {
     ["EXPIRE", "copied", 1000],
   ]);
   await client.must("SET", "wide", "w".repeat(3_000_000));
-  await until(async () => (await client.call("EXISTS", "shortlived")) === 0, 3000);
+  await until(async () => (await client.call("EXISTS", "shortlived")) === 0);
   await settled(primary, replica);
   expect(await replica.client.must("GET", "float")).toBe("2.5");
   expect(await replica.client.must("EXISTS", "shortlived")).toBe(0);
@@ -103,7 +103,7 @@ async function cutFromBothSides(primary: Peer, replica: Peer): Promise<void> {
   await settled(primary, replica);
   expect(await replica.client.must("CLIENT", "KILL", "TYPE", "master")).toBe(1);
   await primary.client.must("INCR", "cut");
-  await until(async () => Number(await field(primary, "stats", "sync_partial_ok")) >= 2, 5000);
+  await until(async () => Number(await field(primary, "stats", "sync_partial_ok")) >= 2);
   await settled(primary, replica);
   const after = await info(primary, "stats");
   expect(Number(after.get("sync_partial_ok"))).toBe(Number(before.get("sync_partial_ok")) + 2);

@@ -62,7 +62,7 @@ test("a failed command does not resynchronize a writable replica", async () => {
   expect(await replica.client.must("GET", "list")).toBe("a string");
   expect(replica.server.log).toMatch(/== CRITICAL ==.* the command '\w+'/);
   expect(await field(primary, "stats", "sync_full")).toBe("1");
-}, 60_000);
+});
 
 test("an unknown command in the stream is treated as a failed one", async () => {
   const primary = await FakePrimary.start();

@@ -50,33 +50,29 @@ test.each([
   expect(server.log.match(/other machines can reach.*'requirepass'/g) ?? []).toHaveLength(count);
 });
 
-testWithNetwork(
-  "other machines are admitted, unless protected mode is set",
-  async () => {
-    const network = TestNetwork.create(2);
-    try {
-      const [own, other] = network.places;
-      for (const [line, reply] of [
-        ["", "PONG"],
-        ["protected-mode yes", "DENIED"],
-      ]) {
-        const port = freePort();
-        await startSentinel(line, {
-          port,
-          wrapper: own.wrapper,
-          address: { host: own.host, port },
-        });
-        const ping = [...atollCommand(), "ping", "-h", own.host, "-p", String(port)];
-        const { output, errors } = await runProgram([...other.wrapper!, ...ping]);
-        expect(output + errors).toContain(reply);
-      }
-    } finally {
-      await stopAll();
-      network.close();
+testWithNetwork("other machines are admitted, unless protected mode is set", async () => {
+  const network = TestNetwork.create(2);
+  try {
+    const [own, other] = network.places;
+    for (const [line, reply] of [
+      ["", "PONG"],
+      ["protected-mode yes", "DENIED"],
+    ]) {
+      const port = freePort();
+      await startSentinel(line, {
+        port,
+        wrapper: own.wrapper,
+        address: { host: own.host, port },
+      });
+      const ping = [...atollCommand(), "ping", "-h", own.host, "-p", String(port)];
+      const { output, errors } = await runProgram([...other.wrapper!, ...ping]);
+      expect(output + errors).toContain(reply);
     }
-  },
-  60_000,
-);
+  } finally {
+    await stopAll();
+    network.close();
+  }
+});
 
 test("it reports to systemd, and SHUTDOWN ends it", async () => {
   const socket = new DatagramSocket(join(root, "notify"));

@@ -118,7 +118,7 @@ test("files that are put in place after a shutdown win; after a crash they are k
   const kept = readFileSync(pathIn("afterCrash", "dump.rdb.replaced"));
   expect(kept.equals(readFileSync(backupOf(primaryOf("afterCrash"))))).toBe(true);
   expect(primaryOf("afterCrash").log).toContain("is kept as dump.rdb.replaced");
-}, 60_000);
+});
 
 test("a replica takes over after a crash of a restored primary, a lost disk, and SHUTDOWN NOSAVE", async () => {
   await primaryOf("rdbOverAof").must("SAVE");
@@ -137,7 +137,7 @@ test("a replica takes over after a crash of a restored primary, a lost disk, and
     await until(async () => (await roleOf(member)) === "slave", 20_000);
   await cluster.untilOk();
   for (const shard of shards) expect(await valuesOf(shard)).toEqual(["newest", "newest"]);
-}, 60_000);
+});
 
 test("`restore` changes nothing without a yes, a whole backup, or the right to restore", async () => {
   const args = ["restore", cluster.member(0).address, backup];
@@ -153,7 +153,7 @@ test("`restore` changes nothing without a yes, a whole backup, or the right to r
   expect(await tool([...args, "--yes"])).toMatch(/^1 .*refuses keys: NOPERM/);
   await replicaOf("aof").must("ACL", "SETUSER", "default", "+restore");
   for (const shard of shards) expect(await valuesOf(shard)).toEqual(["newest", "newest"]);
-}, 60_000);
+});
 
 test("`restore` gives the keys to today's primaries, and removes all others", async () => {
   const owner = replicaOf("rdb");
@@ -169,10 +169,10 @@ test("`restore` gives the keys to today's primaries, and removes all others", as
   await owner.must("SELECT", 1);
   expect(await owner.must("PEXPIRETIME", `${tag}hash`)).toBe(4_000_000_000_000);
   expect(await owner.must("STRLEN", `${tag}large`)).toBe(1_500_000);
-}, 60_000);
+});
 
 test("`restore` warns beside a keeper", async () => {
   await cluster.member(0).must("CLUSTER", "KEEPER", "healthy", "nothing to do");
   const words = ["cluster", "restore", cluster.member(0).address, backup];
   expect((await runAtollAs("atoll", words)).errors).toContain("may interrupt the restore");
-}, 60_000);
+});

@@ -29,7 +29,7 @@ beforeAll(async () => {
   await cluster.form(2);
   await until(async () => (await cluster.member(0).viewOf(cluster.member(1)))?.port === port);
   await cluster.member(1).must("ACL", "SETUSER", "limited", "on", ">secret", "+cluster");
-}, 60_000);
+});
 
 afterAll(async () => {
   relay.close();

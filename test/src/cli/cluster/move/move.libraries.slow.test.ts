@@ -27,7 +27,7 @@ describeWithTools(["redis-server"], "two nodes of Atoll and one of Redis", () =>
     cluster = await TestCluster.start({ kinds: ["atoll", "atoll", "redis"], nodeTimeoutMs: 5000 });
     await cluster.form(3);
     [source, atoll, redis] = [cluster.member(0), cluster.member(1), cluster.member(2)];
-  }, 60_000);
+  });
   afterAll(() => cluster.stop());
 
   beforeEach(async () => {
