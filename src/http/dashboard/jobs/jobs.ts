@@ -24,7 +24,7 @@ import { JobFailure, Work, type WorkModules } from "./work.ts";
 
 export interface JobsModules extends WorkModules {
   readonly node: Pick<BareNode, "clock" | "system" | "log">;
-  readonly census: Pick<Census, "fleet">;
+  readonly census: Pick<Census, "patientFleet">;
 }
 
 interface Entry extends Pick<Job, "id" | "action" | "user"> {

@@ -28,7 +28,7 @@ class Rig {
       system: { after: (_: number, action: () => void) => this.timers.push(action) },
       log: { notice() {}, warning() {} },
     } as unknown as JobsModules["node"],
-    census: { fleet: async () => fleet },
+    census: { patientFleet: async () => fleet },
     startTool: (start) => {
       this.tool = start;
       return { ended: this.exit.promise, signal: (name) => this.signals.push(name) };
