@@ -152,6 +152,8 @@ describe("cluster-databases", () => {
   );
 
   test("all databases are in the files, and a node that restarts has them", async () => {
+    // The start may take longer than the node timeout.
+    await member(2).must("CONFIG", "SET", "cluster-replica-no-failover", "yes");
     // During a sync, a write is only in memory.
     await say(member(0), "SELECT 3", "SET b kept", "WAITAOF 1 0 0");
     await member(0).kill();
