@@ -61,6 +61,8 @@ export const sharedEditIdsMax = 256;
 /** A change waits so long for the majority, and then so long for the nodes of the boxes that answer. */
 export const sharedEditMsMax = 8000;
 export const sharedSpreadMsMax = 1500;
+/** Once the majority has promised, it gets so long to store the text. A large one keeps slow boxes busy. */
+export const sharedStoreMsMax = 18_000;
 /** The names of a box's own users in its report. */
 export const ownUsersBytesMax = 8192;
 

@@ -14,6 +14,7 @@ import {
   sharedEditMsMax,
   sharedEditsMax,
   sharedSpreadMsMax,
+  sharedStoreMsMax,
   urgentPauseMs,
 } from "./limits.ts";
 import { compareVersions, type SharedText, type TextVersion, versionName } from "./shared-state.ts";
@@ -82,7 +83,7 @@ export class TextEditor {
       const orders = backers.map(({ version }) => compareVersions(version, own.version));
       if (compareVersions(own.version, ballot) < 0)
         return survey.isMajority(orders.filter((order) => order <= 0).length)
-          ? written(own, open)
+          ? written(own, open, nowMs)
           : own;
       if (survey.isMajority(orders.filter((order) => order === 0).length))
         this.confirm(open, ballot, nowMs);
@@ -133,11 +134,12 @@ export class TextEditor {
   }
 }
 
-function written(own: SharedText, edits: readonly Edit[]): SharedText {
+function written(own: SharedText, edits: readonly Edit[], nowMs: number): SharedText {
   const version = own.promised;
   assert(compareVersions(own.version, version) < 0, "a version has only one text");
   let { text, editIds } = own;
   for (const edit of edits) {
+    if (edit.version === undefined) edit.deadlineMs = nowMs + sharedStoreMsMax;
     edit.version = version;
     const changed = editIds.includes(edit.id) ? text : edit.change(text);
     edit.refusal = typeof changed === "string" ? undefined : changed.refusal;

@@ -11,6 +11,7 @@ import {
 import { join } from "node:path";
 import type { Subprocess } from "bun";
 import { attempt } from "../../src/base/attempt.ts";
+import { sharedEditMsMax, sharedStoreMsMax } from "../../src/keeper/limits.ts";
 import { infoText } from "../../src/resp/info-fields.ts";
 import { readKeeperInfo } from "../../src/resp/keeper-info.ts";
 import { type NodeLine, parseClusterNodes } from "../../src/resp/node-lines.ts";
@@ -254,7 +255,9 @@ export class BoxNode implements WrittenNode {
     try {
       if (this.client?.closed !== false)
         this.client = await within(connect(this), CALL_TIMEOUT_MS, this.address);
-      return await within(this.client.must(...args), CALL_TIMEOUT_MS, this.address);
+      const isEdit = /^ACL,(?:SET|DEL)USER/.test(String(args.slice(0, 2)));
+      const limitMs = CALL_TIMEOUT_MS + (isEdit ? sharedEditMsMax + sharedStoreMsMax : 0);
+      return await within(this.client.must(...args), limitMs, this.address);
     } catch (reason) {
       this.disconnect();
       throw reason;

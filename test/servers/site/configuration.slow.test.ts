@@ -87,7 +87,8 @@ test(
 test(
   "settings come and go, a box keeps its own, and a minority changes nothing",
   async () => {
-    await using site = await TestSite.create();
+    // Thousands of users keep all processes busy at once.
+    await using site = await TestSite.create({ nodeTimeoutMs: 3000 });
     const [first, second, third] = site.boxes;
     configure(second, "hz 30\n");
     await site.found();
@@ -120,13 +121,15 @@ test(
       { length: 3000 },
       (_, at) => `user u${at} on nopass +@all ~${"k".repeat(30)}\n`,
     ).join("");
-    expect((await apply(first, `hz 20\nrdbchecksum no\n${many}`)).code).toBe(0);
+    const large = await apply(first, `hz 20\nrdbchecksum no\n${many}`);
+    expect(large.code, large.text).toBe(0);
     const piped = Bun.spawn(
       ["sh", "-c", '"$0" config show | (sleep 1; grep -c "^user")', site.program],
       { cwd: first.setup.home },
     );
     expect(await piped.stdout.text()).toBe("3000\n");
     await untilAll(site, "OK", "ACL", "DRYRUN", "u7", "PING");
+    await site.untilCopied(true);
     const leaver = await RespClient.connect(second.nodes[0]);
     expect(
       await leaver.pipeline([
