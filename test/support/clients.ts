@@ -18,7 +18,7 @@ export interface ClientInput {
   readonly name?: string;
 }
 
-const RUN_LIMIT_MS = 20_000;
+const RUN_LIMIT_MS = 55_000;
 
 async function run(
   command: readonly string[],

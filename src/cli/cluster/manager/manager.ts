@@ -176,7 +176,9 @@ export class ClusterManager implements ClusterTool {
     for (;;) {
       node.connection?.send(args);
       const reply = await this.nextReply(node);
-      if (!reply || !isError(reply, /^LOADING /) || this.loadingWaitMs <= 0) return reply;
+      node.isLoading = reply !== undefined && isError(reply, /^LOADING /);
+      if (!node.isLoading || this.loadingWaitMs <= 0) return reply;
+      node.deadline?.refresh();
       this.warnOnce(`Waiting for ${node.address}, which is loading its data.`);
       this.loadingWaitMs -= LOADING_POLL_MS;
       await Bun.sleep(LOADING_POLL_MS);
@@ -198,7 +200,11 @@ export class ClusterManager implements ClusterTool {
       this.lose(node, `no reply to ${what} within ${ms / 1000} s`);
       node.connection?.close();
     }, ms);
-    return work.finally(() => clearTimeout(timer));
+    node.deadline = timer;
+    return work.finally(() => {
+      clearTimeout(timer);
+      node.deadline = undefined;
+    });
   }
 
   private async nextReply(node: ManagedNode): Promise<Reply | undefined> {

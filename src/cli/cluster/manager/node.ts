@@ -10,6 +10,10 @@ export class ManagedNode {
   connection: ServerConnection | undefined;
   /** True if the connection has ended during the command. */
   isLost = false;
+  /** True if its last reply was LOADING. */
+  isLoading = false;
+  /** Ends the connection if the node stays silent. */
+  deadline: NodeJS.Timeout | undefined;
   id = "";
   busPort = 0;
   flags: readonly string[] = [];

@@ -131,6 +131,10 @@ export async function deleteNode(
   const lost = manager.unreachable.find((each) => each.id === id.toLowerCase());
   const node = manager.nodeById(id) ?? lost;
   if (node === undefined) return manager.refuse(`[ERR] No such node ID ${id}\n`);
+  if (node.isLoading)
+    return manager.refuse(
+      `[ERR] Node ${node.address} is still loading its data. Try again later.\n`,
+    );
   if (node.slots.size > 0) {
     const isLost = node === lost;
     return manager.refuse(
