@@ -71,7 +71,6 @@ function createConsumers(args: readonly string[]): string[][] {
 function start(kind: Kind, args: readonly string[], directory?: string): Promise<TestServer> {
   return startServer({
     real: realOf(kind),
-    startTimeoutMs: 30_000,
     args: [
       "--enable-debug-command",
       "yes",

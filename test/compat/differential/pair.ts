@@ -80,7 +80,6 @@ export class Pair {
       {
         args: [...args, ...imitationArgs[options.oracle ?? "redis7"]],
         cluster,
-        startTimeoutMs: 30_000,
       },
     ];
     const real = await startServer(starts[0]);

@@ -5,8 +5,6 @@ import { hashSlot } from "../../support/hash-slot.ts";
 import { type ReplyError, RespClient } from "../../support/resp-client.ts";
 import { until } from "../../support/server.ts";
 
-const TIMEOUT_MS = 60_000;
-
 describe("addresses of a cluster", () => {
   let cluster: TestCluster;
   let first: ClusterMember;
@@ -16,7 +14,7 @@ describe("addresses of a cluster", () => {
     const args = ["--bind", "127.0.0.1", "::1"];
     cluster = await TestCluster.start({ kinds: ["atoll", "atoll"], args, nodeTimeoutMs: 4000 });
     [first, second] = [cluster.member(0), cluster.member(1)];
-  }, TIMEOUT_MS);
+  });
 
   afterAll(() => cluster.stop());
 
@@ -28,38 +26,34 @@ describe("addresses of a cluster", () => {
     expect((await first.viewOf(second))?.flags).toEqual(["master"]);
   });
 
-  test(
-    "cluster-announce-client-ipv4 and -ipv6: clients and nodes see different addresses",
-    async () => {
-      await first.must("CLUSTER", "ADDSLOTSRANGE", 0, 16_383);
-      const wrong = await first.call("CONFIG", "SET", "cluster-announce-client-ipv4", "banana");
-      expect((wrong as ReplyError).message).toEndWith("Invalid IPv4 address");
-      const names = ["cluster-announce-client-ipv4", "cluster-announce-client-ipv6"] as const;
-      await first.must("CONFIG", "SET", names[0], "198.51.100.7", names[1], "2001:db8::7");
+  test("cluster-announce-client-ipv4 and -ipv6: clients and nodes see different addresses", async () => {
+    await first.must("CLUSTER", "ADDSLOTSRANGE", 0, 16_383);
+    const wrong = await first.call("CONFIG", "SET", "cluster-announce-client-ipv4", "banana");
+    expect((wrong as ReplyError).message).toEndWith("Invalid IPv4 address");
+    const names = ["cluster-announce-client-ipv4", "cluster-announce-client-ipv6"] as const;
+    await first.must("CONFIG", "SET", names[0], "198.51.100.7", names[1], "2001:db8::7");
 
-      const slot = hashSlot("key");
-      const hosts = { "127.0.0.1": "198.51.100.7", "::1": "2001:db8::7" };
-      for (const [host, shown] of Object.entries(hosts)) {
-        const client = await RespClient.connect({ host, port: second.port });
-        const redirect = async () => ((await client.call("GET", "key")) as ReplyError).message;
-        const expected = `MOVED ${slot} ${shown}:${first.port}`;
-        await until(
-          async () => (await redirect()) === expected,
-          10_000,
-          () => expected,
-        );
-        const [[, , [endpoint]]] = (await client.must("CLUSTER", "SLOTS")) as [[0, 0, [string]]];
-        expect(endpoint).toBe(shown);
-        expect(String(await client.must("CLUSTER", "NODES"))).toContain(` ${shown}:${first.port}@`);
-        expect(JSON.stringify(await client.must("CLUSTER", "SHARDS"))).toContain(`"ip","${shown}"`);
-        client.close();
-      }
-      // The nodes still use the real address.
-      expect(second.nodesConf).toContain(`${first.id} 127.0.0.1:${first.port}@`);
-      await cluster.untilOk();
-    },
-    TIMEOUT_MS,
-  );
+    const slot = hashSlot("key");
+    const hosts = { "127.0.0.1": "198.51.100.7", "::1": "2001:db8::7" };
+    for (const [host, shown] of Object.entries(hosts)) {
+      const client = await RespClient.connect({ host, port: second.port });
+      const redirect = async () => ((await client.call("GET", "key")) as ReplyError).message;
+      const expected = `MOVED ${slot} ${shown}:${first.port}`;
+      await until(
+        async () => (await redirect()) === expected,
+        10_000,
+        () => expected,
+      );
+      const [[, , [endpoint]]] = (await client.must("CLUSTER", "SLOTS")) as [[0, 0, [string]]];
+      expect(endpoint).toBe(shown);
+      expect(String(await client.must("CLUSTER", "NODES"))).toContain(` ${shown}:${first.port}@`);
+      expect(JSON.stringify(await client.must("CLUSTER", "SHARDS"))).toContain(`"ip","${shown}"`);
+      client.close();
+    }
+    // The nodes still use the real address.
+    expect(second.nodesConf).toContain(`${first.id} 127.0.0.1:${first.port}@`);
+    await cluster.untilOk();
+  });
 
   test("cluster-internal-networks: clients inside and outside of a NAT get their own addresses", async () => {
     const name = "cluster-internal-networks";

@@ -7,7 +7,6 @@ import { requireTool, testWithTools } from "../../support/oracle.ts";
 import { until } from "../../support/server.ts";
 
 const SIX: readonly NodeKind[] = Array(6).fill("atoll");
-const TIMEOUT_MS = 60_000;
 /** Escape sequences for colours in redis-cli's output. */
 const COLOURS = new RegExp(`${String.fromCharCode(27)}\\[[0-9;]*m`, "g");
 
@@ -64,42 +63,37 @@ describe("forming a cluster", () => {
         "[5461-10922]",
       ]);
     },
-    TIMEOUT_MS,
   );
 
-  test(
-    "MEET, ADDSLOTS and REPLICATE by hand give cluster_state:ok",
-    async () => {
-      cluster = await TestCluster.start({ kinds: SIX, nodeTimeoutMs: 4000 });
-      const [first, second, third, ...replicas] = cluster.members;
-      const primaries = [first!, second!, third!];
-      for (const member of cluster.members.slice(1)) {
-        await first!.must("CLUSTER", "MEET", "127.0.0.1", member.port);
-      }
-      await cluster.untilAllKnow(6);
-      // Each slot is a separate argument, as in scripts from before ADDSLOTSRANGE.
-      for (const [index, member] of primaries.entries()) {
-        const slots = Array.from({ length: 16384 }, (_, slot) => slot);
-        await member.must("CLUSTER", "ADDSLOTS", ...slots.filter((slot) => slot % 3 === index));
-      }
-      for (const [index, replica] of replicas.entries()) {
-        await replica.must("CLUSTER", "REPLICATE", primaries[index]!.id);
-      }
-      await cluster.untilOk();
+  test("MEET, ADDSLOTS and REPLICATE by hand give cluster_state:ok", async () => {
+    cluster = await TestCluster.start({ kinds: SIX, nodeTimeoutMs: 4000 });
+    const [first, second, third, ...replicas] = cluster.members;
+    const primaries = [first!, second!, third!];
+    for (const member of cluster.members.slice(1)) {
+      await first!.must("CLUSTER", "MEET", "127.0.0.1", member.port);
+    }
+    await cluster.untilAllKnow(6);
+    // Each slot is a separate argument, as in scripts from before ADDSLOTSRANGE.
+    for (const [index, member] of primaries.entries()) {
+      const slots = Array.from({ length: 16384 }, (_, slot) => slot);
+      await member.must("CLUSTER", "ADDSLOTS", ...slots.filter((slot) => slot % 3 === index));
+    }
+    for (const [index, replica] of replicas.entries()) {
+      await replica.must("CLUSTER", "REPLICATE", primaries[index]!.id);
+    }
+    await cluster.untilOk();
 
-      for (const member of cluster.members) {
-        const fields = await member.fields("cluster");
-        expect(fields.get("cluster_slots_assigned")).toBe("16384");
-        expect(fields.get("cluster_slots_ok")).toBe("16384");
-        expect(fields.get("cluster_known_nodes")).toBe("6");
-        expect(fields.get("cluster_size")).toBe("3");
-      }
-      // All nodes started with epoch 0. They resolve collisions from the moment on at which they may become ok.
-      await until(async () => {
-        const all = await Promise.all(primaries.map((member) => member.fields("cluster")));
-        return new Set(all.map((fields) => fields.get("cluster_my_epoch"))).size === 3;
-      }, 20_000);
-    },
-    TIMEOUT_MS,
-  );
+    for (const member of cluster.members) {
+      const fields = await member.fields("cluster");
+      expect(fields.get("cluster_slots_assigned")).toBe("16384");
+      expect(fields.get("cluster_slots_ok")).toBe("16384");
+      expect(fields.get("cluster_known_nodes")).toBe("6");
+      expect(fields.get("cluster_size")).toBe("3");
+    }
+    // All nodes started with epoch 0. They resolve collisions from the moment on at which they may become ok.
+    await until(async () => {
+      const all = await Promise.all(primaries.map((member) => member.fields("cluster")));
+      return new Set(all.map((fields) => fields.get("cluster_my_epoch"))).size === 3;
+    }, 20_000);
+  });
 });

@@ -8,7 +8,6 @@ import { hashSlot } from "../../support/hash-slot.ts";
 import type { Argument } from "../../support/resp-client.ts";
 import { atollCommand, until } from "../../support/server.ts";
 
-const TIMEOUT_MS = 60_000;
 const DATABASES = 4;
 const SLOT = hashSlot("b");
 
@@ -21,7 +20,7 @@ describe("cluster-databases", () => {
     const args = ["--cluster-databases", String(DATABASES), "--appendonly", "yes"];
     cluster = await TestCluster.start({ kinds: ["atoll", "atoll", "atoll"], args });
     await cluster.form(2);
-  }, TIMEOUT_MS);
+  });
 
   afterAll(() => cluster.stop());
 
@@ -102,54 +101,43 @@ describe("cluster-databases", () => {
     await say(source, "FLUSHALL");
   });
 
-  test(
-    "slots move with the keys of all databases: at once, and key by key",
-    async () => {
-      const [first, second, replica] = [member(0), member(1), member(2)];
-      const lines = Array.from({ length: DATABASES }, (_, database) => [
-        `SELECT ${database}`,
-        ...Array.from({ length: 50 + database }, (_, number) => `SET {b}${number} ${database}`),
-      ]);
-      await say(first, ...lines.flat());
-      const [all, none] = [
-        [50, 51, 52, 53],
-        [0, 0, 0, 0],
-      ];
-      await until(async () => String(await countAll(replica)) === String(all));
+  test("slots move with the keys of all databases: at once, and key by key", async () => {
+    const [first, second, replica] = [member(0), member(1), member(2)];
+    const lines = Array.from({ length: DATABASES }, (_, database) => [
+      `SELECT ${database}`,
+      ...Array.from({ length: 50 + database }, (_, number) => `SET {b}${number} ${database}`),
+    ]);
+    await say(first, ...lines.flat());
+    const [all, none] = [
+      [50, 51, 52, 53],
+      [0, 0, 0, 0],
+    ];
+    await until(async () => String(await countAll(replica)) === String(all));
 
-      // Writes continue in all databases while the slot moves.
-      await first.must("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", SLOT, SLOT, "NODE", second.id);
-      let last = 0;
-      for (let isMoved = false; !isMoved; last++) {
-        const [, reply] = await say(first, `SELECT ${last % DATABASES}`, `SET {b}0 ${last}`);
-        isMoved = reply !== "OK";
-      }
-      expect(await countAll(second)).toEqual(all);
-      const written = [0, 1, 2, 3].map((back) => last - 2 - back).filter((value) => value >= 0);
-      for (const value of written) {
-        const replies = await say(second, `SELECT ${value % DATABASES}`, "GET {b}0");
-        expect(replies).toEqual(["OK", String(value)]);
-      }
-      await until(async () => String(await countAll(first)) === String(none));
+    // Writes continue in all databases while the slot moves.
+    await first.must("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", SLOT, SLOT, "NODE", second.id);
+    let last = 0;
+    for (let isMoved = false; !isMoved; last++) {
+      const [, reply] = await say(first, `SELECT ${last % DATABASES}`, `SET {b}0 ${last}`);
+      isMoved = reply !== "OK";
+    }
+    expect(await countAll(second)).toEqual(all);
+    const written = [0, 1, 2, 3].map((back) => last - 2 - back).filter((value) => value >= 0);
+    for (const value of written) {
+      const replies = await say(second, `SELECT ${value % DATABASES}`, "GET {b}0");
+      expect(replies).toEqual(["OK", String(value)]);
+    }
+    await until(async () => String(await countAll(first)) === String(none));
 
-      // With MIGRATE, as `redis-cli --cluster reshard` does.
-      const reshard = [
-        "cluster",
-        "reshard",
-        first.address,
-        "--cluster-yes",
-        "--cluster-slots",
-        "1",
-      ];
-      const way = ["--cluster-from", second.id, "--cluster-to", first.id];
-      await cluster.untilOk();
-      const tool = Bun.spawn([...atollCommand(), ...reshard, ...way], { stdout: "pipe" });
-      expect(await new Response(tool.stdout).text()).toContain(`Moving slot ${SLOT}`);
-      expect(await countAll(first)).toEqual(all);
-      await until(async () => String(await countAll(replica)) === String(all));
-    },
-    TIMEOUT_MS,
-  );
+    // With MIGRATE, as `redis-cli --cluster reshard` does.
+    const reshard = ["cluster", "reshard", first.address, "--cluster-yes", "--cluster-slots", "1"];
+    const way = ["--cluster-from", second.id, "--cluster-to", first.id];
+    await cluster.untilOk();
+    const tool = Bun.spawn([...atollCommand(), ...reshard, ...way], { stdout: "pipe" });
+    expect(await new Response(tool.stdout).text()).toContain(`Moving slot ${SLOT}`);
+    expect(await countAll(first)).toEqual(all);
+    await until(async () => String(await countAll(replica)) === String(all));
+  });
 
   test("all databases are in the files, and a node that restarts has them", async () => {
     // The start may take longer than the node timeout.

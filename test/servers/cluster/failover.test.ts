@@ -19,7 +19,6 @@ import {
   type Writer,
 } from "../../support/writers.ts";
 
-const TIMEOUT_MS = 60_000;
 /** Counted from when the replica accepts writes. Client libraries have their own delays before they try again. */
 const CLIENTS_RECOVER_WITHIN_MS = 10_000;
 const WRITES_AFTER_RECOVERY = 30;
@@ -44,7 +43,7 @@ describe("a primary is lost under load", () => {
     const ports = cluster.members.map(({ port }) => port);
     writers.push(ioredisWriter(ports), await nodeRedisWriter(ports), plainWriter(ports));
     if (python !== undefined) writers.push(await redisPyWriter(python, ports));
-  }, TIMEOUT_MS);
+  });
 
   afterEach(() => {
     for (const member of cluster.runningMembers) member.resume();
@@ -53,7 +52,7 @@ describe("a primary is lost under load", () => {
   afterAll(async () => {
     await Promise.all(writers.map((writer) => writer.stop()));
     await cluster.stop();
-  }, TIMEOUT_MS);
+  });
 
   /** Returns the current primary of a shard, its replica, and the shard's slots. */
   async function shard(index: number) {
@@ -204,43 +203,39 @@ describe("a primary is lost under load", () => {
   ];
 
   for (const loss of firstOf(1, losses)) {
-    test(
-      `${loss.name}: the replica takes over, clients recover, the old primary follows`,
-      async () => {
-        const victim = await shard(loss.shard);
-        const { primary, replica } = victim;
-        await until(() => writers.every(({ confirmed }) => confirmed.length > 100), 20_000);
-        await loss.lose(primary);
-        await untilWritable(victim);
-        const earlier = new Set(writers.flatMap(({ confirmed }) => confirmed));
-        const marked = untilMarkedFailed(primary);
-        if (!loss.hangs) await untilClientsRecovered(victim);
-        await marked;
-        const before = await syncs(replica);
+    test(`${loss.name}: the replica takes over, clients recover, the old primary follows`, async () => {
+      const victim = await shard(loss.shard);
+      const { primary, replica } = victim;
+      await until(() => writers.every(({ confirmed }) => confirmed.length > 100), 20_000);
+      await loss.lose(primary);
+      await untilWritable(victim);
+      const earlier = new Set(writers.flatMap(({ confirmed }) => confirmed));
+      const marked = untilMarkedFailed(primary);
+      if (!loss.hangs) await untilClientsRecovered(victim);
+      await marked;
+      const before = await syncs(replica);
 
-        await loss.bringBack(primary);
-        await untilReplicaOf(primary, replica);
-        if (loss.hangs) await untilClientsRecovered(victim);
-        const after = await syncs(replica);
-        const lost = await lostWrites();
-        // A primary that wakes up after it was replaced must not confirm anything.
-        expect(lost.filter((each) => !earlier.has(each))).toEqual([]);
-        for (const { name, confirmed } of writers) {
-          const own = lost.filter((each) => confirmed.includes(each));
-          expect(own.length, `lost writes of ${name}`).toBeLessThan(LOST_PER_WRITER_MAX);
-        }
-        if (loss.orderly) expect(lost).toEqual([]);
-        // A signal may come between a write and its sending, even before it is confirmed. Then only the old primary has
-        // it, and a full synchronization is necessary, as in Redis.
-        const wasAhead =
-          loss.name === "SIGSTOP" && replica.log.includes("Requested offset for second ID");
-        if (loss.hangs && lost.length === 0 && !wasAhead)
-          expect([before.full, before.partial + 1]).toEqual([after.full, after.partial]);
-        for (const member of cluster.runningMembers) {
-          expect((await member.viewOf(primary))?.flags.join().replace("myself,", "")).toBe("slave");
-        }
-      },
-      TIMEOUT_MS,
-    );
+      await loss.bringBack(primary);
+      await untilReplicaOf(primary, replica);
+      if (loss.hangs) await untilClientsRecovered(victim);
+      const after = await syncs(replica);
+      const lost = await lostWrites();
+      // A primary that wakes up after it was replaced must not confirm anything.
+      expect(lost.filter((each) => !earlier.has(each))).toEqual([]);
+      for (const { name, confirmed } of writers) {
+        const own = lost.filter((each) => confirmed.includes(each));
+        expect(own.length, `lost writes of ${name}`).toBeLessThan(LOST_PER_WRITER_MAX);
+      }
+      if (loss.orderly) expect(lost).toEqual([]);
+      // A signal may come between a write and its sending, even before it is confirmed. Then only the old primary has
+      // it, and a full synchronization is necessary, as in Redis.
+      const wasAhead =
+        loss.name === "SIGSTOP" && replica.log.includes("Requested offset for second ID");
+      if (loss.hangs && lost.length === 0 && !wasAhead)
+        expect([before.full, before.partial + 1]).toEqual([after.full, after.partial]);
+      for (const member of cluster.runningMembers) {
+        expect((await member.viewOf(primary))?.flags.join().replace("myself,", "")).toBe("slave");
+      }
+    });
   }
 });

@@ -2,15 +2,11 @@
 import { testWithNetwork } from "../../support/network.ts";
 import { type Fault, runPartitions } from "./partitions.ts";
 
-const TIMEOUT_MS = 60_000;
-
 for (const { name, fault, seed } of [
   { name: "a side with one primary", fault: "side", seed: 1 },
   { name: "a primary whose messages do not arrive", fault: "mute", seed: 1 },
 ] satisfies { name: string; fault: Fault; seed: number }[]) {
-  testWithNetwork(
-    `${name} is cut off from the others`,
-    () => runPartitions({ seed, faults: [fault] }),
-    TIMEOUT_MS,
+  testWithNetwork(`${name} is cut off from the others`, () =>
+    runPartitions({ seed, faults: [fault] }),
   );
 }

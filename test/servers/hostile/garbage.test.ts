@@ -17,7 +17,6 @@ import { testSeed as seed } from "../../support/seed.ts";
 import { until } from "../../support/server.ts";
 import { pace, within } from "../../support/time.ts";
 
-const TIMEOUT_MS = 60_000;
 const ANSWER_TIMEOUT_MS = 5000;
 const CONNECTIONS = effort(500, 3000);
 const AT_ONCE = 25;
@@ -83,7 +82,7 @@ describe("invalid input", () => {
     cluster = await TestCluster.start({ kinds: ["atoll", "atoll"], nodeTimeoutMs: 15_000 });
     await cluster.form(2);
     node = cluster.member(0);
-  }, TIMEOUT_MS);
+  });
 
   afterAll(() => cluster.stop());
 
@@ -175,29 +174,20 @@ describe("invalid input", () => {
         await Promise.all([real.stop(), alone.stop()]);
       }
     },
-    TIMEOUT_MS,
   );
 
-  test(
-    `client port: ${CONNECTIONS} connections with random bytes leave no memory in use`,
-    async () => {
-      const prng = new Prng(7);
-      await leavesNothing(() => times(CONNECTIONS, () => sendTo(node.port, nonsense(prng), true)));
-    },
-    TIMEOUT_MS,
-  );
+  test(`client port: ${CONNECTIONS} connections with random bytes leave no memory in use`, async () => {
+    const prng = new Prng(7);
+    await leavesNothing(() => times(CONNECTIONS, () => sendTo(node.port, nonsense(prng), true)));
+  });
 
-  test(
-    "client port: connections that send part of a command, or nothing, are freed when they close",
-    async () => {
-      await leavesNothing(() =>
-        holdOpen(node.port, 400, (index) =>
-          index % 2 === 0 ? "" : "*2\r\n$3\r\nGET\r\n$100000\r\nx",
-        ),
-      );
-    },
-    TIMEOUT_MS,
-  );
+  test("client port: connections that send part of a command, or nothing, are freed when they close", async () => {
+    await leavesNothing(() =>
+      holdOpen(node.port, 400, (index) =>
+        index % 2 === 0 ? "" : "*2\r\n$3\r\nGET\r\n$100000\r\nx",
+      ),
+    );
+  });
 
   test("both ports: connections that are reset before they are accepted do no harm", async () => {
     node.pause();
@@ -246,31 +236,23 @@ describe("invalid input", () => {
     expect(answer.indexOf("RCmb", 4)).toBe(-1);
   });
 
-  test(
-    `bus port: ${CONNECTIONS} connections with random bytes leave no memory in use`,
-    async () => {
-      const prng = new Prng(11);
-      const ping = encodePing();
-      await leavesNothing(() =>
-        times(CONNECTIONS, () => sendTo(busPort(), busNonsense(prng, ping), true)),
-      );
-      // Pings of unknown nodes must not add nodes.
-      expect((await node.fields("cluster")).get("cluster_known_nodes")).toBe("2");
-    },
-    TIMEOUT_MS,
-  );
+  test(`bus port: ${CONNECTIONS} connections with random bytes leave no memory in use`, async () => {
+    const prng = new Prng(11);
+    const ping = encodePing();
+    await leavesNothing(() =>
+      times(CONNECTIONS, () => sendTo(busPort(), busNonsense(prng, ping), true)),
+    );
+    // Pings of unknown nodes must not add nodes.
+    expect((await node.fields("cluster")).get("cluster_known_nodes")).toBe("2");
+  });
 
-  test(
-    "bus port: connections that send part of a header, or nothing, are freed when they close",
-    async () => {
-      const ping = encodePing();
-      const large = patched(ping, Header.totalLength.offset, [0x03, 0, 0, 0]);
-      await leavesNothing(() =>
-        holdOpen(busPort(), 400, (index) => large.subarray(0, (index * 7) % HEADER_BYTES)),
-      );
-    },
-    TIMEOUT_MS,
-  );
+  test("bus port: connections that send part of a header, or nothing, are freed when they close", async () => {
+    const ping = encodePing();
+    const large = patched(ping, Header.totalLength.offset, [0x03, 0, 0, 0]);
+    await leavesNothing(() =>
+      holdOpen(busPort(), 400, (index) => large.subarray(0, (index * 7) % HEADER_BYTES)),
+    );
+  });
 });
 
 /** Opens this many connections at the same time, then breaks them. */

@@ -9,8 +9,6 @@ import { asOracle, describeWithTools } from "../../support/oracle.ts";
 import type { Argument, Reply, RespClient } from "../../support/resp-client.ts";
 import { startServer, until } from "../../support/server.ts";
 
-const TIMEOUT_MS = 60_000;
-
 /** A connection in subscribed mode, and the messages it has received. */
 class Ear {
   readonly heard: string[] = [];
@@ -50,133 +48,117 @@ describeWithTools(["redis-server"], "pub/sub in a cluster of redis-server and At
     // Member 3 (Atoll) replicates 0 (redis-server); member 4 (redis-server) replicates 2 (Atoll).
     cluster = await TestCluster.start({ kinds: ["redis", "redis", "atoll", "atoll", "redis"] });
     await cluster.form(3, (index) => (index === 3 ? 0 : 2));
-  }, TIMEOUT_MS);
+  });
 
   afterAll(async () => {
     for (const ear of ears) ear.close();
     await cluster.stop();
   });
 
-  test(
-    "PUBLISH on any node reaches subscribers on all nodes once",
-    async () => {
-      const all = await Promise.all(
-        cluster.members.map((member) => listen(member, "SUBSCRIBE", "news")),
+  test("PUBLISH on any node reaches subscribers on all nodes once", async () => {
+    const all = await Promise.all(
+      cluster.members.map((member) => listen(member, "SUBSCRIBE", "news")),
+    );
+    const patterns = await Promise.all(
+      cluster.members.map((member) => listen(member, "PSUBSCRIBE", "n?ws")),
+    );
+    const large = "x".repeat(200_000);
+    const sent: string[] = [];
+    for (const [index, member] of cluster.members.entries()) {
+      expect(await member.must("PUBLISH", "news", `from ${index}`)).toBe(2);
+      expect(await member.must("PUBLISH", "news", `${large}${index}`)).toBe(2);
+      sent.push(`message news from ${index}`, `message news ${large}${index}`);
+    }
+    for (const [at, ear] of all.entries()) {
+      await until(
+        () => ear.heard.length >= sent.length,
+        10_000,
+        () => `all at ${at}`,
       );
-      const patterns = await Promise.all(
-        cluster.members.map((member) => listen(member, "PSUBSCRIBE", "n?ws")),
+      expect([...ear.heard].sort()).toEqual([...sent].sort());
+    }
+    const matched = sent.map((line) => line.replace("message news", "pmessage n?ws news"));
+    for (const ear of patterns) {
+      await until(() => ear.heard.length >= sent.length);
+      expect([...ear.heard].sort()).toEqual(matched.sort());
+    }
+  });
+
+  test("SPUBLISH reaches the nodes of its shard", async () => {
+    for (const [primary, replica] of [
+      [0, 3],
+      [2, 4],
+    ] as const) {
+      const channel = channelOf(cluster.member(primary), await owners(cluster));
+      const here = await listen(cluster.member(primary), "SSUBSCRIBE", channel);
+      const there = await listen(cluster.member(replica), "SSUBSCRIBE", channel);
+      expect(await cluster.member(primary).must("SPUBLISH", channel, "down")).toBe(1);
+      expect(await cluster.member(replica).must("SPUBLISH", channel, "up")).toBe(1);
+      for (const ear of [here, there]) {
+        await until(() => ear.heard.length >= 2);
+        expect([...ear.heard].sort()).toEqual([
+          `smessage ${channel} down`,
+          `smessage ${channel} up`,
+        ]);
+      }
+      const elsewhere = await Promise.all(
+        cluster.members.map(async (member, index) => {
+          if (index === primary || index === replica) return undefined;
+          return String(await member.call("SSUBSCRIBE", channel));
+        }),
       );
-      const large = "x".repeat(200_000);
-      const sent: string[] = [];
-      for (const [index, member] of cluster.members.entries()) {
-        expect(await member.must("PUBLISH", "news", `from ${index}`)).toBe(2);
-        expect(await member.must("PUBLISH", "news", `${large}${index}`)).toBe(2);
-        sent.push(`message news from ${index}`, `message news ${large}${index}`);
-      }
-      for (const [at, ear] of all.entries()) {
-        await until(
-          () => ear.heard.length >= sent.length,
-          10_000,
-          () => `all at ${at}`,
-        );
-        expect([...ear.heard].sort()).toEqual([...sent].sort());
-      }
-      const matched = sent.map((line) => line.replace("message news", "pmessage n?ws news"));
-      for (const ear of patterns) {
-        await until(() => ear.heard.length >= sent.length);
-        expect([...ear.heard].sort()).toEqual(matched.sort());
-      }
-    },
-    TIMEOUT_MS,
-  );
-
-  test(
-    "SPUBLISH reaches the nodes of its shard",
-    async () => {
-      for (const [primary, replica] of [
-        [0, 3],
-        [2, 4],
-      ] as const) {
-        const channel = channelOf(cluster.member(primary), await owners(cluster));
-        const here = await listen(cluster.member(primary), "SSUBSCRIBE", channel);
-        const there = await listen(cluster.member(replica), "SSUBSCRIBE", channel);
-        expect(await cluster.member(primary).must("SPUBLISH", channel, "down")).toBe(1);
-        expect(await cluster.member(replica).must("SPUBLISH", channel, "up")).toBe(1);
-        for (const ear of [here, there]) {
-          await until(() => ear.heard.length >= 2);
-          expect([...ear.heard].sort()).toEqual([
-            `smessage ${channel} down`,
-            `smessage ${channel} up`,
-          ]);
-        }
-        const elsewhere = await Promise.all(
-          cluster.members.map(async (member, index) => {
-            if (index === primary || index === replica) return undefined;
-            return String(await member.call("SSUBSCRIBE", channel));
-          }),
-        );
-        const moved = `ReplyError: MOVED ${hashSlot(channel)} 127.0.0.1:${cluster.member(primary).port}`;
-        expect([...new Set(elsewhere.filter((text) => text !== undefined))]).toEqual([moved]);
-        for (const member of cluster.members) {
-          for (const command of ["SSUBSCRIBE", "SUNSUBSCRIBE"]) {
-            expect(String(await member.call(command, "a", "b"))).toBe(
-              "ReplyError: CROSSSLOT Keys in request don't hash to the same slot",
-            );
-          }
+      const moved = `ReplyError: MOVED ${hashSlot(channel)} 127.0.0.1:${cluster.member(primary).port}`;
+      expect([...new Set(elsewhere.filter((text) => text !== undefined))]).toEqual([moved]);
+      for (const member of cluster.members) {
+        for (const command of ["SSUBSCRIBE", "SUNSUBSCRIBE"]) {
+          expect(String(await member.call(command, "a", "b"))).toBe(
+            "ReplyError: CROSSSLOT Keys in request don't hash to the same slot",
+          );
         }
       }
-    },
-    TIMEOUT_MS,
-  );
+    }
+  });
 
-  test(
-    "subscriptions to shard channels end when their slot moves",
-    async () => {
-      for (const [from, replica, to] of [
-        [2, 4, 1],
-        [0, 3, 2],
-      ] as const) {
-        const channel = channelOf(cluster.member(from), await owners(cluster));
-        const slot = hashSlot(channel);
-        const here = await listen(cluster.member(from), "SSUBSCRIBE", channel);
-        const there = await listen(cluster.member(replica), "SSUBSCRIBE", channel);
-        const target = cluster.member(to);
-        const source = cluster.member(from);
-        await target.must("CLUSTER", "SETSLOT", slot, "IMPORTING", source.id);
-        await source.must("CLUSTER", "SETSLOT", slot, "MIGRATING", target.id);
-        // During the migration, the source still serves the channel.
-        expect(await source.must("SPUBLISH", channel, "still")).toBe(1);
-        // The new owner's claim comes over another link, and could overtake the message.
-        for (const ear of [here, there]) await until(() => ear.heard.length >= 1);
-        await target.must("CLUSTER", "SETSLOT", slot, "NODE", target.id);
-        await source.must("CLUSTER", "SETSLOT", slot, "NODE", target.id);
-        for (const ear of [here, there]) {
-          await until(() => ear.heard.length >= 2, 10_000);
-          expect(ear.heard).toEqual([`smessage ${channel} still`, `sunsubscribe ${channel} 0`]);
-        }
+  test("subscriptions to shard channels end when their slot moves", async () => {
+    for (const [from, replica, to] of [
+      [2, 4, 1],
+      [0, 3, 2],
+    ] as const) {
+      const channel = channelOf(cluster.member(from), await owners(cluster));
+      const slot = hashSlot(channel);
+      const here = await listen(cluster.member(from), "SSUBSCRIBE", channel);
+      const there = await listen(cluster.member(replica), "SSUBSCRIBE", channel);
+      const target = cluster.member(to);
+      const source = cluster.member(from);
+      await target.must("CLUSTER", "SETSLOT", slot, "IMPORTING", source.id);
+      await source.must("CLUSTER", "SETSLOT", slot, "MIGRATING", target.id);
+      // During the migration, the source still serves the channel.
+      expect(await source.must("SPUBLISH", channel, "still")).toBe(1);
+      // The new owner's claim comes over another link, and could overtake the message.
+      for (const ear of [here, there]) await until(() => ear.heard.length >= 1);
+      await target.must("CLUSTER", "SETSLOT", slot, "NODE", target.id);
+      await source.must("CLUSTER", "SETSLOT", slot, "NODE", target.id);
+      for (const ear of [here, there]) {
+        await until(() => ear.heard.length >= 2, 10_000);
+        expect(ear.heard).toEqual([`smessage ${channel} still`, `sunsubscribe ${channel} 0`]);
       }
-    },
-    TIMEOUT_MS,
-  );
+    }
+  });
 
-  test(
-    "a replica that takes over keeps the subscribers of its shard channels",
-    async () => {
-      for (const [primary, replica] of [
-        [0, 3],
-        [2, 4],
-      ] as const) {
-        const channel = channelOf(cluster.member(primary), await owners(cluster));
-        const successor = cluster.member(replica);
-        const ear = await listen(successor, "SSUBSCRIBE", channel);
-        await successor.must("CLUSTER", "FAILOVER", "TAKEOVER");
-        expect(await successor.must("SPUBLISH", channel, "after")).toBe(1);
-        await until(() => ear.heard.length >= 1);
-        expect(ear.heard).toEqual([`smessage ${channel} after`]);
-      }
-    },
-    TIMEOUT_MS,
-  );
+  test("a replica that takes over keeps the subscribers of its shard channels", async () => {
+    for (const [primary, replica] of [
+      [0, 3],
+      [2, 4],
+    ] as const) {
+      const channel = channelOf(cluster.member(primary), await owners(cluster));
+      const successor = cluster.member(replica);
+      const ear = await listen(successor, "SSUBSCRIBE", channel);
+      await successor.must("CLUSTER", "FAILOVER", "TAKEOVER");
+      expect(await successor.must("SPUBLISH", channel, "after")).toBe(1);
+      await until(() => ear.heard.length >= 1);
+      expect(ear.heard).toEqual([`smessage ${channel} after`]);
+    }
+  });
 });
 
 describeWithTools(["redis-server"], "shard channels when the cluster is down", () => {

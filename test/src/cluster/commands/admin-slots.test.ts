@@ -15,7 +15,6 @@ import { describeWithTools } from "../../../support/oracle.ts";
 import { type Argument, ReplyError } from "../../../support/resp-client.ts";
 import { until } from "../../../support/server.ts";
 
-const TIMEOUT_MS = 60_000;
 const KEYS = 20;
 
 const pairs: readonly (readonly [source: NodeKind, target: NodeKind])[] = [
@@ -51,7 +50,7 @@ for (const [sourceKind, targetKind] of pairs) {
         await source.must("SET", key(number), `value ${number}`);
       }
       await source.must("EXPIRE", key(0), 5000);
-    }, TIMEOUT_MS);
+    });
 
     afterAll(() => cluster.stop());
 
@@ -171,52 +170,41 @@ for (const [sourceKind, targetKind] of pairs) {
   });
 }
 
-test(
-  "a node deletes all keys of a slot that has moved to another one",
-  async () => {
-    const tag = "{reef}";
-    const keyCount = effort(20_000, 60_000);
-    const cluster = await TestCluster.start({ kinds: ["atoll", "atoll", "atoll"] });
-    try {
-      await cluster.form(3);
-      const [target, source] = [cluster.member(0), cluster.member(1)];
-      const slot = hashSlot(tag);
-      const client = await source.running.connect();
-      for (let from = 0; from < keyCount; from += 2000) {
-        const commands = Array.from({ length: 2000 }, (_, at) => [
-          "SET",
-          `${tag}${from + at}`,
-          "v",
-        ]);
-        await client.pipeline(commands);
-      }
-      expect(await client.must("CLUSTER", "COUNTKEYSINSLOT", slot)).toBe(keyCount);
-      // The source is not asked: its claim is older.
-      await target.must(
-        "CLUSTER",
-        "SETSLOT",
-        slot,
-        "IMPORTING",
-        String(await source.must("CLUSTER", "MYID")),
-      );
-      await target.must(
-        "CLUSTER",
-        "SETSLOT",
-        slot,
-        "NODE",
-        String(await target.must("CLUSTER", "MYID")),
-      );
-      await until(
-        async () => String(await client.call("GET", `${tag}1`)).includes("MOVED"),
-        10_000,
-      );
-      expect(await client.must("CLUSTER", "COUNTKEYSINSLOT", slot)).toBe(0);
-      expect(await client.must("CLUSTER", "GETKEYSINSLOT", slot, 10)).toEqual([]);
-      await until(async () => (await client.must("DBSIZE")) === 0, 10_000);
-      client.close();
-    } finally {
-      await cluster.stop();
+test("a node deletes all keys of a slot that has moved to another one", async () => {
+  const tag = "{reef}";
+  const keyCount = effort(20_000, 60_000);
+  const cluster = await TestCluster.start({ kinds: ["atoll", "atoll", "atoll"] });
+  try {
+    await cluster.form(3);
+    const [target, source] = [cluster.member(0), cluster.member(1)];
+    const slot = hashSlot(tag);
+    const client = await source.running.connect();
+    for (let from = 0; from < keyCount; from += 2000) {
+      const commands = Array.from({ length: 2000 }, (_, at) => ["SET", `${tag}${from + at}`, "v"]);
+      await client.pipeline(commands);
     }
-  },
-  TIMEOUT_MS,
-);
+    expect(await client.must("CLUSTER", "COUNTKEYSINSLOT", slot)).toBe(keyCount);
+    // The source is not asked: its claim is older.
+    await target.must(
+      "CLUSTER",
+      "SETSLOT",
+      slot,
+      "IMPORTING",
+      String(await source.must("CLUSTER", "MYID")),
+    );
+    await target.must(
+      "CLUSTER",
+      "SETSLOT",
+      slot,
+      "NODE",
+      String(await target.must("CLUSTER", "MYID")),
+    );
+    await until(async () => String(await client.call("GET", `${tag}1`)).includes("MOVED"), 10_000);
+    expect(await client.must("CLUSTER", "COUNTKEYSINSLOT", slot)).toBe(0);
+    expect(await client.must("CLUSTER", "GETKEYSINSLOT", slot, 10)).toEqual([]);
+    await until(async () => (await client.must("DBSIZE")) === 0, 10_000);
+    client.close();
+  } finally {
+    await cluster.stop();
+  }
+});

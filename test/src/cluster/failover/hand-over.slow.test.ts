@@ -9,7 +9,7 @@ import { unless } from "../../../support/needs.ts";
 import { missingReason } from "../../../support/oracle.ts";
 import { until } from "../../../support/server.ts";
 
-/** Longer than a test may take. */
+/** Longer than any wait of a test. */
 const nodeTimeoutMs = 120_000;
 let cluster: TestCluster;
 

@@ -9,7 +9,6 @@ import { describeWithTools } from "../../../support/oracle.ts";
 import type { Argument, Reply } from "../../../support/resp-client.ts";
 import { until } from "../../../support/server.ts";
 
-const TIMEOUT_MS = 60_000;
 const KEYS = 300;
 
 describeWithTools(["redis-server"], "a cluster of redis-server and Atoll nodes", () => {
@@ -26,7 +25,7 @@ describeWithTools(["redis-server"], "a cluster of redis-server and Atoll nodes",
     });
     await cluster.form(3);
     await write("first");
-  }, TIMEOUT_MS);
+  });
 
   afterAll(() => cluster.stop());
 
@@ -143,23 +142,19 @@ describeWithTools(["redis-server"], "a cluster of redis-server and Atoll nodes",
   ];
 
   for (const [primaryIndex, replicaIndex] of failovers) {
-    test(
-      `kill -9: ${primaryIndex === 0 ? "ours takes over from redis-server" : "redis-server takes over from ours"}`,
-      async () => {
-        const [primary, replica] = [cluster.member(primaryIndex), cluster.member(replicaIndex)];
-        await dataIsIntact();
-        await primary.kill();
-        await untilPrimary(replica);
-        for (const member of cluster.runningMembers) {
-          await until(async () => (await member.viewOf(primary))?.flags.includes("fail") === true);
-        }
-        await write(`after ${primary.kind}`);
-        await primary.start();
-        await untilReplica(primary);
-        await dataIsIntact();
-      },
-      TIMEOUT_MS,
-    );
+    test(`kill -9: ${primaryIndex === 0 ? "ours takes over from redis-server" : "redis-server takes over from ours"}`, async () => {
+      const [primary, replica] = [cluster.member(primaryIndex), cluster.member(replicaIndex)];
+      await dataIsIntact();
+      await primary.kill();
+      await untilPrimary(replica);
+      for (const member of cluster.runningMembers) {
+        await until(async () => (await member.viewOf(primary))?.flags.includes("fail") === true);
+      }
+      await write(`after ${primary.kind}`);
+      await primary.start();
+      await untilReplica(primary);
+      await dataIsIntact();
+    });
   }
 
   for (const [primaryIndex, replicaIndex] of [
@@ -168,21 +163,17 @@ describeWithTools(["redis-server"], "a cluster of redis-server and Atoll nodes",
     [1, 4],
     [4, 1],
   ] as const) {
-    test(
-      `CLUSTER FAILOVER: member ${replicaIndex} replaces member ${primaryIndex}, by partial resynchronization`,
-      async () => {
-        const [primary, replica] = [cluster.member(primaryIndex), cluster.member(replicaIndex)];
-        const fullBefore = Number((await replica.fields("stats")).get("sync_full"));
-        expect(await replica.call("CLUSTER", "FAILOVER")).toBe("OK");
-        const tookMs = await untilPrimary(replica);
-        console.log(`${replica.kind} replaced ${primary.kind} by hand after ${tookMs} ms`);
-        await untilReplica(primary);
-        expect(Number((await replica.fields("stats")).get("sync_full"))).toBe(fullBefore);
-        await write(`manual ${replicaIndex}`);
-        await dataIsIntact();
-      },
-      TIMEOUT_MS,
-    );
+    test(`CLUSTER FAILOVER: member ${replicaIndex} replaces member ${primaryIndex}, by partial resynchronization`, async () => {
+      const [primary, replica] = [cluster.member(primaryIndex), cluster.member(replicaIndex)];
+      const fullBefore = Number((await replica.fields("stats")).get("sync_full"));
+      expect(await replica.call("CLUSTER", "FAILOVER")).toBe("OK");
+      const tookMs = await untilPrimary(replica);
+      console.log(`${replica.kind} replaced ${primary.kind} by hand after ${tookMs} ms`);
+      await untilReplica(primary);
+      expect(Number((await replica.fields("stats")).get("sync_full"))).toBe(fullBefore);
+      await write(`manual ${replicaIndex}`);
+      await dataIsIntact();
+    });
   }
 });
 

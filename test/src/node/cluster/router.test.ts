@@ -5,8 +5,6 @@ import { requireTool, testWithTools } from "../../../support/oracle.ts";
 import { ReplyError } from "../../../support/resp-client.ts";
 import { until } from "../../../support/server.ts";
 
-const TIMEOUT_MS = 60_000;
-
 describe("clients and slots", () => {
   let cluster: TestCluster;
   let first: ClusterMember;
@@ -18,7 +16,7 @@ describe("clients and slots", () => {
     await cluster.form(3);
     first = cluster.member(0);
     third = cluster.member(2);
-  }, TIMEOUT_MS);
+  });
 
   afterAll(() => cluster.stop());
 
@@ -59,23 +57,18 @@ describe("clients and slots", () => {
     expect(await errorOf(first, "EXEC")).toStartWith("EXECABORT");
   });
 
-  testWithTools(
-    ["redis-cli"],
-    "redis-cli -c follows redirections",
-    async () => {
-      const script = "set k1 v1\nset name atoll\nset age 7\nget k1\nget name\nget age\n";
-      const child = Bun.spawn([requireTool("redis-cli"), "-c", "-p", String(first.port)], {
-        stdin: new Blob([script]),
-        stdout: "pipe",
-      });
-      const lines = (await new Response(child.stdout).text()).trim().split("\n");
-      const replies = lines.filter((line) => !line.startsWith("->"));
-      expect(replies).toEqual(["OK", "OK", "OK", "v1", "atoll", "7"]);
-      expect(lines[0]).toBe(`-> Redirected to slot [12706] located at ${third.address}`);
-      expect(await child.exited).toBe(0);
-    },
-    TIMEOUT_MS,
-  );
+  testWithTools(["redis-cli"], "redis-cli -c follows redirections", async () => {
+    const script = "set k1 v1\nset name atoll\nset age 7\nget k1\nget name\nget age\n";
+    const child = Bun.spawn([requireTool("redis-cli"), "-c", "-p", String(first.port)], {
+      stdin: new Blob([script]),
+      stdout: "pipe",
+    });
+    const lines = (await new Response(child.stdout).text()).trim().split("\n");
+    const replies = lines.filter((line) => !line.startsWith("->"));
+    expect(replies).toEqual(["OK", "OK", "OK", "v1", "atoll", "7"]);
+    expect(lines[0]).toBe(`-> Redirected to slot [12706] located at ${third.address}`);
+    expect(await child.exited).toBe(0);
+  });
 
   test("a replica serves reads of READONLY connections and redirects everything else to its primary", async () => {
     const replica = cluster.member(5);

@@ -7,8 +7,6 @@ import { testWithRedis } from "../../../support/oracle.ts";
 import type { ReplyError } from "../../../support/resp-client.ts";
 import { until } from "../../../support/server.ts";
 
-const TIMEOUT_MS = 60_000;
-
 describe("CLUSTER subcommands of later versions", () => {
   let cluster: TestCluster;
   const [first, second, third, replica] = [0, 1, 2, 3].map((index) => () => cluster.member(index));
@@ -18,7 +16,7 @@ describe("CLUSTER subcommands of later versions", () => {
   beforeAll(async () => {
     cluster = await TestCluster.start({ kinds: ["atoll", "atoll", "atoll", "atoll"] });
     await cluster.form(3);
-  }, TIMEOUT_MS);
+  });
 
   afterAll(() => cluster.stop());
 
@@ -124,77 +122,68 @@ describe("CLUSTER subcommands of later versions", () => {
     expect(await errorOf(first!(), "CANCELSLOTMIGRATIONS")).toBe("ERR No migrations ongoing");
   });
 
-  test(
-    "SETSLOT ... TIMEOUT replies when the replicas know the new owner",
-    async () => {
-      const slot = String(hashSlot("moves"));
-      const owner = cluster.member(Math.floor((Number(slot) * 3) / 16_384));
-      const target = owner === first!() ? second!() : first!();
-      const knows = async (member: ClusterMember): Promise<string | undefined> => {
-        const nodes = await member.clusterNodes();
-        const within = (range: SlotRange) => range.first <= +slot && +slot <= range.last;
-        return nodes.find(({ slots }) => slots.some(within))?.id;
-      };
-      for (const [to, from] of [
-        [target, owner],
-        [owner, target],
-      ] as const) {
-        await to.must("CLUSTER", "SETSLOT", slot, "IMPORTING", from.id, "TIMEOUT", "5000");
-        await from.must("CLUSTER", "SETSLOT", slot, "MIGRATING", to.id);
-        await to.must("CLUSTER", "SETSLOT", slot, "NODE", to.id, "TIMEOUT", "5000");
-        if (to === first!()) expect(await knows(replica!())).toBe(to.id);
-        // The bus also brings the new epoch, which the next import must exceed.
-        await until(async () => (await knows(from)) === to.id);
-        await from.must("CLUSTER", "SETSLOT", slot, "NODE", to.id);
-      }
-      // The replica does not respond. An import gives the slot a new epoch, so that its old owner does not claim it back.
-      await first!().must("CLUSTER", "SETSLOT", "8000", "IMPORTING", second!().id);
-      replica!().pause();
-      const range = ["SETSLOT", "8000", "NODE", first!().id, "TIMEOUT"] as const;
-      const refusal = await errorOf(first!(), ...range, "50").finally(() => replica!().resume());
-      expect(refusal).toBe("NOREPLICAS Not enough good replicas to write.");
-      expect(await errorOf(first!(), ...range)).toBe("ERR Missing timeout value");
-      expect(await errorOf(first!(), ...range, "-1")).toBe("ERR timeout is negative");
-    },
-    TIMEOUT_MS,
-  );
+  test("SETSLOT ... TIMEOUT replies when the replicas know the new owner", async () => {
+    const slot = String(hashSlot("moves"));
+    const owner = cluster.member(Math.floor((Number(slot) * 3) / 16_384));
+    const target = owner === first!() ? second!() : first!();
+    const knows = async (member: ClusterMember): Promise<string | undefined> => {
+      const nodes = await member.clusterNodes();
+      const within = (range: SlotRange) => range.first <= +slot && +slot <= range.last;
+      return nodes.find(({ slots }) => slots.some(within))?.id;
+    };
+    for (const [to, from] of [
+      [target, owner],
+      [owner, target],
+    ] as const) {
+      await to.must("CLUSTER", "SETSLOT", slot, "IMPORTING", from.id, "TIMEOUT", "5000");
+      await from.must("CLUSTER", "SETSLOT", slot, "MIGRATING", to.id);
+      await to.must("CLUSTER", "SETSLOT", slot, "NODE", to.id, "TIMEOUT", "5000");
+      if (to === first!()) expect(await knows(replica!())).toBe(to.id);
+      // The bus also brings the new epoch, which the next import must exceed.
+      await until(async () => (await knows(from)) === to.id);
+      await from.must("CLUSTER", "SETSLOT", slot, "NODE", to.id);
+    }
+    // The replica does not respond. An import gives the slot a new epoch, so that its old owner does not claim it back.
+    await first!().must("CLUSTER", "SETSLOT", "8000", "IMPORTING", second!().id);
+    replica!().pause();
+    const range = ["SETSLOT", "8000", "NODE", first!().id, "TIMEOUT"] as const;
+    const refusal = await errorOf(first!(), ...range, "50").finally(() => replica!().resume());
+    expect(refusal).toBe("NOREPLICAS Not enough good replicas to write.");
+    expect(await errorOf(first!(), ...range)).toBe("ERR Missing timeout value");
+    expect(await errorOf(first!(), ...range, "-1")).toBe("ERR timeout is negative");
+  });
 
-  test(
-    "MYSHARDID is the same in a shard, also after REPLICATE, a failover and a restart",
-    async () => {
-      const shardOf = (member: () => ClusterMember) => member().must("CLUSTER", "MYSHARDID");
-      const shard = await shardOf(first!);
-      expect(shard).not.toBe(await shardOf(second!));
-      await until(
-        async () => (await shardOf(replica!)) === shard,
-        5000,
-        () => "the shard's ID",
-      );
-      // A synchronization without keys may begin and end between two ticks.
-      for (const primary of [second!, third!, second!, third!, first!]) {
-        await primary().must("CONFIG", "SET", "repl-diskless-sync-delay", "0");
-        await replica!().must("CLUSTER", "REPLICATE", primary().id);
-        // A node that loads the snapshot refuses MYSHARDID.
-        await cluster.untilInSync();
-        const follows = async () => (await shardOf(replica!)) === (await shardOf(primary));
-        await until(follows, 5000, () => "the other shard's ID");
-      }
-      await replica!().must("CLUSTER", "FAILOVER");
-      const isPrimary = async () =>
-        (await replica!().fields("replication")).get("role") === "master";
-      await until(isPrimary, 10_000, () => "the failover");
-      await until(
-        async () => (await shardOf(first!)) === shard,
-        5000,
-        () => "the shard's ID",
-      );
-      await replica!().kill();
-      await replica!().start();
-      expect(await shardOf(replica!)).toBe(shard);
-      expect(await shardOf(third!)).not.toBe(shard);
-    },
-    TIMEOUT_MS,
-  );
+  test("MYSHARDID is the same in a shard, also after REPLICATE, a failover and a restart", async () => {
+    const shardOf = (member: () => ClusterMember) => member().must("CLUSTER", "MYSHARDID");
+    const shard = await shardOf(first!);
+    expect(shard).not.toBe(await shardOf(second!));
+    await until(
+      async () => (await shardOf(replica!)) === shard,
+      5000,
+      () => "the shard's ID",
+    );
+    // A synchronization without keys may begin and end between two ticks.
+    for (const primary of [second!, third!, second!, third!, first!]) {
+      await primary().must("CONFIG", "SET", "repl-diskless-sync-delay", "0");
+      await replica!().must("CLUSTER", "REPLICATE", primary().id);
+      // A node that loads the snapshot refuses MYSHARDID.
+      await cluster.untilInSync();
+      const follows = async () => (await shardOf(replica!)) === (await shardOf(primary));
+      await until(follows, 5000, () => "the other shard's ID");
+    }
+    await replica!().must("CLUSTER", "FAILOVER");
+    const isPrimary = async () => (await replica!().fields("replication")).get("role") === "master";
+    await until(isPrimary, 10_000, () => "the failover");
+    await until(
+      async () => (await shardOf(first!)) === shard,
+      5000,
+      () => "the shard's ID",
+    );
+    await replica!().kill();
+    await replica!().start();
+    expect(await shardOf(replica!)).toBe(shard);
+    expect(await shardOf(third!)).not.toBe(shard);
+  });
 });
 
 testWithRedis("a shard whose primary is a Redis 7.0 has the ID of that node", async () => {

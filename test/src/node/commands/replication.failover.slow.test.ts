@@ -113,5 +113,6 @@ test("SHUTDOWN ends after shutdown-timeout without its replica, and NOW does not
       /Lagging replica 127\.0\.0\.1:\d+ reported offset \d+ behind master, lag=\d, state=online\./,
     );
     expect(primary.server.log).toContain("0 of 1 replicas are in sync when shutting down.");
+    expect(primary.server.log.includes("Waiting for replicas")).toBe(now.length === 0);
   }
 });

@@ -109,11 +109,15 @@ describe("a cluster", () => {
 
   test("an action waits for a node that is too slow for the page", async () => {
     const reply = Promise.withResolvers();
-    const { fleet, startPatiently } = pair({ [other]: reply.promise });
+    const infos = { [other]: reply.promise };
+    const { fleet, startPatiently } = pair(infos);
     const forAction = startPatiently();
     expect(outline(await fleet())).toContain("7001 primary - up silent");
     await new Promise(setImmediate);
+    infos[other] = new Promise(() => {});
     reply.resolve(primary("b"));
+    await new Promise(setImmediate);
+    await fleet();
     expect(outline(await forAction)).toContain("7001 primary - up ok");
   });
 
