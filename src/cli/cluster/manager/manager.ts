@@ -48,8 +48,8 @@ export class ClusterManager implements ClusterTool {
   progress: Progress | undefined;
   /** For connections that are opened from now on. */
   silenceMsMax: number | undefined;
-  /** How much longer calls may wait, in all, for nodes that load their data. */
-  loadingWaitMs = 0;
+  /** Until this time of `performance.now`, calls wait for nodes that load their data. */
+  loadingDeadlineMs = 0;
   private readonly knowsColours = process.env["TERM"]?.includes("xterm") ?? false;
   private answers: PipedLines | undefined;
 
@@ -177,10 +177,9 @@ export class ClusterManager implements ClusterTool {
       node.connection?.send(args);
       const reply = await this.nextReply(node);
       node.isLoading = reply !== undefined && isError(reply, /^LOADING /);
-      if (!node.isLoading || this.loadingWaitMs <= 0) return reply;
+      if (!node.isLoading || performance.now() >= this.loadingDeadlineMs) return reply;
       node.deadline?.refresh();
       this.warnOnce(`Waiting for ${node.address}, which is loading its data.`);
-      this.loadingWaitMs -= LOADING_POLL_MS;
       await Bun.sleep(LOADING_POLL_MS);
     }
   }

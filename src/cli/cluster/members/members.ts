@@ -125,7 +125,7 @@ export async function deleteNode(
   const { host, port } = addressIn(manager, args.slice(0, 1));
   const id = args[1] ?? "";
   manager.log("info", `>>> Removing node ${id} from cluster ${host}:${port}\n`);
-  manager.loadingWaitMs = LOADING_WAIT_MS;
+  manager.loadingDeadlineMs = performance.now() + LOADING_WAIT_MS;
   await manager.load({ host, port });
   await warnOfKeeper(manager);
   const lost = manager.unreachable.find((each) => each.id === id.toLowerCase());
