@@ -31,8 +31,7 @@ const noAnswer = silence("Its reply is overdue.");
 export class Readings {
   /** When the last answer came. */
   answeredMs = Number.NEGATIVE_INFINITY;
-  private readonly asking = new Set<string>();
-  private readonly pending = new Set<Promise<Reading>>();
+  private readonly asking = new Map<string, Promise<Reading>>();
   /** Denials, and readings that came too late for their census. */
   private readonly kept = new Map<string, { reading: Reading; untilMs: number }>();
 
@@ -52,28 +51,25 @@ export class Readings {
       isLate = true;
       return kept;
     });
-    const asked: Promise<Reading> = this.ask(address)
+    const asked = this.ask(address)
       .then((reading) => {
         this.keep(address, reading, isLate);
         return reading;
       })
-      .finally(() => this.pending.delete(asked));
-    this.pending.add(asked);
+      .finally(() => this.asking.delete(address));
+    this.asking.set(address, asked);
     return Promise.race([asked, timeout]);
   }
 
   /** Waits for the replies that were overdue, at most `censusReplyMsMax`. Returns false if there were none. */
   async untilAnswered(): Promise<boolean> {
-    return (await Promise.allSettled(this.pending)).length > 0;
+    return (await Promise.allSettled(this.asking.values())).length > 0;
   }
 
   async ask(address: string): Promise<Reading> {
     const askedMs = this.clock.monotonicMs();
-    this.asking.add(address);
     // Servers before Redis 7.0 take only one section, and the default ones are hardly more than we need.
-    const replies = await this.visitor
-      .ask(address, [["INFO"]], censusReplyMsMax)
-      .finally(() => this.asking.delete(address));
+    const replies = await this.visitor.ask(address, [["INFO"]], censusReplyMsMax);
     if (!Array.isArray(replies)) return problemOf(replies);
     const reply = replies[0]!;
     if (reply.type === "error") return problemOf(reply);

@@ -43,7 +43,7 @@ export async function removeNode(work: Work, node: FleetNode): Promise<string> {
   if (node.slots.length > 0) {
     work.summary = `Moving the slots of ${node.label} to the other primaries.`;
     await runTool(work, "rebalance", from, "--use-empty-primaries", "--weight", `${node.id}=0`);
-    // Without slots it may have become a replica. One that is loading would pass for dead, and not be reset.
+    // Without slots it may have become a replica. Its load can take longer than del-node waits.
     for (const { address } of [node, ...replicasOf(work.fleet, node)].filter(isAnswering)) {
       const state = (): Promise<unknown> =>
         work.tryAsk(address, ["CLUSTER", "NODES"]).then((reply) => reply?.text.split(" ", 1)[0]);
