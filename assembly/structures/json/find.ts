@@ -129,7 +129,8 @@ function passes(test: PathNode, value: usize): bool {
   if (test.op == Op.Literal) return Json.tag(Build.at(test.operand)) != Tag.False;
   const before = Match.count;
   openTests++;
-  const holds = test.op == Op.Compare ? comparesAny(test, value) : addTerm(test, value) > before;
+  const holds =
+    test.op == Op.Compare ? comparesAny(test, value) : addTerm(test, value, true) > before;
   openTests--;
   Match.keep(before);
   return holds;
@@ -150,13 +151,13 @@ function comparesAny(test: PathNode, current: usize): bool {
 }
 
 /** Adds the values of a term to the matches. Returns the number of all matches. */
-function addTerm(term: PathNode, current: usize): u32 {
+function addTerm(term: PathNode, current: usize, isOneEnough: bool = false): u32 {
   const before = Match.count;
   if (term.op == Op.Literal) addMatch(Build.at(term.operand), 0, 0, 0);
   else if (term.op == Op.Current) follow(term.child, 0, current, 0);
   else if (term.operand != searchNumber) {
     follow(term.child, 0, root, 0);
-    if (Match.count - before <= 1) term.operand = searchNumber;
+    if (isOneEnough || Match.count - before <= 1) term.operand = searchNumber;
     term.found = Match.count > before ? Match.at(before).value : 0;
   } else if (term.found != 0) addMatch(term.found, 0, 0, 0);
   return Match.count;

@@ -344,3 +344,9 @@ testEngines("neither repeated keys nor short arrays escape the bound of work", (
   expect(session.call("JSON.MGET", "k", path)).toEqual(["[]"]);
   expect(session.call("JSON.MGET", ...Array(60).fill("k"), path).error).toContain("too many");
 });
+
+testEngines("a filter asks only once whether a path from the root has matches", (session) => {
+  const zeros = Array(4000).fill(0);
+  session.call("JSON.SET", "k", "$", JSON.stringify({ items: zeros, flags: zeros }));
+  expect(session.call("JSON.GET", "k", "$.items[?$.flags[*]]")).toBe(JSON.stringify(zeros));
+});
