@@ -3,6 +3,7 @@ import { afterAll, expect, test } from "bun:test";
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { untilAppended } from "../../../support/append-only.ts";
 import type { RespClient } from "../../../support/resp-client.ts";
 import { startServer, until } from "../../../support/server.ts";
 
@@ -90,8 +91,7 @@ test("after three failed rewrites the log has three more parts, and the next one
 test("a copy of the files of a running server is a backup", async () => {
   await client.must("DEL", "list");
   for (let at = 0; at < 20; at++) await client.must("RPUSH", "list", at);
-  // During a sync, writes wait in memory.
-  await until(() => info("aof_buffer_length:0"));
+  await untilAppended(client);
   const directory = mkdtempSync(join(tmpdir(), "atoll-backup-"));
   // Commands are written all the time, so the copy may end in the middle of one.
   let isCopied = false;
