@@ -118,11 +118,13 @@ async function scanned(
     store.read([command!, key, cursor, ...options, ...flags]);
   const items: Item[] = [];
   let hasSkipped = false;
-  for (let scans = 0; scans < elementScansMax && items.length * 2 < count; scans++) {
+  for (let scans = 0; scans < elementScansMax; scans++) {
     const step = await scanStep(ask, patternOf(find).glob, within?.count ?? usual);
     const skip = within?.skip ?? 0;
     const found = itemsOf(step.words, width).slice(skip);
-    const taken = await cut(found.slice(0, 2 * usualCount - items.length));
+    // A scan can end with empty steps, so a full page looks ahead before it offers another.
+    const isFull = items.length * 2 >= count;
+    const taken = isFull ? [] : await cut(found.slice(0, 2 * usualCount - items.length));
     items.push(...taken);
     hasSkipped ||= step.hasSkipped;
     within = undefined;
@@ -215,12 +217,15 @@ export async function hashPage(query: PageQuery): Promise<Page> {
 export async function streamPage({ store, key, position, find, count }: PageQuery): Promise<Page> {
   const start = position.cursor || find || "+";
   const page = await shrinking(count, async (size) => {
-    const reply = await store.read(["XREVRANGE", key, start, "-", "COUNT", `${size}`]);
-    const items = reply.items.map(({ items: [id, words] }) => ({
+    // One more entry shows whether a page follows. Two very large ones would not fit a reply.
+    const asked = size > 1 ? size + 1 : 1;
+    const reply = await store.read(["XREVRANGE", key, start, "-", "COUNT", `${asked}`]);
+    const items = reply.items.slice(0, size).map(({ items: [id, words] }) => ({
       id: id!.text,
       values: textsOf(words!),
     }));
-    return { items, next: items.length < size ? undefined : { cursor: `(${items.at(-1)!.id}` } };
+    const isLast = reply.items.length < asked;
+    return { items, next: isLast ? undefined : { cursor: `(${items.at(-1)!.id}` } };
   });
   if (page !== undefined) return page;
   throw new Error("The next entry is too large to show. To get past it, start at an older ID.");

@@ -13,7 +13,7 @@ import {
   json,
   kinds,
 } from "../../../../../src/dashboard/page/keys/kinds.ts";
-import { type Item, pageCountOf } from "../../../../../src/dashboard/page/keys/pages.ts";
+import { type Item, pageCountOf, setPage } from "../../../../../src/dashboard/page/keys/pages.ts";
 import { Search } from "../../../../../src/dashboard/page/keys/search.ts";
 import { type Calls, Store } from "../../../../../src/dashboard/page/keys/store.ts";
 import {
@@ -229,6 +229,7 @@ function onServer(real: ServerOptions["real"]): void {
     ["set", 300, (name) => ["SADD", "k", name]],
     ["list", 101, (name) => ["RPUSH", "k", name]],
     ["zset", 100, (name) => ["ZADD", "k", 1, name]],
+    ["stream", 100, (name) => ["XADD", "k", "*", name, "v"]],
     ["stream", 101, (name) => ["XADD", "k", "*", name, "v"]],
   ])("the pages of a %s of %d have each element once", async (type, count, put) => {
     await other.pipeline(numbered(count).map(put));
@@ -377,4 +378,22 @@ test("a time to live has units, and never deletes at once", () => {
   expect([93_605_200, 3].map(exactTtlText)).toEqual(["1 d 2 h 5 s", "1 s"]);
   for (const text of ["0", "-1", "1 month", "1e30", "9".repeat(20)])
     expect(() => ttlMsOf(text)).toThrow("more than zero");
+});
+
+test("a scan that ends with empty steps has no empty last page", async () => {
+  const steps = [numbered(50, "a"), [], numbered(50, "b"), [], []];
+  const read = async ([, , cursor]) => ({
+    items: [
+      { text: `${(Number(cursor) + 1) % steps.length}` },
+      { items: steps[cursor].map((text) => ({ text })) },
+    ],
+  });
+  const query = { store: { read }, key: "k", find: "", count: 50 };
+  const first = await setPage({ ...query, position: { cursor: "" } });
+  const second = await setPage({ ...query, position: first.next });
+  expect([first, second].map(({ items }) => items.map(({ id }) => id))).toEqual([
+    steps[0],
+    steps[2],
+  ]);
+  expect(second.next).toBeUndefined();
 });
