@@ -165,12 +165,16 @@ describe("commands for all shards", () => {
     ]);
   });
 
-  test("SCAN gives each key once, also when each call goes to another node", async () => {
+  test("SCAN gives each key and repeats no step, also when each call goes to another node", async () => {
     const tagged = many.map((key) => `{a}${key}`);
     await client.must("MSET", ...tagged.flatMap((key) => [key, 1]));
     const clients = [client, await plain.connect(3)];
     const next = () => clients.reverse()[0] as RespClient;
-    expect(await scanAll(next)).toEqual([...many, ...tagged].sort());
+    const all = [...many, ...tagged].sort();
+    const found = await scanAll(next);
+    expect([...new Set(found)]).toEqual(all);
+    // A shortened cursor repeats a key with one hash seed in 1300. A repeated step would add at least ten.
+    expect(found.length).toBeLessThanOrEqual(all.length + 2);
     expect(await scanAll(next, "MATCH", "key:7", "COUNT", 1000)).toEqual(["key:7"]);
     expect(await client.call("SCAN", "x")).toEqual(new ReplyError("ERR invalid cursor"));
     expect(await client.call("SCAN", 0, "COUNT", 0)).toEqual(new ReplyError("ERR syntax error"));
