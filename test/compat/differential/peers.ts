@@ -2,6 +2,9 @@
 import { startServer, type TestServer, until } from "../../support/server.ts";
 import { type Oracle, realOf } from "./oracles.ts";
 
+/** In an address, in CLUSTER SHARDS, or before the ID in CLUSTER SLOTS. A slot or a time may have the same digits. */
+const portInReply = /(?<=.:|@|port\r\n:)\d{5}\b|\b\d{5}(?=\r\n\$40\r\n)/g;
+
 export class Peers {
   private constructor(
     private readonly servers: readonly TestServer[],
@@ -29,11 +32,12 @@ export class Peers {
   mask(reply: Buffer, side: number): Buffer {
     if (reply.length < 5) return reply;
     let text = reply.toString("latin1");
-    // Five digits are a port only in replies that contain an address.
-    const hasAddress = text.includes("127.0.0.1");
+    const nameOf = (found: string): string =>
+      this.names[side]?.find(([, own]) => own === found)?.[0] ?? found;
     for (const [name, own] of this.names[side] ?? []) {
-      if (hasAddress || own.length === 40) text = text.replaceAll(own, name);
+      if (own.length === 40) text = text.replaceAll(own, name);
     }
+    if (text.includes("127.0.0.1")) text = text.replace(portInReply, nameOf);
     return Buffer.from(text, "latin1");
   }
 

@@ -14,11 +14,12 @@ let cluster: TestCluster;
 
 afterEach(() => cluster.stop());
 
-/** Replaces IDs and ports of nodes by names. */
+/** Replaces IDs of nodes, and the ports in their addresses, by names. */
 function plain(reply: unknown): string {
   let text = reply instanceof Error ? reply.message : JSON.stringify(reply);
   for (const [index, { id, port }] of cluster.members.entries()) {
-    text = text.replaceAll(id, `id${index}`).replaceAll(String(port), `port${index}`);
+    // A slot may have the number of a port.
+    text = text.replaceAll(id, `id${index}`).replaceAll(`:${port}`, `:port${index}`);
   }
   return text;
 }
