@@ -41,10 +41,18 @@ class Steps {
   }
 }
 
-export function withoutEntriesRead(payload: Buffer): Buffer {
+/** Returns the times of deliveries and consumers apart from the other bytes. The checksum is left out. */
+export function streamParts(payload: Buffer): { bytes: Buffer; timesMs: number[] } {
   const steps = new Steps(payload);
   const kept: Buffer[] = [];
+  const timesMs: number[] = [];
   let from = 0;
+  const takeTime = (): void => {
+    kept.push(payload.subarray(from, steps.at));
+    timesMs.push(Number(payload.readBigInt64LE(steps.at)));
+    steps.at += 8;
+    from = steps.at;
+  };
   for (let nodes = steps.length(); nodes > 0; nodes--) {
     steps.string();
     steps.string();
@@ -58,15 +66,16 @@ export function withoutEntriesRead(payload: Buffer): Buffer {
     steps.length();
     from = steps.at;
     for (let pending = steps.length(); pending > 0; pending--) {
-      steps.at += 24;
+      steps.at += 16;
+      takeTime();
       steps.length();
     }
     for (let consumers = steps.length(); consumers > 0; consumers--) {
       steps.string();
-      steps.at += 8;
+      takeTime();
       const owned = steps.length();
       steps.at += 16 * owned;
     }
   }
-  return Buffer.concat([...kept, payload.subarray(from)]);
+  return { bytes: Buffer.concat([...kept, payload.subarray(from, -8)]), timesMs };
 }

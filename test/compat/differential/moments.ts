@@ -3,7 +3,7 @@
  * other. Rounding them would fail whenever a step of the rounding falls between the two.
  */
 
-const TOLERANCE_MS = 100_000;
+export const TOLERANCE_MS = 100_000;
 
 /** The idle time of a pending entry, which its count of deliveries follows. */
 const idleOfEntry = /(?<=\r\n:)(\d+)(?=\r\n:\d+\r\n)/;
