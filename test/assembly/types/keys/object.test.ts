@@ -71,7 +71,8 @@ describeWithTools(
     });
 
     test("OBJECT FREQ and IDLETIME under an LFU policy", async () => {
-      await both("CONFIG", "SET", "maxmemory-policy", "allkeys-lfu");
+      // With decay, the counters fall when a minute ends between the two requests.
+      await both("CONFIG", "SET", "maxmemory-policy", "allkeys-lfu", "lfu-decay-time", "0");
       for (const command of fill) await both("DEL", command[1] ?? "");
       for (const command of fill) await both(...command);
       // In Redis, all keys with the same small integer share one object and its clock.
