@@ -8,6 +8,7 @@ import { existsSync } from "node:fs";
 import { networkInterfaces } from "node:os";
 import type { Place } from "./member.ts";
 import { standIn, unless } from "./needs.ts";
+import { WORKERS, worker } from "./ports.ts";
 
 /** The range 198.18.0.0/15 is for tests of networks (RFC 2544). Each network takes 16 addresses of it. */
 const NETWORKS = 2 ** 13;
@@ -15,6 +16,8 @@ const NETWORKS = 2 ** 13;
 const NODES_MAX = 13;
 /** No interface has this address, so what is sent to it is lost. */
 const NOWHERE = "02:00:00:00:00:fe";
+/** Without one, a bridge borrows the lowest address of its cables. If that cable is pulled, all nodes' replies are lost. */
+const BRIDGE_ADDRESS = "02:00:00:00:00:01";
 
 /** A slow link, on which packets wait in a queue, or one that loses packets. `losesOneIn` is a power of two. */
 export type Hindrance = { readonly kilobitsPerSecond: number } | { readonly losesOneIn: number };
@@ -33,6 +36,9 @@ function batch(program: "ip" | "tc", space: string | null, commands: readonly st
   return String(run.stdout);
 }
 
+// Of two networks with the same addresses, only one can be reached. So each process of a test run has its own share,
+// and takes one after the other.
+const firstOffset = Math.floor(Math.random() * NETWORKS);
 let networks = 0;
 
 export class TestNetwork {
@@ -55,7 +61,7 @@ export class TestNetwork {
   static create(nodes: number): TestNetwork {
     if (nodes > NODES_MAX) throw new Error(`a network has at most ${NODES_MAX} nodes`);
     removeLeftovers();
-    const first = Math.floor(Math.random() * NETWORKS) * 16;
+    const first = (((firstOffset + networks) * WORKERS + worker) % NETWORKS) * 16;
     const address = (number: number): string =>
       `198.${18 + (first >> 16)}.${(first >> 8) & 255}.${(first & 255) + number}`;
     const addresses = Array.from({ length: nodes }, (_, index) => address(index + 2));
@@ -68,7 +74,7 @@ export class TestNetwork {
     try {
       ip(
         null,
-        `link add ${bridge} type bridge`,
+        `link add ${bridge} address ${BRIDGE_ADDRESS} type bridge`,
         `address add ${address(1)}/28 dev ${bridge}`,
         `link set ${bridge} up`,
       );

@@ -5,13 +5,14 @@ export const BUS_PORT_OFFSET = 10_000;
 
 const FIRST_PORT = 12_000;
 const PORTS_PER_WORKER = 1250;
-const WORKERS = 8;
+export const WORKERS = 8;
+
+/** The number of this process among those of a test run. */
+export const worker = Number(process.env["BUN_TEST_WORKER_ID"] ?? process.pid) % WORKERS;
 
 // A port looks free until its server has started, and while that restarts. So each process of a test run has its own range,
 // and takes one port after the other.
-const rangeStart =
-  FIRST_PORT +
-  (Number(process.env["BUN_TEST_WORKER_ID"] ?? process.pid) % WORKERS) * PORTS_PER_WORKER;
+const rangeStart = FIRST_PORT + worker * PORTS_PER_WORKER;
 let nextOffset = Math.floor(Math.random() * PORTS_PER_WORKER);
 
 /** Returns a free port whose bus port is also free. Both are below the range that the system assigns itself. */
