@@ -105,7 +105,8 @@ for (const shards of ["3", "1"])
     const words = [
       password,
       "atoll-node",
-      "RCmb",
+      // With the high bytes of the length, because megabytes of ciphertext may have any four bytes.
+      "RCmb\0\0",
       "freeBytes",
       ...["key", "value", "user", "password", "message", "visit"].map((it) => `hidden-${it}`),
     ];
