@@ -16,10 +16,14 @@ import type { Machine } from "../support/weather.ts";
 const BOOT_MS_MAX = 700;
 
 /** Their nodes stop at the same moment, so that none has time to sync what another has sent. */
-export async function cutPower(machines: readonly Machine[]): Promise<void> {
+export async function stopNodes(machines: readonly Machine[]): Promise<void> {
   const nodes = machines.flatMap(({ box }) => box.nodes);
   const pids = await Promise.all(nodes.map((node) => node.pid()));
   for (const pid of pids) process.kill(pid, "SIGSTOP");
+}
+
+async function cutPower(machines: readonly Machine[]): Promise<void> {
+  await stopNodes(machines);
   await Promise.all(machines.map((machine) => machine.losePower()));
 }
 

@@ -5,7 +5,7 @@
 import { expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { cutPower, whenRepaired } from "../../soak/durable-days.ts";
+import { stopNodes, whenRepaired } from "../../soak/durable-days.ts";
 import { PLAIN_PORT } from "../../support/ledger.ts";
 import { missingProgram, unless } from "../../support/needs.ts";
 import { parseReply } from "../../support/resp-client.ts";
@@ -70,7 +70,9 @@ async function runWithCut(site: TestSite, victim: Machine, jobs: number) {
     run.enqueue(backlog, jobs);
     await run.until("a busy producer", () => run.accepted.length > backlog);
     const lastBeforeCut = run.accepted.at(-1)!;
-    await cutPower([victim]);
+    await stopNodes([victim]);
+    const doneAtStop = done().length;
+    await victim.losePower();
     const doneAtCut = done().length;
     await site.untilServed();
     victim.box.start();
@@ -89,6 +91,7 @@ async function runWithCut(site: TestSite, victim: Machine, jobs: number) {
       ran: ran.size,
       twice: done().length - ran.size,
       queued: queued.length,
+      doneAtStop,
       doneAtCut,
       lastBeforeCut,
       missing,
@@ -115,13 +118,14 @@ unless(missingWeather() ?? missingProgram("sidekiq"), test)(
       );
       const result = await runWithCut(site, victim, Math.floor((JOBS + left.length) / 3));
       const role = victim.box === primary ? "primary" : "replica";
-      const { missing, doneAtCut } = result;
+      const { missing, doneAtStop, doneAtCut } = result;
       console.log(
         `${victim.box.name}, ${role}: ${missing.length} missing ${JSON.stringify(result)}`,
       );
       const carriesWorker = victim.box === primary || victim.box === site.box(0);
       expect(missing.length).toBeLessThanOrEqual(carriesWorker ? THREADS : 0);
-      expect(doneAtCut + THREADS).toBeLessThan(result.lastBeforeCut);
+      // A worker that does not need the victim goes on while that one's disk is mounted again.
+      expect((carriesWorker ? doneAtCut : doneAtStop) + THREADS).toBeLessThan(result.lastBeforeCut);
       // Pops take the oldest jobs. A lost push would be among the newest.
       expect(missing.filter((number) => number >= doneAtCut + THREADS)).toEqual([]);
     }
