@@ -1,8 +1,9 @@
 /** The cluster of `atoll up`: creates it, and lets a replica take over before a dead primary returns. */
 import { addressText } from "../../base/address.ts";
 import { VOTERS_MIN } from "../../base/votes.ts";
+import { poll } from "../../remote/poll.ts";
 import { RespClient } from "../../remote/resp-client.ts";
-import { infoNumber } from "../../resp/info-fields.ts";
+import { infoNumber, infoText } from "../../resp/info-fields.ts";
 import { type NodeLine, parseClusterNodes } from "../../resp/node-lines.ts";
 import type { NodePlace } from "../../supervisor/node.ts";
 import { commandLine, describeRoles, suggest } from "../../supervisor/texts.ts";
@@ -51,6 +52,17 @@ export function takeoverOf(
   return { replicas, canElect: voters.filter(lives).length * 2 > voters.length };
 }
 
+/** A replica with much data needs longer, and the cluster serves without it. */
+const SYNCHRONIZED_WITHIN_MS = 5000;
+
+/** Until then a replica cannot take over, and may refuse the user's next command with LOADING. */
+async function untilSynchronized(clients: readonly RespClient[]): Promise<void> {
+  await poll(async () => {
+    const infos = await Promise.all(clients.map((client) => client.send(["INFO", "replication"])));
+    return infos.every(({ text }) => infoText(text, "master_link_status") !== "down");
+  }, SYNCHRONIZED_WITHIN_MS);
+}
+
 const SEVERAL_SHARDS =
   "With several shards, the keys of a transaction or script must have one slot. Job queues need --shards 1.";
 
@@ -97,6 +109,7 @@ export class ClusterTopology implements Topology {
         if (options.plainPort !== undefined) await this.setPlainPorts([...clients.values()]);
         print("The nodes have loaded their files; waiting until the cluster is ok...\n");
         const isOk = await untilServed(cluster, OK_WITHIN_MS);
+        if (isOk) await untilSynchronized([...clients.values()]);
         await cluster.check();
         const status = suggest("status", options.directory);
         if (!isOk) print(`[WARNING] The cluster is not ok yet; ${status} shows its nodes.\n`);
@@ -110,6 +123,7 @@ export class ClusterTopology implements Topology {
       if (!(await untilServed(cluster, OK_WITHIN_MS))) {
         throw new Error(`cluster_state is not ok within ${OK_WITHIN_MS / 1000} s`);
       }
+      await untilSynchronized([...clients.values()]);
       const problem = await cluster.check();
       if (problem !== undefined) throw new Error(problem);
       await this.reportFailover(cluster);
