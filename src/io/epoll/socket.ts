@@ -195,7 +195,9 @@ export class PolledSocket implements AcceptedSocket {
   resume(): void {
     if (!this.paused) return;
     this.paused = false;
-    if (this.readable) this.readAgain();
+    if (!this.readable || this.closed) return;
+    this.readAgain();
+    this.loop.unread.add(this);
   }
 
   setNoDelay(on: boolean): void {

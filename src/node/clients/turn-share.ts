@@ -42,6 +42,13 @@ export class TurnShare<Client> {
     this.schedule();
   }
 
+  /** Removes the waiting clients that match, and returns them. */
+  take(matches: (client: Client) => boolean): Client[] {
+    const taken = this.waiting.filter(matches);
+    this.waiting = this.waiting.filter((client) => !matches(client));
+    return taken;
+  }
+
   private schedule(): void {
     if (this.scheduled) return;
     this.scheduled = true;
@@ -50,16 +57,13 @@ export class TurnShare<Client> {
 
   private runTurn(): void {
     const { clock } = this.modules;
-    const waiting = this.waiting;
-    this.waiting = [];
     this.endMs = clock.monotonicMs() + inputSliceMs;
-    let at = 0;
-    while (at < waiting.length && !this.isOver(clock.monotonicMs())) {
-      this.resume(waiting[at] as Client);
-      at++;
+    for (let left = this.waiting.length; left > 0 && !this.isOver(clock.monotonicMs()); left--) {
+      // The others stay in the queue, because this one may begin a long script.
+      const client = this.waiting.shift();
+      if (client !== undefined) this.resume(client);
     }
     this.scheduled = false;
-    this.waiting = [...waiting.slice(at), ...this.waiting];
     if (this.waiting.length > 0) this.schedule();
   }
 }

@@ -272,6 +272,7 @@ export class Execution {
     const { nowMs } = call;
     this.replies.flushOutput(client);
     call.client = undefined;
+    this.parking.continueDuringScript(client);
     this.node.system.serveClients();
     for (const work of this.duringScript) work();
     this.router?.serveDuringScript();

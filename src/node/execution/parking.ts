@@ -44,8 +44,7 @@ export class Parking {
     this.engine = node.engine;
     const { clock, system } = node;
     this.turnShare = new TurnShare({ clock, soon: system.soon }, (client) => {
-      // A client with pending replies continues when they are sent.
-      if (client.state === ClientState.Congested && !isCongested(client)) this.unparkLater(client);
+      if (waitsForTurn(client)) this.unparkLater(client);
     });
   }
 
@@ -131,6 +130,13 @@ export class Parking {
       // The client may have continued already and may now wait for something else.
       if (client.state === state) this.unpark(client);
     });
+  }
+
+  /** No later turn comes during a long script, and a client that waits for one may be about to kill it. */
+  continueDuringScript(caller: Client): void {
+    for (const client of this.turnShare.take((it) => it !== caller && it.kind === "normal")) {
+      if (waitsForTurn(client)) this.unpark(client);
+    }
   }
 
   /**
@@ -249,6 +255,11 @@ export class Parking {
     this.node.diagnostics.stats.clientsClosedForInput++;
     this.node.clients.drop(client);
   }
+}
+
+/** A client with pending replies continues when they are sent. */
+function waitsForTurn(client: Client): boolean {
+  return client.state === ClientState.Congested && !isCongested(client);
 }
 
 /** Returns true when the peer leaves too many replies unread. */
