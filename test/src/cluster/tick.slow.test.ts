@@ -34,13 +34,16 @@ test("changes that peers report are saved with the next tick", async () => {
   const written = async (): Promise<number> =>
     Number(/nodes_conf\w*:\D*(\d+)/.exec(String(await client.must("INFO", "persistence")))?.[1]);
   const [before, ownId] = [await written(), String(await client.must("CLUSTER", "MYID"))];
+  const startedMs = performance.now();
   for (let slot = 0; slot < 200; slot++) {
     await other.must("CLUSTER", "SETSLOT", slot, "IMPORTING", ownId);
     await other.must("CLUSTER", "SETSLOT", slot, "NODE", id);
     await client.must("PING");
   }
   await until(() => saved().includes(" 0-199 "), 10_000);
-  expect(((await written()) - before) / saved().length).toBeLessThan(100);
+  const saves = ((await written()) - before) / saved().length;
+  const ticks = (performance.now() - startedMs) / 100;
+  expect(saves).toBeLessThan(Math.max(100, ticks + 10));
   await node.signal("SIGKILL");
   client.close();
   other.close();

@@ -677,7 +677,11 @@ describeWithTools(["redis-server"], "blocked clients of a cluster", () => {
           );
         }),
       );
-      expect(transcripts[0]).toEqual(transcripts[1] as Transcript);
+      const [ours, theirs] = transcripts;
+      // Redis's cron may run between DELSLOTS and the update of the cluster's state.
+      if (coverage === "yes")
+        theirs.b = theirs.b.replace("Hash slot not served", "The cluster is down");
+      expect(ours).toEqual(theirs);
     }
   });
 
