@@ -50,7 +50,7 @@ export class AofReplay {
   private readonly client: Client;
   /** Value of `Engine.consumed` at offset `start`. */
   private readonly consumedAtStart: number;
-  private readonly jsonFailuresAtStart: number;
+  private readonly jsonFailuresAtStart: readonly number[];
   private readonly pace: Pace;
   private position: number;
   private broken = false;
@@ -151,18 +151,19 @@ export class AofReplay {
       this.isRefused = refusal.test(line.slice(1));
       if (this.error === "" || this.isRefused) this.error = line.slice(1);
     }
-    if (this.isRefused || this.countJsonFailures() <= this.jsonFailuresAtStart) return;
+    if (this.isRefused) return;
+    const counts = this.countJsonFailures();
+    const failed = jsonCommands.filter((_, at) => counts[at]! > this.jsonFailuresAtStart[at]!);
+    if (failed.length === 0) return;
     this.isRefused = true;
-    this.error = text.match(/(?<=^-).*/m)?.[0] ?? this.error;
+    const names = failed.map(({ fullName }) => fullName.toUpperCase()).join(", ");
+    this.error = `${text.match(/(?<=^-).*/m)?.[0] ?? this.error} (failed: ${names})`;
   }
 
   /** A file has only the JSON writes that succeeded. So after any error of theirs, a document differs from the writer's. */
-  private countJsonFailures(): number {
+  private countJsonFailures(): number[] {
     const { counters } = this.node.engine;
-    return jsonCommands.reduce(
-      (sum, row) => sum + counters.commandStat(statIndex(row), CommandStat.Failed),
-      0,
-    );
+    return jsonCommands.map((row) => counters.commandStat(statIndex(row), CommandStat.Failed));
   }
 
   private finish(): void {
