@@ -131,9 +131,12 @@ export async function deleteNode(
   const lost = manager.unreachable.find((each) => each.id === id.toLowerCase());
   const node = manager.nodeById(id) ?? lost;
   if (node === undefined) return manager.refuse(`[ERR] No such node ID ${id}\n`);
-  if (node.isLoading)
+  // A replica that loads cannot be given another primary.
+  const replicas = manager.unreachable.filter(({ primaryId }) => primaryId === node.id);
+  const loading = [node, ...replicas].find(({ isLoading }) => isLoading);
+  if (loading !== undefined)
     return manager.refuse(
-      `[ERR] Node ${node.address} is still loading its data. Try again later.\n`,
+      `[ERR] Node ${loading.address} is still loading its data. Try again later.\n`,
     );
   if (node.slots.size > 0) {
     const isLost = node === lost;

@@ -10,7 +10,7 @@ let leaving: ClusterMember;
 
 const untilInfo = (text: string) =>
   until(async () => String(await leaving.must("INFO", "everything")).includes(text));
-const remove = () => runAtollClient(["--cluster", "del-node", primary.address, leaving.id]);
+const remove = ({ id } = leaving) => runAtollClient(["--cluster", "del-node", primary.address, id]);
 
 beforeEach(async () => {
   const args = ["--enable-debug-command", "yes", "--key-load-delay", "10000"];
@@ -34,14 +34,17 @@ test("it is removed and reset when the load ends", async () => {
   for (const member of cluster.members) expect(await member.clusterNodes()).toHaveLength(1);
 });
 
-test("it stays if the load takes too long, also while it counts as failed", async () => {
+test("it and its primary stay if the load takes too long, also while it counts as failed", async () => {
+  await until(async () => String((await primary.viewOf(leaving))?.flags).includes("slave"));
   // The primary ignores all pongs, so its suspicion stays.
   await primary.must("DEBUG", "DROP-CLUSTER-PACKET-FILTER", 1);
   leaving.pause();
   await until(async () => String((await primary.viewOf(leaving))?.flags).includes("fail"));
   leaving.resume();
-  const { code, output } = await remove();
-  expect(output).toContain(`${leaving.address} is still loading its data`);
-  expect(code).toBe(1);
+  await primary.must("CLUSTER", "DELSLOTSRANGE", 0, 16383);
+  for (const { code, output } of await Promise.all([remove(), remove(primary)])) {
+    expect(output).toContain(`${leaving.address} is still loading its data`);
+    expect(code).toBe(1);
+  }
   expect(await primary.clusterNodes()).toHaveLength(2);
 }, 180_000);
