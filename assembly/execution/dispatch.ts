@@ -42,10 +42,10 @@ import { CommandRow, findCommand, findSubcommand } from "../command-table";
 import {
   blocked,
   clearBlocked,
-  clearReadyReported,
   readyReported,
   releaseWaits,
   runsAgain,
+  setReadyReported,
   setRunsAgain,
 } from "../keyspace/blocking";
 import { beginUnit, endUnit } from "../keyspace/journal";
@@ -142,7 +142,7 @@ export function serveBlocked(ptr: usize, nowMs: f64, argument: u32): i32 {
   Stats.set(Stat.KeyspaceMisses, misses);
   if (outcome == Yield.Blocked) return finish(outcome);
   releaseWaits(state);
-  clearReadyReported();
+  setReadyReported(false);
   return finish(outcome == Yield.Idle ? <i32>Yield.Flush : outcome);
 }
 
@@ -260,7 +260,7 @@ function receivesOwnEvents(): bool {
 
 /** Yields, so that clients that wait for a key run before the next command. */
 function yieldForReady(): i32 {
-  clearReadyReported();
+  setReadyReported(false);
   return Yield.Flush;
 }
 

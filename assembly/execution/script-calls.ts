@@ -56,6 +56,7 @@ import {
 } from "../base/memory";
 import { CommandFlag } from "../command-ids";
 import { CommandRow, findCommand, findSubcommand } from "../command-table";
+import { readyReported, setReadyReported } from "../keyspace/blocking";
 import { PrefetchedKey } from "../keyspace/database";
 import { evict } from "../keyspace/eviction";
 import { beginUnit, endUnit, setJournalTargets } from "../keyspace/journal";
@@ -119,6 +120,8 @@ let hasUntrackedKeys: bool = false;
 let scriptSlot: i32 = -1;
 /** Length of `PrefetchedKey` if that is the script's first key, else -1. */
 let prefetchedLength: i32 = -1;
+/** Other clients clear `readyReported`, although no blocked one is served before the script ends. */
+let hasReadyKeys: bool = false;
 
 /** Returns the address for the arguments of a call, `bytes` in total; 0 when memory is short. */
 export function scriptReserve(bytes: u32): usize {
@@ -396,6 +399,7 @@ export function scriptHasWritten(): i32 {
 
 /** Called after other clients were served. The host has taken the replies of the caller's earlier commands. */
 export function scriptContinue(): void {
+  if (hasReadyKeys) setReadyReported(true);
   // Input of other clients will take the place of the caller's arguments.
   hasUntrackedKeys = false;
   prefetchedLength = -1;
@@ -409,6 +413,7 @@ export function scriptContinue(): void {
  * last command. Called before other clients are served.
  */
 export function scriptShowCaller(): void {
+  hasReadyKeys = readyReported;
   dropReply();
   setArguments(callerCount, callerPairs);
   publishFrame();

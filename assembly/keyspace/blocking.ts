@@ -84,8 +84,8 @@ export let runsAgain: bool = false;
 /** Index of the argument that is examined then; 0: all keys. */
 let onlyArgument: u32 = 0;
 
-export function clearReadyReported(): void {
-  readyReported = false;
+export function setReadyReported(value: bool): void {
+  readyReported = value;
 }
 export function clearBlocked(): void {
   blocked = false;

@@ -271,7 +271,7 @@ export class Execution {
     const { call } = this;
     const { nowMs } = call;
     this.replies.flushOutput(client);
-    call.client = undefined;
+    call.clear();
     this.parking.continueDuringScript(client);
     this.node.system.serveClients();
     for (const work of this.duringScript) work();

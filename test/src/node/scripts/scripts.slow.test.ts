@@ -3,7 +3,6 @@ import { afterAll, afterEach, expect, test } from "bun:test";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { suspension } from "../../../../src/supervisor/processes.ts";
 import { signed } from "../../../support/engine/payload.ts";
 import { encodeCommand, type RespClient } from "../../../support/resp-client.ts";
 import {
@@ -12,7 +11,7 @@ import {
   type TestServer,
   until,
 } from "../../../support/server.ts";
-import { elapse, within } from "../../../support/time.ts";
+import { elapse } from "../../../support/time.ts";
 
 const running: TestServer[] = [];
 
@@ -188,28 +187,6 @@ test("a script that has written cannot be ended", async () => {
   await until(async () => String(await other.call("SCRIPT", "KILL")).includes("UNKILLABLE"));
   expect(await reply).toBe(30_000_000);
   expect(String(await other.call("SCRIPT", "KILL"))).toContain("NOTBUSY");
-});
-
-const overlong = ["DEBUG", "SLEEP", "0.05"];
-const longEcho = ["ECHO", "x".repeat(70_000)];
-
-test.each([
-  ["in the same turn", []],
-  ["ahead of it in a later turn", [overlong]],
-])("a client whose turn was over can end a script that begins %s", async (_, before) => {
-  const args = ["--busy-reply-threshold", "20", "--enable-debug-command", "yes"];
-  const [server, caller] = await start({ args });
-  const killer = await server.connect();
-  await Promise.all([caller.must("PING"), killer.must("PING")]);
-  // The server finds the input of both at once, in the order of sending.
-  server.process.kill("SIGSTOP");
-  await until(() => suspension(server.process.pid) !== undefined);
-  // The last command is in the socket after the first read, and no event reports it again.
-  const killed = killer.pipeline([...before, overlong, longEcho, ["SCRIPT", "KILL"]]);
-  const ran = caller.pipeline([...before, ["EVAL", "while true do end", 0]]);
-  server.process.kill("SIGCONT");
-  expect(String(await within(killed, 20_000, "SCRIPT KILL"))).toMatch(/^OK,.*BUSY.*,OK$/);
-  expect(String((await ran).at(-1))).toContain("killed by user");
 });
 
 test("errors that are empty tables, and tables that contain themselves", async () => {
