@@ -10,8 +10,10 @@ export function timeHandler(): Handler {
   let lastUnit: string | undefined;
   let microseconds = 0;
   return (call) => {
-    const { clock, configuration } = call.node;
-    const standsStill = call.insideExec && reportsAtLeast(configuration, Redis.V7_2);
+    const { clock, configuration, scripts } = call.node;
+    // As in Redis, it moves on for a busy script. One that has written and waits for the time could never be ended.
+    const isBusy = scripts.current?.isBusy === true;
+    const standsStill = call.insideExec && !isBusy && reportsAtLeast(configuration, Redis.V7_2);
     const unit = standsStill ? unitOf(call) : undefined;
     // Not `call.nowMs`: rate limiters tell the calls of one millisecond apart by their microseconds.
     if (unit === undefined || unit !== lastUnit) microseconds = clock.nowMicroseconds();

@@ -1,4 +1,4 @@
-/** The order of clients around a script that runs until it is killed. */
+/** Scripts that run for longer than `busy-reply-threshold`, and the order of the clients around them. */
 import { afterEach, beforeEach, expect, test } from "bun:test";
 import { suspension } from "../../../../src/supervisor/processes.ts";
 import type { RespClient } from "../../../support/resp-client.ts";
@@ -68,4 +68,11 @@ test("a blocked client is served before the caller's next command", async () => 
     expect((await ran).at(-1)).toBeNull();
     expect(await popped).toEqual(["queue", "job"]);
   }
+});
+
+test("a script that waits for TIME ends, also in a transaction", async () => {
+  const script = `local start = redis.call('TIME')[2]
+    while redis.call('TIME')[2] == start do end return 1`;
+  const ran = caller.pipeline([["EVAL", script, 0], ["MULTI"], ["EVAL", script, 0], ["EXEC"]]);
+  expect(await within(ran, 20_000, "the end of the script")).toEqual([1, "OK", "QUEUED", [1]]);
 });
