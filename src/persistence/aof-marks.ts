@@ -79,11 +79,16 @@ export function reachedPoint(
   return { replid, offset: Number(offset) + file.length - Number(position) - line.length, front };
 }
 
-/** Returns the last match whose last group is its own position in the file. */
-export function lastMark(file: ReadableFile, pattern: RegExp): RegExpExecArray | undefined {
-  for (let end = file.length; end > 0; end -= distanceBytes) {
-    const start = Math.max(0, end - distanceBytes);
-    const text = latin1Text(file.read(start, end - start + markBytesMax));
+/** Returns the last match within a range whose last group is its own position in the file. */
+export function lastMark(
+  file: ReadableFile,
+  pattern: RegExp,
+  from = 0,
+  to = file.length,
+): RegExpExecArray | undefined {
+  for (let end = to; end > from; end -= distanceBytes) {
+    const start = Math.max(from, end - distanceBytes);
+    const text = latin1Text(file.read(start, Math.min(to, end + markBytesMax) - start));
     const marks = [...text.matchAll(pattern)];
     const last = marks.findLast((mark) => Number(mark.at(-1)) === start + mark.index);
     if (last !== undefined) return last;

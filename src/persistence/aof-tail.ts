@@ -3,6 +3,7 @@
  * be cut without asking: what follows damage are commands that were complete.
  */
 import { AofScanner } from "./aof-scan.ts";
+import { lastPosition } from "./position-marks.ts";
 
 const chunkBytes = 1024 * 1024;
 const star = 0x2a;
@@ -28,6 +29,8 @@ export function isTorn(file: ReadableFile, start: number): boolean {
   if (scanUntil(file, scanner, { start, end }) !== undefined) return false;
   // The load has stopped before whole commands, for example because it had no memory for one.
   if ((scanner.multiStart ?? scanner.wholeEnd) > start) return false;
+  // A mark is written after whole commands.
+  if (lastPosition(file, scanner.wholeEnd) !== undefined) return false;
   const isInTransaction = scanner.multiStart !== undefined;
   for (let at = findCommand(file, scanner.wholeEnd + 1, end); at < end; ) {
     const rest = new AofScanner(at);

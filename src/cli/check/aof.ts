@@ -12,7 +12,12 @@ import { compileHostCode } from "../../io/process/compiler-policy.ts";
 import { AofScanner, beginsWithRdb } from "../../persistence/aof-scan.ts";
 import { isTorn } from "../../persistence/aof-tail.ts";
 import { type AofManifest, beginsAsManifest, parseManifest } from "../../persistence/manifest.ts";
-import { lastPosition, positionLine, voidMark } from "../../persistence/position-marks.ts";
+import {
+  hasChangedBytes,
+  lastPosition,
+  positionLine,
+  voidMark,
+} from "../../persistence/position-marks.ts";
 import { answerOptions, CheckedFile, printLine } from "./checked-file.ts";
 import { checkRdbFile } from "./rdb.ts";
 
@@ -199,6 +204,11 @@ function judge(
     `AOF analyzed: filename=${name}, size=${length}, ok_up_to=${validEnd}, ` +
       `ok_up_to_line=${line}, diff=${excess}`,
   );
+  if (excess === 0 && hasChangedBytes(file)) {
+    return failed(
+      `AOF ${name} does not match its checksum, and cannot be fixed. Start its node: it copies the data from another.`,
+    );
+  }
   if (excess === 0) return passed(`${title} ${name} is valid`);
   if (!fix) return failed(`AOF ${name} is not valid. Use the --fix option to try fixing it.`);
   if (!isLast) return failed(`Failed to truncate AOF ${name} because it is not the last file`);

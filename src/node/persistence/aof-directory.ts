@@ -12,7 +12,11 @@ import {
   nextIncrement,
   parseManifest,
 } from "../../persistence/manifest.ts";
-import { lastPosition, type PositionMark } from "../../persistence/position-marks.ts";
+import {
+  hasChangedBytes,
+  lastPosition,
+  type PositionMark,
+} from "../../persistence/position-marks.ts";
 import type { AppendFile, AppendFiles } from "./append-files.ts";
 import type { SnapshotFiles, SnapshotSource } from "./files.ts";
 
@@ -120,6 +124,16 @@ export class AofDirectory {
       break;
     }
     return { replid: "", offset: 0 };
+  }
+
+  /** Returns false, and logs it, if a file differs from the checksums of the durable mode. */
+  checkSums(): boolean {
+    const bad = this.manifest.increments.find((entry) => this.withSource(entry, hasChangedBytes));
+    if (bad === undefined) return true;
+    this.modules.log.warning(
+      `The append only file ${bad.name} does not match its checksum; check the disk. This copy counts again when it has the data of another.`,
+    );
+    return false;
   }
 
   /** Returns the last mark of the durable mode. Must follow `readPoint`. */

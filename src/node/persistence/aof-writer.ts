@@ -1,5 +1,6 @@
 import { freeBuffer } from "../../base/bytes.ts";
 import { aofDelayMsMax, aofHeldBytesMax, aofSyncPeriodMs } from "../../base/limits.ts";
+import type { RunningSum } from "../../persistence/position-marks.ts";
 import type { AppendFile } from "./append-files.ts";
 
 /** Short writes that are held share blocks, which grow to this size. */
@@ -45,6 +46,8 @@ export interface AofWriterHost {
  * without them. The writer is lost then: it writes nothing more, and reports nothing as durable.
  */
 export class AofWriter {
+  /** Gets all that is appended. Only in the durable mode. */
+  sum: RunningSum | undefined;
   /** Each block has whole commands, and is written with one call. */
   private held: { readonly bytes: Uint8Array; length: number }[] = [];
   private heldBytes = 0;
@@ -108,6 +111,7 @@ export class AofWriter {
   /** Appends whole commands. The bytes are valid only during the call. */
   append(bytes: Uint8Array): void {
     if (this.lost) return;
+    this.sum?.add(bytes);
     const mustWait = this.isSyncing && this.host.policy !== "no";
     if (mustWait || this.previous !== undefined || this.heldBytes > 0) this.hold(bytes);
     else if (!this.write(bytes)) this.hold(bytes);

@@ -470,7 +470,10 @@ export class AppendOnly implements RewrittenLog {
   private readMarks(): void {
     const { directory, positions } = this;
     const point = directory.readPoint();
-    const position = positions && directory.readPosition();
+    const isChanged = positions !== undefined && !directory.checkSums();
+    // After CLUSTER FAILOVER LOSE-DATA the node would continue this file, and each start would find the fault again.
+    if (isChanged) this.rewriter.scheduled = true;
+    const position = positions && !isChanged ? directory.readPosition() : undefined;
     this.marks.loadedPoint = position?.term ? { ...point, offset: position.offset } : point;
     positions?.owner.onLoaded(position);
   }

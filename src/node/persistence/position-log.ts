@@ -1,4 +1,4 @@
-import { type PositionMark, positionLine } from "../../persistence/position-marks.ts";
+import { type PositionMark, RunningSum } from "../../persistence/position-marks.ts";
 import type { AofWriter } from "./aof-writer.ts";
 import type { AppendFile } from "./append-files.ts";
 
@@ -35,6 +35,8 @@ export class PositionLog {
   ) {}
 
   onNewFile(): void {
+    const { writer } = this.log;
+    if (writer !== undefined) writer.sum = new RunningSum(writer.endBytes);
     this.last = undefined;
     this.fileNumber++;
   }
@@ -64,7 +66,8 @@ export class PositionLog {
 
   /** Does the same with a file that has no writer yet. Returns the reason if that fails. */
   secureNew(file: AppendFile): string | undefined {
-    return file.append(positionLine(this.owner.takePosition(), file.length)) ?? file.syncNow();
+    const line = new RunningSum(file.length).line(this.owner.takePosition());
+    return file.append(line) ?? file.syncNow();
   }
 
   /** Pings change only the offset. They get no mark, so an idle node writes nothing. */
@@ -73,7 +76,9 @@ export class PositionLog {
     const { last } = this;
     const isImplied = last?.end === writer.endBytes && last.term === position.term;
     if (isImplied) return position;
-    this.log.annotate(positionLine(position, writer.endBytes));
+    // The mode may have been turned on after the file was opened.
+    writer.sum ??= new RunningSum(writer.endBytes);
+    this.log.annotate(writer.sum.line(position));
     this.last = { ...position, end: writer.endBytes };
     return position;
   }
