@@ -70,6 +70,7 @@ async function runWithCut(site: TestSite, victim: Machine, jobs: number) {
     run.enqueue(backlog, jobs);
     await run.until("a busy producer", () => run.accepted.length > backlog);
     const lastBeforeCut = run.accepted.at(-1)!;
+    const doneBeforeStop = done().length;
     await stopNodes([victim]);
     const doneAtStop = done().length;
     await victim.losePower();
@@ -85,6 +86,11 @@ async function runWithCut(site: TestSite, victim: Machine, jobs: number) {
     const missing = run.accepted.filter((number) => !kept.has(number));
     const popped = await whenRepaired(site, true, poppedJobs);
     expect(missing.filter((number) => !popped.has(number))).toEqual([]);
+    // No reply is lost before the cut.
+    expect(missing.filter((number) => number < doneBeforeStop - THREADS)).toEqual([]);
+    // No pop is undone. Later jobs may run twice, because the producer repeats a push that got no reply.
+    const early = done().filter((number) => number <= lastBeforeCut);
+    expect(early.length).toBe(new Set(early).size);
     return {
       accepted: run.accepted.length,
       refused: jobs - run.accepted.length,
