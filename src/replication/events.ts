@@ -85,6 +85,8 @@ export interface Terms {
   /** The term that we lead or follow. 0: there is none, and no data may pass. */
   readonly term: number;
   readonly isLeader: boolean;
+  /** Writes wait or are refused. */
+  readonly isStalled: boolean;
 }
 
 /** The arguments of PSYNC. */

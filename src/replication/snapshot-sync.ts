@@ -25,6 +25,8 @@ interface Snapshot {
   done: boolean;
 }
 
+const isMember = (link: ReplicaLink): boolean => link.traits.member !== undefined;
+
 /**
  * Full synchronization: which replica gets which snapshot.
  *
@@ -47,6 +49,7 @@ export class SnapshotSync {
 
   /** Handles a replica that needs a full synchronization. */
   onArrival(link: ReplicaLink): void {
+    if (this.serveMembers()) return;
     const running = this.running();
     if (running !== null && !this.tryJoin(link, running)) return;
     if (running !== null) return;
@@ -67,7 +70,7 @@ export class SnapshotSync {
 
   /** Starts the next snapshot if replicas are waiting and the delay for further replicas is over. */
   startIfDue(): void {
-    if (this.blocked || this.running() !== null) return;
+    if (this.serveMembers() || this.blocked || this.running() !== null) return;
     const waiting = this.waiting();
     if (waiting.length === 0) return;
     const { options, nowMs } = this.context;
@@ -77,6 +80,28 @@ export class SnapshotSync {
     const enough =
       options.disklessSyncMaxReplicas > 0 && waiting.length >= options.disklessSyncMaxReplicas;
     if (!options.disklessSync || enough || longestMs >= options.disklessSyncDelayMs) this.start();
+  }
+
+  /**
+   * While a durable shard confirms nothing, its members wait neither for a backup nor for further replicas. Returns true if
+   * their snapshot has started.
+   */
+  private serveMembers(): boolean {
+    if (this.context.terms?.isStalled !== true) return false;
+    const members = this.waiting().filter(isMember);
+    if (members.length === 0 || this.blocked) return false;
+    const running = this.running();
+    const readers = running === null ? [] : this.replicasOf(running.id);
+    if (readers.some(isMember)) return false;
+    for (const link of readers) {
+      this.context.log(
+        "warning",
+        `Ending the snapshot for ${linkName(link)}: durable writes wait for one.`,
+      );
+      this.replicas.drop(link);
+    }
+    this.start(members);
+    return true;
   }
 
   onStreamed(snapshotId: number): void {
@@ -193,7 +218,7 @@ export class SnapshotSync {
 
   private tryJoin(link: ReplicaLink, running: Snapshot): boolean {
     // Since that snapshot began, a durable copy may have acknowledged writes. It must not go back behind them.
-    if (link.traits.member !== undefined) return false;
+    if (isMember(link)) return false;
     if (running.form === "streamed") {
       this.context.log(
         "notice",
@@ -213,8 +238,7 @@ export class SnapshotSync {
     return true;
   }
 
-  private start(): void {
-    const waiting = this.waiting();
+  private start(waiting = this.waiting()): void {
     const first = waiting[0];
     if (first === undefined) return;
     const { filter } = first.traits;

@@ -230,6 +230,9 @@ export class ClusterRuntime implements BusEvents {
     this.core.wallOffsetMs = clock.wallOffsetMs;
     this.handledKind = event.kind;
     this.perform(this.duringScript.takeHeld());
+    // No sync ends during a script, so that time says nothing about the copies.
+    if (this.core.durable !== null && this.duringScript.isActive)
+      this.core.durable.lookedMs = nowMs;
     // In the durable mode any event may begin a term, which needs the present offset.
     const needsFacts = event.kind === "tick" || event.kind === "messages" || event.kind === "admin";
     if (needsFacts || this.durable !== undefined) {

@@ -1,6 +1,7 @@
 import type { DurableCore } from "../../cluster/durable/core.ts";
 import type { Mandate } from "../../cluster/durable/rules.ts";
 import { noPosition } from "../../cluster/durable/standing.ts";
+import type { Service } from "../../cluster/durable/state.ts";
 import { ownerOf, type PositionMark } from "../../persistence/position-marks.ts";
 import type { ReplicationCore } from "../../replication/core.ts";
 import type { ReplicationEffect, ReplicationEvent } from "../../replication/events.ts";
@@ -31,13 +32,14 @@ export class DurableCopy implements PositionOwner {
   constructor(private readonly host: CopyHost) {}
 
   /** Called when the core's ledger or mandate may have changed, and the ledger is saved. */
-  follow(): void {
+  follow(service: Service): void {
     const { host } = this;
     const { mandate, isLeader, ledger, id } = host.core;
     this.stream = mandate;
     this.leads = isLeader;
     const term = mandate?.term ?? 0;
-    const terms = ledger.term === 0 ? null : { nodeId: id, term, isLeader };
+    const isStalled = service !== "confirming";
+    const terms = ledger.term === 0 ? null : { nodeId: id, term, isLeader, isStalled };
     host.replicate({ kind: "terms", terms });
     this.acknowledged = -1;
     this.acknowledge();

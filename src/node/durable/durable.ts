@@ -31,6 +31,8 @@ export class DurableWrites {
   private isSyncDue = false;
   private isProgressDue = false;
   private readonly samples: Sample[] = [];
+  /** The connections that the node has refused, and for how long the last one counts as recent. */
+  private readonly refusals = { count: 0, untilMs: 0 };
 
   constructor(
     private readonly node: DataNode,
@@ -84,7 +86,7 @@ export class DurableWrites {
     const state = this.modules.state();
     const { service } = state;
     // Replication must not connect while the files are being loaded.
-    if (this.hasBegun) this.copy.follow();
+    if (this.hasBegun) this.copy.follow(service);
     this.release();
     if (service === "none" || service === "refusing") held.closeClients();
     if (service === "refusing" && held.isHolding) held.closeRunning();
@@ -94,11 +96,18 @@ export class DurableWrites {
     node.gates.set(Gate.Unconfirmed, service === "refusing" && state.isAhead);
     if (service === this.service) return;
     if (service === "refusing" && this.service !== "none")
-      node.log.warning(`Refusing writes: ${this.modules.trouble()}.`);
+      node.log.warning(`Refusing writes: ${this.trouble}.`);
     this.service = service;
     // The pause also stops expiry and eviction. Each call lets the paused commands meet the gates again.
     if (service === "none" || service === "confirming") node.pauses.end("durable");
     else node.pauses.begin("durable", "write", Number.MAX_SAFE_INTEGER);
+  }
+
+  private get trouble(): string {
+    const trouble = this.modules.trouble();
+    const isFull = this.service !== "none" && this.node.clock.steadyMs() < this.refusals.untilMs;
+    if (trouble === "" || !isFull) return trouble;
+    return `${trouble}; the primary refuses connections, maybe those of its replicas: check maxclients`;
   }
 
   get holdsReplies(): boolean {
@@ -106,7 +115,10 @@ export class DurableWrites {
   }
 
   cron(nowMs: number): void {
-    const { samples, held } = this;
+    const { samples, held, refusals, node } = this;
+    const count = node.diagnostics.stats.connectionsRejected;
+    if (count > refusals.count) refusals.untilMs = node.clock.steadyMs() + lagMsMax;
+    refusals.count = count;
     // Offsets of different terms cannot be compared.
     if (held.confirmedOffset < 0) samples.length = 0;
     samples.push({ atMs: nowMs, confirmed: held.confirmedOffset, ...held.stats });
@@ -124,7 +136,7 @@ export class DurableWrites {
       term: core.ledger.term,
       memberIds: core.acceptsLoss ? [] : core.ids,
       currentIds: core.holders(Math.max(0, then.confirmed)),
-      trouble: hasBadDisk ? "the primary cannot write its files" : this.modules.trouble(),
+      trouble: hasBadDisk ? "the primary cannot write its files" : this.trouble,
       waitUs: Math.round(recentMs * 1000),
       waits: stats.waits,
       waitedUs: Math.round(stats.waitedMs * 1000),

@@ -5,6 +5,8 @@ export interface Holder {
   awaitedOffset(link: HeldLink): number;
   /** Keeps a copy of the bytes, and adds them to `heldBytes`. */
   hold(link: HeldLink, offset: number, bytes: Uint8Array): void;
+  /** Sets `isEnding`. */
+  endLater(link: HeldLink): void;
   /** Drops all that it keeps for the link. */
   forget(link: HeldLink): void;
 }
@@ -46,7 +48,7 @@ export class HeldLink implements ClientLink {
 
   /** An orderly end tells the peer that no further command has run, so it must not overtake a reply. */
   closeAfterSending(): void {
-    if (this.heldBytes > 0) this.isEnding = true;
+    if (this.heldBytes > 0) this.holder.endLater(this);
     else if (!this.isDestroyed) this.inner.closeAfterSending();
   }
 

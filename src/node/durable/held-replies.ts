@@ -24,6 +24,9 @@ export class HeldReplies implements Holder {
   bytes = 0;
   readonly stats = { waits: 0, waitedMs: 0, closedClients: 0 };
   private readonly queues = new Map<HeldLink, Piece[]>();
+  /** The links among them whose clients have ended, the oldest first. */
+  private readonly ending = new Set<HeldLink>();
+  private endingBytes = 0;
 
   constructor(private readonly node: BareNode) {
     const guard = (client: Client): void => {
@@ -67,6 +70,22 @@ export class HeldReplies implements Holder {
     if (queue === undefined) this.queues.set(link, [piece]);
     else queue.push(piece);
     this.count(link, bytes.length + pieceOverheadBytes);
+  }
+
+  /** A client that gives up looks like one that has only ended its input. The limits on clients no longer see either. */
+  endLater(link: HeldLink): void {
+    if (link.isEnding) return;
+    link.isEnding = true;
+    this.ending.add(link);
+    this.endingBytes += link.heldBytes;
+    const { limitBytes, shareBytes } = this.node.limits;
+    const bytesMax = Math.min(limitBytes || shareBytes, shareBytes / 2);
+    const countMax = this.node.configuration.get("maxclients") - this.node.clients.size + 1;
+    for (const oldest of this.ending) {
+      if (oldest === link || (this.endingBytes <= bytesMax && this.ending.size <= countMax)) return;
+      this.stats.closedClients++;
+      oldest.destroy();
+    }
   }
 
   forget(link: HeldLink): void {
@@ -126,6 +145,8 @@ export class HeldReplies implements Holder {
   private count(link: HeldLink, bytes: number): void {
     link.heldBytes += bytes;
     this.bytes += bytes;
+    if (link.isEnding) this.endingBytes += bytes;
+    if (link.isEnding && link.heldBytes === 0) this.ending.delete(link);
     this.node.clients.memory.add(bytes);
   }
 }

@@ -453,7 +453,9 @@ export class NodeReplication implements ReplicationStream {
     this.node.journal.take();
     this.flushPending = false;
     // REPLCONF GETACK is part of the stream, which must not grow while writes are paused.
-    if (this.ackRequestDue && !this.node.pauses.isInForce) {
+    // Nor may it overtake the writes of a running script: held output already waits for their offsets.
+    const { pauses, engine } = this.node;
+    if (this.ackRequestDue && !pauses.isInForce && engine.journal.wholeLength === 0) {
       this.ackRequestDue = false;
       this.core.handle({ kind: "requestAcks" }, this.node.clock.steadyMs());
     }

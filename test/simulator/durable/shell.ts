@@ -31,7 +31,7 @@ export class DurableShell {
 
   apply(): void {
     const { state } = this;
-    this.copy.follow();
+    this.copy.follow(state.service);
     if (state.service === "none") state.writtenOffset = 0;
     if (state.service === "none" || state.service === "refusing") this.held = [];
   }

@@ -1,36 +1,20 @@
 /** The durable mode with real processes. While both replicas are stopped, no write can be confirmed. */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
-import { readdirSync, rmSync, statSync, truncateSync } from "node:fs";
-import { join } from "node:path";
-import { readDurableFacts } from "../../../../src/resp/durable-info.ts";
+import { rmSync, statSync, truncateSync } from "node:fs";
 import { type ClusterMember, TestCluster } from "../../../support/cluster/cluster.ts";
+import {
+  durable,
+  factsOf,
+  folderOf,
+  logOf,
+  untilWhole,
+  withFile,
+} from "../../../support/cluster/durable.ts";
 import { PlainCluster, sendAndEnd } from "../../../support/plain.ts";
 import { freePort } from "../../../support/ports.ts";
 import { type Argument, RespClient } from "../../../support/resp-client.ts";
 import { atollCommand, spawnServer, until } from "../../../support/server.ts";
 import { elapse } from "../../../support/time.ts";
-
-const withFile = ["--appendonly", "yes"];
-const durable = [...withFile, "--cluster-durable", "yes"];
-
-async function factsOf(member: ClusterMember) {
-  return readDurableFacts(String(await member.call("INFO", "cluster")))!;
-}
-
-/** Returns the primary, once three copies are current. */
-async function untilWhole({ runningMembers }: TestCluster): Promise<ClusterMember> {
-  let primary: ClusterMember | undefined;
-  const isWhole = async () => {
-    for (const member of runningMembers) {
-      const facts = await factsOf(member);
-      const isOk = String(await member.call("CLUSTER", "INFO")).includes("state:ok");
-      if (isOk && facts?.state === "confirming" && facts.currentIds.length === 3) primary = member;
-    }
-    return primary !== undefined;
-  };
-  await until(isWhole, 30_000, () => runningMembers.map(({ log }) => log).join("\n\n"));
-  return primary!;
-}
 
 describe("output that could show a write waits for it", () => {
   const httpPort = freePort();
@@ -194,12 +178,6 @@ describe("a shard that was switched while it ran", () => {
   let shard: PlainCluster;
   const others = (primary: ClusterMember) =>
     shard.cluster.members.filter((each) => each !== primary) as [ClusterMember, ClusterMember];
-  const folderOf = ({ directory }: ClusterMember) => join(directory, "appendonlydir");
-  const logOf = (member: ClusterMember) =>
-    join(
-      folderOf(member),
-      readdirSync(folderOf(member)).find((name) => name.endsWith("incr.aof"))!,
-    );
 
   beforeAll(async () => {
     shard = await PlainCluster.start({

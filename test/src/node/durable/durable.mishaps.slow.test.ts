@@ -1,0 +1,143 @@
+/** The durable mode when a failure meets something else: a bad disk, a backup, a long script, or a crowd of clients. */
+import { afterEach, expect, test } from "bun:test";
+import { readFileSync, writeFileSync } from "node:fs";
+import type { ClusterMember } from "../../../support/cluster/cluster.ts";
+import { durable, factsOf, logOf, untilWhole } from "../../../support/cluster/durable.ts";
+import { PlainCluster } from "../../../support/plain.ts";
+import { atollCommand, until } from "../../../support/server.ts";
+import { elapse } from "../../../support/time.ts";
+
+let shard: PlainCluster;
+afterEach(() => shard.stop());
+
+/** Returns the nodes, the primary first. */
+async function start(nodeTimeoutMs: number, ...settings: (string | number)[]) {
+  shard = await PlainCluster.start({ shards: 1, replicas: 2, args: durable, nodeTimeoutMs });
+  const primary = await untilWhole(shard.cluster);
+  if (settings.length > 0) await primary.must("CONFIG", "SET", ...settings);
+  return [primary, ...shard.cluster.members.filter((each) => each !== primary)];
+}
+
+const spin = (seconds: number) =>
+  `local t = redis.call('TIME')[1] while redis.call('TIME')[1] - t <= ${seconds} do end`;
+
+async function crashAndDamage(damaged: readonly ClusterMember[]) {
+  await damaged[0].must("SET", "reading", "1234 kWh");
+  await damaged[0].must("WAITAOF", 1, 2, 0);
+  await Promise.all(shard.cluster.members.map((member) => member.kill()));
+  for (const path of damaged.map(logOf))
+    writeFileSync(path, readFileSync(path, "latin1").replace("1234 kWh", "9234 kWh"), "latin1");
+}
+
+test("a changed byte in the primary's file does not reach the other copies", async () => {
+  const members = await start(2000);
+  await crashAndDamage([members[0]]);
+  const check = (at: number) =>
+    Bun.$`${atollCommand()} check-aof ${logOf(members[at])}`.nothrow().quiet();
+  const [bad, good] = [await check(0), await check(1)];
+  for (const member of members) await member.start();
+  expect(await (await untilWhole(shard.cluster)).call("GET", "reading")).toBe("1234 kWh");
+  expect(members.map(({ log }) => log.includes("checksum"))).toEqual([true, false, false]);
+  expect([bad.exitCode, good.exitCode]).toEqual([1, 0]);
+  expect(bad.text()).toContain("does not match its checksum");
+});
+
+test("when all files have changed, LOSE-DATA accepts one for good", async () => {
+  const members = await start(2000);
+  const [primary] = members;
+  await crashAndDamage(members);
+  for (const member of members) await member.start();
+  await until(async () => /^0 of 3 copies/.test((await factsOf(primary)).trouble), 20_000);
+  await primary.must("CLUSTER", "FAILOVER", "LOSE-DATA");
+  expect(await (await untilWhole(shard.cluster)).call("GET", "reading")).toBe("9234 kWh");
+  await Bun.$`${atollCommand()} check-aof ${logOf(primary)}`.quiet();
+});
+
+test("a member that writes wait for does not wait for a backup, nor for further replicas", async () => {
+  const [primary, first, second] = await start(2000);
+  for (let key = 0; key < 60; key++) await primary.must("SETRANGE", key, 1 << 20, "x");
+  await primary.must("CONFIG", "SET", "rdb-key-save-delay", 1_000_000);
+  const backup = await primary.running.connect();
+  await backup.must("REPLCONF", "capa", "eof", "rdb-only", 1);
+  backup.send("SYNC\r\n");
+  await until(() => backup.leftover.includes("$EOF"));
+  await primary.must("CONFIG", "SET", "repl-diskless-sync-delay", 600);
+  await first.kill();
+  await first.start();
+  await until(async () => /connected_slaves:3/.test(String(await primary.call("INFO"))), 20_000);
+  expect(primary.log).not.toContain("Ending the snapshot");
+  await second.kill();
+  await backup.untilClosed(10_000);
+  await primary.must("CONFIG", "SET", "rdb-key-save-delay", 0);
+  await until(async () => (await primary.call("SET", "a", 1)) === "OK", 30_000);
+});
+
+test.each([
+  ["maxmemory-clients", "4mb"],
+  ["maxclients", 16],
+])("the held replies of clients that gave up stay within %s", async (name, limit) => {
+  const [primary, ...replicas] = await start(60_000, name, limit);
+  await primary.must("SETRANGE", "large", 250_000, "x");
+  const [writer, watcher] = [await primary.running.connect(), await primary.running.connect()];
+  for (const replica of replicas) replica.pause();
+  const written = writer.call("SET", "a", 1);
+  const figure = async (field: string) =>
+    Number(new RegExp(`${field}:(\\d+)`).exec(String(await watcher.call("INFO")))![1]);
+  await until(async () => (await figure("held_clients")) === 1);
+  const connected = await figure("connected_clients");
+  for (let count = 2; count <= 40; count++) {
+    const client = await primary.running.connect();
+    client.send("GET large\r\n");
+    await until(async () => (await figure("keyspace_hits")) >= count - 1);
+    client.close();
+    await until(async () => (await figure("connected_clients")) === connected);
+  }
+  const heldBytes = await figure("held_bytes");
+  for (const replica of replicas) replica.resume();
+  expect(heldBytes).toBeWithin(250_000, 4 << 20);
+  expect(await written).toBe("OK");
+  await until(async () => (await figure("held_bytes")) === 0);
+});
+
+test("the acknowledgement for a WAIT releases nothing that a running script has written", async () => {
+  const [primary] = await start(20_000, "busy-reply-threshold", 300);
+  const open = () => primary.running.connect();
+  const [waiter, caller, subscriber] = [await open(), await open(), await open()];
+  await subscriber.must("SUBSCRIBE", "news");
+  await waiter.must("SET", "k", 1);
+  // The request for acknowledgements stays due until the script begins.
+  await primary.must("CLIENT", "PAUSE", 60_000, "WRITE");
+  waiter.send("WAIT 3 0\r\n");
+  const publish = "for i = 1, 40 do redis.call('PUBLISH', 'news', (' '):rep(50000)) end";
+  const result = caller.call("EVAL", `redis.call('INCR', 'd') ${publish} ${spin(2)} return 1`, 0);
+  await until(async () => /blocked_clients:2/.test(String(await primary.call("INFO"))));
+  await primary.must("CLIENT", "UNPAUSE");
+  await elapse(1200);
+  const replicas = shard.cluster.members.filter((each) => each !== primary);
+  for (const replica of replicas) replica.pause();
+  await until(async () => (await primary.call("PING")) === "PONG", 20_000);
+  await elapse(300);
+  const early = subscriber.leftover.length;
+  for (const replica of replicas) replica.resume();
+  expect(early).toBe(0);
+  expect(await result).toBe(1);
+});
+
+test("a long script closes no client while one replica is down", async () => {
+  const [primary, replica] = await start(1000, "busy-reply-threshold", 100);
+  await replica.kill();
+  const client = await primary.running.connect();
+  const commands = [
+    ["SET", "a", 1],
+    ["EVAL", `${spin(6)} return redis.call('INCR', 'a')`, 0],
+  ];
+  expect(await client.pipeline(commands)).toEqual(["OK", 2]);
+});
+
+test("a primary whose clients leave no place for its replicas says so", async () => {
+  const [primary] = await start(2000, "maxclients", 1);
+  await primary.must("CLIENT", "KILL", "TYPE", "replica");
+  await until(async () => /check maxclients/.test((await factsOf(primary)).trouble), 20_000);
+  await primary.must("CONFIG", "SET", "maxclients", 100);
+  expect(await (await untilWhole(shard.cluster)).call("SET", "a", 1)).toBe("OK");
+});
