@@ -42,6 +42,7 @@ import { Gate, Redis, Setting } from "../settings";
 import { ClusterCursor } from "../types/keys/cluster-cursor";
 import { databaseOfArgument, hasOneDatabase } from "../types/keys/databases";
 import { Keys, lastKeyOf } from "./command-keys";
+import { followsDurably } from "./completion";
 import { denyCommand } from "./denials";
 import {
   beginRejection,
@@ -236,6 +237,12 @@ function rejectSubscribed(row: CommandRow): Verdict {
 /** Queues the command between MULTI and EXEC, and replies QUEUED. */
 function queue(row: CommandRow): Verdict {
   const state = ClientState.at(client);
+  // In EXEC, the commands after it would write to another database.
+  if (row.id == Command.Select && followsDurably()) {
+    const wanted = databaseOfArgument(1);
+    if (wanted < 0 || (wanted > 0 && hasOneDatabase()))
+      return reject(row, "ERR DB index is out of range");
+  }
   state.queuedDatabase = databaseAfter(row, state.queuedDatabase);
   if ((clientFlags & (ClientFlag.DirtyExec | ClientFlag.DirtyCas)) != 0) {
     // EXEC will abort, so the command need not be kept.

@@ -10,6 +10,7 @@ import {
   commandId,
   dropLostReply,
   dropReply,
+  gates,
   isReplyCut,
   isScripting,
   replyAt,
@@ -123,7 +124,14 @@ function isStreamError(flags: u32): bool {
   return (flags & ClientFlag.Primary) != 0 && replyAt > replyMark && load<u8>(replyMark) == minus;
 }
 
+/** A durable copy may be elected with what it had before a failed command of its primary. So no later one may run. */
+export function followsDurably(): bool {
+  const kind = clientFlags & (ClientFlag.Primary | ClientFlag.Internal);
+  return kind == ClientFlag.Primary && (gates & Gate.Durable) != 0;
+}
+
 function afterSpecial(state: ClientState, id: u32): bool {
+  if (isStreamError(clientFlags) && followsDurably()) changeFlags(0, ClientFlag.Closing);
   const flags = clientFlags;
   if ((flags & ClientFlag.Primary) != 0) countConsumed(state);
   if ((flags & NO_REPLY_FLAGS) != 0 && !isStreamError(flags)) dropReply();
