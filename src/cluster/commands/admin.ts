@@ -7,6 +7,7 @@ import { type ClusterContext, noElection } from "../context.ts";
 import { electingCore } from "../durable/candidates.ts";
 import { newLedger } from "../durable/standing.ts";
 import { Durable } from "../durable/state.ts";
+import { betterCopy } from "../durable/trouble.ts";
 import type { AdminReply, RequestId } from "../effects.ts";
 import type { AdminCommand } from "../events.ts";
 import { replacePrimary } from "../failover/election.ts";
@@ -213,6 +214,9 @@ function acceptLoss(context: ClusterContext): AdminReply {
   if (durable.core.hasWholeMajority)
     return refuse("The majority of the copies answers with its data, so none need be lost");
   if (durable.core.needsReload) return refuse(reloadText);
+  const better = betterCopy(state, durable.core);
+  if (better !== undefined)
+    return refuse(`${better} has a better copy. Send the command there, or stop that node`);
   context.log(
     "warning",
     "Going on with this node's data, which may lack confirmed writes (user request).",

@@ -6,7 +6,8 @@ import { NodeFlag } from "../bus/message.ts";
 import { isReachable } from "../failover/voters.ts";
 import type { ClusterNode, ClusterState } from "../state.ts";
 import { canLead, isAhead } from "./candidates.ts";
-import { isStarting } from "./standing.ts";
+import type { DurableCore } from "./core.ts";
+import { isStarting, type Standing } from "./standing.ts";
 
 /** Returns "" if this node knows of no obstacle. */
 export function troubleOf(state: ClusterState): string {
@@ -18,11 +19,7 @@ export function troubleOf(state: ClusterState): string {
   if (state.size > 1) return "the cluster has several shards";
   if (core.ids.length === 0 || core.acceptsLoss)
     return "it waits for two replicas in the durable mode";
-  const copies = state.nodeList.flatMap((node) => {
-    const standing = node === myself ? core.standing : core.peers.get(node.id);
-    const counts = standing && core.ids.includes(node.id) && isReachable(state, node);
-    return counts ? { node, standing } : [];
-  });
+  const copies = copiesOf(state, core);
   const needed = majorityOf(core.ids.length);
   if (core.isLeader && copies.length >= needed) {
     const holders = core.holders(core.confirmed + 1);
@@ -40,7 +37,7 @@ export function troubleOf(state: ClusterState): string {
   if (whole.length < needed)
     return (
       `${whole.length} of ${core.ids.length} copies answer with their data, and ${needed} are needed. If the others are ` +
-      `lost for good, replace them; CLUSTER FAILOVER LOSE-DATA on ${name} then goes on, and may lose confirmed writes`
+      `lost for good, CLUSTER FAILOVER LOSE-DATA on ${name} goes on with two new ones, and may lose confirmed writes`
     );
   if (best.every(({ node }) => node.isReplica && node.is(NodeFlag.noFailover)))
     return `${name} has the last writes, but cluster-replica-no-failover; send it CLUSTER FAILOVER FORCE`;
@@ -49,6 +46,27 @@ export function troubleOf(state: ClusterState): string {
   if (isOrphan && best[0]?.standing.position?.term === 0)
     return `the primary has failed before its first durable write; if no replica takes over, send CLUSTER FAILOVER FORCE to ${name}`;
   return "the copies are choosing the one with the last writes";
+}
+
+/** Returns the address of a member that answers, and has writes that this node may lack. */
+export function betterCopy(state: ClusterState, core: DurableCore): string | undefined {
+  const own = core.standing;
+  const better = copiesOf(state, core).find(({ standing }) =>
+    own.position === null ? Boolean(standing.position?.term) : isAhead(standing, own),
+  );
+  return better && nameOf(better.node);
+}
+
+/** Returns the members that answer. */
+function copiesOf(
+  state: ClusterState,
+  core: DurableCore,
+): { node: ClusterNode; standing: Standing }[] {
+  return state.nodeList.flatMap((node) => {
+    const standing = node === state.myself ? core.standing : core.peers.get(node.id);
+    const counts = standing && core.ids.includes(node.id) && isReachable(state, node);
+    return counts ? { node, standing } : [];
+  });
 }
 
 function nameOf({ ip, port }: ClusterNode): string {

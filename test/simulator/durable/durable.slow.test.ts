@@ -168,6 +168,16 @@ scenario(
   },
 );
 
+scenario("LOSE-DATA is refused where it would replace a better copy", options, (simulation) => {
+  const [a, b, c] = formDurable(simulation);
+  for (const node of [a, b, c]) node.crash();
+  for (const node of [a, b]) node.loseData();
+  for (const node of [a, b, c]) node.start();
+  simulation.run(10_000);
+  expect(a.admin({ kind: "acceptLoss" }).text).toContain(`${c.port} has a better copy`);
+  must(c, { kind: "acceptLoss" });
+});
+
 scenario("LOSE-DATA loses nothing if another copy returns in time", options, (simulation) => {
   const [a, b, c] = formDurable(simulation);
   leaveBehind(simulation, c);
