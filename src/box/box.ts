@@ -140,8 +140,11 @@ export class Box {
       const twin = await findTwin(this.peers!, this.keeper);
       if (twin !== undefined) {
         this.closePeers();
-        const remedy = "stop that one, or give this one an empty --dir";
-        return fail(this.modules, `the box on ${twin} runs with a copy of ${directory}; ${remedy}`);
+        const remedy = "give the box with the copy an empty --dir";
+        return fail(
+          this.modules,
+          `the box on ${twin} runs with a copy of ${directory}, or with its original; ${remedy}`,
+        );
       }
       this.output.greet(record);
       if (this.start.secrets.secrets.some(({ isGenerated }) => !isGenerated()))
