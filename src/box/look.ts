@@ -64,6 +64,8 @@ function warningOf(info: string): string | undefined {
   if (clients >= (infoNumber(info, "maxclients") ?? Number.POSITIVE_INFINITY)) {
     return "has reached maxclients, and refuses new clients";
   }
+  if (readDurableFacts(info)?.missingDiskBytes)
+    return "has no room on its disk for a second copy of the data, which it needs after a restart";
   const hasSecret = infoText(info, "cluster_bus_secret_file_status") !== "err";
   return hasSecret ? undefined : "cannot read the secret file, and could not start again";
 }

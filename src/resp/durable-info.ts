@@ -22,6 +22,8 @@ export interface DurableFacts {
   readonly closedClients: number;
   readonly heldClients: number;
   readonly heldBytes: number;
+  /** What its disk lacks for a second copy of the data, which it needs after a restart. */
+  readonly missingDiskBytes: number;
 }
 
 /** Returns undefined for a node without the mode. */
@@ -42,5 +44,6 @@ export function readDurableFacts(info: string): DurableFacts | undefined {
     closedClients: number("closed_clients"),
     heldClients: number("held_clients"),
     heldBytes: number("held_bytes"),
+    missingDiskBytes: number("missing_disk_bytes"),
   };
 }

@@ -30,6 +30,10 @@ class File implements AppendFile, SnapshotSource {
     return latin1(this.text.slice(position, position + max));
   }
 
+  isInPlace(): boolean {
+    return true;
+  }
+
   append(bytes: Uint8Array): undefined {
     this.text += latin1Text(bytes);
   }
@@ -66,6 +70,10 @@ export class Disk implements AppendFiles, SnapshotFiles {
 
   makeDirectory(): undefined {
     // A path is only a name here.
+  }
+
+  room(): number {
+    return Number.POSITIVE_INFINITY;
   }
 
   exists(path: string): boolean {

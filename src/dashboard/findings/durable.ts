@@ -22,6 +22,7 @@ export function durability(fleet: Fleet): Finding[] {
   const isTight = leader !== undefined && currentIds.length <= majorityOf(memberIds.length);
   const tight = isTight ? nodes.filter(({ facts }) => facts?.durable === leader) : [];
   const lacking = nodes.filter(({ facts }) => facts !== null && facts.durable === undefined);
+  const cramped = nodes.filter(({ facts }) => facts?.durable?.missingDiskBytes);
   return [
     ...about(troubled, "bad", "durable-stalled", ({ first }) => [
       "No write is confirmed.",
@@ -30,6 +31,10 @@ export function durability(fleet: Fleet): Finding[] {
     ...about(tight, "warning", "durable-tight", () => [
       `Only ${currentIds.length} of ${memberIds.length} durable copies are current: one more failure stops all writes.`,
       "Start what is down, check the disks, or add a replica.",
+    ]),
+    ...about(cramped, "warning", "durable-cramped", ({ names, pick }) => [
+      `${names} ${pick("has", "have")} no room on disk for a second copy of the data.`,
+      "Make room. After a restart, a replica counts only when it has written one.",
     ]),
     ...about(lacking, "warning", "durable-lacking", ({ names, pick }) => [
       `${names} ${pick("lacks", "lack")} the durable mode, which other nodes have.`,

@@ -24,6 +24,7 @@ const judgedKinds = [
   "durable-stalled",
   "durable-tight",
   "durable-lacking",
+  "durable-cramped",
 ];
 
 /** A verdict that is not healthy names the copies that matter. */

@@ -131,7 +131,7 @@ function addDurable(output: Exposition, fields: Fields): void {
   for (const state of durableStates) addState(Number(state === text("state")), labelsOf({ state }));
   for (const word of ["members", "current"])
     add("gauge", word, word, text(word).match(/\w+/g)?.length ?? 0);
-  add("gauge", "held_bytes", "held_bytes");
+  for (const word of ["held_bytes", "missing_disk_bytes"]) add("gauge", word, word);
   for (const word of ["waits", "closed_clients"]) add("counter", `${word}_total`, word);
   add("counter", "waited_seconds_total", "waited_usec", numberOf(text("waited_usec")) / 1e6);
 }

@@ -11,13 +11,15 @@ import {
   readSync,
   renameSync,
   rmdirSync,
+  statSync,
 } from "node:fs";
 import { dirname } from "node:path";
+import { attempt } from "../../base/attempt.ts";
 import { latin1 } from "../../base/bytes.ts";
 import { loadChunkBytes } from "../../base/limits.ts";
 import type { AppendFile, AppendFiles } from "../../node/persistence/append-files.ts";
 import { codeOf, systemErrorText } from "../system-error.ts";
-import { failureOf, inBackground, replaceFile, syncDirectory } from "./disk.ts";
+import { failureOf, freeRoom, inBackground, replaceFile, syncDirectory } from "./disk.ts";
 import { closeLater, removeFile, withFile, writeAll } from "./disk-steps.ts";
 import { absolutePath, pathBytes } from "./path.ts";
 import { createSuccessor, replaceContent } from "./replace-file.ts";
@@ -37,6 +39,8 @@ export const diskAppendFiles: AppendFiles = {
 
   exists: (path) => existsSync(pathBytes(path)),
 
+  room: (directory) => freeRoom(pathBytes(directory)),
+
   openAppend(path, empty) {
     let descriptor: number | undefined;
     try {
@@ -44,7 +48,8 @@ export const diskAppendFiles: AppendFiles = {
       // With the flag `a`, a second server that was started here by mistake overwrites nothing.
       descriptor = openSync(pathBytes(path), "a", 0o644);
       const { size } = fstatSync(descriptor);
-      return new DiskAppendFile(descriptor, size, openSync(pathBytes(path), "a"));
+      const place = { path: pathBytes(path), inode: statSync(pathBytes(path)).ino };
+      return new DiskAppendFile(descriptor, size, openSync(place.path, "a"), place);
     } catch (reason) {
       if (descriptor !== undefined) closeLater(descriptor);
       return systemErrorText(reason);
@@ -109,7 +114,13 @@ class DiskAppendFile implements AppendFile {
     private readonly descriptor: number,
     public length: number,
     private readonly backgroundDescriptor: number,
+    private readonly place: { readonly path: Buffer; readonly inode: number },
   ) {}
+
+  isInPlace(): boolean {
+    const found = attempt(() => statSync(this.place.path));
+    return found?.ino === this.place.inode && found.size >= this.length;
+  }
 
   append(bytes: Uint8Array): string | undefined {
     try {

@@ -44,7 +44,7 @@ export function syncDirectory(path: string): void {
 }
 
 /** Returns the bytes that `df` shows as available. Returns infinity if the file system reports no sizes. */
-export function freeRoom(directory: string): number {
+export function freeRoom(directory: string | Buffer): number {
   const disk = attempt(() => statfsSync(directory));
   return disk?.blocks ? disk.bavail * disk.bsize : Number.POSITIVE_INFINITY;
 }

@@ -143,6 +143,7 @@ export class DurableWrites {
       heldClients: clientCount,
       heldBytes: bytes,
       closedClients: stats.closedClients,
+      missingDiskBytes: this.node.appendOnly.rewriter.missingBytes(),
     };
   }
 

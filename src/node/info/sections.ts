@@ -249,6 +249,7 @@ function durable(node: Node): string {
     cluster_durable_held_clients:${facts.heldClients}
     cluster_durable_held_bytes:${facts.heldBytes}
     cluster_durable_closed_clients:${facts.closedClients}
+    cluster_durable_missing_disk_bytes:${facts.missingDiskBytes}
   `;
 }
 

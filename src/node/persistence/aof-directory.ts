@@ -235,9 +235,22 @@ export class AofDirectory {
   settle(): string | undefined {
     const { appendFiles } = this.modules;
     if (appendFiles.exists(this.lostPath)) return "writing it has failed before";
+    return appendFiles.syncAll(this.paths);
+  }
+
+  /** The files that a start would read. */
+  private get paths(): readonly string[] {
     const { base, increments } = this.manifest;
     const entries = base === undefined ? increments : [base, ...increments];
-    return appendFiles.syncAll([this.manifestPath, ...entries.map((entry) => this.pathOf(entry))]);
+    return [this.manifestPath, ...entries.map((entry) => this.pathOf(entry))];
+  }
+
+  hasAllFiles(): boolean {
+    return this.paths.every((path) => this.modules.appendFiles.exists(path));
+  }
+
+  room(): number {
+    return this.modules.appendFiles.room(this.path);
   }
 
   /**

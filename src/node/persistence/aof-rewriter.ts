@@ -73,7 +73,7 @@ export class AofRewriter {
   /** Memory that the data used then. */
   private rewrittenMemory = 0;
   private retryAtMs = 0;
-  /** The same for a lost log. Clients wait for its rewrite, so the time does not grow. */
+  /** The same for a lost log, and for a durable copy without one. Clients wait for its rewrite, so the time does not grow. */
   private renewAtMs = 0;
   private current: Rewrite | undefined;
 
@@ -109,8 +109,21 @@ export class AofRewriter {
 
   cron(nowMs: number): void {
     if (this.current !== undefined || !this.mayStart()) return;
-    const earliestMs = this.log.isLost ? this.renewAtMs : this.retryAtMs;
+    const { isLost, isOutdated, positions } = this.log;
+    const isAwaited = isOutdated && positions !== undefined && this.missingBytes() === 0;
+    const retryAtMs = isAwaited ? Math.min(this.renewAtMs, this.retryAtMs) : this.retryAtMs;
+    const earliestMs = isLost ? this.renewAtMs : retryAtMs;
     if (this.scheduled || (nowMs >= earliestMs && this.isDue())) this.begin();
+  }
+
+  /** Returns how much more room the disk may need for a new base file, which is seldom larger than the data or its log. */
+  missingBytes(): number {
+    if (this.isRunning) return 0;
+    const { usedMemory } = this.node.engine;
+    const logBytes = this.log.isOutdated ? usedMemory : this.log.currentBytes;
+    // With save points, the file that a replica has received stays.
+    const copies = !this.log.isOutdated && this.node.configuration.get("save").length > 0 ? 2 : 1;
+    return Math.max(0, copies * Math.min(usedMemory, logBytes) - this.modules.directory.room());
   }
 
   private mayStart(): boolean {
@@ -151,7 +164,8 @@ export class AofRewriter {
     const { directory, blockSnapshots } = this.modules;
     this.scheduled = false;
     this.count++;
-    if (log.isLost) this.renewAtMs = node.clock.steadyMs() + saveRetryDelayMs;
+    if (log.isLost || (log.positions !== undefined && this.failures > 0))
+      this.renewAtMs = node.clock.steadyMs() + saveRetryDelayMs;
     const fault = directory.read();
     const next = fault?.join("; ") ?? (log.isOn ? directory.createIncrement() : directory.make());
     if (typeof next === "string") {

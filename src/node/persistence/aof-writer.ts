@@ -76,6 +76,10 @@ export class AofWriter {
     return this.file.length;
   }
 
+  isInPlace(): boolean {
+    return this.file.isInPlace();
+  }
+
   get bufferBytes(): number {
     return this.heldBytes;
   }

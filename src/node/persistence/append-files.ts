@@ -6,6 +6,8 @@ export interface AppendFiles {
   /** Creates a directory if there is none. */
   makeDirectory(path: string): string | undefined;
   exists(path: string): boolean;
+  /** Returns the free bytes on the disk of this directory. */
+  room(directory: string): number;
   /**
    * Opens a file for appending; with `empty`, deletes what it contains. Creates it if there is none. The name of a new
    * file is durable when the next file in its directory has been replaced: that is the manifest, which names it.
@@ -28,6 +30,8 @@ export interface AppendFiles {
 export interface AppendFile {
   /** Bytes in the file. */
   readonly length: number;
+  /** Returns false if another program has deleted, replaced or cut it. Writes and syncs still succeed then. */
+  isInPlace(): boolean;
   /** Appends the bytes, which are valid only during the call. If the disk does not take all, it keeps none. */
   append(bytes: Uint8Array): string | undefined;
   /**

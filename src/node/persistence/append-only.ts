@@ -179,8 +179,17 @@ export class AppendOnly implements RewrittenLog {
     this.writer?.tick();
     // Not at once: a writer may be lost in the middle of a command, or of a step of the rewrite.
     if (this.writer?.isLost === true) this.abandonFiles();
+    if (this.positions !== undefined && this.isCurrent) this.watchFiles();
     this.followOffset();
     if (this.loading === undefined) this.rewriter.cron(nowMs);
+  }
+
+  private watchFiles(): void {
+    if (this.writer?.isInPlace() && this.directory.hasAllFiles()) return;
+    this.node.log.warning(
+      "Another program has removed or replaced an append-only file. Rewriting it.",
+    );
+    this.abandonFiles();
   }
 
   /** PUBLISH and pings advance the replication offset, but are not in the file, so no sync reports them. */

@@ -50,7 +50,8 @@ export class PositionLog {
     const report = (): void => {
       this.securedNumber = Math.max(this.securedNumber, fileNumber);
       // After a full synchronization, a restart finds the old files until the new ones are complete.
-      if (log.writer === writer && log.isCurrent) this.owner.onSynced(position);
+      if (log.writer === writer && log.isCurrent && writer.isInPlace())
+        this.owner.onSynced(position);
     };
     if (writer.isDirty) writer.startSync(report);
     else report();

@@ -100,7 +100,9 @@ export class ReplicaSync {
   private beginFile(): void {
     const { configuration } = this.node;
     const isPersistent = configuration.get("save").length > 0 || configuration.get("appendonly");
-    this.keepsFile = isPersistent || !configuration.get("rdb-del-sync-files");
+    // A durable copy needs that room for its new append-only file, and writes may wait for it.
+    const isSpare = configuration.get("cluster-durable") && configuration.get("save").length === 0;
+    this.keepsFile = !isSpare && (isPersistent || !configuration.get("rdb-del-sync-files"));
     const { files } = this.modules;
     const path = configuration.get("dbfilename");
     const file = this.keepsFile ? files.create("sync", path) : files.createUnnamed("sync");
@@ -202,13 +204,14 @@ export class ReplicaSync {
   private replaceFile(file: SnapshotFile, outcome: Loaded): void {
     const { node, modules } = this;
     const path = node.configuration.get("dbfilename");
+    if (this.keepsFile || modules.appendOnly.isOn)
+      this.beforeReplacing(this.flushed === "data", outcome.keys);
     if (!this.keepsFile) {
       // As in Redis, an older file disappears, too: its data is outdated now.
       modules.files.remove(path);
       this.finish(outcome);
       return;
     }
-    this.beforeReplacing(this.flushed === "data", outcome.keys);
     modules.persistence.replaceFile(file, (failure) => {
       if (this.file !== file) return;
       this.file = undefined;

@@ -1,8 +1,13 @@
 /** Sites in the durable mode, with real boxes. */
 
 import { expect, test } from "bun:test";
+import { randomBytes } from "node:crypto";
+import { rmSync } from "node:fs";
+import { join } from "node:path";
+import { freeRoom } from "../../../src/io/files/disk.ts";
 import { readDurableFacts } from "../../../src/resp/durable-info.ts";
 import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site.ts";
+import { Machine, testWithWeather } from "../../support/weather.ts";
 import { underLoad, untilMoreWrites } from "./scenarios.ts";
 
 async function primaryOf(site: TestSite) {
@@ -78,6 +83,39 @@ test(
       await untilMoreWrites(writes);
     });
     expect(await (await primaryOf(site)).must("GET", "count")).toBe(String(count));
+  },
+  SITE_TIMEOUT_MS,
+);
+
+testWithWeather(
+  "a restart needs room for one more copy, and the site says when that is missing",
+  async () => {
+    await using site = await TestSite.create({ args: ["--durable"], nodeTimeoutMs: 2500 });
+    const machines = site.boxes.map((box) => new Machine(site, box));
+    await site.found();
+    const primary = await primaryOf(site);
+    for (let key = 0; key < 16; key++) await primary.must("SET", key, randomBytes(1 << 20));
+    await primary.must("WAITAOF", 1, 2, 0);
+    const leaveFree = async (megabytes: number) => {
+      for (const { directory } of site.boxes) {
+        const filler = join(directory, ".filler");
+        rmSync(filler, { force: true });
+        await Bun.$`sync --file-system ${directory}`;
+        await Bun.$`fallocate --length ${freeRoom(directory) - (megabytes << 20)} ${filler}`;
+        await Bun.$`sync --file-system ${directory}`;
+      }
+    };
+    const untilSaid = (pattern: RegExp) =>
+      site.until((states) =>
+        states.some(({ verdict }) => pattern.test(verdict)) ? undefined : `not ${pattern}`,
+      );
+    await leaveFree(10);
+    await untilSaid(/^at.risk.*no room on its disk/);
+    await Promise.all(machines.map((machine) => machine.losePower()));
+    for (const box of site.boxes) box.start();
+    await untilSaid(/^down.*no room on its disk/);
+    await leaveFree(28);
+    expect(await (await primaryOf(site)).must("DBSIZE")).toBe(16);
   },
   SITE_TIMEOUT_MS,
 );

@@ -19,6 +19,7 @@ test.each([
   ["", {}],
   ["durable-stalled", { 0: says("waiting", { trouble: "slow disks" }) }],
   ["durable-tight", { 0: says("confirming", { currentIds: ids.slice(0, 2) }) }],
+  ["durable-cramped", { 1: says("none", { missingDiskBytes: 1 }) }],
   ["durable-lacking", { 2: {} }],
 ])("the findings of a durable shard: %p", (kinds, changes) => {
   expect(

@@ -32,7 +32,7 @@ test("a node without a verdict has no such series", () => {
 test("the durable mode has counts in place of IDs, and seconds", () => {
   const output = new Exposition();
   const fields =
-    "state:waiting members:a,b,c current: held_bytes:5 waits:7 closed_clients:1 waited_usec:1500000";
+    "state:waiting members:a,b,c current: held_bytes:5 missing_disk_bytes:6 waits:7 closed_clients:1 waited_usec:1500000";
   addInfoMetrics(
     output,
     fields.split(" ").map((field) => `cluster_durable_${field}`),
@@ -45,6 +45,7 @@ test("the durable mode has counts in place of IDs, and seconds", () => {
     "members 3",
     "current 0",
     "held_bytes 5",
+    "missing_disk_bytes 6",
     "waits_total 7",
     "closed_clients_total 1",
     "waited_seconds_total 1.5",

@@ -1,8 +1,9 @@
 /** The durable mode when a failure meets something else: a bad disk, a backup, a long script, or a crowd of clients. */
 import { afterEach, expect, test } from "bun:test";
-import { readFileSync, writeFileSync } from "node:fs";
+import { randomBytes } from "node:crypto";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import type { ClusterMember } from "../../../support/cluster/cluster.ts";
-import { durable, factsOf, logOf, untilWhole } from "../../../support/cluster/durable.ts";
+import { durable, factsOf, folderOf, logOf, untilWhole } from "../../../support/cluster/durable.ts";
 import { PlainCluster } from "../../../support/plain.ts";
 import { atollCommand, until } from "../../../support/server.ts";
 import { elapse } from "../../../support/time.ts";
@@ -51,6 +52,64 @@ test("when all files have changed, LOSE-DATA accepts one for good", async () => 
   await primary.must("CLUSTER", "FAILOVER", "LOSE-DATA");
   expect(await (await untilWhole(shard.cluster)).call("GET", "reading")).toBe("9234 kWh");
   await Bun.$`${atollCommand()} check-aof ${logOf(primary)}`.quiet();
+});
+
+test.each([
+  ["is replaced", "cp -p *.incr.aof ../copy; mv ../copy *.incr.aof"],
+  ["is cut", "truncate -s 0 *.incr.aof"],
+  ["loses its base", "rm *.base.rdb"],
+  ["loses its folder", 'rm -r "$PWD"'],
+])("a file that %s under a running node is written anew", async (_, script) => {
+  const [primary, replica, behind] = await start(2000);
+  await primary.must("SET", "{a}early", 1);
+  await behind.kill();
+  for (const member of [primary, replica]) await Bun.$`sh -c ${script}`.cwd(folderOf(member));
+  await primary.must("SET", "{a}late", 2);
+  const isRenewed = ({ log }: ClusterMember) =>
+    /Another program.*terminated with success/s.test(log);
+  await until(() => [primary, replica].every(isRenewed), 10_000);
+  await Promise.all([primary.kill(), replica.kill()]);
+  await Promise.all([replica.start(), behind.start()]);
+  const values = () => replica.call("MGET", "{a}early", "{a}late");
+  await until(async () => Array.isArray(await values()), 30_000);
+  expect(await values()).toEqual(["1", "2"]);
+});
+
+test.each([
+  ["alone", "SELECT 5\r\nSET x five\r\n"],
+  ["in a transaction", "MULTI\r\nSET x half\r\nSELECT 5\r\nSET x five\r\nEXEC\r\n"],
+])("a write to a database that the replicas lack changes no other: %s", async (_, commands) => {
+  const ownArgs = ["16", "2", "1"].map((count) => ["--cluster-databases", count]);
+  shard = await PlainCluster.start({
+    shards: 1,
+    replicas: 2,
+    args: durable,
+    ownArgs,
+    nodeTimeoutMs: 2000,
+  });
+  const primary = await untilWhole(shard.cluster);
+  await primary.must("SET", "x", "zero");
+  (await shard.connect(0)).send(commands);
+  for (const replica of [shard.member(1), shard.member(2)]) {
+    await until(() => replica.log.includes("== CRITICAL =="));
+    expect(readFileSync(logOf(replica), "latin1")).not.toMatch(/five|half/);
+  }
+  await primary.kill();
+  const values = () => Promise.all([1, 2].map((at) => shard.member(at).call("GET", "x")));
+  await until(async () => (await values()).some((value) => typeof value === "string"), 30_000);
+  expect(await values()).toContain("zero");
+});
+
+test("a copy whose new files have failed again and again soon writes them when it can", async () => {
+  const [primary, replica] = await start(2000);
+  await primary.must("SET", "large", randomBytes(100_000));
+  await primary.must("WAITAOF", 1, 2, 0);
+  const limit = (bytes: string) => Bun.$`prlimit --pid ${replica.pid} --fsize=${bytes}:`;
+  await limit("50000");
+  rmSync(logOf(replica));
+  await until(() => replica.log.includes("repeatedly failed"), 10_000);
+  await limit("unlimited");
+  await until(() => /repeatedly failed.*terminated with success/s.test(replica.log), 20_000);
 });
 
 test("a member that writes wait for does not wait for a backup, nor for further replicas", async () => {
