@@ -124,7 +124,7 @@ function isStreamError(flags: u32): bool {
   return (flags & ClientFlag.Primary) != 0 && replyAt > replyMark && load<u8>(replyMark) == minus;
 }
 
-/** A durable copy may be elected with what it had before a failed command of its primary. So no later one may run. */
+/** A durable copy may be elected with what it had before a failed command of its primary. So its stream ends there, or with that transaction. */
 export function followsDurably(): bool {
   const kind = clientFlags & (ClientFlag.Primary | ClientFlag.Internal);
   return kind == ClientFlag.Primary && (gates & Gate.Durable) != 0;

@@ -72,6 +72,10 @@ export class Disk implements AppendFiles, SnapshotFiles {
     // A path is only a name here.
   }
 
+  size(path: string): number {
+    return this.open(path)?.length ?? -1;
+  }
+
   room(): number {
     return Number.POSITIVE_INFINITY;
   }

@@ -39,6 +39,8 @@ export const diskAppendFiles: AppendFiles = {
 
   exists: (path) => existsSync(pathBytes(path)),
 
+  size: (path) => attempt(() => statSync(pathBytes(path)).size) ?? -1,
+
   room: (directory) => freeRoom(pathBytes(directory)),
 
   openAppend(path, empty) {

@@ -60,6 +60,14 @@ export class DurableWrites {
     replication.upstream.dataLost.add(() => {
       modules.state().core.hasData = false;
     });
+    replication.upstream.diverged.add(() => {
+      modules.state().core.onEmptied();
+      this.syncSoon();
+    });
+    node.configuration.onChange(
+      ["dir"],
+      () => "the files of a durable copy must stay with its nodes.conf",
+    );
     journal.onTaken = () => {
       if (replication.isReplica) return;
       modules.state().writtenOffset = this.held.writtenOffset = replication.streamOffset;
@@ -87,6 +95,9 @@ export class DurableWrites {
     const { service } = state;
     // Replication must not connect while the files are being loaded.
     if (this.hasBegun) this.copy.follow(service);
+    // After LOSE-DATA this file goes on, and each start would find its fault again.
+    if (state.core.isLeader && node.appendOnly.hasWrongSum)
+      node.appendOnly.rewriter.scheduled = true;
     this.release();
     if (service === "none" || service === "refusing") held.closeClients();
     if (service === "refusing" && held.isHolding) held.closeRunning();

@@ -16,6 +16,8 @@ import {
   hasChangedBytes,
   lastPosition,
   type PositionMark,
+  positionLine,
+  voidMark,
 } from "../../persistence/position-marks.ts";
 import type { AppendFile, AppendFiles } from "./append-files.ts";
 import type { SnapshotFiles, SnapshotSource } from "./files.ts";
@@ -32,6 +34,7 @@ export class AofDirectory {
   private readonly saves: (() => void)[] = [];
   /** `readPoint` has found that an earlier file has shrunk. */
   private hasGap = false;
+  private seen: { manifest?: AofManifest; sizes: readonly number[] } = { sizes: [] };
 
   constructor(
     private readonly configuration: Configuration,
@@ -245,8 +248,28 @@ export class AofDirectory {
     return [this.manifestPath, ...entries.map((entry) => this.pathOf(entry))];
   }
 
+  /** Returns false if a file is missing, or has shrunk since the last call. */
   hasAllFiles(): boolean {
-    return this.paths.every((path) => this.modules.appendFiles.exists(path));
+    if (this.isSaving) return true;
+    const { manifest, seen } = this;
+    const before = seen.manifest === manifest ? seen.sizes : [];
+    const sizes = this.paths.map((path) => this.modules.appendFiles.size(path));
+    this.seen = { manifest, sizes };
+    return sizes.every((size, at) => size >= (before[at] ?? 0));
+  }
+
+  /** Tells the next start that the files may lack acknowledged writes. It sees by itself if the last one is missing. */
+  voidPosition(): void {
+    const { appendFiles, log } = this.modules;
+    const last = this.manifest.increments.at(-1);
+    if (last === undefined || !appendFiles.exists(this.pathOf(last))) return;
+    const file = appendFiles.openAppend(this.pathOf(last), false);
+    const failure =
+      typeof file === "string"
+        ? file
+        : (file.append(positionLine(voidMark, file.length)) ?? file.syncNow());
+    if (typeof file !== "string") file.close();
+    if (failure !== undefined) log.warning(`Cannot mark ${last.name} as incomplete: ${failure}`);
   }
 
   room(): number {

@@ -109,16 +109,18 @@ export class AofRewriter {
 
   cron(nowMs: number): void {
     if (this.current !== undefined || !this.mayStart()) return;
-    const { isLost, isOutdated, positions } = this.log;
-    const isAwaited = isOutdated && positions !== undefined && this.missingBytes() === 0;
-    const retryAtMs = isAwaited ? Math.min(this.renewAtMs, this.retryAtMs) : this.retryAtMs;
-    const earliestMs = isLost ? this.renewAtMs : retryAtMs;
+    const retryAtMs = this.isAwaited() ? Math.min(this.renewAtMs, this.retryAtMs) : this.retryAtMs;
+    const earliestMs = this.log.isLost ? this.renewAtMs : retryAtMs;
     if (this.scheduled || (nowMs >= earliestMs && this.isDue())) this.begin();
+  }
+
+  private isAwaited(): boolean {
+    return this.log.isOutdated && this.log.positions !== undefined && this.missingBytes() === 0;
   }
 
   /** Returns how much more room the disk may need for a new base file, which is seldom larger than the data or its log. */
   missingBytes(): number {
-    if (this.isRunning) return 0;
+    if (this.isRunning && this.failures === 0) return 0;
     const { usedMemory } = this.node.engine;
     const logBytes = this.log.isOutdated ? usedMemory : this.log.currentBytes;
     // With save points, the file that a replica has received stays.
@@ -327,6 +329,7 @@ export class AofRewriter {
     if (excess < 0 || this.log.isLost) return;
     const delayMs = Math.min(aofRewriteRetryMs * 2 ** excess, aofRewriteRetryMsMax);
     this.retryAtMs = clock.steadyMs() + delayMs;
+    if (this.isAwaited()) return;
     log.warning(
       `Background AOF rewrite has repeatedly failed and triggered the limit, will retry in ${delayMs / 60_000} minutes`,
     );

@@ -6,6 +6,8 @@ export interface AppendFiles {
   /** Creates a directory if there is none. */
   makeDirectory(path: string): string | undefined;
   exists(path: string): boolean;
+  /** Returns -1 if there is no such file. */
+  size(path: string): number;
   /** Returns the free bytes on the disk of this directory. */
   room(directory: string): number;
   /**

@@ -66,6 +66,8 @@ export class AppendOnly implements RewrittenLog {
   readonly marks: StreamMarks;
   /** Only in the durable mode. */
   positions: PositionLog | undefined;
+  /** A loaded file differs from its checksum. */
+  hasWrongSum = false;
 
   constructor(
     private readonly node: BareNode,
@@ -190,6 +192,7 @@ export class AppendOnly implements RewrittenLog {
       "Another program has removed or replaced an append-only file. Rewriting it.",
     );
     this.abandonFiles();
+    this.directory.voidPosition();
   }
 
   /** PUBLISH and pings advance the replication offset, but are not in the file, so no sync reports them. */
@@ -305,7 +308,7 @@ export class AppendOnly implements RewrittenLog {
   }
 
   onRewritten(bytes: number): void {
-    this.isOutdated = false;
+    this.isOutdated = this.hasWrongSum = false;
     this.olderBytes = bytes;
     this.baseSequence = this.directory.manifest.base?.sequence ?? 0;
     this.resetMarks();
@@ -479,10 +482,8 @@ export class AppendOnly implements RewrittenLog {
   private readMarks(): void {
     const { directory, positions } = this;
     const point = directory.readPoint();
-    const isChanged = positions !== undefined && !directory.checkSums();
-    // After CLUSTER FAILOVER LOSE-DATA the node would continue this file, and each start would find the fault again.
-    if (isChanged) this.rewriter.scheduled = true;
-    const position = positions && !isChanged ? directory.readPosition() : undefined;
+    this.hasWrongSum = positions !== undefined && !directory.checkSums();
+    const position = positions && !this.hasWrongSum ? directory.readPosition() : undefined;
     this.marks.loadedPoint = position?.term ? { ...point, offset: position.offset } : point;
     positions?.owner.onLoaded(position);
   }

@@ -1,3 +1,4 @@
+import { Frame } from "../../../assembly/abi.ts";
 import { unreachable } from "../../base/assert.ts";
 import type { ReplicationCore } from "../../replication/core.ts";
 import type { ReplicationEffect, ReplicationEvent } from "../../replication/events.ts";
@@ -55,6 +56,8 @@ export class Upstream {
   readonly executed = new Observers();
   /** The old data is deleted, and the new data has not come. */
   readonly dataLost = new Observers();
+  /** A transaction of the stream has run in part, so the data is in a state that the primary's never had. */
+  readonly diverged = new Observers();
   private readonly stream: PrimaryStream;
   private readonly sync: ReplicaSync;
   private readonly unsaved: UnsavedWrites;
@@ -238,6 +241,8 @@ export class Upstream {
       `== CRITICAL == This replica is sending an error to its master: '${log.userData(text)}' ` +
         `at or before the command '${this.stream.lastCommand}'`,
     );
+    const isInExec = this.node.engine.frameWord(Frame.InsideExec) !== 0;
+    if (isInExec || this.stream.lastCommand === "exec") this.diverged.notify();
     const behavior = configuration.get("propagation-error-behavior");
     if (behavior !== "ignore" && configuration.get("replica-read-only")) {
       throw new Error(`This replica panicked: 'propagation-error-behavior ${behavior}' is set`);

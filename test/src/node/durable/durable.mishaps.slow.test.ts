@@ -1,7 +1,7 @@
 /** The durable mode when a failure meets something else: a bad disk, a backup, a long script, or a crowd of clients. */
 import { afterEach, expect, test } from "bun:test";
 import { randomBytes } from "node:crypto";
-import { readFileSync, rmSync, writeFileSync } from "node:fs";
+import { copyFileSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import type { ClusterMember } from "../../../support/cluster/cluster.ts";
 import { durable, factsOf, folderOf, logOf, untilWhole } from "../../../support/cluster/durable.ts";
 import { PlainCluster } from "../../../support/plain.ts";
@@ -18,6 +18,25 @@ async function start(nodeTimeoutMs: number, ...settings: (string | number)[]) {
   if (settings.length > 0) await primary.must("CONFIG", "SET", ...settings);
   return [primary, ...shard.cluster.members.filter((each) => each !== primary)];
 }
+
+/** The replicas have fewer databases. */
+async function startUnequal() {
+  const ownArgs = ["16", "2", "1"].map((count) => ["--cluster-databases", count]);
+  shard = await PlainCluster.start({
+    shards: 1,
+    replicas: 2,
+    args: durable,
+    ownArgs,
+    nodeTimeoutMs: 2000,
+  });
+  const primary = await untilWhole(shard.cluster);
+  await primary.must("SET", "x", "zero");
+  await primary.must("WAITAOF", 1, 2, 0);
+  return primary;
+}
+
+const untilCopies = (member: ClusterMember, count: number) =>
+  until(async () => (await factsOf(member)).trouble.startsWith(`${count} of 3 copies`), 20_000);
 
 const spin = (seconds: number) =>
   `local t = redis.call('TIME')[1] while redis.call('TIME')[1] - t <= ${seconds} do end`;
@@ -48,9 +67,12 @@ test("when all files have changed, LOSE-DATA accepts one for good", async () => 
   const [primary] = members;
   await crashAndDamage(members);
   for (const member of members) await member.start();
-  await until(async () => /^0 of 3 copies/.test((await factsOf(primary)).trouble), 20_000);
+  await untilCopies(primary, 0);
+  expect(readFileSync(logOf(primary), "latin1")).toContain("9234 kWh");
   await primary.must("CLUSTER", "FAILOVER", "LOSE-DATA");
   expect(await (await untilWhole(shard.cluster)).call("GET", "reading")).toBe("9234 kWh");
+  const isRewritten = /aof_rewrite_in_progress:0\r\naof_rewrite_scheduled:0/;
+  await until(async () => isRewritten.test(String(await primary.call("INFO", "persistence"))));
   await Bun.$`${atollCommand()} check-aof ${logOf(primary)}`.quiet();
 });
 
@@ -58,7 +80,8 @@ test.each([
   ["is replaced", "cp -p *.incr.aof ../copy; mv ../copy *.incr.aof"],
   ["is cut", "truncate -s 0 *.incr.aof"],
   ["loses its base", "rm *.base.rdb"],
-  ["loses its folder", 'rm -r "$PWD"'],
+  ["loses its folder", 'mv "$PWD" ../gone'],
+  ["has its base cut", "sleep 2; truncate -s 20 *.base.rdb"],
 ])("a file that %s under a running node is written anew", async (_, script) => {
   const [primary, replica, behind] = await start(2000);
   await primary.must("SET", "{a}early", 1);
@@ -79,16 +102,7 @@ test.each([
   ["alone", "SELECT 5\r\nSET x five\r\n"],
   ["in a transaction", "MULTI\r\nSET x half\r\nSELECT 5\r\nSET x five\r\nEXEC\r\n"],
 ])("a write to a database that the replicas lack changes no other: %s", async (_, commands) => {
-  const ownArgs = ["16", "2", "1"].map((count) => ["--cluster-databases", count]);
-  shard = await PlainCluster.start({
-    shards: 1,
-    replicas: 2,
-    args: durable,
-    ownArgs,
-    nodeTimeoutMs: 2000,
-  });
-  const primary = await untilWhole(shard.cluster);
-  await primary.must("SET", "x", "zero");
+  const primary = await startUnequal();
   (await shard.connect(0)).send(commands);
   for (const replica of [shard.member(1), shard.member(2)]) {
     await until(() => replica.log.includes("== CRITICAL =="));
@@ -100,6 +114,49 @@ test.each([
   expect(await values()).toContain("zero");
 });
 
+test("a replica that has run a part of a transaction is no copy, also after its restart", async () => {
+  const primary = await startUnequal();
+  (await shard.connect(0)).send("MULTI\r\nMOVE x 5\r\nAPPEND x new\r\nEXEC\r\n");
+  const replicas = [shard.member(1), shard.member(2)];
+  await until(() => replicas.every(({ log }) => log.includes("== CRITICAL ==")));
+  await primary.kill();
+  await untilCopies(replicas[0], 0);
+  await replicas[0].kill();
+  await replicas[0].start();
+  await untilCopies(replicas[0], 0);
+});
+
+test("a file that was replaced by an older one claims nothing after a crash", async () => {
+  const [primary, replica, behind] = await start(2000);
+  await primary.must("SET", "a", "old");
+  await primary.must("WAITAOF", 1, 2, 0);
+  await behind.kill();
+  const path = logOf(replica);
+  copyFileSync(path, `${path}.old`);
+  await primary.must("SET", "a", "new");
+  await replica.must("CONFIG", "SET", "rdb-key-save-delay", 30_000_000);
+  renameSync(`${path}.old`, path);
+  await until(() => /Another program.*rewriting started/s.test(replica.log));
+  await Promise.all([primary.kill(), replica.kill()]);
+  await Promise.all([replica.start(), behind.start()]);
+  await untilCopies(replica, 1);
+  await primary.start();
+  expect(await (await untilWhole(shard.cluster)).call("GET", "a")).toBe("new");
+});
+
+test("the files cannot leave their folder", async () => {
+  const args = [...durable, "--enable-protected-configs", "yes"];
+  shard = await PlainCluster.start({ shards: 1, replicas: 2, args });
+  const primary = await untilWhole(shard.cluster);
+  const before = await primary.must("CONFIG", "GET", "dir");
+  const reply = await primary.call("CONFIG", "SET", "dir", folderOf(primary));
+  expect(String(reply)).toContain("must stay with its nodes.conf");
+  expect(await primary.must("CONFIG", "GET", "dir")).toEqual(before);
+  await primary.must("SET", "a", 1);
+  await primary.must("WAITAOF", 1, 2, 0);
+  expect(primary.log).not.toMatch(/Another program|[Ff]ailed/);
+});
+
 test("a copy whose new files have failed again and again soon writes them when it can", async () => {
   const [primary, replica] = await start(2000);
   await primary.must("SET", "large", randomBytes(100_000));
@@ -107,9 +164,9 @@ test("a copy whose new files have failed again and again soon writes them when i
   const limit = (bytes: string) => Bun.$`prlimit --pid ${replica.pid} --fsize=${bytes}:`;
   await limit("50000");
   rmSync(logOf(replica));
-  await until(() => replica.log.includes("repeatedly failed"), 10_000);
+  await until(() => replica.log.split("AOF rewrite failed").length > 3, 10_000);
   await limit("unlimited");
-  await until(() => /repeatedly failed.*terminated with success/s.test(replica.log), 20_000);
+  await until(() => /AOF rewrite failed.*terminated with success/s.test(replica.log), 20_000);
 });
 
 test("a member that writes wait for does not wait for a backup, nor for further replicas", async () => {
@@ -168,7 +225,7 @@ test("the acknowledgement for a WAIT releases nothing that a running script has 
   await primary.must("CLIENT", "PAUSE", 60_000, "WRITE");
   waiter.send("WAIT 3 0\r\n");
   const publish = "for i = 1, 40 do redis.call('PUBLISH', 'news', (' '):rep(50000)) end";
-  const result = caller.call("EVAL", `redis.call('INCR', 'd') ${publish} ${spin(2)} return 1`, 0);
+  const result = caller.call("EVAL", `redis.call('INCR', 'd') ${publish} ${spin(5)} return 1`, 0);
   await until(async () => /blocked_clients:2/.test(String(await primary.call("INFO"))));
   await primary.must("CLIENT", "UNPAUSE");
   await elapse(1200);
