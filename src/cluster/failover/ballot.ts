@@ -10,6 +10,7 @@ import type { ClusterContext } from "../context.ts";
 import { electingCore, refusalByPosition } from "../durable/candidates.ts";
 import { listedVotePauseMs, votePauseNodeTimeouts } from "../limits.ts";
 import { isBlacklisted } from "../membership/forgotten.ts";
+import { correctStaleClaim } from "../slots/claims.ts";
 import { hasSlot } from "../slots/slot-bitmap.ts";
 import type { ClusterNode, Link } from "../state.ts";
 import { isCandidate, postponeElection } from "./election.ts";
@@ -32,6 +33,8 @@ export function onVoteRequest(
   const refusal = voteRefusal(context, sender, request);
   if (refusal !== null) {
     context.log("warning", `Failover auth denied to ${sender.id}: ${refusal}`);
+    // Only the best durable copy can win. If it has missed its dead primary's last epoch, no other message tells it.
+    if (electingCore(state) !== null) correctStaleClaim(context, sender, request);
     return;
   }
   state.lastVoteEpoch = state.currentEpoch;

@@ -46,6 +46,10 @@ test("random faults lose no write, and the shard recovers", () => {
   );
 });
 
+test("the best replica is elected although it has missed its primary's last config epoch", () => {
+  expect([20_821, 25_778, 38_361].filter((seed) => runDurableSeed(seed).error)).toEqual([]);
+});
+
 scenario(
   "writes go on within the node timeout and 3 s of the primary's death",
   options,
