@@ -13,7 +13,12 @@
  *   #FRONT:<sequence number of the base file>:<bytes of all earlier files> CRLF
  */
 import { latin1, latin1Text } from "../base/bytes.ts";
-import type { ReadableFile } from "./aof-tail.ts";
+
+/** The bytes of a file. A view is valid until the next call; it is empty at the end. */
+export interface ReadableFile {
+  readonly length: number;
+  read(position: number, max: number): Uint8Array;
+}
 
 /** A replication ID, and a number of bytes of its stream. */
 export interface StreamPoint {

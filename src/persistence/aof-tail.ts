@@ -2,6 +2,8 @@
  * Decides whether the incomplete end of an append-only file was torn off by a crash, or hides damage. Only a torn end may
  * be cut without asking: what follows damage are commands that were complete.
  */
+
+import type { ReadableFile } from "./aof-marks.ts";
 import { AofScanner } from "./aof-scan.ts";
 import { lastPosition } from "./position-marks.ts";
 
@@ -9,12 +11,6 @@ const chunkBytes = 1024 * 1024;
 const star = 0x2a;
 const carriageReturn = 0x0d;
 const lineFeed = 0x0a;
-
-/** The bytes of a file. A view is valid until the next call; it is empty at the end. */
-export interface ReadableFile {
-  readonly length: number;
-  read(position: number, max: number): Uint8Array;
-}
 
 /**
  * Returns true if what follows `start`, the end of the last whole command or transaction, is the beginning of one more.

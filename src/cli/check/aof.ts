@@ -12,12 +12,8 @@ import { compileHostCode } from "../../io/process/compiler-policy.ts";
 import { AofScanner, beginsWithRdb } from "../../persistence/aof-scan.ts";
 import { isTorn } from "../../persistence/aof-tail.ts";
 import { type AofManifest, beginsAsManifest, parseManifest } from "../../persistence/manifest.ts";
-import {
-  hasChangedBytes,
-  lastPosition,
-  positionLine,
-  voidMark,
-} from "../../persistence/position-marks.ts";
+import { lastPosition, positionLine, voidMark } from "../../persistence/position-marks.ts";
+import { hasChangedBytes } from "../../persistence/position-sums.ts";
 import { answerOptions, CheckedFile, printLine } from "./checked-file.ts";
 import { checkRdbFile } from "./rdb.ts";
 

@@ -13,12 +13,12 @@ import {
   parseManifest,
 } from "../../persistence/manifest.ts";
 import {
-  hasChangedBytes,
   lastPosition,
   type PositionMark,
   positionLine,
   voidMark,
 } from "../../persistence/position-marks.ts";
+import { hasChangedBytes } from "../../persistence/position-sums.ts";
 import type { AppendFile, AppendFiles } from "./append-files.ts";
 import type { SnapshotFiles, SnapshotSource } from "./files.ts";
 

@@ -1,6 +1,6 @@
 import { freeBuffer } from "../../base/bytes.ts";
 import { aofDelayMsMax, aofHeldBytesMax, aofSyncPeriodMs } from "../../base/limits.ts";
-import type { RunningSum } from "../../persistence/position-marks.ts";
+import type { RunningSum } from "../../persistence/position-sums.ts";
 import type { AppendFile } from "./append-files.ts";
 
 /** Short writes that are held share blocks, which grow to this size. */

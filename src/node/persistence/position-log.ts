@@ -1,4 +1,5 @@
-import { type PositionMark, RunningSum } from "../../persistence/position-marks.ts";
+import type { PositionMark } from "../../persistence/position-marks.ts";
+import { RunningSum } from "../../persistence/position-sums.ts";
 import type { AofWriter } from "./aof-writer.ts";
 import type { AppendFile } from "./append-files.ts";
 

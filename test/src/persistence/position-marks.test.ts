@@ -1,12 +1,8 @@
 import { expect, test } from "bun:test";
 import { latin1, latin1Text } from "../../../src/base/bytes.ts";
 import { isTorn } from "../../../src/persistence/aof-tail.ts";
-import {
-  hasChangedBytes,
-  lastPosition,
-  positionLine,
-  RunningSum,
-} from "../../../src/persistence/position-marks.ts";
+import { lastPosition, positionLine } from "../../../src/persistence/position-marks.ts";
+import { hasChangedBytes, RunningSum } from "../../../src/persistence/position-sums.ts";
 
 const fileOf = (text: string) => ({
   length: text.length,

@@ -1,0 +1,66 @@
+/**
+ * A durable copy with a changed byte must not replace the good ones. So the line of each mark (`position-marks.ts`) begins
+ * with a checksum, of the file from `start` up to the line and then of the mark. Each process starts its own. Marks of
+ * earlier releases have none.
+ *
+ *   #SUM:<start>:<CRC-32>#HELD:...
+ */
+import { latin1, latin1Text } from "../base/bytes.ts";
+import { crc32 } from "../base/crc32.ts";
+import { loadChunkBytes } from "../base/limits.ts";
+import { lastMark, type ReadableFile } from "./aof-marks.ts";
+import { type PositionMark, positionLine, positionPattern } from "./position-marks.ts";
+
+const sumPattern = /#SUM:(\d{1,15}):([0-9a-f]{8})$/;
+const sumBytesMax = 29;
+
+/** The checksum of what a file gets from `start` on. */
+export class RunningSum {
+  private crc = 0;
+  private end: number;
+
+  constructor(private readonly start: number) {
+    this.end = start;
+  }
+
+  add(bytes: Uint8Array): void {
+    this.crc = crc32(bytes, this.crc);
+    this.end += bytes.length;
+  }
+
+  /** Returns the line that must follow now. */
+  line(position: PositionMark): Uint8Array {
+    const head = `#SUM:${this.start}:`;
+    const mark = positionLine(position, this.end + head.length + 8);
+    const digits = crc32(mark, this.crc).toString(16).padStart(8, "0");
+    return latin1(head + digits + latin1Text(mark));
+  }
+}
+
+/** Returns true if a part of the file differs from its checksum. Reads the whole file. */
+export function hasChangedBytes(file: ReadableFile): boolean {
+  for (let end = file.length; ; ) {
+    const mark = lastMark(file, positionPattern, 0, end);
+    if (mark === undefined) return false;
+    const at = Number(mark.at(-1));
+    const from = Math.max(0, at - sumBytesMax);
+    const [head, start, digits = ""] =
+      sumPattern.exec(latin1Text(file.read(from, at - from))) ?? [];
+    if (head === undefined) return false;
+    end = Number(start);
+    if (end > at - head.length) return true;
+    const crc = crc32(latin1(mark[0]), crcOf(file, end, at - head.length));
+    if (crc !== Number.parseInt(digits, 16)) return true;
+  }
+}
+
+function crcOf(file: ReadableFile, start: number, end: number): number {
+  let crc = 0;
+  for (let at = start; at < end; ) {
+    const chunk = file.read(at, Math.min(loadChunkBytes, end - at));
+    if (chunk.length === 0) break;
+    crc = crc32(chunk, crc);
+    at += chunk.length;
+  }
+  return crc;
+}
