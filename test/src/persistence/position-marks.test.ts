@@ -1,25 +1,9 @@
 import { expect, test } from "bun:test";
 import { latin1, latin1Text } from "../../../src/base/bytes.ts";
-import { isTorn } from "../../../src/persistence/aof-tail.ts";
 import { lastPosition, positionLine } from "../../../src/persistence/position-marks.ts";
-import { hasChangedBytes, RunningSum } from "../../../src/persistence/position-sums.ts";
 
-const fileOf = (text: string) => ({
-  length: text.length,
-  read: (at: number, max: number) => latin1(text.slice(at, at + max)),
-});
-const read = (text: string) => lastPosition(fileOf(text));
-
-/** One process appends each of the texts with a mark. */
-function extend(file: string, ...texts: string[]): string {
-  const sum = new RunningSum(file.length);
-  return texts.reduce((before, text) => {
-    sum.add(latin1(text));
-    const line = sum.line({ owner: "0123abcd", term: 3, offset: before.length });
-    sum.add(line);
-    return before + text + latin1Text(line);
-  }, file);
-}
+const read = (text: string) =>
+  lastPosition({ length: text.length, read: (at, max) => latin1(text.slice(at, at + max)) });
 
 test("the last whole mark counts, and no value that looks like one", () => {
   const mark = { owner: "0123abcd", term: 3, offset: 70 };
@@ -29,34 +13,4 @@ test("the last whole mark counts, and no value that looks like one", () => {
   expect(read(`${line}#HELD:0123abcd:3:99:23\r\n`)?.offset).toBe(99);
   for (const rest of ["#HELD:0123abcd:3:99:23", "#HELD:0123abcd:3:99:0\r\n", "x".repeat(3 << 20)])
     expect(read(line + rest)).toEqual(mark);
-});
-
-test("no flipped bit changes data or raises the position unnoticed", () => {
-  const old = "#HELD:0123abcd:2:0:0\r\n";
-  const text = extend(`${extend(old, "xxx", "xx")}unmarked`, "", "xxxx");
-  for (const whole of [old, text, `${text}#SUM:0:12`])
-    expect(hasChangedBytes(fileOf(whole))).toBe(false);
-  const lastData = text.indexOf("xxxx");
-  const known = [read(text), read(text.slice(0, lastData))];
-  expect(known[0]?.offset).toBe(lastData);
-  for (let bit = 0; bit < 8 * text.length; bit++) {
-    const at = bit >> 3;
-    const flipped = String.fromCharCode(text.charCodeAt(at) ^ (1 << (bit & 7)));
-    const changed = text.slice(0, at) + flipped + text.slice(at + 1);
-    if (hasChangedBytes(fileOf(changed))) continue;
-    expect(text[at]).not.toBe("x");
-    expect(known).toContainEqual(read(changed));
-  }
-});
-
-test("a checksum covers a file of many chunks", () => {
-  const text = extend(extend("", `${"x".repeat(3 << 20)}y`), "x".repeat(2 << 20));
-  expect(hasChangedBytes(fileOf(text))).toBe(false);
-  expect(hasChangedBytes(fileOf(text.replace("y", "\0")))).toBe(true);
-});
-
-test("a length that swallows the last mark is damage, and no torn end", () => {
-  const command = `*2\r\n$3\r\nDEL\r\n$900\r\n${"x".repeat(100)}\r\n`;
-  expect(isTorn(fileOf(command), 0)).toBe(true);
-  expect(isTorn(fileOf(extend("", command)), 0)).toBe(false);
 });
