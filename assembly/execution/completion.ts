@@ -131,10 +131,11 @@ export function followsDurably(): bool {
 }
 
 function afterSpecial(state: ClientState, id: u32): bool {
-  if (isStreamError(clientFlags) && followsDurably()) changeFlags(0, ClientFlag.Closing);
+  const hasStreamFailed = isStreamError(clientFlags);
+  if (hasStreamFailed && followsDurably()) changeFlags(0, ClientFlag.Closing);
   const flags = clientFlags;
   if ((flags & ClientFlag.Primary) != 0) countConsumed(state);
-  if ((flags & NO_REPLY_FLAGS) != 0 && !isStreamError(flags)) dropReply();
+  if ((flags & NO_REPLY_FLAGS) != 0 && !hasStreamFailed) dropReply();
   // Flags for one command apply to a transaction as a whole, so they change only after EXEC.
   if ((flags & ClientFlag.Executing) != 0) return true;
   let clear: u32 = 0;

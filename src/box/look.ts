@@ -4,7 +4,7 @@ import type { OwnNode } from "../keeper/report.ts";
 import type { Site } from "../keeper/site.ts";
 import { CallFailure } from "../remote/call-failure.ts";
 import { RespClient } from "../remote/resp-client.ts";
-import { readDurableFacts } from "../resp/durable-info.ts";
+import { type DurableFacts, readDurableFacts } from "../resp/durable-info.ts";
 import { infoKeyCount, infoNumber, infoText } from "../resp/info-fields.ts";
 import { parseClusterNodes } from "../resp/node-lines.ts";
 import type { Reply } from "../resp/reply.ts";
@@ -33,6 +33,7 @@ export function ownNodeOf(port: number, info: string, nodes: string, jobs: Reply
   const view = parseClusterNodes(nodes);
   const own = view.find(({ flags }) => flags.includes("myself"));
   const primary = view.find(({ id }) => id === own?.primaryId);
+  const durable = readDurableFacts(info);
   return {
     port,
     view,
@@ -50,21 +51,21 @@ export function ownNodeOf(port: number, info: string, nodes: string, jobs: Reply
     isPaused: infoNumber(info, "cluster_keeper_paused") === 1,
     offset: infoNumber(info, "master_repl_offset"),
     isTransferring: infoNumber(info, "master_sync_in_progress") === 1,
-    warning: warningOf(info),
+    warning: warningOf(info, durable),
     site: readSiteFacts(info),
-    durable: readDurableFacts(info),
+    durable,
     lacksLog: infoNumber(info, "aof_enabled") === 0 || undefined,
   };
 }
 
-function warningOf(info: string): string | undefined {
+function warningOf(info: string, durable: DurableFacts | undefined): string | undefined {
   const clients = ["connected_clients", "connected_slaves", "cluster_connections"]
     .map((field) => infoNumber(info, field) ?? 0)
     .reduce((sum, count) => sum + count);
   if (clients >= (infoNumber(info, "maxclients") ?? Number.POSITIVE_INFINITY)) {
     return "has reached maxclients, and refuses new clients";
   }
-  if (readDurableFacts(info)?.missingDiskBytes)
+  if (durable?.missingDiskBytes)
     return "has no room on its disk for a second copy of the data, which it needs after a restart";
   const hasSecret = infoText(info, "cluster_bus_secret_file_status") !== "err";
   return hasSecret ? undefined : "cannot read the secret file, and could not start again";

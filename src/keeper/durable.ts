@@ -73,10 +73,10 @@ export function isNeeded({ owners, nodes }: Survey, box: Box): boolean {
 }
 
 /** Returns why this node does not serve, and what helps. Only the nodes know which copy is the best. */
-export function troubleText({ damaged: [broken], nodes }: Survey, node: BoxNode): string {
-  const warnings = nodes.flatMap(({ shown, warning }) => (warning ? `${shown} ${warning}` : []));
+export function troubleText(survey: Survey, node: BoxNode): string {
+  const [broken] = survey.damaged;
   const cause = node.durable?.trouble || "it waits for the majority of the copies";
-  const trouble = [cause, ...warnings.slice(0, 1)].join("; ");
+  const trouble = [cause, ...survey.nodeWarnings().slice(0, 1)].join("; ");
   if (broken === undefined) return trouble;
   return `${trouble}; first look at the damaged files on ${broken.box.shown} with ${broken.damage?.command}`;
 }

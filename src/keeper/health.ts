@@ -88,10 +88,7 @@ function unfitness(survey: Survey): string[] {
     return `the link between ${one} and ${other} is broken`;
   });
   const ofTwins = twins === undefined ? [] : [`${twins} run copies of the same folder`];
-  const ofNodes = survey.nodes.flatMap(({ shown, warning }) =>
-    warning ? `${shown} ${warning}` : [],
-  );
-  return [...ofTwins, ...ofBoxes, ...ofLinks, ...ofNodes];
+  return [...ofTwins, ...ofBoxes, ...ofLinks, ...survey.nodeWarnings()];
 }
 
 /** All nodes answer, and all slots take writes. Returns why they would not after the loss of some box. */

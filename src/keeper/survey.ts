@@ -291,6 +291,11 @@ export class Survey {
     });
   }
 
+  /** Returns the warning of each node that has one, with its name. */
+  nodeWarnings(): string[] {
+    return this.nodes.flatMap(({ shown, warning }) => (warning ? `${shown} ${warning}` : []));
+  }
+
   /** Returns "2 of 3 boxes" if wanted, and what is the matter with each missing box and node. Empty if none is missing. */
   absences(isCounted = true): string[] {
     const boxes = [

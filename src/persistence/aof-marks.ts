@@ -101,8 +101,17 @@ export function lastMark(
   return undefined;
 }
 
-function frontBefore(file: ReadableFile, position: number): Front | undefined {
+/** Matches a pattern that ends with `$` against the text in front of a mark. */
+export function matchBefore(
+  file: ReadableFile,
+  pattern: RegExp,
+  position: number,
+): RegExpExecArray | null {
   const start = Math.max(0, position - markBytesMax);
-  const found = frontPattern.exec(latin1Text(file.read(start, position - start)));
+  return pattern.exec(latin1Text(file.read(start, position - start)));
+}
+
+function frontBefore(file: ReadableFile, position: number): Front | undefined {
+  const found = matchBefore(file, frontPattern, position);
   return found === null ? undefined : { baseSequence: Number(found[1]), bytes: Number(found[2]) };
 }

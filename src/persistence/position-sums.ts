@@ -8,11 +8,10 @@
 import { latin1, latin1Text } from "../base/bytes.ts";
 import { crc32 } from "../base/crc32.ts";
 import { loadChunkBytes } from "../base/limits.ts";
-import { lastMark, type ReadableFile } from "./aof-marks.ts";
+import { lastMark, matchBefore, type ReadableFile } from "./aof-marks.ts";
 import { type PositionMark, positionLine, positionPattern } from "./position-marks.ts";
 
 const sumPattern = /#SUM:(\d{1,15}):([0-9a-f]{8})$/;
-const sumBytesMax = 29;
 
 /** The checksum of what a file gets from `start` on. */
 export class RunningSum {
@@ -43,9 +42,7 @@ export function hasChangedBytes(file: ReadableFile): boolean {
     const mark = lastMark(file, positionPattern, 0, end);
     if (mark === undefined) return false;
     const at = Number(mark.at(-1));
-    const from = Math.max(0, at - sumBytesMax);
-    const [head, start, digits = ""] =
-      sumPattern.exec(latin1Text(file.read(from, at - from))) ?? [];
+    const [head, start, digits = ""] = matchBefore(file, sumPattern, at) ?? [];
     if (head === undefined) return false;
     end = Number(start);
     if (end > at - head.length) return true;

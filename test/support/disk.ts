@@ -12,6 +12,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { basename, join } from "node:path";
+import { freeRoom } from "../../src/io/files/disk.ts";
 import { missingNeed, missingRoot } from "./needs.ts";
 import { until } from "./server.ts";
 
@@ -79,6 +80,13 @@ export class TestDisk {
     // It fails, but keeps what it got.
     Bun.spawnSync(["fallocate", "--length", String(2 * bavail * bsize + bsize), this.filler]);
     if (statfsSync(this.directory).bavail > 0) throw new Error(`${this.directory} is not full`);
+  }
+
+  /** Fills all but so many bytes. That outlasts `losePower`. */
+  leaveFree(bytes: number): void {
+    this.makeRoom();
+    must("fallocate", "--length", String(freeRoom(this.directory) - bytes), this.filler);
+    must("sync", "--file-system", this.directory);
   }
 
   makeRoom(): void {

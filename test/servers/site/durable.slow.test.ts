@@ -2,9 +2,6 @@
 
 import { expect, test } from "bun:test";
 import { randomBytes } from "node:crypto";
-import { rmSync } from "node:fs";
-import { join } from "node:path";
-import { freeRoom } from "../../../src/io/files/disk.ts";
 import { readDurableFacts } from "../../../src/resp/durable-info.ts";
 import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site.ts";
 import { Machine, testWithWeather } from "../../support/weather.ts";
@@ -96,25 +93,16 @@ testWithWeather(
     const primary = await primaryOf(site);
     for (let key = 0; key < 16; key++) await primary.must("SET", key, randomBytes(1 << 20));
     await primary.must("WAITAOF", 1, 2, 0);
-    const leaveFree = async (megabytes: number) => {
-      for (const { directory } of site.boxes) {
-        const filler = join(directory, ".filler");
-        rmSync(filler, { force: true });
-        await Bun.$`sync --file-system ${directory}`;
-        await Bun.$`fallocate --length ${freeRoom(directory) - (megabytes << 20)} ${filler}`;
-        await Bun.$`sync --file-system ${directory}`;
-      }
-    };
     const untilSaid = (pattern: RegExp) =>
       site.until((states) =>
         states.some(({ verdict }) => pattern.test(verdict)) ? undefined : `not ${pattern}`,
       );
-    await leaveFree(10);
+    for (const { disk } of machines) disk.leaveFree(10 << 20);
     await untilSaid(/^at.risk.*no room on its disk/);
     await Promise.all(machines.map((machine) => machine.losePower()));
     for (const box of site.boxes) box.start();
     await untilSaid(/^down.*no room on its disk/);
-    await leaveFree(28);
+    for (const { disk } of machines) disk.leaveFree(28 << 20);
     expect(await (await primaryOf(site)).must("DBSIZE")).toBe(16);
   },
   SITE_TIMEOUT_MS,
