@@ -147,7 +147,12 @@ test("recorded, altered, repeated, reordered, cut and reflected messages change 
   for (const [name, change] of Object.entries(changes)) {
     const victim = name === "reflected" ? sender : receiver;
     const count = Number(await busField(victim, "links_refused"));
-    relay.change = (chunk, index, back) => (index < 2 ? [chunk] : change(chunk, index, back));
+    // Only one link suffers. If the next one lost its PING too, no later message would reveal that.
+    let target: Socket | undefined;
+    relay.change = (chunk, index, back) => {
+      target ??= back;
+      return index < 2 || back !== target ? [chunk] : change(chunk, index, back);
+    };
     await until(async () => {
       // These keep messages coming while a ping has no answer.
       await sender.must("PUBLISH", "channel", name);
