@@ -71,3 +71,18 @@ scenario("a replaced primary is heard before its successor", { runs: 2 }, (simul
   expect(observer.core.queries.state).toBe("ok");
   simulation.healAndAgree();
 });
+
+scenario("a replica has missed its dead primary's last config epoch", { runs: 4 }, (simulation) => {
+  formCluster(simulation, oneEach);
+  const [failed, successor] = [simulation.node("A"), simulation.node("D")];
+  const epochAt = (name: string) =>
+    simulation.node(name).core["context"].state.find(failed.id).configEpoch;
+  simulation.network.block(failed, successor);
+  must(failed, { kind: "bumpEpoch" });
+  simulation.until("the voters know it", 2000, () =>
+    ["B", "C"].every((name) => epochAt(name) > epochAt("D")),
+  );
+  failed.crash();
+  simulation.until("D takes over", 20_000, () => isPrimary(successor));
+  simulation.healAndAgree();
+});

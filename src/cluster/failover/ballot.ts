@@ -33,8 +33,8 @@ export function onVoteRequest(
   const refusal = voteRefusal(context, sender, request);
   if (refusal !== null) {
     context.log("warning", `Failover auth denied to ${sender.id}: ${refusal}`);
-    // Only the best durable copy can win. If it has missed its dead primary's last epoch, no other message tells it.
-    if (electingCore(state) !== null) correctStaleClaim(context, sender, request);
+    // If it has missed its dead primary's last epoch, no other message tells it, and it could never win.
+    correctStaleClaim(context, sender, request);
     return;
   }
   state.lastVoteEpoch = state.currentEpoch;

@@ -62,6 +62,7 @@ describe("votes (Replica election and promotion)", () => {
     const stale = request(replica, 7, { configEpoch: 1 });
     expect(logs(stale)).toEqual([
       `Failover auth denied to ${replica}: slot 100 epoch (2) > reqEpoch (1)`,
+      `Node ${replica} has old slots configuration, sending an UPDATE message about ${a}`,
     ]);
     request(replica, 8);
     teller.nowMs += 500;
