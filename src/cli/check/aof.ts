@@ -192,13 +192,10 @@ function judge(
     printLine(`0x${fault.offset.toString(16).padStart(16)}: ${fault.reason}`);
   }
   const excess = length - validEnd;
-  if (excess === 0 && secondsMax !== undefined) {
-    printLine(`Truncate nothing in AOF ${name} to timestamp ${secondsMax}`);
-    return passed(`${title} ${name} is valid`);
-  }
   printLine(
-    `AOF analyzed: filename=${name}, size=${length}, ok_up_to=${validEnd}, ` +
-      `ok_up_to_line=${line}, diff=${excess}`,
+    excess === 0 && secondsMax !== undefined
+      ? `Truncate nothing in AOF ${name} to timestamp ${secondsMax}`
+      : `AOF analyzed: filename=${name}, size=${length}, ok_up_to=${validEnd}, ok_up_to_line=${line}, diff=${excess}`,
   );
   if (excess === 0 && hasChangedBytes(file)) {
     return failed(

@@ -52,9 +52,10 @@ async function crashAndDamage(damaged: readonly ClusterMember[]) {
 test("a changed byte in the primary's file does not reach the other copies", async () => {
   const members = await start(2000);
   await crashAndDamage([members[0]]);
-  const check = (at: number) =>
-    Bun.$`${atollCommand()} check-aof ${logOf(members[at])}`.nothrow().quiet();
+  const check = (at: number, ...options: string[]) =>
+    Bun.$`${atollCommand()} check-aof ${options} ${logOf(members[at])}`.nothrow().quiet();
   const [bad, good] = [await check(0), await check(1)];
+  expect((await check(0, "--truncate-to-timestamp", "1")).text()).toContain("checksum");
   for (const member of members) await member.start();
   expect(await (await untilWhole(shard.cluster)).call("GET", "reading")).toBe("1234 kWh");
   expect(members.map(({ log }) => log.includes("checksum"))).toEqual([true, false, false]);
