@@ -101,7 +101,7 @@ export function loadDataset(
   };
   const isRestoredRdb = node.cluster?.startFiles.inspect() === "rdb";
   const outdatesLog = isOn && isRestoredRdb && dataFiles.describe("aof") !== undefined;
-  if (isOn && !outdatesLog && appendOnly.load((fault) => finish(fault, null, true))) return;
+  if (isOn && !outdatesLog && appendOnly.start.load((fault) => finish(fault, null, true))) return;
   persistence.load((fault, history) => {
     const { hasFile } = persistence;
     if (fault !== undefined && outdatesLog)
@@ -114,6 +114,6 @@ export function loadDataset(
     }
     const failure = outdatesLog ? dataFiles.retireAppendOnly() : undefined;
     if (failure !== undefined) finish([failure], history, hasFile);
-    else finish(appendOnly.create(hasFile ? persistence.path : undefined), history, hasFile);
+    else finish(appendOnly.start.create(hasFile ? persistence.path : undefined), history, hasFile);
   });
 }

@@ -1,29 +1,21 @@
 import { Frame } from "../../../assembly/abi.ts";
 import { Gate, Setting } from "../../../assembly/settings.ts";
 import { cronSlackMs } from "../../base/limits.ts";
-import { emptyManifest, nextBase, withIncrement } from "../../persistence/manifest.ts";
 import type { BareNode } from "../bare-node.ts";
-import { baseFormat, timestampLine } from "./aof-base.ts";
-import { AofDirectory, type Fault } from "./aof-directory.ts";
-import { AofLoader, type AofLoadOutcome } from "./aof-loader.ts";
-import type { OpenReplay } from "./aof-replay.ts";
-import { AofRewriter, type RewrittenLog } from "./aof-rewriter.ts";
+import { timestampLine } from "./aof-base.ts";
+import { AofDirectory } from "./aof-directory.ts";
+import { AofRewriter } from "./aof-rewriter.ts";
+import { AofStart, type AofStartModules, type StartedLog } from "./aof-start.ts";
 import { AofWriter } from "./aof-writer.ts";
 import { writerHost } from "./aof-writer-host.ts";
-import type { AppendFile, AppendFiles } from "./append-files.ts";
+import type { AppendFile } from "./append-files.ts";
 import type { AppendOnlyFacts } from "./facts.ts";
-import type { SnapshotFiles } from "./files.ts";
-import type { DatasetLoader } from "./loader.ts";
 import { PositionLog, type PositionOwner } from "./position-log.ts";
 import type { Snapshots } from "./snapshots.ts";
 import { StreamMarks } from "./stream-marks.ts";
 
-export interface AppendOnlyModules {
-  readonly appendFiles: AppendFiles;
-  readonly files: SnapshotFiles;
+export interface AppendOnlyModules extends AofStartModules {
   readonly snapshots: Snapshots;
-  readonly loader: DatasetLoader;
-  readonly openReplay: OpenReplay;
   /** Tells replication whether snapshots for replicas are blocked now. */
   readonly blockSnapshots: (blocked: boolean) => void;
   /** Called when `fsyncedOffset` has changed: clients in WAITAOF may wait for it, here or on the primary. */
@@ -31,12 +23,13 @@ export interface AppendOnlyModules {
 }
 
 /**
- * The append-only file: switches it on and off, loads it at the start, and passes every write to it. `aof-writer.ts`
+ * The append-only file: switches it on and off, and passes every write to it. `aof-start.ts` loads it, `aof-writer.ts`
  * writes the commands, `aof-rewriter.ts` replaces them by a snapshot from time to time, and `aof-directory.ts` knows the
  * files.
  */
-export class AppendOnly implements RewrittenLog {
+export class AppendOnly implements StartedLog {
   readonly rewriter: AofRewriter;
+  readonly start: AofStart;
   private readonly directory: AofDirectory;
   /** Undefined while nothing is written: the append-only file is off, or must first be rewritten. */
   writer: AofWriter | undefined;
@@ -52,7 +45,6 @@ export class AppendOnly implements RewrittenLog {
   isLost = false;
   /** DEBUG AOF-FLUSH-SLEEP: the process sleeps this long before each write. */
   writeDelayMs = 0;
-  private loading: AofLoader | undefined;
   private delayedSyncs = 0;
   /** Size of the base file and of the older incremental files. */
   private olderBytes = 0;
@@ -77,6 +69,7 @@ export class AppendOnly implements RewrittenLog {
     this.marks = new StreamMarks(node);
     this.directory = new AofDirectory(configuration, { ...modules, log });
     this.rewriter = new AofRewriter(node, { ...modules, directory: this.directory }, this);
+    this.start = new AofStart(node, modules, this.directory, this);
     configuration.onChange(["appendonly"], () => {
       if (this.isOn) return this.switchOn();
       this.switchOff();
@@ -110,7 +103,7 @@ export class AppendOnly implements RewrittenLog {
   }
 
   get facts(): AppendOnlyFacts {
-    const { writer, rewriter, loading } = this;
+    const { writer, rewriter } = this;
     return {
       enabled: this.isOn,
       rewriting: rewriter.isRunning,
@@ -126,7 +119,7 @@ export class AppendOnly implements RewrittenLog {
       bufferBytes: writer?.bufferBytes ?? 0,
       pendingSyncs: writer?.hasPendingSync === true ? 1 : 0,
       delayedSyncs: this.delayedSyncs,
-      load: loading?.progress,
+      load: this.start.loading?.progress,
     };
   }
 
@@ -183,7 +176,7 @@ export class AppendOnly implements RewrittenLog {
     if (this.writer?.isLost === true) this.abandonFiles();
     if (this.positions !== undefined && this.isCurrent) this.watchFiles();
     this.followOffset();
-    if (this.loading === undefined) this.rewriter.cron(nowMs);
+    if (this.start.loading === undefined) this.rewriter.cron(nowMs);
   }
 
   private watchFiles(): void {
@@ -261,7 +254,7 @@ export class AppendOnly implements RewrittenLog {
   }
 
   /** Makes everything durable and stops writing. */
-  private closeWriter(): void {
+  closeWriter(): void {
     const { writer, node } = this;
     if (writer === undefined) return;
     node.journal.take();
@@ -331,7 +324,7 @@ export class AppendOnly implements RewrittenLog {
 
   /** CONFIG SET appendonly yes. */
   private switchOn(): string | undefined {
-    if (this.writer !== undefined || this.loading !== undefined) return undefined;
+    if (this.writer !== undefined || this.start.loading !== undefined) return undefined;
     this.isOutdated = true;
     this.syncedOffset = 0;
     // A rewrite that began while the file was off has no incremental file for the writes since then.
@@ -363,7 +356,7 @@ export class AppendOnly implements RewrittenLog {
 
   /** Called when all keys were deleted without a command. Blocks, so that a restart does not bring them back. */
   onEmptied(): void {
-    if (!this.isOn || this.loading !== undefined) return;
+    if (!this.isOn || this.start.loading !== undefined) return;
     this.marks.hasNewHistory = true;
     if (!this.renewNow()) this.rewriter.scheduled = true;
   }
@@ -394,142 +387,26 @@ export class AppendOnly implements RewrittenLog {
     this.modules.snapshots.fail("the append-only file must be rewritten");
     const file = this.rewriter.rewriteNow();
     if (file === undefined) return false;
-    this.isOutdated = false;
-    this.olderBytes = this.rewriter.rewrittenBytes;
-    this.beginLog(file);
+    this.isOutdated = this.hasWrongSum = false;
+    this.beginLog(file, this.rewriter.rewrittenBytes);
     this.directory.unmarkLost();
     if (this.isLost) this.onRenewed();
     return true;
   }
 
-  // Starting.
+  // Starting: called by `start`.
 
-  /** DEBUG LOADAOF: deletes all data and loads it again. */
-  reload(done: (fault: Fault) => void): void {
-    const { node, directory } = this;
-    this.rewriter.stop();
-    const fault = directory.read(true);
-    if (fault !== undefined || directory.isEmpty) {
-      done(fault ?? ["There is no append-only file."]);
-      return;
-    }
-    this.closeWriter();
-    node.engine.flush(-1, false);
-    node.gates.set(Gate.Loading, true);
-    // The engine executes one command at a time, and DEBUG is still running.
-    node.system.soon(() => this.load(done));
-  }
-
-  /**
-   * Loads the append-only file. Returns false if there is none: then the RDB file is loaded, and `create` follows.
-   * `done` receives lines for the log if the process must end.
-   */
-  load(done: (fault: Fault) => void): boolean {
-    const { directory, node, rewriter } = this;
-    const fault = directory.read(true) ?? directory.upgrade();
-    if (fault !== undefined) {
-      done(fault);
-      return true;
-    }
-    if (directory.isEmpty) return false;
-    node.gates.set(Gate.Loading, true);
-    const startedMs = node.clock.monotonicMs();
-    const finish = (outcome: AofLoadOutcome): void => {
-      this.loading = undefined;
-      if (!outcome.ok) {
-        done(outcome.lines);
-        return;
-      }
-      node.gates.set(Gate.Loading, false);
-      const seconds = (node.clock.monotonicMs() - startedMs) / 1000;
-      node.log.notice(`DB loaded from append only file: ${seconds.toFixed(3)} seconds`);
-      this.olderBytes = outcome.totalBytes;
-      rewriter.noteSize(outcome.baseBytes);
-      if (node.configuration.get("cluster-enabled")) this.readMarks();
-      // DEBUG LOADAOF also works while the append-only file is off.
-      done(this.isOn ? this.resume() : undefined);
-    };
-    this.loading = new AofLoader(node, this.modules, finish);
-    this.loading.load(directory.manifest, directory.path);
-    return true;
-  }
-
-  /**
-   * Creates the append-only file for the loaded data set. `rdbFile` is the RDB file that was loaded; undefined if there
-   * is no data. Returns lines for the log if that fails.
-   */
-  create(rdbFile: string | undefined): Fault {
-    const { node, directory, rewriter } = this;
-    const format = baseFormat(node);
-    const base = nextBase(emptyManifest, directory.fileName, format);
-    const fault = directory.make() ?? directory.keepUnlisted(base);
-    if (fault !== undefined) return [fault];
-    const bytes = rewriter.writeBaseNow(base, format);
-    if (typeof bytes === "string") return [bytes];
-    node.log.notice(`Creating AOF base file ${base.name} on server start`);
-    if (rdbFile !== undefined) {
-      node.log.warning(
-        `'appendonly yes' without append-only files: the data was loaded from ${rdbFile}, and is now also in ${directory.path}.`,
-      );
-    }
-    directory.manifest = { ...emptyManifest, base };
-    directory.unmarkLost();
-    this.olderBytes = bytes;
-    rewriter.noteSize(this.olderBytes);
-    return this.open();
-  }
-
-  private readMarks(): void {
-    const { directory, positions } = this;
-    const point = directory.readPoint();
-    this.hasWrongSum = positions !== undefined && !directory.checkSums();
-    const position = positions && !this.hasWrongSum ? directory.readPosition() : undefined;
-    this.marks.loadedPoint = position?.term ? { ...point, offset: position.offset } : point;
-    positions?.owner.onLoaded(position);
-  }
-
-  /** Continues the files that were loaded, unless they are lost: then they may be whole only in the system's cache. */
-  private resume(): Fault {
-    const doubt = this.isLost ? "writing it has failed" : this.directory.settle();
-    if (doubt === undefined) return this.open();
-    this.node.log.warning(
-      `The AOF file may not be completely on disk (${doubt}), so it is rewritten.`,
-    );
+  replaceLostFiles(totalBytes: number): void {
+    this.olderBytes = totalBytes;
     this.isLost = true;
     this.directory.markLost();
     // If this fails, the cron tries again.
     if (!this.renewNow()) this.applyGate(this.rewriter.lastFailure);
-    return undefined;
   }
 
-  /** Opens the last incremental file for writing. */
-  private open(): Fault {
-    const { modules, node, directory } = this;
-    const last = directory.manifest.increments.at(-1);
-    if (last !== undefined) {
-      const file = modules.appendFiles.openAppend(directory.pathOf(last), false);
-      if (typeof file === "string") {
-        return [`Can't open the append-only file ${last.name}: ${file}`];
-      }
-      node.log.notice(`Opening AOF incr file ${last.name} on server start`);
-      this.olderBytes -= file.length;
-      this.beginLog(file);
-      return undefined;
-    }
-    const next = directory.createIncrement();
-    if (typeof next === "string") return [next];
-    const failure = directory.saveNow(withIncrement(directory.manifest, next.entry));
-    if (failure !== undefined) {
-      next.file.close();
-      return [failure];
-    }
-    node.log.notice(`Creating AOF incr file ${next.entry.name} on server start`);
-    this.beginLog(next.file);
-    return undefined;
-  }
-
-  private beginLog(file: AppendFile): void {
+  beginLog(file: AppendFile, olderBytes: number): void {
     const { node } = this;
+    this.olderBytes = olderBytes;
     node.journal.take();
     node.engine.journal.forgetDatabase();
     this.openWriter(file);

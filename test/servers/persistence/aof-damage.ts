@@ -103,7 +103,7 @@ export class DamageRun {
   private write(options: { readonly rewrites: boolean; readonly preamble: string }): Files {
     this.disk.contents = new Map();
     const { node } = this.start(options.preamble);
-    node.appendOnly.create(undefined);
+    node.appendOnly.start.create(undefined);
     const call = connectClient(node);
     for (const line of before.split("\n")) call(line.split(" "));
     if (options.rewrites) {
@@ -119,7 +119,7 @@ export class DamageRun {
   private load({ node }: SimulatedServer): boolean {
     let fault: readonly string[] | undefined;
     let isDone = false;
-    node.appendOnly.reload((lines) => {
+    node.appendOnly.start.reload((lines) => {
       fault = lines;
       isDone = true;
     });

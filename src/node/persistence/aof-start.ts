@@ -1,0 +1,162 @@
+import { Gate } from "../../../assembly/settings.ts";
+import { emptyManifest, nextBase, withIncrement } from "../../persistence/manifest.ts";
+import type { BareNode } from "../bare-node.ts";
+import { baseFormat } from "./aof-base.ts";
+import type { AofDirectory, Fault } from "./aof-directory.ts";
+import { AofLoader, type AofLoadOutcome } from "./aof-loader.ts";
+import type { OpenReplay } from "./aof-replay.ts";
+import type { AofRewriter, RewrittenLog } from "./aof-rewriter.ts";
+import type { AppendFile, AppendFiles } from "./append-files.ts";
+import type { SnapshotFiles } from "./files.ts";
+import type { DatasetLoader } from "./loader.ts";
+import type { StreamMarks } from "./stream-marks.ts";
+
+export interface AofStartModules {
+  readonly appendFiles: AppendFiles;
+  readonly files: SnapshotFiles;
+  readonly loader: DatasetLoader;
+  readonly openReplay: OpenReplay;
+}
+
+/** The log that goes on in the files; `AppendOnly` implements it. */
+export interface StartedLog extends RewrittenLog {
+  readonly rewriter: AofRewriter;
+  readonly marks: StreamMarks;
+  hasWrongSum: boolean;
+  closeWriter(): void;
+  /** `olderBytes` is the size of the files before this one. */
+  beginLog(file: AppendFile, olderBytes: number): void;
+  replaceLostFiles(totalBytes: number): void;
+}
+
+/** Loads or creates the append-only files when a node starts, and opens the last one for writing. */
+export class AofStart {
+  loading: AofLoader | undefined;
+
+  constructor(
+    private readonly node: BareNode,
+    private readonly modules: AofStartModules,
+    private readonly directory: AofDirectory,
+    private readonly log: StartedLog,
+  ) {}
+
+  /** DEBUG LOADAOF: deletes all data and loads it again. */
+  reload(done: (fault: Fault) => void): void {
+    const { node, directory, log } = this;
+    log.rewriter.stop();
+    const fault = directory.read(true);
+    if (fault !== undefined || directory.isEmpty) {
+      done(fault ?? ["There is no append-only file."]);
+      return;
+    }
+    log.closeWriter();
+    node.engine.flush(-1, false);
+    node.gates.set(Gate.Loading, true);
+    // The engine executes one command at a time, and DEBUG is still running.
+    node.system.soon(() => this.load(done));
+  }
+
+  /**
+   * Loads the append-only file. Returns false if there is none: then the RDB file is loaded, and `create` follows.
+   * `done` receives lines for the log if the process must end.
+   */
+  load(done: (fault: Fault) => void): boolean {
+    const { directory, node, log } = this;
+    const fault = directory.read(true) ?? directory.upgrade();
+    if (fault !== undefined) {
+      done(fault);
+      return true;
+    }
+    if (directory.isEmpty) return false;
+    node.gates.set(Gate.Loading, true);
+    const startedMs = node.clock.monotonicMs();
+    const finish = (outcome: AofLoadOutcome): void => {
+      this.loading = undefined;
+      if (!outcome.ok) {
+        done(outcome.lines);
+        return;
+      }
+      node.gates.set(Gate.Loading, false);
+      const seconds = (node.clock.monotonicMs() - startedMs) / 1000;
+      node.log.notice(`DB loaded from append only file: ${seconds.toFixed(3)} seconds`);
+      log.rewriter.noteSize(outcome.baseBytes);
+      if (node.configuration.get("cluster-enabled")) this.readMarks();
+      // DEBUG LOADAOF also works while the append-only file is off.
+      done(log.isOn ? this.resume(outcome.totalBytes) : undefined);
+    };
+    this.loading = new AofLoader(node, this.modules, finish);
+    this.loading.load(directory.manifest, directory.path);
+    return true;
+  }
+
+  /**
+   * Creates the append-only file for the loaded data set. `rdbFile` is the RDB file that was loaded; undefined if there
+   * is no data. Returns lines for the log if that fails.
+   */
+  create(rdbFile: string | undefined): Fault {
+    const { node, directory } = this;
+    const { rewriter } = this.log;
+    const format = baseFormat(node);
+    const base = nextBase(emptyManifest, directory.fileName, format);
+    const fault = directory.make() ?? directory.keepUnlisted(base);
+    if (fault !== undefined) return [fault];
+    const bytes = rewriter.writeBaseNow(base, format);
+    if (typeof bytes === "string") return [bytes];
+    node.log.notice(`Creating AOF base file ${base.name} on server start`);
+    if (rdbFile !== undefined) {
+      node.log.warning(
+        `'appendonly yes' without append-only files: the data was loaded from ${rdbFile}, and is now also in ${directory.path}.`,
+      );
+    }
+    directory.manifest = { ...emptyManifest, base };
+    directory.unmarkLost();
+    rewriter.noteSize(bytes);
+    return this.open(bytes);
+  }
+
+  private readMarks(): void {
+    const { directory, log } = this;
+    const { positions } = log;
+    const point = directory.readPoint();
+    log.hasWrongSum = positions !== undefined && !directory.checkSums();
+    const position = positions && !log.hasWrongSum ? directory.readPosition() : undefined;
+    log.marks.loadedPoint = position?.term ? { ...point, offset: position.offset } : point;
+    positions?.owner.onLoaded(position);
+  }
+
+  /** Continues the files that were loaded, unless they are lost: then they may be whole only in the system's cache. */
+  private resume(totalBytes: number): Fault {
+    const doubt = this.log.isLost ? "writing it has failed" : this.directory.settle();
+    if (doubt === undefined) return this.open(totalBytes);
+    this.node.log.warning(
+      `The AOF file may not be completely on disk (${doubt}), so it is rewritten.`,
+    );
+    this.log.replaceLostFiles(totalBytes);
+    return undefined;
+  }
+
+  /** Opens the last incremental file for writing. */
+  private open(totalBytes: number): Fault {
+    const { modules, node, directory } = this;
+    const last = directory.manifest.increments.at(-1);
+    if (last !== undefined) {
+      const file = modules.appendFiles.openAppend(directory.pathOf(last), false);
+      if (typeof file === "string") {
+        return [`Can't open the append-only file ${last.name}: ${file}`];
+      }
+      node.log.notice(`Opening AOF incr file ${last.name} on server start`);
+      this.log.beginLog(file, totalBytes - file.length);
+      return undefined;
+    }
+    const next = directory.createIncrement();
+    if (typeof next === "string") return [next];
+    const failure = directory.saveNow(withIncrement(directory.manifest, next.entry));
+    if (failure !== undefined) {
+      next.file.close();
+      return [failure];
+    }
+    node.log.notice(`Creating AOF incr file ${next.entry.name} on server start`);
+    this.log.beginLog(next.file, totalBytes);
+    return undefined;
+  }
+}
