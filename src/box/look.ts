@@ -9,7 +9,7 @@ import { infoKeyCount, infoNumber, infoText } from "../resp/info-fields.ts";
 import { parseClusterNodes } from "../resp/node-lines.ts";
 import type { Reply } from "../resp/reply.ts";
 import { recordsIn } from "../resp/reply.ts";
-import { readSiteFacts } from "../resp/site-terms.ts";
+import { readSiteFacts, UNFINISHED_KEY } from "../resp/site-terms.ts";
 import { nodesPassword, nodesUser } from "../secret/derived.ts";
 import type { Secrets } from "../secret/secret.ts";
 import type { Login, NodePlace } from "../supervisor/node.ts";
@@ -59,6 +59,8 @@ export function ownNodeOf(port: number, info: string, nodes: string, jobs: Reply
 }
 
 function warningOf(info: string, durable: DurableFacts | undefined): string | undefined {
+  if (infoNumber(info, "restore_is_unfinished") === 1 && infoText(info, "role") === "master")
+    return `is in an unfinished restore: finish it, or delete the key ${UNFINISHED_KEY}`;
   const clients = ["connected_clients", "connected_slaves", "cluster_connections"]
     .map((field) => infoNumber(info, field) ?? 0)
     .reduce((sum, count) => sum + count);

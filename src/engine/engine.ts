@@ -259,8 +259,8 @@ export class Engine {
     return this.memory.floats[(this.frame + Frame.BlockedRetry) / 2] as number;
   }
 
-  /** Returns the type of a ready key's value; undefined if the key does not exist. */
-  readyType(database: number, key: Uint8Array): ValueType | undefined {
+  /** Returns the type of a key's value; undefined if the key does not exist. Counts no hit or miss. */
+  typeOf(database: number, key: Uint8Array): ValueType | undefined {
     const type = lend(this.shared, key, (at) => this.wasm.readyType(database, at, key.length));
     return type === undefined || type < 0 ? undefined : type;
   }

@@ -5,6 +5,8 @@ import { type BackupStanding, type Health, healthLevels, readBackup } from "./ke
 
 /** Set for a node that a box starts. It then waits for the site's time before it lets any key expire. */
 export const BOX_VARIABLE = "ATOLL_BOX";
+/** This key exists in database 0 from a restore's FLUSHALL to its end, also after a failure. No backup is made of such data. */
+export const UNFINISHED_KEY = "atoll-restore-is-unfinished";
 /** In the directory of a box. */
 export const BOX_SOCKET = "atoll-box.sock";
 /** The hosts of `--join`, for the node's certificate. */

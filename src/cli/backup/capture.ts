@@ -12,6 +12,7 @@ import { isRunningJob } from "../../box/look.ts";
 import { readText } from "../../io/files/disk.ts";
 import { infoKeyCount, infoNumber, infoText } from "../../resp/info-fields.ts";
 import { recordsIn } from "../../resp/reply.ts";
+import { UNFINISHED_KEY } from "../../resp/site-terms.ts";
 import { hex, randomBytes, type Secret } from "../../secret/secret.ts";
 import { receiveRdb, startSync } from "../client/modes/rdb-transfer.ts";
 import { BackupReader } from "../cluster/backup/backup-reader.ts";
@@ -23,7 +24,6 @@ import {
   type Shard,
   settingOf,
   timeOf,
-  UNFINISHED_KEY,
   unreadable,
 } from "../cluster/backup/shards.ts";
 import { say, stepsOf } from "../cluster/backup/steps.ts";

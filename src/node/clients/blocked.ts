@@ -184,14 +184,14 @@ export class BlockedClients {
     const name = nameOf(database, key);
     const waiting = this.byKey.get(name);
     if (waiting === undefined) return;
-    const type = this.engine.readyType(database, key);
+    const type = this.engine.typeOf(database, key);
     const { lastSerial } = this;
     for (const blocked of waiting) {
       // Clients that block during this loop wait for the next time.
       if (blocked.serial > lastSerial) return;
       if (!serves(type, blocked)) continue;
       // Once this key is used up, the client must not take another one's element ahead of those who wait for that.
-      if (blocked.keys.size > 1 && this.engine.readyType(database, key) !== type) return;
+      if (blocked.keys.size > 1 && this.engine.typeOf(database, key) !== type) return;
       if (run(blocked, blocked.keys.get(name) as number)) this.remove(blocked.client);
       // When a list or sorted set has nothing for one client, it has nothing for the following ones.
       else if (type !== ValueType.Stream && type !== undefined) return;

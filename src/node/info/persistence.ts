@@ -1,6 +1,8 @@
 /** INFO persistence. */
 import { Stat } from "../../../assembly/abi.ts";
 import { Gate } from "../../../assembly/settings.ts";
+import { latin1 } from "../../base/bytes.ts";
+import { UNFINISHED_KEY } from "../../resp/site-terms.ts";
 import type { Node } from "../node.ts";
 import type { AppendOnlyFacts } from "../persistence/facts.ts";
 import type { LoadProgress } from "../persistence/loader.ts";
@@ -77,6 +79,8 @@ export function persistence(node: Node, nowMs: number): string {
     disk_written_nodes_conf_last_day:${diskWrites.lastDay("nodes_conf")}
   `;
   if (file.enabled) text += appendOnlyFields(file);
+  if (node.engine.typeOf(0, latin1(UNFINISHED_KEY)) !== undefined)
+    text += "restore_is_unfinished:1\r\n";
   if (load !== undefined) text += loadFields(load, nowMs);
   return text;
 }

@@ -64,3 +64,10 @@ test("a node warns at maxclients, which the bus's links count against, and witho
   );
   expect(warning("cluster_bus_secret_file_status:err")).toContain("secret file");
 });
+
+test("of the nodes with an unfinished restore, the primary warns", () => {
+  const warning = (role) =>
+    ownNodeOf(1, `role:${role}\r\nrestore_is_unfinished:1\r\n`, "", { items: [] }).warning;
+  expect(warning("master")).toContain("unfinished restore");
+  expect(warning("slave")).toBeUndefined();
+});

@@ -154,7 +154,7 @@ function waitForKey(pressed: PressedEngine): void {
   pressed.run(2, ["DEL", "{t}wait"]);
   pressed.run(0, wait);
   pressed.run(2, [...serve, "v".repeat(pressed.prng.below(700_000))]);
-  pressed.engine.readyType(0, Buffer.from("{t}wait"));
+  pressed.engine.typeOf(0, Buffer.from("{t}wait"));
 }
 
 const valkeyHeader = Buffer.from("VALKEY080");

@@ -7,6 +7,7 @@ import type { Address } from "../../../base/address.ts";
 import { fromByteText } from "../../../base/bytes.ts";
 import { SLOT_COUNT } from "../../../base/hash-slot.ts";
 import { infoKeyCount, infoNumber, infoText } from "../../../resp/info-fields.ts";
+import { UNFINISHED_KEY } from "../../../resp/site-terms.ts";
 import { checkCluster } from "../check/check.ts";
 import { addressIn } from "../manager/addresses.ts";
 import { warnOfKeeper } from "../manager/keeper.ts";
@@ -16,7 +17,7 @@ import { type BackupPart, openFolder } from "./backup-files.ts";
 import { BackupReader } from "./backup-reader.ts";
 import { checkShard, type Load, rehearse, sum } from "./restore-check.ts";
 import { sendKeys, sharesOf } from "./restore-keys.ts";
-import { ask, findShards, holdsMark, type Shard, settingOf, UNFINISHED_KEY } from "./shards.ts";
+import { ask, findShards, holdsMark, type Shard, settingOf } from "./shards.ts";
 import { say, stepsOf } from "./steps.ts";
 
 const REPLICAS_WITHIN_MS = 10_000;

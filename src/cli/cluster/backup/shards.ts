@@ -8,13 +8,11 @@ import { keyHashSlot } from "../../../base/hash-slot.ts";
 import { closedByServer } from "../../../remote/open-link.ts";
 import { infoDatabases, infoNumber, infoText } from "../../../resp/info-fields.ts";
 import type { Reply } from "../../../resp/reply.ts";
+import { UNFINISHED_KEY } from "../../../resp/site-terms.ts";
 import type { ServerConnection } from "../../client/connection.ts";
 import type { ClusterManager } from "../manager/manager.ts";
 import { isPlainPort, ManagedNode } from "../manager/node.ts";
 import { slotsIn } from "./backup-files.ts";
-
-/** This key exists from a restore's FLUSHALL to its end, also after a failure. No backup is made of such data. */
-export const UNFINISHED_KEY = "atoll-restore-is-unfinished";
 
 export function holdsMark({ node }: Shard): boolean {
   return node.slots.has(keyHashSlot(UNFINISHED_KEY));

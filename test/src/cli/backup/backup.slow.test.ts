@@ -308,10 +308,12 @@ test("large collections count for the memory, and no backup is made of a restore
     /^1 .*OOM.*not complete.* with --name a --number 1/s,
   );
   expect(await rig.run(`backup ${address} target`)).toContain("A restore runs, or has failed");
+  expect(await ask("INFO persistence")).toContain("restore_is_unfinished:1");
   await ask("CONFIG SET maxmemory-policy allkeys-lru");
   expect(await restore(0.7, "--yes --force")).toMatch(/^1 .*has evicted/s);
   await ask("CONFIG SET maxmemory-policy noeviction");
   expect(await restore(1.2, "--yes")).toContain("301 keys restored");
+  expect(await ask("INFO persistence")).not.toContain("restore_is_unfinished");
   expect(await ask("DEBUG DIGEST")).toBe(digest);
   expect(await client.rawCall("PEXPIRETIME", "far")).toBe(":9223372036854775807\r\n");
 });
