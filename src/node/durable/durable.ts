@@ -95,9 +95,9 @@ export class DurableWrites {
     const { service } = state;
     // Replication must not connect while the files are being loaded.
     if (this.hasBegun) this.copy.follow(service);
-    // After LOSE-DATA this file goes on, and each start would find its fault again.
-    if (state.core.isLeader && node.appendOnly.hasWrongSum)
-      node.appendOnly.rewriter.scheduled = true;
+    // Only LOSE-DATA makes such a copy the leader. That command may still be running.
+    if (state.core.isLeader && node.appendOnly.isSuspect)
+      node.system.soon(() => node.appendOnly.abandonSuspectFiles());
     this.release();
     if (service === "none" || service === "refusing") held.closeClients();
     if (service === "refusing" && held.isHolding) held.closeRunning();

@@ -12,12 +12,7 @@ import {
   nextIncrement,
   parseManifest,
 } from "../../persistence/manifest.ts";
-import {
-  lastPosition,
-  type PositionMark,
-  positionLine,
-  voidMark,
-} from "../../persistence/position-marks.ts";
+import { lastPosition, type PositionMark } from "../../persistence/position-marks.ts";
 import { hasChangedBytes } from "../../persistence/position-sums.ts";
 import type { AppendFile, AppendFiles } from "./append-files.ts";
 import type { SnapshotFiles, SnapshotSource } from "./files.ts";
@@ -129,14 +124,16 @@ export class AofDirectory {
     return { replid: "", offset: 0 };
   }
 
-  /** Returns false, and logs it, if a file differs from the checksums of the durable mode. */
-  checkSums(): boolean {
+  /** Returns true, and logs why, if the files of a durable copy are not as it wrote them. */
+  areFilesChanged(): boolean {
+    const { appendFiles, log } = this.modules;
     const bad = this.manifest.increments.find((entry) => this.withSource(entry, hasChangedBytes));
-    if (bad === undefined) return true;
-    this.modules.log.warning(
-      `The append only file ${bad.name} does not match its checksum; check the disk. This copy counts again when it has the data of another.`,
-    );
-    return false;
+    if (bad === undefined && !appendFiles.exists(this.voidPath)) return false;
+    const cause = bad
+      ? `The append only file ${bad.name} does not match its checksum; check the disk`
+      : `${this.voidPath} says that another program has changed the append-only files`;
+    log.warning(`${cause}. This copy counts again when it has the data of another.`);
+    return true;
   }
 
   /** Returns the last mark of the durable mode. Must follow `readPoint`. */
@@ -248,28 +245,29 @@ export class AofDirectory {
     return [this.manifestPath, ...entries.map((entry) => this.pathOf(entry))];
   }
 
-  /** Returns false if a file is missing, or has shrunk since the last call. */
-  hasAllFiles(): boolean {
-    if (this.isSaving) return true;
-    const { manifest, seen } = this;
-    const before = seen.manifest === manifest ? seen.sizes : [];
+  noteSizes(): void {
     const sizes = this.paths.map((path) => this.modules.appendFiles.size(path));
-    this.seen = { manifest, sizes };
-    return sizes.every((size, at) => size >= (before[at] ?? 0));
+    this.seen = { manifest: this.manifest, sizes };
   }
 
-  /** Tells the next start that the files may lack acknowledged writes. It sees by itself if the last one is missing. */
-  voidPosition(): void {
+  /** Returns false if a file is missing, or has shrunk since its size was noted. */
+  hasAllFiles(): boolean {
+    if (this.isSaving) return true;
+    const before = this.seen.manifest === this.manifest ? this.seen.sizes : [];
+    this.noteSizes();
+    return this.seen.sizes.every((size, at) => size >= (before[at] ?? 0));
+  }
+
+  /** Beside the directory, because nothing in it can be relied on then. */
+  private get voidPath(): string {
+    return `${this.path}.void`;
+  }
+
+  /** Tells the next start that the files may lack acknowledged writes. */
+  markVoid(): void {
     const { appendFiles, log } = this.modules;
-    const last = this.manifest.increments.at(-1);
-    if (last === undefined || !appendFiles.exists(this.pathOf(last))) return;
-    const file = appendFiles.openAppend(this.pathOf(last), false);
-    const failure =
-      typeof file === "string"
-        ? file
-        : (file.append(positionLine(voidMark, file.length)) ?? file.syncNow());
-    if (typeof file !== "string") file.close();
-    if (failure !== undefined) log.warning(`Cannot mark ${last.name} as incomplete: ${failure}`);
+    const failure = appendFiles.replaceNow(this.voidPath, "");
+    if (failure !== undefined) log.warning(`Cannot write ${this.voidPath}: ${failure}`);
   }
 
   room(): number {
@@ -285,8 +283,17 @@ export class AofDirectory {
     if (typeof file !== "string") file.close();
   }
 
-  unmarkLost(): void {
-    this.modules.appendFiles.remove(this.lostPath);
+  /** Ends `markLost` and `markVoid`, when new files are on disk. */
+  unmark(): void {
+    const { appendFiles, log } = this.modules;
+    appendFiles.remove(this.lostPath);
+    if (!appendFiles.exists(this.voidPath)) return;
+    appendFiles.remove(this.voidPath);
+    // This syncs the parent, too. A mark that returned after a power failure would cost the shard a copy.
+    const failure = appendFiles.exists(this.voidPath)
+      ? "it is still there"
+      : appendFiles.syncAll([this.path]);
+    if (failure !== undefined) log.warning(`Cannot remove ${this.voidPath}: ${failure}`);
   }
 
   /** Creates the directory if there is none. Returns the reason if that fails. */

@@ -22,7 +22,7 @@ export interface AofStartModules {
 export interface StartedLog extends RewrittenLog {
   readonly rewriter: AofRewriter;
   readonly marks: StreamMarks;
-  hasWrongSum: boolean;
+  isSuspect: boolean;
   closeWriter(): void;
   /** `olderBytes` is the size of the files before this one. */
   beginLog(file: AppendFile, olderBytes: number): void;
@@ -109,7 +109,7 @@ export class AofStart {
       );
     }
     directory.manifest = { ...emptyManifest, base };
-    directory.unmarkLost();
+    directory.unmark();
     rewriter.noteSize(bytes);
     return this.open(bytes);
   }
@@ -118,8 +118,8 @@ export class AofStart {
     const { directory, log } = this;
     const { positions } = log;
     const point = directory.readPoint();
-    log.hasWrongSum = positions !== undefined && !directory.checkSums();
-    const position = positions && !log.hasWrongSum ? directory.readPosition() : undefined;
+    log.isSuspect = positions !== undefined && directory.areFilesChanged();
+    const position = positions && !log.isSuspect ? directory.readPosition() : undefined;
     log.marks.loadedPoint = position?.term ? { ...point, offset: position.offset } : point;
     positions?.owner.onLoaded(position);
   }

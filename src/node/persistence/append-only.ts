@@ -58,8 +58,8 @@ export class AppendOnly implements StartedLog {
   readonly marks: StreamMarks;
   /** Only in the durable mode. */
   positions: PositionLog | undefined;
-  /** A loaded file differs from its checksum. */
-  hasWrongSum = false;
+  /** The loaded files of a durable copy are not as it wrote them. They stay until it has other data, or leads. */
+  isSuspect = false;
 
   constructor(
     private readonly node: BareNode,
@@ -174,18 +174,26 @@ export class AppendOnly implements StartedLog {
     this.writer?.tick();
     // Not at once: a writer may be lost in the middle of a command, or of a step of the rewrite.
     if (this.writer?.isLost === true) this.abandonFiles();
-    if (this.positions !== undefined && this.isCurrent) this.watchFiles();
+    this.abandonChangedFiles();
     this.followOffset();
     if (this.start.loading === undefined) this.rewriter.cron(nowMs);
   }
 
-  private watchFiles(): void {
-    if (this.writer?.isInPlace() && this.directory.hasAllFiles()) return;
+  /** Returns true if another program has just changed the files of a durable copy. */
+  private abandonChangedFiles(): boolean {
+    if (this.positions === undefined || !this.isCurrent) return false;
+    if (this.writer?.isInPlace() && this.directory.hasAllFiles()) return false;
+    this.directory.markVoid();
     this.node.log.warning(
       "Another program has removed or replaced an append-only file. Rewriting it.",
     );
     this.abandonFiles();
-    this.directory.voidPosition();
+    return true;
+  }
+
+  /** The next start would reject them, so no write counts as stored until they are rewritten. */
+  abandonSuspectFiles(): void {
+    if (this.isSuspect && !this.isOutdated) this.abandonFiles();
   }
 
   /** PUBLISH and pings advance the replication offset, but are not in the file, so no sync reports them. */
@@ -301,7 +309,7 @@ export class AppendOnly implements StartedLog {
   }
 
   onRewritten(bytes: number): void {
-    this.isOutdated = this.hasWrongSum = false;
+    this.isOutdated = this.isSuspect = false;
     this.olderBytes = bytes;
     this.baseSequence = this.directory.manifest.base?.sequence ?? 0;
     this.resetMarks();
@@ -309,7 +317,8 @@ export class AppendOnly implements StartedLog {
     this.requestSync();
     // The new incremental file must prove itself, whatever `appendfsync` says.
     if (this.isLost && this.writer?.syncNow() === true) this.onRenewed();
-    if (!this.isLost) this.directory.unmarkLost();
+    if (!this.isLost) this.directory.unmark();
+    if (this.positions !== undefined) this.directory.noteSizes();
     // The base file is on disk, whatever `appendfsync` says.
     if (this.isCurrent && this.baseOffset > this.syncedOffset) this.noteSynced(this.baseOffset);
     this.positions?.sync();
@@ -373,7 +382,7 @@ export class AppendOnly implements StartedLog {
     if (this.writer !== undefined) node.log.notice("Calling fsync() on the AOF file.");
     const isSynced = this.writer?.syncNow() !== false;
     // Data that is being loaded is not complete.
-    const mustRenew = this.isLost && !node.gates.has(Gate.Loading);
+    const mustRenew = (this.isLost || this.abandonChangedFiles()) && !node.gates.has(Gate.Loading);
     if (mustRenew ? !this.renewNow() : !isSynced) return "Error writing the AOF file, can't exit";
     // Without this, the pings since the last write would look like lost writes. That is no reason not to exit.
     this.marks.write(this.writer);
@@ -387,9 +396,9 @@ export class AppendOnly implements StartedLog {
     this.modules.snapshots.fail("the append-only file must be rewritten");
     const file = this.rewriter.rewriteNow();
     if (file === undefined) return false;
-    this.isOutdated = this.hasWrongSum = false;
+    this.isOutdated = this.isSuspect = false;
     this.beginLog(file, this.rewriter.rewrittenBytes);
-    this.directory.unmarkLost();
+    this.directory.unmark();
     if (this.isLost) this.onRenewed();
     return true;
   }
@@ -416,5 +425,6 @@ export class AppendOnly implements StartedLog {
     this.positions?.secure();
     this.noteSynced(node.journal.stream.writtenOffset);
     this.directory.deleteHistory();
+    if (this.positions !== undefined) this.directory.noteSizes();
   }
 }

@@ -1,7 +1,17 @@
 /** The durable mode when a failure meets something else: a bad disk, a backup, a long script, or a crowd of clients. */
 import { afterEach, expect, test } from "bun:test";
 import { randomBytes } from "node:crypto";
-import { copyFileSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  renameSync,
+  rmdirSync,
+  rmSync,
+  truncateSync,
+  writeFileSync,
+} from "node:fs";
 import type { ClusterMember } from "../../../support/cluster/cluster.ts";
 import { durable, factsOf, folderOf, logOf, untilWhole } from "../../../support/cluster/durable.ts";
 import { PlainCluster } from "../../../support/plain.ts";
@@ -38,6 +48,16 @@ async function startUnequal() {
 const untilCopies = (member: ClusterMember, count: number) =>
   until(async () => (await factsOf(member)).trouble.startsWith(`${count} of 3 copies`), 20_000);
 
+async function rewrite(member: ClusterMember) {
+  const isIdle = async () =>
+    /in_progress:0\r\naof_rewrite_scheduled:0/.test(
+      String(await member.call("INFO", "persistence")),
+    );
+  await until(isIdle);
+  await member.must("BGREWRITEAOF");
+  await until(isIdle);
+}
+
 const spin = (seconds: number) =>
   `local t = redis.call('TIME')[1] while redis.call('TIME')[1] - t <= ${seconds} do end`;
 
@@ -63,17 +83,20 @@ test("a changed byte in the primary's file does not reach the other copies", asy
   expect(bad.text()).toContain("does not match its checksum");
 });
 
-test("when all files have changed, LOSE-DATA accepts one for good", async () => {
+test("when all files have changed, LOSE-DATA accepts one for good, also if its rewrite fails at first", async () => {
   const members = await start(2000);
   const [primary] = members;
   await crashAndDamage(members);
   for (const member of members) await member.start();
   await untilCopies(primary, 0);
   expect(readFileSync(logOf(primary), "latin1")).toContain("9234 kWh");
+  const obstacle = logOf(primary).replace(/\d+(?=\.incr)/, (number) => `${Number(number) + 1}`);
+  mkdirSync(obstacle);
   await primary.must("CLUSTER", "FAILOVER", "LOSE-DATA");
+  await until(() => primary.log.split("AOF rewrite failed").length > 4);
+  rmdirSync(obstacle);
   expect(await (await untilWhole(shard.cluster)).call("GET", "reading")).toBe("9234 kWh");
-  const isRewritten = /aof_rewrite_in_progress:0\r\naof_rewrite_scheduled:0/;
-  await until(async () => isRewritten.test(String(await primary.call("INFO", "persistence"))));
+  await until(() => /AOF rewrite failed.*terminated with success/s.test(primary.log));
   await Bun.$`${atollCommand()} check-aof ${logOf(primary)}`.quiet();
 });
 
@@ -82,11 +105,12 @@ test.each([
   ["is cut", "truncate -s 0 *.incr.aof"],
   ["loses its base", "rm *.base.rdb"],
   ["loses its folder", 'mv "$PWD" ../gone'],
-  ["has its base cut", "sleep 2; truncate -s 20 *.base.rdb"],
+  ["has its base cut", "truncate -s 20 *.base.rdb"],
 ])("a file that %s under a running node is written anew", async (_, script) => {
   const [primary, replica, behind] = await start(2000);
   await primary.must("SET", "{a}early", 1);
   await behind.kill();
+  await Promise.all([primary, replica].map(rewrite));
   for (const member of [primary, replica]) await Bun.$`sh -c ${script}`.cwd(folderOf(member));
   await primary.must("SET", "{a}late", 2);
   const isRenewed = ({ log }: ClusterMember) =>
@@ -125,24 +149,72 @@ test("a replica that has run a part of a transaction is no copy, also after its 
   await replicas[0].kill();
   await replicas[0].start();
   await untilCopies(replicas[0], 0);
+  for (const member of [primary, ...replicas]) {
+    await member.kill();
+    member.args.push("--cluster-databases", "16");
+    await member.start();
+  }
+  await untilCopies(primary, 1);
+  await primary.must("CLUSTER", "FAILOVER", "LOSE-DATA");
+  expect(await (await untilWhole(shard.cluster)).call("GET", "x")).toMatch(/^(zero|new)$/);
 });
 
-test("a file that was replaced by an older one claims nothing after a crash", async () => {
+/** Only the first two nodes get the last write. The replica's earlier files are in `<folder>.old`. */
+async function startWithOldFiles(rewrites = false) {
   const [primary, replica, behind] = await start(2000);
   await primary.must("SET", "a", "old");
   await primary.must("WAITAOF", 1, 2, 0);
   await behind.kill();
-  const path = logOf(replica);
-  copyFileSync(path, `${path}.old`);
-  await primary.must("SET", "a", "new");
-  await replica.must("CONFIG", "SET", "rdb-key-save-delay", 30_000_000);
-  renameSync(`${path}.old`, path);
-  await until(() => /Another program.*rewriting started/s.test(replica.log));
+  cpSync(folderOf(replica), `${folderOf(replica)}.old`, { recursive: true });
+  if (rewrites) await rewrite(replica);
+  await primary.must("EVAL", "redis.call('SET', 'a', 'new') redis.call('SET', '{a}b', 1)", 1, "a");
+  return [primary, replica, behind];
+}
+
+const setbacks = {
+  file: (folder, path) => renameSync(path.replace(folder, `${folder}.old`), path),
+  folder(folder) {
+    renameSync(folder, `${folder}.gone`);
+    renameSync(`${folder}.old`, folder);
+  },
+  transaction: (_, path) => truncateSync(path, readFileSync(path).indexOf("new\r\n") + 5),
+};
+
+test.each(Object.keys(setbacks))(
+  "a %s that was set back claims nothing after a crash",
+  async (kind) => {
+    const [primary, replica, behind] = await startWithOldFiles(kind === "folder");
+    await replica.must("CONFIG", "SET", "rdb-key-save-delay", 30_000_000);
+    // It would make a new folder between the two steps.
+    replica.pause();
+    setbacks[kind](folderOf(replica), logOf(replica));
+    replica.resume();
+    await until(() => /Another program.*rewriting started/s.test(replica.log));
+    await Promise.all([primary.kill(), replica.kill()]);
+    await replica.start();
+    await until(() => replica.log.includes(".void says"));
+    await behind.start();
+    await elapse(7000);
+    await untilCopies(replica, 1);
+    await primary.start();
+    expect(await (await untilWhole(shard.cluster)).call("GET", "a")).toBe("new");
+    expect(existsSync(`${folderOf(replica)}.void`)).toBe(false);
+  },
+);
+
+test("a file that is set back just before an orderly stop is written anew", async () => {
+  const [primary, replica, behind] = await startWithOldFiles();
+  setbacks.file(folderOf(replica), logOf(replica));
+  // It is refused if the cron was faster, and its rewrite still runs.
+  const client = await replica.running.connect();
+  await until(() => {
+    if (!client.closed) client.send("SHUTDOWN NOSAVE NOW\r\n");
+    return client.closed;
+  });
   await Promise.all([primary.kill(), replica.kill()]);
   await Promise.all([replica.start(), behind.start()]);
-  await untilCopies(replica, 1);
-  await primary.start();
-  expect(await (await untilWhole(shard.cluster)).call("GET", "a")).toBe("new");
+  await until(async () => typeof (await replica.call("GET", "a")) === "string", 30_000);
+  expect(await replica.call("GET", "a")).toBe("new");
 });
 
 test("the files cannot leave their folder", async () => {
