@@ -66,7 +66,7 @@ export class AppendLog {
     const check = (fault: readonly string[] | undefined): void => {
       if (fault !== undefined) throw new BrokenInvariant(`no start: ${fault.join(" ")}`);
     };
-    if (!log.load(check)) check(log.create(undefined));
+    if (!log.start.load(check)) check(log.start.create(undefined));
     return log.marks.loadedPoint;
   }
 
