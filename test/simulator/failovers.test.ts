@@ -86,3 +86,15 @@ scenario("a replica has missed its dead primary's last config epoch", { runs: 4 
   simulation.until("D takes over", 20_000, () => isPrimary(successor));
   simulation.healAndAgree();
 });
+
+scenario("a primary dies while CLUSTER FAILOVER waits for its data", { runs: 4 }, (simulation) => {
+  formCluster(simulation, ["A", "A"]);
+  const [failed, behind, best] = [..."ADE"].map((name) => simulation.node(name));
+  simulation.network.block(failed, behind);
+  simulation.run(200);
+  must(behind, { kind: "failover", mode: "normal" });
+  failed.crash();
+  simulation.until("one takes over", 10_000, () => [behind, best].some(isPrimary));
+  expect(isPrimary(best)).toBe(true);
+  simulation.healAndAgree();
+});

@@ -156,7 +156,7 @@ function scheduleElection(context: ClusterContext): void {
   const { election, manual, nowMs } = context;
   election.retries = 0;
   election.requested = false;
-  if (manual.endMs !== 0) {
+  if (manual.canStart) {
     election.rank = 0;
     election.startMs = nowMs;
     context.due.failover = true;
@@ -214,7 +214,7 @@ function rankAmongSiblings(context: ClusterContext): number {
  */
 function updateRank(context: ClusterContext): void {
   const { election, manual } = context;
-  if (election.requested || manual.endMs !== 0) return;
+  if (election.requested || manual.canStart) return;
   const rank = rankAmongSiblings(context);
   if (rank <= election.rank) return;
   const addedMs = (rank - election.rank) * delayPerRankMs(context);
@@ -257,10 +257,8 @@ export function repeatVoteRequest(context: ClusterContext, voter: ClusterNode, l
 }
 
 function voteRequest(context: ClusterContext): BusMessage[] {
-  const { manual, state } = context;
-  // If the primary failed before it paused, we may lack data. Listed voters then compare ours with theirs.
-  const isManual = manual.endMs !== 0 && (manual.canStart || state.listInForce === null);
-  const flags = isManual ? MessageFlag.forceAck : 0;
+  // If the primary fails before a manual failover has all its data, this is a usual election: another replica may have more.
+  const flags = context.manual.canStart ? MessageFlag.forceAck : 0;
   const request = context.message({ type: "failoverAuthRequest" }, flags);
   const { primary } = context.myself;
   // A failure from before our start is not announced: the primary may have returned since.
