@@ -59,8 +59,6 @@ export function ownNodeOf(port: number, info: string, nodes: string, jobs: Reply
 }
 
 function warningOf(info: string, durable: DurableFacts | undefined): string | undefined {
-  if (infoNumber(info, "restore_is_unfinished") === 1 && infoText(info, "role") === "master")
-    return `is in an unfinished restore: finish it, or delete the key ${UNFINISHED_KEY}`;
   const clients = ["connected_clients", "connected_slaves", "cluster_connections"]
     .map((field) => infoNumber(info, field) ?? 0)
     .reduce((sum, count) => sum + count);
@@ -69,8 +67,11 @@ function warningOf(info: string, durable: DurableFacts | undefined): string | un
   }
   if (durable?.missingDiskBytes)
     return "has no room on its disk for a second copy of the data, which it needs after a restart";
-  const hasSecret = infoText(info, "cluster_bus_secret_file_status") !== "err";
-  return hasSecret ? undefined : "cannot read the secret file, and could not start again";
+  if (infoText(info, "cluster_bus_secret_file_status") === "err")
+    return "cannot read the secret file, and could not start again";
+  if (infoNumber(info, "restore_is_unfinished") === 1 && infoText(info, "role") === "master")
+    return `is in an unfinished restore: finish it, or delete the key ${UNFINISHED_KEY}`;
+  return undefined;
 }
 
 export class NodeLink {

@@ -29,7 +29,7 @@ export class AofDirectory {
   private readonly saves: (() => void)[] = [];
   /** `readPoint` has found that an earlier file has shrunk. */
   private hasGap = false;
-  private seen: { manifest?: AofManifest; sizes: readonly number[] } = { sizes: [] };
+  private seen: { manifest?: AofManifest; sizes: Map<string, number> } = { sizes: new Map() };
 
   constructor(
     private readonly configuration: Configuration,
@@ -246,16 +246,17 @@ export class AofDirectory {
   }
 
   noteSizes(): void {
-    const sizes = this.paths.map((path) => this.modules.appendFiles.size(path));
+    const sizes = new Map(this.paths.map((path) => [path, this.modules.appendFiles.size(path)]));
     this.seen = { manifest: this.manifest, sizes };
   }
 
   /** Returns false if a file is missing, or has shrunk since its size was noted. */
   hasAllFiles(): boolean {
     if (this.isSaving) return true;
-    const before = this.seen.manifest === this.manifest ? this.seen.sizes : [];
+    const { manifest, sizes: before } = this.seen;
+    if (manifest !== this.manifest) before.delete(this.manifestPath);
     this.noteSizes();
-    return this.seen.sizes.every((size, at) => size >= (before[at] ?? 0));
+    return [...this.seen.sizes].every(([path, size]) => size >= Math.max(0, before.get(path) ?? 0));
   }
 
   /** Beside the directory, because nothing in it can be relied on then. */
