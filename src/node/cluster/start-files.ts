@@ -33,7 +33,7 @@ export class StartFiles {
   private restored: DataKind | undefined;
   /** The last process has stopped in order, and no loss is suspected. */
   wasStopped = false;
-  /** A part of the append-only file is known to be lost. */
+  /** A part of the append-only file is known to be lost, or that doubt has outlasted a stop. */
   hasLostData = false;
   /** More than the end of the append-only file is lost, so what the files say of their place in the history is void. */
   hasGap = false;
@@ -89,6 +89,7 @@ export class StartFiles {
     if (!this.isRestored && isLogMissing && stoppedWith.aof !== "")
       return this.noteLoss("manifest");
     this.wasStopped = this.isRestored || !this.records.stoppedInDoubt;
+    this.hasLostData = !this.wasStopped;
     if (this.restored === "aof" && isOtherRdb) {
       node.log.warning("The RDB file has changed, too. With 'appendonly yes' it is not loaded.");
     }

@@ -109,3 +109,18 @@ test.each([true, false])(
     expect(files.wasStopped).toBe(served);
   },
 );
+
+test.each([
+  ["still waits for its replica", true, own("bb"), true],
+  ["does not after it has served", false, own("bb"), false],
+  ["does not after a restore", true, copied("bb"), false],
+])("a damaged primary that was stopped again %s", (_, isReturning, aof, expected) => {
+  const damaged = startFiles({ aof: own("bb") }, "aa,cc,1000", { stamp: "ee", bytes: 0 });
+  damaged.inspect();
+  damaged.onLoaded({ isPrimary: true, isReturning: true });
+  damaged.onStopped({ isReturning });
+  const next = startFiles({ aof });
+  next.records.stoppedInDoubt = damaged.records.stoppedInDoubt;
+  next.inspect();
+  expect(next.hasLostData).toBe(expected);
+});
