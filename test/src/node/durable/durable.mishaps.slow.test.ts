@@ -12,6 +12,7 @@ import {
   truncateSync,
   writeFileSync,
 } from "node:fs";
+import { rewrite, untilRewritten } from "../../../support/append-only.ts";
 import type { ClusterMember } from "../../../support/cluster/cluster.ts";
 import { durable, factsOf, folderOf, logOf, untilWhole } from "../../../support/cluster/durable.ts";
 import { PlainCluster } from "../../../support/plain.ts";
@@ -48,14 +49,10 @@ async function startUnequal() {
 const untilCopies = (member: ClusterMember, count: number) =>
   until(async () => (await factsOf(member)).trouble.startsWith(`${count} of 3 copies`), 20_000);
 
-async function rewrite(member: ClusterMember) {
-  const isIdle = async () =>
-    /in_progress:0\r\naof_rewrite_scheduled:0/.test(
-      String(await member.call("INFO", "persistence")),
-    );
-  await until(isIdle);
-  await member.must("BGREWRITEAOF");
-  await until(isIdle);
+async function rewriteOn(member: ClusterMember) {
+  const client = await member.running.connect();
+  await untilRewritten(client);
+  await rewrite(client);
 }
 
 const spin = (seconds: number) =>
@@ -110,7 +107,8 @@ test.each([
   const [primary, replica, behind] = await start(2000);
   await primary.must("SET", "{a}early", 1);
   await behind.kill();
-  await Promise.all([primary, replica].map(rewrite));
+  // The other cases need the early write in the incremental file.
+  if (script.includes("base")) await Promise.all([primary, replica].map(rewriteOn));
   for (const member of [primary, replica]) await Bun.$`sh -c ${script}`.cwd(folderOf(member));
   await primary.must("SET", "{a}late", 2);
   const isRenewed = ({ log }: ClusterMember) =>
@@ -166,7 +164,7 @@ async function startWithOldFiles(rewrites = false) {
   await primary.must("WAITAOF", 1, 2, 0);
   await behind.kill();
   cpSync(folderOf(replica), `${folderOf(replica)}.old`, { recursive: true });
-  if (rewrites) await rewrite(replica);
+  if (rewrites) await rewriteOn(replica);
   await primary.must("EVAL", "redis.call('SET', 'a', 'new') redis.call('SET', '{a}b', 1)", 1, "a");
   return [primary, replica, behind];
 }
