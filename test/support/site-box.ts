@@ -25,6 +25,11 @@ import { within } from "./time.ts";
 
 export const SECRET_FILE = "site.key";
 
+/** Ctrl-C does not reach another session, so the end of the test process must send the signal. */
+const END_WITH_PARENT = ["setpriv", "--pdeathsig", "TERM"];
+export const canDetach =
+  attempt(() => Bun.spawnSync([...END_WITH_PARENT, "true"]).success) === true;
+
 export interface BoxSetup {
   /** The working directory. */
   readonly home: string;
@@ -169,10 +174,18 @@ export class TestBox {
     return worksIn(pid, this.setup.home);
   }
 
+  /**
+   * Linux divides the processors equally among sessions ("autogroup" in sched(7)), and each node has its own. In the
+   * session of the tests, all boxes together would get as much as one node, and would miss each other's calls.
+   */
   private spawn(...words: string[]): Subprocess<"ignore", "pipe", "pipe"> {
     const { home, program } = this.setup;
     const command = [...(this.setup.place().wrapper ?? []), ...this.wrapper, program, ...words];
-    return Bun.spawn(command, { cwd: home, stdio: ["ignore", "pipe", "pipe"] });
+    return Bun.spawn([...(canDetach ? END_WITH_PARENT : []), ...command], {
+      cwd: home,
+      detached: canDetach,
+      stdio: ["ignore", "pipe", "pipe"],
+    });
   }
 
   private async collect(stream: ReadableStream<Uint8Array>): Promise<void> {
