@@ -14,6 +14,7 @@ import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { effort, isFull } from "../test/support/effort.ts";
 import { buildExecutable, executablePath } from "./executable.ts";
+import { shortReason } from "./short-reason.ts";
 import { root, runTool } from "./tools.ts";
 import { buildStale, outputDirectory, serverModules } from "./wasm.ts";
 
@@ -29,20 +30,20 @@ const SLOW_FILES = "test/**/*.slow.test.ts";
 const FLAGS = ["--checks", "--install", "--no-skips"];
 /** A longer run is stuck. */
 const RUN_MINUTES_MAX = 60;
-/** Lines shown per failure in the list at the end. */
-const REASON_LINES_MAX = 60;
 
 interface Results {
   passed: number;
   failed: number;
   /** What has failed. One line may stand for several failures. */
   readonly failures: string[];
+  /** The output of the failed tests. It is repeated at the end, where it is visible after a long run. */
+  readonly reasons: string[];
   /** The file and the name of each skipped test. */
   readonly skipped: string[];
 }
 
 function noResults(): Results {
-  return { passed: 0, failed: 0, failures: [], skipped: [] };
+  return { passed: 0, failed: 0, failures: [], reasons: [], skipped: [] };
 }
 
 interface Check {
@@ -123,8 +124,7 @@ async function runTests(selection: readonly string[], results: Results): Promise
 
   const found = countReport(report);
   rmSync(report, { force: true });
-  // Repeats the failures at the end, where they are visible after a long run.
-  for (const reason of reasons) say(`\n${reason}`);
+  results.reasons.push(...reasons);
   results.passed += found.passed;
   results.failed += found.failed;
   results.skipped.push(...found.skipped);
@@ -167,7 +167,7 @@ async function passThrough(
       block.push(line);
       // Bun prints the reason before the name. Its summary repeats only the names.
       if (!line.startsWith("(fail)")) continue;
-      if (block.length > 1) reasons.push(block.slice(-REASON_LINES_MAX).join("\n"));
+      if (block.length > 1) reasons.push(shortReason(block));
       block = [];
     }
   }
@@ -240,6 +240,7 @@ async function main(args: readonly string[]): Promise<number> {
   const all = [...(leavesSlowOut ? [`--path-ignore-patterns=${SLOW_FILES}`] : []), "./test"];
   if (hasTests) await runTests(patterns.length > 0 ? patterns : all, results);
   if (args.includes("--install")) await runTests(filesOf("test/install/*.install.ts"), results);
+  for (const reason of results.reasons) say(`\n${reason}`);
   say("");
   if (leavesSlowOut)
     say(`only with ATOLL_FULL=1: ${filesOf(SLOW_FILES).length} files ${SLOW_FILES}`);
