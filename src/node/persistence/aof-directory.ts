@@ -245,8 +245,11 @@ export class AofDirectory {
     return [this.manifestPath, ...entries.map((entry) => this.pathOf(entry))];
   }
 
-  noteSizes(): void {
+  /** `baseBytes` is the length with which a new base file was written. It may have been cut since. */
+  noteSizes(baseBytes?: number): void {
     const sizes = new Map(this.paths.map((path) => [path, this.modules.appendFiles.size(path)]));
+    const { base } = this.manifest;
+    if (base !== undefined && baseBytes !== undefined) sizes.set(this.pathOf(base), baseBytes);
     this.seen = { manifest: this.manifest, sizes };
   }
 

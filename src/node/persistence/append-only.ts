@@ -318,7 +318,7 @@ export class AppendOnly implements StartedLog {
     // The new incremental file must prove itself, whatever `appendfsync` says.
     if (this.isLost && this.writer?.syncNow() === true) this.onRenewed();
     if (!this.isLost) this.directory.unmark();
-    if (this.positions !== undefined) this.directory.noteSizes();
+    if (this.positions !== undefined) this.directory.noteSizes(bytes);
     // The base file is on disk, whatever `appendfsync` says.
     if (this.isCurrent && this.baseOffset > this.syncedOffset) this.noteSynced(this.baseOffset);
     this.positions?.sync();

@@ -26,3 +26,12 @@ test.each([
   sizes[name] = 20;
   expect(directory.hasAllFiles()).toBe(expected);
 });
+
+test.each([
+  [100, true],
+  [99, false],
+])("a base of 100 bytes has %d when its rewrite ends; that is in order: %p", (base, expected) => {
+  const directory = watch({ "a.manifest": 50, base });
+  directory.noteSizes(100);
+  expect(directory.hasAllFiles()).toBe(expected);
+});
