@@ -163,7 +163,7 @@ export class ClusterContext {
    * `isPossible`: we had slots before the start, and have served no client since. `startMs`: when we found that a
    * replica has writes that we lost; 0: never. `nextReportMs`: when we report it to the other nodes again.
    * `hasOldFile`: our nodes.conf was old (`old-file.ts`), so any replica may have writes that we lost.
-   * `hasLostData`: our data files have shrunk since the last stop.
+   * `hasLostData`: our data files have shrunk, or an earlier start has left them in doubt.
    * `syncCount`: the requests of replicas to synchronize that we have accepted since the start.
    */
   readonly handOver = {

@@ -142,6 +142,8 @@ export const dueWorkRoundsMax = 8;
 
 /** A primary that has restarted waits at most so long for its replicas before it accepts writes (`hand-over.ts`). */
 export const replicaWaitMsMax = 8000;
+/** The same if its files are in doubt. The replica probably has the better copy, and small machines start slowly. */
+export const replicaWaitAfterLossMsMax = 30_000;
 
 /**
  * In a site, a primary confirms writes for this long after a ping that the majority has answered. With the next tick

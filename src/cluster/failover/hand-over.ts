@@ -14,7 +14,12 @@
 import { NodeFlag } from "../bus/message.ts";
 import type { ClusterContext } from "../context.ts";
 import { electingCore } from "../durable/candidates.ts";
-import { handOverNodeTimeouts, handOverRepeatMs, replicaWaitMsMax } from "../limits.ts";
+import {
+  handOverNodeTimeouts,
+  handOverRepeatMs,
+  replicaWaitAfterLossMsMax,
+  replicaWaitMsMax,
+} from "../limits.ts";
 
 /** Called when a replica asks to continue from a point that our data has not reached. */
 export function onReplicaAhead(context: ClusterContext): void {
@@ -37,10 +42,11 @@ export function awaitsReplicas({
 }: ClusterContext): boolean {
   if (electingCore(state) !== null) return false;
   if (!handOver.isPossible || myself.isReplica || state.sharedHistory === "") return false;
-  // A known loss is worth the whole wait: the replica's box may only be slower to start.
+  // A known or suspected loss is worth the whole wait: the replica's box may only be slower to start.
   const excluded = NodeFlag.noFailover | (handOver.hasLostData ? 0 : NodeFlag.fail);
   const expected = myself.replicas.filter((replica) => !replica.is(excluded));
-  return handOver.syncCount < expected.length && nowMs - health.firstLookMs < replicaWaitMsMax;
+  const waitMs = handOver.hasLostData ? replicaWaitAfterLossMsMax : replicaWaitMsMax;
+  return handOver.syncCount < expected.length && nowMs - health.firstLookMs < waitMs;
 }
 
 /** Returns true when a replica could replace us. */

@@ -175,6 +175,8 @@ export class ClusterRuntime implements BusEvents {
     if (startFiles.isRestored) {
       this.historyBeforeStart = "";
       this.dispatch({ kind: "dataRestored" });
+    } else if (startFiles.records.stoppedInDoubt) {
+      this.saved.save(core.queries.config(), "durable");
     } else if (hadRecord) {
       // This can wait: no replica gets ahead of the files before the next save, that of `historyShared`.
       this.saved.saveLater(core.queries.config());
@@ -323,7 +325,9 @@ export class ClusterRuntime implements BusEvents {
         return;
       case "stateChanged":
         this.site.onStateChanged(effect.state);
-        if (effect.state === "ok" && this.core.queries.replicaCount > 0) this.recordHistory();
+        if (effect.state !== "ok") return;
+        if (this.startFiles.endDoubt()) this.saved.saveLater(this.core.queries.config());
+        if (this.core.queries.replicaCount > 0) this.recordHistory();
         return;
       case "leaseChanged":
         if (effect.isLacking) node.pauses.begin("lease", "write", Number.MAX_SAFE_INTEGER);

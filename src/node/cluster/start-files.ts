@@ -9,7 +9,7 @@
  * Nobody looks after a site, so there a restore needs a sign of an operator. A disk can lose the end of any file, and an
  * older backup can be the same bytes. But whoever puts a backup there also changes the folder, or a file that does not
  * shrink (`stoppedFolder`, `stoppedFront`). Without that sign, or without the append-only file, the start is like one
- * after a crash. A further stop does not end that doubt, unless the node has served (`stoppedInDoubt`).
+ * after a crash. A further stop or crash does not end that doubt, unless the node has served (`stoppedInDoubt`).
  *
  * Without an orderly stop a node cannot tell. It lets the replica take over, and keeps a copy of its files.
  */
@@ -33,7 +33,7 @@ export class StartFiles {
   private restored: DataKind | undefined;
   /** The last process has stopped in order, and no loss is suspected. */
   wasStopped = false;
-  /** A part of the append-only file is known to be lost, or that doubt has outlasted a stop. */
+  /** A part of the append-only file is known to be lost, or an earlier start has left a doubt. */
   hasLostData = false;
   /** More than the end of the append-only file is lost, so what the files say of their place in the history is void. */
   hasGap = false;
@@ -69,7 +69,8 @@ export class StartFiles {
     const isOn = node.configuration.get("appendonly");
     const isLogMissing = this.isInSite && isOn && files.modifiedMs("aof") === undefined;
     if (stoppedWith === undefined) {
-      this.hasLostData = this.hasGap = isLogMissing;
+      this.hasGap = isLogMissing;
+      this.hasLostData = isLogMissing || this.records.stoppedInDoubt === true;
       return undefined;
     }
     const rdb = files.describe("rdb");
@@ -132,11 +133,20 @@ export class StartFiles {
       const digest = this.files.describe(kind)?.digest;
       if (isRestored || digest === restoredFrom) this.records = { restoredFrom: digest };
     }
+    if (this.hasLostData && isReturning) this.records.stoppedInDoubt = true;
     if (!isPrimary && (isReturning || isRestored)) this.onReplaced();
     if (!isPrimary || !isRestored || node.configuration.get("cluster-durable")) return;
     node.log.warning(
       "The data files were replaced after the last shutdown. This counts as a restore: the replicas get this data.",
     );
+  }
+
+  /** Called when the node begins to serve. Returns true if nodes.conf must be saved. */
+  endDoubt(): boolean {
+    // The record of a stop stays whole until the files are loaded.
+    if (!this.records.stoppedInDoubt || this.records.stoppedWith !== undefined) return false;
+    this.records.stoppedInDoubt = undefined;
+    return true;
   }
 
   /** Called when this node is a replica before it has served the data of its files. */

@@ -17,6 +17,17 @@ import { testWithWeather } from "../../support/weather.ts";
 import { BadDays, soakSite } from "./bad-days.ts";
 import { folderOf, halveLastFile, type Scene } from "./faults.ts";
 
+/** Resolves when its nodes have loaded their files, and saved nodes.conf. */
+async function startAlone(box) {
+  box.start();
+  for (const node of box.nodes) {
+    await until(() => node.must("PING").then(Boolean, () => false), 60_000);
+    await until(() => !nodesConf(node).includes("stoppedWith"), 60_000);
+  }
+}
+
+const nodesConf = (node) => readFileSync(join(folderOf(node), "nodes.conf"), "latin1");
+
 function testSite(
   name: string,
   body: (days: BadDays) => Promise<void>,
@@ -209,6 +220,7 @@ for (const shards of ["1", "3"]) {
       const whileStopped = async (
         change: (node: BoxNode, isPrimary: boolean) => void,
         lateMs = 0,
+        crashes = false,
       ) => {
         const nodes = site.members;
         // Otherwise the roles would change while the boxes stop.
@@ -217,9 +229,12 @@ for (const shards of ["1", "3"]) {
         await Promise.all(site.boxes.map((box) => box.must("down")));
         await until(() => site.running.length === 0);
         for (const node of nodes) {
-          const roles = readFileSync(join(folderOf(node), "nodes.conf"), "latin1");
-          change(node, roles.includes("myself,master"));
+          change(node, nodesConf(node).includes("myself,master"));
           node.disconnect();
+        }
+        for (const box of crashes ? site.boxes : []) {
+          await startAlone(box);
+          await box.kill();
         }
         for (const box of site.boxes.slice(1)) box.start();
         await elapse(lateMs);
@@ -259,10 +274,51 @@ for (const shards of ["1", "3"]) {
         );
         expect([damage, await askAll("GET")]).toEqual([damage, new Set([`${before}+`])]);
       }
+
+      await askAll("SET", "newer");
+      // A crash does not make them forget the loss, for which they wait longer than the usual 8 s.
+      await whileStopped((node, isPrimary) => isPrimary && halveLastFile(node), 10_000, true);
+      expect(await askAll("GET")).toEqual(new Set(["newer"]));
+      await until(() => !site.members.some((node) => nodesConf(node).includes("InDoubt")), 30_000);
     },
     SITE_TIMEOUT_MS,
   );
 }
+
+testWithWeather(
+  "if no voter can load its files, the site names the command that keeps all keys",
+  async () => {
+    await using days = await BadDays.create(testSeed, { nodeTimeoutMs: 2000 });
+    const { site } = days;
+    await site.found();
+    const ask = async (states, ...words) => {
+      const replies = await Promise.allSettled(
+        ownersOf(states).map(({ node }) => node.must(...words)),
+      );
+      return replies.find(({ status }) => status === "fulfilled")?.value;
+    };
+    // One for each shard.
+    const keys = ["a", "b", "c"];
+    for (const key of keys) await ask(await site.untilHealthy(), "SET", key, key);
+    for (const { node } of ownersOf(await site.untilCopied(true)))
+      await until(async () => String(await node.must("WAITAOF", 1, 1, 1000)) === "1,1", 30_000);
+    await Promise.all(site.boxes.map((box) => box.losePower()));
+    for (const box of site.boxes) {
+      const cwd = folderOf(box.nodes[0]);
+      execFileSync("sh", ["-c", "truncate -s 0 appendonlydir/*.base.rdb"], { cwd });
+      box.start();
+    }
+    const isAdvised = ({ verdict }) => /^down .*CLUSTER FAILOVER TAKEOVER/.test(verdict);
+    const replicas = await site.until((states) =>
+      states.filter(isAdvised).length >= 3 ? undefined : "no advice",
+    );
+    for (const { node, primaryId } of replicas)
+      if (primaryId !== undefined) await node.must("CLUSTER", "FAILOVER", "TAKEOVER");
+    const states = await site.untilHealthy();
+    for (const key of keys) expect(await ask(states, "GET", key)).toBe(key);
+  },
+  SITE_TIMEOUT_MS,
+);
 
 testWithWeather(
   "a damaged primary loses to the one that it has replaced, also after short starts",
@@ -288,9 +344,7 @@ testWithWeather(
         if (/myself,master.* \d+-\d+/.test(readFileSync(join(cwd, "nodes.conf"), "latin1")))
           execFileSync("sh", ["-c", damage], { cwd });
       for (const box of hasShortStarts ? site.boxes : []) {
-        box.start();
-        for (const node of box.nodes)
-          await until(() => node.must("PING").then(Boolean, () => false), 60_000);
+        await startAlone(box);
         await stop(box);
       }
       for (const box of site.boxes) box.start();

@@ -124,3 +124,14 @@ test.each([
   next.inspect();
   expect(next.hasLostData).toBe(expected);
 });
+
+test.each([false, true])("a crash ends a known loss only if the node has served: %p", (served) => {
+  const damaged = startFiles({ aof: own("bb") }, "aa,cc,1000", { stamp: "ee", bytes: 0 });
+  damaged.inspect();
+  damaged.onLoaded({ isPrimary: true, isReturning: true });
+  if (served) damaged.endDoubt();
+  const next = startFiles({ aof: own("bb") });
+  next.records = damaged.records;
+  next.inspect();
+  expect(next.hasLostData).toBe(!served);
+});
