@@ -198,7 +198,8 @@ export class ClusterRuntime implements BusEvents {
     for (let slot = 0; hasKeys && slot < SLOT_COUNT; slot++) {
       if (engine.slots.countKeys(slot) > 0 && !copies.has(slot)) slotsWithKeys.push(slot);
     }
-    this.dispatch({ kind: "dataLoaded", slotsWithKeys, hasLostData: this.startFiles.hasLostData });
+    const hasLostData = this.startFiles.hasLostData || this.wasFileCut;
+    this.dispatch({ kind: "dataLoaded", slotsWithKeys, hasLostData });
     const point = this.node.appendOnly.marks.loadedPoint;
     // Keys that were restored, and never changed since, are at offset 0. They are still more than none.
     if (this.isInSite && point !== undefined)

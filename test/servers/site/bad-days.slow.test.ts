@@ -7,6 +7,7 @@ import { expect } from "bun:test";
 import { execFileSync } from "node:child_process";
 import { readdirSync, readFileSync, rmSync, truncateSync } from "node:fs";
 import { join } from "node:path";
+import { replicaWaitMsMax } from "../../../src/cluster/limits.ts";
 import { infoText } from "../../../src/resp/info-fields.ts";
 import { testSeed } from "../../support/seed.ts";
 import { until } from "../../support/server.ts";
@@ -220,7 +221,6 @@ for (const shards of ["1", "3"]) {
       const whileStopped = async (
         change: (node: BoxNode, isPrimary: boolean) => void,
         lateMs = 0,
-        crashes = false,
       ) => {
         const nodes = site.members;
         // Otherwise the roles would change while the boxes stop.
@@ -231,10 +231,6 @@ for (const shards of ["1", "3"]) {
         for (const node of nodes) {
           change(node, nodesConf(node).includes("myself,master"));
           node.disconnect();
-        }
-        for (const box of crashes ? site.boxes : []) {
-          await startAlone(box);
-          await box.kill();
         }
         for (const box of site.boxes.slice(1)) box.start();
         await elapse(lateMs);
@@ -274,12 +270,46 @@ for (const shards of ["1", "3"]) {
         );
         expect([damage, await askAll("GET")]).toEqual([damage, new Set([`${before}+`])]);
       }
+    },
+    SITE_TIMEOUT_MS,
+  );
+}
 
-      await askAll("SET", "newer");
-      // A crash does not make them forget the loss, for which they wait longer than the usual 8 s.
-      await whileStopped((node, isPrimary) => isPrimary && halveLastFile(node), 10_000, true);
-      expect(await askAll("GET")).toEqual(new Set(["newer"]));
-      await until(() => !site.members.some((node) => nodesConf(node).includes("InDoubt")), 30_000);
+for (const [story, isOrderly] of [
+  ["a stop, and a crash at the next start", true],
+  ["a power failure", false],
+]) {
+  testWithWeather(
+    `a primary that knows of its loss waits for a slow box, after ${story}`,
+    async () => {
+      await using days = await BadDays.create(testSeed, { nodeTimeoutMs: 2000 });
+      const { site } = days;
+      await site.found();
+      const states = await site.untilHealthy();
+      // The tag "b" has slot 3300.
+      const ownerIn = (some) => ownersOf(some).find(({ slots }) => slots[0].first === 0);
+      const { node } = ownerIn(states);
+      const late = replicasOf(states, ownerIn(states))[0].node.box;
+      await node.must("SET", "{b}kept", "x".repeat(99_999));
+      await until(async () => String(await node.must("WAITAOF", 1, 1, 1000)) === "1,1", 30_000);
+      for (const each of site.members)
+        await each.must("CONFIG", "SET", "shutdown-on-sigterm", "default");
+      await Promise.all(site.boxes.map((box) => (isOrderly ? box.must("down") : box.losePower())));
+      await until(() => site.running.length === 0, 60_000);
+      if (isOrderly) {
+        halveLastFile(node);
+        await startAlone(node.box);
+        await node.box.kill();
+      } else
+        execFileSync("sh", ["-c", "truncate -s 0 appendonlydir/*.incr.aof"], {
+          cwd: folderOf(node),
+        });
+      for (const box of site.boxes) if (box !== late) box.start();
+      await until(() => node.must("PING").then(Boolean, () => false), 60_000);
+      await elapse(replicaWaitMsMax + 1000);
+      late.start();
+      expect(await ownerIn(await site.untilHealthy()).node.must("STRLEN", "{b}kept")).toBe(99_999);
+      await until(() => !nodesConf(node).includes("stoppedInDoubt"), 30_000);
     },
     SITE_TIMEOUT_MS,
   );
@@ -298,8 +328,9 @@ testWithWeather(
       return replies.find(({ status }) => status === "fulfilled")?.value;
     };
     // One for each shard.
-    const keys = ["a", "b", "c"];
-    for (const key of keys) await ask(await site.untilHealthy(), "SET", key, key);
+    const keys = ["{a}kept", "{b}kept", "{c}kept"];
+    for (const key of keys)
+      await until(async () => (await ask(await site.look(), "SET", key, key)) === "OK", 30_000);
     for (const { node } of ownersOf(await site.untilCopied(true)))
       await until(async () => String(await node.must("WAITAOF", 1, 1, 1000)) === "1,1", 30_000);
     await Promise.all(site.boxes.map((box) => box.losePower()));
