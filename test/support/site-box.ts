@@ -282,6 +282,11 @@ export class BoxNode implements WrittenNode {
     this.client = undefined;
   }
 
+  /** Waits until the writes of `must` are in the files of this node and of a replica. */
+  async untilStored(): Promise<void> {
+    await until(async () => String(await this.must("WAITAOF", 1, 1, 1000)) === "1,1", 30_000);
+  }
+
   async pid(): Promise<number> {
     return Number(infoText(String(await this.must("INFO", "server")), "process_id"));
   }

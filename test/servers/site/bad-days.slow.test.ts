@@ -18,16 +18,19 @@ import { testWithWeather } from "../../support/weather.ts";
 import { BadDays, soakSite } from "./bad-days.ts";
 import { folderOf, halveLastFile, type Scene } from "./faults.ts";
 
-/** Resolves when its nodes have loaded their files, and saved nodes.conf. */
-async function startAlone(box) {
-  box.start();
-  for (const node of box.nodes) {
-    await until(() => node.must("PING").then(Boolean, () => false), 60_000);
-    await until(() => !nodesConf(node).includes("stoppedWith"), 60_000);
-  }
-}
-
 const nodesConf = (node) => readFileSync(join(folderOf(node), "nodes.conf"), "latin1");
+const runInFolder = (node, script) => execFileSync("sh", ["-c", script], { cwd: folderOf(node) });
+const untilLoaded = (node) => until(() => node.must("PING").then(Boolean, () => false), 60_000);
+
+/** For a test that stops the whole site, and checks the data by itself. */
+function testRestart(name, body, options = { nodeTimeoutMs: 2000 }) {
+  const run = async () => {
+    await using days = await BadDays.create(testSeed, options);
+    await days.site.found();
+    await body(days.site);
+  };
+  testWithWeather(name, run, SITE_TIMEOUT_MS);
+}
 
 function testSite(
   name: string,
@@ -198,12 +201,9 @@ testSite(
 );
 
 for (const shards of ["1", "3"]) {
-  testWithWeather(
+  testRestart(
     `after an orderly stop of all, a backup wins and damaged files do not, with --shards ${shards}`,
-    async () => {
-      await using days = await BadDays.create(testSeed, { args: ["--shards", shards] });
-      const { site } = days;
-      await site.found();
+    async (site) => {
       const keys = Array.from({ length: 60 }, (_, index) => `kept${index}`);
       const askAll = async (command: string, ...rest: string[]) => {
         const [owner] = ownersOf(await site.untilCopied(true));
@@ -264,14 +264,11 @@ for (const shards of ["1", "3"]) {
         for (const node of site.members) await node.must("SAVE");
         const [before] = await askAll("GET");
         await askAll("APPEND", "+");
-        await whileStopped(
-          (node, isPrimary) =>
-            isPrimary && execFileSync("sh", ["-c", damage], { cwd: folderOf(node) }),
-        );
+        await whileStopped((node, isPrimary) => isPrimary && runInFolder(node, damage));
         expect([damage, await askAll("GET")]).toEqual([damage, new Set([`${before}+`])]);
       }
     },
-    SITE_TIMEOUT_MS,
+    { args: ["--shards", shards] },
   );
 }
 
@@ -279,48 +276,42 @@ for (const [story, isOrderly] of [
   ["a stop, and a crash at the next start", true],
   ["a power failure", false],
 ]) {
-  testWithWeather(
+  testRestart(
     `a primary that knows of its loss waits for a slow box, after ${story}`,
-    async () => {
-      await using days = await BadDays.create(testSeed, { nodeTimeoutMs: 2000 });
-      const { site } = days;
-      await site.found();
+    async (site) => {
       const states = await site.untilHealthy();
       // The tag "b" has slot 3300.
       const ownerIn = (some) => ownersOf(some).find(({ slots }) => slots[0].first === 0);
       const { node } = ownerIn(states);
       const late = replicasOf(states, ownerIn(states))[0].node.box;
       await node.must("SET", "{b}kept", "x".repeat(99_999));
-      await until(async () => String(await node.must("WAITAOF", 1, 1, 1000)) === "1,1", 30_000);
+      await node.untilStored();
       for (const each of site.members)
         await each.must("CONFIG", "SET", "shutdown-on-sigterm", "default");
       await Promise.all(site.boxes.map((box) => (isOrderly ? box.must("down") : box.losePower())));
       await until(() => site.running.length === 0, 60_000);
       if (isOrderly) {
         halveLastFile(node);
-        await startAlone(node.box);
+        node.box.start();
+        for (const each of node.box.nodes) {
+          await untilLoaded(each);
+          await until(() => !nodesConf(each).includes("stoppedWith"), 60_000);
+        }
         await node.box.kill();
-      } else
-        execFileSync("sh", ["-c", "truncate -s 0 appendonlydir/*.incr.aof"], {
-          cwd: folderOf(node),
-        });
+      } else runInFolder(node, "truncate -s 0 appendonlydir/*.incr.aof");
       for (const box of site.boxes) if (box !== late) box.start();
-      await until(() => node.must("PING").then(Boolean, () => false), 60_000);
+      await untilLoaded(node);
       await elapse(replicaWaitMsMax + 1000);
       late.start();
       expect(await ownerIn(await site.untilHealthy()).node.must("STRLEN", "{b}kept")).toBe(99_999);
       await until(() => !nodesConf(node).includes("stoppedInDoubt"), 30_000);
     },
-    SITE_TIMEOUT_MS,
   );
 }
 
-testWithWeather(
+testRestart(
   "if no voter can load its files, the site names the command that keeps all keys",
-  async () => {
-    await using days = await BadDays.create(testSeed, { nodeTimeoutMs: 2000 });
-    const { site } = days;
-    await site.found();
+  async (site) => {
     const ask = async (states, ...words) => {
       const replies = await Promise.allSettled(
         ownersOf(states).map(({ node }) => node.must(...words)),
@@ -331,12 +322,10 @@ testWithWeather(
     const keys = ["{a}kept", "{b}kept", "{c}kept"];
     for (const key of keys)
       await until(async () => (await ask(await site.look(), "SET", key, key)) === "OK", 30_000);
-    for (const { node } of ownersOf(await site.untilCopied(true)))
-      await until(async () => String(await node.must("WAITAOF", 1, 1, 1000)) === "1,1", 30_000);
+    for (const { node } of ownersOf(await site.untilCopied(true))) await node.untilStored();
     await Promise.all(site.boxes.map((box) => box.losePower()));
     for (const box of site.boxes) {
-      const cwd = folderOf(box.nodes[0]);
-      execFileSync("sh", ["-c", "truncate -s 0 appendonlydir/*.base.rdb"], { cwd });
+      runInFolder(box.nodes[0], "truncate -s 0 appendonlydir/*.base.rdb");
       box.start();
     }
     const isAdvised = ({ verdict }) => /^down .*CLUSTER FAILOVER TAKEOVER/.test(verdict);
@@ -348,15 +337,11 @@ testWithWeather(
     const states = await site.untilHealthy();
     for (const key of keys) expect(await ask(states, "GET", key)).toBe(key);
   },
-  SITE_TIMEOUT_MS,
 );
 
-testWithWeather(
+testRestart(
   "a damaged primary loses to the one that it has replaced, also after short starts",
-  async () => {
-    await using days = await BadDays.create(testSeed, { nodeTimeoutMs: 2000 });
-    const { site } = days;
-    await site.found();
+  async (site) => {
     const keys = Array.from({ length: 60 }, (_, index) => `kept${index}`);
     const stop = async (box) => {
       await box.must("down");
@@ -371,11 +356,11 @@ testWithWeather(
         await Promise.allSettled(owners.map(({ node }) => node.must("SET", key, damage)));
       await site.untilCopied(true);
       for (const box of site.boxes) await stop(box);
-      for (const cwd of site.members.map(folderOf))
-        if (/myself,master.* \d+-\d+/.test(readFileSync(join(cwd, "nodes.conf"), "latin1")))
-          execFileSync("sh", ["-c", damage], { cwd });
+      for (const node of site.members)
+        if (/myself,master.* \d+-\d+/.test(nodesConf(node))) runInFolder(node, damage);
       for (const box of hasShortStarts ? site.boxes : []) {
-        await startAlone(box);
+        box.start();
+        for (const node of box.nodes) await untilLoaded(node);
         await stop(box);
       }
       for (const box of site.boxes) box.start();
@@ -386,15 +371,11 @@ testWithWeather(
       }
     }
   },
-  SITE_TIMEOUT_MS,
 );
 
-testWithWeather(
+testRestart(
   "a primary that has served without its replica keeps those writes at the next start",
-  async () => {
-    await using days = await BadDays.create(testSeed, { nodeTimeoutMs: 2000 });
-    const { site } = days;
-    await site.found();
+  async (site) => {
     const states = await site.untilHealthy();
     const owner = await Promise.any(
       ownersOf(states).map((each) =>
@@ -404,22 +385,17 @@ testWithWeather(
     const [replica] = replicasOf(states, owner);
     await site.untilCopied(true);
     await Promise.all(site.boxes.map((box) => box.kill()));
-    execFileSync("sh", ["-c", "truncate -s 9999 appendonlydir/*.incr.aof"], {
-      cwd: folderOf(owner.node),
-    });
+    runInFolder(owner.node, "truncate -s 9999 appendonlydir/*.incr.aof");
     for (const box of site.boxes) if (box !== replica.node.box) box.start();
     await until(() => owner.node.must("SET", "k", "new").then(Boolean, () => false), 60_000);
     // Without this record, the outcome would depend on how soon the replica calls.
     const history = infoText(await owner.node.must("INFO", "replication"), "master_replid");
-    expect(readFileSync(join(folderOf(owner.node), "nodes.conf"), "latin1")).toContain(
-      `sharedHistory ${history}`,
-    );
+    expect(nodesConf(owner.node)).toContain(`sharedHistory ${history}`);
     await Promise.all(site.running.map((box) => box.kill()));
     for (const box of site.boxes) box.start();
     const owners = ownersOf(await site.untilHealthy());
     expect(await Promise.any(owners.map(({ node }) => node.must("STRLEN", "k")))).toBe(3);
   },
-  SITE_TIMEOUT_MS,
 );
 
 testSite("the box with two of three primaries may fail", async (days) => {

@@ -77,7 +77,7 @@ async function writeToFiles(site: TestSite): Promise<ConfirmedWrites> {
   await writes.stop();
   for (const { node } of ownersOf(await site.look())) {
     await node.must("FUNCTION", "FLUSH");
-    await until(async () => String(await node.must("WAITAOF", 1, 1, 1000)) === "1,1", 30_000);
+    await node.untilStored();
   }
   return writes;
 }
