@@ -8,11 +8,14 @@ import { startServer, until } from "../../support/server.ts";
 test("changes that peers report are saved with the next tick", async () => {
   const directory = mkdtempSync(join(tmpdir(), "atoll-later-"));
   const [node, peer] = await Promise.all([
-    startServer({ directory, cluster: true }),
+    startServer({ directory, cluster: true, args: ["--enable-debug-command", "yes"] }),
     startServer({ cluster: true }),
   ]);
   const [client, other] = [await node.connect(), await peer.connect()];
   const nodes = async (): Promise<string> => String(await client.must("CLUSTER", "NODES"));
+  // A new epoch is saved at once. The peer needs none for its imports, because it has the greatest.
+  await client.must("CLUSTER", "SET-CONFIG-EPOCH", 1);
+  await other.must("CLUSTER", "SET-CONFIG-EPOCH", 2);
   await other.must("CLUSTER", "MEET", "127.0.0.1", node.port);
   const id = String(await other.must("CLUSTER", "MYID"));
   await until(
@@ -21,7 +24,7 @@ test("changes that peers report are saved with the next tick", async () => {
     () => "they know each other",
   );
   const saved = (): string => readFileSync(join(directory, "nodes.conf"), "latin1");
-  // The first change is saved together with the epochs on which the two nodes agree meanwhile, the others alone.
+  // The first change may be saved together with the peer's epoch, the others are saved alone.
   for (const slots of ["4711", "4711-4712", "4711-4713"]) {
     await other.must("CLUSTER", "ADDSLOTS", slots.slice(-4));
     await until(
@@ -30,20 +33,21 @@ test("changes that peers report are saved with the next tick", async () => {
       () => `${slots} is saved`,
     );
   }
-  // Each of these is announced at once.
   const written = async (): Promise<number> =>
     Number(/nodes_conf\w*:\D*(\d+)/.exec(String(await client.must("INFO", "persistence")))?.[1]);
+  await client.must("DEBUG", "PAUSE-CRON", 1);
   const [before, ownId] = [await written(), String(await client.must("CLUSTER", "MYID"))];
-  const startedMs = performance.now();
+  // Each of these is announced at once.
   for (let slot = 0; slot < 200; slot++) {
     await other.must("CLUSTER", "SETSLOT", slot, "IMPORTING", ownId);
     await other.must("CLUSTER", "SETSLOT", slot, "NODE", id);
     await client.must("PING");
   }
+  await until(async () => (await nodes()).includes(" 0-199 "), 10_000);
+  expect((await written()) - before).toBe(0);
+  await client.must("DEBUG", "PAUSE-CRON", 0);
   await until(() => saved().includes(" 0-199 "), 10_000);
-  const saves = ((await written()) - before) / saved().length;
-  const ticks = (performance.now() - startedMs) / 100;
-  expect(saves).toBeLessThan(Math.max(100, ticks + 10));
+  expect((await written()) - before).toBe(saved().length);
   await node.signal("SIGKILL");
   client.close();
   other.close();
