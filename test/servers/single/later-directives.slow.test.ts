@@ -3,6 +3,7 @@ import { afterEach, expect, test } from "bun:test";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { missingRoot, unless } from "../../support/needs.ts";
 import { encodeCommand, type RespClient } from "../../support/resp-client.ts";
 import {
   type ServerOptions,
@@ -206,19 +207,21 @@ test("SHUTDOWN SAFE FORCE only warns", async () => {
   expect(await server.process.exited).toBe(0);
 });
 
-test("unixsocketgroup works, or stops the start", async () => {
-  // Only root may choose any group.
-  const own = process.getgroups?.() ?? [];
-  const groups = readFileSync("/etc/group", "utf8")
-    .split("\n")
-    .map((line) => line.split(":"));
-  const allowed = groups.filter(
-    ([, , id]) => id && (process.getuid?.() === 0 || own.includes(Number(id))),
-  );
-  const fallback = String(process.getgid?.());
-  const [name = fallback, , id = fallback] = allowed.at(-1) ?? [];
+/** A line of /etc/group that a new file does not get by itself. Only root may choose any group. */
+const otherGroup = readFileSync("/etc/group", "utf8")
+  .split("\n")
+  .map((line) => line.split(":"))
+  .filter(([, , id]) => id && Number(id) !== process.getegid?.())
+  .findLast(([, , id]) => missingRoot === undefined || process.getgroups?.().includes(Number(id)));
+const testWithGroup = unless(otherGroup ? undefined : "needs root or a second group", test);
+
+testWithGroup("unixsocketgroup sets the group of the socket", async () => {
+  const [name, , id] = otherGroup;
   const [, server] = await start(`unixsocket s\nunixsocketperm 770\nunixsocketgroup ${name}`);
   const { gid, mode } = statSync(join(server.directory, "s"));
   expect([gid, mode & 0o777]).toEqual([Number(id), 0o770]);
+});
+
+test("an unknown unixsocketgroup stops the start", async () => {
   await expectNoStart("unixsocket s\nunixsocketgroup no-such-group", "the group was not found");
 });

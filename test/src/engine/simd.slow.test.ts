@@ -1,12 +1,15 @@
 /** An emulated processor without SIMD. */
+import { standIn } from "../../support/needs.ts";
 import { requireTool, testWithTools } from "../../support/oracle.ts";
 import { serveAndCheck } from "./serve-and-check.ts";
+
+const name = "server and tools work on an Atom, which has no AVX";
 
 if (process.arch === "x64") {
   testWithTools(
     ["qemu-x86_64-static"],
-    "server and tools work on an Atom, which has no AVX",
+    name,
     () => serveAndCheck({ wrapper: [requireTool("qemu-x86_64-static"), "-cpu", "Denverton"] }),
     180_000,
   );
-}
+} else standIn(name, "needs x64");

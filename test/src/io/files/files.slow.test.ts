@@ -15,6 +15,7 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { FaultySystem, type Started } from "../../../support/faults.ts";
+import { missingRoot, unless } from "../../../support/needs.ts";
 import { testWithCompiler as test } from "../../../support/other-kernel.ts";
 import { encodeCommand } from "../../../support/resp-client.ts";
 import { until } from "../../../support/server.ts";
@@ -117,22 +118,31 @@ test.concurrent("files that are mount points are overwritten", async () => {
   expect(await fromSnapshot.client.must("STRLEN", "key")).toBe(10_000);
 });
 
-test.concurrent("a new version has the permissions and the owner of the old one", async () => {
+async function expectAccessKept(setAccess: (path: string) => void): Promise<void> {
   await using system = new FaultySystem();
   createTexts(system);
   expect(await (await startNode(system)).server.signal("SIGTERM")).toBe(0);
   const paths = replaced.map((name) => system.file(name));
-  for (const path of paths) {
-    // The usual umask would remove a bit of this.
-    chmodSync(path, 0o660);
-    if (process.getuid?.() === 0) chownSync(path, 999, 998);
-  }
+  for (const path of paths) setAccess(path);
   const access = (): number[][] =>
     paths.map((path) => statSync(path)).map(({ mode, uid, gid }) => [mode, uid, gid]);
   const before = access();
   await changeAll(await startNode(system));
   expect(access()).toEqual(before);
-});
+}
+
+// The usual umask would remove a bit of this.
+const permissions = 0o660;
+
+test.concurrent("a new version has the permissions of the old one", () =>
+  expectAccessKept((path) => chmodSync(path, permissions)));
+
+unless(missingRoot, test).concurrent("a new version also has the owner of the old one", () =>
+  expectAccessKept((path) => {
+    chmodSync(path, permissions);
+    chownSync(path, 999, 998);
+  }),
+);
 
 test.concurrent("a file system that cannot sync directories stores everything", async () => {
   await using system = new FaultySystem();

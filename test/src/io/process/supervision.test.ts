@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { findSupervisor } from "../../../../src/io/process/supervision.ts";
 import { DatagramSocket } from "../../../support/datagram-socket.ts";
+import { missingNeed, unless } from "../../../support/needs.ts";
 import { atollCommand, spawnServer, startServer, until } from "../../../support/server.ts";
 
 test.each(["a path", "an abstract name"])(
@@ -61,7 +62,7 @@ test("the environment determines the supervisor", () => {
  * A script that forbids its process to create executable code, as systemd's MemoryDenyWriteExecute does, and then runs
  * the command in its arguments.
  */
-const withoutCompiler = `
+const forbidCompiler = `
   import { dlopen, ptr } from "bun:ffi";
   const { prctl, execv } = dlopen("libc.so.6", {
     prctl: { args: ["i32", "u64", "u64", "u64", "u64"], returns: "i32" },
@@ -70,25 +71,30 @@ const withoutCompiler = `
   const words = process.argv.slice(1).map((word) => Buffer.from(word + "\\0"));
   const pointers = new BigUint64Array([...words.map((word) => BigInt(ptr(word))), 0n]);
   const PR_SET_MDWE = 65;
-  if (prctl(PR_SET_MDWE, 1, 0, 0, 0) !== 0) process.exit(77);
+  if (prctl(PR_SET_MDWE, 1, 0, 0, 0) !== 0) process.exit(1);
   execv(ptr(words[0]), ptr(pointers));
 `;
 
-test("a unit that forbids compiled code fails at once, not after its time limit", async () => {
-  const directory = mkdtempSync(join(tmpdir(), "atoll-notify-"));
-  const socket = new DatagramSocket(join(directory, "notify"));
-  const words = ["server", "--port", "0", "--dir", directory, "--supervised", "systemd"];
-  const child = Bun.spawn([process.execPath, "-e", withoutCompiler, ...atollCommand(), ...words], {
-    env: { ...process.env, NOTIFY_SOCKET: join(directory, "notify") },
-    stdout: "pipe",
-    stderr: "inherit",
-  });
-  const log = await new Response(child.stdout).text();
-  const code = await child.exited;
-  socket.close();
-  rmSync(directory, { recursive: true });
-  // Kernels before 6.3 do not support this.
-  if (code === 77) return;
-  expect(log).toContain("In a systemd unit, set MemoryDenyWriteExecute=no.");
-  expect(code, log).toBe(1);
-});
+const withoutCompiler = [process.execPath, "-e", forbidCompiler];
+const probe = { command: [...withoutCompiler, "/bin/true"], what: "PR_SET_MDWE (Linux 6.3)" };
+const testWithMdwe = unless(missingNeed({ probe }), test);
+
+testWithMdwe(
+  "a unit that forbids compiled code fails at once, not after its time limit",
+  async () => {
+    const directory = mkdtempSync(join(tmpdir(), "atoll-notify-"));
+    const socket = new DatagramSocket(join(directory, "notify"));
+    const words = ["server", "--port", "0", "--dir", directory, "--supervised", "systemd"];
+    const child = Bun.spawn([...withoutCompiler, ...atollCommand(), ...words], {
+      env: { ...process.env, NOTIFY_SOCKET: join(directory, "notify") },
+      stdout: "pipe",
+      stderr: "inherit",
+    });
+    const log = await new Response(child.stdout).text();
+    const code = await child.exited;
+    socket.close();
+    rmSync(directory, { recursive: true });
+    expect(log).toContain("In a systemd unit, set MemoryDenyWriteExecute=no.");
+    expect(code, log).toBe(1);
+  },
+);
