@@ -1,4 +1,4 @@
-/** Checks two rules for tests: they wait for conditions and not for times, and they assert no times. */
+/** Checks three rules for tests: they wait for conditions and not for times, assert no times, and do not return early. */
 import { expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -8,6 +8,10 @@ const CLOCK = String.raw`(?:performance\.now|Date\.now|Bun\.nanoseconds|process\
 /** A clock minus an earlier reading, or the reverse. A clock minus a number is a point in time. */
 const DURATION = new RegExp(String.raw`${CLOCK}(?: / \d+)? - [a-z]|[\w)] - ${CLOCK}`);
 const UPPER_BOUND = /\.(?:toBeLessThan|toBeLessThanOrEqual)\(/;
+const BARE_RETURN = /\breturn(?: undefined)?;/;
+/** The start of a block that is no function, or of a callback that is an argument on its own line. */
+const INNER_BLOCK = /^(?:(?:if|else|for|while|do|try|switch|case|default)\b|(?:async )?\(.*=> \{$)/;
+const REGISTRATION = /^(?:test|describe|unless)\w*[.(]/;
 
 /** The files that may sleep directly. */
 const SLEEPERS = [
@@ -42,6 +46,29 @@ function timedAssertions(code: string): string[] {
   );
 }
 
+/** Returns the lines that begin the statements around a line, innermost first. It relies on the formatter's indentation. */
+function enclosingLines(lines: readonly string[], at: number): string[] {
+  const found: string[] = [];
+  let depth = (lines[at] as string).search(/\S/);
+  for (const line of lines.slice(0, at).reverse()) {
+    const indent = line.search(/\S/);
+    if (indent < 0 || indent >= depth || /^\s*[)\]}]/.test(line)) continue;
+    found.push(line.trim());
+    depth = indent;
+  }
+  return found;
+}
+
+/** Returns the lines that leave the body of a test or a group. What follows them is skipped, unseen by `--no-skips`. */
+function earlyReturns(code: string): string[] {
+  const lines = code.split("\n");
+  return lines.filter((line, at) => {
+    if (!BARE_RETURN.test(line)) return false;
+    const owner = enclosingLines(lines, at).find((start) => !INNER_BLOCK.test(start));
+    return REGISTRATION.test(owner ?? "");
+  });
+}
+
 test("tests sleep only through the helpers of support/time.ts", () => {
   const found = sources
     .filter(({ path }) => !SLEEPERS.includes(path))
@@ -64,4 +91,25 @@ test.each([
   ["expect(seconds).toBeWithin(before, Date.now() + 1);", 0],
 ])("the check of durations, on %j", (code, count) => {
   expect(timedAssertions(code)).toHaveLength(count);
+});
+
+test("no test returns early: one that cannot run says so with `unless` of support/needs.ts", () => {
+  const found = sources.flatMap(({ path, code }) =>
+    earlyReturns(code).map((line) => `${path}: ${line.trim()}`),
+  );
+  expect(found).toEqual([]);
+});
+
+test.each([
+  ['test("a", () => {\n  run();\n\n  if (code === 77) return;\n});', 1],
+  [
+    'test.each([\n  1,\n])("a", () => {\n  try {\n    run();\n  } catch {\n    return;\n  }\n});',
+    1,
+  ],
+  ['unless(reason, test)(\n  "a",\n  async () => {\n    if (!isRoot) return;\n  },\n);', 1],
+  ['describe("a", () => {\n  if (!hasIpv6) return;\n});', 1],
+  ['test("a", () => {\n  forAll(inputs, (input) => {\n    if (!input) return;\n  });\n});', 0],
+  ['test("a", () => {\n  run();\n});\nfunction run() {\n  if (isDone) return;\n}', 0],
+])("the check of early returns, on %j", (code, count) => {
+  expect(earlyReturns(code)).toHaveLength(count);
 });

@@ -128,23 +128,23 @@ for (const instance of await startEngines()) {
       expect(loadAll(engine, old)).toBe(LoadStatus.Done);
     });
 
-    test("loads a value of 200 MB", () => {
-      if (name !== "engine-release") return;
-      engine.flush(-1, false);
-      const length = 200 << 20;
-      const head = Buffer.concat([signature("0010"), hex("00 01 61 80 0c800000")]);
-      engine.rdbReader.begin(NOW);
-      expect(engine.rdbReader.push(head)).toBe(LoadStatus.More);
-      const piece = Buffer.alloc(4 << 20, 120);
-      for (let at = 0; at < length; at += piece.length) {
-        expect(engine.rdbReader.push(piece)).toBe(LoadStatus.More);
-      }
-      expect(engine.rdbReader.push(hex("ff 0000000000000000"))).toBe(LoadStatus.Done);
-      engine.rdbReader.end();
-      expect(session.call("STRLEN", "a")).toBe(length);
-      expect(session.call("DEL", "a")).toBe(1);
-      expect(sound(instance)).toBe(true);
-    });
+    if (name === "engine-release")
+      test("loads a value of 200 MB", () => {
+        engine.flush(-1, false);
+        const length = 200 << 20;
+        const head = Buffer.concat([signature("0010"), hex("00 01 61 80 0c800000")]);
+        engine.rdbReader.begin(NOW);
+        expect(engine.rdbReader.push(head)).toBe(LoadStatus.More);
+        const piece = Buffer.alloc(4 << 20, 120);
+        for (let at = 0; at < length; at += piece.length) {
+          expect(engine.rdbReader.push(piece)).toBe(LoadStatus.More);
+        }
+        expect(engine.rdbReader.push(hex("ff 0000000000000000"))).toBe(LoadStatus.Done);
+        engine.rdbReader.end();
+        expect(session.call("STRLEN", "a")).toBe(length);
+        expect(session.call("DEL", "a")).toBe(1);
+        expect(sound(instance)).toBe(true);
+      });
 
     test("loads beside the old data, which stays in use until the new one takes its place", () => {
       const rest = (): void => {

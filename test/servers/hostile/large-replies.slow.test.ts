@@ -166,11 +166,12 @@ test.each(["SUBSCRIBE", "GET"])("long names in %s stay within a small machine", 
   for (let count = 0; count < 300; count++)
     last = await admin.call(command, `${count}`.padEnd(MIB));
   expect(growth()).toBeLessThan(90);
-  if (command === "GET") return;
-  expect(String(last)).toContain("OOM there is not enough memory for more subscriptions");
-  expect(await admin.call(command, "0".padEnd(MIB))).toHaveLength(3);
-  await admin.must("RESET");
-  expect(await admin.call(command, "x".repeat(MIB))).toHaveLength(3);
+  if (command === "SUBSCRIBE") {
+    expect(String(last)).toContain("OOM there is not enough memory for more subscriptions");
+    expect(await admin.call(command, "0".padEnd(MIB))).toHaveLength(3);
+    await admin.must("RESET");
+    expect(await admin.call(command, "x".repeat(MIB))).toHaveLength(3);
+  }
 });
 
 test("a million keys can be watched, each of them once", async () => {

@@ -49,28 +49,30 @@ for (const { name, start } of builds) {
       expect(call("EXISTS h")).toBe(0);
     });
 
-    if (name !== "engine-verify") return;
-    test("HSETEX changes nothing without memory for the times that it keeps", async () => {
-      const instance = await start();
-      const session = open(instance, 512);
-      const limit = entry(instance.build, "limitMemoryChecks");
-      // The journal repeats the key for each field.
-      const key = "k".repeat(50_000);
-      const fields = (value: string) => Array.from({ length: 200 }, (_, at) => [at, value]).flat();
-      session.call("HSETEX", key, "EX", 9, "FIELDS", 200, ...fields("old"));
-      session.journalText();
-      for (let granted = 0; ; granted++) {
-        limit(granted);
-        const reply = session.call("HSETEX", key, "KEEPTTL", "FIELDS", 200, ...fields("new"));
-        limit(0xffff_ffff);
-        if (reply === 1) break;
-        expect([reply, session.call("HGET", key, 0), session.journalText()]).toEqual([
-          { error: expect.stringMatching(/^OOM/) },
-          "old",
-          "",
-        ]);
-      }
-      expect(session.journalText().match(/HPEXPIREAT/g)).toHaveLength(200);
-    });
+    if (name === "engine-verify") {
+      test("HSETEX changes nothing without memory for the times that it keeps", async () => {
+        const instance = await start();
+        const session = open(instance, 512);
+        const limit = entry(instance.build, "limitMemoryChecks");
+        // The journal repeats the key for each field.
+        const key = "k".repeat(50_000);
+        const fields = (value: string) =>
+          Array.from({ length: 200 }, (_, at) => [at, value]).flat();
+        session.call("HSETEX", key, "EX", 9, "FIELDS", 200, ...fields("old"));
+        session.journalText();
+        for (let granted = 0; ; granted++) {
+          limit(granted);
+          const reply = session.call("HSETEX", key, "KEEPTTL", "FIELDS", 200, ...fields("new"));
+          limit(0xffff_ffff);
+          if (reply === 1) break;
+          expect([reply, session.call("HGET", key, 0), session.journalText()]).toEqual([
+            { error: expect.stringMatching(/^OOM/) },
+            "old",
+            "",
+          ]);
+        }
+        expect(session.journalText().match(/HPEXPIREAT/g)).toHaveLength(200);
+      });
+    }
   });
 }

@@ -241,10 +241,11 @@ function onServer(real: ServerOptions["real"]): void {
         .sort(),
     ).toEqual(numbered(count).sort());
     expect(pages.filter(({ length }) => length > 100 || length === 0)).toEqual([]);
-    if (type === "list" || type === "stream") return;
-    expect([(await itemsOf(type, "7?")).length, (await itemsOf(type, "7")).length]).toEqual([
-      10, 1,
-    ]);
+    if (type !== "list" && type !== "stream") {
+      expect([(await itemsOf(type, "7?")).length, (await itemsOf(type, "7")).length]).toEqual([
+        10, 1,
+      ]);
+    }
   });
 
   test("an element that is too large does not hide the others", async () => {
@@ -257,14 +258,17 @@ function onServer(real: ServerOptions["real"]): void {
     ]);
     // Those in the same step of the scan are left out with it.
     expect((await itemsOf("set")).length).toBeWithin(20, 41);
-    if (!hasFieldTtls) return;
-    await other.pipeline([
-      ["DEL", "k"],
-      ["HSET", "k", "huge", huge, "small", "v"],
-    ]);
-    expect((await itemsOf("hash")).find(({ id }) => id === "huge").missingBytes).toBe(huge.length);
-    expect(sent.filter(([name]) => name === "HGET")).toEqual([["HGET", "k", "small"]]);
   });
+
+  if (hasFieldTtls)
+    test("a field that is too large does not hide the others", async () => {
+      const huge = "x".repeat(replyBytesMax);
+      await other.must("HSET", "k", "huge", huge, "small", "v");
+      expect((await itemsOf("hash")).find(({ id }) => id === "huge").missingBytes).toBe(
+        huge.length,
+      );
+      expect(sent.filter(([name]) => name === "HGET")).toEqual([["HGET", "k", "small"]]);
+    });
 
   test("a search scans only as far as it must, and looks a plain name up", async () => {
     await other.must("MSET", ...numbered(1500, "s:").flatMap((key) => [key, "v"]));
