@@ -1,6 +1,8 @@
 /** Reads all that a server stores, in a form that does not depend on encodings or on the order in hash tables. */
 import type { RespClient } from "../../support/resp-client.ts";
 
+type Client = Pick<RespClient, "must">;
+
 const readers: Record<string, (key: string) => string[]> = {
   string: (key) => ["GET", key],
   list: (key) => ["LRANGE", key, "0", "-1"],
@@ -8,10 +10,11 @@ const readers: Record<string, (key: string) => string[]> = {
   zset: (key) => ["ZRANGE", key, "0", "-1", "WITHSCORES"],
   hash: (key) => ["HKEYS", key],
   stream: (key) => ["XRANGE", key, "-", "+"],
+  "ReJSON-RL": (key) => ["JSON.GET", key],
 };
 
 /** Returns the keys of the selected database. */
-export async function keysOf(client: RespClient): Promise<Record<string, unknown>> {
+export async function keysOf(client: Client): Promise<Record<string, unknown>> {
   const found: Record<string, unknown> = {};
   for (const key of ((await client.must("KEYS", "*")) as string[]).sort()) {
     const type = (await client.must("TYPE", key)) as string;
@@ -23,7 +26,7 @@ export async function keysOf(client: RespClient): Promise<Record<string, unknown
   return found;
 }
 
-async function detailsOf(client: RespClient, key: string, type: string, fields: string[]) {
+async function detailsOf(client: Client, key: string, type: string, fields: string[]) {
   // Bytes that are not text are all read as the same character.
   if (type === "string") return { bits: await client.must("BITCOUNT", key) };
   if (type === "hash") {
@@ -39,7 +42,7 @@ async function detailsOf(client: RespClient, key: string, type: string, fields: 
 }
 
 /** Returns the keys of databases 0 and 1 of a single server. */
-export async function databasesOf(client: RespClient): Promise<unknown[]> {
+export async function databasesOf(client: Client): Promise<unknown[]> {
   const first = await keysOf(client);
   await client.must("SELECT", 1);
   const second = await keysOf(client);
@@ -47,11 +50,35 @@ export async function databasesOf(client: RespClient): Promise<unknown[]> {
   return [first, second];
 }
 
+/** Returns the place and the keys of a node of a cluster. */
+export async function nodeOf(client: Client) {
+  await client.must("READONLY");
+  return { place: await placeOf(client), keys: await keysOf(client) };
+}
+
 /** Returns a node's ID, role, primary and slots. */
-export async function placeOf(client: RespClient): Promise<string[]> {
+async function placeOf(client: Client): Promise<string[]> {
   const lines = ((await client.must("CLUSTER", "NODES")) as string).split("\n");
   const [id, , flags, primary, , , , , ...slots] = lines
     .find((line) => line.includes("myself"))!
     .split(" ");
   return [id!, flags!, primary!, ...slots];
+}
+
+/** Returns what a sentinel knows of "mymaster". Ports count from `firstPort`. */
+export async function sentinelOf(client: Client, firstPort: number) {
+  const ask = (what: string) => client.must("SENTINEL", what, "mymaster");
+  const pick = (fields: string[], ...names: string[]) => {
+    const field = (name: string) => fields[fields.indexOf(name) + 1];
+    return [Number(field("port")) - firstPort, ...names.map(field)];
+  };
+  const list = async (what: string, ...names: string[]) =>
+    ((await ask(what)) as string[][]).map((fields) => pick(fields, ...names)).sort();
+  const settings = ["config-epoch", "quorum", "down-after-milliseconds", "parallel-syncs"];
+  return {
+    id: await client.must("SENTINEL", "MYID"),
+    primary: pick((await ask("MASTER")) as string[], ...settings),
+    replicas: await list("REPLICAS"),
+    sentinels: await list("SENTINELS", "runid"),
+  };
 }

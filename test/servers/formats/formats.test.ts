@@ -1,68 +1,56 @@
 /** What a release has stored opens, whole, in this one. The fixtures were written by those releases: `record.ts`. */
 import { afterAll, describe, expect, test } from "bun:test";
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { buildExecutable } from "../../../build/executable.ts";
-import { BUS_PORT_OFFSET, freePorts } from "../../support/ports.ts";
+import { BackupRig } from "../../support/backups.ts";
+import { useExecutable } from "../../support/cluster/cluster.ts";
+import { freePort, freePorts } from "../../support/ports.ts";
 import { ReplyError, RespClient } from "../../support/resp-client.ts";
-import { startServer, until } from "../../support/server.ts";
-import { databasesOf, keysOf, placeOf } from "./contents.ts";
+import { atollCommand, type ServerOptions, startServer, until } from "../../support/server.ts";
+import { databasesOf, nodeOf, sentinelOf } from "./contents.ts";
+import { Fixture, movePorts, RELEASES } from "./fixture.ts";
 
 const home = mkdtempSync(join(tmpdir(), "atoll-formats-"));
 afterAll(() => rmSync(home, { recursive: true, force: true }));
 
-for (const release of ["fff0257", "b6f76dc"]) {
-  const archive = new Bun.Archive(
-    await Bun.file(join(import.meta.dir, `${release}.tar.gz`)).bytes(),
-  );
-  const files = await archive.files();
-  const expected = await files.get("expected.json")!.json();
+async function withServer(options: ServerOptions, use: (client: RespClient) => Promise<void>) {
+  await using stack = new AsyncDisposableStack();
+  const server = stack.adopt(await startServer(options), async (it) => void (await it.stop()));
+  await use(stack.adopt(await server.connect(), (client) => client.close()));
+}
 
-  /** Writes one folder of the fixture, and returns its path. `change` gets the names and the text files. */
-  const unpack = async (folder: string, change = (text: string) => text): Promise<string> => {
-    for (const [path, file] of files) {
-      if (!path.startsWith(`${folder}/`)) continue;
-      const content = /\.(conf|json)$/.test(path) ? change(await file.text()) : await file.bytes();
-      await Bun.write(join(home, release, change(path)), content);
-    }
-    return join(home, release, folder);
+for (const release of RELEASES) {
+  const fixture = await Fixture.read(release);
+  const { expected } = fixture;
+
+  const unpack = async (folder: string, change?: (text: string) => string): Promise<string> => {
+    const directory = mkdtempSync(join(home, `${folder}-`));
+    await fixture.unpack(folder, directory, change);
+    return directory;
+  };
+  const unpackServer = async (folder: string): Promise<ServerOptions> => {
+    const directory = await unpack(folder);
+    return { directory, config: readFileSync(join(directory, "redis.conf")) };
   };
 
   describe(`the files of release ${release}`, () => {
     test.each(Object.keys(expected.servers))("a single server: %s", async (name) => {
-      const directory = await unpack(name);
-      const server = await startServer({
-        directory,
-        config: await Bun.file(join(directory, "redis.conf")).text(),
-      });
-      try {
-        await server.untilLogged("Ready to accept connections");
-        const client = await server.connect();
+      await withServer(await unpackServer(name), async (client) => {
         expect(await databasesOf(client)).toEqual(expected.servers[name]);
         if (expected.hasFunctions) expect(await client.call("FCALL", "twice", 0, 21)).toBe(42);
-        if (files.has(`${name}/users.acl`)) {
-          expect(await client.call("AUTH", "shop", "secret")).toBe("OK");
-          expect(await client.call("GET", "{a}number")).toBe("-12345");
-          expect(await client.call("SET", "log:1", "x")).toBe("OK");
-          expect(await client.call("GET", "{b}number")).toBeInstanceOf(ReplyError);
-        }
-        client.close();
-      } finally {
-        await server.stop();
-      }
+        if (!fixture.has(`${name}/users.acl`)) return;
+        expect(await client.call("AUTH", "shop", "secret")).toBe("OK");
+        expect(await client.call("GET", "{a}number")).toBe("-12345");
+        expect(await client.call("SET", "log:1", "x")).toBe("OK");
+        expect(await client.call("GET", "{b}number")).toBeInstanceOf(ReplyError);
+      });
     });
 
     test("the folder of atoll up: every node has its ID, role, slots and keys", async () => {
       const port = freePorts(6);
-      // The recorded ports may be taken here. Nothing else is changed.
-      const directory = await unpack("up", (text) =>
-        text.replace(/(?<=port |"port": |[:@/])\d{5}\b/g, (number) => {
-          const at = (Number(number) - expected.port) % BUS_PORT_OFFSET;
-          return at >= 0 && at < 6 ? `${Number(number) - expected.port + port}` : number;
-        }),
-      );
-      const executable = await buildExecutable();
+      const directory = await unpack("up", (text) => movePorts(text, expected.port, port));
+      const executable = await useExecutable();
       const run = (...words: string[]) =>
         Bun.spawn([executable, ...words, "--dir", directory], { stdout: "ignore" }).exited;
       try {
@@ -72,13 +60,52 @@ for (const release of ["fff0257", "b6f76dc"]) {
           const isInSync = async () =>
             /role:master|master_link_status:up/.test(`${await client.must("INFO", "replication")}`);
           await until(isInSync, 30_000);
-          await client.must("READONLY");
-          expect({ place: await placeOf(client), keys: await keysOf(client) }).toEqual(node);
+          expect(await nodeOf(client)).toEqual(node);
           client.close();
         }
       } finally {
         await run("down");
       }
     }, 120_000);
+
+    if (expected.acl) {
+      test("the users are the same, and a REST token still logs in", async () => {
+        const port = freePort();
+        const args = ["--http-port", `${port}`, "--http-rest", "yes", "--http-rest-token", "other"];
+        await withServer({ ...(await unpackServer("aof")), args }, async (client) => {
+          expect(await client.must("ACL", "LIST")).toEqual(expected.acl.users);
+          const headers = { Authorization: `Bearer ${expected.acl.restToken}` };
+          const response = await fetch(`http://127.0.0.1:${port}/get/{a}number`, { headers });
+          expect(await response.json()).toEqual({ result: "-12345" });
+        });
+      });
+    }
+
+    if (expected.sentinel) {
+      // It runs alone, so it can know all this only from its file.
+      test("a sentinel has its ID, its primary, and the servers and sentinels around it", async () => {
+        const port = freePorts(6);
+        const move = (text: string) => movePorts(text, expected.sentinel.port, port);
+        const directory = await unpack("sentinel", move);
+        const command = [...atollCommand(), "sentinel", join(directory, "sentinel.conf")];
+        await withServer({ directory, command, port: port + 3 }, async (client) => {
+          expect(await sentinelOf(client, port)).toEqual(expected.sentinel.state);
+        });
+      });
+    }
+
+    for (const [name, databases] of Object.entries(expected.backups ?? {})) {
+      test(`a backup is restored: ${name}`, async () => {
+        await using rig = new BackupRig();
+        await fixture.unpack(name, rig.home);
+        const isEncrypted = fixture.has(`${name}/backup.key`);
+        const { client, address } = await rig.server();
+        await rig.must(
+          `restore ${address} target --yes${isEncrypted ? " --key-file backup.key" : ""}`,
+        );
+        expect(await databasesOf(client)).toEqual(databases);
+        expect(await client.call("FCALL", "twice", 0, 21)).toBe(42);
+      });
+    }
   });
 }

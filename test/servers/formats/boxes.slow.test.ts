@@ -1,0 +1,45 @@
+/** A site that a release has stopped starts with this one, and has all that it had. `record.ts` wrote the fixtures. */
+import { expect, test } from "bun:test";
+import { until } from "../../support/server.ts";
+import { SITE_TIMEOUT_MS, TestSite } from "../../support/site.ts";
+import { boxesOf, termOf } from "./boxes.ts";
+import { Fixture, movePorts, RELEASES } from "./fixture.ts";
+
+/** No box may count as failed because the machine is busy: roles would change. */
+const NODE_TIMEOUT_MS = 60_000;
+
+async function open(fixture: Fixture, name: string): Promise<void> {
+  const { port, hosts, args, shared, term, boxes } = fixture.expected.sites[name];
+  await using site = await TestSite.create({ args, nodeTimeoutMs: NODE_TIMEOUT_MS });
+  // The record of a box has the names of the boxes, and the files of a node have their addresses.
+  const move = (text: string, path: string): string =>
+    movePorts(text, port, site.port).replace(/127\.0\.0\.\d+/g, (host) => {
+      const box = site.boxes[hosts.indexOf(host)];
+      return box?.[path.endsWith("atoll-box.json") ? "name" : "host"] ?? host;
+    });
+  for (const [at, box] of site.boxes.entries()) {
+    await fixture.unpack(`${name}-${at}`, box.setup.home, move);
+  }
+  for (const box of site.boxes) box.start();
+  await site.untilHealthy();
+
+  expect(await boxesOf(site)).toEqual(boxes);
+  if (shared !== undefined) expect(await site.box(2).must("config", "show")).toBe(shared);
+  // Each start of a primary begins a new term.
+  if (term !== undefined) expect(await termOf(site)).toBeGreaterThan(term);
+  // A site of 0.1.0 switches to TLS now.
+  const isEncrypted = async () =>
+    `${await site.members[0]!.must("INFO", "cluster")}`.includes("cluster_site_tls:yes");
+  await until(isEncrypted, site.waitMs, () => `TLS\n${site.history}`);
+}
+
+for (const release of RELEASES) {
+  const fixture = await Fixture.read(release);
+  for (const name of Object.keys(fixture.expected.sites ?? {})) {
+    test.concurrent(
+      `the ${name} site of release ${release} keeps its IDs, roles, keys, settings and users`,
+      () => open(fixture, name),
+      SITE_TIMEOUT_MS,
+    );
+  }
+}

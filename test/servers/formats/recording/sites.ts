@@ -1,0 +1,63 @@
+/** Records the folders of the three boxes of a site, with the secret, after an orderly stop. */
+import { join } from "node:path";
+import { ownersOf, TestSite } from "../../../support/site.ts";
+import { boxesOf, termOf } from "../boxes.ts";
+import { fill, fillShard } from "./data.ts";
+import { executable, folders, isFirstRelease } from "./release.ts";
+
+const SETTINGS = "maxmemory-policy allkeys-lru\nuser shop on >secret ~{a}* +@read\n";
+
+/** Disposing of it removes their folders. */
+export const sites = new AsyncDisposableStack();
+
+export async function recordSites() {
+  // The tests replace these addresses and ports by their own.
+  process.env["ATOLL_LOOPBACK"] = "1";
+  if (isFirstRelease) return { clear: await recordSite("clear", [], fillShards) };
+  return {
+    encrypted: await recordSite("encrypted", [], fillShards),
+    durable: await recordSite("durable", ["--durable"], fillAroundFailover),
+  };
+}
+
+async function recordSite(name: string, args: string[], write: (site: TestSite) => Promise<void>) {
+  const site = await TestSite.create({ executable, args, nodeTimeoutMs: "default" });
+  sites.use(site);
+  if (isFirstRelease) {
+    for (const box of site.boxes) await Bun.write(join(box.directory, "site.conf"), SETTINGS);
+  }
+  await site.found();
+  const shared = isFirstRelease ? undefined : await share(site);
+  await write(site);
+  await site.untilCopied();
+  const [boxes, term] = [await boxesOf(site), await termOf(site)];
+  // No replica may take over during the stop, or the files would not have the reported roles.
+  for (const node of site.members)
+    await node.must("CONFIG", "SET", "shutdown-on-sigterm", "default");
+  await Promise.all(site.boxes.map((box) => box.must("down")));
+  for (const [at, box] of site.boxes.entries()) folders[`${name}-${at}`] = box.setup.home;
+  return { port: site.port, hosts: site.boxes.map(({ host }) => host), args, shared, term, boxes };
+}
+
+/** Returns the shared text. */
+async function share(site: TestSite): Promise<string> {
+  const file = join(site.directory, "shared.conf");
+  await Bun.write(file, SETTINGS);
+  await site.box(0).must("config", "apply", file);
+  return site.box(0).must("config", "show");
+}
+
+async function fillShards(site: TestSite): Promise<void> {
+  for (const { node } of ownersOf(await site.untilHealthy())) await fillShard(node);
+}
+
+async function fillAroundFailover(site: TestSite): Promise<void> {
+  const old = ownersOf(await site.untilHealthy())[0]!.node;
+  const next = site.members.find((node) => node !== old)!;
+  await fill(old, "a");
+  await next.must("CLUSTER", "FAILOVER");
+  await site.until((states) => (ownersOf(states)[0]?.node === next ? undefined : "no failover"));
+  await site.untilHealthy();
+  await fill(next, "b");
+  await next.must("WAIT", 2, 0);
+}
