@@ -16,7 +16,7 @@ export function isVersion(text: string): boolean {
 }
 
 /** Atoll's own version. A test checks that package.json has the same. */
-export const atollVersion = "0.2.0";
+export const atollVersion = "0.3.0";
 
 /** The build defines this. It does not exist when the sources run. */
 declare const BUILT_FROM_COMMIT: string | undefined;
