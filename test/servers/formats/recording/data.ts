@@ -1,6 +1,5 @@
 /** The data that each recorded server gets. */
 import type { Argument, RespClient } from "../../../support/resp-client.ts";
-import { isFirstRelease } from "./release.ts";
 
 /** In the year 2200. */
 const farMs = 7_258_118_400_000;
@@ -30,7 +29,7 @@ function everyType(tag: string): Argument[][] {
     ["GEOADD", "places", 13.4, 52.5, "berlin"],
     ...[1, 2, 3].map((id) => ["XADD", "stream", `${id}-0`, "n", id]),
     ["XDEL", "stream", "2-0"],
-    ...(isFirstRelease ? [] : documents(many)),
+    ...documents(many),
   ];
   return [
     ...commands.map(([name, key, ...rest]) => [name!, `{${tag}}${key}`, ...rest]),

@@ -9,9 +9,6 @@ export const folders: Record<string, string> = {};
 /** The databases that each backup has, by its folder. */
 export const backups: Record<string, unknown[]> = {};
 
-/** 0.1.0 has no JSON, backups, durable mode, encryption of a site, or shared configuration. */
-export const isFirstRelease = (await run("--version")).includes("Atoll 0.1.0");
-
 export function newFolder(name: string): string {
   folders[name] = join(home, name);
   mkdirSync(folders[name]);
@@ -25,7 +22,6 @@ export function run(...words: string[]): Promise<string> {
 
 /** Saves the server or cluster on `port` into a folder of the fixture. The key, if any, is beside the backup. */
 export async function backUp(name: string, port: number, databases: unknown[]): Promise<void> {
-  if (isFirstRelease) return;
   backups[name] = databases;
   const isEncrypted = name.startsWith("encrypted");
   const folder = newFolder(name);

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { ownersOf, TestSite } from "../../../support/site.ts";
 import { boxesOf, termOf } from "../boxes.ts";
 import { fill, fillShard } from "./data.ts";
-import { executable, folders, isFirstRelease } from "./release.ts";
+import { executable, folders } from "./release.ts";
 
 const SETTINGS = "maxmemory-policy allkeys-lru\nuser shop on >secret ~{a}* +@read\n";
 
@@ -13,7 +13,6 @@ export const sites = new AsyncDisposableStack();
 export async function recordSites() {
   // The tests replace these addresses and ports by their own.
   process.env["ATOLL_LOOPBACK"] = "1";
-  if (isFirstRelease) return { clear: await recordSite("clear", [], fillShards) };
   return {
     encrypted: await recordSite("encrypted", [], fillShards),
     durable: await recordSite("durable", ["--durable"], fillAroundFailover),
@@ -23,11 +22,8 @@ export async function recordSites() {
 async function recordSite(name: string, args: string[], write: (site: TestSite) => Promise<void>) {
   const site = await TestSite.create({ executable, args, nodeTimeoutMs: "default" });
   sites.use(site);
-  if (isFirstRelease) {
-    for (const box of site.boxes) await Bun.write(join(box.directory, "site.conf"), SETTINGS);
-  }
   await site.found();
-  const shared = isFirstRelease ? undefined : await share(site);
+  const shared = await share(site);
   await write(site);
   await site.untilCopied();
   const [boxes, term] = [await boxesOf(site), await termOf(site)];
