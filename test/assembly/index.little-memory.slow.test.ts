@@ -12,7 +12,7 @@ import { Coverage } from "../compat/differential/coverage.ts";
 import { generateSteps } from "../compat/differential/generate.ts";
 import { spokenBy } from "../compat/differential/later/dialects.ts";
 import type { Step } from "../compat/differential/step.ts";
-import { effort, firstOf } from "../support/effort.ts";
+import { firstOf, orSoak } from "../support/effort.ts";
 import { type Instance, Session, startEngine } from "../support/engine/harness.ts";
 import { isRefusal, type PressedEngine } from "../support/engine/little-memory.ts";
 import { runWithLittleMemory } from "../support/engine/little-memory-run.ts";
@@ -22,7 +22,7 @@ import { laterServers, laterTitles } from "../support/later-servers.ts";
 
 /** ATOLL_SEED repeats one seed; ATOLL_SEEDS sets how many seeds to run. */
 const firstSeed = Number(process.env["ATOLL_SEED"] ?? 1);
-const seedCount = Number(process.env["ATOLL_SEEDS"] ?? effort(1, 2));
+const seedCount = Number(process.env["ATOLL_SEEDS"] ?? orSoak(1, 2));
 const stepCount = 1200;
 
 beforeAll(async () => {

@@ -17,6 +17,7 @@ import { addSlot, hasSlot, slotRangesText } from "../../src/cluster/slots/slot-b
 import { BusPeer, type Heard } from "../support/cluster/bus-peer.ts";
 import { runOf, textsIn } from "../support/cluster/messages.ts";
 import { dumpFixtures, fixturePath } from "../support/cluster/recorded.ts";
+import { scaled } from "../support/machine-speed.ts";
 import { describeWithTools } from "../support/oracle.ts";
 import { startServer, type TestServer, until } from "../support/server.ts";
 
@@ -50,7 +51,12 @@ describeWithTools(["redis-server"], "the bus, spoken with redis-server", () => {
 
   beforeAll(async () => {
     for (let i = 0; i < 4; i++) {
-      const args = ["--cluster-node-timeout", "1000", "--cluster-require-full-coverage", "no"];
+      const args = [
+        "--cluster-node-timeout",
+        `${scaled(1000)}`,
+        "--cluster-require-full-coverage",
+        "no",
+      ];
       args.push("--repl-diskless-sync-delay", "0", "--cluster-allow-replica-migration", "no");
       if (i === 0) args.push("--cluster-announce-hostname", "reef.atoll.example");
       nodes.push(await startServer({ real: true, cluster: true, args }));

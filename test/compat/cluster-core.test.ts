@@ -2,12 +2,13 @@
 import { afterAll, expect, test } from "bun:test";
 import { parseClusterNodes } from "../../src/resp/node-lines.ts";
 import { BusShell } from "../support/cluster/bus-shell.ts";
+import { scaled } from "../support/machine-speed.ts";
 import { describeWithTools } from "../support/oracle.ts";
 import { freePort } from "../support/ports.ts";
 import type { RespClient } from "../support/resp-client.ts";
 import { startServer, type TestServer, until } from "../support/server.ts";
 
-const nodeTimeoutMs = 1000;
+const nodeTimeoutMs = scaled(1000);
 
 interface RealNode {
   readonly server: TestServer;
@@ -130,7 +131,7 @@ describeWithTools(["redis-server"], "the core in a cluster of redis-server nodes
     await first.server.signal("SIGKILL");
     await until(
       () => replica.core.queries.isPrimary,
-      10_000,
+      10 * nodeTimeoutMs,
       () => replica.log.join("\n"),
     );
     await until(async () =>

@@ -4,6 +4,7 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { root } from "../../build/tools.ts";
+import { orSoak } from "../support/effort.ts";
 import { describeWith } from "../support/needs.ts";
 import { outputOf, runProgram } from "../support/programs.ts";
 import { boxAddresses, client, startBox } from "./boxes.ts";
@@ -110,7 +111,8 @@ describeWith({ programs: ["dpkg-deb"] }, "npm run release", () => {
   });
 
   for (const [what, name, emulator] of [
-    ["x64 without AVX", "x64", WITHOUT_AVX],
+    // `test/src/engine/simd.slow.test.ts` runs a single server and the tools on it.
+    ...orSoak([], [["x64 without AVX", "x64", WITHOUT_AVX]]),
     ["arm64", "arm64", ARM64],
   ] as const) {
     describeWith(emulation(emulator), `the archive on ${what}`, () => {

@@ -7,14 +7,15 @@
  */
 
 import { test } from "bun:test";
-import { effort } from "../support/effort.ts";
+import { effort, orSoak } from "../support/effort.ts";
 import { Simulation, type SimulationOptions } from "./simulation.ts";
 
+const fullRunsMax = 4;
 const timeoutMinMs = 120_000;
 const timeoutPerRunMs = 10_000;
 
 export interface ScenarioOptions extends Omit<SimulationOptions, "seed"> {
-  /** The number of seeds with full effort. Without, one is run. */
+  /** The number of seeds in the soak. The quick run takes one, and the full run at most `fullRunsMax`. */
   readonly runs: number;
 }
 
@@ -23,7 +24,7 @@ export function scenario(
   options: ScenarioOptions,
   body: (simulation: Simulation) => void,
 ): void {
-  const tried = seeds(effort(1, options.runs));
+  const tried = seeds(effort(1, orSoak(Math.min(options.runs, fullRunsMax), options.runs)));
   test(
     name,
     () => {

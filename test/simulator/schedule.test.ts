@@ -1,7 +1,7 @@
 /** A few of the random schedules of `npm run simulate`. Faults planted into the cores must make them fail. */
 
 import { expect, test } from "bun:test";
-import { effort } from "../support/effort.ts";
+import { effort, orSoak } from "../support/effort.ts";
 import { BrokenInvariant } from "./checks.ts";
 import { formCluster, must } from "./layout.ts";
 import { runSeed } from "./random.ts";
@@ -10,7 +10,7 @@ import { runSchedule, scheduleOptions } from "./schedule.ts";
 import type { Sabotage } from "./sim-node.ts";
 import { Simulation } from "./simulation.ts";
 
-const seedCount = effort(20, 2000);
+const seedCount = effort(20, orSoak(300, 2000));
 const large = { nodes: 7, rounds: 2, events: 10 };
 
 scenario(

@@ -6,6 +6,7 @@
  */
 import { describe } from "bun:test";
 import { type Fault, runRounds } from "../servers/sentinel/rounds.ts";
+import { scaled } from "../support/machine-speed.ts";
 import type { NodeKind } from "../support/member.ts";
 import { testWithNetwork } from "../support/network.ts";
 import { describeWithRedis, testWithRedis } from "../support/oracle.ts";
@@ -27,7 +28,12 @@ describeWithRedis(`Sentinel, seed ${seed}`, () => {
       const faults = Array.from({ length: rounds }, (_, at) => kind[at % kind.length] as Fault);
       const run = async (): Promise<void> => {
         for (const mix of mixes) {
-          const { atoll, redis } = await runRounds({ ...mix, faults, seed, downAfterMs: 1000 });
+          const { atoll, redis } = await runRounds({
+            ...mix,
+            faults,
+            seed,
+            downAfterMs: scaled(1000),
+          });
           console.log(
             `${kind} with ${mix.sentinels}: Atoll has led ${atoll} times, Redis ${redis}`,
           );

@@ -4,6 +4,7 @@
  */
 import { expect } from "bun:test";
 import type { NodeLine } from "../../src/resp/node-lines.ts";
+import { orSoak } from "./effort.ts";
 import { hashSlot } from "./hash-slot.ts";
 import { ReplyError, RespClient } from "./resp-client.ts";
 import { pace, within } from "./time.ts";
@@ -13,6 +14,10 @@ const CLIENTS = 4;
 const CONFIRM_WITHIN_MS = 200;
 const REPLY_WITHIN_MS = 500;
 const PAUSE_MS = 2;
+/** A write that a replica confirms costs several times as much. */
+const CONFIRMED_PAUSE_MS = orSoak(12, PAUSE_MS);
+/** Neighbouring slots mostly have one owner. Learning it for each slot would redirect most writes. */
+const SLOTS_PER_RANGE = 256;
 const BATCH = 1000;
 
 export interface WrittenNode {
@@ -42,7 +47,7 @@ export async function connect({ host, port, clientsPassword }: WrittenNode): Pro
 export class ConfirmedWrites {
   /** Each key is written once, so its value never changes. */
   readonly values = new Map<string, string>();
-  private readonly ownerBySlot = new Map<number, WrittenNode>();
+  private readonly ownerByRange = new Map<number, WrittenNode>();
   private readonly done: Promise<void>[];
   private stopping = false;
 
@@ -79,29 +84,29 @@ export class ConfirmedWrites {
     const connections = new Connections();
     for (let number = 0; !this.stopping; number++) {
       const [key, value] = [`write:${index}:${number}`, String(number)];
-      const slot = hashSlot(key);
+      const range = Math.floor(hashSlot(key) / SLOTS_PER_RANGE);
       const { members } = this.cluster;
       const commands = [
         ["SET", key, value],
         ["WAIT", this.replicas, CONFIRM_WITHIN_MS],
       ];
-      const first = this.ownerBySlot.get(slot) ?? members[number % members.length]!;
+      const first = this.ownerByRange.get(range) ?? members[number % members.length]!;
       let replies = await connections.pipeline(first, commands);
-      const owner = this.noteOwner(slot, replies?.[0]);
+      const owner = this.noteOwner(range, replies?.[0]);
       if (owner !== undefined) replies = await connections.pipeline(owner, commands);
       if (replies?.[0] === "OK" && Number(replies[1]) >= this.replicas) this.values.set(key, value);
-      await pace(PAUSE_MS);
+      await pace(this.replicas > 0 ? CONFIRMED_PAUSE_MS : PAUSE_MS);
     }
     connections.close();
   }
 
   /** Returns the node that a redirection leads to. */
-  private noteOwner(slot: number, reply: unknown): WrittenNode | undefined {
+  private noteOwner(range: number, reply: unknown): WrittenNode | undefined {
     if (reply === "OK") return undefined;
     const address = reply instanceof ReplyError && /^MOVED \d+ (.*)$/.exec(reply.message)?.[1];
     const owner = this.cluster.members.find((member) => member.address === address);
-    if (owner === undefined) this.ownerBySlot.delete(slot);
-    else this.ownerBySlot.set(slot, owner);
+    if (owner === undefined) this.ownerByRange.delete(range);
+    else this.ownerByRange.set(range, owner);
     return owner;
   }
 

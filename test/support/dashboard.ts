@@ -11,6 +11,7 @@ import {
   type OutputOf,
 } from "../../src/dashboard/protocol.ts";
 import { type ClusterMember, type NodeKind, TestCluster } from "./cluster/cluster.ts";
+import { scaled } from "./machine-speed.ts";
 import { freePorts } from "./ports.ts";
 import { type ServerOptions, startServer, type TestServer } from "./server.ts";
 import { pace } from "./time.ts";
@@ -138,7 +139,7 @@ export class DashboardCluster {
 
   static async start(options: DashboardClusterOptions = {}): Promise<DashboardCluster> {
     const { kinds = Array<NodeKind>(6).fill("atoll"), primaries = 3, atollArgs = [] } = options;
-    const { args = [], nodeTimeoutMs = 3000, hasLoad = true } = options;
+    const { args = [], nodeTimeoutMs = scaled(3000), hasLoad = true } = options;
     const first = freePorts(kinds.length);
     const ownArgs = kinds.map((kind, index) =>
       kind === "atoll" ? [...dashboardArgs(first + index), ...atollArgs] : [],

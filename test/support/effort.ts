@@ -1,9 +1,20 @@
+/** Benchmarks and `npm run bad-days` use the helpers of the tests, too. `bun test` and `build/test.ts` set this value. */
+export const isTestRun = process.env["NODE_ENV"] === "test";
+
+/** `npm run soak` sets `ATOLL_SOAK=1`. It adds repetitions, seeds and sizes to the full run, but no behaviour. */
+export const isSoak = process.env["ATOLL_SOAK"] === "1";
+
 /** `ATOLL_FULL=1` gives tests their full size, and adds the files `*.slow.test.ts`. `.ci/run` sets it. */
-export const isFull = process.env["ATOLL_FULL"] === "1";
+export const isFull = isSoak || process.env["ATOLL_FULL"] === "1";
 
 /** Chooses a size, or a number of seeds. */
 export function effort<T>(usual: T, full: T): T {
   return isFull ? full : usual;
+}
+
+/** Chooses a size that is too costly for CI. Benchmarks get that of the soak. */
+export function orSoak<T>(usual: T, soak: T): T {
+  return isSoak || !isTestRun ? soak : usual;
 }
 
 /** Returns all variants of a test with full effort, and otherwise the first `count`. */

@@ -1,5 +1,7 @@
 /** A process of a test's cluster or Sentinel group, which the test may stop, kill and start again. */
+import { isTestRun } from "./effort.ts";
 import type { LaterServer } from "./later-servers.ts";
+import { scaled } from "./machine-speed.ts";
 import { type Argument, type Reply, ReplyError, RespClient } from "./resp-client.ts";
 import { type ServerOptions, startServer, type TestServer, until } from "./server.ts";
 import { within } from "./time.ts";
@@ -7,7 +9,7 @@ import { within } from "./time.ts";
 export type NodeKind = "atoll" | "redis" | LaterServer;
 
 /** A stopped node must not block the test that sends it a command. */
-export const CALL_TIMEOUT_MS = 5000;
+export const CALL_TIMEOUT_MS = scaled(5000);
 
 /** Where a node runs. */
 export interface Place {
@@ -80,6 +82,7 @@ export abstract class Member {
       address: { host, port, tls: this.place.tls },
       wrapper: this.place.wrapper ?? [],
       preload: this.place.preload,
+      hasOwnSession: isTestRun,
       ...this.startOptions(),
     });
   }

@@ -4,7 +4,7 @@
  */
 import fc, { type Arbitrary } from "fast-check";
 import { Prng } from "../../src/base/prng.ts";
-import { effort } from "./effort.ts";
+import { effort, orSoak } from "./effort.ts";
 import { testSeed } from "./seed.ts";
 
 /** A long input could be shrunk for hours. This limit applies only after a failure. */
@@ -12,8 +12,8 @@ const SHRINK_MS_MAX = 10_000;
 const SHOWN_LENGTH_MAX = 2000;
 
 /**
- * Calls `check` with a quarter of `runs` inputs, or twice `runs` with full effort. If it throws, the error has the seed and the smallest
- * input that was found. `check` must not change its input, and must not depend on earlier calls.
+ * Calls `check` with `runs` inputs: a quarter in the quick run, twice as many in the soak. If it throws, the error has the seed
+ * and the smallest input that was found. `check` must not change its input, and must not depend on earlier calls.
  */
 export function forAll<T>(runs: number, inputs: Arbitrary<T>, check: (input: T) => void): void {
   // After a trap the engine may be damaged, and smaller inputs may fail for that reason. So the first error is kept.
@@ -32,10 +32,10 @@ export function forAll<T>(runs: number, inputs: Arbitrary<T>, check: (input: T) 
   const usualRuns = Math.ceil(runs / 4);
   const result = fc.check(property, {
     seed: testSeed,
-    numRuns: effort(usualRuns, 2 * runs),
+    numRuns: effort(usualRuns, orSoak(runs, 2 * runs)),
   });
   if (!result.failed) return;
-  const repeat = `${result.numRuns > usualRuns ? "ATOLL_FULL=1 " : ""}ATOLL_SEED=${testSeed}`;
+  const repeat = `${result.numRuns > usualRuns ? `${result.numRuns > runs ? "ATOLL_SOAK" : "ATOLL_FULL"}=1 ` : ""}ATOLL_SEED=${testSeed}`;
   const input = fc.stringify(result.counterexample?.[0]).slice(0, SHOWN_LENGTH_MAX);
   throw new Error(`To repeat: ${repeat}\nInput: ${input}\n${result.errorInstance}`, {
     cause: first?.error,

@@ -9,12 +9,18 @@ import { fileURLToPath } from "node:url";
 import type { Subprocess } from "bun";
 import { buildPage } from "../../build/dashboard.ts";
 import { buildStale, serverModules } from "../../build/wasm.ts";
+import { orSoak } from "./effort.ts";
 import { type LaterServer, laterProgram } from "./later-servers.ts";
+import { scaled } from "./machine-speed.ts";
 import { freePort } from "./ports.ts";
 import { type Address, RespClient } from "./resp-client.ts";
+import { inOwnSession } from "./sessions.ts";
 import { pace, within } from "./time.ts";
 
 const root = fileURLToPath(new URL("../../", import.meta.url));
+
+/** After this time a wait fails, unless it has its own bound. */
+const WAIT_MS = 20_000;
 
 // A server that runs from source reads the engine from build/out.
 if (!process.env["ATOLL_BINARY"]) await Promise.all([buildStale(serverModules), buildPage()]);
@@ -53,6 +59,8 @@ export interface ServerOptions {
   readonly address?: Address;
   /** A program and its arguments that start the server, such as `ip netns exec`. It must keep the process ID. */
   readonly wrapper?: readonly string[];
+  /** For a server whose peers notice when it stands still: see `sessions.ts`. */
+  readonly hasOwnSession?: boolean;
 }
 
 export class TestServer {
@@ -108,7 +116,7 @@ export class TestServer {
 /** Starts a server and waits until it replies to PING. Any reply but -LOADING counts, including -NOAUTH. */
 export async function startServer(options: ServerOptions = {}): Promise<TestServer> {
   const server = await spawnServer(options);
-  const deadline = Date.now() + (options.startTimeoutMs ?? 30_000);
+  const deadline = Date.now() + (options.startTimeoutMs ?? scaled(30_000));
   for (;;) {
     if (server.process.exitCode !== null || server.process.signalCode !== null) {
       // Its last lines may still be in the pipe, which a child of it may keep open.
@@ -139,7 +147,9 @@ export async function spawnServer(options: ServerOptions = {}): Promise<TestServ
   const port = options.port ?? freePort();
   const directory = options.directory ?? mkdtempSync(join(tmpdir(), "atoll-test-"));
   const command = options.command ?? (await commandLine(options, port, directory));
-  const child = Bun.spawn([...(options.wrapper ?? []), ...command], {
+  const cmd = [...(options.wrapper ?? []), ...command];
+  const child = Bun.spawn({
+    ...(options.hasOwnSession ? inOwnSession(cmd, "KILL") : { cmd }),
     cwd: directory,
     stdin: "ignore",
     stdout: "pipe",
@@ -190,15 +200,21 @@ async function collect(stream: ReadableStream<Uint8Array>, into: { text: string 
   for await (const chunk of stream) into.text += decoder.decode(chunk, { stream: true });
 }
 
-/** Waits until `condition` is true. After `timeoutMs` it throws an error that contains `what`. */
+/**
+ * Waits until `condition` is true. After `timeoutMs` it throws an error that contains `what`. A bound of at least the
+ * default only ends a test that hangs, so it is scaled. A shorter one may have to end before a timeout of the server.
+ */
 export async function until(
   condition: () => boolean | Promise<boolean>,
-  timeoutMs = 20_000,
+  timeoutMs = WAIT_MS,
   what: () => string = () => "the condition",
 ): Promise<void> {
-  const deadline = Date.now() + timeoutMs;
+  const boundMs = timeoutMs < WAIT_MS ? timeoutMs : scaled(timeoutMs);
+  const startedMs = Date.now();
   while (!(await condition())) {
-    if (Date.now() > deadline) throw new Error(`timed out waiting for ${what()}`);
-    await pace(10);
+    const waitedMs = Date.now() - startedMs;
+    if (waitedMs > boundMs) throw new Error(`timed out waiting for ${what()}`);
+    // Most conditions ask servers, which a long wait should not keep busy.
+    await pace(Math.min(10 + waitedMs / 20, orSoak(80, 10)));
   }
 }

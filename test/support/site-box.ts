@@ -21,14 +21,10 @@ import { connect, type WrittenNode } from "./confirmed-writes.ts";
 import { CALL_TIMEOUT_MS, type Place } from "./member.ts";
 import type { Argument, Reply, RespClient } from "./resp-client.ts";
 import { until } from "./server.ts";
+import { inOwnSession } from "./sessions.ts";
 import { within } from "./time.ts";
 
 export const SECRET_FILE = "site.key";
-
-/** Ctrl-C does not reach another session, so the end of the test process must send the signal. */
-const END_WITH_PARENT = ["setpriv", "--pdeathsig", "TERM"];
-export const canDetach =
-  attempt(() => Bun.spawnSync([...END_WITH_PARENT, "true"]).success) === true;
 
 export interface BoxSetup {
   /** The working directory. */
@@ -174,16 +170,12 @@ export class TestBox {
     return worksIn(pid, this.setup.home);
   }
 
-  /**
-   * Linux divides the processors equally among sessions ("autogroup" in sched(7)), and each node has its own. In the
-   * session of the tests, all boxes together would get as much as one node, and would miss each other's calls.
-   */
   private spawn(...words: string[]): Subprocess<"ignore", "pipe", "pipe"> {
     const { home, program } = this.setup;
     const command = [...(this.setup.place().wrapper ?? []), ...this.wrapper, program, ...words];
-    return Bun.spawn([...(canDetach ? END_WITH_PARENT : []), ...command], {
+    return Bun.spawn({
+      ...inOwnSession(command, "TERM"),
       cwd: home,
-      detached: canDetach,
       stdio: ["ignore", "pipe", "pipe"],
     });
   }

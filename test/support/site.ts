@@ -10,6 +10,8 @@ import { countOf } from "../../src/keeper/ranges.ts";
 import { useExecutable } from "./cluster/cluster.ts";
 import type { WrittenCluster } from "./confirmed-writes.ts";
 import type { TestDisk } from "./disk.ts";
+import { orSoak } from "./effort.ts";
+import { scaled } from "./machine-speed.ts";
 import type { Place } from "./member.ts";
 import { missingNetwork, TestNetwork } from "./network.ts";
 import { freePorts } from "./ports.ts";
@@ -18,17 +20,17 @@ import { type BoxNode, type NodeState, TestBox } from "./site-box.ts";
 import { pace } from "./time.ts";
 
 /** For one test or more. Each wait in it ends earlier, with the logs. */
-export const SITE_TIMEOUT_MS = 600_000;
-const POLL_MS = 40;
+export const SITE_TIMEOUT_MS = scaled(600_000);
+const POLL_MS = orSoak(120, 40);
 
 export interface TestSiteOptions {
   /** Default: 3. */
   readonly boxes?: number;
   /** Options of `atoll up` for all boxes. */
   readonly args?: readonly string[];
-  /** Default: one second. */
+  /** Default: one second, scaled. */
   readonly nodeTimeoutMs?: number | "default";
-  /** After this time a wait fails. Default: a minute. */
+  /** After this time a wait fails. Default: a minute. `until` scales it. */
   readonly waitMs?: number;
   /** Default: that of `ATOLL_BINARY`, or a new one. */
   readonly executable?: string;
@@ -50,7 +52,7 @@ export class TestSite implements WrittenCluster {
   private constructor(
     executable: string,
     readonly network: TestNetwork | undefined,
-    { boxes = 3, args = [], nodeTimeoutMs = 1000, waitMs = 60_000 }: TestSiteOptions,
+    { boxes = 3, args = [], nodeTimeoutMs = scaled(1000), waitMs = 60_000 }: TestSiteOptions,
   ) {
     this.waitMs = waitMs;
     symlinkSync(executable, this.program);

@@ -1,7 +1,7 @@
 import { beforeAll, expect, test } from "bun:test";
 import { ClientFlag } from "../../../assembly/abi.ts";
 import { MaxMemoryPolicy, Setting } from "../../../assembly/settings.ts";
-import { effort } from "../../support/effort.ts";
+import { effort, orSoak } from "../../support/effort.ts";
 import {
   encode,
   type Instance,
@@ -441,7 +441,7 @@ test("the offset counts exactly the bytes of whole commands, however the stream 
       ends.slice(1).map((end) => end - 1),
       ends.slice(1, -1).map((end) => end + 1),
     ];
-    for (let round = 0; round < effort(5, 40); round++) {
+    for (let round = 0; round < effort(5, orSoak(15, 40)); round++) {
       const scale = [7, 500, 5_000, 60_000, 300_000][round % 5] as number;
       const cuts: number[] = [];
       for (let cut = random() % scale; cut < stream.length; cut += 1 + (random() % scale))

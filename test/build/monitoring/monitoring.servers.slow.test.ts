@@ -6,6 +6,7 @@ import { wordsOfTerms } from "../../../src/resp/site-terms.ts";
 import { nodesPassword, nodesUser } from "../../../src/secret/derived.ts";
 import { Secret } from "../../../src/secret/secret.ts";
 import { HttpNode } from "../../src/http/support.ts";
+import { scaled } from "../../support/machine-speed.ts";
 import { freePort } from "../../support/ports.ts";
 import { outputOf } from "../../support/programs.ts";
 import { atollCommand, until } from "../../support/server.ts";
@@ -21,7 +22,13 @@ let all: HttpNode[];
 
 beforeAll(async () => {
   const quick = ["--repl-diskless-sync-delay", "0"];
-  const options = [...quick, "--cluster-enabled", "yes", "--cluster-node-timeout", "3000"];
+  const options = [
+    ...quick,
+    "--cluster-enabled",
+    "yes",
+    "--cluster-node-timeout",
+    `${scaled(3000)}`,
+  ];
   cluster = [];
   for (let count = 0; count < 6; count++) cluster.push(await HttpNode.start(...options));
   const addresses = cluster.map(({ port }) => `127.0.0.1:${port}`);

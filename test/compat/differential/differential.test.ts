@@ -4,7 +4,7 @@
  */
 
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { effort, isFull } from "../../support/effort.ts";
+import { effort, isFull, orSoak } from "../../support/effort.ts";
 import { describeWithRedis } from "../../support/oracle.ts";
 import { runDifferential } from "./differential.ts";
 import { generateSteps } from "./generate.ts";
@@ -13,7 +13,7 @@ import { tinyEncodings } from "./settings.ts";
 import { command, observer } from "./step.ts";
 
 const seed = Number(process.env["ATOLL_SEED"] ?? 70_000);
-const commands = effort(2000, 40_000);
+const commands = effort(2000, orSoak(16_000, 40_000));
 
 describeWithRedis("replicas of the other kind have the same data after random commands", () => {
   let pair: Pair;

@@ -1,12 +1,12 @@
 /** Replicas and append-only files of other servers have the primary's data after random commands. */
 import { expect } from "bun:test";
-import { effort } from "../../support/effort.ts";
+import { effort, orSoak } from "../../support/effort.ts";
 import { laterServers, laterTitles, testWithLater } from "../../support/later-servers.ts";
 import { testWithRedis } from "../../support/oracle.ts";
 import { Followed, replicasFollow } from "./follow.ts";
 
 const seed = Number(process.env["ATOLL_SEED"] ?? 73_000);
-const steps = effort(500, 10_000);
+const steps = effort(500, orSoak(4000, 10_000));
 
 testWithRedis(
   "Redis 7.0 follows the later commands of Atoll that have an old form",

@@ -1,6 +1,6 @@
 /** As `differential.test.ts` and `cluster.test.ts`, with Redis 8.8 and Valkey 9.1 and their commands. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { effort, isFull } from "../../support/effort.ts";
+import { effort, isFull, orSoak } from "../../support/effort.ts";
 import {
   describeWithLater,
   type LaterServer,
@@ -11,7 +11,7 @@ import { type RunOptions, runDifferential } from "./differential.ts";
 import { Pair } from "./pair.ts";
 
 const seed = Number(process.env["ATOLL_SEED"] ?? 72_000);
-const commands = effort(600, 10_000);
+const commands = effort(600, orSoak(4000, 10_000));
 
 async function expectEqualReplies(pair: Pair, options: RunOptions): Promise<void> {
   const failure = await runDifferential(pair, options);

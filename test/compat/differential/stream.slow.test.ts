@@ -2,7 +2,7 @@
 
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { Prng } from "../../../src/base/prng.ts";
-import { effort } from "../../support/effort.ts";
+import { effort, orSoak } from "../../support/effort.ts";
 import { asOracle, describeWithRedis } from "../../support/oracle.ts";
 import { startServer, type TestServer } from "../../support/server.ts";
 import { fixedStreams, randomCuts } from "./stream.ts";
@@ -36,7 +36,11 @@ for (const password of [undefined, "secret"]) {
     });
 
     test(`random streams of seed ${seed}`, async () => {
-      const reports = await compareStreams(real, atoll, randomStreams(seed, effort(100, 1500)));
+      const reports = await compareStreams(
+        real,
+        atoll,
+        randomStreams(seed, effort(100, orSoak(500, 1500))),
+      );
       expect(reports.join("\n\n"), `ATOLL_SEED=${seed}`).toBe("");
     });
   });

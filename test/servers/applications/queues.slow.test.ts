@@ -1,6 +1,7 @@
 /** Debian's job queues on the plain port of a replica. `test/bench/job-queues.ts` runs more jobs, and prints times. */
 import { expect, test } from "bun:test";
 import { existsSync } from "node:fs";
+import { scaled } from "../../support/machine-speed.ts";
 import { standIn } from "../../support/needs.ts";
 import { type Fault, startShard } from "./queues/brokers.ts";
 import { type QueueResult, runQueue } from "./queues/scenario.ts";
@@ -14,7 +15,7 @@ async function run(
   fault: Fault,
   moment: "busy" | "idle",
 ): Promise<QueueResult> {
-  const broker = await startShard(2000, fault);
+  const broker = await startShard(scaled(2000), fault);
   const result = await runQueue(system, broker, JOBS, moment).finally(() => broker.stop());
   expect(result.workerLog).not.toMatch(/CROSSSLOT|MOVED|CLUSTERDOWN|READONLY/);
   return result;

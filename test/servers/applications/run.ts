@@ -1,6 +1,7 @@
 import { expect, test } from "bun:test";
 import { join } from "node:path";
 import { TestCluster } from "../../support/cluster/cluster.ts";
+import { scaled } from "../../support/machine-speed.ts";
 import { PlainCluster } from "../../support/plain.ts";
 import { startServer } from "../../support/server.ts";
 
@@ -33,7 +34,7 @@ export function testApplications(size: number, timeoutMs: number): void {
     async () => {
       const cluster = await TestCluster.start({
         kinds: ["atoll", "atoll", "atoll"],
-        nodeTimeoutMs: 15_000,
+        nodeTimeoutMs: scaled(15_000),
       });
       try {
         await cluster.form(3);
@@ -52,7 +53,11 @@ export function testApplications(size: number, timeoutMs: number): void {
     test(
       `applications from npm on the plain port of ${layout}, ${size} jobs`,
       async () => {
-        const cluster = await PlainCluster.start({ shards, replicas, nodeTimeoutMs: 15_000 });
+        const cluster = await PlainCluster.start({
+          shards,
+          replicas,
+          nodeTimeoutMs: scaled(15_000),
+        });
         await run("standalone", cluster.plainPort(1)).finally(() => cluster.stop());
       },
       2 * timeoutMs,

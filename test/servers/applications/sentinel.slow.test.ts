@@ -4,6 +4,7 @@ import { test } from "bun:test";
 import { Queue, Worker } from "bullmq";
 import { Redis } from "ioredis";
 import { createSentinel } from "redis";
+import { scaled } from "../../support/machine-speed.ts";
 import { standIn } from "../../support/needs.ts";
 import { GROUP, PASSWORD, SETTLE_MS, TestGroup } from "../../support/sentinel/processes.ts";
 import { until } from "../../support/server.ts";
@@ -90,7 +91,11 @@ test(
   `ioredis, node-redis, BullMQ and redis-py${python ? "" : " (not installed)"} follow a demoted and a killed primary`,
   () =>
     TestGroup.run(
-      { servers: ["atoll", "atoll"], sentinels: ["atoll", "atoll", "atoll"], downAfterMs: 2000 },
+      {
+        servers: ["atoll", "atoll"],
+        sentinels: ["atoll", "atoll", "atoll"],
+        downAfterMs: scaled(2000),
+      },
       async (group) => {
         const addresses = (): Sentinels =>
           group.sentinels.map(({ host, port }) => ({ host, port }));

@@ -9,6 +9,7 @@ import { Prng } from "../../../src/base/prng.ts";
 import type { NodeLine } from "../../../src/resp/node-lines.ts";
 import { type ClusterMember, NODE_TIMEOUT_MS, TestCluster } from "../../support/cluster/cluster.ts";
 import { ConfirmedWrites } from "../../support/confirmed-writes.ts";
+import { scaled } from "../../support/machine-speed.ts";
 import { until } from "../../support/server.ts";
 import { randomMoment } from "../../support/time.ts";
 import { ioredisWriter, nodeRedisWriter, plainWriter, type Writer } from "../../support/writers.ts";
@@ -16,7 +17,7 @@ import { ioredisWriter, nodeRedisWriter, plainWriter, type Writer } from "../../
 const SHARDS = 3;
 const NODES = 2 * SHARDS;
 const RECOVERS_WITHIN_MS = 30_000;
-const CLIENTS_RECOVER_WITHIN_MS = 15_000;
+const CLIENTS_RECOVER_WITHIN_MS = scaled(15_000);
 /** With these keys, slots take about a second to move. */
 const KEYS = 30_000;
 /** Some accidents are over before the others notice, some after a replica has taken over. */

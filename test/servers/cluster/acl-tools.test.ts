@@ -1,12 +1,13 @@
 /** The tools with a cluster whose default user is disabled, and whose nodes may only replicate each other. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { TestCluster } from "../../support/cluster/cluster.ts";
+import { scaled } from "../../support/machine-speed.ts";
 import { atollCommand } from "../../support/server.ts";
 
 let cluster: TestCluster;
 
 beforeAll(async () => {
-  cluster = await TestCluster.start({ kinds: ["atoll", "atoll"], nodeTimeoutMs: 15_000 });
+  cluster = await TestCluster.start({ kinds: ["atoll", "atoll"], nodeTimeoutMs: scaled(15_000) });
   await cluster.form(2);
   for (const member of cluster.members) {
     await member.must("ACL", "SETUSER", "admin", "on", ">secret", "~*", "+@all");

@@ -2,6 +2,7 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { type ClusterMember, TestCluster } from "../../support/cluster/cluster.ts";
 import { hashSlot } from "../../support/hash-slot.ts";
+import { scaled } from "../../support/machine-speed.ts";
 import { type ReplyError, RespClient } from "../../support/resp-client.ts";
 import { until } from "../../support/server.ts";
 
@@ -12,7 +13,11 @@ describe("addresses of a cluster", () => {
 
   beforeAll(async () => {
     const args = ["--bind", "127.0.0.1", "::1"];
-    cluster = await TestCluster.start({ kinds: ["atoll", "atoll"], args, nodeTimeoutMs: 4000 });
+    cluster = await TestCluster.start({
+      kinds: ["atoll", "atoll"],
+      args,
+      nodeTimeoutMs: scaled(4000),
+    });
     [first, second] = [cluster.member(0), cluster.member(1)];
   });
 

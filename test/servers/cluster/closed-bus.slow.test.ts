@@ -9,6 +9,7 @@ import { untilPongs } from "../../support/barriers.ts";
 import type { ClusterMember } from "../../support/cluster/cluster.ts";
 import { plainMessage } from "../../support/cluster/messages.ts";
 import { testWithLater } from "../../support/later-servers.ts";
+import { scaled } from "../../support/machine-speed.ts";
 import { BUS_PORT_OFFSET, freePort } from "../../support/ports.ts";
 import { spawnServer, until } from "../../support/server.ts";
 import { TestAuthority } from "../../support/tls.ts";
@@ -112,7 +113,7 @@ function sendUntilClosed(member: ClusterMember, bytes: Uint8Array): Promise<unkn
 }
 
 test("recorded, altered, repeated, reordered, cut and reflected messages change nothing", async () => {
-  const cluster = await start({ kinds: atolls(2), args: secret, nodeTimeoutMs: 15_000 });
+  const cluster = await start({ kinds: atolls(2), args: secret, nodeTimeoutMs: scaled(15_000) });
   const [sender, receiver] = cluster.members;
   using relay = await startRelay(receiver.port + BUS_PORT_OFFSET);
   await receiver.must("CONFIG", "SET", "cluster-announce-bus-port", relay.port);
@@ -205,7 +206,7 @@ test("silent strangers do not keep members out, are unknown to the cluster, and 
 
 test("a node in a long script accepts a sealed link, and answers on it", async () => {
   const args = [...secret, "--busy-reply-threshold", "10"];
-  const cluster = await start({ kinds: atolls(2), args, nodeTimeoutMs: 15_000 });
+  const cluster = await start({ kinds: atolls(2), args, nodeTimeoutMs: scaled(15_000) });
   await cluster.form(2);
   const [busy, other] = cluster.members;
   await other.kill();
@@ -269,7 +270,7 @@ describe("a running cluster is closed node by node", () => {
 
   testWithLater(["redis8", "valkey9"], "by restarts, from Redis and Valkey", async () => {
     const kinds = ["atoll", "redis8", "valkey9", "atoll"] as const;
-    await closeAll(await start({ kinds, nodeTimeoutMs: 15_000 }), async (member) => {
+    await closeAll(await start({ kinds, nodeTimeoutMs: scaled(15_000) }), async (member) => {
       await member.running.signal("SIGTERM");
       member.kind = "atoll";
       member.args.push(...secret, "--cluster-bus-accept-open", "yes");

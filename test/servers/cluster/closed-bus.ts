@@ -8,6 +8,7 @@ import {
   type TestClusterOptions,
 } from "../../support/cluster/cluster.ts";
 import { SecretFiles } from "../../support/cluster/secrets.ts";
+import { scaled } from "../../support/machine-speed.ts";
 import { until } from "../../support/server.ts";
 
 export const [older, newer] = [newSecretText(), newSecretText()];
@@ -21,7 +22,7 @@ export function useClusters() {
   afterEach(() => Promise.all(clusters.splice(0).map((cluster) => cluster.stop())));
   afterAll(() => files.remove());
   const start = async (options: TestClusterOptions): Promise<TestCluster> => {
-    const cluster = await TestCluster.start({ nodeTimeoutMs: 4000, ...options });
+    const cluster = await TestCluster.start({ nodeTimeoutMs: scaled(4000), ...options });
     clusters.push(cluster);
     return cluster;
   };

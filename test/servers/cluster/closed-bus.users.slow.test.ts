@@ -8,6 +8,7 @@ import { fingerprints } from "../../../src/secret/secret-file.ts";
 import { untilPongs } from "../../support/barriers.ts";
 import type { ClusterMember, TestCluster } from "../../support/cluster/cluster.ts";
 import { batchOf, DashboardClient, dashboardArgs } from "../../support/dashboard.ts";
+import { scaled } from "../../support/machine-speed.ts";
 import { freePort } from "../../support/ports.ts";
 import { RespClient } from "../../support/resp-client.ts";
 import { startServer, until } from "../../support/server.ts";
@@ -34,7 +35,7 @@ async function startSite(count: number, primaries: number) {
     ...["--cluster-plain-port", String(port), "--cluster-bus-site", "site"],
     ...["--aclfile", files.write("no-users")],
   ]);
-  const cluster = await start({ kinds: atolls(count), ownArgs, nodeTimeoutMs: 15_000 });
+  const cluster = await start({ kinds: atolls(count), ownArgs, nodeTimeoutMs: scaled(15_000) });
   for (const member of cluster.members) {
     await member.must("CONFIG", "SET", "cluster-secret-users", "yes");
     member.args.push("--cluster-secret-users", "yes");

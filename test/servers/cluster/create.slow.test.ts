@@ -3,6 +3,7 @@
 import { afterEach, describe, expect, test } from "bun:test";
 import { rangesText } from "../../../src/resp/node-lines.ts";
 import { type NodeKind, TestCluster } from "../../support/cluster/cluster.ts";
+import { scaled } from "../../support/machine-speed.ts";
 import { requireTool, testWithTools } from "../../support/oracle.ts";
 import { until } from "../../support/server.ts";
 
@@ -36,7 +37,7 @@ describe("forming a cluster", () => {
     ["redis-cli"],
     "redis-cli --cluster create over six nodes, then --cluster check",
     async () => {
-      cluster = await TestCluster.start({ kinds: SIX, nodeTimeoutMs: 4000 });
+      cluster = await TestCluster.start({ kinds: SIX, nodeTimeoutMs: scaled(4000) });
       const addresses = cluster.members.map(({ address }) => address);
       const created = await redisCli(
         ...["--cluster", "create", ...addresses],
@@ -66,7 +67,7 @@ describe("forming a cluster", () => {
   );
 
   test("MEET, ADDSLOTS and REPLICATE by hand give cluster_state:ok", async () => {
-    cluster = await TestCluster.start({ kinds: SIX, nodeTimeoutMs: 4000 });
+    cluster = await TestCluster.start({ kinds: SIX, nodeTimeoutMs: scaled(4000) });
     const [first, second, third, ...replicas] = cluster.members;
     const primaries = [first!, second!, third!];
     for (const member of cluster.members.slice(1)) {

@@ -7,6 +7,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, test } from "bun:test
 import { type ClusterMember, TestCluster } from "../../support/cluster/cluster.ts";
 import { firstOf } from "../../support/effort.ts";
 import { hashSlot } from "../../support/hash-slot.ts";
+import { scaled } from "../../support/machine-speed.ts";
 import { standIn } from "../../support/needs.ts";
 import { until } from "../../support/server.ts";
 import {
@@ -98,7 +99,7 @@ describe("a primary is lost under load", () => {
       if (member === lost) continue;
       await until(
         () => new RegExp(`^${lost.id} \\S+ master,fail `, "m").test(member.nodesConf),
-        5000,
+        scaled(5000),
         () => `master,fail in nodes.conf of ${member.port}:\n${member.nodesConf}`,
       );
     }
@@ -195,7 +196,7 @@ describe("a primary is lost under load", () => {
       shard: 1,
       lose: async (primary) => {
         const client = await primary.running.connect();
-        client.call("DEBUG", "SLEEP", "10").catch(() => null);
+        client.call("DEBUG", "SLEEP", scaled(10)).catch(() => null);
       },
       bringBack: async () => {},
       hangs: true,

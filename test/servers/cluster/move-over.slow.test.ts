@@ -3,13 +3,14 @@ import { expect, test } from "bun:test";
 import { type ClusterMember, TestCluster } from "../../support/cluster/cluster.ts";
 import { FieldWriter, tagsBelow } from "../../support/cluster/field-writer.ts";
 import { takeOver } from "../../support/cluster/take-over.ts";
-import { effort } from "../../support/effort.ts";
+import { effort, orSoak } from "../../support/effort.ts";
 import {
   describeWithLater,
   type LaterServer,
   laterProgram,
   laterServers,
 } from "../../support/later-servers.ts";
+import { scaled } from "../../support/machine-speed.ts";
 import { testWithRedis } from "../../support/oracle.ts";
 import { contentsOf } from "../../support/replication/contents.ts";
 import { atollCommand, until } from "../../support/server.ts";
@@ -34,7 +35,7 @@ testWithRedis(
   "no confirmed write is lost",
   async () => {
     const kinds = ["redis", "redis", "redis", "atoll", "atoll", "atoll"] as const;
-    const cluster = await TestCluster.start({ kinds, nodeTimeoutMs: 3000 });
+    const cluster = await TestCluster.start({ kinds, nodeTimeoutMs: scaled(3000) });
     try {
       await cluster.form(3);
       const pairs = [0, 1, 2].map((index) => [cluster.member(index), cluster.member(index + 3)]);
@@ -79,7 +80,7 @@ async function moveByFailovers(kind: LaterServer): Promise<void> {
   const shards = effort(1, 3);
   const kinds = [kind, "atoll" as const].flatMap((each) => Array(shards).fill(each));
   const args = ["--enable-debug-command", "yes"];
-  const cluster = await TestCluster.start({ kinds, args, nodeTimeoutMs: 5000 });
+  const cluster = await TestCluster.start({ kinds, args, nodeTimeoutMs: scaled(5000) });
   let writer: FieldWriter | undefined;
   try {
     // The replicas come when fields expire already.
@@ -114,9 +115,9 @@ async function moveByFailovers(kind: LaterServer): Promise<void> {
 /** Each primary has a replica of the other family. The old one has one of its own, too: so Valkey passes SETSLOT on. */
 async function moveBySlots(kind: LaterServer): Promise<void> {
   const kinds = [kind, "atoll", "atoll", kind, kind] as const;
-  const cluster = await TestCluster.start({ kinds, nodeTimeoutMs: 5000 });
+  const cluster = await TestCluster.start({ kinds, nodeTimeoutMs: scaled(5000) });
   const [old, atoll] = [cluster.member(0), cluster.member(1)];
-  const slotCount = effort(3, 50);
+  const slotCount = effort(3, orSoak(10, 50));
   const reshard = async (tool: string[], from: ClusterMember, to: ClusterMember): Promise<void> => {
     const options = { from: from.id, to: to.id, slots: slotCount };
     const args = Object.entries(options).flatMap(([name, value]) => [

@@ -1,12 +1,12 @@
 /** Slots move while clients write. `test/soak/reshard.soak.ts` moves more of them. */
-import { effort } from "../../support/effort.ts";
+import { orSoak } from "../../support/effort.ts";
 import { testWithRedis } from "../../support/oracle.ts";
 import { reshardings, runResharding } from "./resharding.ts";
 
 for (const each of reshardings) {
   testWithRedis(
     `reshard and rebalance under load: ${each.name}`,
-    () => runResharding(each, { slots: effort(100, 250), weight: effort(0.02, 0.05) }),
+    () => runResharding(each, { slots: orSoak(100, 250), weight: orSoak(0.02, 0.05) }),
     300_000,
   );
 }

@@ -1,12 +1,13 @@
 /** A site that a release has stopped starts with this one, and has all that it had. `record.ts` wrote the fixtures. */
 import { expect, test } from "bun:test";
+import { scaled } from "../../support/machine-speed.ts";
 import { until } from "../../support/server.ts";
 import { SITE_TIMEOUT_MS, TestSite } from "../../support/site.ts";
 import { boxesOf, termOf } from "./boxes.ts";
 import { Fixture, movePorts, RELEASES } from "./fixture.ts";
 
 /** No box may count as failed because the machine is busy: roles would change. */
-const NODE_TIMEOUT_MS = 60_000;
+const NODE_TIMEOUT_MS = scaled(60_000);
 
 async function open(fixture: Fixture, name: string): Promise<void> {
   const { port, hosts, args, shared, term, boxes } = fixture.expected.sites[name];

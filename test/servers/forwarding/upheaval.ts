@@ -7,6 +7,7 @@ import { Prng } from "../../../src/base/prng.ts";
 import type { ClusterMember } from "../../support/cluster/cluster.ts";
 import { takeOver } from "../../support/cluster/take-over.ts";
 import { hashSlot } from "../../support/hash-slot.ts";
+import { scaled } from "../../support/machine-speed.ts";
 import { PlainCluster } from "../../support/plain.ts";
 import { until } from "../../support/server.ts";
 import { randomMoment } from "../../support/time.ts";
@@ -23,7 +24,7 @@ import {
 } from "./workers.ts";
 
 /** A busy machine must not cause a failover: it could lose writes. */
-const NODE_TIMEOUT_MS = 3000;
+const NODE_TIMEOUT_MS = scaled(3000);
 const RECOVERS_WITHIN_MS = 60_000;
 const PIPELINE_DEPTHS = [1, 1, 4, 16, 100, 1000];
 const FIXED_KEYS = 2400;

@@ -12,6 +12,7 @@ import { HEADER_BYTES, Header } from "../../../src/cluster/bus/layout.ts";
 import { type ClusterMember, TestCluster } from "../../support/cluster/cluster.ts";
 import { plainMessage } from "../../support/cluster/messages.ts";
 import { effort } from "../../support/effort.ts";
+import { scaled } from "../../support/machine-speed.ts";
 import { testWithTools } from "../../support/oracle.ts";
 import { testSeed as seed } from "../../support/seed.ts";
 import { until } from "../../support/server.ts";
@@ -79,7 +80,7 @@ describe("invalid input", () => {
   let node: ClusterMember;
 
   beforeAll(async () => {
-    cluster = await TestCluster.start({ kinds: ["atoll", "atoll"], nodeTimeoutMs: 15_000 });
+    cluster = await TestCluster.start({ kinds: ["atoll", "atoll"], nodeTimeoutMs: scaled(15_000) });
     await cluster.form(2);
     node = cluster.member(0);
   });

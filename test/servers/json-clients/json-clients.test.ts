@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { Redis } from "@upstash/redis";
 import { createClient, createCluster } from "redis";
 import { HttpNode } from "../../src/http/support.ts";
+import { scaled } from "../../support/machine-speed.ts";
 import { unless } from "../../support/needs.ts";
 import { PlainCluster } from "../../support/plain.ts";
 import { freePorts } from "../../support/ports.ts";
@@ -22,7 +23,7 @@ beforeAll(async () => {
   single = await HttpNode.start(...restArguments);
   clusterHttpPort = freePorts(1);
   const ownArgs = [["--http-port", `${clusterHttpPort}`, ...restArguments]];
-  plain = await PlainCluster.start({ shards: 2, ownArgs, nodeTimeoutMs: 60_000 });
+  plain = await PlainCluster.start({ shards: 2, ownArgs, nodeTimeoutMs: scaled(60_000) });
   await plain.untilWay(0, "spread");
 });
 afterAll(() => Promise.all([HttpNode.stopAll(), plain?.stop()]));

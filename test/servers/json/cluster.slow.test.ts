@@ -8,6 +8,7 @@ import {
   TestCluster,
   type TestClusterOptions,
 } from "../../support/cluster/cluster.ts";
+import { scaled } from "../../support/machine-speed.ts";
 import { testWithRedis } from "../../support/oracle.ts";
 import { until } from "../../support/server.ts";
 import { expectDocuments, PATIENT, SLOT, serves, WAIT_MS, writeDocument } from "./documents.ts";
@@ -152,7 +153,7 @@ test("in the durable mode, a confirmed document survives the loss of the primary
   const { cluster, source } = await start(1, {
     kinds: ["atoll", "atoll", "atoll"],
     args,
-    nodeTimeoutMs: 8000,
+    nodeTimeoutMs: scaled(8000),
   });
   await until(
     async () =>

@@ -2,6 +2,7 @@
 import { expect } from "bun:test";
 import { keyHashSlot } from "../../../src/base/hash-slot.ts";
 import type { ClusterMember } from "../../support/cluster/cluster.ts";
+import { scaled } from "../../support/machine-speed.ts";
 import type { RespClient } from "../../support/resp-client.ts";
 
 type Server = Pick<RespClient, "must">;
@@ -10,7 +11,7 @@ type Server = Pick<RespClient, "must">;
 export const SLOT = keyHashSlot("b");
 export const WAIT_MS = 30_000;
 /** No node seems to have failed on a busy machine. */
-export const PATIENT = { nodeTimeoutMs: 15_000 };
+export const PATIENT = { nodeTimeoutMs: scaled(15_000) };
 /** Stands for an earlier release. It still reads documents in files and payloads. */
 export const WITHOUT_JSON = ["--rename-command", "JSON.SET", ""];
 const EXPIRY_MS = 4_000_000_000_000;

@@ -2,6 +2,7 @@
 import { afterEach, expect } from "bun:test";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { scaled } from "../../support/machine-speed.ts";
 import { testWithRedis } from "../../support/oracle.ts";
 import { follow, type Peer, Peers, settled } from "../../support/replication/pair.ts";
 import { startServer, type TestServer, until } from "../../support/server.ts";
@@ -34,7 +35,7 @@ testWithRedis(
     }
     const config = [
       `sentinel monitor group 127.0.0.1 ${portOf(first)} 1`,
-      "sentinel down-after-milliseconds group 1000",
+      `sentinel down-after-milliseconds group ${scaled(1000)}`,
     ].join("\n");
     sentinel = await startServer({ real: true, config, args: ["--sentinel"] });
     const client = await sentinel.connect();

@@ -8,14 +8,14 @@ import { afterAll, beforeAll, expect, test } from "bun:test";
 import { copyFileSync } from "node:fs";
 import { join } from "node:path";
 import { settle } from "../../support/barriers.ts";
-import { effort } from "../../support/effort.ts";
+import { orSoak } from "../../support/effort.ts";
 import { describeWithTools } from "../../support/oracle.ts";
 import { field, type Peer, Peers } from "../../support/replication/pair.ts";
 import { encodeCommand, type RespClient } from "../../support/resp-client.ts";
 import { until } from "../../support/server.ts";
 import { expectSlices } from "../../support/turns.ts";
 
-const members = effort(500_000, 2_000_000);
+const members = orSoak(500_000, 2_000_000);
 const keys = 200_000;
 const perCommand = 500;
 const timeoutMs = 240_000;

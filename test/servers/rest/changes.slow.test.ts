@@ -5,6 +5,7 @@ import { Redis } from "@upstash/redis";
 import { sharedCommandBytesMax } from "../../../src/base/limits.ts";
 import { wholeFleet } from "../../../src/dashboard/protocol.ts";
 import { DashboardClient, dashboardArgs } from "../../support/dashboard.ts";
+import { scaled } from "../../support/machine-speed.ts";
 import { PlainCluster } from "../../support/plain.ts";
 import { freePorts } from "../../support/ports.ts";
 import { until } from "../../support/server.ts";
@@ -21,7 +22,7 @@ async function start(shards: number, replicas: number): Promise<void> {
     "--http-rest",
     "yes",
   ]);
-  nodes = await PlainCluster.start({ shards, replicas, ownArgs, nodeTimeoutMs: 15_000 });
+  nodes = await PlainCluster.start({ shards, replicas, ownArgs, nodeTimeoutMs: scaled(15_000) });
   for (let at = 0; at < count; at++)
     await nodes.member(at).must("ACL", "SETUSER", "app", "on", ">pass", "~*", "&*", "+@all");
 }

@@ -1,6 +1,7 @@
 /** Mistakes and accidents from which a group recovers by itself. */
 
 import { expect, test } from "bun:test";
+import { scaled } from "../../support/machine-speed.ts";
 import type { NodeKind } from "../../support/member.ts";
 import { unless } from "../../support/needs.ts";
 import { TestNetwork, testWithNetwork } from "../../support/network.ts";
@@ -18,7 +19,7 @@ const three: NodeKind[] = ["atoll", "atoll", "atoll"];
 
 /** No server counts as down, so only the healing can change anything. */
 const run = (options: GroupOptions, use: (group: TestGroup) => Promise<void>) =>
-  TestGroup.run({ ...options, downAfterMs: 10 * SETTLE_MS }, use);
+  TestGroup.run({ ...options, downAfterMs: scaled(10 * SETTLE_MS) }, use);
 
 /** Starts the sentinels with new files, each of which names its own primary. */
 async function monitor(group: TestGroup, targets: readonly string[]): Promise<void> {

@@ -1,5 +1,6 @@
 /** Sentinels of Atoll and of Redis in one quorum. */
 import { expect } from "bun:test";
+import { scaled } from "../../support/machine-speed.ts";
 import type { NodeKind } from "../../support/member.ts";
 import { testWithRedis } from "../../support/oracle.ts";
 import type { Reply } from "../../support/resp-client.ts";
@@ -63,7 +64,11 @@ testWithRedis(
   "Redis leads with Atoll's votes; Atoll takes over its file, and leads with Redis's votes",
   () =>
     TestGroup.run(
-      { servers: ["atoll", "redis"], sentinels: ["redis", "atoll", "atoll"], downAfterMs: 2000 },
+      {
+        servers: ["atoll", "redis"],
+        sentinels: ["redis", "atoll", "atoll"],
+        downAfterMs: scaled(2000),
+      },
       async (group) => {
         const [first, second] = group.sentinels as [SentinelProcess, SentinelProcess];
         await group.store("key");

@@ -5,6 +5,7 @@ import { test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { TestCluster } from "../../support/cluster/cluster.ts";
+import { scaled } from "../../support/machine-speed.ts";
 import { startServer, until } from "../../support/server.ts";
 import { elapse } from "../../support/time.ts";
 
@@ -54,7 +55,7 @@ test("an idle server wakes up once a second, and on time when there is work", as
 test("a node of an idle cluster wakes up for little except its peers' messages", async () => {
   const cluster = await TestCluster.start({
     kinds: ["atoll", "atoll", "atoll"],
-    nodeTimeoutMs: 15_000,
+    nodeTimeoutMs: scaled(15_000),
   });
   try {
     await cluster.form(3);
@@ -69,7 +70,7 @@ test("a node whose idle peer dies does not wait for a late tick to notice it", a
   const cluster = await TestCluster.start({
     kinds: ["atoll", "atoll"],
     places: [{ host: "127.0.0.1", preload }],
-    nodeTimeoutMs: 16_000,
+    nodeTimeoutMs: scaled(16_000),
     args: ["--loglevel", "verbose"],
   });
   try {

@@ -6,13 +6,13 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { loadThreadUsage } from "../../../src/io/process/thread-usage.ts";
 import { settle, untilCronRuns } from "../../support/barriers.ts";
-import { effort } from "../../support/effort.ts";
+import { orSoak } from "../../support/effort.ts";
 import type { RespClient } from "../../support/resp-client.ts";
 import { startServer, type TestServer, until } from "../../support/server.ts";
 import { infoFields } from "../../support/shared-server.ts";
 import { expectSlices, meterFields, turnsWith } from "../../support/turns.ts";
 
-const elementCount = effort(400_000, 1_000_000);
+const elementCount = orSoak(400_000, 1_000_000);
 const perCommand = 5000;
 /** For each type, the command that adds elements and the arguments for one element. */
 const fillers: Readonly<

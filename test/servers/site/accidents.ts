@@ -1,7 +1,8 @@
 /** Random accidents of a site of real boxes, under load. After each, the site must become healthy by itself. */
 import { Prng } from "../../../src/base/prng.ts";
+import { scaled } from "../../support/machine-speed.ts";
 import { until } from "../../support/server.ts";
-import { SITE_TIMEOUT_MS, TestSite } from "../../support/site.ts";
+import { TestSite } from "../../support/site.ts";
 import type { TestBox } from "../../support/site-box.ts";
 import { elapse, randomMoment } from "../../support/time.ts";
 import { inAnyOrder, underLoad, untilMoreWrites } from "./scenarios.ts";
@@ -9,7 +10,7 @@ import { inAnyOrder, underLoad, untilMoreWrites } from "./scenarios.ts";
 type Accident = (site: TestSite, box: TestBox, random: Prng) => Promise<void>;
 
 /** Some accidents end before the node timeout, and some after the keeper's wait. */
-const OUTAGE_MS = 6000;
+const OUTAGE_MS = scaled(6000);
 const FILLED_KEYS = 20_000;
 
 async function losePower(_: TestSite, box: TestBox, random: Prng): Promise<void> {
@@ -122,8 +123,8 @@ export async function runSiteAccidents({ seed, names, args }: AccidentRun): Prom
   await using site = await TestSite.create({
     boxes: 4,
     args,
-    nodeTimeoutMs: 2000,
-    waitMs: SITE_TIMEOUT_MS / 5,
+    nodeTimeoutMs: scaled(2000),
+    waitMs: 120_000,
   });
   await site.found();
   await underLoad(site, 1, async (writes) => {

@@ -4,6 +4,7 @@ import { mkdirSync, renameSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { Cluster } from "ioredis";
 import { BackupRig, FAR_MS, KEYS, missingMinio } from "../../support/backups.ts";
+import { orSoak } from "../../support/effort.ts";
 import { missingLater } from "../../support/later-servers.ts";
 import { unless } from "../../support/needs.ts";
 import { until } from "../../support/server.ts";
@@ -37,7 +38,8 @@ async function untilStatus(site: TestSite, pattern: RegExp): Promise<RegExpExecA
   return pattern.exec(text)!;
 }
 
-for (const kind of ["MinIO", "a folder"]) {
+// The last test saves to a folder, too.
+for (const kind of orSoak(["MinIO"], ["MinIO", "a folder"])) {
   unless(missingMinio ?? missingLater(["redis8"]), test)(
     `a site under load saves to ${kind}, is destroyed, and returns in another size`,
     async () => {
@@ -52,7 +54,7 @@ for (const kind of ["MinIO", "a folder"]) {
       await Promise.all(keys.map((key, at) => client.set(key, at, "PXAT", FAR_MS + at)));
       let [isLoaded, written] = [true, 0];
       const load = (async () => {
-        while (isLoaded) written = await client.rpush("load", written);
+        for (; isLoaded; await pace(orSoak(5, 0))) written = await client.rpush("load", written);
       })();
       const files = [
         `backup-credentials-file ${rig.path("s3.env")}`,

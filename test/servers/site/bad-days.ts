@@ -5,6 +5,7 @@
  */
 import { Prng } from "../../../src/base/prng.ts";
 import { AppendingClients, type Audit } from "../../support/appending-clients.ts";
+import { scaled } from "../../support/machine-speed.ts";
 import { until } from "../../support/server.ts";
 import { describe, ownersOf, TestSite, type TestSiteOptions } from "../../support/site.ts";
 import type { NodeState } from "../../support/site-box.ts";
@@ -134,7 +135,7 @@ export class BadDays {
   async untilServed(without: readonly Machine[]): Promise<void> {
     const ignored = without.map(({ box }) => box);
     const sinceMs = performance.now();
-    for (; performance.now() < sinceMs + this.site.waitMs; await pace(POLL_MS))
+    for (; performance.now() < sinceMs + scaled(this.site.waitMs); await pace(POLL_MS))
       if (this.clients.areServed(sinceMs, ignored)) return;
     const errors = [...this.clients.errors].map(
       ([{ box, port }, text]) => `${box.name}:${port} -${text}`,

@@ -3,6 +3,8 @@
 import { expect, test } from "bun:test";
 import { readlinkSync } from "node:fs";
 import { countOf } from "../../../src/keeper/ranges.ts";
+import { orSoak } from "../../support/effort.ts";
+import { scaled } from "../../support/machine-speed.ts";
 import { RespClient } from "../../support/resp-client.ts";
 import { until } from "../../support/server.ts";
 import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site.ts";
@@ -11,7 +13,7 @@ import { elapse } from "../../support/time.ts";
 import { replaceAndRestart, underLoad, withReplicasWatched } from "./scenarios.ts";
 
 /** More than the keeper waits after a change, with the node timeout of these tests. */
-const STEADY_MS = 4000;
+const STEADY_MS = scaled(4000);
 
 function expectShares(states: readonly NodeState[], count: number): void {
   const shares = ownersOf(states).map(({ slots }) => (countOf(slots) * count) / 16_384);
@@ -25,10 +27,10 @@ const roles = (states: readonly NodeState[]) =>
 test(
   "a fourth box gets its share, and leaves again",
   async () => {
-    await using site = await TestSite.create({ boxes: 4, nodeTimeoutMs: 2000 });
+    await using site = await TestSite.create({ boxes: 4, nodeTimeoutMs: scaled(2000) });
     await site.found();
     await underLoad(site, 0, async (writes) => {
-      await writes.fill(30_000);
+      await writes.fill(orSoak(5000, 30_000));
       await withReplicasWatched(site, async () => {
         site.box(3).start();
         expectShares(await site.untilHealthy(), 4);
@@ -77,7 +79,7 @@ test(
 test(
   "the secret is changed box by box, without a failover",
   async () => {
-    await using site = await TestSite.create({ nodeTimeoutMs: 2000 });
+    await using site = await TestSite.create({ nodeTimeoutMs: scaled(2000) });
     await site.found();
     const [old, next] = [site.secret, site.newSecret()];
     const [steps, before] = [site.steps, await site.look()];
@@ -107,7 +109,7 @@ test(
 test(
   "a new executable, and atoll restart box by box",
   async () => {
-    await using site = await TestSite.create({ nodeTimeoutMs: 2000 });
+    await using site = await TestSite.create({ nodeTimeoutMs: scaled(2000) });
     await site.found();
     await underLoad(site, 0, (writes) => replaceAndRestart(site, site.program, writes));
     const pids = site.boxes.map(({ pid }) => pid);

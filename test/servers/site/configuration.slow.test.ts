@@ -2,6 +2,7 @@
 import { expect, test } from "bun:test";
 import { mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { scaled } from "../../support/machine-speed.ts";
 import { freePorts } from "../../support/ports.ts";
 import { RespClient } from "../../support/resp-client.ts";
 import { until } from "../../support/server.ts";
@@ -88,7 +89,7 @@ test(
   "settings come and go, a box keeps its own, and a minority changes nothing",
   async () => {
     // Thousands of users keep all processes busy at once.
-    await using site = await TestSite.create({ nodeTimeoutMs: 3000 });
+    await using site = await TestSite.create({ nodeTimeoutMs: scaled(3000) });
     const [first, second, third] = site.boxes;
     configure(second, "hz 30\n");
     await site.found();

@@ -1,11 +1,12 @@
 /**
- * Debian's Sidekiq on the plain port of the first box, while each box in turn loses power. Sidekiq fetches with BRPOP. If
+ * Debian's Sidekiq on the plain port of the first box, while one box after another loses power. Sidekiq fetches with BRPOP. If
  * the pop survives and its reply does not, the job is neither queued nor run. Each thread has one such pop at a time.
  */
 import { expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { stopNodes, whenRepaired } from "../../soak/durable-days.ts";
+import { orSoak } from "../../support/effort.ts";
 import { PLAIN_PORT } from "../../support/ledger.ts";
 import { missingProgram, unless } from "../../support/needs.ts";
 import { parseReply } from "../../support/resp-client.ts";
@@ -15,7 +16,9 @@ import { Machine, missingWeather } from "../../support/weather.ts";
 import { QueueRun } from "../applications/queues/scenario.ts";
 import { queueSystems } from "../applications/queues/systems.ts";
 
-const JOBS = Number(process.env["ATOLL_JOBS"] ?? 10_000);
+const JOBS = Number(process.env["ATOLL_JOBS"] ?? orSoak(4000, 10_000));
+/** The worker needs the primary and the first box. A bystander is neither. */
+const VICTIMS = orSoak(["primary", "bystander"], ["primary", "bystander", "primary", "first"]);
 /** Sidekiq's default. */
 const THREADS = 10;
 /** Is written when a run begins, since each numbers its jobs from 0. */
@@ -113,22 +116,20 @@ unless(missingWeather() ?? missingProgram("sidekiq"), test)(
     await using site = await TestSite.create({
       args: ["--durable", "--plain-port", `${PLAIN_PORT}`],
     });
-    const left = site.boxes.map((box) => new Machine(site, box));
+    const machines = site.boxes.map((box) => new Machine(site, box));
     await site.found();
-    while (left.length > 0) {
+    for (const kind of VICTIMS) {
       const primary = await whenRepaired(site, true, ({ box }) => box);
-      // The primary, unless it has had its turn.
-      const [victim] = left.splice(
-        left.findIndex(({ box }) => box === primary),
-        1,
-      );
-      const result = await runWithCut(site, victim, Math.floor((JOBS + left.length) / 3));
+      const bystander = site.boxes.slice(1).find((box) => box !== primary);
+      const box = { primary, bystander, first: site.box(0) }[kind];
+      const victim = machines[site.boxes.indexOf(box)];
+      const result = await runWithCut(site, victim, Math.floor(JOBS / VICTIMS.length));
       const role = victim.box === primary ? "primary" : "replica";
       const { missing, doneAtStop, doneAtCut } = result;
       console.log(
         `${victim.box.name}, ${role}: ${missing.length} missing ${JSON.stringify(result)}`,
       );
-      const carriesWorker = victim.box === primary || victim.box === site.box(0);
+      const carriesWorker = kind !== "bystander";
       expect(missing.length).toBeLessThanOrEqual(carriesWorker ? THREADS : 0);
       // A worker that does not need the victim goes on while that one's disk is mounted again.
       expect((carriesWorker ? doneAtCut : doneAtStop) + THREADS).toBeLessThan(result.lastBeforeCut);

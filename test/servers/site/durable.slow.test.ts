@@ -3,6 +3,7 @@
 import { expect, test } from "bun:test";
 import { randomBytes } from "node:crypto";
 import { readDurableFacts } from "../../../src/resp/durable-info.ts";
+import { scaled } from "../../support/machine-speed.ts";
 import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site.ts";
 import { Machine, testWithWeather } from "../../support/weather.ts";
 import { underLoad, untilMoreWrites } from "./scenarios.ts";
@@ -14,7 +15,7 @@ async function primaryOf(site: TestSite) {
 test(
   "a durable site is founded, and goes on without two disks only when it is told to",
   async () => {
-    await using site = await TestSite.create({ args: ["--durable"], nodeTimeoutMs: 1500 });
+    await using site = await TestSite.create({ args: ["--durable"], nodeTimeoutMs: scaled(1500) });
     await site.found();
     const primary = await primaryOf(site);
     expect(readDurableFacts(String(await primary.must("INFO")))?.currentIds).toHaveLength(3);
@@ -44,7 +45,7 @@ test(
     // The replicas must connect again within the node timeout, also on a busy machine.
     await using site = await TestSite.create({
       boxes: 4,
-      nodeTimeoutMs: 2500,
+      nodeTimeoutMs: scaled(2500),
       args: ["--shards", "1"],
     });
     await site.found();
@@ -87,7 +88,7 @@ test(
 testWithWeather(
   "a restart needs room for one more copy, and the site says when that is missing",
   async () => {
-    await using site = await TestSite.create({ args: ["--durable"], nodeTimeoutMs: 2500 });
+    await using site = await TestSite.create({ args: ["--durable"], nodeTimeoutMs: scaled(2500) });
     const machines = site.boxes.map((box) => new Machine(site, box));
     await site.found();
     const primary = await primaryOf(site);

@@ -4,6 +4,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Cluster } from "ioredis";
 import { DashboardClient } from "../../support/dashboard.ts";
+import { scaled } from "../../support/machine-speed.ts";
 import { missingNeed, unless } from "../../support/needs.ts";
 import { RespClient } from "../../support/resp-client.ts";
 import { until } from "../../support/server.ts";
@@ -199,7 +200,7 @@ print(*[r.get(key).decode() for key in "abc"])`;
 testSite(
   "the secret changes under load, with one box in 1970 and one without OpenSSL",
   async () => {
-    await using site = await TestSite.create({ nodeTimeoutMs: 3000 });
+    await using site = await TestSite.create({ nodeTimeoutMs: scaled(3000) });
     new Machine(site, site.box(1)).setClockError(60_000 - Date.now());
     site.box(2).wrapper = ["env", "ATOLL_TLS=built-in"];
     for (const box of site.boxes) box.start();

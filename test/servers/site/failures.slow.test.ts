@@ -1,18 +1,22 @@
 /** Real boxes fail and return while clients write. */
 import { expect, test } from "bun:test";
 import { ConfirmedWrites } from "../../support/confirmed-writes.ts";
+import { orSoak } from "../../support/effort.ts";
 import { testWithNetwork } from "../../support/network.ts";
 import { RespClient } from "../../support/resp-client.ts";
 import { until } from "../../support/server.ts";
 import { ownersOf, replicasOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site.ts";
 import { underLoad, untilMoreWrites } from "./scenarios.ts";
 
+/** The second box is killed, and the others lose power. The soak takes all three, whatever `indexes` says. */
 async function failInTurn(
   site: TestSite,
+  indexes: readonly number[],
   meanwhile = async (): Promise<void> => {},
 ): Promise<void> {
   await underLoad(site, 1, async (writes) => {
-    for (const [index, box] of site.boxes.entries()) {
+    for (const index of orSoak(indexes, [0, 1, 2])) {
+      const box = site.box(index);
       await (index === 1 ? box.kill() : box.losePower());
       await site.untilServed();
       await site.untilOutlook(new RegExp(`2 of 3 boxes; ${box.name} `));
@@ -25,23 +29,24 @@ async function failInTurn(
 }
 
 test(
-  "each box fails in turn, and gets its primary back",
+  "a box that has failed gets its primary back",
   async () => {
     await using site = await TestSite.create();
     await site.found();
-    await failInTurn(site);
+    // `site.test.ts` kills a box.
+    await failInTurn(site, [0]);
   },
   SITE_TIMEOUT_MS,
 );
 
 test(
-  "two boxes and a witness: each fails in turn",
+  "two boxes and a witness: a box with data fails, and then the witness",
   async () => {
     await using site = await TestSite.create();
     const witness = site.box(2);
     witness.args = [...witness.args, "--witness"];
     await site.found();
-    await failInTurn(site);
+    await failInTurn(site, [0, 2]);
     expect(await Promise.all(witness.nodes.map((node) => node.must("DBSIZE")))).toEqual([0]);
   },
   SITE_TIMEOUT_MS,
@@ -53,7 +58,7 @@ testWithNetwork(
     await using site = await TestSite.create({ args: ["--shards", "1", "--plain-port", "6379"] });
     await site.found();
     let count = 0;
-    await failInTurn(site, async () => {
+    await failInTurn(site, [0, 1, 2], async () => {
       for (const { host, password } of site.running) {
         const client = await RespClient.connect({ host, port: 6379 });
         await client.must("AUTH", password);
@@ -87,11 +92,7 @@ testWithNetwork(
   async () => {
     await using site = await TestSite.create();
     await site.found();
-    for (const places of [
-      [5, 6, 7],
-      [6, 5, 7],
-      [7, 6, 5],
-    ]) {
+    for (const places of [[5, 6, 7], [6, 5, 7], ...orSoak([], [[7, 6, 5]])]) {
       const writes = await writeToFiles(site);
       await Promise.all(site.boxes.map((box) => box.losePower()));
       site.move(new Map(places.map((place, index) => [site.box(index), place])));
@@ -134,7 +135,7 @@ test(
     await using site = await TestSite.create();
     await site.found();
     await underLoad(site, 1, async () => {
-      for (const box of site.boxes.slice(0, 2)) {
+      for (const box of site.boxes.slice(0, orSoak(1, 2))) {
         await box.kill();
         box.emptyDisk();
         box.start();

@@ -3,6 +3,7 @@ import { expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { Prng } from "../../../src/base/prng.ts";
+import { orSoak } from "../../support/effort.ts";
 import { testWithNetwork } from "../../support/network.ts";
 import { RespClient } from "../../support/resp-client.ts";
 import { testSeed } from "../../support/seed.ts";
@@ -20,7 +21,7 @@ function untilSaid(box: TestBox, text: string): Promise<void> {
   );
 }
 
-test.each([0, 1, 2, 3])(
+test.each(orSoak([0, 2], [0, 1, 2, 3]))(
   "any order, and kill -9 during the founding (%d)",
   async (run) => {
     const random = new Prng(testSeed + run);

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { latin1, latin1Text } from "../../../src/base/bytes.ts";
-import { effort } from "../../support/effort.ts";
+import { effort, orSoak } from "../../support/effort.ts";
 import { must } from "../layout.ts";
 import { addReplica } from "../one-shard.ts";
 import { scenario, seeds } from "../scenario.ts";
@@ -31,7 +31,9 @@ function leaveBehind(simulation: Simulation, replica: SimNode): void {
 }
 
 test("no order of terms loses a write, or shows one that is lost", () => {
-  expect(seeds(effort(100, 2000)).filter((seed) => runTermsSeed(seed).error)).toEqual([]);
+  expect(seeds(effort(100, orSoak(500, 2000))).filter((seed) => runTermsSeed(seed).error)).toEqual(
+    [],
+  );
 });
 
 test.each(Object.keys(shortcuts))("a shortcut loses a write: %s", (name) => {
@@ -41,9 +43,9 @@ test.each(Object.keys(shortcuts))("a shortcut loses a write: %s", (name) => {
 
 test("random faults lose no write, and the shard recovers", () => {
   // In the first, a replica that is behind asks for votes just before the best one, round after round.
-  expect([12_198, ...seeds(effort(5, 100))].filter((seed) => runDurableSeed(seed).error)).toEqual(
-    [],
-  );
+  expect(
+    [12_198, ...seeds(effort(5, orSoak(30, 100)))].filter((seed) => runDurableSeed(seed).error),
+  ).toEqual([]);
 });
 
 test("the best replica is elected although it has missed its primary's last config epoch", () => {

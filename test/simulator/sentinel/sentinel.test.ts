@@ -1,7 +1,7 @@
 /** A few of the schedules of `npm run simulate -- --sentinel`, planted bugs that they must find, and rare situations. */
 
 import { expect, test } from "bun:test";
-import { effort, firstOf } from "../../support/effort.ts";
+import { effort, firstOf, orSoak } from "../../support/effort.ts";
 import { agreedPrimary, awaitOrder, expectQuiet, expectWrites } from "./checks.ts";
 import { Elections } from "./elections.ts";
 import { startInOrder } from "./layout.ts";
@@ -11,7 +11,7 @@ import type { SimGroup } from "./server.ts";
 import { World } from "./world.ts";
 
 test("the first seeds", () => {
-  for (let seed = 1; seed <= effort(10, 1000); seed++) {
+  for (let seed = 1; seed <= effort(10, orSoak(150, 1000)); seed++) {
     const { simulation, error } = runSentinelSeed(seed);
     if (error === undefined) continue;
     console.error(`${simulation.transcript(120)}\nnpm run simulate -- --sentinel --seed ${seed}`);

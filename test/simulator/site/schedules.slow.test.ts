@@ -3,11 +3,11 @@ import { expect, test } from "bun:test";
 import type { Keeper } from "../../../src/keeper/core.ts";
 import type { KeeperEffect, Step } from "../../../src/keeper/effects.ts";
 import type { Answer, BoxReport } from "../../../src/keeper/report.ts";
-import { effort } from "../../support/effort.ts";
+import { effort, orSoak } from "../../support/effort.ts";
 import { runSiteSeed } from "./schedules.ts";
 
 test("the first seeds, and those that have found a fault", () => {
-  const first = Array.from({ length: effort(2, 150) }, (_, index) => index + 1);
+  const first = Array.from({ length: effort(2, orSoak(12, 150)) }, (_, index) => index + 1);
   for (const seed of [...first, ...[5730, 3004, 6771, 1415, 6878].slice(0, effort(1, 5))]) {
     const { simulation, error } = runSiteSeed(seed);
     if (error === undefined) continue;
@@ -211,7 +211,7 @@ const textFaults = (count: number, sabotage?: Sabotage): unknown[] =>
   ).filter(Boolean);
 
 test("all boxes end with one text, which has each confirmed change once", () => {
-  expect(textFaults(effort(20, 200))).toEqual([]);
+  expect(textFaults(effort(20, orSoak(60, 200)))).toEqual([]);
 });
 
 test("a box that takes the promises of others for granted loses a change", () => {

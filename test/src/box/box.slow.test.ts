@@ -15,6 +15,7 @@ import {
 import { join } from "node:path";
 import { boxLogBytesMax } from "../../../src/base/limits.ts";
 import { folders } from "../../support/box-folder.ts";
+import { scaled } from "../../support/machine-speed.ts";
 import { unless } from "../../support/needs.ts";
 import { BUS_PORT_OFFSET, freePorts } from "../../support/ports.ts";
 import { runProgram } from "../../support/programs.ts";
@@ -63,7 +64,7 @@ class Site {
   up(box: number, ...more: string[]) {
     const list = [0, 1, 2].map((each) => `127.0.0.1:${this.port(each)}`).join();
     const words = `up --join ${list} --secret-file site.key --port ${this.port(box)} --dir box${box}`;
-    const usual = `${words} -d --node-timeout 2000 --dashboard-port 0`.split(" ");
+    const usual = `${words} -d --node-timeout ${scaled(2000)} --dashboard-port 0`.split(" ");
     return runProgram([this.link, ...script, ...usual, ...this.options, ...more], {
       cwd: this.home,
     });
@@ -86,7 +87,7 @@ class Site {
     let output = "";
     const isShown = async (): Promise<boolean> => {
       ({ output } = await this.ask(box, "status"));
-      return output.includes(wanted) || pace(300).then(() => false);
+      return output.includes(wanted) || pace(500).then(() => false);
     };
     await until(isShown, TIMEOUT_MS / 2, () => `${wanted} in\n${output}\n${this.log(box)}`);
     return output;

@@ -5,6 +5,7 @@ import { afterEach, describe, expect, test } from "bun:test";
 import { settle, untilPongs } from "../../support/barriers.ts";
 import { type ClusterMember, TestCluster } from "../../support/cluster/cluster.ts";
 import { hashSlot } from "../../support/hash-slot.ts";
+import { scaled } from "../../support/machine-speed.ts";
 import { ReplyError } from "../../support/resp-client.ts";
 import { until } from "../../support/server.ts";
 import { ioredisWriter, PATIENT_MS, PlainPool, plainWriter } from "../../support/writers.ts";
@@ -47,7 +48,7 @@ describe("operating a cluster", () => {
   }
 
   test(`${MANUAL_FAILOVERS} manual failovers under load lose no confirmed write and show no error`, async () => {
-    const members = await start(6, "--cluster-node-timeout", "15000");
+    const members = await start(6, "--cluster-node-timeout", `${scaled(15000)}`);
     await cluster.form(3);
     const ports = members.map(({ port }) => port);
     const writers = [
@@ -240,7 +241,7 @@ describe("operating a cluster", () => {
 
   test("the cluster is the same after a restart of all nodes", async () => {
     // On a slow machine the starts may be so far apart that a replica takes over.
-    await start(6, "--cluster-node-timeout", "10000");
+    await start(6, "--cluster-node-timeout", `${scaled(10000)}`);
     await cluster.form(3);
     const epochs = async (): Promise<string[]> => {
       const nodes = String(await cluster.member(0).must("CLUSTER", "NODES"))

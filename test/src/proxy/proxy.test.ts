@@ -1,6 +1,7 @@
 /** The ways of plain clients while a real cluster changes. The tests build on each other. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { untilBlocked } from "../../support/barriers.ts";
+import { scaled } from "../../support/machine-speed.ts";
 import { PlainCluster, sendAndEnd } from "../../support/plain.ts";
 import { freePort } from "../../support/ports.ts";
 import type { RespClient } from "../../support/resp-client.ts";
@@ -16,7 +17,7 @@ beforeAll(async () => {
     replicas: 1,
     empty: 1,
     args,
-    nodeTimeoutMs: 15_000,
+    nodeTimeoutMs: scaled(15_000),
   });
 }, 120_000);
 afterAll(() => plain.stop());

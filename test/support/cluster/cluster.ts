@@ -7,6 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { buildExecutable } from "../../../build/executable.ts";
 import { type NodeLine, parseClusterNodes } from "../../../src/resp/node-lines.ts";
+import { scaled } from "../machine-speed.ts";
 import { CALL_TIMEOUT_MS, here, Member, type NodeKind, type Place } from "../member.ts";
 import { freePorts } from "../ports.ts";
 import { type Argument, type Reply, ReplyError } from "../resp-client.ts";
@@ -16,7 +17,7 @@ import { pace } from "../time.ts";
 export type { NodeKind };
 
 /** Default node timeout. */
-export const NODE_TIMEOUT_MS = 1000;
+export const NODE_TIMEOUT_MS = scaled(1000);
 
 const SLOT_COUNT = 16_384;
 
@@ -121,16 +122,32 @@ export class TestCluster {
       const [start, end] = slotShare(index, primaries);
       await member.must("CLUSTER", "ADDSLOTSRANGE", start, end);
     }
-    for (const member of members.slice(1)) {
-      await this.member(0).must("CLUSTER", "MEET", member.host, member.port);
-    }
-    await this.untilAllKnow(members.length);
+    await this.meet();
     for (let index = primaries; index < members.length; index++) {
       const target = replicaOf === undefined ? (index - primaries) % primaries : replicaOf(index);
       if (target === null) continue;
       await this.member(index).must("CLUSTER", "REPLICATE", this.member(target).id);
     }
     await this.untilOk();
+  }
+
+  /**
+   * Introduces all nodes to each other. A node gives up a MEET after its node timeout, and nobody repeats it. A process
+   * that has just started may need longer, so the first node is patient until all have answered.
+   */
+  private async meet(): Promise<void> {
+    const [first, ...others] = this.members as [ClusterMember, ...ClusterMember[]];
+    const name = "cluster-node-timeout";
+    const [, timeout] = (await first.must("CONFIG", "GET", name)) as string[];
+    await first.must("CONFIG", "SET", name, scaled(20_000));
+    for (const { host, port } of others) await first.must("CLUSTER", "MEET", host, port);
+    const haveAnswered = async (): Promise<boolean> => {
+      const ids = (await first.clusterNodes()).map(({ id }) => id);
+      return others.every(({ id }) => ids.includes(id));
+    };
+    await until(haveAnswered, undefined, () => `answers to MEET; the log:\n${first.log}`);
+    await first.must("CONFIG", "SET", name, timeout!);
+    await this.untilAllKnow(this.members.length);
   }
 
   member(index: number): ClusterMember {

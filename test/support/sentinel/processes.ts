@@ -6,6 +6,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { useExecutable } from "../cluster/cluster.ts";
+import { scaled } from "../machine-speed.ts";
 import { here, Member, type NodeKind, type Place } from "../member.ts";
 import { freePorts } from "../ports.ts";
 import type { Reply } from "../resp-client.ts";
@@ -17,8 +18,8 @@ export const PASSWORD = "secret";
 /** Generous: after split votes, Redis's sentinels wait twice the failover timeout. */
 export const SETTLE_MS = 60_000;
 
-const DOWN_AFTER_MS = 500;
-const FAILOVER_TIMEOUT_MS = 2000;
+const DOWN_AFTER_MS = scaled(500);
+const FAILOVER_TIMEOUT_MS = scaled(2000);
 /** For SENTINEL DEBUG. */
 const SHORT_PERIODS = Object.entries({
   "info-period": 500,

@@ -1,6 +1,6 @@
 /** As `differential.test.ts`, through the plain port of a cluster node. The oracle is still a single server. */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
-import { effort } from "../../../support/effort.ts";
+import { orSoak } from "../../../support/effort.ts";
 import { describeWithLater } from "../../../support/later-servers.ts";
 import { describeWithRedis } from "../../../support/oracle.ts";
 import { type RunOptions, runDifferential } from "../differential.ts";
@@ -10,7 +10,7 @@ import { atomicCommands } from "./limits.ts";
 
 const seed = Number(process.env["ATOLL_SEED"] ?? 72_000);
 /** Four episodes have each way to place the keys. */
-const commands = effort(8000, 24_000);
+const commands = orSoak(8000, 24_000);
 
 /** The random commands have these with keys of several slots seldom or never. */
 const seldomCrossing = [

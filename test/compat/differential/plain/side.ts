@@ -1,4 +1,6 @@
 /** Atoll's side of a run through a plain port: a cluster, in which the clients connect to one node. */
+
+import { scaled } from "../../../support/machine-speed.ts";
 import type { NodeKind } from "../../../support/member.ts";
 import { PlainCluster } from "../../../support/plain.ts";
 import type { TestServer } from "../../../support/server.ts";
@@ -54,7 +56,7 @@ export class PlainSide {
   ): Promise<PlainSide> {
     const databases = databaseCountOf(layout) > 1 ? ["--cluster-databases", "16"] : [];
     const ownArgs = layout.kinds.map((kind) => [...argsOf(kind), ...databases]);
-    const nodes = await PlainCluster.start({ ...layout, ownArgs, nodeTimeoutMs: 60_000 });
+    const nodes = await PlainCluster.start({ ...layout, ownArgs, nodeTimeoutMs: scaled(60_000) });
     return new PlainSide(nodes, layout, await Wire.open(real.port));
   }
 

@@ -5,6 +5,7 @@ import { writeFileSync } from "node:fs";
 import { connect, createServer, type Socket } from "node:net";
 import { Prng } from "../../../../src/base/prng.ts";
 import { BackupRig, KEYS, missingMinio, noise, testWithMinio } from "../../../support/backups.ts";
+import { orSoak } from "../../../support/effort.ts";
 import { missingProgram, unless } from "../../../support/needs.ts";
 import { otherKernel } from "../../../support/other-kernel.ts";
 import { freePort } from "../../../support/ports.ts";
@@ -12,6 +13,7 @@ import { testSeed } from "../../../support/seed.ts";
 import { missingMount, mountDisk, unmount } from "../../../support/small-disk.ts";
 
 const target = "s3://bucket/plant-7";
+const FAULTS = orSoak(20, 100);
 
 /** Returns the variable that leads the tool to this server. */
 async function listen(rig: BackupRig, onSocket: (socket: Socket) => void) {
@@ -23,7 +25,7 @@ async function listen(rig: BackupRig, onSocket: (socket: Socket) => void) {
 }
 
 testWithMinio(
-  "after 100 kills and cut links each listed backup restores, and a cut repeats at most one piece",
+  `after ${FAULTS} kills and cut links each listed backup restores, and a cut repeats at most one piece`,
   async () => {
     await using rig = new BackupRig();
     const { port } = await rig.minio();
@@ -43,21 +45,21 @@ testWithMinio(
         left -= chunk.length + (method ? 500_000 : 0);
         if (left > 0 || random.below(2) === 0) far.write(chunk);
         if (left > 0) return;
-        left = ++faults < 100 ? random.below(14_000_000) : Infinity;
+        left = ++faults < FAULTS ? random.below(14_000_000) : Infinity;
         if (random.below(2) === 0) child.kill("SIGKILL");
         socket.destroy();
       });
     });
     await source.client.must("SET", "large", noise(9_000_000, testSeed));
     const digests = new Map<number, unknown>();
-    while (faults < 100) {
+    while (faults < FAULTS) {
       await source.ask("INCR round");
       for (let code: number | undefined; code !== 0; code = await child.exited) {
         child = rig.spawn(
           `backup ${source.address} ${target} --keep 2 --timeout 2 --if-older 1`,
           faulty,
         );
-        if (faults >= 100) expect(await child.stderr.text()).toBe("");
+        if (faults >= FAULTS) expect(await child.stderr.text()).toBe("");
         await child.exited;
         for (const number of await rig.numbers(target)) {
           if (digests.has(number)) continue;

@@ -3,6 +3,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { useExecutable } from "../../../support/cluster/cluster.ts";
+import { scaled } from "../../../support/machine-speed.ts";
 import { freePorts } from "../../../support/ports.ts";
 import { runProgram } from "../../../support/programs.ts";
 
@@ -12,7 +13,16 @@ test("one shard with plain ports: they are checked, shown, moved, and survive th
   const [port, plain, moved] = [freePorts(3), freePorts(3), freePorts(3)];
   const run = (...args: (string | number)[]) => runProgram([atoll, ...args.map(String)]);
   const up = (...args: (string | number)[]) => run("up", "--detach", "--dir", directory, ...args);
-  const options = ["--shards", 1, "--port", port, "--plain-port", plain, "--node-timeout", 1000];
+  const options = [
+    "--shards",
+    1,
+    "--port",
+    port,
+    "--plain-port",
+    plain,
+    "--node-timeout",
+    scaled(1000),
+  ];
   try {
     const other = Bun.listen({ hostname: "127.0.0.1", port: plain + 2, socket: { data() {} } });
     const refused = await up(...options).finally(() => other.stop(true));

@@ -8,6 +8,7 @@ import { buildExecutable } from "../../../../build/executable.ts";
 import { RespClient } from "../../../../src/remote/resp-client.ts";
 import { parseClusterNodes } from "../../../../src/resp/node-lines.ts";
 import { suspension } from "../../../../src/supervisor/processes.ts";
+import { scaled } from "../../../support/machine-speed.ts";
 import { missingNeed, unless } from "../../../support/needs.ts";
 import { freePorts } from "../../../support/ports.ts";
 import { runProgram } from "../../../support/programs.ts";
@@ -152,7 +153,7 @@ describe("atoll up", () => {
   test(
     "creates a cluster, restarts a dead node without losing data, stops all nodes and starts the same cluster again",
     async () => {
-      const first = start("--port", String(port), "--node-timeout", "2000", "--verbose");
+      const first = start("--port", String(port), "--node-timeout", `${scaled(2000)}`, "--verbose");
       await first.prints(/^cluster ok \| 3 primaries, 3 replicas \| 16384 slots/m);
       for (const line of [
         `>>> Performing hash slots allocation on ${NODES} nodes...`,

@@ -4,6 +4,7 @@ import { afterEach, beforeEach, expect, test } from "bun:test";
 import { readFileSync, statSync, truncateSync } from "node:fs";
 import { join } from "node:path";
 import { type ClusterMember, TestCluster } from "../../../support/cluster/cluster.ts";
+import { scaled } from "../../../support/machine-speed.ts";
 import { testWithRedis } from "../../../support/oracle.ts";
 import { startServer, until } from "../../../support/server.ts";
 
@@ -14,7 +15,7 @@ let replica: ClusterMember;
 beforeEach(async () => {
   cluster = await TestCluster.start({
     kinds: ["atoll", "atoll", "atoll", "atoll"],
-    nodeTimeoutMs: 10_000,
+    nodeTimeoutMs: scaled(10_000),
     args: ["--appendonly", "yes", "--appendfsync", "always"],
   });
   await cluster.form(3);

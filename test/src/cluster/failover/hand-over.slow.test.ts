@@ -5,12 +5,13 @@
 
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { type ClusterMember, TestCluster } from "../../../support/cluster/cluster.ts";
+import { scaled } from "../../../support/machine-speed.ts";
 import { unless } from "../../../support/needs.ts";
 import { missingReason } from "../../../support/oracle.ts";
 import { until } from "../../../support/server.ts";
 
 /** Longer than any wait of a test. */
-const nodeTimeoutMs = 120_000;
+const nodeTimeoutMs = scaled(120_000);
 let cluster: TestCluster;
 
 const missingRedis = missingReason(["redis-server"]);

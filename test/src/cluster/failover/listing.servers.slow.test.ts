@@ -2,11 +2,12 @@
 
 import { expect } from "bun:test";
 import { type ClusterMember, TestCluster } from "../../../support/cluster/cluster.ts";
+import { scaled } from "../../../support/machine-speed.ts";
 import { testWithRedis } from "../../../support/oracle.ts";
 import { freePorts } from "../../../support/ports.ts";
 import { until } from "../../../support/server.ts";
 
-const NODE_TIMEOUT_MS = 2000;
+const NODE_TIMEOUT_MS = scaled(2000);
 
 async function field(member: ClusterMember, name: string): Promise<string | undefined> {
   return (await member.fields("cluster")).get(`cluster_${name}`);

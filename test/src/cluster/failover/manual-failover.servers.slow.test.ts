@@ -2,13 +2,14 @@
 import { expect, test } from "bun:test";
 import { untilBlocked } from "../../../support/barriers.ts";
 import { TestCluster } from "../../../support/cluster/cluster.ts";
+import { scaled } from "../../../support/machine-speed.ts";
 import { RespClient } from "../../../support/resp-client.ts";
 import { until } from "../../../support/server.ts";
 import { elapse } from "../../../support/time.ts";
 
 test("a primary that wakes up after the failover's end redirects the write that has waited", async () => {
   const kinds = ["atoll", "atoll", "atoll"] as const;
-  const cluster = await TestCluster.start({ kinds, nodeTimeoutMs: 60_000 });
+  const cluster = await TestCluster.start({ kinds, nodeTimeoutMs: scaled(60_000) });
   const [primary, voter, replica] = cluster.members;
   try {
     await cluster.form(2);

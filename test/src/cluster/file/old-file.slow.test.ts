@@ -7,9 +7,10 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type ClusterMember, TestCluster } from "../../../support/cluster/cluster.ts";
 import { hashSlot } from "../../../support/hash-slot.ts";
+import { scaled } from "../../../support/machine-speed.ts";
 import { until } from "../../../support/server.ts";
 
-const nodeTimeoutMs = 5000;
+const nodeTimeoutMs = scaled(5000);
 const key = "{b}key";
 let cluster: TestCluster;
 

@@ -3,6 +3,7 @@ import { expect, test } from "bun:test";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { scaled } from "../../../support/machine-speed.ts";
 import { freePort } from "../../../support/ports.ts";
 import { startServer, until } from "../../../support/server.ts";
 
@@ -21,7 +22,12 @@ test("nodes find each other by hostname when all addresses have changed", async 
     const vars = "vars currentEpoch 2 lastVoteEpoch 0\n";
     writeFileSync(join(directory, "nodes.conf"), lines.join("") + vars);
   }
-  const args = ["--cluster-node-timeout", "1000", "--cluster-announce-hostname", "localhost"];
+  const args = [
+    "--cluster-node-timeout",
+    `${scaled(1000)}`,
+    "--cluster-announce-hostname",
+    "localhost",
+  ];
   const servers = await Promise.all(
     nodes.map(({ port, directory }) => startServer({ port, directory, args, cluster: true })),
   );

@@ -4,6 +4,7 @@ import { statSync } from "node:fs";
 import { keyHashSlot } from "../../../../src/base/hash-slot.ts";
 import { tlsProblem } from "../../../../src/node/cluster/options.ts";
 import { TestCluster, useExecutable } from "../../../support/cluster/cluster.ts";
+import { scaled } from "../../../support/machine-speed.ts";
 import { describeWithRedis } from "../../../support/oracle.ts";
 import { BUS_PORT_OFFSET, freePorts } from "../../../support/ports.ts";
 import { RespClient } from "../../../support/resp-client.ts";
@@ -43,7 +44,7 @@ describeWithRedis("a mixed cluster over TLS", () => {
     const kinds = ["atoll", "atoll", "redis", "redis", "atoll", "atoll"] as const;
     cluster = await TestCluster.start({
       kinds,
-      nodeTimeoutMs: 10_000,
+      nodeTimeoutMs: scaled(10_000),
       places: kinds.map(() => ({ host: "127.0.0.1", tls })),
       args: [
         ...[...authority.serverArguments, "--tls-cluster", "yes", "--tls-replication", "yes"],

@@ -4,6 +4,7 @@ import { afterAll, beforeAll, expect, test } from "bun:test";
 import { settle } from "../../../support/barriers.ts";
 import { type ClusterMember, TestCluster } from "../../../support/cluster/cluster.ts";
 import { hashSlot } from "../../../support/hash-slot.ts";
+import { scaled } from "../../../support/machine-speed.ts";
 import { until } from "../../../support/server.ts";
 
 let cluster: TestCluster;
@@ -14,7 +15,7 @@ let replica: ClusterMember;
 beforeAll(async () => {
   const kinds = ["atoll", "atoll", "atoll", "atoll"] as const;
   const args = ["--busy-reply-threshold", "10"];
-  cluster = await TestCluster.start({ kinds, args, nodeTimeoutMs: 3000 });
+  cluster = await TestCluster.start({ kinds, args, nodeTimeoutMs: scaled(3000) });
   await cluster.form(3);
   await cluster.untilInSync();
   [primary, replica] = [cluster.member(0), cluster.member(3)];
@@ -98,7 +99,11 @@ test("during an endless script a node answers on old and new links, and changes 
 
 test("an import of slots neither adds nor deletes keys in the middle of a script", async () => {
   const args = ["--busy-reply-threshold", "10"];
-  const pair = await TestCluster.start({ kinds: ["atoll", "atoll"], nodeTimeoutMs: 15_000, args });
+  const pair = await TestCluster.start({
+    kinds: ["atoll", "atoll"],
+    nodeTimeoutMs: scaled(15_000),
+    args,
+  });
   try {
     await pair.form(2);
     const target = pair.member(1);

@@ -5,6 +5,7 @@ import { afterEach, expect, test } from "bun:test";
 import { untilPongs } from "../../../support/barriers.ts";
 import { ClusterMember, type NodeKind, TestCluster } from "../../../support/cluster/cluster.ts";
 import { hashSlot } from "../../../support/hash-slot.ts";
+import { scaled } from "../../../support/machine-speed.ts";
 import { describeWithTools } from "../../../support/oracle.ts";
 import { freePort } from "../../../support/ports.ts";
 import { until } from "../../../support/server.ts";
@@ -113,7 +114,7 @@ describeWithTools(["redis-server"], "redis-server and Atoll show clients the sam
 
   /** Returns what clients that wait for keys get when their primary changes its state. */
   async function repliesToWaiting(kind: NodeKind): Promise<string[]> {
-    cluster = await TestCluster.start({ kinds: [kind, kind, kind], nodeTimeoutMs: 2000 });
+    cluster = await TestCluster.start({ kinds: [kind, kind, kind], nodeTimeoutMs: scaled(2000) });
     await cluster.form(2);
     const [first, second, replica] = [0, 1, 2].map((index) => cluster.member(index)) as [
       ClusterMember,
@@ -192,7 +193,7 @@ test(
 test(
   "cluster-link-sendbuf-limit: a link with too many unsent bytes is replaced",
   async () => {
-    cluster = await TestCluster.start({ kinds: ["atoll", "atoll"], nodeTimeoutMs: 60_000 });
+    cluster = await TestCluster.start({ kinds: ["atoll", "atoll"], nodeTimeoutMs: scaled(60_000) });
     await cluster.form(1);
     const [sender, receiver] = [cluster.member(0), cluster.member(1)];
     const exceeded = async (): Promise<number> =>

@@ -1,6 +1,7 @@
 import { expect, test } from "bun:test";
 import { TestCluster } from "../../../support/cluster/cluster.ts";
 import { SecretFiles } from "../../../support/cluster/secrets.ts";
+import { scaled } from "../../../support/machine-speed.ts";
 
 test.each(["open", "closed"])(
   "a pipeline of messages crosses the %s bus whole, also to a node that is slow",
@@ -11,7 +12,7 @@ test.each(["open", "closed"])(
     const cluster = await TestCluster.start({
       kinds: ["atoll", "atoll"],
       args,
-      nodeTimeoutMs: 30_000,
+      nodeTimeoutMs: scaled(30_000),
     });
     try {
       await cluster.form(1);

@@ -13,14 +13,15 @@ import type { ClusterConfig } from "../../../../src/cluster/file/nodes-conf.ts";
 import { parseClusterConfig } from "../../../../src/cluster/file/nodes-conf-read.ts";
 import { hasSlot } from "../../../../src/cluster/slots/slot-bitmap.ts";
 import { TestCluster, useExecutable } from "../../../support/cluster/cluster.ts";
-import { effort } from "../../../support/effort.ts";
+import { effort, orSoak } from "../../../support/effort.ts";
+import { scaled } from "../../../support/machine-speed.ts";
 import { freePort } from "../../../support/ports.ts";
 import type { RespClient } from "../../../support/resp-client.ts";
 import { testSeed as seed } from "../../../support/seed.ts";
 import { spawnServer, type TestServer } from "../../../support/server.ts";
 import { pace, randomMoment } from "../../../support/time.ts";
 
-const KILLS = effort(8, 120);
+const KILLS = effort(8, orSoak(24, 120));
 /** One in this many processes is killed during its start, the others after their first changes. */
 const EARLY_KILLS = 4;
 const START_MS = 100;
@@ -51,7 +52,7 @@ describe("nodes.conf", () => {
 
   async function spawnNode(directory: string, port: number): Promise<TestServer> {
     await useExecutable();
-    const args = ["--bind", "127.0.0.1", "--cluster-node-timeout", "1000"];
+    const args = ["--bind", "127.0.0.1", "--cluster-node-timeout", `${scaled(1000)}`];
     const server = await spawnServer({ directory, port, args, cluster: true });
     running.push(server);
     return server;

@@ -3,6 +3,7 @@
 import { afterEach, describe, expect, test } from "bun:test";
 import { type NodeKind, TestCluster } from "../../../support/cluster/cluster.ts";
 import { firstOf } from "../../../support/effort.ts";
+import { scaled } from "../../../support/machine-speed.ts";
 import { unless } from "../../../support/needs.ts";
 import { missingReason } from "../../../support/oracle.ts";
 import { until } from "../../../support/server.ts";
@@ -10,7 +11,7 @@ import { PlainPool, plainWriter, type Writer } from "../../../support/writers.ts
 
 const TIMEOUT_MS = 60_000;
 /** Longer than any test: no replica takes over because its primary does not respond. */
-const NODE_TIMEOUT_MS = 60_000;
+const NODE_TIMEOUT_MS = scaled(60_000);
 
 describe("a primary that stops with failover", () => {
   let cluster: TestCluster;

@@ -3,6 +3,7 @@ import { afterAll, beforeAll, expect, test } from "bun:test";
 import { type ClusterMember, TestCluster } from "../../../support/cluster/cluster.ts";
 import { hashSlot } from "../../../support/hash-slot.ts";
 import { describeWithLater } from "../../../support/later-servers.ts";
+import { scaled } from "../../../support/machine-speed.ts";
 import { ReplyError } from "../../../support/resp-client.ts";
 import { startServer, until } from "../../../support/server.ts";
 
@@ -27,7 +28,7 @@ describeWithLater(["valkey9"], "later commands in a mixed cluster", () => {
   beforeAll(async () => {
     cluster = await TestCluster.start({
       kinds: ["atoll", "valkey9", "redis", "atoll"],
-      nodeTimeoutMs: 5000,
+      nodeTimeoutMs: scaled(5000),
     });
     await cluster.form(2);
     [atoll, valkey, ofAtoll, ofValkey] = [

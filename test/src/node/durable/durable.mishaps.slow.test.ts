@@ -15,6 +15,7 @@ import {
 import { rewrite, untilRewritten } from "../../../support/append-only.ts";
 import type { ClusterMember } from "../../../support/cluster/cluster.ts";
 import { durable, factsOf, folderOf, logOf, untilWhole } from "../../../support/cluster/durable.ts";
+import { scaled } from "../../../support/machine-speed.ts";
 import { PlainCluster } from "../../../support/plain.ts";
 import { atollCommand, until } from "../../../support/server.ts";
 import { elapse } from "../../../support/time.ts";
@@ -38,7 +39,7 @@ async function startUnequal() {
     replicas: 2,
     args: durable,
     ownArgs,
-    nodeTimeoutMs: 2000,
+    nodeTimeoutMs: scaled(2000),
   });
   const primary = await untilWhole(shard.cluster);
   await primary.must("SET", "x", "zero");
@@ -67,7 +68,7 @@ async function crashAndDamage(damaged: readonly ClusterMember[]) {
 }
 
 test("a changed byte in the primary's file does not reach the other copies", async () => {
-  const members = await start(2000);
+  const members = await start(scaled(2000));
   await crashAndDamage([members[0]]);
   const check = (at: number, ...options: string[]) =>
     Bun.$`${atollCommand()} check-aof ${options} ${logOf(members[at])}`.nothrow().quiet();
@@ -81,7 +82,7 @@ test("a changed byte in the primary's file does not reach the other copies", asy
 });
 
 test("when all files have changed, LOSE-DATA accepts one for good, also if its rewrite fails at first", async () => {
-  const members = await start(2000);
+  const members = await start(scaled(2000));
   const [primary] = members;
   await crashAndDamage(members);
   for (const member of members) await member.start();
@@ -104,7 +105,7 @@ test.each([
   ["loses its folder", 'mv "$PWD" ../gone'],
   ["has its base cut", "truncate -s 20 *.base.rdb"],
 ])("a file that %s under a running node is written anew", async (_, script) => {
-  const [primary, replica, behind] = await start(2000);
+  const [primary, replica, behind] = await start(scaled(2000));
   await primary.must("SET", "{a}early", 1);
   await behind.kill();
   // The other cases need the early write in the incremental file.
@@ -159,7 +160,7 @@ test("a replica that has run a part of a transaction is no copy, also after its 
 
 /** Only the first two nodes get the last write. The replica's earlier files are in `<folder>.old`. */
 async function startWithOldFiles(rewrites = false) {
-  const [primary, replica, behind] = await start(2000);
+  const [primary, replica, behind] = await start(scaled(2000));
   await primary.must("SET", "a", "old");
   await primary.must("WAITAOF", 1, 2, 0);
   await behind.kill();
@@ -192,7 +193,7 @@ test.each(Object.keys(setbacks))(
     await replica.start();
     await until(() => replica.log.includes(".void says"));
     await behind.start();
-    await elapse(7000);
+    await elapse(scaled(7000));
     await untilCopies(replica, 1);
     await primary.start();
     expect(await (await untilWhole(shard.cluster)).call("GET", "a")).toBe("new");
@@ -229,7 +230,7 @@ test("the files cannot leave their folder", async () => {
 });
 
 test("a copy whose new files have failed again and again soon writes them when it can", async () => {
-  const [primary, replica] = await start(2000);
+  const [primary, replica] = await start(scaled(2000));
   await primary.must("SET", "large", randomBytes(100_000));
   await primary.must("WAITAOF", 1, 2, 0);
   const limit = (bytes: string) => Bun.$`prlimit --pid ${replica.pid} --fsize=${bytes}:`;
@@ -241,7 +242,7 @@ test("a copy whose new files have failed again and again soon writes them when i
 });
 
 test("a member that writes wait for does not wait for a backup, nor for further replicas", async () => {
-  const [primary, first, second] = await start(2000);
+  const [primary, first, second] = await start(scaled(2000));
   for (let key = 0; key < 60; key++) await primary.must("SETRANGE", key, 1 << 20, "x");
   await primary.must("CONFIG", "SET", "rdb-key-save-delay", 1_000_000);
   const backup = await primary.running.connect();
@@ -263,7 +264,7 @@ test.each([
   ["maxmemory-clients", "4mb"],
   ["maxclients", 16],
 ])("the held replies of clients that gave up stay within %s", async (name, limit) => {
-  const [primary, ...replicas] = await start(60_000, name, limit);
+  const [primary, ...replicas] = await start(scaled(60_000), name, limit);
   await primary.must("SETRANGE", "large", 250_000, "x");
   const [writer, watcher] = [await primary.running.connect(), await primary.running.connect()];
   for (const replica of replicas) replica.pause();
@@ -287,7 +288,7 @@ test.each([
 });
 
 test("the acknowledgement for a WAIT releases nothing that a running script has written", async () => {
-  const [primary] = await start(20_000, "busy-reply-threshold", 300);
+  const [primary] = await start(scaled(20_000), "busy-reply-threshold", 300);
   const open = () => primary.running.connect();
   const [waiter, caller, subscriber] = [await open(), await open(), await open()];
   await subscriber.must("SUBSCRIBE", "news");
@@ -311,18 +312,18 @@ test("the acknowledgement for a WAIT releases nothing that a running script has 
 });
 
 test("a long script closes no client while one replica is down", async () => {
-  const [primary, replica] = await start(1000, "busy-reply-threshold", 100);
+  const [primary, replica] = await start(scaled(1000), "busy-reply-threshold", 100);
   await replica.kill();
   const client = await primary.running.connect();
   const commands = [
     ["SET", "a", 1],
-    ["EVAL", `${spin(6)} return redis.call('INCR', 'a')`, 0],
+    ["EVAL", `${spin(scaled(6))} return redis.call('INCR', 'a')`, 0],
   ];
   expect(await client.pipeline(commands)).toEqual(["OK", 2]);
 });
 
 test("a primary whose clients leave no place for its replicas says so", async () => {
-  const [primary] = await start(2000, "maxclients", 1);
+  const [primary] = await start(scaled(2000), "maxclients", 1);
   await primary.must("CLIENT", "KILL", "TYPE", "replica");
   await until(async () => /check maxclients/.test((await factsOf(primary)).trouble), 20_000);
   await primary.must("CONFIG", "SET", "maxclients", 100);

@@ -10,6 +10,7 @@ import {
   untilWhole,
   withFile,
 } from "../../../support/cluster/durable.ts";
+import { scaled } from "../../../support/machine-speed.ts";
 import { PlainCluster, sendAndEnd } from "../../../support/plain.ts";
 import { freePort } from "../../../support/ports.ts";
 import { type Argument, RespClient } from "../../../support/resp-client.ts";
@@ -25,7 +26,12 @@ describe("output that could show a write waits for it", () => {
   beforeAll(async () => {
     const rest = ["--http-port", `${httpPort}`, "--http-rest", "yes", "--http-rest-token", "t"];
     const ownArgs = [[...durable, ...rest], durable, durable];
-    shard = await PlainCluster.start({ shards: 1, replicas: 3, ownArgs, nodeTimeoutMs: 20_000 });
+    shard = await PlainCluster.start({
+      shards: 1,
+      replicas: 3,
+      ownArgs,
+      nodeTimeoutMs: scaled(20_000),
+    });
     await shard.member(0).must("CONFIG", "SET", "notify-keyspace-events", "K$");
   });
   afterAll(() => shard.stop());
@@ -184,7 +190,7 @@ describe("a shard that was switched while it ran", () => {
       shards: 1,
       replicas: 2,
       args: withFile,
-      nodeTimeoutMs: 2000,
+      nodeTimeoutMs: scaled(2000),
     });
   });
   afterAll(() => shard.stop());
@@ -337,7 +343,7 @@ describe("a shard that was switched while it ran", () => {
     await Bun.$`echo y | ${atollCommand()} check-aof --fix ${logOf(damaged)}`.quiet();
     await Promise.all([behind.start(), damaged.start()]);
     await until(async () => /^1 of 3 copies/.test((await factsOf(damaged)).trouble), 20_000);
-    await elapse(4000);
+    await elapse(scaled(4000));
     await primary.start();
     expect(await (await untilWhole(shard.cluster)).call("GET", "sector")).toBe("1");
   });
@@ -372,7 +378,7 @@ test("writes do not wait for a primary that loads its files", async () => {
     replicas: 2,
     args: durable,
     ownArgs,
-    nodeTimeoutMs: 20_000,
+    nodeTimeoutMs: scaled(20_000),
   });
   try {
     const primary = await untilWhole(shard.cluster);

@@ -4,6 +4,7 @@ import type { EventList } from "../../../../src/resp/history.ts";
 import { TestCluster } from "../../../support/cluster/cluster.ts";
 import { DashboardCluster } from "../../../support/dashboard.ts";
 import { eventLines, unpack } from "../../../support/history.ts";
+import { scaled } from "../../../support/machine-speed.ts";
 import { until } from "../../../support/server.ts";
 import { elapse } from "../../../support/time.ts";
 
@@ -54,7 +55,7 @@ test("a node sees what happens to the others", async () => {
 test("the dashboard of a node that was down tells what has happened meanwhile, and all only once", async () => {
   const site = await DashboardCluster.start({
     kinds: ["atoll", "atoll", "atoll", "atoll"],
-    nodeTimeoutMs: 1000,
+    nodeTimeoutMs: scaled(1000),
     hasLoad: false,
   });
   try {

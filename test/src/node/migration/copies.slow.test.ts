@@ -3,6 +3,7 @@ import { afterEach, beforeEach, expect, test } from "bun:test";
 import { untilCronRuns } from "../../../support/barriers.ts";
 import { type ClusterMember, TestCluster } from "../../../support/cluster/cluster.ts";
 import { hashSlot } from "../../../support/hash-slot.ts";
+import { scaled } from "../../../support/machine-speed.ts";
 import { until } from "../../../support/server.ts";
 
 const WAIT_MS = 30_000;
@@ -14,7 +15,11 @@ let replica: ClusterMember;
 
 beforeEach(async () => {
   const args = ["--appendonly", "yes", "--enable-debug-command", "yes"];
-  cluster = await TestCluster.start({ kinds: Array(3).fill("atoll"), args, nodeTimeoutMs: 15_000 });
+  cluster = await TestCluster.start({
+    kinds: Array(3).fill("atoll"),
+    args,
+    nodeTimeoutMs: scaled(15_000),
+  });
   await cluster.form(2, () => 1);
   [source, target, replica] = [cluster.member(0), cluster.member(1), cluster.member(2)];
   await source.must("MSET", ...Array.from({ length: 300 }, (_, at) => [`{b}${at}`, at]).flat());

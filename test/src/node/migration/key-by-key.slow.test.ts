@@ -2,6 +2,7 @@
 import { expect, test } from "bun:test";
 import { type ClusterMember, TestCluster } from "../../../support/cluster/cluster.ts";
 import { hashSlot } from "../../../support/hash-slot.ts";
+import { scaled } from "../../../support/machine-speed.ts";
 import { describeWithTools } from "../../../support/oracle.ts";
 import { until } from "../../../support/server.ts";
 import { ioredisWriter, PATIENT_MS, PlainPool, plainWriter } from "../../../support/writers.ts";
@@ -49,7 +50,7 @@ describeWithTools(["redis-server"], "slots move between Atoll and redis-server",
   test("in both directions under load: no write is lost, and no client sees an error", async () => {
     const cluster = await TestCluster.start({
       kinds: ["atoll", "redis", "atoll"],
-      nodeTimeoutMs: 15_000,
+      nodeTimeoutMs: scaled(15_000),
     });
     try {
       await cluster.form(3);
@@ -135,7 +136,7 @@ describeWithTools(["redis-server"], "slots move between Atoll and redis-server",
       args: ["--appendonly", "yes", "--cluster-require-full-coverage", "no"],
       // With `everysec`, confirmed keys wait in memory during a sync, and the kill would lose them.
       ownArgs: { 1: ["--appendfsync", "no"] },
-      nodeTimeoutMs: 5000,
+      nodeTimeoutMs: scaled(5000),
     });
     try {
       await cluster.form(2);

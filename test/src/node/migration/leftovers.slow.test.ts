@@ -5,6 +5,7 @@ import { untilAppended } from "../../../support/append-only.ts";
 import { untilCronRuns } from "../../../support/barriers.ts";
 import { type ClusterMember, TestCluster } from "../../../support/cluster/cluster.ts";
 import { hashSlot } from "../../../support/hash-slot.ts";
+import { scaled } from "../../../support/machine-speed.ts";
 import { until } from "../../../support/server.ts";
 
 let cluster: TestCluster;
@@ -14,7 +15,11 @@ let target: ClusterMember;
 beforeAll(async () => {
   const args = ["--appendonly", "yes", "--no-appendfsync-on-rewrite", "yes"];
   args.push("--enable-debug-command", "yes");
-  cluster = await TestCluster.start({ kinds: ["atoll", "atoll"], nodeTimeoutMs: 15_000, args });
+  cluster = await TestCluster.start({
+    kinds: ["atoll", "atoll"],
+    nodeTimeoutMs: scaled(15_000),
+    args,
+  });
   [source, target] = [cluster.member(0), cluster.member(1)];
   await cluster.form(2);
   await target.must("MSET", "{a}1", "its own", "{a}2", "its own");

@@ -2,6 +2,7 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { type ClusterMember, TestCluster } from "../../../support/cluster/cluster.ts";
 import { hashSlot } from "../../../support/hash-slot.ts";
+import { scaled } from "../../../support/machine-speed.ts";
 import type { RespClient } from "../../../support/resp-client.ts";
 import { until } from "../../../support/server.ts";
 import { expectSlices } from "../../../support/turns.ts";
@@ -14,7 +15,11 @@ let clients: readonly RespClient[];
 
 beforeAll(async () => {
   const args = ["--enable-debug-command", "yes"];
-  cluster = await TestCluster.start({ kinds: ["atoll", "atoll"], args, nodeTimeoutMs: 15_000 });
+  cluster = await TestCluster.start({
+    kinds: ["atoll", "atoll"],
+    args,
+    nodeTimeoutMs: scaled(15_000),
+  });
   await cluster.form(2);
   clients = await Promise.all(cluster.members.map((member) => member.running.connect()));
 });

@@ -11,6 +11,7 @@ import {
   type LaterServer,
   laterServers,
 } from "../../../support/later-servers.ts";
+import { scaled } from "../../../support/machine-speed.ts";
 import { contentsOf } from "../../../support/replication/contents.ts";
 import { startServer, until } from "../../../support/server.ts";
 
@@ -98,7 +99,7 @@ async function run(kind: LaterServer): Promise<void> {
     kinds: [kind, kind, "atoll", "atoll"],
     args: ["--enable-debug-command", "yes", "--cluster-allow-replica-migration", "no"],
     ownArgs: { 0: own, 1: own },
-    nodeTimeoutMs: 5000,
+    nodeTimeoutMs: scaled(5000),
   });
   const [source, target, ofSource, ofTarget] = [0, 1, 2, 3].map((at) => cluster.member(at)) as [
     ClusterMember,

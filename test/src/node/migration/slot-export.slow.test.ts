@@ -5,6 +5,7 @@ import { importTakeOverMsMax } from "../../../../src/base/limits.ts";
 import type { ClusterMember, TestCluster } from "../../../support/cluster/cluster.ts";
 import { HandOver, type Held } from "../../../support/cluster/hand-over.ts";
 import { hashSlot } from "../../../support/hash-slot.ts";
+import { scaled } from "../../../support/machine-speed.ts";
 import { until } from "../../../support/server.ts";
 import { elapse } from "../../../support/time.ts";
 
@@ -14,7 +15,7 @@ let source: ClusterMember;
 let target: ClusterMember;
 
 beforeAll(async () => {
-  handOver = await HandOver.start(4, 3, 3000);
+  handOver = await HandOver.start(4, 3, scaled(3000));
   ({ cluster, source, target } = handOver);
 });
 

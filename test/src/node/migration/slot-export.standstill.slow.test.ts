@@ -1,13 +1,15 @@
 import { expect, test } from "bun:test";
-import { exportPauseMsMax } from "../../../../src/base/limits.ts";
+import { exportPauseMsMax, exportSilenceNodeTimeouts } from "../../../../src/base/limits.ts";
 import { untilBlocked } from "../../../support/barriers.ts";
 import { HandOver } from "../../../support/cluster/hand-over.ts";
+import { scaled } from "../../../support/machine-speed.ts";
 import { until } from "../../../support/server.ts";
 import { elapse } from "../../../support/time.ts";
 
 test("a source that wakes up after the hand-over redirects the write that has waited", async () => {
   // As the only primary with slots, the source is never in a minority.
-  const handOver = await HandOver.start(2, 1, 3000);
+  const nodeTimeoutMs = scaled(3000);
+  const handOver = await HandOver.start(2, 1, nodeTimeoutMs);
   const { source, target } = handOver;
   try {
     const writer = await source.running.connect();
@@ -20,7 +22,7 @@ test("a source that wakes up after the hand-over redirects the write that has wa
     held.deliver();
     await until(async () => (await target.call("GET", "b")) === null);
     target.pause();
-    await elapse(exportPauseMsMax + 500);
+    await elapse(Math.max(exportPauseMsMax, exportSilenceNodeTimeouts * nodeTimeoutMs) + 500);
     source.resume();
     await elapse(1000);
     await source.must("DEBUG", "DROP-CLUSTER-PACKET-FILTER", -1);

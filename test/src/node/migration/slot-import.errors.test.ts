@@ -2,10 +2,14 @@
 import { expect, test } from "bun:test";
 import { TestCluster } from "../../../support/cluster/cluster.ts";
 import { hashSlot } from "../../../support/hash-slot.ts";
+import { scaled } from "../../../support/machine-speed.ts";
 
 test("the source gets the error before the ACK, on which it would give the slot away", async () => {
   // Without a replica and an append-only file, the target acknowledges at once.
-  const cluster = await TestCluster.start({ kinds: ["atoll", "atoll"], nodeTimeoutMs: 5000 });
+  const cluster = await TestCluster.start({
+    kinds: ["atoll", "atoll"],
+    nodeTimeoutMs: scaled(5000),
+  });
   try {
     await cluster.form(2);
     const [source, target] = [cluster.member(0), cluster.member(1)];

@@ -3,6 +3,7 @@ import { afterAll, beforeAll, expect, test } from "bun:test";
 import { runAtollAs } from "../../../support/clients.ts";
 import { type ClusterMember, TestCluster } from "../../../support/cluster/cluster.ts";
 import { hashSlot } from "../../../support/hash-slot.ts";
+import { scaled } from "../../../support/machine-speed.ts";
 import { encodeCommand, type RespClient } from "../../../support/resp-client.ts";
 import { until } from "../../../support/server.ts";
 
@@ -14,7 +15,11 @@ let replica: ClusterMember;
 
 beforeAll(async () => {
   const args = ["--appendonly", "yes", "--enable-debug-command", "yes"];
-  cluster = await TestCluster.start({ kinds: Array(3).fill("atoll"), args, nodeTimeoutMs: 15_000 });
+  cluster = await TestCluster.start({
+    kinds: Array(3).fill("atoll"),
+    args,
+    nodeTimeoutMs: scaled(15_000),
+  });
   await cluster.form(2, () => 1);
   [source, target, replica] = [cluster.member(0), cluster.member(1), cluster.member(2)];
 });

@@ -3,6 +3,7 @@ import { expect, test } from "bun:test";
 import { migrationDownMsMin } from "../../../../src/base/limits.ts";
 import { TestCluster } from "../../../support/cluster/cluster.ts";
 import { hashSlot } from "../../../support/hash-slot.ts";
+import { scaled } from "../../../support/machine-speed.ts";
 import { until } from "../../../support/server.ts";
 import { expectAtLeast } from "../../../support/time.ts";
 
@@ -12,7 +13,8 @@ test.concurrent.each(["source", "target"])(
     const kinds = ["atoll", "atoll"] as const;
     // The other node stays up.
     const ownArgs = { [side === "source" ? 1 : 0]: ["--cluster-require-full-coverage", "no"] };
-    const cluster = await TestCluster.start({ kinds, ownArgs, nodeTimeoutMs: 3000 });
+    // Three node timeouts must be less than the least wait.
+    const cluster = await TestCluster.start({ kinds, ownArgs, nodeTimeoutMs: scaled(1000) });
     const [source, target] = cluster.members;
     const [down, freeSlot] = side === "source" ? [source, 0] : [target, 16_383];
     const slot = hashSlot("b");

@@ -3,6 +3,7 @@ import { expect, test } from "bun:test";
 import { untilCronRuns } from "../../../support/barriers.ts";
 import { type ClusterMember, TestCluster } from "../../../support/cluster/cluster.ts";
 import { hashSlot } from "../../../support/hash-slot.ts";
+import { scaled } from "../../../support/machine-speed.ts";
 import type { ReplyError } from "../../../support/resp-client.ts";
 import { until } from "../../../support/server.ts";
 import {
@@ -57,7 +58,7 @@ const migrate = (source: ClusterMember, target: ClusterMember): Promise<unknown>
 test("4000 slots move under load: no write is lost, and no client sees an error", async () => {
   const cluster = await TestCluster.start({
     kinds: Array(4).fill("atoll"),
-    nodeTimeoutMs: 15_000,
+    nodeTimeoutMs: scaled(15_000),
     args: ["--enable-debug-command", "yes"],
   });
   try {
@@ -113,7 +114,7 @@ test("4000 slots move under load: no write is lost, and no client sees an error"
 test("a migration that is cancelled, or whose target dies, leaves everything with the source", async () => {
   const cluster = await TestCluster.start({
     kinds: Array(3).fill("atoll"),
-    nodeTimeoutMs: 15_000,
+    nodeTimeoutMs: scaled(15_000),
   });
   try {
     await cluster.form(3);
@@ -144,7 +145,7 @@ test("a migration that is cancelled, or whose target dies, leaves everything wit
 test("CLUSTER MIGRATION: the node that gets the slots is told, and can cancel", async () => {
   const cluster = await TestCluster.start({
     kinds: Array(3).fill("atoll"),
-    nodeTimeoutMs: 15_000,
+    nodeTimeoutMs: scaled(15_000),
   });
   try {
     await cluster.form(3);
@@ -195,7 +196,7 @@ test("CLUSTER MIGRATION: the node that gets the slots is told, and can cancel", 
 test("slots move only when the target's replica has their keys: it may have to replace the target", async () => {
   const cluster = await TestCluster.start({
     kinds: Array(4).fill("atoll"),
-    nodeTimeoutMs: 15_000,
+    nodeTimeoutMs: scaled(15_000),
     args: ["--enable-debug-command", "yes"],
   });
   try {
@@ -239,7 +240,7 @@ test("a primary that gives its last slots away follows their new owner, and the 
 test("a target that has restarted without its data gets no slots before its replica takes over", async () => {
   const cluster = await TestCluster.start({
     kinds: Array(4).fill("atoll"),
-    nodeTimeoutMs: 15_000,
+    nodeTimeoutMs: scaled(15_000),
     args: ["--enable-debug-command", "yes"],
   });
   try {
@@ -269,7 +270,7 @@ test("a target that has restarted without its data gets no slots before its repl
 test("a source that has restarted without its data gives no slots away before its replica takes over", async () => {
   const cluster = await TestCluster.start({
     kinds: Array(4).fill("atoll"),
-    nodeTimeoutMs: 15_000,
+    nodeTimeoutMs: scaled(15_000),
     args: ["--enable-debug-command", "yes"],
   });
   try {

@@ -3,12 +3,13 @@ import { afterAll, beforeAll, expect, test } from "bun:test";
 import { BasicPooledClientSideCache, createCluster } from "redis";
 import { TestCluster } from "../../../support/cluster/cluster.ts";
 import { invalidated, trackingClient, untilInvalidated } from "../../../support/invalidations.ts";
+import { scaled } from "../../../support/machine-speed.ts";
 import { until } from "../../../support/server.ts";
 
 let cluster: TestCluster;
 
 beforeAll(async () => {
-  cluster = await TestCluster.start({ kinds: ["atoll", "atoll"], nodeTimeoutMs: 15_000 });
+  cluster = await TestCluster.start({ kinds: ["atoll", "atoll"], nodeTimeoutMs: scaled(15_000) });
   await cluster.form(2);
 }, 120_000);
 afterAll(() => cluster.stop());

@@ -6,6 +6,7 @@ import { recallRequest } from "../../../../src/proxy/recall.ts";
 import type { ClusterMember } from "../../../support/cluster/cluster.ts";
 import { takeOver } from "../../../support/cluster/take-over.ts";
 import { describeWithLater } from "../../../support/later-servers.ts";
+import { scaled } from "../../../support/machine-speed.ts";
 import { describeWithRedis } from "../../../support/oracle.ts";
 import { PlainCluster, sendAndEnd } from "../../../support/plain.ts";
 import type { RespClient } from "../../../support/resp-client.ts";
@@ -13,7 +14,7 @@ import { until } from "../../../support/server.ts";
 
 const args = [
   "--cluster-node-timeout",
-  "15000",
+  `${scaled(15000)}`,
   "--cluster-allow-replica-migration",
   "no",
   "--repl-diskless-sync-delay",

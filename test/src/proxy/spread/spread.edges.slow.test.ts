@@ -1,5 +1,6 @@
 /** Where several shards could show through. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
+import { scaled } from "../../../support/machine-speed.ts";
 import { PlainCluster, sendAndEnd } from "../../../support/plain.ts";
 import type { RespClient } from "../../../support/resp-client.ts";
 import { until } from "../../../support/server.ts";
@@ -11,7 +12,7 @@ beforeAll(async () => {
   plain = await PlainCluster.start({
     shards: 2,
     empty: 1,
-    args: ["--cluster-node-timeout", "3000"],
+    args: ["--cluster-node-timeout", `${scaled(3000)}`],
   });
   client = await plain.connect(0);
 });

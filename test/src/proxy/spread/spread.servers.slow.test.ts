@@ -1,6 +1,7 @@
 /** What needs real processes: TLS between the nodes, long scripts, and owners that stop. */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { TestCluster } from "../../../support/cluster/cluster.ts";
+import { scaled } from "../../../support/machine-speed.ts";
 import { PlainCluster } from "../../../support/plain.ts";
 import { freePorts } from "../../../support/ports.ts";
 import { RespClient } from "../../../support/resp-client.ts";
@@ -13,7 +14,7 @@ test("over tls-cluster, a certificate's user has its rights on the owner, with d
   const port = freePorts(1);
   const cluster = await TestCluster.start({
     kinds: ["atoll", "atoll"],
-    nodeTimeoutMs: 15_000,
+    nodeTimeoutMs: scaled(15_000),
     places: [0, 1].map(() => ({ host: "127.0.0.1", tls })),
     args: [...authority.serverArguments, "--tls-cluster", "yes"],
     ownArgs: { 0: ["--cluster-plain-tls-port", String(port), "--tls-auth-clients-user", "CN"] },
@@ -74,7 +75,7 @@ describe("two primaries", () => {
   beforeAll(async () => {
     plain = await PlainCluster.start({
       shards: 2,
-      args: ["--cluster-node-timeout", "15000", "--busy-reply-threshold", "20"],
+      args: ["--cluster-node-timeout", `${scaled(15000)}`, "--busy-reply-threshold", "20"],
     });
   });
   afterAll(() => plain.stop());

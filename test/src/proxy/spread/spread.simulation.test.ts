@@ -6,7 +6,7 @@ import { expect, test } from "bun:test";
 import { latin1 } from "../../../../src/base/bytes.ts";
 import { keyHashSlot } from "../../../../src/base/hash-slot.ts";
 import { Prng } from "../../../../src/base/prng.ts";
-import { effort } from "../../../support/effort.ts";
+import { effort, orSoak } from "../../../support/effort.ts";
 import { testSeed } from "../../../support/seed.ts";
 import {
   bulkOf,
@@ -227,7 +227,7 @@ async function simulate(rig: SpreadRig, seed: number): Promise<User[]> {
 test("replies are right and in order, no write runs twice or late, and nothing stays", async () => {
   const rig = new SpreadRig();
   const outcomes = new Set<boolean>();
-  for (let run = 0; run < effort(25, 400); run++) {
+  for (let run = 0; run < effort(25, orSoak(100, 400)); run++) {
     try {
       rig.logins = "manual";
       const users = await simulate(rig, testSeed + run);

@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "bun:test";
 import { keyHashSlot } from "../../../../src/base/hash-slot.ts";
+import { scaled } from "../../../support/machine-speed.ts";
 import { PlainCluster, sendAndEnd } from "../../../support/plain.ts";
 import { ReplyError, type RespClient } from "../../../support/resp-client.ts";
 import { until } from "../../../support/server.ts";
@@ -33,7 +34,7 @@ async function scanAll(from: () => RespClient, ...options: (string | number)[]) 
 }
 
 beforeAll(async () => {
-  const args = ["--cluster-databases", "4", "--cluster-node-timeout", "15000"];
+  const args = ["--cluster-databases", "4", "--cluster-node-timeout", `${scaled(15000)}`];
   plain = await PlainCluster.start({ shards: 3, replicas: 1, args });
 });
 afterAll(() => plain.stop());

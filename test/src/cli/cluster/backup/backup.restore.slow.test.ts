@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { keyHashSlot } from "../../../../../src/base/hash-slot.ts";
 import { runAtollAs } from "../../../../support/clients.ts";
 import { type ClusterMember, TestCluster } from "../../../../support/cluster/cluster.ts";
+import { scaled } from "../../../../support/machine-speed.ts";
 import { atollCommand, until } from "../../../../support/server.ts";
 
 /** Each shard has one kind of restore, so that all share the starts. Node n + 4 is the replica of node n. */
@@ -60,7 +61,7 @@ beforeAll(async () => {
     kinds: Array(8).fill("atoll"),
     args: ["--save", "3600 1", "--cluster-databases", "2"],
     ownArgs: { 1: appendOnly, 2: appendOnly },
-    nodeTimeoutMs: 2000,
+    nodeTimeoutMs: scaled(2000),
   });
   await cluster.form(4);
   backup = join(cluster.member(0).directory, "backup");

@@ -2,6 +2,7 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { runAtollAs } from "../../../../support/clients.ts";
 import { TestCluster } from "../../../../support/cluster/cluster.ts";
+import { scaled } from "../../../../support/machine-speed.ts";
 import { describeWithRedis } from "../../../../support/oracle.ts";
 import { atollCommand } from "../../../../support/server.ts";
 
@@ -11,7 +12,7 @@ describeWithRedis("--progress", () => {
     cluster = await TestCluster.start({
       kinds: ["atoll", "atoll", "atoll", "atoll", "redis"],
       ownArgs: { 3: ["--cluster-witness", "yes"] },
-      nodeTimeoutMs: 10_000,
+      nodeTimeoutMs: scaled(10_000),
     });
     await cluster.form(2, () => null);
     for (let key = 0; key < 1000; key++) await cluster.callCluster("SET", key, key);

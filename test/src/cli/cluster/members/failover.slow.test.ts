@@ -3,12 +3,17 @@ import { afterAll, beforeAll, expect, test } from "bun:test";
 import { runAtollAs } from "../../../../support/clients.ts";
 import { TestCluster } from "../../../../support/cluster/cluster.ts";
 import { ConfirmedWrites } from "../../../../support/confirmed-writes.ts";
+import { scaled } from "../../../../support/machine-speed.ts";
 import { until } from "../../../../support/server.ts";
 
 let cluster: TestCluster;
 beforeAll(async () => {
   const args = ["--cluster-replica-no-failover", "yes"];
-  cluster = await TestCluster.start({ kinds: Array(6).fill("atoll"), args, nodeTimeoutMs: 2000 });
+  cluster = await TestCluster.start({
+    kinds: Array(6).fill("atoll"),
+    args,
+    nodeTimeoutMs: scaled(2000),
+  });
   await cluster.form(3);
 });
 afterAll(() => cluster.stop());

@@ -2,6 +2,7 @@
 import { afterEach, beforeEach, expect, test } from "bun:test";
 import { runAtollClient } from "../../../../support/clients.ts";
 import { type ClusterMember, TestCluster } from "../../../../support/cluster/cluster.ts";
+import { scaled } from "../../../../support/machine-speed.ts";
 import { until } from "../../../../support/server.ts";
 
 let cluster: TestCluster;
@@ -15,7 +16,11 @@ const remove = ({ id } = leaving) => runAtollClient(["--cluster", "del-node", pr
 beforeEach(async () => {
   const args = ["--enable-debug-command", "yes", "--key-load-delay", "10000"];
   args.push("--loading-process-events-interval-bytes", "1024");
-  cluster = await TestCluster.start({ kinds: ["atoll", "atoll"], args, nodeTimeoutMs: 3000 });
+  cluster = await TestCluster.start({
+    kinds: ["atoll", "atoll"],
+    args,
+    nodeTimeoutMs: scaled(3000),
+  });
   [primary, leaving] = cluster.members;
   await cluster.form(1, () => null);
   await primary.must("DEBUG", "POPULATE", 30_000);

@@ -4,6 +4,7 @@ import { type AddressInfo, connect, createServer } from "node:net";
 import { runAtollAs } from "../../../../support/clients.ts";
 import { TestCluster } from "../../../../support/cluster/cluster.ts";
 import { hashSlot } from "../../../../support/hash-slot.ts";
+import { scaled } from "../../../../support/machine-speed.ts";
 import { until } from "../../../../support/server.ts";
 import { elapse } from "../../../../support/time.ts";
 
@@ -23,7 +24,7 @@ beforeAll(async () => {
   const { port } = relay.address() as AddressInfo;
   cluster = await TestCluster.start({
     kinds: ["atoll", "atoll"],
-    nodeTimeoutMs: 5000,
+    nodeTimeoutMs: scaled(5000),
     ownArgs: { 1: ["--cluster-announce-port", String(port)] },
   });
   await cluster.form(2);

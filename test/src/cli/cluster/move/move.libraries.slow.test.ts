@@ -7,6 +7,7 @@ import { replacesLibraries } from "../../../../../src/cli/cluster/move/atomic-mo
 import { type ClientRun, runAtollAs } from "../../../../support/clients.ts";
 import { type ClusterMember, TestCluster } from "../../../../support/cluster/cluster.ts";
 import { hashSlot } from "../../../../support/hash-slot.ts";
+import { scaled } from "../../../../support/machine-speed.ts";
 import { describeWithTools } from "../../../../support/oracle.ts";
 import { startServer, until } from "../../../../support/server.ts";
 
@@ -24,7 +25,10 @@ describeWithTools(["redis-server"], "two nodes of Atoll and one of Redis", () =>
   const targetOf = (kind: string): ClusterMember => (kind === "atoll" ? atoll : redis);
 
   beforeAll(async () => {
-    cluster = await TestCluster.start({ kinds: ["atoll", "atoll", "redis"], nodeTimeoutMs: 5000 });
+    cluster = await TestCluster.start({
+      kinds: ["atoll", "atoll", "redis"],
+      nodeTimeoutMs: scaled(5000),
+    });
     await cluster.form(3);
     [source, atoll, redis] = [cluster.member(0), cluster.member(1), cluster.member(2)];
   });

@@ -2,6 +2,7 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { runAtollAs } from "../../../../support/clients.ts";
 import { TestCluster } from "../../../../support/cluster/cluster.ts";
+import { scaled } from "../../../../support/machine-speed.ts";
 import { freePort } from "../../../../support/ports.ts";
 
 const WARNING = /\[WARNING\] \S+ is the only primary with slots.*CROSSSLOT.*Sidekiq.*\n/g;
@@ -15,7 +16,7 @@ beforeAll(async () => {
   cluster = await TestCluster.start({
     kinds: Array(4).fill("atoll"),
     ownArgs,
-    nodeTimeoutMs: 5000,
+    nodeTimeoutMs: scaled(5000),
   });
 });
 afterAll(() => cluster.stop());

@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { clientArguments, clientOptions } from "../../../../../src/cli/up/tls.ts";
 import { RespClient } from "../../../../../src/remote/resp-client.ts";
+import { scaled } from "../../../../support/machine-speed.ts";
 import { freePorts } from "../../../../support/ports.ts";
 import { runProgram } from "../../../../support/programs.ts";
 import { atollCommand, until } from "../../../../support/server.ts";
@@ -49,7 +50,14 @@ afterAll(async () => {
 
 test("it starts with TLS and a password, survives the primary's death, and continues after a stop", async () => {
   // The status is read once a second, and must find the primary down before it is replaced.
-  const options = ["--sentinel", "--tls", "--port", String(first), "--node-timeout", "4000"];
+  const options = [
+    "--sentinel",
+    "--tls",
+    "--port",
+    String(first),
+    "--node-timeout",
+    `${scaled(4000)}`,
+  ];
   const serverOptions = ["--requirepass", password, "--maxmemory", "77mb"];
   const started = await inDirectory("up", ...options, "-d", "--", ...serverOptions);
   expect(started).toMatchObject({ code: 0, errors: "" });

@@ -3,6 +3,7 @@ import { afterAll, beforeAll, expect, test } from "bun:test";
 import { describeWithBrowser, phone, type Tab, TestBrowser } from "../../../../support/browser.ts";
 import { TestCluster } from "../../../../support/cluster/cluster.ts";
 import { DashboardCluster } from "../../../../support/dashboard.ts";
+import { scaled } from "../../../../support/machine-speed.ts";
 import { freePorts } from "../../../../support/ports.ts";
 
 describeWithBrowser("actions", () => {
@@ -16,7 +17,7 @@ describeWithBrowser("actions", () => {
   beforeAll(async () => {
     [fleet, spare, browser] = await Promise.all([
       DashboardCluster.start({ args: ["--cluster-replica-no-failover", "yes"] }),
-      TestCluster.start({ kinds: ["atoll"], nodeTimeoutMs: 3000 }),
+      TestCluster.start({ kinds: ["atoll"], nodeTimeoutMs: scaled(3000) }),
       TestBrowser.start(),
     ]);
     for (const member of [...fleet.cluster.members, ...spare.members])

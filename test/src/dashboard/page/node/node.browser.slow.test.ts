@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { describeWithBrowser, phone, TestBrowser } from "../../../../support/browser.ts";
 import { DashboardCluster, startDashboard } from "../../../../support/dashboard.ts";
+import { scaled } from "../../../../support/machine-speed.ts";
 import { missingProgram, unless } from "../../../../support/needs.ts";
 import { startServer, until } from "../../../../support/server.ts";
 
@@ -157,7 +158,7 @@ describeWithBrowser("the view of a node", () => {
     const old = await startServer({ args: ["--save", "", "--rename-command", "history", ""] });
     const config = [
       `sentinel monitor g 127.0.0.1 ${primary.server.port} 2`,
-      "sentinel down-after-milliseconds g 3000",
+      `sentinel down-after-milliseconds g ${scaled(3000)}`,
       `sentinel monitor old 127.0.0.1 ${old.port} 2`,
     ].join("\n");
     const sentinel = await startDashboard({ config, args: ["--sentinel"] });

@@ -5,6 +5,7 @@ import { apiType } from "../../../../../src/dashboard/protocol.ts";
 import { describeWithBrowser, phone, type Tab, TestBrowser } from "../../../../support/browser.ts";
 import { DashboardCluster, startDashboard } from "../../../../support/dashboard.ts";
 import { testWithLater } from "../../../../support/later-servers.ts";
+import { scaled } from "../../../../support/machine-speed.ts";
 import { changed, failedNode, judged, sampleFleet } from "../../../../support/sample-fleets.ts";
 import { startServer } from "../../../../support/server.ts";
 
@@ -78,7 +79,7 @@ describeWithBrowser("the overview", () => {
     async () => {
       const kinds = ["atoll", "redis8", "valkey9", "redis"] as const;
       const fleet = await started(
-        DashboardCluster.start({ kinds, hasLoad: false, nodeTimeoutMs: 60_000 }),
+        DashboardCluster.start({ kinds, hasLoad: false, nodeTimeoutMs: scaled(60_000) }),
       );
       const tab = await open(fleet.httpPort());
       for (const [index, version] of [

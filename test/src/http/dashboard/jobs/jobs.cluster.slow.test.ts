@@ -17,6 +17,7 @@ import {
 } from "../../../../support/dashboard.ts";
 import { outcomeOf, untilCensus, untilJob } from "../../../../support/jobs.ts";
 import { describeWithLater } from "../../../../support/later-servers.ts";
+import { scaled } from "../../../../support/machine-speed.ts";
 import { describeWithRedis } from "../../../../support/oracle.ts";
 import { freePorts } from "../../../../support/ports.ts";
 import { startServer, until } from "../../../../support/server.ts";
@@ -62,7 +63,7 @@ describe("six nodes under load", () => {
 
   beforeAll(async () => {
     fleet = await DashboardCluster.start();
-    spare = await TestCluster.start({ kinds: ["atoll", "atoll"], nodeTimeoutMs: 3000 });
+    spare = await TestCluster.start({ kinds: ["atoll", "atoll"], nodeTimeoutMs: scaled(3000) });
     // Its name looks like an option of the tool.
     for (const cluster of [fleet.cluster, spare]) await addOperator(cluster, "--force");
     await fleet.onAll(
@@ -187,7 +188,7 @@ describeWithRedis("slots that move one by one", () => {
       kinds,
       primaries: 2,
       hasLoad: false,
-      nodeTimeoutMs: 15_000,
+      nodeTimeoutMs: scaled(15_000),
     });
     await addOperator(fleet.cluster, "operator");
     await fill(fleet.cluster);
@@ -246,7 +247,11 @@ describeWithRedis("slots that move one by one", () => {
 describeWithLater(["redis8", "valkey9"], "beside Redis 8 and Valkey", () => {
   test("Redis takes over from Atoll and saves; the keys of Valkey are not sent to it", async () => {
     const kinds = ["atoll", "valkey9", "valkey9", "redis8"] as const;
-    const fleet = await DashboardCluster.start({ kinds, hasLoad: false, nodeTimeoutMs: 10_000 });
+    const fleet = await DashboardCluster.start({
+      kinds,
+      hasLoad: false,
+      nodeTimeoutMs: scaled(10_000),
+    });
     try {
       await fill(fleet.cluster);
       const [client, valkey, redis] = [fleet.client(), fleet.member(1), fleet.member(3)];
@@ -331,7 +336,7 @@ test("with TLS and a password: the census, a failover and a rebalance; the tool 
     places: Array(5).fill({ host: "127.0.0.1", tls: authority.clientOptions }),
     args: [...authority.serverArguments, "--tls-cluster", "yes", "--tls-replication", "yes"],
     ownArgs: { 0: dashboardArgs(httpPort) },
-    nodeTimeoutMs: 10_000,
+    nodeTimeoutMs: scaled(10_000),
   });
   try {
     await cluster.form(3, (index) => (index === 3 ? 0 : null));

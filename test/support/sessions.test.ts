@@ -1,8 +1,10 @@
 import { expect, test } from "bun:test";
+import { TestCluster } from "./cluster/cluster.ts";
 import { unless } from "./needs.ts";
 import { until } from "./server.ts";
+import { canDetach } from "./sessions.ts";
 import { TestSite } from "./site.ts";
-import { canDetach, statusOf } from "./site-box.ts";
+import { statusOf } from "./site-box.ts";
 
 const testDetached = unless(canDetach ? undefined : "no setpriv of util-linux", test);
 
@@ -13,4 +15,14 @@ testDetached("a box has a session of its own, so busy nodes cannot starve it", a
   await until(() => box.output.includes("A new box starts"), 30_000);
   const [, , , session] = statusOf(box.pid);
   expect(Number(session)).toBe(box.pid);
+});
+
+testDetached("so has a node of a cluster", async () => {
+  const cluster = await TestCluster.start({ kinds: ["atoll"] });
+  try {
+    const { pid } = cluster.member(0);
+    expect(Number(statusOf(pid)[3])).toBe(pid);
+  } finally {
+    await cluster.stop();
+  }
 });

@@ -1,0 +1,232 @@
+/** A whole site stops, and some of its files are damaged or restored before it starts again. */
+
+import { expect } from "bun:test";
+import { execFileSync } from "node:child_process";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { replicaWaitMsMax } from "../../../src/cluster/limits.ts";
+import { infoText } from "../../../src/resp/info-fields.ts";
+import { orSoak } from "../../support/effort.ts";
+import { scaled } from "../../support/machine-speed.ts";
+import { testSeed } from "../../support/seed.ts";
+import { until } from "../../support/server.ts";
+import { ownersOf, replicasOf, SITE_TIMEOUT_MS } from "../../support/site.ts";
+import type { BoxNode } from "../../support/site-box.ts";
+import { elapse } from "../../support/time.ts";
+import { testWithWeather } from "../../support/weather.ts";
+import { BadDays } from "./bad-days.ts";
+import { folderOf, halveLastFile } from "./faults.ts";
+
+const nodesConf = (node) => readFileSync(join(folderOf(node), "nodes.conf"), "latin1");
+const runInFolder = (node, script) => execFileSync("sh", ["-c", script], { cwd: folderOf(node) });
+const untilLoaded = (node) => until(() => node.must("PING").then(Boolean, () => false), 60_000);
+
+/** For a test that stops the whole site, and checks the data by itself. */
+function testRestart(name, body, options = { nodeTimeoutMs: scaled(2000) }) {
+  const run = async () => {
+    await using days = await BadDays.create(testSeed, options);
+    await days.site.found();
+    await body(days.site);
+  };
+  testWithWeather(name, run, SITE_TIMEOUT_MS);
+}
+
+// The tests below have three shards.
+for (const shards of orSoak(["1"], ["1", "3"])) {
+  testRestart(
+    `after an orderly stop of all, a backup wins and damaged files do not, with --shards ${shards}`,
+    async (site) => {
+      const keys = Array.from({ length: 60 }, (_, index) => `kept${index}`);
+      const askAll = async (command: string, ...rest: string[]) => {
+        const [owner] = ownersOf(await site.untilCopied(true));
+        // A healthy site may still give each box its primary back.
+        const ask = (node: BoxNode, key: string): Promise<unknown> =>
+          node.must(command, key, ...rest).catch((error) => {
+            const target = /^MOVED \d+ (.*)/.exec(error.message)?.[1];
+            if (target === undefined) throw error;
+            return ask(site.members.find(({ address }) => address === target)!, key);
+          });
+        const replies = [];
+        for (const key of keys) replies.push(await ask(owner.node, key));
+        return new Set(replies);
+      };
+      const whileStopped = async (
+        change: (node: BoxNode, isPrimary: boolean) => void,
+        lateMs = 0,
+      ) => {
+        const nodes = site.members;
+        // Otherwise the roles would change while the boxes stop.
+        for (const node of nodes)
+          await node.must("CONFIG", "SET", "shutdown-on-sigterm", "default");
+        await Promise.all(site.boxes.map((box) => box.must("down")));
+        await until(() => site.running.length === 0);
+        for (const node of nodes) {
+          change(node, nodesConf(node).includes("myself,master"));
+          node.disconnect();
+        }
+        for (const box of site.boxes.slice(1)) box.start();
+        await elapse(lateMs);
+        site.box(0).start();
+      };
+      const setNodeTimeout = (ms: number) => {
+        for (const box of site.boxes)
+          box.args = box.args.with(box.args.indexOf("--node-timeout") + 1, `${ms}`);
+      };
+      const copy = (node: BoxNode, from: string, to: string) =>
+        execFileSync("cp", ["-a", `${from}/.`, to], { cwd: folderOf(node) });
+
+      await askAll("SET", "old");
+      await whileStopped((node) => copy(node, "appendonlydir", "backup"));
+      await askAll("SET", "new");
+      // The late box counts as failed by then.
+      await whileStopped((node, isPrimary) => isPrimary && halveLastFile(node), scaled(4000));
+      expect(await askAll("GET")).toEqual(new Set(["new"]));
+      // A primary that starts later than this is replaced, and its files do not count.
+      setNodeTimeout(scaled(5000));
+      await whileStopped((node, isPrimary) => isPrimary && copy(node, "backup", "appendonlydir"));
+      setNodeTimeout(scaled(1000));
+      expect(await askAll("GET")).toEqual(new Set(["old"]));
+
+      for (const damage of [
+        "rm -r appendonlydir",
+        "truncate -s 20 dump.rdb && cd appendonlydir && truncate -s $(head -1 *.manifest | wc -c) *.manifest",
+        "truncate -s 0 appendonlydir/*.base.rdb",
+      ]) {
+        // This leaves the old value in dump.rdb and in the base, and only the rest in the last file.
+        for (const node of site.members) await node.must("SAVE");
+        const [before] = await askAll("GET");
+        await askAll("APPEND", "+");
+        await whileStopped((node, isPrimary) => isPrimary && runInFolder(node, damage));
+        expect([damage, await askAll("GET")]).toEqual([damage, new Set([`${before}+`])]);
+      }
+    },
+    { args: ["--shards", shards] },
+  );
+}
+
+for (const [story, isOrderly] of [
+  ["a stop, and a crash at the next start", true],
+  ["a power failure", false],
+]) {
+  testRestart(
+    `a primary that knows of its loss waits for a slow box, after ${story}`,
+    async (site) => {
+      const states = await site.untilHealthy();
+      // The tag "b" has slot 3300.
+      const ownerIn = (some) => ownersOf(some).find(({ slots }) => slots[0].first === 0);
+      const { node } = ownerIn(states);
+      const late = replicasOf(states, ownerIn(states))[0].node.box;
+      await node.must("SET", "{b}kept", "x".repeat(99_999));
+      await node.untilStored();
+      for (const each of site.members)
+        await each.must("CONFIG", "SET", "shutdown-on-sigterm", "default");
+      await Promise.all(site.boxes.map((box) => (isOrderly ? box.must("down") : box.losePower())));
+      await until(() => site.running.length === 0, 60_000);
+      if (isOrderly) {
+        halveLastFile(node);
+        node.box.start();
+        for (const each of node.box.nodes) {
+          await untilLoaded(each);
+          await until(() => !nodesConf(each).includes("stoppedWith"), 60_000);
+        }
+        await node.box.kill();
+      } else runInFolder(node, "truncate -s 0 appendonlydir/*.incr.aof");
+      for (const box of site.boxes) if (box !== late) box.start();
+      await untilLoaded(node);
+      // By then the late box also counts as failed.
+      await elapse(Math.max(replicaWaitMsMax, scaled(4000)) + 1000);
+      late.start();
+      expect(await ownerIn(await site.untilHealthy()).node.must("STRLEN", "{b}kept")).toBe(99_999);
+      await until(() => !nodesConf(node).includes("stoppedInDoubt"), 30_000);
+    },
+  );
+}
+
+testRestart(
+  "if no voter can load its files, the site names the command that keeps all keys",
+  async (site) => {
+    const ask = async (states, ...words) => {
+      const replies = await Promise.allSettled(
+        ownersOf(states).map(({ node }) => node.must(...words)),
+      );
+      return replies.find(({ status }) => status === "fulfilled")?.value;
+    };
+    // One for each shard.
+    const keys = ["{a}kept", "{b}kept", "{c}kept"];
+    for (const key of keys)
+      await until(async () => (await ask(await site.look(), "SET", key, key)) === "OK", 30_000);
+    for (const { node } of ownersOf(await site.untilCopied(true))) await node.untilStored();
+    await Promise.all(site.boxes.map((box) => box.losePower()));
+    for (const box of site.boxes) {
+      runInFolder(box.nodes[0], "truncate -s 0 appendonlydir/*.base.rdb");
+      box.start();
+    }
+    const isAdvised = ({ verdict }) => /^down .*CLUSTER FAILOVER TAKEOVER/.test(verdict);
+    const replicas = await site.until((states) =>
+      states.filter(isAdvised).length >= 3 ? undefined : "no advice",
+    );
+    for (const { node, primaryId } of replicas)
+      if (primaryId !== undefined) await node.must("CLUSTER", "FAILOVER", "TAKEOVER");
+    const states = await site.untilHealthy();
+    for (const key of keys) expect(await ask(states, "GET", key)).toBe(key);
+  },
+);
+
+testRestart(
+  "a damaged primary loses to the one that it has replaced, also after short starts",
+  async (site) => {
+    const keys = Array.from({ length: 60 }, (_, index) => `kept${index}`);
+    const stop = async (box) => {
+      await box.must("down");
+      await until(() => !box.isRunning, 60_000);
+    };
+    for (const [damage, hasShortStarts] of [
+      ["rm -r appendonlydir", false],
+      ["truncate -s 0 appendonlydir/*.incr.aof", true],
+    ]) {
+      const owners = ownersOf(await site.untilHealthy());
+      for (const key of keys)
+        await Promise.allSettled(owners.map(({ node }) => node.must("SET", key, damage)));
+      await site.untilCopied(true);
+      for (const box of site.boxes) await stop(box);
+      for (const node of site.members)
+        if (/myself,master.* \d+-\d+/.test(nodesConf(node))) runInFolder(node, damage);
+      for (const box of hasShortStarts ? site.boxes : []) {
+        box.start();
+        for (const node of box.nodes) await untilLoaded(node);
+        await stop(box);
+      }
+      for (const box of site.boxes) box.start();
+      const next = ownersOf(await site.untilHealthy());
+      for (const key of keys) {
+        const replies = await Promise.allSettled(next.map(({ node }) => node.must("GET", key)));
+        expect(replies.map(({ value }) => value)).toContain(damage);
+      }
+    }
+  },
+);
+
+testRestart(
+  "a primary that has served without its replica keeps those writes at the next start",
+  async (site) => {
+    const states = await site.untilHealthy();
+    const owner = await Promise.any(
+      ownersOf(states).map((each) =>
+        each.node.must("SET", "k", "x".repeat(99_999)).then(() => each),
+      ),
+    );
+    const [replica] = replicasOf(states, owner);
+    await site.untilCopied(true);
+    await Promise.all(site.boxes.map((box) => box.kill()));
+    runInFolder(owner.node, "truncate -s 9999 appendonlydir/*.incr.aof");
+    for (const box of site.boxes) if (box !== replica.node.box) box.start();
+    await until(() => owner.node.must("SET", "k", "new").then(Boolean, () => false), 60_000);
+    // Without this record, the outcome would depend on how soon the replica calls.
+    const history = infoText(await owner.node.must("INFO", "replication"), "master_replid");
+    expect(nodesConf(owner.node)).toContain(`sharedHistory ${history}`);
+    await Promise.all(site.running.map((box) => box.kill()));
+    for (const box of site.boxes) box.start();
+    const owners = ownersOf(await site.untilHealthy());
+    expect(await Promise.any(owners.map(({ node }) => node.must("STRLEN", "k")))).toBe(3);
+  },
+);
