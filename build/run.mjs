@@ -51,8 +51,12 @@ const tasks = {
     run: (args) => bun("build/executable.ts").then(() => bun("test/bench/main.ts", ...args)),
   },
   soak: {
-    what: "the long tests, *.soak.ts",
-    run: (args) => bun("build/executable.ts").then(() => bun("test", ...soaks(), ...args)),
+    what: "all tests at their largest size, then *.soak.ts; with arguments only these",
+    run: async (args) => {
+      Object.assign(process.env, { ATOLL_SOAK: "1", NODE_ENV: "test" });
+      await bun(args.length === 0 ? "build/test.ts" : "build/executable.ts");
+      await bun("test", ...soaks(), ...args);
+    },
   },
   "bad-days": {
     what: "a site of real boxes with random faults; --help lists the options",

@@ -1,35 +1,50 @@
 /**
  * Runs everything that must pass before a change is merged: types, engine builds, lint, the executable, then all tests.
- * The last line is `N passed, N failed`, with `, N skipped` if there are any; each of the four checks counts as one.
+ * It ends with the slowest files. The last line is `N passed, N failed`, with `, N skipped` if there are any; each of the four checks counts as one.
  * The exit code is 1 when anything failed.
  *
  *   --checks    the checks without the tests
- *   --install   afterwards also the slow tests of the packages, test/install/*.install.ts
+ *   --install   also the slow tests of the packages, test/install/*.install.ts
  *   --no-skips  a skipped test counts as failed
  *   <pattern>   only test files whose path contains it, also slow ones
  */
 
-import { mkdirSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
-import { effort, isFull } from "../test/support/effort.ts";
+import { effort, isFull, isSoak } from "../test/support/effort.ts";
+import { measureSlowness } from "../test/support/machine-speed.ts";
 import { buildExecutable, executablePath } from "./executable.ts";
 import { shortReason } from "./short-reason.ts";
+import { type FileTime, readReport, slowestLines } from "./test-report.ts";
 import { root, runTool } from "./tools.ts";
 import { buildStale, outputDirectory, serverModules } from "./wasm.ts";
 
-/** For tests without their own timeout. */
+/** For tests without their own timeout. Like the next one, it grows with the machine's slowness. */
 const TEST_TIMEOUT_MS = effort(60_000, 180_000);
+/** A longer run is stuck. */
+const RUN_MINUTES_MAX = isSoak ? 120 : 60;
 /**
- * Many tests wait for timeouts, so there are more processes than cores. The full sizes keep these busier.
+ * Many tests wait for timeouts, so there are more processes than cores.
  * `test/support/ports.ts` has ports for eight.
  */
-const PROCESSES = Math.min(Math.floor(availableParallelism() * effort(2.5, 1.5)), 8);
+const PROCESSES = Math.min(Math.floor(availableParallelism() * 2.5), 8);
 /** These take long at any size, and run only with `ATOLL_FULL=1`. */
 const SLOW_FILES = "test/**/*.slow.test.ts";
+const INSTALL_FILES = "test/install/*.install.ts";
+/**
+ * Rough seconds of a file; the last pattern that matches counts. Bun divides the files among its processes by these, and
+ * begins with the longest, so that no run ends with one long file on one core.
+ */
+const EXPECTED_SECONDS: readonly (readonly [pattern: string, seconds: number])[] = [
+  ["test/**/*.test.ts", 1],
+  [SLOW_FILES, 10],
+  ["test/{servers/site,src/box}/*.slow.test.ts", 60],
+  [INSTALL_FILES, 120],
+];
+/** Has the time of each test. */
+const LAST_REPORT = join(outputDirectory, "tests.xml");
 const FLAGS = ["--checks", "--install", "--no-skips"];
-/** A longer run is stuck. */
-const RUN_MINUTES_MAX = 60;
 
 interface Results {
   passed: number;
@@ -40,10 +55,11 @@ interface Results {
   readonly reasons: string[];
   /** The file and the name of each skipped test. */
   readonly skipped: string[];
+  readonly files: FileTime[];
 }
 
 function noResults(): Results {
-  return { passed: 0, failed: 0, failures: [], reasons: [], skipped: [] };
+  return { passed: 0, failed: 0, failures: [], reasons: [], skipped: [], files: [] };
 }
 
 interface Check {
@@ -87,18 +103,32 @@ async function runCheck(check: Check, results: Results): Promise<void> {
   }
 }
 
+/** Returns the path of a new file for `bun test --timings`. */
+function writeTimings(): string {
+  const entries = EXPECTED_SECONDS.flatMap(([pattern, seconds]) =>
+    filesOf(pattern).map((file) => [file, seconds * 1000]),
+  );
+  const path = join(outputDirectory, `timings.${process.pid}.json`);
+  writeFileSync(path, JSON.stringify({ version: 1, files: Object.fromEntries(entries) }));
+  return path;
+}
+
 /** Runs `bun test`, shows its output, and counts the results from its report. */
 async function runTests(selection: readonly string[], results: Results): Promise<void> {
   const report = join(outputDirectory, `tests.${process.pid}.xml`);
   mkdirSync(outputDirectory, { recursive: true });
+  const timings = writeTimings();
+  const slowness = await measureSlowness();
+  say(`ATOLL_SLOWNESS=${slowness}: the factor of node timeouts and waits on this machine`);
   const child = Bun.spawn(
     [
       process.execPath,
       "test",
-      `--timeout=${TEST_TIMEOUT_MS}`,
+      `--timeout=${Math.round(TEST_TIMEOUT_MS * slowness)}`,
       `--parallel=${PROCESSES}`,
       // Files share the modules of their process. Compiling them again for each file would double the time.
       "--no-isolate",
+      `--timings=${timings}`,
       "--reporter=junit",
       `--reporter-outfile=${report}`,
       ...selection,
@@ -106,13 +136,18 @@ async function runTests(selection: readonly string[], results: Results): Promise
     {
       cwd: root,
       // Tests use the compiled program.
-      env: { ATOLL_BINARY: executablePath(), ...process.env },
+      env: {
+        ATOLL_BINARY: executablePath(),
+        ...process.env,
+        NODE_ENV: "test",
+        ATOLL_SLOWNESS: String(slowness),
+      },
       stdin: "ignore",
       stdout: "inherit",
       stderr: "pipe",
     },
   );
-  const bound = setTimeout(() => child.kill("SIGKILL"), RUN_MINUTES_MAX * 60_000);
+  const bound = setTimeout(() => child.kill("SIGKILL"), RUN_MINUTES_MAX * 60_000 * slowness);
   const stop = (): void => child.kill("SIGTERM");
   process.on("SIGTERM", stop);
   const [status, { failed: failedByName, reasons }] = await Promise.all([
@@ -121,18 +156,21 @@ async function runTests(selection: readonly string[], results: Results): Promise
   ]);
   clearTimeout(bound);
   process.off("SIGTERM", stop);
+  rmSync(timings);
 
-  const found = countReport(report);
-  rmSync(report, { force: true });
+  const hasReport = existsSync(report);
+  const found = readReport(hasReport ? readFileSync(report, "utf8") : "");
+  if (hasReport) renameSync(report, LAST_REPORT);
   results.reasons.push(...reasons);
   results.passed += found.passed;
-  results.failed += found.failed;
+  results.failed += found.failed.length;
   results.skipped.push(...found.skipped);
-  results.failures.push(...found.failures);
+  results.failures.push(...found.failed);
+  results.files.push(...found.files);
   // The report does not contain files that failed to load, crashes and hangs. Bun's own count includes the first.
   const unreported = Math.max(
-    failedByName - found.failed,
-    status !== 0 && found.failed === 0 ? 1 : 0,
+    failedByName - found.failed.length,
+    status !== 0 && found.failed.length === 0 ? 1 : 0,
   );
   if (unreported > 0) {
     results.failed += unreported;
@@ -174,47 +212,6 @@ async function passThrough(
   return { failed, reasons };
 }
 
-/** Counts the tests in a JUnit report one by one. The totals of nested suites would count them twice. */
-function countReport(path: string): Results {
-  const results = noResults();
-  let text: string;
-  try {
-    text = readFileSync(path, "utf8");
-  } catch {
-    return results;
-  }
-  for (const [, attributes = "", end, body = ""] of text.matchAll(
-    /<testcase\b((?:[^>"]|"[^"]*")*?)(\/>|>([\s\S]*?)<\/testcase>)/g,
-  )) {
-    const name = `${attribute(attributes, "file")}: ${attribute(attributes, "name")}`;
-    if (end !== "/>" && /<(?:failure|error)\b/.test(body)) {
-      results.failed += 1;
-      results.failures.push(name);
-    } else if (end !== "/>" && /<skipped\b/.test(body)) {
-      results.skipped.push(name);
-    } else {
-      results.passed += 1;
-    }
-  }
-  return results;
-}
-
-function attribute(text: string, name: string): string {
-  const value = new RegExp(`\\b${name}="([^"]*)"`).exec(text)?.[1] ?? "";
-  return value
-    .replace(/&(lt|gt|quot|apos|amp|#39);/g, (_, entity: string) => ENTITIES[entity] ?? "")
-    .trim();
-}
-
-const ENTITIES: Record<string, string> = {
-  lt: "<",
-  gt: ">",
-  quot: '"',
-  apos: "'",
-  "#39": "'",
-  amp: "&",
-};
-
 function say(line: string): void {
   process.stdout.write(`${line}\n`);
 }
@@ -228,7 +225,7 @@ function saySkips(skipped: readonly string[]): void {
 }
 
 function filesOf(glob: string): string[] {
-  return [...new Bun.Glob(glob).scanSync(root)].sort().map((path) => `./${path}`);
+  return [...new Bun.Glob(glob).scanSync(root)].sort();
 }
 
 async function main(args: readonly string[]): Promise<number> {
@@ -238,8 +235,15 @@ async function main(args: readonly string[]): Promise<number> {
   const hasTests = !args.includes("--checks");
   const leavesSlowOut = hasTests && patterns.length === 0 && !isFull;
   const all = [...(leavesSlowOut ? [`--path-ignore-patterns=${SLOW_FILES}`] : []), "./test"];
-  if (hasTests) await runTests(patterns.length > 0 ? patterns : all, results);
-  if (args.includes("--install")) await runTests(filesOf("test/install/*.install.ts"), results);
+  const installs = args.includes("--install") ? filesOf(INSTALL_FILES) : [];
+  // Bun cannot mix patterns with paths, which begin with "./".
+  const paths = [
+    ...(hasTests && patterns.length === 0 ? all : []),
+    ...installs.map((file) => `./${file}`),
+  ];
+  if (hasTests && patterns.length > 0) await runTests(patterns, results);
+  if (paths.length > 0) await runTests(paths, results);
+  for (const line of slowestLines(results.files)) say(line);
   for (const reason of results.reasons) say(`\n${reason}`);
   say("");
   if (leavesSlowOut)

@@ -1,6 +1,6 @@
 /** Checks rules that the compiler does not: which folders may import which, and what protocol cores may use. */
 import { describe, expect, test } from "bun:test";
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join, normalize } from "node:path";
 
 const root = dirname(import.meta.dir);
@@ -233,8 +233,12 @@ function mayLeave(top: string, target: string): boolean {
 
 // `src/resp/` is given its clock, timer and sockets, so the rules of the cores hold for it.
 const coreFiles = [...CORES, "resp"].flatMap((core) => sources(`src/${core}/**/*.ts`));
-const everyFile = ["src", "assembly", "test", "build"].flatMap((top) =>
-  sources(`${top}/**/*.{ts,tsx,mjs}`).filter(({ path }) => !path.startsWith("build/out/")),
+// Other tests create and remove folders in build/out meanwhile.
+const buildFolders = readdirSync(join(root, "build"), { withFileTypes: true })
+  .filter((entry) => entry.isDirectory() && entry.name !== "out")
+  .map(({ name }) => `build/${name}/**`);
+const everyFile = ["src/**", "assembly/**", "test/**", "build", ...buildFolders].flatMap((folder) =>
+  sources(`${folder}/*.{ts,tsx,mjs}`),
 );
 
 describe("folders import only from lower layers", () => {
