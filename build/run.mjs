@@ -53,7 +53,7 @@ const tasks = {
   soak: {
     what: "all tests at their largest size, then *.soak.ts; with arguments only these",
     run: async (args) => {
-      Object.assign(process.env, { ATOLL_SOAK: "1", NODE_ENV: "test" });
+      process.env.ATOLL_SOAK = "1";
       await bun(args.length === 0 ? "build/test.ts" : "build/executable.ts");
       await bun("test", ...soaks(), ...args);
     },

@@ -2,7 +2,7 @@
 
 export interface TestReport {
   readonly passed: number;
-  /** The file and the name of each failed test. */
+  /** The file, the name and the start of the error of each failed test. */
   readonly failed: readonly string[];
   readonly skipped: readonly string[];
   /** How long each file has run, with its imports and hooks. */
@@ -15,6 +15,7 @@ export interface FileTime {
 }
 
 const SLOWEST_FILES = 20;
+const CAUSE_LENGTH_MAX = 200;
 const ATTRIBUTES = `(?:[^>"]|"[^"]*")*?`;
 const TEST = new RegExp(String.raw`<testcase\b(${ATTRIBUTES})(?:/>|>([\s\S]*?)</testcase>)`, "g");
 const SUITE = new RegExp(String.raw`<testsuite\b(${ATTRIBUTES})>`, "g");
@@ -26,7 +27,7 @@ export function readReport(text: string): TestReport {
   let passed = 0;
   for (const [, attributes = "", body = ""] of text.matchAll(TEST)) {
     const name = `${attribute(attributes, "file")}: ${attribute(attributes, "name")}`;
-    if (/<(?:failure|error)\b/.test(body)) failed.push(name);
+    if (/<(?:failure|error)\b/.test(body)) failed.push(`${name}: ${causeOf(body)}`);
     else if (/<skipped\b/.test(body)) skipped.push(name);
     else passed += 1;
   }
@@ -43,6 +44,13 @@ export function slowestLines(files: readonly FileTime[]): string[] {
   const slowest = files.toSorted((a, b) => b.seconds - a.seconds).slice(0, SLOWEST_FILES);
   const lines = slowest.map(({ path, seconds }) => `${seconds.toFixed(1).padStart(7)} s  ${path}`);
   return lines.length === 0 ? [] : [`the slowest of ${files.length} files:`, ...lines];
+}
+
+function causeOf(body: string): string {
+  return attribute(body, "message")
+    .replace(/(?:&#10;|\s)+/g, " ")
+    .slice(0, CAUSE_LENGTH_MAX)
+    .trim();
 }
 
 function attribute(text: string, name: string): string {

@@ -9,7 +9,7 @@
  *   <pattern>   only test files whose path contains it, also slow ones
  */
 
-import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { effort, isFull, isSoak } from "../test/support/effort.ts";
@@ -103,23 +103,25 @@ async function runCheck(check: Check, results: Results): Promise<void> {
   }
 }
 
-/** Returns the path of a new file for `bun test --timings`. */
+/** Returns the path of a file for `bun test --timings`. */
 function writeTimings(): string {
   const entries = EXPECTED_SECONDS.flatMap(([pattern, seconds]) =>
     filesOf(pattern).map((file) => [file, seconds * 1000]),
   );
-  const path = join(outputDirectory, `timings.${process.pid}.json`);
+  const path = join(outputDirectory, "timings.json");
   writeFileSync(path, JSON.stringify({ version: 1, files: Object.fromEntries(entries) }));
   return path;
 }
 
 /** Runs `bun test`, shows its output, and counts the results from its report. */
-async function runTests(selection: readonly string[], results: Results): Promise<void> {
+async function runTests(
+  selection: readonly string[],
+  slowness: number,
+  results: Results,
+): Promise<void> {
   const report = join(outputDirectory, `tests.${process.pid}.xml`);
   mkdirSync(outputDirectory, { recursive: true });
   const timings = writeTimings();
-  const slowness = await measureSlowness();
-  say(`ATOLL_SLOWNESS=${slowness}: the factor of node timeouts and waits on this machine`);
   const child = Bun.spawn(
     [
       process.execPath,
@@ -139,7 +141,6 @@ async function runTests(selection: readonly string[], results: Results): Promise
       env: {
         ATOLL_BINARY: executablePath(),
         ...process.env,
-        NODE_ENV: "test",
         ATOLL_SLOWNESS: String(slowness),
       },
       stdin: "ignore",
@@ -156,7 +157,6 @@ async function runTests(selection: readonly string[], results: Results): Promise
   ]);
   clearTimeout(bound);
   process.off("SIGTERM", stop);
-  rmSync(timings);
 
   const hasReport = existsSync(report);
   const found = readReport(hasReport ? readFileSync(report, "utf8") : "");
@@ -170,12 +170,12 @@ async function runTests(selection: readonly string[], results: Results): Promise
   // The report does not contain files that failed to load, crashes and hangs. Bun's own count includes the first.
   const unreported = Math.max(
     failedByName - found.failed.length,
-    status !== 0 && found.failed.length === 0 ? 1 : 0,
+    (status !== 0 || !hasReport) && found.failed.length === 0 ? 1 : 0,
   );
   if (unreported > 0) {
     results.failed += unreported;
     results.failures.push(
-      `${unreported} outside any test: a file that does not load, a crash or a hang`,
+      `${unreported} outside any test: a file that does not load, a crash, a hang, or no file at all`,
     );
   }
 }
@@ -191,6 +191,7 @@ async function passThrough(
   const reasons: string[] = [];
   let failed = 0;
   let rest = "";
+  let file = "";
   let block: string[] = [];
   for await (const chunk of stream) {
     process.stderr.write(chunk);
@@ -198,6 +199,9 @@ async function passThrough(
     rest = lines.pop() ?? "";
     for (const line of lines) {
       failed = Number(/^ *(\d+) fail$/.exec(line)?.[1] ?? failed);
+      if (/^test\/\S+:$/.test(line)) file = line.slice(0, -1);
+      if (line.startsWith("# Unhandled error"))
+        reasons.push(`an error outside the tests of ${file}`);
       if (/^\((?:pass|skip|todo)\)/.test(line)) {
         block = [];
         continue;
@@ -230,6 +234,8 @@ function filesOf(glob: string): string[] {
 
 async function main(args: readonly string[]): Promise<number> {
   const results = noResults();
+  const slowness = await measureSlowness();
+  say(`ATOLL_SLOWNESS=${slowness}: the factor of node timeouts and waits on this machine`);
   for (const check of CHECKS) await runCheck(check, results);
   const patterns = args.filter((each) => !FLAGS.includes(each));
   const hasTests = !args.includes("--checks");
@@ -241,8 +247,8 @@ async function main(args: readonly string[]): Promise<number> {
     ...(hasTests && patterns.length === 0 ? all : []),
     ...installs.map((file) => `./${file}`),
   ];
-  if (hasTests && patterns.length > 0) await runTests(patterns, results);
-  if (paths.length > 0) await runTests(paths, results);
+  if (hasTests && patterns.length > 0) await runTests(patterns, slowness, results);
+  if (paths.length > 0) await runTests(paths, slowness, results);
   for (const line of slowestLines(results.files)) say(line);
   for (const reason of results.reasons) say(`\n${reason}`);
   say("");

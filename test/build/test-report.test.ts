@@ -17,7 +17,7 @@ test("a real report gives the results, and one time for each file", async () => 
     expect(report.files[0].seconds).toBeGreaterThan(0);
     expect(report).toEqual({
       passed: 1,
-      failed: ['one.test.js: "bad"'],
+      failed: [expect.stringMatching(/^one.test.js: "bad": .* Expected: 2 Received: 1$/)],
       skipped: ["one.test.js: a > b"],
       files: [{ path: "one.test.js", seconds: expect.any(Number) }],
     });

@@ -1,5 +1,5 @@
-/** Benchmarks and `npm run bad-days` use the helpers of the tests, too. `bun test` and `build/test.ts` set this value. */
-export const isTestRun = process.env["NODE_ENV"] === "test";
+/** Benchmarks and `npm run bad-days` use the helpers of the tests, too. */
+export const isTestRun = /\.(?:test|install|soak)\.ts$/.test(Bun.main);
 
 /** `npm run soak` sets `ATOLL_SOAK=1`. It adds repetitions, seeds and sizes to the full run, but no behaviour. */
 export const isSoak = process.env["ATOLL_SOAK"] === "1";
