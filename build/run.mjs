@@ -54,7 +54,7 @@ const tasks = {
     what: "all tests at their largest size, then *.soak.ts; with arguments only these",
     run: async (args) => {
       process.env.ATOLL_SOAK = "1";
-      await bun(args.length === 0 ? "build/test.ts" : "build/executable.ts");
+      await (args.length === 0 ? bun("build/test.ts", "--install") : bun("build/executable.ts"));
       await bun("test", ...soaks(), ...args);
     },
   },

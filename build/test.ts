@@ -9,7 +9,7 @@
  *   <pattern>   only test files whose path contains it, also slow ones
  */
 
-import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { effort, isFull, isSoak } from "../test/support/effort.ts";
@@ -161,6 +161,7 @@ async function runTests(
   const hasReport = existsSync(report);
   const found = readReport(hasReport ? readFileSync(report, "utf8") : "");
   if (hasReport) renameSync(report, LAST_REPORT);
+  else rmSync(LAST_REPORT, { force: true });
   results.reasons.push(...reasons);
   results.passed += found.passed;
   results.failed += found.failed.length;

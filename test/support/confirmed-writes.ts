@@ -18,6 +18,8 @@ const PAUSE_MS = 2;
 const CONFIRMED_PAUSE_MS = orSoak(12, PAUSE_MS);
 /** Neighbouring slots mostly have one owner. Learning it for each slot would redirect most writes. */
 const SLOTS_PER_RANGE = 256;
+/** One write in so many goes to the next node in turn, which may wrongly take itself for the owner. */
+const ANY_NODE_ONE_IN = 4;
 const BATCH = 1000;
 
 export interface WrittenNode {
@@ -82,6 +84,7 @@ export class ConfirmedWrites {
 
   private async write(index: number): Promise<void> {
     const connections = new Connections();
+    let turn = index;
     for (let number = 0; !this.stopping; number++) {
       const [key, value] = [`write:${index}:${number}`, String(number)];
       const range = Math.floor(hashSlot(key) / SLOTS_PER_RANGE);
@@ -90,7 +93,8 @@ export class ConfirmedWrites {
         ["SET", key, value],
         ["WAIT", this.replicas, CONFIRM_WITHIN_MS],
       ];
-      const first = this.ownerByRange.get(range) ?? members[number % members.length]!;
+      const known = number % ANY_NODE_ONE_IN === 0 ? undefined : this.ownerByRange.get(range);
+      const first = known ?? members[turn++ % members.length]!;
       let replies = await connections.pipeline(first, commands);
       const owner = this.noteOwner(range, replies?.[0]);
       if (owner !== undefined) replies = await connections.pipeline(owner, commands);

@@ -23,7 +23,7 @@ async function losePower(_: TestSite, box: TestBox, random: Prng): Promise<void>
 async function interruptSteps(site: TestSite, random: Prng): Promise<void> {
   const count = site.steps.length + 1 + random.below(5);
   // A site with one shard may need fewer steps.
-  await until(() => site.steps.length >= count, 3 * OUTAGE_MS).catch(() => undefined);
+  await until(() => site.steps.length >= count, 20_000).catch(() => undefined);
   await randomMoment(random, 200);
   const victim = random.pick(site.running);
   await victim.kill();

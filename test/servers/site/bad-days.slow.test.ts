@@ -204,15 +204,23 @@ testSite("the box with two of three primaries may fail", async (days) => {
   });
 });
 
-// The tests above have three shards, and the other kinds of faults.
+// The tests above have three shards, and none of these faults. `npm run bad-days` has all variants.
 for (const shards of orSoak([1], [1, 3])) {
   testWithWeather(
-    `bad links, bad disks and a frozen node in a random order, with --shards ${shards}`,
+    `bad links, bad disks and frozen processes in a random order, with --shards ${shards}`,
     async () => {
       const lines: string[] = [];
       const site = { args: ["--shards", String(shards)] };
       const print = (line: string) => void lines.push(line);
-      const names = ["delay", "loss", "disk-failing", "disk-hanging", "frozen-node"] as const;
+      const names = [
+        "delay",
+        "loss",
+        "link-out",
+        "disk-failing",
+        "disk-hanging",
+        "frozen-box",
+        "frozen-node",
+      ] as const;
       const options = { seed: testSeed + shards, count: names.length, names, site, print };
       expect(await soakSite(options), lines.join("\n")).toBe(0);
     },

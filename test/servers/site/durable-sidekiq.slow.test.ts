@@ -16,9 +16,12 @@ import { Machine, missingWeather } from "../../support/weather.ts";
 import { QueueRun } from "../applications/queues/scenario.ts";
 import { queueSystems } from "../applications/queues/systems.ts";
 
-const JOBS = Number(process.env["ATOLL_JOBS"] ?? orSoak(4000, 10_000));
-/** The worker needs the primary and the first box. A bystander is neither. */
-const VICTIMS = orSoak(["primary", "bystander"], ["primary", "bystander", "primary", "first"]);
+const JOBS = Number(process.env["ATOLL_JOBS"] ?? orSoak(5400, 10_000));
+/** The worker needs the primary and the first box. A bystander is neither. Of two primaries, one is not on the first box. */
+const VICTIMS = orSoak(
+  ["primary", "bystander", "primary"],
+  ["primary", "bystander", "primary", "first"],
+);
 /** Sidekiq's default. */
 const THREADS = 10;
 /** Is written when a run begins, since each numbers its jobs from 0. */

@@ -31,8 +31,7 @@ function testRestart(name, body, options = { nodeTimeoutMs: scaled(2000) }) {
   testWithWeather(name, run, SITE_TIMEOUT_MS);
 }
 
-// The tests below have three shards.
-for (const shards of orSoak(["1"], ["1", "3"])) {
+for (const shards of ["1", "3"]) {
   testRestart(
     `after an orderly stop of all, a backup wins and damaged files do not, with --shards ${shards}`,
     async (site) => {
@@ -87,11 +86,13 @@ for (const shards of orSoak(["1"], ["1", "3"])) {
       setNodeTimeout(scaled(1000));
       expect(await askAll("GET")).toEqual(new Set(["old"]));
 
-      for (const damage of [
+      const damages = [
         "rm -r appendonlydir",
         "truncate -s 20 dump.rdb && cd appendonlydir && truncate -s $(head -1 *.manifest | wc -c) *.manifest",
         "truncate -s 0 appendonlydir/*.base.rdb",
-      ]) {
+      ];
+      // The tests below damage the files of three shards.
+      for (const damage of shards === "1" ? damages : orSoak([], damages)) {
         // This leaves the old value in dump.rdb and in the base, and only the rest in the last file.
         for (const node of site.members) await node.must("SAVE");
         const [before] = await askAll("GET");

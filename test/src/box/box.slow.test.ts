@@ -23,7 +23,8 @@ import { atollCommand, until } from "../../support/server.ts";
 import { missingMount, mountDisk, remount, unmount } from "../../support/small-disk.ts";
 import { pace } from "../../support/time.ts";
 
-const TIMEOUT_MS = 240_000;
+const WAIT_MS = 120_000;
+const TIMEOUT_MS = scaled(2 * WAIT_MS);
 const PORTS_PER_BOX = 6;
 const KEYS = 30;
 const [program = "", ...script] = atollCommand();
@@ -89,7 +90,7 @@ class Site {
       ({ output } = await this.ask(box, "status"));
       return output.includes(wanted) || pace(500).then(() => false);
     };
-    await until(isShown, TIMEOUT_MS / 2, () => `${wanted} in\n${output}\n${this.log(box)}`);
+    await until(isShown, WAIT_MS, () => `${wanted} in\n${output}\n${this.log(box)}`);
     return output;
   }
 
@@ -193,7 +194,7 @@ describe("the life of a site", () => {
     expect(await codes()).toEqual([1, 1]);
     await site.cli(2, "CONFIG SET maxmemory 0");
     await site.healthy(0);
-    await until(async () => String(await codes()) === "0,0", TIMEOUT_MS / 2);
+    await until(async () => String(await codes()) === "0,0", WAIT_MS);
   });
 
   step(
@@ -241,9 +242,9 @@ describe("the life of a site", () => {
   step("a long log is cut, a dead node is restarted, and a suspended one is named", async () => {
     const log = site.path("box2", site.port(2), "atoll.log");
     truncateSync(log, boxLogBytesMax + 1);
-    await until(() => existsSync(`${log}.1`), TIMEOUT_MS / 2);
+    await until(() => existsSync(`${log}.1`), WAIT_MS);
     await kill(site.pid(2, 1));
-    await until(() => site.log(2).includes("is running again"), TIMEOUT_MS / 2);
+    await until(() => site.log(2).includes("is running again"), WAIT_MS);
     await site.healthy(2);
     process.kill(site.pid(2, 1), "SIGSTOP");
     await site
@@ -379,7 +380,7 @@ unless(missingMount, step)(
       const { length } = site.log(1);
       remount(disk, "rw");
       await site.healthy(1);
-      await until(() => site.log(1).slice(length).includes("is running again"), TIMEOUT_MS / 2);
+      await until(() => site.log(1).slice(length).includes("is running again"), WAIT_MS);
     } finally {
       await site.stop();
       unmount(disk);

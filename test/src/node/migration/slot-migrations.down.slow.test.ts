@@ -13,8 +13,8 @@ test.concurrent.each(["source", "target"])(
     const kinds = ["atoll", "atoll"] as const;
     // The other node stays up.
     const ownArgs = { [side === "source" ? 1 : 0]: ["--cluster-require-full-coverage", "no"] };
-    // Three node timeouts must be less than the least wait.
-    const cluster = await TestCluster.start({ kinds, ownArgs, nodeTimeoutMs: scaled(1000) });
+    // It is not scaled: three node timeouts must be less than the least wait.
+    const cluster = await TestCluster.start({ kinds, ownArgs, nodeTimeoutMs: 3000 });
     const [source, target] = cluster.members;
     const [down, freeSlot] = side === "source" ? [source, 0] : [target, 16_383];
     const slot = hashSlot("b");
@@ -39,5 +39,5 @@ test.concurrent.each(["source", "target"])(
       await cluster.stop();
     }
   },
-  120_000,
+  scaled(120_000),
 );
