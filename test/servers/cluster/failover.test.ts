@@ -4,12 +4,14 @@
  */
 
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "bun:test";
+import { readFileSync } from "node:fs";
 import { type ClusterMember, TestCluster } from "../../support/cluster/cluster.ts";
 import { firstOf } from "../../support/effort.ts";
 import { hashSlot } from "../../support/hash-slot.ts";
 import { scaled } from "../../support/machine-speed.ts";
 import { standIn } from "../../support/needs.ts";
 import { until } from "../../support/server.ts";
+import { statusOf } from "../../support/site-box.ts";
 import {
   type Confirmed,
   ioredisWriter,
@@ -28,6 +30,24 @@ const LOST_PER_WRITER_MAX = 50;
 
 const python = pythonWithRedis();
 if (python === undefined) standIn("redis-py among the clients", "no redis-py here");
+
+/** The numbers of `epoll_wait`, `epoll_pwait` and `epoll_pwait2`. */
+const WAITING_CALLS = process.arch === "x64" ? [232, 281, 441] : [22, 441];
+
+/**
+ * Stops a node while it waits for its sockets. A signal in the middle of a turn could come just before the system call
+ * that sends a reply, and no program could then hold that reply back.
+ */
+async function pauseBetweenTurns(member: ClusterMember): Promise<void> {
+  await until(async () => {
+    member.pause();
+    await until(() => statusOf(member.pid)[0] === "T");
+    const call = Number.parseInt(readFileSync(`/proc/${member.pid}/syscall`, "latin1"), 10);
+    if (WAITING_CALLS.includes(call)) return true;
+    member.resume();
+    return false;
+  });
+}
 
 describe("a primary is lost under load", () => {
   let cluster: TestCluster;
@@ -187,7 +207,7 @@ describe("a primary is lost under load", () => {
     {
       name: "SIGSTOP",
       shard: 0,
-      lose: async (primary) => primary.pause(),
+      lose: pauseBetweenTurns,
       bringBack: async (primary) => primary.resume(),
       hangs: true,
     },
