@@ -25,10 +25,10 @@ const TEST_TIMEOUT_MS = effort(60_000, 180_000);
 /** A longer run is stuck. */
 const RUN_MINUTES_MAX = isSoak ? 120 : 60;
 /**
- * Many tests wait for timeouts, so there are more processes than cores.
+ * Many tests wait for timeouts, so there are more processes than cores. The full sizes keep these busier.
  * `test/support/ports.ts` has ports for eight.
  */
-const PROCESSES = Math.min(Math.floor(availableParallelism() * 2.5), 8);
+const PROCESSES = Math.min(Math.floor(availableParallelism() * effort(2.5, 2)), 8);
 /** These take long at any size, and run only with `ATOLL_FULL=1`. */
 const SLOW_FILES = "test/**/*.slow.test.ts";
 const INSTALL_FILES = "test/install/*.install.ts";
