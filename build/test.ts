@@ -1,7 +1,7 @@
 /**
  * Runs everything that must pass before a change is merged: types, engine builds, lint, the executable, then all tests.
- * It ends with the slowest files. The last line is `N passed, N failed`, with `, N skipped` if there are any; each of the four checks counts as one.
- * The exit code is 1 when anything failed.
+ * It ends with the slowest files. The last line is `N passed, N failed`, with `, N skipped` if there are any;
+ * each of the four checks counts as one. The exit code is 1 when anything failed.
  *
  *   --checks    the checks without the tests
  *   --install   also the slow tests of the packages, test/install/*.install.ts
@@ -56,10 +56,6 @@ interface Results {
   /** The file and the name of each skipped test. */
   readonly skipped: string[];
   readonly files: FileTime[];
-}
-
-function noResults(): Results {
-  return { passed: 0, failed: 0, failures: [], reasons: [], skipped: [], files: [] };
 }
 
 interface Check {
@@ -234,7 +230,14 @@ function filesOf(glob: string): string[] {
 }
 
 async function main(args: readonly string[]): Promise<number> {
-  const results = noResults();
+  const results: Results = {
+    passed: 0,
+    failed: 0,
+    failures: [],
+    reasons: [],
+    skipped: [],
+    files: [],
+  };
   const slowness = await measureSlowness();
   say(`ATOLL_SLOWNESS=${slowness}: the factor of node timeouts and waits on this machine`);
   for (const check of CHECKS) await runCheck(check, results);

@@ -35,7 +35,8 @@ export function forAll<T>(runs: number, inputs: Arbitrary<T>, check: (input: T) 
     numRuns: effort(usualRuns, orSoak(runs, 2 * runs)),
   });
   if (!result.failed) return;
-  const repeat = `${result.numRuns > usualRuns ? `${result.numRuns > runs ? "ATOLL_SOAK" : "ATOLL_FULL"}=1 ` : ""}ATOLL_SEED=${testSeed}`;
+  const variable = result.numRuns > runs ? "ATOLL_SOAK" : "ATOLL_FULL";
+  const repeat = `${result.numRuns > usualRuns ? `${variable}=1 ` : ""}ATOLL_SEED=${testSeed}`;
   const input = fc.stringify(result.counterexample?.[0]).slice(0, SHOWN_LENGTH_MAX);
   throw new Error(`To repeat: ${repeat}\nInput: ${input}\n${result.errorInstance}`, {
     cause: first?.error,
