@@ -22,12 +22,21 @@ const listing = z.object({
 const text = z.optional(z.string());
 const refusal = z.object({ Error: z.object({ Code: text, Message: text, Region: text }) });
 
-const meanings: readonly (readonly [RegExp, string])[] = [
-  [/InvalidAccessKeyId/, "the server does not know this AWS_ACCESS_KEY_ID"],
-  [/SignatureDoesNotMatch/, "AWS_SECRET_ACCESS_KEY is wrong"],
-  [/StorageFull|Quota|status 507|no space left/, "the target is full"],
+/** By the code and the message of a server's refusal. */
+const meanings: readonly { pattern: RegExp; text: string; kind?: "full" }[] = [
+  { pattern: /InvalidAccessKeyId/, text: "the server does not know this AWS_ACCESS_KEY_ID" },
+  { pattern: /SignatureDoesNotMatch/, text: "AWS_SECRET_ACCESS_KEY is wrong" },
+  {
+    pattern: /StorageFull|Quota|status 507|no space left/,
+    text: "the target is full",
+    kind: "full",
+  },
   // MinIO says this when its disk fills up during a request.
-  [/IncompleteBody/, "the target is full, or a proxy cuts requests short"],
+  {
+    pattern: /IncompleteBody/,
+    text: "the target is full, or a proxy cuts requests short",
+    kind: "full",
+  },
 ];
 
 interface Call {
@@ -163,11 +172,11 @@ export class S3Store implements Store {
     const isSkewed = Math.abs(skewMs - this.skewMs) > skewMsMax;
     if (isElsewhere) this.region = region;
     if (isSkewed) this.skewMs = skewMs;
-    const meaning = meanings.find(([pattern]) => pattern.test(`${Code} ${Message}`))?.[1];
+    const meaning = meanings.find(({ pattern }) => pattern.test(`${Code} ${Message}`));
     const isBusy = status >= 500 || status === 429 || /Timeout|Digest|SHA256|Incomplete/.test(Code);
     return {
-      reason: `${meaning ?? Message?.replace(/\.$/, "") ?? "the server refuses"} (${Code})`,
-      kind: meaning?.includes("is full") ? "full" : isBusy ? undefined : "refused",
+      reason: `${meaning?.text ?? Message?.replace(/\.$/, "") ?? "the server refuses"} (${Code})`,
+      kind: meaning?.kind ?? (isBusy ? undefined : "refused"),
       mayPass: isElsewhere || isSkewed || isBusy,
     };
   }

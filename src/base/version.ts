@@ -18,6 +18,11 @@ export function isVersion(text: string): boolean {
 /** Atoll's own version. A test checks that package.json has the same. */
 export const atollVersion = "0.3.0";
 
+/** Returns the release that `atoll --version` has printed. All releases end that line in the same way. */
+export function releaseIn(line: string): string | undefined {
+  return /\(Atoll (\d+\.\d+\.\d+)\)/.exec(line)?.[1];
+}
+
 /** The build defines this. It does not exist when the sources run. */
 declare const BUILT_FROM_COMMIT: string | undefined;
 

@@ -2,10 +2,13 @@
 
 import { resolve } from "node:path";
 import { messageOf } from "../base/attempt.ts";
+import { releaseIn, versionNumber } from "../base/version.ts";
 import { execAgain, ownCommand, RUNNING_PROGRAM } from "../io/process/own-program.ts";
 import { isSameFile } from "../supervisor/processes.ts";
 
 const CHECK_WITHIN_MS = 20_000;
+/** From this release on, each can run any box. */
+const FIRST_FULL_RELEASE = "0.2.0";
 
 export class Executable {
   /** As the user has called it, so that a link is followed anew. */
@@ -32,14 +35,11 @@ export class Executable {
   /** Returns why that file cannot run a box. */
   async problem(isEncrypted: boolean, isDurable = false): Promise<string | undefined> {
     try {
-      const child = Bun.spawn(this.command(["up", "--help"]), {
-        stdio: ["ignore", "pipe", "ignore"],
-        timeout: CHECK_WITHIN_MS,
-        killSignal: "SIGKILL",
-      });
-      const [help, code] = await Promise.all([child.stdout.text(), child.exited]);
-      if (code !== 0)
-        return `${this.path} does not run (${child.signalCode ?? `exit code ${code}`})`;
+      const release = releaseIn(await this.outputOf("--version"));
+      if (release !== undefined && versionNumber(release) >= versionNumber(FIRST_FULL_RELEASE))
+        return undefined;
+      // All earlier builds call themselves 0.1.0. Only their help, which cannot change any more, tells what they have.
+      const help = await this.outputOf("up", "--help");
       if (isEncrypted && !help.includes("--require-tls"))
         return `${this.path} is a release without TLS, and this site is encrypted`;
       if (isDurable && !help.includes("--durable"))
@@ -50,6 +50,17 @@ export class Executable {
     } catch (error) {
       return `${this.path} does not run (${messageOf(error)})`;
     }
+  }
+
+  private async outputOf(...words: string[]): Promise<string> {
+    const child = Bun.spawn(this.command(words), {
+      stdio: ["ignore", "pipe", "ignore"],
+      timeout: CHECK_WITHIN_MS,
+      killSignal: "SIGKILL",
+    });
+    const [text, code] = await Promise.all([child.stdout.text(), child.exited]);
+    if (code !== 0) throw new Error(`${child.signalCode ?? `exit code ${code}`}`);
+    return text;
   }
 
   /** Replaces this process, which keeps its ID and its arguments. Returns only if that fails, with the reason. */

@@ -1,5 +1,6 @@
 /** The orderly end of the process, started by SHUTDOWN or by a signal. */
 
+import { refusalLine } from "../resp/shutdown-refusal.ts";
 import type { ClusterRuntime } from "./cluster/cluster.ts";
 import type { DataNode } from "./data-node.ts";
 import type { FinalSave } from "./persistence/persistence.ts";
@@ -180,7 +181,7 @@ export class Shutdown {
     if (failure !== undefined) {
       if (request.force) node.log.warning(`Error trying to save the DB. Exit anyway: ${failure}`);
       else {
-        node.log.warning(`Error trying to save the DB, can't exit: ${failure}`);
+        node.log.warning(refusalLine(failure));
         node.log.warning(
           "Errors trying to shut down the server. Check the logs for more information.",
         );

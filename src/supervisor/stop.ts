@@ -5,6 +5,7 @@
 
 import { RespClient } from "../remote/resp-client.ts";
 import { infoNumber } from "../resp/info-fields.ts";
+import { refusalIn } from "../resp/shutdown-refusal.ts";
 import type { Login, NodeProcess } from "./node.ts";
 import { suspension } from "./processes.ts";
 
@@ -76,8 +77,8 @@ export class NodeStop {
 
   /** Returns why the node is still running after SIGTERM, or undefined while it may still end. */
   private async refusalOf(node: NodeProcess, logOffset: number, askedAt: number) {
-    // A signal has no reply, so only the log tells. The line is Redis's, and is written in src/node/shutdown.ts.
-    const said = /can't exit: (.*)/.exec(node.logFrom(logOffset))?.[1];
+    // A signal has no reply, and the node may let nobody log in. It may also be of another release, so the log must tell.
+    const said = refusalIn(node.logFrom(logOffset));
     if (said !== undefined || Date.now() < askedAt + SERVING_MS_MAX) return said;
     // The log may be in another file, if the configuration says so or the node was started by hand.
     return (await node.condition()) === "ready" ? "see its log" : undefined;

@@ -7,3 +7,9 @@ test("an encrypted box does not restart into a release without TLS", async () =>
   expect(await executable.problem(false)).toBeUndefined();
   expect(await executable.problem(true)).toContain("a release without TLS");
 });
+
+test("a later release is not judged by the words of its help", async () => {
+  const executable = new Executable();
+  executable.command = ([first]) => ["echo", first === "--version" ? "x (Atoll 0.10.0)" : "Hilfe"];
+  expect(await executable.problem(true, true)).toBeUndefined();
+});
