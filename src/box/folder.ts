@@ -5,6 +5,7 @@ import { join, resolve } from "node:path";
 import * as z from "zod/mini";
 import { attempt, messageOf } from "../base/attempt.ts";
 import { toByteText } from "../base/bytes.ts";
+import { hasChangedJson, withJsonChecksum } from "../base/checksums.ts";
 import { PORT_MAX } from "../base/ip.ts";
 import { failureOf } from "../io/files/disk.ts";
 import { codeOf } from "../io/system-error.ts";
@@ -54,6 +55,8 @@ export function readBoxFile(directory: string): BoxFile | string | undefined {
     return isMissing ? undefined : `cannot read ${path}: ${messageOf(error)}`;
   }
   const value = attempt(() => JSON.parse(text));
+  // First, because a changed bit may have raised the format. So later formats must keep this checksum.
+  if (hasChangedJson(value)) return damageText(directory);
   if (value?.format > FORMAT) return `${path} is from a later version of Atoll; use that version`;
   const { data } = z.safeParse(fileSchema, value);
   if (data?.record.site.members.some(({ id }) => id === data.record.id)) return data;
@@ -91,7 +94,7 @@ export function writeBoxFile(directory: string, options: BoxOptions, record: Box
     hadServerOptions: serverArguments.length > 0,
   };
   const path = join(directory, BOX_FILE);
-  const text = toByteText(`${JSON.stringify(file, null, 2)}\n`);
+  const text = toByteText(`${JSON.stringify(withJsonChecksum(file), null, 2)}\n`);
   // The shared text has hashes of passwords. A new file gets the permissions of the old one.
   if (record.shared !== undefined) attempt(() => chmodSync(path, 0o600));
   const mask = process.umask(record.shared === undefined ? process.umask() : 0o077);

@@ -7,6 +7,7 @@ import { copyFileSync, existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { attempt } from "../base/attempt.ts";
 import { toByteText } from "../base/bytes.ts";
+import { withJsonChecksum } from "../base/checksums.ts";
 import { findDirective } from "../config/directives.ts";
 import { quote, splitArguments } from "../config/quoting.ts";
 import { runNow, syncName } from "../io/files/disk-steps.ts";
@@ -123,7 +124,10 @@ export function writeNodeConfig(
   ];
   if (isDamaged) attempt(() => copyFileSync(path, copy));
   if (share !== undefined)
-    writeIfChanged(join(place.directory, SHARE_FILE), toByteText(JSON.stringify(share)));
+    writeIfChanged(
+      join(place.directory, SHARE_FILE),
+      toByteText(JSON.stringify(withJsonChecksum(share))),
+    );
   if (lines.join("\n") !== old?.join("\n")) writeConfig(place, lines);
   if (isDamaged)
     return `${path} was damaged, and is written again. Settings that you had added may be missing; see ${copy}`;

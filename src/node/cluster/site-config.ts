@@ -1,9 +1,11 @@
 /** Gives a node the users and settings of its site. Only what has changed is set, so CONFIG SET and logins stay. */
+
 import { Gate } from "../../../assembly/settings.ts";
 import { parseUserLine } from "../../acl/files.ts";
 import { newUser, type User } from "../../acl/user.ts";
 import { attempt } from "../../base/attempt.ts";
 import { fromByteText } from "../../base/bytes.ts";
+import { hasChangedJson } from "../../base/checksums.ts";
 import { findDirective } from "../../config/directives.ts";
 import { setFailureText } from "../../config/errors.ts";
 import type { NodeShare } from "../../resp/site-terms.ts";
@@ -23,7 +25,7 @@ export class SiteConfig {
   /** Returns false if the node lacks a part of the share. */
   follow(json: string): boolean {
     const share = attempt((): NodeShare => JSON.parse(fromByteText(json)));
-    if (share === undefined) return false;
+    if (share === undefined || hasChangedJson(share)) return false;
     const hasUsers = attempt(() => this.followUsers(share)) === true;
     if (!hasUsers || this.node.gates.has(Gate.Loading | Gate.AsyncLoading)) return hasUsers;
     this.followSettings(share);

@@ -1,6 +1,7 @@
 import { expect, test } from "bun:test";
 import { chownSync, mkdirSync, readdirSync, readFileSync, rmdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { withJsonChecksum } from "../../../src/base/checksums.ts";
 import { matchFolder, RecordStore, readBoxFile, writeBoxFile } from "../../../src/box/folder.ts";
 import { readTraces } from "../../../src/box/former.ts";
 import { leftNodes } from "../../../src/box/nodes.ts";
@@ -84,7 +85,8 @@ test("a damaged record is not used, and one of a later version stops the start",
     expect(readBoxFile(directory)).toContain("atoll-box.json is damaged");
     expect(matchFolder(directory, boxOptions())).toBeUndefined();
   }
-  writeFileSync(path, text.replace('"format": 1', '"format": 4'));
+  const { checksum: _, ...content } = JSON.parse(text);
+  writeFileSync(path, JSON.stringify(withJsonChecksum({ ...content, format: 4 })));
   expect(matchFolder(directory, boxOptions())).toContain("from a later version");
 });
 
