@@ -281,6 +281,16 @@ export const loadStepBytes = 64 * 1024;
 export const aofSyncPeriodMs = 1000;
 export const aofDelayMsMax = 2000;
 export const aofHeldBytesMax = 64 * 1024 * 1024;
+/** A rewrite leaves so much of the disk free: a box takes a disk with less than 4 MB for full. */
+export const rewriteSpareBytes = 5 * 1024 * 1024;
+/** A rewrite for lack of room must free at least so much. */
+export const rewriteGainBytesMin = 1024 * 1024;
+/** The free room is read again when the log has grown by a quarter of its headroom, within these bounds, or after this time. */
+export const roomLookBytesMin = 128 * 1024;
+export const roomLookBytesMax = 16 * 1024 * 1024;
+export const roomLookPeriodMs = 1000;
+/** A replica compares at most so much of its stream with its journal. It cannot serve the stream from before a longer write. */
+export const matchedBytesMax = 16 * 1024 * 1024;
 /** The append-only file is passed to the engine in pieces of this many bytes. */
 export const aofPieceBytes = 64 * 1024;
 /**

@@ -29,6 +29,8 @@ export interface ReplicationFacts {
   readonly hasCurrentFile?: boolean;
   /** The offset that the append-only file had reached at the start. Undefined: none was loaded. */
   readonly loadedOffset?: number | undefined;
+  /** The offset at which a replica that has only its file would go on as a primary. */
+  readonly fileOffset?: number | undefined;
 }
 
 /** The CLUSTER subcommands that change state. Texts are the client's arguments, unchanged. */
@@ -163,6 +165,7 @@ export function areSameFacts(left: ReplicationFacts, right: ReplicationFacts): b
     left.loading === right.loading &&
     left.hasCurrentFile === right.hasCurrentFile &&
     left.loadedOffset === right.loadedOffset &&
+    left.fileOffset === right.fileOffset &&
     left.shortfall === right.shortfall
   );
 }

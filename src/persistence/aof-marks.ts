@@ -12,18 +12,14 @@
  *
  *   #FRONT:<sequence number of the base file>:<bytes of all earlier files> CRLF
  */
+
 import { latin1, latin1Text } from "../base/bytes.ts";
+import type { StreamPoint } from "../base/lineage.ts";
 
 /** The bytes of a file. A view is valid until the next call; it is empty at the end. */
 export interface ReadableFile {
   readonly length: number;
   read(position: number, max: number): Uint8Array;
-}
-
-/** A replication ID, and a number of bytes of its stream. */
-export interface StreamPoint {
-  readonly replid: string;
-  readonly offset: number;
 }
 
 /** The files before one incremental file. A new base replaces them all. */
@@ -33,7 +29,7 @@ export interface Front {
 }
 
 /** The greatest distance between marks, except for single large writes. It keeps the search for the last one short. */
-const distanceBytes = 1024 * 1024;
+export const markDistanceBytes = 1024 * 1024;
 const markBytesMax = 80;
 const markPattern = /#REPL:([0-9a-f]{40}):(\d{1,15}):(\d{1,15})\r\n/g;
 
@@ -52,13 +48,17 @@ export class AofMarks {
   }
 
   /**
-   * Returns the mark to append at `position`, where the stream is at `offset`; undefined if the last mark implies it. A
-   * replica counts its offset a little after it writes, so there the offset is not compared (`isExact`).
+   * Returns true if no mark is needed at `position`, where the stream is at `offset`. A replica counts its offset a little
+   * after it writes, so there the offset is not compared (`isExact`).
    */
-  at(position: number, replid: string, offset: number, isExact: boolean): Uint8Array | undefined {
+  implies(position: number, replid: string, offset: number, isExact: boolean): boolean {
     const distance = position - this.end;
     const isImplied = replid === this.replid && (!isExact || offset === this.offset + distance);
-    if (isImplied && distance < distanceBytes) return undefined;
+    return isImplied && distance < markDistanceBytes;
+  }
+
+  /** Returns the mark that must now be appended at `position`. */
+  next(position: number, replid: string, offset: number): Uint8Array {
     const { frontLine } = this;
     const mark = latin1(`${frontLine}#REPL:${replid}:${offset}:${position + frontLine.length}\r\n`);
     this.replid = replid;
@@ -91,8 +91,8 @@ export function lastMark(
   from = 0,
   to = file.length,
 ): RegExpExecArray | undefined {
-  for (let end = to; end > from; end -= distanceBytes) {
-    const start = Math.max(from, end - distanceBytes);
+  for (let end = to; end > from; end -= markDistanceBytes) {
+    const start = Math.max(from, end - markDistanceBytes);
     const text = latin1Text(file.read(start, Math.min(to, end + markBytesMax) - start));
     const marks = [...text.matchAll(pattern)];
     const last = marks.findLast((mark) => Number(mark.at(-1)) === start + mark.index);

@@ -16,6 +16,13 @@ export interface AofFault {
   readonly reason: string;
 }
 
+/** A line with its end, and its offsets in the file. */
+export interface Annotation {
+  readonly text: string;
+  readonly start: number;
+  readonly end: number;
+}
+
 /** What the next byte belongs to. */
 enum Part {
   /** The `*` of a command, or the `#` of an annotation. */
@@ -39,7 +46,7 @@ const dollar = 0x24;
 const carriageReturn = 0x0d;
 const lineFeed = 0x0a;
 /** Only the beginning of an annotation is kept. */
-const annotationBytesMax = 64;
+const annotationBytesMax = 2048;
 
 /** The length of the longest name that matters, MULTI. */
 const nameBytesMax = 5;
@@ -66,6 +73,7 @@ export class AofScanner {
   isPastMax = false;
   /** Bytes of the current argument that have not been scanned yet. */
   payloadBytesLeft = 0;
+  onAnnotation: ((annotation: Annotation) => void) | undefined;
 
   private offset: number;
   private part = Part.Item;
@@ -95,6 +103,11 @@ export class AofScanner {
   /** The length to which a file that ends here must be cut. Equal to the file's length if nothing is missing. */
   get validEnd(): number {
     return this.multiStart ?? this.wholeEnd;
+  }
+
+  /** The offset of an annotation whose end has not been scanned yet. */
+  get annotationStart(): number | undefined {
+    return this.part === Part.Annotation ? this.partStart : undefined;
   }
 
   /** Scans the next bytes of the file. Returns false when the rest does not matter: see `fault` and `isPastMax`. */
@@ -134,7 +147,7 @@ export class AofScanner {
       case Part.Item:
         this.partStart = offset;
         if (byte === hash) {
-          this.annotation = "";
+          this.annotation = "#";
           this.part = Part.Annotation;
         } else this.beginNumber(byte, star);
         return at + 1;
@@ -273,7 +286,7 @@ export class AofScanner {
   }
 
   private endAnnotation(end: number): void {
-    const [, seconds] = /^TS:(\d+)\r\n$/.exec(this.annotation) ?? [];
+    const [, seconds] = /^#TS:(\d+)\r\n$/.exec(this.annotation) ?? [];
     if (seconds !== undefined) {
       if (Number(seconds) > this.secondsMax) {
         this.isPastMax = true;
@@ -281,6 +294,7 @@ export class AofScanner {
       }
       this.timestampSeconds = Number(seconds);
     }
+    this.onAnnotation?.({ text: this.annotation, start: this.partStart, end });
     this.endItem(end);
   }
 }

@@ -35,6 +35,9 @@ export interface ManifestFault {
   readonly reason: string;
 }
 
+/** Redis passes over lines that begin with it. In a site and in the durable mode, two of them hold a checksum. */
+export const manifestComment = "#";
+
 /** Longer lines are refused (MANIFEST_MAX_LINE). */
 const lineBytesMax = 1024;
 

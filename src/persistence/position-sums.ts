@@ -5,7 +5,9 @@
  *
  *   #SUM:<start>:<CRC-32>#HELD:...
  */
+
 import { latin1, latin1Text } from "../base/bytes.ts";
+import { crcDigits } from "../base/checksums.ts";
 import { crc32 } from "../base/crc32.ts";
 import { loadChunkBytes } from "../base/limits.ts";
 import { lastMark, matchBefore, type ReadableFile } from "./aof-marks.ts";
@@ -31,7 +33,7 @@ export class RunningSum {
   line(position: PositionMark): Uint8Array {
     const head = `#SUM:${this.start}:`;
     const mark = positionLine(position, this.end + head.length + 8);
-    const digits = crc32(mark, this.crc).toString(16).padStart(8, "0");
+    const digits = crcDigits(crc32(mark, this.crc));
     return latin1(head + digits + latin1Text(mark));
   }
 }

@@ -2,6 +2,7 @@ import { latin1 } from "../base/bytes.ts";
 import type { Prng } from "../base/prng.ts";
 import type { LogLevel, ReplicationEffect, ReplicationOptions, Terms } from "./events.ts";
 import type { StreamHistory } from "./history.ts";
+import { noLog, type StreamLog } from "./stream-log.ts";
 
 /** What both sides of the replication core share during one event: the time, the options and the effects. */
 export class ReplicationContext {
@@ -13,6 +14,7 @@ export class ReplicationContext {
     public options: ReplicationOptions,
     readonly history: StreamHistory,
     readonly random: Prng,
+    readonly streamLog: StreamLog = noLog,
   ) {}
 
   emit(effect: ReplicationEffect): void {

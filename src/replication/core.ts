@@ -1,8 +1,11 @@
 /** The replication core, the entry point of this folder. The server and the tests call it. */
+
 import { unreachable } from "../base/assert.ts";
+import type { Lineage } from "../base/lineage.ts";
 import type { Prng } from "../base/prng.ts";
 import { integerOf, ReplicationContext } from "./context.ts";
 import type {
+  FileHistory,
   PrimaryChoice,
   ReplicationEffect,
   ReplicationEvent,
@@ -18,6 +21,7 @@ import { PrimarySide } from "./primary.ts";
 import { mayLackJson, mayLackLaterCommands } from "./readers.ts";
 import { ReplicaSide } from "./replica.ts";
 import { linkLag, linkName, type ReplicaLag } from "./replica-link.ts";
+import { noLog, type StreamLog } from "./stream-log.ts";
 
 export interface ReplicationStart {
   readonly options: ReplicationOptions;
@@ -31,6 +35,7 @@ export interface ReplicationStart {
   readonly restored: ReplicationHistory | null;
   /** Where the stream for slow replicas goes when there is too much for memory. */
   readonly spill?: StreamSpill;
+  readonly streamLog?: StreamLog | undefined;
   /** Returns true if a field of any hash has an expiry time. */
   readonly holdsExpiringFields?: () => boolean;
 }
@@ -72,7 +77,12 @@ export class ReplicationCore {
   constructor(start: ReplicationStart) {
     const oldestReader = (): number => this.primarySide.oldestReader();
     const history = new StreamHistory(start.random, oldestReader, start.spill ?? noSpill);
-    this.context = new ReplicationContext(start.options, history, start.random);
+    this.context = new ReplicationContext(
+      start.options,
+      history,
+      start.random,
+      start.streamLog ?? noLog,
+    );
     this.context.nowMs = start.nowMs;
     const upstream = {
       isReplica: () => this.replicaSide.isReplica,
@@ -119,24 +129,29 @@ export class ReplicationCore {
   /**
    * Call this after the RDB file of the start was loaded. `restored` is the history and position of its data. Null: no
    * replica can continue from it. A restarted primary continues the history under a new ID; a restarted replica asks
-   * its primary for a partial synchronization. An append-only file tells only about how far it has `reached`.
+   * its primary for a partial synchronization. `reached` is how far an append-only file goes.
    */
-  endLoading(restored: ReplicationHistory | null, reached?: ReplicationHistory): void {
+  endLoading(restored: ReplicationHistory | null, reached?: FileHistory): void {
     const { history, options } = this.context;
     if (this.isReplica) {
       if (restored !== null) this.replicaSide.resumeFrom(restored);
+      else if (reached?.ancestors !== undefined) this.replicaSide.filePoint = reached;
     } else if (restored !== null) {
       history.continueFrom(restored.replid, restored.offset);
       history.createBacklog(options);
     } else {
       history.freeBacklog();
       if (reached !== undefined) history.countFrom(reached);
+      if (reached?.ancestors === undefined) return;
+      history.continueFrom(reached.replid, reached.offset, reached.ancestors);
+      history.createBacklog(options);
     }
   }
 
   /** Call this after `endLoading` on a node of a site: see `ReplicaSide.filePoint`. */
   vouchForFile(reached: ReplicationHistory | undefined): void {
-    if (this.isReplica && reached?.replid) this.replicaSide.filePoint = reached;
+    if (!this.isReplica || !reached?.replid) return;
+    this.replicaSide.filePoint ??= { replid: reached.replid, offset: reached.offset };
   }
 
   handle(event: ReplicationEvent, nowMs: number): ReplicationEffect[] {
@@ -202,6 +217,27 @@ export class ReplicationCore {
     return this.replicaSide.linkUp;
   }
 
+  /** See `ReplicaSide`. */
+  get isCaughtUp(): boolean {
+    return this.replicaSide.isCaughtUp;
+  }
+
+  /** Whose stream the data has, and from where on that has changed nothing. Undefined if that is not known exactly. */
+  get lineage(): (Lineage & { readonly quietFrom: number }) | undefined {
+    return this.isReplica ? this.replicaSide.lineage : this.context.history.lineage;
+  }
+
+  /** See `Shortfall`. */
+  get retries(): { readonly failures: number; readonly retryAtMs: number } {
+    const { failures, retryAtMs } = this.replicaSide.shortfall;
+    return { failures, retryAtMs };
+  }
+
+  /** See `ReplicationFacts`. */
+  get fileOffset(): number | undefined {
+    return this.replicaSide.filePoint?.offset;
+  }
+
   /** True while a data set is being received that is a later state of ours. */
   get syncsSameHistory(): boolean {
     return this.replicaSide.transfer?.history?.replid === this.context.history.replid;
@@ -224,6 +260,13 @@ export class ReplicationCore {
 
   get primaryAddress(): { readonly host: string; readonly port: number } | null {
     return this.replicaSide.primary;
+  }
+
+  get primary(): PrimaryChoice | null {
+    const { primary } = this.replicaSide;
+    if (primary === null) return null;
+    const { host, port, nodeId } = primary;
+    return nodeId === null ? { host, port } : { host, port, nodeId };
   }
 
   get replid(): string {
@@ -380,6 +423,16 @@ export class ReplicationCore {
         return;
       case "changeReplid":
         this.context.history.renew();
+        replica.doubtFile();
+        return;
+      case "copyNeeded":
+        replica.doubtFile();
+        replica.shortfall.failures = event.failures;
+        replica.shortfall.retryAtMs = event.retryAtMs;
+        return;
+      case "end":
+        replica.end();
+        primary.dropAll();
         return;
       case "dataLost":
         replica.onDataLost(event.reason);

@@ -10,6 +10,8 @@
  * of one attempt to connect to the primary. Events with an old linkId are ignored, so late socket callbacks do no harm.
  */
 
+import type { StreamPoint } from "../base/lineage.ts";
+
 /** The directives that the core uses. The redis.conf of Redis 7.0 explains each. */
 export interface ReplicationOptions {
   /** `cluster-enabled`: REPLICAOF is refused. */
@@ -63,6 +65,11 @@ export interface ReplicationHistory {
   readonly replid: string;
   /** `repl-offset` of an RDB, bytes. */
   readonly offset: number;
+}
+
+/** How far an append-only file goes. Only a point that has its ancestors is exact enough to continue from. */
+export interface FileHistory extends ReplicationHistory {
+  readonly ancestors?: readonly StreamPoint[];
 }
 
 /** The content that a replica requested for its snapshot (`REPLCONF rdb-filter-only`). */
@@ -165,6 +172,10 @@ export type ReplicationEvent =
   | ({ readonly kind: "setPrimary" } & PrimaryChoice)
   /** Become a primary. Ignored if the node is one. */
   | { readonly kind: "unsetPrimary" }
+  /** This replica must not continue from its files. It waits for its next attempt as the core before this one would have. */
+  | { readonly kind: "copyNeeded"; readonly failures: number; readonly retryAtMs: number }
+  /** Close all links, for good. */
+  | { readonly kind: "end" }
   /** DEBUG CHANGE-REPL-ID: creates a new replication ID and clears the second one. */
   | { readonly kind: "changeReplid" }
   /** This replica's data is not what its history says: it was deleted, or loaded only in part. */
@@ -252,6 +263,8 @@ export type ReplicationEffect =
       readonly family: SnapshotFamily;
       readonly history: ReplicationHistory;
     }
+  /** Durable writes wait for a snapshot: stop another one that blocks it, if that can be repeated later. */
+  | { readonly kind: "snapshotNeeded" }
   /** Stop this snapshot, which no replica needs any more. No event about it is expected. */
   | { readonly kind: "abortSnapshot"; readonly snapshotId: number }
   /** Send the spooled RDB file after the queued output. The core has already queued `$<length>`. */
@@ -276,6 +289,11 @@ export type ReplicationEffect =
     }
   | { readonly kind: "sendPrimary"; readonly linkId: number; readonly bytes: Uint8Array }
   | { readonly kind: "closePrimary"; readonly linkId: number }
+  /**
+   * Our writes after this offset are not those of the primary. Cut them off the file, and start again from it, with a new
+   * core. This one connects no more.
+   */
+  | { readonly kind: "rewind"; readonly offset: number }
   /** Stop or resume reading from the primary. Bytes that have already arrived may still be reported. */
   | { readonly kind: "readPrimary"; readonly linkId: number; readonly on: boolean }
 

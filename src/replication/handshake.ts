@@ -1,4 +1,5 @@
 /** The handshake of a replica with its primary. Used by `ReplicaSide`. */
+import { type Descent, descentText, parseDescent } from "../base/lineage.ts";
 import { withoutEcho } from "../resp/echo.ts";
 import { integerOf, type ReplicationContext } from "./context.ts";
 import type { ReplicationHistory } from "./events.ts";
@@ -14,6 +15,7 @@ type ExpectedReply =
   | "listening-port"
   | "ip-address"
   | "version"
+  | "lineage"
   | "capa"
   | "psync";
 
@@ -24,9 +26,15 @@ export type HandshakeOutcome =
   /** The replica that should become our primary has refused. */
   | { readonly kind: "refused" }
   /** An RDB file follows. `history` is null when the primary sent none (after SYNC, or in an invalid reply). */
-  | { readonly kind: "fullSync"; readonly history: ReplicationHistory | null }
-  /** The stream follows, under this ID. An empty ID means that it has not changed. */
-  | { readonly kind: "continue"; readonly replid: string };
+  | {
+      readonly kind: "fullSync";
+      readonly history: ReplicationHistory | null;
+      readonly descent?: Descent | undefined;
+    }
+  /** The stream follows, under this ID. An empty ID means that it has not changed. `descent.offset` is the primary's own. */
+  | { readonly kind: "continue"; readonly replid: string; readonly descent?: Descent | undefined }
+  /** The primary lacks our writes after this offset (`catch-up.ts`). */
+  | { readonly kind: "rewind"; readonly offset: number };
 
 const more: HandshakeOutcome = { kind: "more" };
 const failed: HandshakeOutcome = { kind: "failed" };
@@ -55,6 +63,7 @@ export class Handshake {
 
   private readonly resumable: boolean;
   private readonly filePoint: ReplicationHistory | undefined;
+  private readonly claim: Descent | undefined;
   private readonly nodeId: string | null;
   private readonly sendsVersion: boolean;
   private handsOver: boolean;
@@ -67,6 +76,8 @@ export class Handshake {
       readonly resumable: boolean;
       /** See `ReplicaSide`. */
       readonly filePoint?: ReplicationHistory | undefined;
+      /** See `ReplicaTraits`. */
+      readonly claim?: Descent | undefined;
       /** The cluster node that should respond at this address. Null: any server is accepted. */
       readonly nodeId: string | null;
       /** True: the other server is our replica and should become the primary (FAILOVER). */
@@ -77,6 +88,7 @@ export class Handshake {
   ) {
     this.resumable = options.resumable;
     this.filePoint = options.filePoint;
+    this.claim = options.claim;
     this.nodeId = options.nodeId;
     this.handsOver = options.handsOver;
     this.sendsVersion = options.sendsVersion;
@@ -120,6 +132,7 @@ export class Handshake {
       case "listening-port":
       case "ip-address":
       case "version":
+      case "lineage":
       case "capa":
         if (reply.startsWith("-")) {
           const what = `(Non critical) Master does not understand REPLCONF ${step}`;
@@ -144,7 +157,7 @@ export class Handshake {
       return failed;
     }
     this.context.log("notice", "Master replied to PING, replication can continue...");
-    const { options, terms } = this.context;
+    const { options, terms, streamLog } = this.context;
     if (options.primaryAuth !== null) {
       const user = options.primaryUser === null ? [] : [options.primaryUser];
       this.request("auth", ["AUTH", ...user, options.primaryAuth]);
@@ -158,8 +171,10 @@ export class Handshake {
       this.request("ip-address", ["REPLCONF", "ip-address", options.announceIp]);
     }
     if (this.sendsVersion) this.request("version", ["REPLCONF", "version", valkeyVersion]);
-    const capabilities = ["eof", "psync2", "atoll", "json"].flatMap((name) => ["capa", name]);
-    this.request("capa", ["REPLCONF", ...capabilities]);
+    if (this.claim !== undefined)
+      this.request("lineage", ["REPLCONF", "lineage", descentText(this.claim)]);
+    const names = ["eof", "psync2", "atoll", "json", ...(streamLog.isKept ? ["lineage"] : [])];
+    this.request("capa", ["REPLCONF", ...names.flatMap((name) => ["capa", name])]);
     return more;
   }
 
@@ -182,7 +197,8 @@ export class Handshake {
   private sendPsync(): void {
     const { history } = this.context;
     if (!this.resumable) {
-      this.context.log("notice", "Partial resynchronization not possible (no cached master)");
+      if (this.claim === undefined)
+        this.context.log("notice", "Partial resynchronization not possible (no cached master)");
       const { replid = "", offset = -2 } = this.filePoint ?? {};
       this.request("psync", ["PSYNC", `?${replid}`, String(offset + 1)]);
       return;
@@ -198,9 +214,12 @@ export class Handshake {
 
   private onPsyncReply(reply: string): HandshakeOutcome {
     if (reply.startsWith("+FULLRESYNC")) return this.onFullResync(reply);
-    if (reply.startsWith("+CONTINUE") && this.resumable) {
-      return { kind: "continue", replid: reply.slice("+CONTINUE ".length) };
-    }
+    const [word, first = "", second] = reply.split(" ");
+    if (reply.startsWith("+CONTINUE") && (this.resumable || this.claim !== undefined))
+      return { kind: "continue", replid: first, descent: parseDescent(second) };
+    const offset = word === "-REWIND" ? integerOf(first) : null;
+    if (offset !== null && this.claim !== undefined && offset >= this.claim.offset)
+      return { kind: "rewind", offset };
     if (this.handsOver && reply.startsWith(alreadyPrimary)) {
       this.handsOver = false;
       this.context.log("notice", "The failover target is a master already.");
@@ -230,7 +249,7 @@ export class Handshake {
   }
 
   private onFullResync(reply: string): HandshakeOutcome {
-    const [, replid, offsetText] = reply.split(" ");
+    const [, replid, offsetText, descent] = reply.split(" ");
     const offset = integerOf(offsetText ?? "");
     const valid = offset !== null && offset >= 0 && offset <= OFFSET_START_MAX;
     if (replid === undefined || !isReplid(replid) || !valid) {
@@ -238,7 +257,7 @@ export class Handshake {
       return { kind: "fullSync", history: null };
     }
     this.context.log("notice", `Full resync from master: ${replid}:${offset}`);
-    return { kind: "fullSync", history: { replid, offset } };
+    return { kind: "fullSync", history: { replid, offset }, descent: parseDescent(descent) };
   }
 
   private request(step: ExpectedReply, parts: readonly string[]): void {

@@ -1,5 +1,6 @@
 /** Replication IDs and offsets. */
 
+import { ancestorsAfter, type Descent, type Lineage, type StreamPoint } from "../base/lineage.ts";
 import type { Prng } from "../base/prng.ts";
 import { Backlog } from "./backlog.ts";
 import type { ReplicationHistory } from "./events.ts";
@@ -21,6 +22,10 @@ export class StreamHistory {
   /** `second_repl_offset`: the highest PSYNC offset for which `replid2` is valid; -1: none. */
   secondOffset = -1;
   backlog: Backlog | null = null;
+  /** See `Lineage`. Unlike `replid2`, they are known only where this node or its primary has begun the next history. */
+  ancestors: readonly StreamPoint[] = [];
+  /** At the offset `at`, the data was the same as from `from` on. */
+  private quiet = { from: 0, at: -1 };
   private offsetWithoutBacklog = 0;
   /** True when `replid` was created at a restart, for a history from a file, and was not yet sent to any replica. */
   private unpublished = false;
@@ -38,6 +43,11 @@ export class StreamHistory {
   /** `master_repl_offset`: the number of stream bytes so far. */
   get offset(): number {
     return this.backlog === null ? this.offsetWithoutBacklog : this.backlog.end;
+  }
+
+  get lineage(): Lineage & { readonly quietFrom: number } {
+    const { replid, offset, ancestors, quiet } = this;
+    return { replid, offset, ancestors, quietFrom: quiet.at === offset ? quiet.from : offset };
   }
 
   createBacklog(options: {
@@ -62,17 +72,23 @@ export class StreamHistory {
     else this.offsetWithoutBacklog += bytes.length;
   }
 
-  /** Sets the history and position of another data set. No replica may still read the old stream. */
-  adopt(replid: string, offset: number): void {
+  /**
+   * Sets the history and position of another data set. No replica may still read the old stream. `descent.offset` is where
+   * its last write ended.
+   */
+  adopt(replid: string, offset: number, descent?: Descent): void {
     this.freeBacklog();
     this.offsetWithoutBacklog = offset;
     this.replid = replid;
+    this.ancestors = descent?.ancestors ?? [];
+    this.quiet = { from: Math.min(descent?.offset ?? offset, offset), at: offset };
     this.unpublished = false;
     this.clearSecond();
   }
 
-  /** Ends the current history. It continues under `replid`, or under a new random ID. */
+  /** Ends the current history. It continues under our primary's `replid`, which may have begun elsewhere, or under a new random ID. */
   shift(replid: string | null = null): void {
+    this.ancestors = replid === null ? ancestorsAfter(this.lineage) : [];
     this.replid2 = this.replid;
     this.secondOffset = this.offset + 1;
     this.loaded = null;
@@ -83,6 +99,7 @@ export class StreamHistory {
   /** Starts a new history that no other node has followed. */
   renew(): void {
     this.replid = this.random.hex(REPLID_LENGTH);
+    this.ancestors = [];
     this.unpublished = false;
     this.clearSecond();
   }
@@ -91,7 +108,8 @@ export class StreamHistory {
    * Continues a history from a file: its replicas may continue from `offset`. Bytes that the backlog already contains
    * are counted after that offset.
    */
-  continueFrom(replid: string, offset: number): void {
+  continueFrom(replid: string, offset: number, ancestors: readonly StreamPoint[] = []): void {
+    this.ancestors = ancestorsAfter({ replid, offset, ancestors });
     if (this.backlog === null) this.offsetWithoutBacklog = offset;
     else this.backlog.moveBy(offset);
     this.replid2 = replid;

@@ -1,7 +1,9 @@
 /** The primary's side of replication. Used by `ReplicationCore`. */
 
 import { unreachable } from "../base/assert.ts";
+import { descentText } from "../base/lineage.ts";
 import { encodeCommand } from "../resp/command.ts";
+import { planCatchUp } from "./catch-up.ts";
 import { integerOf, type ReplicationContext, secondsSince } from "./context.ts";
 import type { ReplicationEvent } from "./events.ts";
 import { expiringFieldsText, lacksExpiringFields } from "./readers.ts";
@@ -122,10 +124,7 @@ export class PrimarySide implements SnapshotReplicas {
         refuse("ERR value is not an integer or out of range");
         return;
       }
-      if (this.tryPartial(link, request.replid, offset)) {
-        this.counters.partialOk += 1;
-        return;
-      }
+      if (this.tryPartial(link, request.replid, offset)) return;
       if (!request.replid.startsWith("?")) this.counters.partialError += 1;
     }
     // It would delete its data, and then fail to load ours.
@@ -166,7 +165,8 @@ export class PrimarySide implements SnapshotReplicas {
   /** Returns the position from which the stream must be kept. */
   oldestReader(): number {
     let oldest = Number.POSITIVE_INFINITY;
-    for (const link of this.links.values()) oldest = Math.min(oldest, link.position);
+    for (const link of this.links.values())
+      oldest = Math.min(oldest, link.reader?.until ?? link.position);
     return oldest;
   }
 
@@ -175,6 +175,12 @@ export class PrimarySide implements SnapshotReplicas {
     const backlog = this.context.history.backlog;
     if (link === undefined || backlog === null) return null;
     if (link.state !== "online" || link.streamOnAck) return null;
+    if (link.reader !== undefined && link.position < link.reader.until) {
+      const bytes = link.reader.read(link.position);
+      if (bytes !== "lost") return bytes === "later" ? null : bytes;
+    }
+    // After a loss, the cron finds that the backlog lacks the position.
+    closeReader(link);
     return backlog.canServe(link.position) ? backlog.view(link.position) : null;
   }
 
@@ -344,36 +350,65 @@ export class PrimarySide implements SnapshotReplicas {
   }
 
   /**
-   * Tries a partial synchronization. A PSYNC offset is the number of the next byte, counted from 1; its position is one
-   * less.
+   * Returns false if the replica needs all data. A PSYNC offset is the number of the next byte, counted from 1; its
+   * position is one less.
    */
   private tryPartial(link: ReplicaLink, replid: string, offset: number): boolean {
-    const { history } = this.context;
-    const refusal = this.partialRefusal(link, replid, offset);
-    if (refusal !== null) {
-      this.context.log("notice", refusal);
-      if (this.isKnown(replid, offset) && offset > history.offset) {
-        this.context.log(
-          "warning",
-          `Warning: replica ${linkName(link)} tried to PSYNC with an offset that is greater than ` +
-            "the master replication offset.",
-        );
-      }
-      return false;
+    const { context } = this;
+    const { history } = context;
+    const { claim } = link.traits;
+    if (claim !== undefined) {
+      const asked = { replid: replid.replace(/^\?/, ""), offset: offset - 1 };
+      const plan = planCatchUp(history.lineage, asked, claim, (from) => this.canServe(from));
+      if (plan.kind === "continue") this.continueFrom(link, plan.offset);
+      else if (plan.kind === "rewind") context.send(link.clientId, `-REWIND ${plan.offset}\r\n`);
+      else if (plan.kind === "copy")
+        context.log("notice", `Replica ${linkName(link)} needs all data: ${plan.reason}`);
+      return plan.kind !== "copy";
     }
-    link.position = offset - 1;
+    const refusal = this.partialRefusal(link, replid, offset);
+    if (refusal === null) {
+      this.continueFrom(link, offset - 1);
+      return true;
+    }
+    context.log("notice", refusal);
+    if (this.isKnown(replid, offset) && offset > history.offset) {
+      context.log(
+        "warning",
+        `Warning: replica ${linkName(link)} tried to PSYNC with an offset that is greater than ` +
+          "the master replication offset.",
+      );
+    }
+    return false;
+  }
+
+  private canServe(position: number): boolean {
+    const { history, streamLog } = this.context;
+    const { backlog } = history;
+    if (backlog === null) return false;
+    return position < backlog.start ? streamLog.has(position) : backlog.canServe(position);
+  }
+
+  private continueFrom(link: ReplicaLink, position: number): void {
+    const { history, streamLog } = this.context;
+    const { capaPsync2, capaLineage } = link.traits;
+    const backlogStart = history.backlog?.start ?? 0;
+    if (position < backlogStart) link.reader = streamLog.open(position, backlogStart);
+    link.position = position;
     link.state = "online";
+    this.counters.partialOk += 1;
     this.attach(link);
-    const name = link.traits.capaPsync2 ? ` ${history.replid}` : "";
-    this.context.send(link.clientId, `+CONTINUE${name}\r\n`);
+    const name = capaPsync2 ? ` ${history.replid}` : "";
+    const descent = capaLineage ? ` ${descentText(history)}` : "";
+    this.context.send(link.clientId, `+CONTINUE${name}${descent}\r\n`);
     this.context.emit({ kind: "streamReady", clientId: link.clientId });
+    const source = link.reader === undefined ? "backlog" : "the append only file and backlog";
     this.context.log(
       "notice",
       `Partial resynchronization request from ${linkName(link)} accepted. Sending ` +
-        `${history.offset - link.position} bytes of backlog starting from offset ${offset}.`,
+        `${history.offset - position} bytes of ${source} starting from offset ${position + 1}.`,
     );
     this.refreshGoodReplicas();
-    return true;
   }
 
   private isKnown(replid: string, offset: number): boolean {
@@ -399,7 +434,7 @@ export class PrimarySide implements SnapshotReplicas {
         `'${replid}', my replication IDs are '${history.replid}' and '${history.replid2}')`
       );
     }
-    if (history.backlog === null || !history.backlog.canServe(offset - 1)) {
+    if (!this.canServe(offset - 1)) {
       return (
         `Unable to partial resync with replica ${linkName(link)} for lack of backlog ` +
         `(Replica request was: ${offset}).`
@@ -424,6 +459,7 @@ export class PrimarySide implements SnapshotReplicas {
   private removeLink(link: ReplicaLink): void {
     const { clientId } = link;
     this.links.delete(clientId);
+    closeReader(link);
     const nodeId = link.traits.member?.nodeId;
     const isSame = ({ traits }: ReplicaLink): boolean => traits.member?.nodeId === nodeId;
     if (nodeId !== undefined && ![...this.links.values()].some(isSame))
@@ -449,7 +485,7 @@ export class PrimarySide implements SnapshotReplicas {
     const { options, nowMs, history } = this.context;
     const name = linkName(link);
     // Infinity: it needs no stream yet.
-    if (link.position < (history.backlog?.start ?? 0)) {
+    if ((link.reader?.until ?? link.position) < (history.backlog?.start ?? 0)) {
       this.context.log("warning", `The part of the stream that replica ${name} needs is lost`);
       this.drop(link);
       return;
@@ -471,7 +507,8 @@ export class PrimarySide implements SnapshotReplicas {
    */
   private freeIdleBacklog(nowMs: number): void {
     const { history, options } = this.context;
-    if (this.links.size > 0 || options.backlogTtlMs === 0) return;
+    // The files go on tracking the history.
+    if (this.links.size > 0 || options.backlogTtlMs === 0 || this.context.streamLog.isKept) return;
     if (history.backlog === null || this.upstream.isReplica()) return;
     if (nowMs - this.noReplicasSinceMs <= options.backlogTtlMs) return;
     history.renew();
@@ -482,4 +519,9 @@ export class PrimarySide implements SnapshotReplicas {
       `Replication backlog freed after ${seconds} seconds without connected replicas.`,
     );
   }
+}
+
+function closeReader(link: ReplicaLink): void {
+  link.reader?.close();
+  link.reader = undefined;
 }

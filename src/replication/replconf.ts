@@ -1,4 +1,5 @@
 /** Parses the arguments of REPLCONF. Used by `PrimarySide`. */
+import { parseDescent } from "../base/lineage.ts";
 import { integerOf } from "./context.ts";
 import { ANNOUNCED_IP_BYTES_MAX } from "./limits.ts";
 import type { ReplicaTraits } from "./replica-link.ts";
@@ -74,6 +75,12 @@ function applyOption(traits: ReplicaTraits, option: string, value: string): Repl
       traits.member = { nodeId, term: Number(term) };
       return ok;
     }
+    case "lineage": {
+      const claim = parseDescent(value);
+      if (claim === undefined) return failed("ERR REPLCONF lineage needs an offset and ancestors");
+      traits.claim = claim;
+      return ok;
+    }
     case "getack":
       return { kind: "getack" };
     case "rdb-only":
@@ -88,6 +95,7 @@ function applyOption(traits: ReplicaTraits, option: string, value: string): Repl
 function applyCapability(traits: ReplicaTraits, name: string): void {
   if (name === "eof") traits.capaEof = true;
   else if (name === "psync2") traits.capaPsync2 = true;
+  else if (name === "lineage") traits.capaLineage = true;
   else if (name === "json") traits.capaJson = true;
   else if (name === "atoll" || name === "rdb-channel-repl") traits.isLaterRedis = true;
 }

@@ -1,8 +1,10 @@
 /** The state that a primary keeps for each of its replicas. */
 
 import { addressText } from "../base/address.ts";
+import type { Descent } from "../base/lineage.ts";
 import { secondsSince } from "./context.ts";
 import type { SnapshotFilter } from "./events.ts";
+import type { StreamLogReader } from "./stream-log.ts";
 
 /**
  * Redis's SLAVE_STATE_*: waiting for a snapshot to start; waiting for its end, while a streamed one is being received;
@@ -17,6 +19,10 @@ export interface ReplicaTraits {
   capaEof: boolean;
   capaPsync2: boolean;
   capaJson: boolean;
+  /** It wants to be told our ancestors. */
+  capaLineage: boolean;
+  /** `REPLCONF lineage`: its data is exactly that of its PSYNC, and it can cut it back to this offset. */
+  claim?: Descent;
   /** It is an Atoll or a Redis 8. */
   isLaterRedis: boolean;
   /** What Valkey announces since 8.0; empty: nothing. */
@@ -41,6 +47,8 @@ export interface ReplicaLink {
   snapshotId: number;
   /** The next stream position to send. Infinity while no stream bytes must be kept for it. */
   position: number;
+  /** Set while it gets the stream from our files. */
+  reader?: StreamLogReader | undefined;
   ackOffset: number;
   /** Up to here the replica's append-only file is on disk (`FACK`); -1: it has reported none. */
   fsyncedOffset: number;
@@ -60,6 +68,7 @@ export function newTraits(): ReplicaTraits {
     capaEof: false,
     capaPsync2: false,
     capaJson: false,
+    capaLineage: false,
     isLaterRedis: false,
     version: "",
     rdbOnly: false,

@@ -2,10 +2,11 @@
 
 import { unreachable } from "../base/assert.ts";
 import { latin1 } from "../base/bytes.ts";
+import type { Descent, Lineage } from "../base/lineage.ts";
 import { encodeCommand } from "../resp/command.ts";
 import type { ReplicationContext } from "./context.ts";
 import { DatasetTransfer } from "./dataset-transfer.ts";
-import type { ReplicationHistory } from "./events.ts";
+import type { FileHistory, ReplicationHistory } from "./events.ts";
 import { Handshake, isReplid } from "./handshake.ts";
 import { REPLID_LENGTH } from "./limits.ts";
 import { Shortfall } from "./shortfall.ts";
@@ -49,10 +50,16 @@ export class ReplicaSide {
   /** Our data is a prefix of the history in `context.history`, so PSYNC may ask to continue from it. */
   resumable = false;
   /**
-   * About how far the append-only file of our start goes, until that data is replaced. It is too inexact to continue from.
-   * But a primary that has lost more must not overwrite it, so PSYNC names it after the "?" that asks for all data.
+   * How far the append-only file of our start goes, until its data is continued or replaced. A primary that has lost more
+   * must not overwrite it, so PSYNC names it after a "?". Earlier releases send all data for that.
    */
-  filePoint: ReplicationHistory | undefined;
+  filePoint: FileHistory | undefined;
+  /** The offset that the primary had when the stream began. */
+  private dueOffset = 0;
+  /** What the primary has told with the data set that is being received. */
+  private incomingDescent: Descent | undefined;
+  /** Another core takes the place of this one. */
+  private hasEnded = false;
   /** When the last byte arrived from the primary, for timeouts and INFO. */
   lastIoMs = 0;
   /** When the link was lost. Null: it is up, or never was. */
@@ -88,6 +95,19 @@ export class ReplicaSide {
 
   get linkUp(): boolean {
     return this.state === "connected";
+  }
+
+  /** The link is up, and has brought all that the primary had at its start. */
+  get isCaughtUp(): boolean {
+    return this.linkUp && this.context.history.offset >= this.dueOffset;
+  }
+
+  /** Whose stream our data has; undefined if that is not known exactly. */
+  get lineage(): (Lineage & { readonly quietFrom: number }) | undefined {
+    if (this.shortfall.hasGaps) return undefined;
+    if (this.resumable) return this.context.history.lineage;
+    const { replid, offset, ancestors } = this.filePoint ?? { replid: "", offset: 0 };
+    return ancestors && { replid, offset, ancestors, quietFrom: offset };
   }
 
   /** Returns the maximum age of our data: the time since the last byte if the link is up, else since it was lost. */
@@ -172,7 +192,8 @@ export class ReplicaSide {
     if (this.resumable) this.context.log("notice", "Discarding previously cached master state.");
     const { history } = this.context;
     // Offsets must never fall, or a replica with less data would count as ahead after the next restart.
-    if (this.filePoint !== undefined && history.offset === 0 && history.backlog === null)
+    if (this.filePoint?.ancestors !== undefined) this.adoptFile();
+    else if (this.filePoint !== undefined && history.offset === 0 && history.backlog === null)
       history.countFrom(this.filePoint);
     this.resumable = false;
     this.filePoint = undefined;
@@ -189,6 +210,28 @@ export class ReplicaSide {
     this.context.emit({ kind: "roleChanged", role: "primary" });
   }
 
+  /** The data of the file goes on, so its history becomes ours. */
+  private adoptFile(): void {
+    const { history, options } = this.context;
+    const { lineage } = this;
+    if (this.resumable || lineage === undefined) return;
+    history.adopt(lineage.replid, lineage.offset, lineage);
+    history.createBacklog(options);
+    this.resumable = true;
+    this.filePoint = undefined;
+  }
+
+  /** The data is no longer exactly that of the file. */
+  doubtFile(): void {
+    const { filePoint } = this;
+    this.filePoint = filePoint && { replid: filePoint.replid, offset: filePoint.offset };
+  }
+
+  end(): void {
+    this.hasEnded = true;
+    this.leaveLink();
+  }
+
   // --- events of the link ---
 
   onConnected(linkId: number): void {
@@ -197,9 +240,13 @@ export class ReplicaSide {
     this.context.log("notice", "Non blocking connect for SYNC fired the event.");
     this.state = "handshake";
     const send = (parts: readonly string[]): void => this.sendCommand(parts);
+    const { streamLog } = this.context;
+    const lineage = streamLog.isKept ? this.lineage : undefined;
+    const offset = streamLog.reach()?.cutFrom ?? lineage?.offset ?? 0;
     this.handshake = new Handshake(this.context, send, {
       resumable: this.resumable,
       filePoint: this.filePoint,
+      claim: lineage && { offset, ancestors: lineage.ancestors },
       nodeId: this.primary?.nodeId ?? null,
       handsOver: this.onTakeover !== null,
       sendsVersion: this.wasTransferCut,
@@ -272,7 +319,8 @@ export class ReplicaSide {
     this.transfer = null;
     this.subReplicas.dropAll();
     this.offsetsKnown = transfer.history !== null;
-    if (transfer.history !== null) history.adopt(transfer.history.replid, transfer.history.offset);
+    if (transfer.history !== null)
+      history.adopt(transfer.history.replid, transfer.history.offset, this.incomingDescent);
     else history.adopt(this.context.random.hex(REPLID_LENGTH), 0);
     history.createBacklog(options);
     this.resumable = this.offsetsKnown;
@@ -283,6 +331,7 @@ export class ReplicaSide {
     this.context.log("notice", "MASTER <-> REPLICA sync: Finished with success");
     this.shortfall.onLoaded(leftOutKeys);
     if (leftOutKeys > 0) this.logShortfall(0);
+    this.dueOffset = 0;
     this.beginStream(false);
     if (transfer.linkLost) {
       this.loseStream();
@@ -315,6 +364,7 @@ export class ReplicaSide {
   /** Our data differs from the history. If we were promoted now, the other replicas must not continue from it. */
   private leaveHistory(): void {
     this.resumable = false;
+    this.doubtFile();
     this.context.history.renew();
   }
 
@@ -440,27 +490,56 @@ export class ReplicaSide {
       case "fullSync":
         this.onTakeover?.(true);
         this.state = "transfer";
+        this.incomingDescent = outcome.descent;
         this.transfer = new DatasetTransfer(this.context, this.linkId, outcome.history);
         return rest;
       case "continue":
         this.onTakeover?.(true);
-        this.onContinue(outcome.replid);
+        this.onContinue(outcome.replid, outcome.descent);
         return rest;
+      case "rewind":
+        this.failLink();
+        this.rewind(outcome.offset);
+        return nothing;
     }
+  }
+
+  /** If only pings have followed the offset, the data stays as it is. */
+  private rewind(offset: number): void {
+    const { context, lineage } = this;
+    if (lineage === undefined || offset >= lineage.offset) return;
+    this.subReplicas.dropAll();
+    if (offset < (context.streamLog.reach()?.quietFrom ?? lineage.offset)) {
+      context.log(
+        "warning",
+        `The master lacks our writes after offset ${offset}: taking them back.`,
+      );
+      this.end();
+      context.emit({ kind: "rewind", offset });
+      return;
+    }
+    if (this.resumable) {
+      context.history.adopt(lineage.replid, offset, lineage);
+      context.history.createBacklog(context.options);
+    } else this.filePoint = { replid: lineage.replid, offset, ancestors: lineage.ancestors };
+    this.connectIfKnown();
   }
 
   /**
    * Continues the stream after a partial synchronization. If the history has a new ID, our own replicas must learn it,
    * so they are disconnected.
    */
-  private onContinue(replid: string): void {
+  private onContinue(replid: string, descent: Descent | undefined): void {
     const { history, options } = this.context;
+    this.adoptFile();
     this.context.log("notice", "Successful partial resynchronization with master.");
     if (isReplid(replid) && replid !== history.replid) {
       this.context.log("notice", `Master replication ID changed to ${replid}`);
       history.shift(replid);
       this.subReplicas.dropAll();
     }
+    if (descent !== undefined) history.ancestors = descent.ancestors;
+    this.dueOffset = descent?.offset ?? 0;
     history.createBacklog(options);
     this.offsetsKnown = true;
     this.beginStream(true);
@@ -497,7 +576,7 @@ export class ReplicaSide {
 
   /** Connects when the primary's address is known. In a cluster it may be unknown; the host is "" then. */
   private connectIfKnown(): void {
-    if (this.state !== "connect" || this.primary?.host === "") return;
+    if (this.state !== "connect" || this.primary?.host === "" || this.hasEnded) return;
     if (this.context.nowMs < this.shortfall.retryAtMs) return;
     const { terms } = this.context;
     if (terms?.term === 0 || terms?.isLeader) return;

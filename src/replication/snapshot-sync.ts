@@ -1,4 +1,5 @@
 /** Full synchronizations on the primary. Used by `PrimarySide`. */
+import { descentText } from "../base/lineage.ts";
 import type { ReplicationContext } from "./context.ts";
 import type { SnapshotFamily, SnapshotFilter } from "./events.ts";
 import { REPLID_LENGTH } from "./limits.ts";
@@ -83,13 +84,17 @@ export class SnapshotSync {
   }
 
   /**
-   * While a durable shard confirms nothing, its members wait neither for a backup nor for further replicas. Returns true if
+   * While a durable shard confirms nothing, its members wait for no backup, rewrite or further replica. Returns true if
    * their snapshot has started.
    */
   private serveMembers(): boolean {
     if (this.context.terms?.isStalled !== true) return false;
     const members = this.waiting().filter(isMember);
-    if (members.length === 0 || this.blocked) return false;
+    if (members.length === 0) return false;
+    if (this.blocked) {
+      this.context.emit({ kind: "snapshotNeeded" });
+      return false;
+    }
     const running = this.running();
     const readers = running === null ? [] : this.replicasOf(running.id);
     if (readers.some(isMember)) return false;
@@ -285,8 +290,12 @@ export class SnapshotSync {
     if (!link.traits.rdbOnly || snapshot.form === "spooled") link.position = snapshot.offset;
     this.context.emit({ kind: "resetJournalDb" });
     if (link.beforePsync) return;
-    const { replid } = this.context.history;
-    this.context.send(link.clientId, `+FULLRESYNC ${replid} ${snapshot.offset}\r\n`);
+    const { history, streamLog } = this.context;
+    const { replid, ancestors } = history;
+    // With the end of the last write, it can later serve nodes whose files lack the pings since.
+    const offset = Math.min(streamLog.reach()?.quietFrom ?? snapshot.offset, snapshot.offset);
+    const descent = link.traits.capaLineage ? ` ${descentText({ offset, ancestors })}` : "";
+    this.context.send(link.clientId, `+FULLRESYNC ${replid} ${snapshot.offset}${descent}\r\n`);
   }
 
   private releaseIfUnused(snapshot: Snapshot): void {

@@ -22,7 +22,7 @@ export interface DurableFacts {
   readonly closedClients: number;
   readonly heldClients: number;
   readonly heldBytes: number;
-  /** What its disk lacks for a second copy of the data, which it needs after a restart. */
+  /** What its disk lacks for a second copy of the data, which a rewrite needs. */
   readonly missingDiskBytes: number;
 }
 

@@ -1,7 +1,9 @@
 import { systemErrorText } from "../io/system-error.ts";
 import type { Node } from "../node/node.ts";
 import type { SavedHistory } from "../node/persistence/header.ts";
-import { noteDamage } from "./damage.ts";
+import type { StartFault } from "../persistence/fault.ts";
+import { isRestore } from "../persistence/recovery.ts";
+import { reportFault } from "./damage.ts";
 import type { DataServices } from "./data-services.ts";
 
 /**
@@ -9,18 +11,27 @@ import type { DataServices } from "./data-services.ts";
  * meanwhile. If the file cannot be loaded, the process ends.
  */
 export function loadData(node: Node, data: DataServices, onReady: () => void): void {
-  const { log, cluster } = node;
   warnOfEarlyClock(node, data);
-  const fail = (lines: readonly string[]): never => {
-    for (const line of lines) log.warning(line);
-    noteDamage(node.configuration, lines);
+  node.replication.restart.loading.add(() => loadAndBegin(node, data, () => undefined));
+  loadAndBegin(node, data, () => {
+    data.saveCheck.begin();
+    onReady();
+  });
+}
+
+function loadAndBegin(node: Node, data: DataServices, onReady: () => void): void {
+  const { log, cluster } = node;
+  const fail = (fault: StartFault): never => {
+    reportFault(node, fault);
     return process.exit(1);
   };
   // A bad block of the disk is no bug of ours. Any slice of the load may meet it.
   const onError = (reason: NodeJS.ErrnoException): void => {
     if (reason.code !== "EIO" || reason.syscall !== "read") return;
-    const file = node.configuration.get("appendonly") ? "append only" : "RDB";
-    fail([`Can't read the ${file} file: ${systemErrorText(reason)}. Exiting.`]);
+    const [damaged, file] = node.configuration.get("appendonly")
+      ? (["aof", "append only"] as const)
+      : (["rdb", "RDB"] as const);
+    fail({ lines: [`Can't read the ${file} file: ${systemErrorText(reason)}. Exiting.`], damaged });
   };
   const onLoaded: Parameters<typeof loadDataset>[2] = (fault, history, hasFile) => {
     process.off("uncaughtException", onError);
@@ -30,16 +41,14 @@ export function loadData(node: Node, data: DataServices, onReady: () => void): v
       log.warning("To keep these keys, set cluster-databases to the number of databases.");
       process.exit(1);
     }
-    const hasGap = hasFile && cluster?.startFiles.hasGap;
-    if (hasGap) node.appendOnly.marks.loadedPoint = { replid: "", offset: 0 };
-    node.replication.begin(
-      hasGap ? null : history,
-      hasFile,
-      node.appendOnly.marks.loadedPoint,
-      cluster?.startFiles.beginsHistory,
-    );
+    const { marks } = node.appendOnly;
+    const worth = cluster?.startFiles.worth;
+    // An RDB file that is loaded in the place of a lost log is old, whatever it says of its history.
+    const isChanged = hasFile && worth?.kind === "changed";
+    if (isChanged) marks.loadedPoint = worth.point;
+    const beginsHistory = worth !== undefined && isRestore(worth.kind);
+    node.replication.begin(isChanged ? null : history, hasFile, marks.loadedPoint, beginsHistory);
     cluster?.onDataLoaded();
-    data.saveCheck.begin();
     onReady();
   };
   process.prependListener("uncaughtException", onError);
@@ -81,17 +90,13 @@ function hasUnreachableKeys({ engine, configuration, cluster }: Node): boolean {
 
 /**
  * Loads the data set at the start: from the append-only file if there is one and `appendonly` is on, otherwise from the
- * RDB file. `done` receives lines for the log if that fails, or the replication history of the data. `hasFile` is false if
+ * RDB file. `done` receives the reason if that fails, or the replication history of the data. `hasFile` is false if
  * there was none. An RDB file that an operator has given a cluster node takes the place of its append-only file.
  */
 export function loadDataset(
   node: Node,
   { dataFiles }: DataServices,
-  done: (
-    fault: readonly string[] | undefined,
-    history: SavedHistory | null,
-    hasFile: boolean,
-  ) => void,
+  done: (fault: StartFault | undefined, history: SavedHistory | null, hasFile: boolean) => void,
 ): void {
   const { persistence, appendOnly } = node;
   const isOn = node.configuration.get("appendonly");
@@ -99,7 +104,7 @@ export function loadDataset(
     if (fault === undefined) node.cluster?.onFilesLoaded();
     done(fault, history, hasFile);
   };
-  const isRestoredRdb = node.cluster?.startFiles.inspect() === "rdb";
+  const isRestoredRdb = node.cluster?.startFiles.inspect().kind === "restoredRdb";
   const outdatesLog = isOn && isRestoredRdb && dataFiles.describe("aof") !== undefined;
   if (isOn && !outdatesLog && appendOnly.start.load((fault) => finish(fault, null, true))) return;
   persistence.load((fault, history) => {
@@ -109,11 +114,11 @@ export function loadDataset(
         `${persistence.path} has changed since the shutdown, so it counts as a restore. Remove it to start from the append-only file.`,
       );
     if (fault !== undefined || !isOn) {
-      finish(fault?.lines, history, hasFile);
+      finish(fault, history, hasFile);
       return;
     }
     const failure = outdatesLog ? dataFiles.retireAppendOnly() : undefined;
-    if (failure !== undefined) finish([failure], history, hasFile);
+    if (failure !== undefined) finish({ lines: [failure] }, history, hasFile);
     else finish(appendOnly.start.create(hasFile ? persistence.path : undefined), history, hasFile);
   });
 }

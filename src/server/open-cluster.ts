@@ -1,3 +1,4 @@
+import { existsSync } from "node:fs";
 import { NodeFlag } from "../cluster/bus/message.ts";
 import type { PolledLoop } from "../io/epoll/loop.ts";
 import type { EventLoop } from "../io/event-loop.ts";
@@ -9,7 +10,7 @@ import { ClusterRuntime } from "../node/cluster/cluster.ts";
 import { clusterOptions, durableObstacle, tlsProblem } from "../node/cluster/options.ts";
 import { BOX_VARIABLE, SHARE_FILE } from "../resp/site-terms.ts";
 import { ClusterSecret } from "./cluster-secret.ts";
-import { noteDamage } from "./damage.ts";
+import { reportFault } from "./damage.ts";
 import type { DataServices } from "./data-services.ts";
 
 export interface OpenCluster {
@@ -28,15 +29,16 @@ export function openCluster(
   const { configuration, log } = node;
   const problem = tlsProblem(configuration);
   if (problem !== undefined) log.warning(`WARNING: ${problem}`);
+  const isInSite = configuration.get("cluster-bus-site") !== "";
   const store = new ClusterFile(
     configuration.get("cluster-config-file"),
     (bytes) => node.diagnostics.diskWrites.add("nodes_conf", bytes),
     (line) => log.warning(line),
+    isInSite,
   );
-  const opened = store.open();
+  const opened = store.open(configuration.get("cluster-durable"));
   if ("failure" in opened) {
-    log.warning(opened.failure);
-    noteDamage(configuration, [opened.failure]);
+    reportFault(node, { lines: [opened.failure], damaged: opened.isDamaged && "cluster" });
     return undefined;
   }
   const own = opened.config?.nodes.find(({ flags }) => (flags & NodeFlag.myself) !== 0);
@@ -77,12 +79,7 @@ export function openCluster(
     isStartedByBox: process.env[BOX_VARIABLE] === "1",
     askBox: async (request) => (await import("../io/net/box-socket.ts")).askForShare("..", request),
   });
-  const share = configuration.environment.readFile(SHARE_FILE);
-  if (
-    configuration.get("cluster-bus-site") !== "" &&
-    share.ok &&
-    !cluster.site.config.follow(share.value)
-  ) {
+  if (isInSite && existsSync(SHARE_FILE) && !followShare(cluster)) {
     log.warning(`The site's users cannot be loaded from ${SHARE_FILE}. Exiting.`);
     return undefined;
   }
@@ -101,4 +98,10 @@ export function openCluster(
   }
   cluster.start();
   return { cluster, bus };
+}
+
+/** Returns false if the file is not whole, or the node lacks a part of it. The box writes the file before each start. */
+function followShare({ node, site }: ClusterRuntime): boolean {
+  const share = node.configuration.environment.readFile(SHARE_FILE);
+  return share.ok && site.config.follow(share.value);
 }

@@ -12,9 +12,11 @@ import { AppendOnly, type AppendOnlyModules } from "../../src/node/persistence/a
 import type { SnapshotFile } from "../../src/node/persistence/files.ts";
 import type { PositionOwner } from "../../src/node/persistence/position-log.ts";
 import type { SnapshotSink } from "../../src/node/persistence/snapshots.ts";
-import type { StreamPoint } from "../../src/persistence/aof-marks.ts";
 import { AofScanner } from "../../src/persistence/aof-scan.ts";
+import type { StartFault } from "../../src/persistence/fault.ts";
+import { type FileFacts, type FilePoint, judgeFiles } from "../../src/persistence/recovery.ts";
 import type { ReplicationCore } from "../../src/replication/core.ts";
+import type { StreamLog } from "../../src/replication/stream-log.ts";
 import { newConfiguration } from "../src/config/fake-environment.ts";
 import { BrokenInvariant } from "./checks.ts";
 import { Disk } from "./disk.ts";
@@ -30,6 +32,9 @@ export interface LogOwner {
   /** Returns the commands that create the current data. */
   image(): string;
   execute(commands: string): void;
+  core(): ReplicationCore | null;
+  readonly name: string;
+  readonly isInSite: boolean;
 }
 
 const diskMaxMs = 50;
@@ -39,13 +44,12 @@ const settings = newConfiguration();
 settings.overwrite("cluster-enabled", true);
 settings.overwrite("appendonly", true);
 settings.overwrite("aof-use-rdb-preamble", false);
-// A rewrite every ten seconds or so.
-settings.overwrite("auto-aof-rewrite-min-size", 3000n);
 
 export class AppendLog {
   private readonly disk = new Disk((action) => this.later(action));
   /** Null while the process does not run. */
   private log: AppendOnly | null = null;
+  private starts = 0;
   private sink: SnapshotSink | null = null;
 
   constructor(private readonly owner: LogOwner) {}
@@ -58,16 +62,39 @@ export class AppendLog {
     };
   }
 
+  /** Begins a process. */
+  open(): StreamLog {
+    this.log = new AppendOnly(this.node(), this.modules());
+    return this.log.stream;
+  }
+
   /** Executes the files, or creates them. Returns how far they reach; undefined if there were none. */
-  start(core: ReplicationCore, copy?: PositionOwner): StreamPoint | undefined {
-    const log = new AppendOnly(this.node(core), this.modules());
-    this.log = log;
-    if (copy !== undefined) log.keepPositions(copy);
-    const check = (fault: readonly string[] | undefined): void => {
-      if (fault !== undefined) throw new BrokenInvariant(`no start: ${fault.join(" ")}`);
+  start(facts: Omit<FileFacts, "log">, copy?: PositionOwner): FilePoint | undefined {
+    const log = this.log!;
+    if (copy !== undefined && log.positions === undefined) log.keepPositions(copy);
+    log.start.judge = (found) => {
+      const worth = judgeFiles({ ...facts, log: found });
+      // No simulated disk changes a byte.
+      if (worth.kind === "changed") throw new BrokenInvariant(worth.reason);
+      return worth;
+    };
+    const check = (fault: StartFault | undefined): void => {
+      if (fault !== undefined) throw new BrokenInvariant(`no start: ${fault.lines.join(" ")}`);
     };
     if (!log.start.load(check)) check(log.start.create(undefined));
     return log.marks.loadedPoint;
+  }
+
+  takeBack(offset: number, done: (isCut: boolean) => void): void {
+    this.log?.takeBack(offset, done);
+  }
+
+  onStreamBegin(): void {
+    if (this.log !== null) this.log.marks.hasNewHistory = true;
+  }
+
+  onExecuted(bytes: Uint8Array): void {
+    this.log?.marks.onExecuted(bytes);
   }
 
   stop(losesPower: boolean): void {
@@ -109,31 +136,42 @@ export class AppendLog {
   }
 
   /** Returns the parts of a node that `AppendOnly` uses. */
-  private node(core: ReplicationCore): BareNode {
-    const { nowMs, note } = this.owner;
+  private node(): BareNode {
+    const { nowMs, note, core, isInSite, name: ownName } = this.owner;
+    // Half of the machines rewrite every ten seconds or so. The others keep more for replicas that return.
+    const rewriteBytes = ownName.charCodeAt(0) % 2 === this.starts++ % 2 ? 40_000n : 3000n;
     return {
       configuration: {
-        get: (name: DirectiveName) =>
-          name === "cluster-durable" ? this.log?.positions !== undefined : settings.get(name),
+        get: (name: DirectiveName) => {
+          if (name === "auto-aof-rewrite-min-size") return rewriteBytes;
+          if (name === "cluster-bus-site") return isInSite ? "site" : "";
+          return name === "cluster-durable"
+            ? this.log?.positions !== undefined
+            : settings.get(name);
+        },
         onChange: ignore,
       },
       log: { notice: ignore, warning: note },
       clock: { nowMs, steadyMs: nowMs, monotonicMs: nowMs },
-      system: { pid: 0 },
-      engine: { usedMemory: 1, journal: { length: 0, forgetDatabase: ignore } },
+      system: { pid: 0, soon: (action: () => void) => this.later(action) },
+      engine: { usedMemory: 1, journal: { length: 0, database: 0, forgetDatabase: ignore } },
       journal: {
         stream: {
           get isReplica() {
-            return core.isReplica;
+            return core()!.isReplica;
           },
           get replicationId() {
-            return core.replid;
+            return core()!.replid;
           },
+          get lineage() {
+            return core()!.lineage;
+          },
+          streamDatabase: 0,
           get writtenOffset() {
-            return core.offset;
+            return core()!.offset;
           },
           get streamOffset() {
-            return core.offset;
+            return core()!.offset;
           },
         },
         barrier: { pass: ignore },
@@ -143,7 +181,7 @@ export class AppendLog {
       libraries: { codes: [] },
       clients: { call: {} },
       diagnostics: { diskWrites: { add: ignore }, latencyMonitor: { add: ignore } },
-      gates: { set: ignore },
+      gates: { set: ignore, has: () => false },
     } as unknown as BareNode;
   }
 
@@ -176,7 +214,7 @@ export class AppendLog {
           const offset = scanner.validEnd;
           owner.execute(latin1Text(source.read(start, offset - start)).replace(/#.*\r\n/g, ""));
           const end = offset === source.length ? "complete" : "incomplete";
-          done({ end, offset, lastCommand: "", error: "", failures: 0 });
+          done({ end, offset, lastCommand: "", error: "", database: 0, failures: 0 });
         },
       }),
     };

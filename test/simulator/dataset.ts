@@ -12,12 +12,14 @@ import { latin1, latin1Text } from "../../src/base/bytes.ts";
 import type { Prng } from "../../src/base/prng.ts";
 import type { ClusterCore } from "../../src/cluster/core.ts";
 import type { ReplicationFacts } from "../../src/cluster/events.ts";
+import { ownerOf } from "../../src/persistence/position-marks.ts";
 import { ReplicationCore } from "../../src/replication/core.ts";
 import type {
   ReplicationEffect,
   ReplicationEvent,
   ReplicationHistory,
 } from "../../src/replication/events.ts";
+import type { StreamLog } from "../../src/replication/stream-log.ts";
 import { encodeCommand } from "../../src/resp/command.ts";
 import { defaultReplicationOptions } from "../support/replication/options.ts";
 import { AppendLog } from "./append-log.ts";
@@ -42,6 +44,9 @@ export interface DataWorld {
   readonly writes: Writes;
   /** True: machines have append-only files. False: they save a snapshot every second. */
   readonly appendOnly: boolean;
+  /** Counts how replicas have got their data. */
+  readonly catchUps: { copies: number; continued: number; fromFile: number; rewinds: number };
+  readonly sabotage: { readonly ignoresDivergence?: boolean };
   note(line: string): void;
   after(delayMs: number, run: () => void): void;
 }
@@ -107,6 +112,8 @@ export class Dataset implements Host {
   /** What a restart finds on the disk. Null: no file. */
   private file: File | null = null;
   private readonly log: AppendLog | undefined;
+  private streamLog: StreamLog | undefined;
+  private life = 0;
   private startedEmpty = false;
   private readonly clients = new Map<number, Client>();
   private readonly clientIds = new Map<Socket, number>();
@@ -131,6 +138,9 @@ export class Dataset implements Host {
       note: (line) => world.note(`${owner.name} ${line}`),
       image: () => this.image(),
       execute: (commands) => this.executeAll(commands),
+      core: () => this.core,
+      name: owner.name,
+      isInSite: owner.machine !== undefined,
     });
   }
 
@@ -163,25 +173,42 @@ export class Dataset implements Host {
     const { clockMs } = this.owner;
     if (core === null) return { offset: 0, lastContactMs: 0, linkUp: false, loading: true };
     const lastContactMs = core.isReplica ? Math.max(0, clockMs - core.dataAgeMs(clockMs)) : 0;
-    const { offset, linkUp, shortfall } = core;
-    return { offset, lastContactMs, linkUp, loading: false, shortfall, ...this.log?.facts };
+    const { offset, isCaughtUp: linkUp, shortfall, fileOffset } = core;
+    return {
+      offset,
+      lastContactMs,
+      linkUp,
+      loading: false,
+      shortfall,
+      fileOffset,
+      ...this.log?.facts,
+    };
   }
 
   // --- the process ---
 
   /** Loads the file, after the cluster core has decided which role this node has. */
   load(): void {
-    const { upstream, world, owner, file } = this;
+    this.streamLog = this.log?.open();
+    this.begin();
+  }
+
+  private begin(): void {
+    const { upstream, world, owner, file, streamLog } = this;
     this.core = new ReplicationCore({
       options: { ...options, port: owner.port },
       random: world.prng,
       nowMs: owner.clockMs,
       primary: upstream,
       restored: null,
+      streamLog,
     });
     this.core.beginLoading();
     for (const [slot, write] of file?.values ?? []) this.values.set(slot, write);
-    const reached = this.log?.start(this.core, this.openDurable(this.core)?.copy);
+    const ledger = owner.core.durable?.core.ledger;
+    const copy = ledger && { ...ledger, owner: ownerOf(owner.id) };
+    this.durable ??= this.openDurable();
+    const reached = this.log?.start({ record: {}, copy }, this.durable?.copy);
     this.startedEmpty = file === null && reached === undefined;
     this.core.endLoading(file?.history ?? null, reached);
     if (owner.machine !== undefined) this.core.vouchForFile(reached);
@@ -190,17 +217,39 @@ export class Dataset implements Host {
     this.tick();
   }
 
-  private openDurable(replication: ReplicationCore): DurableShell | undefined {
-    const { owner, world } = this;
+  /** Cuts the file, and loads it again. Meanwhile the cluster core runs, and may change the role. */
+  private rewind(offset: number): void {
+    const { world, log } = this;
+    const life = this.life;
+    world.catchUps.rewinds++;
+    log?.takeBack(offset, (isCut) => {
+      if (!isCut) throw new BrokenInvariant(`${this.name} cannot cut its file at ${offset}`);
+      const begin = (): void => {
+        if (this.life !== life) return;
+        if (this.owner.isAsleep) world.after(20, begin);
+        else this.begin();
+      };
+      world.after(world.prng.below(loadMaxMs), begin);
+    });
+    this.handle({ kind: "end" });
+    this.core = null;
+    this.values.clear();
+    world.network.dropHost(this);
+    this.clients.clear();
+    this.clientIds.clear();
+  }
+
+  private openDurable(): DurableShell | undefined {
+    const { owner, world, life } = this;
     const soon = (action: () => void, delayMs = 0): void =>
       world.after(delayMs, () => {
-        if (this.core !== replication) return;
+        if (this.life !== life || this.core === null) return;
         if (owner.isAsleep) soon(action, 20);
         else action();
       });
     if (owner.core.durable === null) return undefined;
     this.durable = new DurableShell(owner.core.durable, world.writes, {
-      replication,
+      replication: () => this.core,
       soon,
       replicate: (event) => this.handle(event),
       step: () => owner.onReplicationChanged(true),
@@ -213,6 +262,7 @@ export class Dataset implements Host {
   stop(isSynced: boolean): void {
     if (isSynced) this.sync();
     this.log?.stop(!isSynced);
+    this.life++;
     this.core = null;
     this.durable = undefined;
     this.upstream = null;
@@ -238,7 +288,7 @@ export class Dataset implements Host {
 
   tick(): void {
     this.handle({ kind: "tick" });
-    this.log?.tick();
+    if (this.core !== null) this.log?.tick();
   }
 
   // --- the data ---
@@ -271,7 +321,7 @@ export class Dataset implements Host {
   clear(): void {
     this.values.clear();
     this.handle({ kind: "changeReplid" });
-    if (this.durable !== undefined) this.log?.onEmptied();
+    if (this.streamLog?.isKept) this.log?.onEmptied();
   }
 
   /** A command of the primary fails here. */
@@ -377,9 +427,16 @@ export class Dataset implements Host {
         socket.send(latin1("-NOMASTERLINK This master has lost writes that you have\r\n"));
         return;
       }
-      const request = { replid, offset };
+      const { core } = this;
+      const { partialOk = 0, full = 0 } = core?.counters ?? {};
+      const isFalse = this.world.sabotage.ignoresDivergence && core !== null && replid !== "?";
+      const request = { replid: isFalse ? core.replid : replid, offset };
       this.handle({ kind: "sync", clientId, peerIp: "127.0.0.1", pendingOutput: false, request });
-      if (this.core?.isReplica === false) this.owner.onHistoryShared(this.core.replid);
+      if (core === null || this.core !== core) return;
+      this.world.catchUps.continued += core.counters.partialOk - partialOk;
+      this.world.catchUps.copies += core.counters.full - full;
+      if (!core.isReplica && core.replicaAddress(clientId) !== null)
+        this.owner.onHistoryShared(core.replid);
     } else throw new Error(`${this.name} got ${words.join(" ")} from a replica`);
   }
 
@@ -476,7 +533,13 @@ export class Dataset implements Host {
       case "rdbAbort":
         this.transferId++;
         return;
+      case "rewind":
+        this.rewind(effect.offset);
+        return;
       case "streamBegin":
+        this.log?.onStreamBegin();
+        this.stream = "";
+        return;
       case "streamEnd":
         this.stream = "";
         return;
@@ -485,6 +548,7 @@ export class Dataset implements Host {
         this.executeLater(effect.linkId);
         return;
       case "log":
+        if (effect.text.includes("bytes of the append only file")) world.catchUps.fromFile++;
         if (effect.level === "warning") world.note(`${this.name} ${effect.text}`);
         return;
       default:
@@ -554,7 +618,8 @@ export class Dataset implements Host {
       if (command.words[0] === "REPLCONF") this.handle({ kind: "ackRequested", linkId });
       this.execute(command.words);
       this.core?.appendExecuted(bytes);
-      if (!/^(ping|replconf)$/i.test(command.words[0] ?? "")) this.log?.append(bytes);
+      this.log?.onExecuted(bytes);
+      if (!/^(ping|replconf|)$/i.test(command.words[0] ?? "")) this.log?.append(bytes);
       this.durable?.copy.onExecuted();
     }
   }
@@ -586,6 +651,7 @@ export class Dataset implements Host {
 
 /** Takes the first command from RESP text. Null: it is not complete. */
 function takeCommand(text: string): { words: string[]; length: number } | null {
+  if (text.startsWith("\n")) return { words: [], length: 1 };
   let at = text.indexOf("\r\n") + 2;
   if (at < 2) return null;
   const words: string[] = [];

@@ -13,6 +13,7 @@ type Done = (failure: string | undefined) => void;
 type Later = (action: () => void) => void;
 
 class File implements AppendFile, SnapshotSource {
+  readonly lacksRoom = false;
   syncedBytes: number;
 
   constructor(
@@ -112,6 +113,10 @@ export class Disk implements AppendFiles, SnapshotFiles {
 
   cut(path: string, length: number): undefined {
     this.replaceNow(path, this.openAppend(path, false).text.slice(0, length));
+  }
+
+  replaceEnd(path: string, length: number, line: Uint8Array): undefined {
+    this.replaceNow(path, this.openAppend(path, false).text.slice(0, length) + latin1Text(line));
   }
 
   remove(path: string): void {

@@ -33,6 +33,8 @@ export interface Sabotage {
   readonly facts?: (facts: ReplicationFacts) => ReplicationFacts;
   /** Changes the core's state after each event. */
   readonly state?: (state: ClusterState) => void;
+  /** A primary takes the data of any replica for its own, up to the offset that it names. */
+  readonly ignoresDivergence?: boolean;
 }
 
 export interface World extends DataWorld {
@@ -551,6 +553,7 @@ export class SimNode implements Host, Owner {
 
   /** Returns true when a client that writes to this slot on this node gets OK. */
   serves(slot: number): boolean {
+    if (!this.data.up) return false;
     if (this.isAsleep || this.paused || this.lacksLease || this.leaving.has(slot)) return false;
     if ((this.core.durable?.service ?? "confirming") !== "confirming") return false;
     return this.owns(slot) && this.core.queries.state === "ok";

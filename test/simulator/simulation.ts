@@ -49,6 +49,7 @@ export class Simulation extends Timeline implements World {
   readonly appendOnly: boolean;
   readonly clocksJump: boolean;
   readonly isQuick: boolean;
+  readonly catchUps = { copies: 0, continued: 0, fromFile: 0, rewinds: 0 };
   crashBetweenEffects = 0;
   onVote: (voter: SimNode) => void = () => {};
 

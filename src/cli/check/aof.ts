@@ -4,16 +4,23 @@
  */
 
 import { readSync, utimesSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { latin1Text, toByteText } from "../../base/bytes.ts";
 import { failureOf, readText } from "../../io/files/disk.ts";
 import { pathBytes } from "../../io/files/path.ts";
 import { compileHostCode } from "../../io/process/compiler-policy.ts";
 import { AofScanner, beginsWithRdb } from "../../persistence/aof-scan.ts";
 import { isTorn } from "../../persistence/aof-tail.ts";
-import { type AofManifest, beginsAsManifest, parseManifest } from "../../persistence/manifest.ts";
+import { type LogFolder, readLogFacts } from "../../persistence/log-facts.ts";
+import {
+  type AofManifest,
+  beginsAsManifest,
+  emptyManifest,
+  parseManifest,
+} from "../../persistence/manifest.ts";
 import { lastPosition, positionLine, voidMark } from "../../persistence/position-marks.ts";
-import { hasChangedBytes } from "../../persistence/position-sums.ts";
+import { judgeFiles } from "../../persistence/recovery.ts";
+import { StreamIndex } from "../../persistence/stream-index.ts";
 import { answerOptions, CheckedFile, printLine } from "./checked-file.ts";
 import { checkRdbFile } from "./rdb.ts";
 
@@ -91,15 +98,36 @@ async function checkPath(request: Request): Promise<Verdict> {
   const file = CheckedFile.open(path);
   if (typeof file === "string") return failed(`Cannot open file ${path}: ${file}`);
   const isManifest = beginsAsManifest(latin1Text(file.head()));
+  const hasRdb = beginsWithRdb(file.head());
   file.close();
   if (isManifest) return checkManifest(request);
   printLine("Start checking Old-Style AOF");
-  return checkPart({ name: path, path, title: "AOF", isLast: true, siblings: [] }, request);
+  const verdict = await checkPart(
+    { name: path, path, title: "AOF", isLast: true, siblings: [] },
+    request,
+  );
+  const manifest = { ...emptyManifest, increments: [{ name: basename(path), sequence: 1 }] };
+  return (verdict.ok && !hasRdb && checkSums(request, { manifest, manifestText: "" })) || verdict;
+}
+
+/** Returns a failure if a node would find that the files are not as it wrote them. */
+function checkSums({ path }: Request, files: Omit<LogFolder, "open">): Verdict | undefined {
+  const open: LogFolder["open"] = ({ name }) => {
+    const file = CheckedFile.open(join(dirname(path), name));
+    return typeof file === "string" ? undefined : file;
+  };
+  const steps = readLogFacts({ ...files, open }, new StreamIndex(), true);
+  let step = steps.next();
+  while (!step.done) step = steps.next();
+  const { kind, reason } = judgeFiles({ record: {}, log: step.value });
+  return kind === "changed" ? failed(`${reason}. That cannot be fixed here.`) : undefined;
 }
 
 async function checkManifest(request: Request): Promise<Verdict> {
   printLine("Start checking Multi Part AOF");
-  const manifest = readManifest(request.path);
+  const text = readText(request.path);
+  if (!text.ok) return failed(`Cannot open file ${request.path}: ${text.error}`);
+  const manifest = manifestOf(text.value);
   if ("ok" in manifest) return manifest;
   const { base, increments } = manifest;
   const files = base === undefined ? increments : [base, ...increments];
@@ -118,13 +146,15 @@ async function checkManifest(request: Request): Promise<Verdict> {
     if (!verdict.ok) return verdict;
     printLine(verdict.text);
   }
-  return passed("All AOF files and manifest are valid");
+  // Whoever goes back in time has been told to edit the manifest.
+  const manifestText = request.secondsMax === undefined ? text.value : "";
+  return (
+    checkSums(request, { manifest, manifestText }) ?? passed("All AOF files and manifest are valid")
+  );
 }
 
-function readManifest(path: string): AofManifest | Verdict {
-  const text = readText(path);
-  if (!text.ok) return failed(`Cannot open file ${path}: ${text.error}`);
-  const manifest = parseManifest(text.value);
+function manifestOf(text: string): AofManifest | Verdict {
+  const manifest = parseManifest(text);
   if (!("reason" in manifest)) return manifest;
   const { line, text: found, reason } = manifest;
   const place = line === 0 ? "" : `Reading the manifest file, at line ${line}\n>>> '${found}'\n`;
@@ -172,7 +202,7 @@ If you insist, please delete all files after this file according to the manifest
   if (failure !== undefined) {
     return failed(`Failed to truncate AOF ${name} to timestamp ${secondsMax}: ${failure}`);
   }
-  // A node of a site then takes the shorter file for a restore, not for a fault of its disk (`start-files.ts`).
+  // A node of a site then takes the shorter file for a restore, not for a fault of its disk (`recovery.ts`).
   const untouched = failureOf(() => utimesSync(pathBytes(dirname(path)), new Date(), new Date()));
   if (untouched !== undefined) printLine(`In a site, also touch the file's folder: ${untouched}`);
   return passed(`Successfully truncated AOF ${name} to timestamp ${secondsMax}`);
@@ -197,11 +227,6 @@ function judge(
       ? `Truncate nothing in AOF ${name} to timestamp ${secondsMax}`
       : `AOF analyzed: filename=${name}, size=${length}, ok_up_to=${validEnd}, ok_up_to_line=${line}, diff=${excess}`,
   );
-  if (excess === 0 && hasChangedBytes(file)) {
-    return failed(
-      `AOF ${name} does not match its checksum, and cannot be fixed. Start its node: it copies the data from another.`,
-    );
-  }
   if (excess === 0) return passed(`${title} ${name} is valid`);
   if (!fix) return failed(`AOF ${name} is not valid. Use the --fix option to try fixing it.`);
   if (!isLast) return failed(`Failed to truncate AOF ${name} because it is not the last file`);

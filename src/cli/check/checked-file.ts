@@ -1,17 +1,10 @@
 /** Files that `atoll check-rdb` and `atoll check-aof` read. Paths and names have one character per byte. */
-import {
-  closeSync,
-  constants,
-  existsSync,
-  fstatSync,
-  fsyncSync,
-  ftruncateSync,
-  openSync,
-  readSync,
-  writeSync,
-} from "node:fs";
+
+import { closeSync, constants, existsSync, fstatSync, openSync, readSync } from "node:fs";
 import { didYouMean } from "../../base/spelling.ts";
 import { redisVersion } from "../../base/version.ts";
+import { cutFile } from "../../io/files/append-files.ts";
+import { failureOf } from "../../io/files/disk.ts";
 import { pathBytes } from "../../io/files/path.ts";
 import { errorCodeText, systemErrorText } from "../../io/system-error.ts";
 import { writeBytes, writeText } from "../../terminal/visible.ts";
@@ -64,26 +57,8 @@ export class CheckedFile {
   }
 
   /** Cuts the file off and waits until that is on disk. `end` follows the rest, and is there first. Returns the reason if that fails. */
-  truncate(length: number, end: Uint8Array = new Uint8Array()): string | undefined {
-    try {
-      const descriptor = openSync(pathBytes(this.path), "r+");
-      try {
-        if (end.length > 0) {
-          // After an interruption, the invalid byte keeps the old end from looking whole.
-          const bytes = Uint8Array.of(...end, 0x21);
-          if (writeSync(descriptor, bytes, 0, bytes.length, length) < bytes.length)
-            return "the disk took only a part of a write";
-          fsyncSync(descriptor);
-        }
-        ftruncateSync(descriptor, length + end.length);
-        fsyncSync(descriptor);
-      } finally {
-        closeSync(descriptor);
-      }
-      return undefined;
-    } catch (reason) {
-      return systemErrorText(reason);
-    }
+  truncate(length: number, end?: Uint8Array): string | undefined {
+    return failureOf(() => cutFile(this.path, length, end));
   }
 
   close(): void {

@@ -85,9 +85,10 @@ export class DurableCore {
 
   // The data. These calls are frequent, and change nothing that must be saved.
 
-  /** Files that are ahead of the ledger do not belong to it. */
   onLoaded(position: Position): void {
-    this.position = position.term <= this.ledger.term ? position : noPosition;
+    assert(position.term <= this.ledger.term, "a term is promised before its data is stored");
+    this.position = position;
+    this.hasData = true;
   }
 
   onEmptied(): void {

@@ -61,7 +61,7 @@ function viewOf(context: ClusterContext, { core, isNew, leavesUntilMs }: Durable
   return {
     isPrimary: myself.slotCount > 0 && isAlone && !isInDoubt,
     primaryId: myself.primary?.id ?? "",
-    offset: facts.offset,
+    offset: facts.fileOffset ?? facts.offset,
     isLoading: facts.loading || core.position === null,
     wantsToLeave: nowMs < leavesUntilMs,
     isPatient: isNew && nowMs - (health.firstLookMs || nowMs) < replicaWaitMsMax,

@@ -41,7 +41,8 @@ export const rules = {
   /**
    * 4. Data keeps its position until it has all that the new leader began with. With the new term it would beat data
    * that has more. With a lower position it would support a node that lacks what it has acknowledged. So it
-   * also gets no snapshot that is older than its request (`src/replication/snapshot-sync.ts`).
+   * also gets no snapshot that is older than its request (`src/replication/snapshot-sync.ts`), and keeps its position when
+   * it cuts off an end that the leader lacks (`src/replication/catch-up.ts`).
    */
   reached(before: Position, { term, start }: Mandate, offset: number): Position {
     return offset < start ? before : { term, offset };

@@ -6,7 +6,7 @@
  *
  * Such a replica asks to continue a history beyond our data. Either it is the history of our file, or one that began
  * later: nodes.conf has the ID of the last one that a replica has followed. Data that an operator has restored
- * belongs to neither (`src/node/cluster/start-files.ts`). In a site, a replica that has restarted, too, says how far its
+ * belongs to neither (`src/persistence/recovery.ts`). In a site, a replica that has restarted, too, says how far its
  * append-only file goes. And there, nodes.conf has the offset at which the primary began to serve under that ID. A file
  * that ends before it is damaged, so a replica that has got further is ahead whatever its history is.
  */

@@ -19,11 +19,16 @@ import { withSlip } from "../../base/typing-slips.ts";
 import { splitArguments } from "../../config/quoting.ts";
 import { NodeFlag } from "../bus/message.ts";
 import { parseVoterList, type VoterList } from "../bus/voter-list.ts";
-import { parseLedger } from "../durable/standing.ts";
+import { type Ledger, parseLedger } from "../durable/standing.ts";
 import { busPortIncrement } from "../limits.ts";
 import { addSlot, emptySlots, hasSlot } from "../slots/slot-bitmap.ts";
 import { flagOfName, type NodeRecord, type SlotMove } from "./node-line.ts";
-import { type ClusterConfig, fileVariable, type HeldData, isHeldData } from "./nodes-conf.ts";
+import {
+  type ClusterConfig,
+  fileVariablePattern,
+  type HeldData,
+  isHeldData,
+} from "./nodes-conf.ts";
 
 /** `line` is the number, from 1, of the line with the error. */
 export type ParsedConfig = { config: ClusterConfig } | { reason: string; line: number };
@@ -61,7 +66,8 @@ class ConfigParser {
   private copiedSlots: (readonly [number, number])[] = [];
   private witnesses: readonly string[] = [];
   private voterList: VoterList | undefined;
-  private readonly files: Partial<ClusterConfig> = {};
+  private ledger: Ledger | undefined;
+  private fileVariables: ClusterConfig["fileVariables"];
 
   take(line: string): string {
     const fields = splitArguments(line);
@@ -99,7 +105,9 @@ class ConfigParser {
     if (this.wonEpoch !== 0) config.wonEpoch = this.wonEpoch;
     if (this.voterList !== undefined) config.voterList = this.voterList;
     if (this.copiedSlots.length > 0) config.copiedSlots = this.copiedSlots;
-    return { ...config, ...this.files };
+    if (this.ledger !== undefined) config.ledger = this.ledger;
+    if (this.fileVariables !== undefined) config.fileVariables = this.fileVariables;
+    return config;
   }
 
   private takeNode(fields: readonly string[]): string {
@@ -177,7 +185,8 @@ class ConfigParser {
   private takeVars(fields: readonly string[]): string {
     if (fields.length % 2 !== 0) return "a variable without a value";
     for (let i = 0; i < fields.length; i += 2) {
-      const name = fields[i]?.toLowerCase();
+      const written = fields[i] ?? "";
+      const name = written.toLowerCase();
       const text = fields[i + 1] ?? "";
       if (name === "helddata" && isHeldData(text)) this.heldData = text;
       if (name === "filefollows") this.fileFollows = text === "1";
@@ -186,12 +195,12 @@ class ConfigParser {
       if (name === "sharedoffset") this.sharedOffset = Number(text) || 0;
       if (name === "wonepoch" && isEpoch(Number(text))) this.wonEpoch = Number(text);
       if (name === "copiedslots") this.copiedSlots = rangesOf(text);
-      Object.assign(this.files, fileVariable(name, text));
+      if (fileVariablePattern.test(written))
+        this.fileVariables = { ...this.fileVariables, [written]: text };
       if (name === "witnesses") this.witnesses = text.split(",");
       if (name === "durable") {
-        const ledger = parseLedger(text);
-        if (ledger === undefined) return "a malformed record of the durable mode";
-        this.files.ledger = ledger;
+        this.ledger = parseLedger(text);
+        if (this.ledger === undefined) return "a malformed record of the durable mode";
       }
       if (name === "voters") {
         this.voterList = parseVoterList(text);

@@ -44,43 +44,11 @@ export interface ClusterConfig {
   ledger?: Ledger;
   /** First and last of the slots whose keys are copies that a migration has left. The core does not use them. */
   copiedSlots?: readonly (readonly [number, number])[];
-  /** The data files at an orderly stop, and the digest of restored ones. The core does not use them (`start-files.ts`). */
-  stoppedWith?: StoppedFiles | undefined;
-  restoredFrom?: string | undefined;
-  /** Only in a site, beside `stoppedWith`. */
-  stoppedFolder?: FolderPrint | undefined;
-  stoppedFront?: FolderPrint | undefined;
-  /** The files may lack writes of a replica: they did so at the last start, and the node has not served since. */
-  stoppedInDoubt?: true | undefined;
+  /** What the node notes about its data files. The core does not use it (`src/persistence/file-record.ts`). */
+  fileVariables?: Readonly<Record<string, string>>;
 }
 
-/** Tells whether a part of the append-only file has shrunk while nobody has touched the rest of its folder. */
-export interface FolderPrint {
-  /** Hexadecimal digits that change with the folder, and with the files that must be untouched. */
-  readonly stamp: string;
-  /** The length of the part. */
-  readonly bytes: number;
-}
-
-/** The digests of the RDB file and of the append-only file ("": none), and a time at which both were complete. */
-export interface StoppedFiles {
-  readonly rdb: string;
-  readonly aof: string;
-  readonly timeMs: number;
-}
-
-/** Returns what a variable of the `vars` line says about the data files. `name` is in lower case. */
-export function fileVariable(name: string | undefined, text: string): Partial<ClusterConfig> {
-  if (name === "restoredfrom" && /^[0-9a-f]+$/.test(text)) return { restoredFrom: text };
-  const [, stamp, bytes] = /^([0-9a-f]+),(\d{1,15})$/.exec(text) ?? [];
-  const print = stamp === undefined ? undefined : { stamp, bytes: Number(bytes) };
-  if (print && name === "stoppedfolder") return { stoppedFolder: print };
-  if (print && name === "stoppedfront") return { stoppedFront: print };
-  if (name === "stoppedindoubt") return { stoppedInDoubt: true };
-  const [, rdb = "", aof = "", time] = /^([0-9a-f]*),([0-9a-f]*),(\d{1,15})$/.exec(text) ?? [];
-  if (name !== "stoppedwith" || time === undefined) return {};
-  return { stoppedWith: { rdb, aof, timeMs: Number(time) } };
-}
+export const fileVariablePattern = /^(?:stopped[A-Z]\w+|restoredFrom)$/;
 
 /** Returns the contents of the whole file. */
 export function serializeClusterConfig(config: ClusterConfig): Uint8Array {
@@ -101,16 +69,8 @@ export function serializeClusterConfig(config: ClusterConfig): Uint8Array {
   if (config.copiedSlots?.length) {
     text += ` copiedSlots ${config.copiedSlots.map((range) => range.join("-")).join(",")}`;
   }
-  if (config.stoppedWith !== undefined) {
-    const { rdb, aof, timeMs } = config.stoppedWith;
-    text += ` stoppedWith ${rdb},${aof},${timeMs}`;
-  }
-  for (const name of ["stoppedFolder", "stoppedFront"] as const) {
-    const print = config[name];
-    if (print !== undefined) text += ` ${name} ${print.stamp},${print.bytes}`;
-  }
-  if (config.stoppedInDoubt) text += " stoppedInDoubt 1";
-  if (config.restoredFrom !== undefined) text += ` restoredFrom ${config.restoredFrom}`;
+  for (const [name, value] of Object.entries(config.fileVariables ?? {}))
+    text += ` ${name} ${value}`;
   const witnesses = config.nodes.filter((node) => (node.flags & NodeFlag.witness) !== 0);
   if (witnesses.length > 0) text += ` witnesses ${witnesses.map(({ id }) => id).join(",")}`;
   text += "\n";

@@ -34,7 +34,7 @@ export function durability(fleet: Fleet): Finding[] {
     ]),
     ...about(cramped, "warning", "durable-cramped", ({ names, pick }) => [
       `${names} ${pick("has", "have")} no room on disk for a second copy of the data.`,
-      "Make room. After a restart, a replica counts only when it has written one.",
+      "Make room. Without it the append-only file cannot be rewritten, and fills the disk.",
     ]),
     ...about(lacking, "warning", "durable-lacking", ({ names, pick }) => [
       `${names} ${pick("lacks", "lack")} the durable mode, which other nodes have.`,

@@ -84,11 +84,13 @@ export const diskAppendFiles: AppendFiles = {
   cut: (path, length, kept) =>
     failureOf(() => {
       copyEnd(path, length, kept);
-      withFile(path, "r+", (file) => {
-        ftruncateSync(file, length);
-        fsyncSync(file);
-      });
+      cutFile(path, length);
     }),
+
+  replaceEnd(path, length, line, kept) {
+    attempt(() => copyEnd(path, length, kept));
+    return failureOf(() => cutFile(path, length, line));
+  },
 
   remove(path) {
     failureOf(() => {
@@ -107,6 +109,7 @@ export const diskAppendFiles: AppendFiles = {
 class DiskAppendFile implements AppendFile {
   /** The `sync` calls that have not ended. The first one is running. */
   private readonly syncs: ((failure: string | undefined) => void)[] = [];
+  lacksRoom = false;
   private syncFailure: string | undefined;
   private closed = false;
   /** True while a part of a failed write is in the file. It would hide all commands that follow. */
@@ -133,8 +136,13 @@ class DiskAppendFile implements AppendFile {
     } catch (reason) {
       this.isTorn = true;
       failureOf(() => this.cutFailedWrite());
-      return systemErrorText(reason);
+      return this.noteFailure(reason);
     }
+  }
+
+  private noteFailure(reason: unknown): string {
+    this.lacksRoom = ["ENOSPC", "EDQUOT", "EFBIG"].includes(codeOf(reason));
+    return systemErrorText(reason);
   }
 
   private cutFailedWrite(): void {
@@ -143,7 +151,11 @@ class DiskAppendFile implements AppendFile {
   }
 
   syncNow(): string | undefined {
-    this.syncFailure ??= failureOf(() => fdatasyncSync(this.descriptor));
+    try {
+      if (this.syncFailure === undefined) fdatasyncSync(this.descriptor);
+    } catch (reason) {
+      this.syncFailure = this.noteFailure(reason);
+    }
     return this.syncFailure;
   }
 
@@ -153,7 +165,7 @@ class DiskAppendFile implements AppendFile {
 
   private runSync(): void {
     fdatasync(this.backgroundDescriptor, (reason) => {
-      if (reason) this.syncFailure ??= systemErrorText(reason);
+      if (reason) this.syncFailure ??= this.noteFailure(reason);
       const done = this.syncs.shift();
       if (this.syncs.length > 0) this.runSync();
       else if (this.closed) this.closeDescriptors();
@@ -170,6 +182,19 @@ class DiskAppendFile implements AppendFile {
     closeLater(this.descriptor);
     closeLater(this.backgroundDescriptor);
   }
+}
+
+/** Cuts a file durably, and ends it with `line`. Throws the system's errors. */
+export function cutFile(path: string, length: number, line: Uint8Array = new Uint8Array()): void {
+  withFile(path, "r+", (file) => {
+    if (line.length > 0) {
+      // First, so that the file is never cut without it. After an interruption, the invalid byte keeps the old end from looking whole.
+      writeAll(file, Uint8Array.of(...line, 0x21), length);
+      fsyncSync(file);
+    }
+    ftruncateSync(file, length + line.length);
+    fsyncSync(file);
+  });
 }
 
 /** Copies a file from `start` on, with its permissions. The copy gets its name when it is complete and on disk. */

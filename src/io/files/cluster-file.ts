@@ -10,9 +10,10 @@ import {
   statSync,
 } from "node:fs";
 import { attempt } from "../../base/attempt.ts";
-import { latin1Text } from "../../base/bytes.ts";
+import { latin1, latin1Text } from "../../base/bytes.ts";
 import { slipWarnings } from "../../base/typing-slips.ts";
 import { type ClusterConfig, serializeClusterConfig } from "../../cluster/file/nodes-conf.ts";
+import { checkClusterConfig, withClusterChecksum } from "../../cluster/file/nodes-conf-check.ts";
 import { parseClusterConfig } from "../../cluster/file/nodes-conf-read.ts";
 import { codeOf, systemErrorText } from "../system-error.ts";
 import { failureOf, inBackground } from "./disk.ts";
@@ -35,7 +36,7 @@ import { TextInPlace } from "./text-in-place.ts";
  */
 export type OpenedClusterFile =
   | { readonly config: ClusterConfig | null }
-  | { readonly failure: string };
+  | { readonly failure: string; readonly isDamaged?: true };
 
 /**
  * `nodes.conf` on disk. It is locked (flock) while the node runs, so that two nodes never share one. At any time there
@@ -67,11 +68,15 @@ export class ClusterFile {
   /** True if a sync of the file or its name has failed. Another one would prove nothing, so a new file is needed. */
   private isLost = false;
 
-  /** `onWritten` is called with the number of bytes of each save; `warn` for typing slips and failed background syncs. */
+  /**
+   * `onWritten` is called with the number of bytes of each save; `warn` for typing slips and failed background syncs.
+   * The file of a site's node has a checksum, as has any in the durable mode.
+   */
   constructor(
     path: string,
     private readonly onWritten: (bytes: number) => void = () => {},
     private readonly warn: (line: string) => void = () => {},
+    private readonly isInSite = false,
   ) {
     this.name = followLinks(path);
     this.findPath = lastingPath(path, this.name);
@@ -83,21 +88,28 @@ export class ClusterFile {
   }
 
   /** Locks and reads the file. Creates an empty one if it is missing. */
-  open(): OpenedClusterFile {
+  open(wantsDurable = false): OpenedClusterFile {
     const failure = this.openLocked();
     if (failure !== undefined) return { failure };
     const fault = failureOf(() => this.recover());
     if (fault !== undefined) return { failure: `Can't restore ${this.name}: ${fault}` };
     const bytes = new Uint8Array(readFileSync(pathBytes(this.path)));
     if (bytes.length === 0) return { config: null };
-    for (const line of slipWarnings("the cluster config file", latin1Text(bytes))) this.warn(line);
+    const text = latin1Text(bytes);
+    for (const line of slipWarnings("the cluster config file", text)) this.warn(line);
     const parsed = parseClusterConfig(bytes);
-    if ("config" in parsed) return { config: parsed.config };
-    return {
-      failure:
-        "Unrecoverable error: corrupted cluster config file. " +
-        `(${this.name}, line ${parsed.line}: ${parsed.reason})`,
-    };
+    const damaged = (cause: string): OpenedClusterFile => ({
+      failure: `Unrecoverable error: corrupted cluster config file. (${this.name}${cause})`,
+      isDamaged: true,
+    });
+    if ("reason" in parsed) return damaged(`, line ${parsed.line}: ${parsed.reason}`);
+    const finding = checkClusterConfig(text, parsed.config, wantsDurable);
+    if (finding.kind === "damaged") return damaged(`: ${finding.reason}`);
+    if (finding.kind === "edited")
+      this.warn(
+        `${this.name} does not match its checksum. Unless you have edited it, check the disk.`,
+      );
+    return parsed;
   }
 
   private get syncedPath(): string {
@@ -182,7 +194,9 @@ export class ClusterFile {
    * process, and with `durable` also a crash of the machine.
    */
   save(config: ClusterConfig, durable: boolean): string | undefined {
-    const content = serializeClusterConfig(config);
+    const plain = serializeClusterConfig(config);
+    const hasChecksum = this.isInSite || config.ledger !== undefined;
+    const content = hasChecksum ? latin1(withClusterChecksum(latin1Text(plain))) : plain;
     const same = Buffer.compare(content, this.lastContent) === 0;
     if (same && (this.synced || !durable)) return undefined;
     const failure = failureOf(() => this.write(content, durable));
@@ -297,6 +311,8 @@ export class ClusterFile {
 /** Returns true if the text ends with the line of variables, which is the last that is written. */
 function isComplete(bytes: Uint8Array): boolean {
   // Blocks that were not written contain zeros. Those after the text are left by a file that was being extended.
-  const isWhole = /^[^\0]*\nvars [^\n\0]*\n[\n\0]*$/.test(latin1Text(bytes));
-  return isWhole && "config" in parseClusterConfig(bytes);
+  const text = latin1Text(bytes);
+  const parsed = /^[^\0]*\nvars [^\n\0]*\n[\n\0]*$/.test(text) && parseClusterConfig(bytes);
+  if (parsed === false || "reason" in parsed) return false;
+  return checkClusterConfig(text, parsed.config, false).kind !== "damaged";
 }

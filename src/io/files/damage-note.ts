@@ -2,8 +2,10 @@
  * The note that a node of a site leaves in its directory when it cannot load its files. The server writes it, and its
  * box reads it (`src/supervisor/damaged-files.ts`).
  */
+
 import { writeFileSync } from "node:fs";
 import { attempt } from "../../base/attempt.ts";
+import type { DamagedPart } from "../../persistence/fault.ts";
 
 export const damageNoteName = "atoll-damage.json";
 
@@ -11,8 +13,7 @@ export const damageNoteName = "atoll-damage.json";
 export interface DamageNote {
   /** One line. */
   readonly reason: string;
-  /** What is damaged. "aof-end": cutting the last append-only file repairs it. */
-  readonly kind: "aof" | "aof-end" | "rdb" | "cluster";
+  readonly kind: DamagedPart;
   /** The manifest, the RDB file or nodes.conf. */
   readonly file: string;
   readonly clusterFile: string;

@@ -14,10 +14,10 @@ import {
 import { basename, dirname } from "node:path";
 import { attempt } from "../../base/attempt.ts";
 import type { Logger } from "../../base/log.ts";
-import type { FolderPrint } from "../../cluster/file/nodes-conf.ts";
 import type { Configuration } from "../../config/configuration.ts";
-import type { DataFiles, DataKind, DataPrint } from "../../node/persistence/data-files.ts";
+import type { DataFiles, DataKind } from "../../node/persistence/data-files.ts";
 import { manifestName, parseManifest } from "../../persistence/manifest.ts";
+import type { DataPrint, FolderFacts } from "../../persistence/recovery.ts";
 import { failureOf, freeRoom, syncDirectory } from "./disk.ts";
 import { withFile } from "./disk-steps.ts";
 import { pathBytes } from "./path.ts";
@@ -56,17 +56,16 @@ export class DiskDataFiles implements DataFiles {
     });
   }
 
-  describeFolder(): Record<"end" | "front", FolderPrint> | undefined {
+  describeFolder(): FolderFacts | undefined {
     return attempt(() => {
-      const folder = this.configuration.get("appenddirname");
-      const [manifest, ...files] = this.listedIn(folder);
-      if (manifest === undefined || files.length === 0) return undefined;
-      const snapshots = files.filter((path) => path.endsWith(".rdb"));
-      const earlier = files.slice(0, -1);
-      const commands = earlier.filter((path) => !snapshots.includes(path));
+      const name = this.configuration.get("appenddirname");
+      const folder = statSync(pathBytes(name));
+      const files = this.listedIn(name).map((path) => statSync(pathBytes(path)));
+      if (files.length === 0) return undefined;
       return {
-        end: printOf([folder, manifest, ...earlier], files.slice(-1)),
-        front: printOf([folder, ...snapshots], [manifest, ...commands]),
+        modifiedMs: Math.floor(folder.mtimeMs),
+        changedMs: Math.floor(Math.max(folder.ctimeMs, files[1]?.ctimeMs ?? 0)),
+        files: files.map(({ size, mtimeMs }) => ({ bytes: size, modifiedMs: Math.floor(mtimeMs) })),
       };
     });
   }
@@ -147,13 +146,6 @@ function latestMs(paths: readonly string[]): number {
 
 function bytesOf(paths: readonly string[]): number {
   return paths.reduce((sum, path) => sum + statSync(pathBytes(path)).size, 0);
-}
-
-function printOf(untouched: readonly string[], part: readonly string[]): FolderPrint {
-  // No tool can give a copy the change time of its original.
-  const times = untouched.map((path) => statSync(pathBytes(path), { bigint: true }).ctimeNs);
-  const stamp = Bun.CryptoHasher.hash("sha1", times.join(), "hex").slice(0, digestLength);
-  return { stamp, bytes: bytesOf(part) };
 }
 
 /** Adds a file to a digest. */

@@ -12,6 +12,7 @@ export type PausePurpose =
   | "migration"
   | "flush"
   | "lease"
+  | "room"
   | "durable";
 export type PauseMode = "write" | "all";
 
@@ -60,7 +61,7 @@ export class Pauses {
     const mode = this.current(clock.steadyMs());
     this.gates.set(Gate.PauseAll, mode === "all");
     this.gates.set(Gate.PauseWrites, mode === "write");
-    engine.setSetting(Setting.PausesPrimary, this.has("client") ? 1 : 0);
+    engine.setSetting(Setting.PausesPrimary, this.has("client") || this.has("room") ? 1 : 0);
     if (mode !== "all") this.release();
   }
 

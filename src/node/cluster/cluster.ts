@@ -7,6 +7,7 @@ import type { AdminReply, ClusterEffect, LinkId } from "../../cluster/effects.ts
 import type { AdminCommand, ClusterEvent } from "../../cluster/events.ts";
 import type { ClusterConfig } from "../../cluster/file/nodes-conf.ts";
 import { tickMs } from "../../cluster/limits.ts";
+import { isLoss } from "../../persistence/recovery.ts";
 import type { Connect } from "../../resp/link.ts";
 import type { ShareReply, ShareRequest } from "../../resp/site-terms.ts";
 import type { DataNode } from "../data-node.ts";
@@ -77,8 +78,6 @@ export class ClusterRuntime implements BusEvents {
   /** The replication ID that our replicas were told last, before this process started; "": none. */
   historyBeforeStart: string;
 
-  private readonly offsetBeforeStart: number;
-
   constructor(
     readonly node: DataNode,
     config: ClusterConfig | null,
@@ -93,12 +92,20 @@ export class ClusterRuntime implements BusEvents {
     if (config?.ledger !== undefined) node.configuration.overwrite("cluster-durable", true);
     const directives = clusterOptions(node.configuration);
     this.historyBeforeStart = config?.sharedHistory ?? "";
-    this.offsetBeforeStart = config?.sharedOffset ?? 0;
-    this.startFiles = new StartFiles(node, modules.dataFiles, config, modules.isStartedByBox);
     this.core = new ClusterCore(
       { directives, config, nowMs: clock.steadyMs() },
       { prng: new Prng(seed), makeNodeId: () => system.randomHex(40) },
     );
+    const { queries } = this.core;
+    this.startFiles = new StartFiles(node, config, {
+      files: modules.dataFiles,
+      isInSite: this.isInSite,
+      queries,
+      save: (when) =>
+        when === "now"
+          ? this.saved.save(queries.config(), "durable")
+          : this.saved.saveLater(queries.config()),
+    });
     const dispatch = (event: ClusterEvent): void => this.dispatch(event);
     this.bus = modules.bus;
     this.site = new SiteMember(node, this.core, {
@@ -126,7 +133,12 @@ export class ClusterRuntime implements BusEvents {
     });
     node.execution.routeWith(this.router);
     node.persistence.fileLoaded.add((aux) => this.migrations.primaryMoves.onFileLoaded(aux));
-    node.replication.synchronized.add(() => this.report.send());
+    node.appendOnly.start.judge = (log) => this.startFiles.judge(log);
+    node.replication.upstream.replacing.add(() => this.startFiles.onSynchronizing(true));
+    node.replication.synchronized.add(() => {
+      if (node.replication.linkUp) this.startFiles.onSynchronizing(false);
+      this.report.send();
+    });
     this.dispatch({ kind: "start" });
     if (this.core.durable !== null) this.openDurable().apply();
     node.configuration.onChange(["cluster-durable"], () => this.turnDurable());
@@ -151,17 +163,10 @@ export class ClusterRuntime implements BusEvents {
   }
 
   private openDurable(): DurableWrites {
-    const { core, startFiles } = this;
+    const { core } = this;
     this.durable = new DurableWrites(this.node, {
       state: () => core.durable!,
       trouble: () => core.queries.durableTrouble,
-      adoptFiles: () => {
-        if (startFiles.hasOtherLog) return false;
-        // Otherwise a crash would leave files that differ from the record of the stop.
-        startFiles.records = {};
-        this.saved.save(core.queries.config(), "durable");
-        return true;
-      },
       step: () => this.report.send(),
     });
     return this.durable;
@@ -169,18 +174,10 @@ export class ClusterRuntime implements BusEvents {
 
   /** Called when the data files are loaded, before replication begins. */
   onFilesLoaded(): void {
-    const { startFiles, core } = this;
-    const hadRecord = startFiles.records.stoppedWith !== undefined;
-    startFiles.onLoaded(core.queries);
-    if (startFiles.isRestored) {
-      this.historyBeforeStart = "";
-      this.dispatch({ kind: "dataRestored" });
-    } else if (startFiles.records.stoppedInDoubt) {
-      this.saved.save(core.queries.config(), "durable");
-    } else if (hadRecord) {
-      // This can wait: no replica gets ahead of the files before the next save, that of `historyShared`.
-      this.saved.saveLater(core.queries.config());
-    }
+    this.startFiles.onLoaded();
+    if (!this.startFiles.isRestored) return;
+    this.historyBeforeStart = "";
+    this.dispatch({ kind: "dataRestored" });
   }
 
   /** Called after the data set was loaded from disk: reports which slots contain keys. */
@@ -198,7 +195,7 @@ export class ClusterRuntime implements BusEvents {
     for (let slot = 0; hasKeys && slot < SLOT_COUNT; slot++) {
       if (engine.slots.countKeys(slot) > 0 && !copies.has(slot)) slotsWithKeys.push(slot);
     }
-    const hasLostData = this.startFiles.hasLostData || this.wasFileCut;
+    const hasLostData = isLoss(this.startFiles.worth.kind);
     this.dispatch({ kind: "dataLoaded", slotsWithKeys, hasLostData });
     const point = this.node.appendOnly.marks.loadedPoint;
     // Keys that were restored, and never changed since, are at offset 0. They are still more than none.
@@ -327,7 +324,7 @@ export class ClusterRuntime implements BusEvents {
       case "stateChanged":
         this.site.onStateChanged(effect.state);
         if (effect.state !== "ok") return;
-        if (this.startFiles.endDoubt()) this.saved.saveLater(this.core.queries.config());
+        this.startFiles.endDoubt();
         if (this.core.queries.replicaCount > 0) this.recordHistory();
         return;
       case "leaseChanged":
@@ -419,14 +416,6 @@ export class ClusterRuntime implements BusEvents {
     if (this.isInSite && this.hasSlots) this.onHistoryShared(this.node.replication.replicationId);
   }
 
-  /** True in a site if the append-only file of the start ended before a point that nodes.conf knows (`hand-over.ts`). */
-  get wasFileCut(): boolean {
-    const point = this.node.appendOnly.marks.loadedPoint;
-    if (!this.isInSite || this.historyBeforeStart === "" || point === undefined) return false;
-    const isShort = point.replid === "" || point.offset < this.offsetBeforeStart;
-    return isShort && !this.startFiles.beginsHistory;
-  }
-
   /** Called when a replica that has writes that we lost asks for synchronization. Returns true if it should take over instead. */
   onReplicaAhead(): boolean {
     this.dispatch({ kind: "replicaAhead" });
@@ -443,7 +432,9 @@ export class ClusterRuntime implements BusEvents {
     this.dispatch({ kind: "tick" });
     this.migrations.cron(this.report.lastFacts);
     this.site.cron(nowMs);
-    this.durable?.cron(nowMs);
+    const { isPrimary, state } = this.core.queries;
+    if (this.durable !== undefined) this.durable.cron(nowMs);
+    else if (isPrimary && state === "ok") this.node.appendOnly.renewSuspectFiles();
     this.saved.tick();
     this.router.redirectBlocked();
   }
@@ -471,7 +462,7 @@ export class ClusterRuntime implements BusEvents {
   }
 
   onShutdown(): void {
-    this.startFiles.onStopped(this.core.queries);
+    this.startFiles.onStopped();
     this.dispatch({ kind: "shutdown" });
     this.bus.close();
     this.modules.store.close();

@@ -51,15 +51,16 @@ export class ReplicationReport {
   private readFacts(): ReplicationFacts {
     const { replication, persistence, appendOnly } = this.node;
     const offset = replication.updateOffset();
-    const { lastContactMs, linkUp, shortfall } = replication;
+    const { lastContactMs, shortfall, core } = replication;
     return {
       offset,
       lastContactMs,
-      linkUp,
+      linkUp: core.isCaughtUp,
       loading: persistence.isLoading,
       shortfall,
       hasCurrentFile: appendOnly.isCurrent,
       loadedOffset: appendOnly.marks.loadedPoint?.offset,
+      fileOffset: core.fileOffset,
     };
   }
 

@@ -1,6 +1,7 @@
 import type { Logger } from "../../base/log.ts";
 import type { SaveNeed } from "../../cluster/effects.ts";
 import type { ClusterConfig } from "../../cluster/file/nodes-conf.ts";
+import { recordVariables } from "../../persistence/file-record.ts";
 import type { ClusterStore } from "./ports.ts";
 import type { StartFiles } from "./start-files.ts";
 
@@ -30,7 +31,11 @@ export class SavedConfig {
    */
   save(config: ClusterConfig, need: SaveNeed = "written"): void {
     const { log, store, startFiles } = this.modules;
-    const whole = { ...config, copiedSlots: this.copiedSlots, ...startFiles.records };
+    const whole = {
+      ...config,
+      copiedSlots: this.copiedSlots,
+      fileVariables: recordVariables(startFiles.record),
+    };
     const failure = store.save(whole, need !== "written");
     if (failure === undefined) {
       if (this.lastSaveFailed) log.notice("The cluster configuration can be saved again.");

@@ -1,139 +1,123 @@
 /**
- * Tells a restore from a loss. After both, a primary starts with older data than its replicas have. After a loss a
- * replica should take over (`src/cluster/failover/hand-over.ts`); after a restore the replicas must take the older data.
- *
- * At an orderly stop, nodes.conf gets digests of the data files (`stoppedWith`). Files that differ at the next start, or
- * were written since, are an operator's. Their place in the replication history counts for nothing: they begin a new one.
- * nodes.conf remembers that (`restoredFrom`) for as long as the node would start from these files.
- *
- * Nobody looks after a site, so there a restore needs a sign of an operator. A disk can lose the end of any file, and an
- * older backup can be the same bytes. But whoever puts a backup there also changes the folder, or a file that does not
- * shrink (`stoppedFolder`, `stoppedFront`). Without that sign, or without the append-only file, the start is like one
- * after a crash. A further stop or crash does not end that doubt, unless the node has served (`stoppedInDoubt`).
- *
- * Without an orderly stop a node cannot tell. It lets the replica take over, and keeps a copy of its files.
+ * Collects the facts about a cluster node's files for `src/persistence/recovery.ts`, and keeps their record in nodes.conf.
+ * Files whose worth is in doubt are kept when other data replaces them.
  */
 
+import { NodeFlag } from "../../cluster/bus/message.ts";
 import type { ClusterQueries } from "../../cluster/commands/queries.ts";
 import type { ClusterConfig } from "../../cluster/file/nodes-conf.ts";
+import { type FileRecord, parseRecord } from "../../persistence/file-record.ts";
+import { ownerOf } from "../../persistence/position-marks.ts";
+import {
+  type FileFacts,
+  isLoss,
+  isRestore,
+  judgeFiles,
+  type Worth,
+} from "../../persistence/recovery.ts";
 import type { NodeModules } from "../modules.ts";
-import type { DataFiles, DataKind } from "../persistence/data-files.ts";
+import type { DataFiles } from "../persistence/data-files.ts";
 
-type FileRecords = Pick<
-  ClusterConfig,
-  "stoppedWith" | "restoredFrom" | "stoppedFolder" | "stoppedFront" | "stoppedInDoubt"
->;
-
-type LostPart = "end" | "earlier part" | "manifest";
+export interface StartFilesModules {
+  readonly files: DataFiles;
+  readonly isInSite: boolean;
+  readonly queries: ClusterQueries;
+  /** Saves nodes.conf, with the record. */
+  readonly save: (when: "now" | "later") => void;
+}
 
 export class StartFiles {
-  /** The variables for nodes.conf. */
-  records: FileRecords;
-  /** The files that were put there since the orderly stop. */
-  private restored: DataKind | undefined;
-  /** The last process has stopped in order, and no loss is suspected. */
-  wasStopped = false;
-  /** A part of the append-only file is known to be lost, or an earlier start has left a doubt. */
-  hasLostData = false;
-  /** More than the end of the append-only file is lost, so what the files say of their place in the history is void. */
-  hasGap = false;
-  /** The append-only file is not that of the orderly stop. */
-  hasOtherLog = false;
+  record: FileRecord;
+  worth: Worth = judgeFiles({ record: {} });
+  /** Those of the files before the load. */
+  private facts: FileFacts = { record: {} };
+  private servedFrom: number | undefined;
+  private isLoaded = false;
   /** True once a copy was made, or when none is needed. */
   private isSettled = false;
-  private isLoaded = false;
+  /** Why the files must be kept if all data is copied. While the node continues from them, they lose nothing. */
+  private keptFor: string | undefined;
 
   constructor(
     private readonly node: NodeModules,
-    private readonly files: DataFiles,
     config: ClusterConfig | null,
-    private readonly isInSite = false,
+    private readonly modules: StartFilesModules,
   ) {
-    const { stoppedWith, restoredFrom, stoppedFolder, stoppedFront, stoppedInDoubt } = config ?? {};
-    this.records = { stoppedWith, restoredFrom, stoppedFolder, stoppedFront, stoppedInDoubt };
+    this.record = parseRecord(config?.fileVariables);
+    const own = NodeFlag.myself | NodeFlag.primary;
+    const isPrimary = config?.nodes.some(({ flags }) => (flags & own) === own);
+    if (modules.isInSite && isPrimary && config?.sharedHistory)
+      this.servedFrom = config.sharedOffset ?? 0;
   }
 
+  /** An operator has put the files there since the last stop. */
   get isRestored(): boolean {
-    return this.restored !== undefined;
+    return isRestore(this.worth.kind) && this.worth.kind !== "stillRestored";
   }
 
-  /** True if the files cannot be compared with what other nodes have. */
-  get beginsHistory(): boolean {
-    return this.records.restoredFrom !== undefined;
-  }
-
-  /** Called before the load. Returns the kind of files that an operator has put there. */
-  inspect(): DataKind | undefined {
-    const { node, files } = this;
-    const { stoppedWith } = this.records;
+  /** Called before the load. */
+  inspect(): Worth {
+    const { node, record, servedFrom } = this;
+    const { files, isInSite, save } = this.modules;
     const isOn = node.configuration.get("appendonly");
-    const isLogMissing = this.isInSite && isOn && files.modifiedMs("aof") === undefined;
-    if (stoppedWith === undefined) {
-      this.hasGap = isLogMissing;
-      this.hasLostData = isLogMissing || this.records.stoppedInDoubt === true;
-      return undefined;
-    }
-    const rdb = files.describe("rdb");
-    const aof = isOn ? files.describe("aof") : undefined;
-    const isOtherRdb = rdb !== undefined && rdb.digest !== stoppedWith.rdb;
-    const isOtherAof = aof !== undefined && aof.digest !== stoppedWith.aof;
-    this.hasOtherLog = isOtherAof;
-    // The same fault may have cut the RDB file, so that is no sign of an operator.
-    const lost = isOtherAof ? this.lostPart() : undefined;
-    if (lost !== undefined) return this.noteLoss(lost);
-    if (isOtherAof) this.restored = "aof";
-    else if (isOtherRdb) this.restored = "rdb";
-    else if (((aof ?? rdb)?.modifiedMs ?? 0) > stoppedWith.timeMs) {
-      // After SHUTDOWN NOSAVE, a backup may be equal to the file that it replaces.
-      this.restored = aof === undefined ? "rdb" : "aof";
-    }
-    if (!this.isRestored && isLogMissing && stoppedWith.aof !== "")
-      return this.noteLoss("manifest");
-    this.wasStopped = this.isRestored || !this.records.stoppedInDoubt;
-    this.hasLostData = !this.wasStopped;
-    if (this.restored === "aof" && isOtherRdb) {
+    const hasDigests = record.stop !== undefined || record.restoredFrom !== undefined;
+    const rdb = hasDigests ? files.describe("rdb") : undefined;
+    const aof = hasDigests && isOn ? files.describe("aof") : undefined;
+    const folder = aof && files.describeFolder();
+    this.facts = { record, isInSite, rdb, aof, folder, servedFrom };
+    this.servedFrom = undefined;
+    this.isLoaded = false;
+    const { kind } = this.judge(
+      isOn && files.modifiedMs("aof") === undefined ? "missing" : undefined,
+    );
+    const isOtherRdb = rdb !== undefined && rdb.digest !== record.stop?.rdb;
+    if (kind === "restoredLog" && isOtherRdb)
       node.log.warning("The RDB file has changed, too. With 'appendonly yes' it is not loaded.");
-    }
-    if (!this.isRestored && (rdb?.modifiedMs ?? 0) > stoppedWith.timeMs)
+    if (kind === "whole" && (rdb?.modifiedMs ?? 0) > (record.stop?.timeMs ?? 0))
       node.log.warning(
         "The RDB file was written again, but has not changed. That is no restore: use 'atoll cluster restore'.",
       );
-    return this.restored;
+    // The load repairs files, which the next start would take for a restore. A durable copy wins by neither, and it must
+    // keep the record until its file says that it is void.
+    if (record.stop && isLoss(kind) && !node.configuration.get("cluster-durable")) {
+      this.record = { isInDoubt: true };
+      save("now");
+    }
+    return this.worth;
   }
 
-  /** Returns the part of the append-only file that has shrunk, if nothing else was touched. */
-  private lostPart(): LostPart | undefined {
-    const { stoppedFolder, stoppedFront } = this.records;
-    const folder = this.files.describeFolder();
-    if (folder === undefined) return undefined;
-    const { end, front } = folder;
-    if (end.stamp === stoppedFolder?.stamp && end.bytes <= stoppedFolder.bytes) return "end";
-    const isCut = front.stamp === stoppedFront?.stamp && front.bytes < stoppedFront.bytes;
-    return isCut ? "earlier part" : undefined;
-  }
-
-  private noteLoss(part: LostPart): undefined {
-    this.hasLostData = true;
-    this.hasGap = part !== "end";
-    this.node.log.warning(
-      `The append-only file has lost its ${part} since the last shutdown. This is no restore: a node with more data wins.`,
-    );
+  /** Called with the facts of the loaded files, before they grow. */
+  judge(log: FileFacts["log"]): Worth {
+    const { ledger } = this.modules.queries.config();
+    const copy = ledger && { ...ledger, owner: ownerOf(this.modules.queries.myId) };
+    this.worth = judgeFiles({ ...this.facts, log, copy });
+    // A copy that continues its own files must not let a crash compare them with the record of the stop.
+    const { position, kind } = this.worth;
+    if (position !== undefined && kind !== "forgetful" && this.record.stop !== undefined) {
+      this.record = {};
+      this.modules.save("now");
+    }
+    return this.worth;
   }
 
   /** Called after the load, which may have created or cut files. */
-  onLoaded({ isPrimary, isReturning }: ClusterQueries): void {
+  onLoaded(): void {
     const { node, isRestored } = this;
-    const { restoredFrom } = this.records;
+    const { kind, reason } = this.worth;
+    const { files, isInSite, queries, save } = this.modules;
+    const { isPrimary, isReturning } = queries;
+    const hadStop = this.record.stop !== undefined;
+    if (reason !== "") node.log.warning(`${reason}.`);
     this.isLoaded = true;
-    this.hasOtherLog = false;
     this.isSettled = node.engine.isEmpty;
-    this.records = {};
-    if (isRestored || restoredFrom !== undefined) {
-      const kind = node.configuration.get("appendonly") ? "aof" : "rdb";
-      const digest = this.files.describe(kind)?.digest;
-      if (isRestored || digest === restoredFrom) this.records = { restoredFrom: digest };
-    }
-    if (this.hasLostData && isReturning) this.records.stoppedInDoubt = true;
+    const loaded = node.configuration.get("appendonly") ? "aof" : "rdb";
+    this.record = {
+      restoredFrom: isRestore(kind) ? files.describe(loaded)?.digest : undefined,
+      isInDoubt: isLoss(kind) && isReturning,
+    };
+    // Outside of a site that can wait: no replica gets ahead of the files before the save of `historyShared`.
+    if (!isRestored && (hadStop || this.record.isInDoubt))
+      save(isInSite || this.record.isInDoubt ? "now" : "later");
     if (!isPrimary && (isReturning || isRestored)) this.onReplaced();
     if (!isPrimary || !isRestored || node.configuration.get("cluster-durable")) return;
     node.log.warning(
@@ -141,21 +125,20 @@ export class StartFiles {
     );
   }
 
-  /** Called when the node begins to serve. Returns true if nodes.conf must be saved. */
-  endDoubt(): boolean {
-    // The record of a stop stays whole until the files are loaded.
-    if (!this.records.stoppedInDoubt || this.records.stoppedWith !== undefined) return false;
-    this.records.stoppedInDoubt = undefined;
-    return true;
+  /** Called when the node begins to serve. */
+  endDoubt(): void {
+    if (!this.isLoaded || !this.record.isInDoubt) return;
+    this.record = { ...this.record, isInDoubt: false };
+    this.modules.save("later");
   }
 
   /** Called when this node is a replica before it has served the data of its files. */
   onReplaced(): void {
-    if (this.isRestored) {
+    if (isRestore(this.worth.kind)) {
       this.keep(
         "The data files were replaced after the last shutdown, but another node is the master",
       );
-    } else if (!this.wasStopped) {
+    } else if (this.worth.kind !== "whole") {
       this.keep(
         "Another node has taken over. Without a shutdown, it is not known whether the data files were restored",
       );
@@ -169,27 +152,33 @@ export class StartFiles {
     );
   }
 
+  /** Called before a copy of all data replaces the files, and when the node has continued from them. */
+  onSynchronizing(isCopy: boolean): void {
+    if (this.keptFor !== undefined && isCopy) this.modules.files.keep(this.keptFor);
+    this.keptFor = undefined;
+  }
+
   private keep(why: string): void {
     if (!this.isLoaded || this.isSettled) return;
     this.isSettled = true;
-    this.files.keep(why);
+    if (this.worth.point !== undefined && "ancestors" in this.worth.point) this.keptFor = why;
+    else this.modules.files.keep(why);
   }
 
   /** Called when the files are written for the last time. A stop during the load has not touched them. */
-  onStopped({ isReturning }: ClusterQueries): void {
+  onStopped(): void {
     if (!this.isLoaded) return;
-    const [rdb, aof] = [this.files.describe("rdb"), this.files.describe("aof")];
+    const { files, isInSite, queries } = this.modules;
+    const { kind } = this.worth;
+    const [rdb, aof] = [files.describe("rdb"), files.describe("aof")];
+    const folder = isInSite ? files.describeFolder() : undefined;
     // The clock of a file server may be ahead of ours.
-    const nowMs = Math.floor(this.node.clock.nowMs());
-    const timeMs = Math.max(nowMs, rdb?.modifiedMs ?? 0, aof?.modifiedMs ?? 0);
-    const stoppedWith = { rdb: rdb?.digest ?? "", aof: aof?.digest ?? "", timeMs };
-    const folder = this.isInSite ? this.files.describeFolder() : undefined;
-    this.records = {
-      ...this.records,
-      stoppedWith,
-      stoppedFolder: folder?.end,
-      stoppedFront: folder?.front,
-      stoppedInDoubt: (this.isInSite && isReturning && !this.wasStopped) || undefined,
+    const times = [rdb?.modifiedMs, aof?.modifiedMs, folder?.changedMs].map((time) => time ?? 0);
+    const timeMs = Math.max(Math.floor(this.node.clock.nowMs()), ...times);
+    this.record = {
+      restoredFrom: this.record.restoredFrom,
+      stop: { rdb: rdb?.digest ?? "", aof: aof?.digest ?? "", timeMs, folder },
+      isInDoubt: isInSite && queries.isReturning && (kind === "recent" || isLoss(kind)),
     };
   }
 }

@@ -200,7 +200,7 @@ function loadAppendOnlyFile({ node, insideExec }: HostCall): HostReply {
   if (insideExec) return error("ERR DEBUG LOADAOF is not allowed inside a transaction");
   const begin = (answer: (reply: ReplyValue) => void): void => {
     node.appendOnly.start.reload((fault) => {
-      for (const line of fault ?? []) node.log.warning(line);
+      for (const line of fault?.lines ?? []) node.log.warning(line);
       if (fault !== undefined)
         answer(error("ERR Error trying to load the AOF files, check server logs."));
       else {

@@ -1,6 +1,7 @@
 import { Command } from "../../../assembly/command-ids.ts";
 import { splitAddress } from "../../base/address.ts";
 import { error, type ReplyValue } from "../../base/reply.ts";
+import { isRestore } from "../../persistence/recovery.ts";
 import type { FailoverRequest, SyncRequest } from "../../replication/events.ts";
 import type { ClusterRuntime } from "../cluster/cluster.ts";
 import { type HostReply, noReply } from "../host-command.ts";
@@ -87,7 +88,8 @@ function sync(
   const event = { kind: "sync", clientId: id, peerIp, pendingOutput, request } as const;
   const reply = replication.downstream.onCall(call, event);
   // The reply is sent at the end of this turn, when the ID is saved.
-  if (!replication.isReplica) cluster?.onHistoryShared(replication.replicationId);
+  if (!replication.isReplica && call.client.kind === "replica")
+    cluster?.onHistoryShared(replication.replicationId);
   return reply;
 }
 
@@ -98,8 +100,9 @@ function mayBeAhead(
   request: SyncRequest,
 ): boolean {
   if (cluster.core.queries.hadOldFile && !request.replid.startsWith("?")) return true;
-  const last = cluster.wasFileCut ? request.replid.replace("?", "") : cluster.historyBeforeStart;
-  return replication.isBehind(request, last, cluster.startFiles.wasStopped);
+  const { kind, endsEarly } = cluster.startFiles.worth;
+  const last = endsEarly ? request.replid.replace("?", "") : cluster.historyBeforeStart;
+  return replication.isBehind(request, last, kind === "whole" || isRestore(kind));
 }
 
 function failover(replication: NodeReplication, call: HostCall): HostReply {

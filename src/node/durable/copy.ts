@@ -10,8 +10,6 @@ import type { PositionOwner } from "../persistence/position-log.ts";
 export interface CopyHost {
   readonly core: DurableCore;
   readonly replication: Pick<ReplicationCore, "isReplica" | "linkUp" | "offset" | "shortfall">;
-  /** Called before the loaded files grow. Returns false if they have changed since the last orderly stop. */
-  adoptFiles(): boolean;
   replicate(event: ReplicationEvent): void;
   takeJournal(): void;
   /** Calls `PositionLog.sync` at the end of the turn. */
@@ -70,8 +68,7 @@ export class DurableCopy implements PositionOwner {
 
   onLoaded(mark: PositionMark | undefined): void {
     const { core } = this.host;
-    const isOurs = mark?.owner === ownerOf(core.id) && this.host.adoptFiles();
-    core.onLoaded(isOurs ? { term: mark.term, offset: mark.offset } : noPosition);
+    core.onLoaded(mark === undefined ? noPosition : { term: mark.term, offset: mark.offset });
   }
 
   takePosition(): PositionMark {

@@ -3,14 +3,13 @@ import type { Durable, Service } from "../../cluster/durable/state.ts";
 import { lagMsMax } from "../../cluster/limits.ts";
 import type { DurableFacts } from "../../resp/durable-info.ts";
 import type { DataNode } from "../data-node.ts";
-import { type CopyHost, DurableCopy } from "./copy.ts";
+import { DurableCopy } from "./copy.ts";
 import { HeldReplies } from "./held-replies.ts";
 
 export interface DurableModules {
   /** CLUSTER RESET replaces it. */
   readonly state: () => Durable;
   readonly trouble: () => string;
-  readonly adoptFiles: CopyHost["adoptFiles"];
   readonly step: () => void;
 }
 
@@ -47,7 +46,6 @@ export class DurableWrites {
       get replication() {
         return replication.core;
       },
-      adoptFiles: modules.adoptFiles,
       replicate: (event) => replication.handle(event),
       takeJournal: () => journal.take(),
       syncSoon: this.syncSoon,
@@ -60,9 +58,13 @@ export class DurableWrites {
     replication.upstream.dataLost.add(() => {
       modules.state().core.hasData = false;
     });
+    // Up to their last mark, the files are still a copy.
     replication.upstream.diverged.add(() => {
-      modules.state().core.onEmptied();
-      this.syncSoon();
+      modules.state().core.hasData = false;
+      replication.restart.takeBack("lastPosition");
+    });
+    replication.restart.suspended.add(() => {
+      this.hasBegun = false;
     });
     node.configuration.onChange(
       ["dir"],
@@ -97,7 +99,7 @@ export class DurableWrites {
     if (this.hasBegun) this.copy.follow(service);
     // Only LOSE-DATA makes such a copy the leader. That command may still be running.
     if (state.core.isLeader && node.appendOnly.isSuspect)
-      node.system.soon(() => node.appendOnly.abandonSuspectFiles());
+      node.system.soon(() => node.appendOnly.renewSuspectFiles());
     this.release();
     if (service === "none" || service === "refusing") held.closeClients();
     if (service === "refusing" && held.isHolding) held.closeRunning();
@@ -154,7 +156,7 @@ export class DurableWrites {
       heldClients: clientCount,
       heldBytes: bytes,
       closedClients: stats.closedClients,
-      missingDiskBytes: this.node.appendOnly.rewriter.missingBytes(),
+      missingDiskBytes: this.node.appendOnly.rewriter.room.missingBytes,
     };
   }
 

@@ -1,6 +1,7 @@
 import { Frame, JournalTarget, Region } from "../../../assembly/abi.ts";
 import { Setting } from "../../../assembly/settings.ts";
 import type { Engine } from "../../engine/engine.ts";
+import type { QuietLineage } from "../../persistence/stream-index.ts";
 import type { Client } from "../clients/client.ts";
 import type { ClientRegistry } from "../clients/registry.ts";
 import type { NodeModules } from "../modules.ts";
@@ -15,6 +16,10 @@ export interface ReplicationStream {
   readonly writtenOffset: number;
   /** The same without the journal. */
   readonly streamOffset: number;
+  /** Whose stream the data has. Undefined if that is not known exactly. */
+  readonly lineage: QuietLineage | undefined;
+  /** The database that the stream has selected. */
+  readonly streamDatabase: number;
   /** Called when the engine holds journal bytes: they must be taken at the end of this turn. */
   onJournalWaiting(): void;
   /** Receives journal bytes: whole commands and whole transactions. The view is valid only during the call. */
@@ -32,12 +37,17 @@ const noStream: ReplicationStream = {
   replicationId: "",
   writtenOffset: 0,
   streamOffset: 0,
+  lineage: undefined,
+  streamDatabase: 0,
   onJournalWaiting: () => undefined,
   onJournal: () => undefined,
   flushReplicas: () => undefined,
 };
 
-type FileReader = Pick<ReplicationStream, "onJournal">;
+interface FileReader {
+  /** `isStream` is false if the replicas get other bytes. */
+  onJournal(bytes: Uint8Array, isStream: boolean): void;
+}
 
 interface SlotReader {
   /** One bit for each slot. */
@@ -148,7 +158,8 @@ export class Journal {
     engine.scripts.hasTargets = false;
     const bytes = engine.journal.view();
     this.replication.onJournal(hasTargets ? journalFor(JournalTarget.Replicas, bytes) : bytes);
-    if (toFile) this.file?.onJournal(hasTargets ? journalFor(JournalTarget.File, bytes) : bytes);
+    if (toFile)
+      this.file?.onJournal(hasTargets ? journalFor(JournalTarget.File, bytes) : bytes, !hasTargets);
     this.slotReader?.onWrites(engine.slots.journalOf(this.slotReader.slots));
     engine.journal.clear();
     this.onTaken?.();

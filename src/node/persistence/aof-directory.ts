@@ -1,24 +1,27 @@
 import { latin1Text } from "../../base/bytes.ts";
+import { withChecksum } from "../../base/checksums.ts";
 import type { Logger } from "../../base/log.ts";
 import { slipWarnings } from "../../base/typing-slips.ts";
 import type { Configuration } from "../../config/configuration.ts";
-import { reachedPoint, type StreamPoint } from "../../persistence/aof-marks.ts";
+import type { StartFault } from "../../persistence/fault.ts";
+import type { LogFolder } from "../../persistence/log-facts.ts";
 import {
   type AofFileEntry,
   type AofManifest,
   emptyManifest,
   formatManifest,
+  manifestComment,
   manifestName,
   nextIncrement,
   parseManifest,
 } from "../../persistence/manifest.ts";
-import { lastPosition, type PositionMark } from "../../persistence/position-marks.ts";
-import { hasChangedBytes } from "../../persistence/position-sums.ts";
 import type { AppendFile, AppendFiles } from "./append-files.ts";
 import type { SnapshotFiles, SnapshotSource } from "./files.ts";
 
-/** Lines for the log that say why something failed; undefined if it did not. */
-export type Fault = readonly string[] | undefined;
+/** Returns true if the files get checksums, and are a record of the replication stream (`check-marks.ts`). */
+export function hasCheckedLog(configuration: Configuration): boolean {
+  return configuration.get("cluster-durable") || configuration.get("cluster-bus-site") !== "";
+}
 
 /** The directory of the append-only file (`appenddirname`), and its manifest. */
 export class AofDirectory {
@@ -27,8 +30,8 @@ export class AofDirectory {
   private isRead = false;
   /** Saves that wait for the one in progress, in their order. */
   private readonly saves: (() => void)[] = [];
-  /** `readPoint` has found that an earlier file has shrunk. */
-  private hasGap = false;
+  /** The manifest as it was read. */
+  private text = "";
   private seen: { manifest?: AofManifest; sizes: Map<string, number> } = { sizes: new Map() };
 
   constructor(
@@ -52,8 +55,8 @@ export class AofDirectory {
     return `${this.path}/${manifestName(this.fileName)}`;
   }
 
-  pathOf(entry: AofFileEntry): string {
-    return `${this.path}/${entry.name}`;
+  pathOf({ name }: Pick<AofFileEntry, "name">): string {
+    return `${this.path}/${name}`;
   }
 
   get isEmpty(): boolean {
@@ -70,13 +73,12 @@ export class AofDirectory {
   }
 
   /** Reads the manifest when this is called for the first time, or with `again`. */
-  read(again = false): Fault {
+  read(again = false): StartFault | undefined {
     if (this.isRead && !again) return undefined;
     const source = this.modules.files.open(this.manifestPath);
     if (typeof source === "string") {
-      return [
-        `Fatal error: can't open the AOF manifest file ${this.manifestPath} for reading: ${source}`,
-      ];
+      const line = `Fatal error: can't open the AOF manifest file ${this.manifestPath} for reading: ${source}`;
+      return { lines: [line] };
     }
     this.isRead = true;
     if (source === undefined) {
@@ -87,74 +89,35 @@ export class AofDirectory {
     const manifest = parseManifest(text);
     if ("reason" in manifest) {
       const { line } = manifest;
-      return [
+      const lines = [
         "*** FATAL AOF MANIFEST FILE ERROR ***",
         ...(line > 0
           ? [`Reading the manifest file, at line ${line}`, `>>> '${manifest.text}'`]
           : []),
         manifest.reason,
       ];
+      return { lines, damaged: "aof" };
     }
     for (const line of slipWarnings(this.manifestPath, text)) this.modules.log.warning(line);
     this.manifest = manifest;
+    this.text = text;
     return undefined;
   }
 
-  /**
-   * Returns the point of the replication stream that the files reach. Without marks, or with a gap, that is the start of
-   * any stream.
-   */
-  readPoint(): StreamPoint {
-    const { base, increments } = this.manifest;
-    for (const [index, entry] of [...increments.entries()].reverse()) {
-      const point = this.withSource(entry, reachedPoint);
-      if (point === undefined) continue;
-      if (base === undefined || point.front?.baseSequence !== base.sequence) return point;
-      const lostBytes = [base, ...increments.slice(0, index)].reduce(
-        (rest, earlier) => rest - (this.withSource(earlier, ({ length }) => length) ?? 0),
-        point.front.bytes,
-      );
-      if (lostBytes <= 0) return point;
-      this.modules.log.warning(
-        `The files before ${entry.name} have lost ${lostBytes} bytes, so writes are missing. Unless this is a restore, a replica takes over.`,
-      );
-      this.hasGap = true;
-      break;
-    }
-    return { replid: "", offset: 0 };
+  /** The files as `read` has found them. */
+  get folder(): LogFolder {
+    const { manifest, text, voidPath, modules } = this;
+    const voidName = modules.appendFiles.exists(voidPath) ? voidPath : undefined;
+    return { manifest, manifestText: text, voidName, open: ({ name }) => this.open(name) };
   }
 
-  /** Returns true, and logs why, if the files of a durable copy are not as it wrote them. */
-  areFilesChanged(): boolean {
-    const { appendFiles, log } = this.modules;
-    const bad = this.manifest.increments.find((entry) => this.withSource(entry, hasChangedBytes));
-    if (bad === undefined && !appendFiles.exists(this.voidPath)) return false;
-    const cause = bad
-      ? `The append only file ${bad.name} does not match its checksum; check the disk`
-      : `${this.voidPath} says that another program has changed the append-only files`;
-    log.warning(`${cause}. This copy counts again when it has the data of another.`);
-    return true;
-  }
-
-  /** Returns the last mark of the durable mode. Must follow `readPoint`. */
-  readPosition(): PositionMark | undefined {
-    for (const entry of this.hasGap ? [] : this.manifest.increments.toReversed()) {
-      const mark = this.withSource(entry, lastPosition);
-      if (mark !== undefined) return mark;
-    }
-    return undefined;
-  }
-
-  private withSource<T>(entry: AofFileEntry, use: (source: SnapshotSource) => T): T | undefined {
-    const source = this.modules.files.open(this.pathOf(entry));
-    if (typeof source !== "object") return undefined;
-    const result = use(source);
-    source.close();
-    return result;
+  open(name: string): SnapshotSource | undefined {
+    const source = this.modules.files.open(this.pathOf({ name }));
+    return typeof source === "object" ? source : undefined;
   }
 
   /** Moves the single file of Redis before version 7 into the directory, where it becomes the base file. */
-  upgrade(): Fault {
+  upgrade(): StartFault | undefined {
     const { manifest, fileName, modules, path } = this;
     const { appendFiles, log } = modules;
     const moved = `${path}/${fileName}`;
@@ -169,7 +132,9 @@ export class AofDirectory {
     const failure =
       appendFiles.makeDirectory(path) ?? this.saveNow(next) ?? appendFiles.rename(fileName, moved);
     if (failure !== undefined) {
-      return [`Error trying to move the old AOF file ${fileName} into dir ${path}: ${failure}`];
+      return {
+        lines: [`Error trying to move the old AOF file ${fileName} into dir ${path}: ${failure}`],
+      };
     }
     log.notice(
       `Successfully migrated an old-style AOF file (${fileName}) into the AOF directory (${path}).`,
@@ -177,9 +142,14 @@ export class AofDirectory {
     return undefined;
   }
 
+  private textOf(manifest: AofManifest): string {
+    const text = formatManifest(manifest);
+    return hasCheckedLog(this.configuration) ? withChecksum(text, manifestComment) : text;
+  }
+
   /** Replaces the manifest. Blocks. Returns the reason if that fails. */
   saveNow(manifest: AofManifest): string | undefined {
-    const text = formatManifest(manifest);
+    const text = this.textOf(manifest);
     const failure = this.modules.appendFiles.replaceNow(this.manifestPath, text);
     if (failure === undefined || this.hasManifest(text)) this.manifest = manifest;
     return failure && `Can't write the AOF manifest file: ${failure}`;
@@ -209,7 +179,7 @@ export class AofDirectory {
     this.saves.push(() => {
       const changed = change(this.manifest);
       const manifest = this.keepsHistory ? changed : { ...changed, history: [] };
-      const text = formatManifest(manifest);
+      const text = this.textOf(manifest);
       this.modules.appendFiles.replace(this.manifestPath, text, (failure) => {
         if (failure === undefined) {
           this.manifest = manifest;
@@ -222,6 +192,22 @@ export class AofDirectory {
       });
     });
     if (this.saves.length === 1) this.saves[0]?.();
+  }
+
+  /** Calls the action when no `save` is running any more. */
+  whenSaved(action: () => void): void {
+    if (this.isSaving) this.save((manifest) => manifest, action);
+    else action();
+  }
+
+  /** Replaces the end of an incremental file. Returns false, and logs why, if that fails. */
+  replaceEnd(name: string, length: number, line: Uint8Array): boolean {
+    const { appendFiles, log } = this.modules;
+    const kept = `${this.path}/${this.fileName}.cut-off`;
+    const failure = appendFiles.replaceEnd(this.pathOf({ name }), length, line, kept);
+    if (failure !== undefined) log.warning(`Cannot cut ${name}: ${failure}`);
+    else log.notice(`${name} is cut at ${length}. If the disk had room, its end is in ${kept}.`);
+    return failure === undefined;
   }
 
   private get lostPath(): string {

@@ -1,6 +1,7 @@
 import { startLoadSliceMs } from "../../base/limits.ts";
 import { beginsWithRdb } from "../../persistence/aof-scan.ts";
 import { isTorn } from "../../persistence/aof-tail.ts";
+import type { StartFault } from "../../persistence/fault.ts";
 import type { AofFileEntry, AofManifest } from "../../persistence/manifest.ts";
 import type { NodeModules } from "../modules.ts";
 import type { OpenReplay, ReplayOutcome } from "./aof-replay.ts";
@@ -9,9 +10,17 @@ import type { SnapshotFiles, SnapshotSource } from "./files.ts";
 import type { DatasetLoader, LoadProgress } from "./loader.ts";
 
 export type AofLoadOutcome =
-  | { readonly ok: true; readonly baseBytes: number; readonly totalBytes: number }
-  /** Lines for the log. The process must exit. */
-  | { readonly ok: false; readonly lines: readonly string[] };
+  | {
+      readonly ok: true;
+      readonly baseBytes: number;
+      /** The memory that the data of the base file uses. */
+      readonly baseMemory: number;
+      readonly totalBytes: number;
+      /** The database that the last file has left selected. */
+      readonly database: number;
+    }
+  /** The process must exit. */
+  | { readonly ok: false; readonly fault: StartFault };
 
 interface LoadedFile {
   readonly name: string;
@@ -31,7 +40,8 @@ export class AofLoader {
   private startedMs = 0;
   private remaining: LoadedFile[] = [];
   private baseBytes = 0;
-  private active = false;
+  private baseMemory = 0;
+  private database = 0;
   private isStarting = false;
   private nextIsDue = false;
 
@@ -46,9 +56,7 @@ export class AofLoader {
     private readonly onLoaded: (outcome: AofLoadOutcome) => void,
   ) {}
 
-  /** Undefined while nothing is loaded. */
-  get progress(): LoadProgress | undefined {
-    if (!this.active) return undefined;
+  get progress(): LoadProgress {
     const { startedMs, totalBytes, modules } = this;
     const base = modules.loader.loading ? modules.loader.progress : undefined;
     const loadedBytes = this.loadedBytes + (base?.loadedBytes ?? 0);
@@ -59,12 +67,11 @@ export class AofLoader {
   load(manifest: AofManifest, directory: string): void {
     const { clock } = this.node;
     this.startedMs = clock.nowMs();
-    this.active = true;
     const base = manifest.base === undefined ? [] : [manifest.base];
     for (const entry of [...base, ...manifest.increments]) {
       const file = this.describe(entry, directory, entry === manifest.base);
-      if (typeof file === "string") {
-        this.fail([file]);
+      if ("lines" in file) {
+        this.fail(file);
         return;
       }
       this.remaining.push(file);
@@ -73,22 +80,30 @@ export class AofLoader {
     this.loadNext();
   }
 
-  private describe(entry: AofFileEntry, directory: string, isBase: boolean): LoadedFile | string {
+  private describe(
+    entry: AofFileEntry,
+    directory: string,
+    isBase: boolean,
+  ): LoadedFile | StartFault {
     const { name } = entry;
     const path = `${directory}/${name}`;
     const source = this.modules.files.open(path);
     if (source === undefined) {
-      return `The append log file ${name} doesn't exist: No such file or directory`;
+      const line = `The append log file ${name} doesn't exist: No such file or directory`;
+      return { lines: [line], damaged: "aof" };
     }
     if (typeof source === "string") {
-      return `Fatal error: can't open the append log file ${name} for reading: ${source}`;
+      return {
+        lines: [`Fatal error: can't open the append log file ${name} for reading: ${source}`],
+      };
     }
     const bytes = source.length;
     source.close();
     if (bytes === 0 && name.endsWith(".base.rdb")) {
       // Even an RDB file without keys has a header. Redis goes on, but a site has a whole copy elsewhere.
       const fault = `Error reading the RDB base file ${name}: it is empty, so its keys are lost`;
-      if (this.node.configuration.get("cluster-bus-site") !== "") return fault;
+      if (this.node.configuration.get("cluster-bus-site") !== "")
+        return { lines: [fault], damaged: "aof" };
       this.node.log.warning(fault);
     }
     if (isBase) this.baseBytes = bytes;
@@ -110,8 +125,8 @@ export class AofLoader {
   private startNext(): void {
     const next = this.remaining.shift();
     if (next === undefined) {
-      this.active = false;
-      this.onLoaded({ ok: true, baseBytes: this.baseBytes, totalBytes: this.totalBytes });
+      const { baseBytes, baseMemory, totalBytes, database } = this;
+      this.onLoaded({ ok: true, baseBytes, baseMemory, totalBytes, database });
       return;
     }
     const file = { ...next, startedMs: this.node.clock.monotonicMs() };
@@ -121,7 +136,9 @@ export class AofLoader {
     }
     const source = this.modules.files.open(file.path);
     if (source === undefined || typeof source === "string") {
-      this.fail([`Fatal error: can't open the append log file ${file.name} for reading`]);
+      this.fail({
+        lines: [`Fatal error: can't open the append log file ${file.name} for reading`],
+      });
     } else if (beginsWithRdb(source.read(0, 6))) this.loadSnapshot(file, source);
     else this.replay(file, source, 0);
   }
@@ -135,22 +152,25 @@ export class AofLoader {
       () => undefined,
       (outcome) => {
         if (!outcome.ok) {
-          this.fail([
+          const lines = [
             `Internal error in RDB reading -> ${outcome.detail}`,
             `Error reading the RDB base file ${file.name}, AOF loading aborted`,
-          ]);
+          ];
+          this.fail({ lines, damaged: outcome.reason === "memory" ? undefined : "aof" });
           return;
         }
         this.loadedBytes += outcome.bytes;
         if (outcome.bytes === file.bytes) {
-          this.logLoaded(file);
+          this.noteLoaded(file);
           this.loadNext();
           return;
         }
         log.notice("Reading the remaining AOF tail...");
         const rest = this.modules.files.open(file.path);
         if (rest === undefined || typeof rest === "string") {
-          this.fail([`Fatal error: can't open the append log file ${file.name} for reading`]);
+          this.fail({
+            lines: [`Fatal error: can't open the append log file ${file.name} for reading`],
+          });
         } else this.replay(file, rest, outcome.bytes);
       },
       { firstSliceMs: startLoadSliceMs, keepExpired: true },
@@ -164,20 +184,22 @@ export class AofLoader {
       },
       done: (outcome) => this.onReplayed(file, outcome),
     });
-    if (replay === undefined) this.fail(["Out of memory while loading the append only file"]);
+    if (replay === undefined)
+      this.fail({ lines: ["Out of memory while loading the append only file"] });
     else replay.run();
   }
 
   private onReplayed(file: LoadedFile, outcome: ReplayOutcome): void {
     const { log } = this.node;
     if (outcome.end === "refused") {
-      const name = /^ERR unknown command '([^']*)'/.exec(outcome.error)?.[1];
-      this.fail([
+      const name = outcome.unknownCommand;
+      const lines = [
         "The data would be incomplete. Run BGREWRITEAOF with the version and configuration that wrote the file.",
         name === undefined
           ? `This server cannot run a command of the append only file ${file.name}: ${log.userData(outcome.error)}`
           : `Unknown command '${name}' reading the append only file ${file.name}`,
-      ]);
+      ];
+      this.fail({ lines, damaged: name === undefined ? undefined : "aof" });
       return;
     }
     if (outcome.failures > 0) {
@@ -185,7 +207,9 @@ export class AofLoader {
         `${outcome.failures} commands of the append only file ${file.name} failed. The first error: ${log.userData(outcome.error)}`,
       );
       if (this.node.configuration.get("propagation-error-behavior") === "panic") {
-        this.fail(["The data would be incomplete, and 'propagation-error-behavior panic' is set."]);
+        this.fail({
+          lines: ["The data would be incomplete, and 'propagation-error-behavior panic' is set."],
+        });
         return;
       }
     }
@@ -196,22 +220,24 @@ export class AofLoader {
         return;
       }
     }
-    this.logLoaded(file);
+    this.database = outcome.database;
+    this.noteLoaded(file);
     this.loadNext();
   }
 
-  /** Cuts off the damaged end of a file. Returns the lines for the log if that is not allowed or fails. */
-  private repair(file: LoadedFile, outcome: ReplayOutcome): readonly string[] | undefined {
+  /** Cuts off the damaged end of a file. Returns why that is not allowed or fails. */
+  private repair(file: LoadedFile, outcome: ReplayOutcome): StartFault | undefined {
     const { configuration, log } = this.node;
     const { offset } = outcome;
     const cutBytes = file.bytes - offset;
     const place = `${file.name}, at offset ${offset}`;
     const isLast = this.remaining.every(({ bytes }) => bytes === 0);
     if (!isLast) {
-      return [
+      const lines = [
         `The append only file ${place}, has an incomplete or invalid command.`,
         "Fatal error: the truncated file is not the last file",
       ];
+      return { lines, damaged: "aof" };
     }
     const isDamaged = !this.hasTornEnd(file, offset);
     // A durable copy may have acknowledged what follows the damage.
@@ -219,21 +245,23 @@ export class AofLoader {
       !configuration.get("cluster-durable") &&
       cutBytes <= configuration.get("aof-load-corrupt-tail-max-size");
     if (isDamaged && !mayCut) {
-      return [
+      const lines = [
         `The append only file ${place}, is damaged: ${cutBytes} bytes follow the last valid command.`,
         `Bad file format reading the append only file ${file.name}: make a backup of your AOF file, then use ./redis-check-aof --fix <filename.manifest>`,
       ];
+      return { lines, damaged: "aof-end" };
     }
     if (!configuration.get("aof-load-truncated")) {
-      return [
+      const lines = [
         `The append only file ${place}, has an incomplete command of ${cutBytes} bytes.`,
         `Unexpected end of file reading the append only file ${file.name}. You can: 1) Make a backup of your AOF file, then use ./redis-check-aof --fix <filename.manifest>. 2) Alternatively you can set the 'aof-load-truncated' configuration option to yes and restart the server.`,
       ];
+      return { lines, damaged: "aof-end" };
     }
     const kept = `${file.path}.cut-at-${offset}`;
     const failure = this.modules.appendFiles.cut(file.path, offset, kept);
     if (failure !== undefined) {
-      return [`Error truncating the AOF file ${file.name}: ${failure}`];
+      return { lines: [`Error truncating the AOF file ${file.name}: ${failure}`] };
     }
     this.totalBytes -= cutBytes;
     const last = outcome.lastCommand === "NULL" ? "none" : `'${outcome.lastCommand}'`;
@@ -252,15 +280,15 @@ export class AofLoader {
     return isOk;
   }
 
-  private logLoaded(file: LoadedFile): void {
+  private noteLoaded(file: LoadedFile): void {
+    if (file.isBase) this.baseMemory = this.node.engine.usedMemory;
     const seconds = (this.node.clock.monotonicMs() - file.startedMs) / 1000;
     const kind = file.isBase ? "base" : "incr";
     this.node.log.notice(`DB loaded from ${kind} file ${file.name}: ${seconds.toFixed(3)} seconds`);
   }
 
-  private fail(lines: readonly string[]): void {
-    this.active = false;
+  private fail(fault: StartFault): void {
     this.remaining = [];
-    this.onLoaded({ ok: false, lines });
+    this.onLoaded({ ok: false, fault });
   }
 }

@@ -19,6 +19,10 @@ export interface ReplayOutcome {
   readonly lastCommand: string;
   /** The error of the command that was `refused`; otherwise that of the first one that failed. */
   readonly error: string;
+  /** The name of that command if this server has no such command. */
+  readonly unknownCommand?: string | undefined;
+  /** The database that the commands have left selected. */
+  readonly database: number;
   /** Commands that failed, although they had succeeded when they were written. */
   readonly failures: number;
 }
@@ -38,9 +42,11 @@ export type OpenReplay = (
 /**
  * Errors which show that this server lacks something: a command or option of a later version, a database, or memory. The
  * data would be incomplete. Other errors may have occurred when the file was written, too, as in scripts before Redis 7.
+ * These texts are part of Redis's protocol, which has no other codes.
  */
 const refusal =
   /^(OOM |ERR (unknown (sub)?command|syntax error|Invalid stream ID|DB index is out of range))/;
+const unknownCommand = /^ERR unknown command '([^']*)'/;
 
 /**
  * Executes the commands of an append-only file, between turns of the event loop. The client that runs them obeys no
@@ -95,15 +101,6 @@ export class AofReplay {
     this.consumedAtStart = engine.consumed(client.handle);
     this.jsonFailuresAtStart = this.countJsonFailures();
     client.onCaughtUp = () => this.continueLater();
-  }
-
-  /** The database that the commands have selected. */
-  get database(): number {
-    return this.node.engine.clientWord(this.client.handle, Field.Database);
-  }
-
-  set database(index: number) {
-    this.node.engine.setClientWord(this.client.handle, Field.Database, index);
   }
 
   /** Executes commands for one slice, and the rest in later turns. */
@@ -170,6 +167,7 @@ export class AofReplay {
     const { node, client, file, error, failures } = this;
     const offset = file.start + node.engine.consumed(client.handle) - this.consumedAtStart;
     const lastCommand = node.clients.lastCommand(client);
+    const database = node.engine.clientWord(client.handle, Field.Database);
     if (!client.closed) node.lifecycle.close(client);
     file.source.close();
     file.events.done({
@@ -183,6 +181,8 @@ export class AofReplay {
       offset,
       lastCommand,
       error,
+      unknownCommand: unknownCommand.exec(error)?.[1],
+      database,
       failures,
     });
   }

@@ -1,3 +1,4 @@
+import { Gate } from "../../../assembly/settings.ts";
 import {
   aofRewriteFailuresMax,
   aofRewriteRetryMs,
@@ -17,6 +18,7 @@ import type { AppendFile } from "./append-files.ts";
 import type { SnapshotFile, SnapshotFiles } from "./files.ts";
 import type { DatasetLoader } from "./loader.ts";
 import type { PositionLog } from "./position-log.ts";
+import { RoomGuard } from "./room-guard.ts";
 import type { SnapshotSink, Snapshots } from "./snapshots.ts";
 
 export type RewriteStart = "started" | "scheduled" | "busy" | "failed";
@@ -44,7 +46,7 @@ export interface RewrittenLog {
   readonly currentBytes: number;
   readonly positions: PositionLog | undefined;
   /** Continues the log in this file, from this moment on. */
-  continueIn(file: AppendFile): void;
+  continueIn(file: AppendFile, name: string): void;
   /** Called when the base file is complete; `bytes` is its length. */
   onRewritten(bytes: number): void;
   onFailed(): void;
@@ -76,6 +78,7 @@ export class AofRewriter {
   /** The same for a lost log, and for a durable copy without one. Clients wait for its rewrite, so the time does not grow. */
   private renewAtMs = 0;
   private current: Rewrite | undefined;
+  readonly room: RoomGuard;
 
   constructor(
     private readonly node: BareNode,
@@ -88,7 +91,20 @@ export class AofRewriter {
       readonly blockSnapshots: (blocked: boolean) => void;
     },
     private readonly log: RewrittenLog,
-  ) {}
+  ) {
+    this.room = new RoomGuard(node, {
+      fileBytes: () => log.currentBytes,
+      facts: () => ({
+        freeBytes: modules.directory.room(),
+        fileBytes: log.currentBytes,
+        usedMemory: node.engine.usedMemory,
+        // Outdated files say nothing about the present data.
+        baseBytes: log.isOutdated ? 0 : this.rewrittenBytes,
+        baseMemory: log.isOutdated ? 0 : this.rewrittenMemory,
+      }),
+      check: () => this.cron(node.clock.steadyMs()),
+    });
+  }
 
   get isRunning(): boolean {
     return this.current !== undefined;
@@ -102,9 +118,9 @@ export class AofRewriter {
   }
 
   /** Records the size of an append-only file that was loaded or created. */
-  noteSize(bytes: number): void {
+  noteSize(bytes: number, memory = this.node.engine.usedMemory): void {
     this.rewrittenBytes = bytes;
-    this.rewrittenMemory = this.node.engine.usedMemory;
+    this.rewrittenMemory = memory;
   }
 
   cron(nowMs: number): void {
@@ -115,22 +131,14 @@ export class AofRewriter {
   }
 
   private isAwaited(): boolean {
-    return this.log.isOutdated && this.log.positions !== undefined && this.missingBytes() === 0;
-  }
-
-  /** Returns how much more room the disk may need for a new base file, which is seldom larger than the data or its log. */
-  missingBytes(): number {
-    if (this.isRunning && this.failures === 0) return 0;
-    const { usedMemory } = this.node.engine;
-    const logBytes = this.log.isOutdated ? usedMemory : this.log.currentBytes;
-    // With save points, the file that a replica has received stays.
-    const copies = !this.log.isOutdated && this.node.configuration.get("save").length > 0 ? 2 : 1;
-    return Math.max(0, copies * Math.min(usedMemory, logBytes) - this.modules.directory.room());
+    const { log, node, modules } = this;
+    if (!log.isOutdated || log.positions === undefined) return false;
+    return modules.directory.room() >= node.engine.usedMemory;
   }
 
   private mayStart(): boolean {
     const { snapshots, loader, directory } = this.modules;
-    if (loader.hasLostData) return false;
+    if (loader.hasLostData || this.node.gates.has(Gate.Loading)) return false;
     // A rewrite that was stopped may still change the manifest, and with it the names of the next files.
     return !snapshots.running && !loader.loading && !directory.isSaving;
   }
@@ -138,7 +146,7 @@ export class AofRewriter {
   /**
    * Returns true when the file has grown enough (`auto-aof-rewrite-percentage`). The growth is measured against the last
    * rewrite, or against what the next one would write if the data has grown since: a file without superseded commands
-   * is not worth a rewrite.
+   * is not worth a rewrite. On a small disk, it is due earlier.
    */
   private isDue(): boolean {
     const { log } = this;
@@ -147,7 +155,9 @@ export class AofRewriter {
     const { currentBytes } = log;
     const percentage = configuration.get("auto-aof-rewrite-percentage");
     const smallest = configuration.get("auto-aof-rewrite-min-size");
-    if (!log.isOn || percentage === 0 || currentBytes <= smallest) return false;
+    if (!log.isOn || percentage === 0) return false;
+    if (this.room.isDue) return true;
+    if (currentBytes <= smallest) return false;
     const growth = Math.max(1, engine.usedMemory / Math.max(1, this.rewrittenMemory));
     const expectedBytes = Math.max(1, this.rewrittenBytes) * growth;
     return (currentBytes * 100) / expectedBytes - 100 >= percentage;
@@ -169,7 +179,8 @@ export class AofRewriter {
     if (log.isLost || (log.positions !== undefined && this.failures > 0))
       this.renewAtMs = node.clock.steadyMs() + saveRetryDelayMs;
     const fault = directory.read();
-    const next = fault?.join("; ") ?? (log.isOn ? directory.createIncrement() : directory.make());
+    const next =
+      fault?.lines.join("; ") ?? (log.isOn ? directory.createIncrement() : directory.make());
     if (typeof next === "string") {
       this.noteFailure(next);
       return false;
@@ -184,6 +195,7 @@ export class AofRewriter {
       isUnlisted: log.isOutdated,
     };
     this.current = rewrite;
+    this.room.onRewriteBegun();
     blockSnapshots(true);
     node.log.notice(`Background append only file rewriting started by pid ${node.system.pid}`);
     if (next === undefined || log.isOutdated) {
@@ -206,9 +218,9 @@ export class AofRewriter {
 
   private beginSnapshot(rewrite: Rewrite, next: AppendFile | undefined): void {
     const { node, modules } = this;
-    if (next !== undefined) {
-      node.log.notice(`Creating AOF incr file ${rewrite.firstKept?.name} on background rewrite`);
-      this.log.continueIn(next);
+    if (next !== undefined && rewrite.firstKept !== undefined) {
+      node.log.notice(`Creating AOF incr file ${rewrite.firstKept.name} on background rewrite`);
+      this.log.continueIn(next, rewrite.firstKept.name);
     }
     const path = modules.directory.pathOf(rewrite.base);
     const file = modules.files.create("rewriteaof", path);
@@ -259,7 +271,7 @@ export class AofRewriter {
   /**
    * Rewrites a log to which nothing is being written. Blocks. Returns the new incremental file; undefined if that fails.
    */
-  rewriteNow(): AppendFile | undefined {
+  rewriteNow(): { readonly entry: AofFileEntry; readonly file: AppendFile } | undefined {
     const { directory } = this.modules;
     const next = directory.isSaving ? "the manifest is being written" : directory.createIncrement();
     if (typeof next === "string") {
@@ -276,7 +288,7 @@ export class AofRewriter {
         : (this.log.positions?.secureNew(next.file) ?? directory.saveNow(manifest));
     if (failure === undefined) {
       this.noteSize(bytes as number);
-      return next.file;
+      return next;
     }
     next.file.close();
     this.noteFailure(failure);
@@ -315,6 +327,7 @@ export class AofRewriter {
   private forget(): void {
     const { current, modules } = this;
     this.current = undefined;
+    this.room.onRewriteEnded();
     if (current?.isUnlisted && current.firstKept !== undefined) {
       modules.directory.remove([current.firstKept], "temp incr aof");
     }

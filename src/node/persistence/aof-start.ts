@@ -1,8 +1,12 @@
 import { Gate } from "../../../assembly/settings.ts";
+import { startLoadSliceMs } from "../../base/limits.ts";
+import type { StartFault } from "../../persistence/fault.ts";
+import { type LogFacts, readLogFacts } from "../../persistence/log-facts.ts";
 import { emptyManifest, nextBase, withIncrement } from "../../persistence/manifest.ts";
+import { judgeFiles, type Worth } from "../../persistence/recovery.ts";
 import type { BareNode } from "../bare-node.ts";
 import { baseFormat } from "./aof-base.ts";
-import type { AofDirectory, Fault } from "./aof-directory.ts";
+import type { AofDirectory } from "./aof-directory.ts";
 import { AofLoader, type AofLoadOutcome } from "./aof-loader.ts";
 import type { OpenReplay } from "./aof-replay.ts";
 import type { AofRewriter, RewrittenLog } from "./aof-rewriter.ts";
@@ -18,6 +22,8 @@ export interface AofStartModules {
   readonly openReplay: OpenReplay;
 }
 
+type Fault = StartFault | undefined;
+
 /** The log that goes on in the files; `AppendOnly` implements it. */
 export interface StartedLog extends RewrittenLog {
   readonly rewriter: AofRewriter;
@@ -25,13 +31,15 @@ export interface StartedLog extends RewrittenLog {
   isSuspect: boolean;
   closeWriter(): void;
   /** `olderBytes` is the size of the files before this one. */
-  beginLog(file: AppendFile, olderBytes: number): void;
+  beginLog(file: AppendFile, name: string, olderBytes: number): void;
   replaceLostFiles(totalBytes: number): void;
 }
 
 /** Loads or creates the append-only files when a node starts, and opens the last one for writing. */
 export class AofStart {
   loading: AofLoader | undefined;
+  /** Says what the loaded files are worth. The cluster knows more about them. */
+  judge = (log: LogFacts): Worth => judgeFiles({ record: {}, log });
 
   constructor(
     private readonly node: BareNode,
@@ -46,7 +54,7 @@ export class AofStart {
     log.rewriter.stop();
     const fault = directory.read(true);
     if (fault !== undefined || directory.isEmpty) {
-      done(fault ?? ["There is no append-only file."]);
+      done(fault ?? { lines: ["There is no append-only file."] });
       return;
     }
     log.closeWriter();
@@ -58,7 +66,7 @@ export class AofStart {
 
   /**
    * Loads the append-only file. Returns false if there is none: then the RDB file is loaded, and `create` follows.
-   * `done` receives lines for the log if the process must end.
+   * `done` receives the reason if the process must end.
    */
   load(done: (fault: Fault) => void): boolean {
     const { directory, node, log } = this;
@@ -71,18 +79,22 @@ export class AofStart {
     node.gates.set(Gate.Loading, true);
     const startedMs = node.clock.monotonicMs();
     const finish = (outcome: AofLoadOutcome): void => {
-      this.loading = undefined;
-      if (!outcome.ok) {
-        done(outcome.lines);
-        return;
-      }
-      node.gates.set(Gate.Loading, false);
-      const seconds = (node.clock.monotonicMs() - startedMs) / 1000;
-      node.log.notice(`DB loaded from append only file: ${seconds.toFixed(3)} seconds`);
-      log.rewriter.noteSize(outcome.baseBytes);
-      if (node.configuration.get("cluster-enabled")) this.readMarks();
-      // DEBUG LOADAOF also works while the append-only file is off.
-      done(log.isOn ? this.resume(outcome.totalBytes) : undefined);
+      const end = (fault?: StartFault): void => {
+        this.loading = undefined;
+        if (!outcome.ok || fault !== undefined) {
+          done(fault);
+          return;
+        }
+        node.gates.set(Gate.Loading, false);
+        const seconds = (node.clock.monotonicMs() - startedMs) / 1000;
+        node.log.notice(`DB loaded from append only file: ${seconds.toFixed(3)} seconds`);
+        log.rewriter.noteSize(outcome.baseBytes, outcome.baseMemory);
+        // DEBUG LOADAOF also works while the append-only file is off.
+        done(log.isOn ? this.resume(outcome.totalBytes) : undefined);
+      };
+      if (!outcome.ok) end(outcome.fault);
+      else if (node.configuration.get("cluster-enabled")) this.readMarks(outcome.database, end);
+      else end();
     };
     this.loading = new AofLoader(node, this.modules, finish);
     this.loading.load(directory.manifest, directory.path);
@@ -91,7 +103,7 @@ export class AofStart {
 
   /**
    * Creates the append-only file for the loaded data set. `rdbFile` is the RDB file that was loaded; undefined if there
-   * is no data. Returns lines for the log if that fails.
+   * is no data. Returns the reason if that fails.
    */
   create(rdbFile: string | undefined): Fault {
     const { node, directory } = this;
@@ -99,9 +111,9 @@ export class AofStart {
     const format = baseFormat(node);
     const base = nextBase(emptyManifest, directory.fileName, format);
     const fault = directory.make() ?? directory.keepUnlisted(base);
-    if (fault !== undefined) return [fault];
+    if (fault !== undefined) return { lines: [fault] };
     const bytes = rewriter.writeBaseNow(base, format);
-    if (typeof bytes === "string") return [bytes];
+    if (typeof bytes === "string") return { lines: [bytes] };
     node.log.notice(`Creating AOF base file ${base.name} on server start`);
     if (rdbFile !== undefined) {
       node.log.warning(
@@ -114,14 +126,30 @@ export class AofStart {
     return this.open(bytes);
   }
 
-  private readMarks(): void {
-    const { directory, log } = this;
-    const { positions } = log;
-    const point = directory.readPoint();
-    log.isSuspect = positions !== undefined && directory.areFilesChanged();
-    const position = positions && !log.isSuspect ? directory.readPosition() : undefined;
-    log.marks.loadedPoint = position?.term ? { ...point, offset: position.offset } : point;
-    positions?.owner.onLoaded(position);
+  /** Reads in slices, so that the node still answers on the bus. */
+  private readMarks(database: number, done: (fault?: StartFault) => void): void {
+    const { clock, system } = this.node;
+    const { marks, positions } = this.log;
+    const index = marks.keepsStream ? marks.index : undefined;
+    const steps = readLogFacts(this.directory.folder, index, positions !== undefined);
+    const slice = (): void => {
+      const endMs = clock.monotonicMs() + startLoadSliceMs;
+      let step = steps.next();
+      while (!step.done && clock.monotonicMs() < endMs) step = steps.next();
+      if (step.done) done(this.adopt(step.value, database));
+      else system.soon(slice);
+    };
+    slice();
+  }
+
+  private adopt(facts: LogFacts, database: number): Fault {
+    const { log } = this;
+    const { kind, reason, point, position } = this.judge(facts);
+    if (kind === "forgetful") return { lines: [`${reason}.`], damaged: "cluster" };
+    log.isSuspect = facts.change !== undefined;
+    log.marks.onLoaded(point, database);
+    log.positions?.owner.onLoaded(position);
+    return undefined;
   }
 
   /** Continues the files that were loaded, unless they are lost: then they may be whole only in the system's cache. */
@@ -142,21 +170,21 @@ export class AofStart {
     if (last !== undefined) {
       const file = modules.appendFiles.openAppend(directory.pathOf(last), false);
       if (typeof file === "string") {
-        return [`Can't open the append-only file ${last.name}: ${file}`];
+        return { lines: [`Can't open the append-only file ${last.name}: ${file}`] };
       }
       node.log.notice(`Opening AOF incr file ${last.name} on server start`);
-      this.log.beginLog(file, totalBytes - file.length);
+      this.log.beginLog(file, last.name, totalBytes - file.length);
       return undefined;
     }
     const next = directory.createIncrement();
-    if (typeof next === "string") return [next];
+    if (typeof next === "string") return { lines: [next] };
     const failure = directory.saveNow(withIncrement(directory.manifest, next.entry));
     if (failure !== undefined) {
       next.file.close();
-      return [failure];
+      return { lines: [failure] };
     }
     node.log.notice(`Creating AOF incr file ${next.entry.name} on server start`);
-    this.log.beginLog(next.file, totalBytes);
+    this.log.beginLog(next.file, next.entry.name, totalBytes);
     return undefined;
   }
 }

@@ -5,9 +5,9 @@ import type { Snapshots } from "./snapshots.ts";
 /** What the owner of a writer is notified of. */
 export interface AofWriterEvents {
   onSynced(offset: number): void;
-  /** Called when writing begins to fail, with the reason, and when it works again. */
-  onFault(reason: string | undefined): void;
-  onLost(reason: string): void;
+  /** Called when writing begins to fail, and when it works again. */
+  onFault(): void;
+  onLost(): void;
   onDelayed(): void;
   onFree(): void;
 }
@@ -45,11 +45,11 @@ export function writerHost(
     },
     onFailure: (reason) => {
       log.warning(`Error writing to the AOF file: ${reason}`);
-      events.onFault(reason);
+      events.onFault();
     },
     onRecovered: () => {
       log.warning("AOF write error looks solved, Redis can write again.");
-      events.onFault(undefined);
+      events.onFault();
     },
     onLost: (cause, reason) => {
       log.warning(
@@ -57,7 +57,7 @@ export function writerHost(
           ? `Error syncing the AOF file: ${reason}. It may lack writes, so it will be rewritten. Until then, writes are refused.`
           : "Too many writes wait for the AOF file. It will be rewritten when the disk has room.",
       );
-      events.onLost(reason);
+      events.onLost();
     },
     onFree: events.onFree,
     onDelayed: () => {

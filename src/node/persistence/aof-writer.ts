@@ -76,6 +76,10 @@ export class AofWriter {
     return this.file.length;
   }
 
+  get lacksRoom(): boolean {
+    return this.file.lacksRoom || this.previous?.lacksRoom === true;
+  }
+
   isInPlace(): boolean {
     return this.file.isInPlace();
   }

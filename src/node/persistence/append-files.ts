@@ -24,6 +24,11 @@ export interface AppendFiles {
   rename(from: string, to: string): string | undefined;
   /** Removes the end of a file from `length` on, after writing it to the file `kept`. */
   cut(path: string, length: number, kept: string): string | undefined;
+  /**
+   * Replaces the end of a file from `length` on by `line`, durably. If that is interrupted, the file is as before, or
+   * invalid. The old end is kept as `kept` if there is room.
+   */
+  replaceEnd(path: string, length: number, line: Uint8Array, kept: string): string | undefined;
   /** Deletes a file: its name at once, its content in the background. Does nothing if there is none. */
   remove(path: string): void;
 }
@@ -32,6 +37,8 @@ export interface AppendFiles {
 export interface AppendFile {
   /** Bytes in the file. */
   readonly length: number;
+  /** True if the last write or sync that failed did so for lack of room: on the disk, in a quota, or in the file. */
+  readonly lacksRoom: boolean;
   /** Returns false if another program has deleted, replaced or cut it. Writes and syncs still succeed then. */
   isInPlace(): boolean;
   /** Appends the bytes, which are valid only during the call. If the disk does not take all, it keeps none. */

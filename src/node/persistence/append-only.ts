@@ -10,9 +10,13 @@ import { AofWriter } from "./aof-writer.ts";
 import { writerHost } from "./aof-writer-host.ts";
 import type { AppendFile } from "./append-files.ts";
 import type { AppendOnlyFacts } from "./facts.ts";
+import { FileStream } from "./file-stream.ts";
 import { PositionLog, type PositionOwner } from "./position-log.ts";
 import type { Snapshots } from "./snapshots.ts";
 import { StreamMarks } from "./stream-marks.ts";
+
+/** An offset of the stream, or the last mark of a durable copy. */
+export type CutPoint = number | "lastPosition";
 
 export interface AppendOnlyModules extends AofStartModules {
   readonly snapshots: Snapshots;
@@ -56,9 +60,10 @@ export class AppendOnly implements StartedLog {
   /** Seconds in the last annotation (`aof-timestamp-enabled`). */
   private lastTimestamp = 0;
   readonly marks: StreamMarks;
+  readonly stream: FileStream;
   /** Only in the durable mode. */
   positions: PositionLog | undefined;
-  /** The loaded files of a durable copy are not as it wrote them. They stay until it has other data, or leads. */
+  /** The loaded files are not as this node wrote them. They stay until it has other data, or serves theirs. */
   isSuspect = false;
 
   constructor(
@@ -68,6 +73,13 @@ export class AppendOnly implements StartedLog {
     const { configuration, log } = node;
     this.marks = new StreamMarks(node);
     this.directory = new AofDirectory(configuration, { ...modules, log });
+    this.stream = new FileStream({
+      log,
+      journal: node.journal,
+      marks: this.marks,
+      currentWriter: () => (this.isCurrent ? this.writer : undefined),
+      open: (name) => this.directory.open(name),
+    });
     this.rewriter = new AofRewriter(node, { ...modules, directory: this.directory }, this);
     this.start = new AofStart(node, modules, this.directory, this);
     configuration.onChange(["appendonly"], () => {
@@ -125,7 +137,7 @@ export class AppendOnly implements StartedLog {
 
   // Writing.
 
-  onJournal(bytes: Uint8Array): void {
+  onJournal(bytes: Uint8Array, isStream = true): void {
     const { writer, node } = this;
     if (node.configuration.get("aof-timestamp-enabled")) {
       const seconds = Math.floor(node.clock.nowMs() / 1000);
@@ -136,8 +148,9 @@ export class AppendOnly implements StartedLog {
     // A command such as INFO takes the journal before the replies to the client's earlier writes are sent.
     const current = node.clients.call.client;
     if (current !== undefined) node.journal.barrier.noteWriter(current);
-    this.marks.write(this.writer, bytes.length);
-    this.writer?.append(bytes);
+    if (this.writer === undefined) return;
+    this.marks.append(this.writer, bytes, isStream);
+    this.rewriter.room.onWritten(this.currentBytes);
   }
 
   /** Appends a line that is not part of the stream. */
@@ -155,6 +168,7 @@ export class AppendOnly implements StartedLog {
 
   /** Records that the data is of the present history, even if nothing is written in it. */
   markHistory(): void {
+    this.node.journal.take();
     this.marks.hasNewHistory = true;
     this.marks.write(this.writer);
     this.requestSync();
@@ -170,6 +184,7 @@ export class AppendOnly implements StartedLog {
   }
 
   cron(nowMs: number): void {
+    this.marks.passIdleStream(this.writer);
     this.positions?.sync();
     this.writer?.tick();
     // Not at once: a writer may be lost in the middle of a command, or of a step of the rewrite.
@@ -191,9 +206,12 @@ export class AppendOnly implements StartedLog {
     return true;
   }
 
-  /** The next start would reject them, so no write counts as stored until they are rewritten. */
-  abandonSuspectFiles(): void {
-    if (this.isSuspect && !this.isOutdated) this.abandonFiles();
+  /** Called when the node serves the loaded data. The next start would reject its files, so no durable write counts meanwhile. */
+  renewSuspectFiles(): void {
+    if (!this.isSuspect || this.isOutdated) return;
+    if (this.positions !== undefined) this.abandonFiles();
+    else if (!this.rewriter.isRunning && this.rewriter.failures === 0)
+      this.rewriter.scheduled = true;
   }
 
   /** PUBLISH and pings advance the replication offset, but are not in the file, so no sync reports them. */
@@ -230,13 +248,11 @@ export class AppendOnly implements StartedLog {
     node.journal.barrier.log = waits ? writer : undefined;
   }
 
-  /** Refuses writes while the file fails. `reason` is that of a new failure. */
-  private applyGate(reason?: string): void {
+  /** Refuses writes while the file fails. The engine has two error texts: for a full disk, and for anything else. */
+  private applyGate(lacksRoom?: boolean): void {
     const { node } = this;
     node.gates.set(Gate.AofError, this.hasFailed);
-    if (reason === undefined) return;
-    // The engine has two error texts: for a full disk, and for anything else.
-    node.engine.setSetting(Setting.AofIoError, /space|quota|large/.test(reason) ? 0 : 1);
+    if (lacksRoom !== undefined) node.engine.setSetting(Setting.AofIoError, lacksRoom ? 0 : 1);
   }
 
   private openWriter(file: AppendFile): void {
@@ -245,11 +261,11 @@ export class AppendOnly implements StartedLog {
       onSynced: (offset) => {
         if (!this.isOutdated) this.noteSynced(offset);
       },
-      onFault: (reason) => this.applyGate(reason),
-      onLost: (reason) => {
+      onFault: () => this.applyGate(this.writer?.lacksRoom),
+      onLost: () => {
         this.isLost = true;
         this.directory.markLost();
-        this.applyGate(reason);
+        this.applyGate(this.writer?.lacksRoom);
       },
       onFree: () => this.positions?.sync(),
       onDelayed: () => this.delayedSyncs++,
@@ -279,6 +295,7 @@ export class AppendOnly implements StartedLog {
   private abandonFiles(): void {
     this.rewriter.stop();
     this.closeWriter();
+    this.marks.index.end();
     this.isOutdated = true;
     this.syncedOffset = 0;
   }
@@ -292,7 +309,7 @@ export class AppendOnly implements StartedLog {
 
   // Rewriting: called by `rewriter`.
 
-  continueIn(file: AppendFile): void {
+  continueIn(file: AppendFile, name: string): void {
     const { node, writer } = this;
     node.journal.take();
     this.baseOffset = node.journal.stream.writtenOffset;
@@ -300,9 +317,11 @@ export class AppendOnly implements StartedLog {
     node.engine.journal.forgetDatabase();
     if (writer === undefined) {
       this.olderBytes = 0;
+      this.marks.index.end();
       this.openWriter(file);
     } else this.olderBytes += writer.switchTo(file);
     this.positions?.onNewFile();
+    this.marks.onFile(this.writer, name, true);
     // The files with the earlier marks will be deleted.
     this.resetMarks();
     this.marks.write(this.writer);
@@ -312,6 +331,8 @@ export class AppendOnly implements StartedLog {
     this.isOutdated = this.isSuspect = false;
     this.olderBytes = bytes;
     this.baseSequence = this.directory.manifest.base?.sequence ?? 0;
+    this.node.journal.take();
+    this.marks.index.keepOnly(this.marks.name);
     this.resetMarks();
     this.marks.write(this.writer);
     this.requestSync();
@@ -363,6 +384,26 @@ export class AppendOnly implements StartedLog {
     this.rewriter.scheduled = true;
   }
 
+  /**
+   * Stops writing, and cuts the file. `done` is called when the files may be loaded again, with false if the end is still
+   * there.
+   */
+  takeBack(after: CutPoint, done: (isCut: boolean) => void): void {
+    const { directory, positions, marks, writer } = this;
+    const length = after === "lastPosition" ? positions?.markedBytes : this.stream.lengthAt(after);
+    const hasLine = after !== "lastPosition" && length !== undefined;
+    const line = (hasLine && positions?.lineAt(length)) || new Uint8Array();
+    this.closeWriter();
+    const isCut =
+      writer !== undefined &&
+      length !== undefined &&
+      directory.replaceEnd(marks.name, length, line);
+    if (writer !== undefined && !isCut && after === "lastPosition") directory.markVoid();
+    this.rewriter.stop();
+    this.isOutdated = false;
+    directory.whenSaved(() => done(isCut));
+  }
+
   /** Called when all keys were deleted without a command. Blocks, so that a restart does not bring them back. */
   onEmptied(): void {
     if (!this.isOn || this.start.loading !== undefined) return;
@@ -385,7 +426,7 @@ export class AppendOnly implements StartedLog {
     const mustRenew = (this.isLost || this.abandonChangedFiles()) && !node.gates.has(Gate.Loading);
     if (mustRenew ? !this.renewNow() : !isSynced) return "Error writing the AOF file, can't exit";
     // Without this, the pings since the last write would look like lost writes. That is no reason not to exit.
-    this.marks.write(this.writer);
+    this.marks.write(this.writer, true);
     this.writer?.syncNow();
     return undefined;
   }
@@ -394,10 +435,10 @@ export class AppendOnly implements StartedLog {
   private renewNow(): boolean {
     this.abandonFiles();
     this.modules.snapshots.fail("the append-only file must be rewritten");
-    const file = this.rewriter.rewriteNow();
-    if (file === undefined) return false;
+    const next = this.rewriter.rewriteNow();
+    if (next === undefined) return false;
     this.isOutdated = this.isSuspect = false;
-    this.beginLog(file, this.rewriter.rewrittenBytes);
+    this.beginLog(next.file, next.entry.name, this.rewriter.rewrittenBytes);
     this.directory.unmark();
     if (this.isLost) this.onRenewed();
     return true;
@@ -410,15 +451,16 @@ export class AppendOnly implements StartedLog {
     this.isLost = true;
     this.directory.markLost();
     // If this fails, the cron tries again.
-    if (!this.renewNow()) this.applyGate(this.rewriter.lastFailure);
+    if (!this.renewNow()) this.applyGate(this.rewriter.room.missingBytes > 0);
   }
 
-  beginLog(file: AppendFile, olderBytes: number): void {
+  beginLog(file: AppendFile, name: string, olderBytes: number): void {
     const { node } = this;
     this.olderBytes = olderBytes;
     node.journal.take();
     node.engine.journal.forgetDatabase();
     this.openWriter(file);
+    this.marks.onFile(this.writer, name, file.length === 0);
     this.baseSequence = this.directory.manifest.base?.sequence ?? 0;
     this.resetMarks();
     // The last mark of the loaded files may be void, and the next start would not know that.

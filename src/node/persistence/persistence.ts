@@ -7,6 +7,7 @@ import {
   startLoadSliceMs,
 } from "../../base/limits.ts";
 import type { LoadFailure } from "../../engine/load-failure.ts";
+import type { StartFault } from "../../persistence/fault.ts";
 import type { Commons } from "../commons.ts";
 import type { AppendOnly } from "./append-only.ts";
 import type { DataFiles } from "./data-files.ts";
@@ -34,11 +35,6 @@ export type FinalSave = "default" | "save" | "nosave";
 
 /** Why BGSAVE or SAVE failed or cannot start. */
 export type SaveRefusal = "busy" | "failed";
-
-/** The RDB file could not be loaded: lines for the log, in order. The process must exit with code 1. */
-export interface LoadFault {
-  readonly lines: readonly string[];
-}
 
 /**
  * The RDB file: SAVE, BGSAVE, save points, the last save at shutdown, and loading at the start. A file is written under
@@ -320,6 +316,16 @@ export class Persistence {
     this.stopSave("its data was deleted");
   }
 
+  /** Puts off a running save or rewrite, unless the log is worthless without it. */
+  giveWay(): void {
+    const { rewriter, isOutdated } = this.modules.appendOnly;
+    this.scheduled ||= this.saving;
+    this.stopSave("durable writes wait for a snapshot");
+    if (isOutdated || !rewriter.isRunning) return;
+    rewriter.stop();
+    rewriter.scheduled = true;
+  }
+
   private stopSave(reason: string): void {
     if (!this.saving) return;
     this.stopReason = reason;
@@ -392,7 +398,7 @@ export class Persistence {
   // Loading.
 
   /** Loads the RDB file at the start. `done` receives the error, or the replication history of the data. */
-  load(done: (fault: LoadFault | undefined, history: SavedHistory | null) => void): void {
+  load(done: (fault: StartFault | undefined, history: SavedHistory | null) => void): void {
     const { node, modules } = this;
     const source = modules.files.open(this.path);
     this.hasFile = source !== undefined;
@@ -413,7 +419,8 @@ export class Persistence {
     const prepare = (): void => {};
     const finish = (outcome: LoadOutcome): void => {
       if (!outcome.ok) {
-        done({ lines: [...faultLines(outcome), ...endingLines(outcome)] }, null);
+        const lines = [...faultLines(outcome), ...endingLines(outcome)];
+        done({ lines, damaged: outcome.reason === "memory" ? undefined : "rdb" }, null);
         return;
       }
       const seconds = (node.clock.monotonicMs() - startedMs) / 1000;

@@ -5,7 +5,7 @@ import type { AppendFile } from "./append-files.ts";
 
 /** The durable mode, as the append-only file sees it. */
 export interface PositionOwner {
-  /** Called once, with the last mark of the loaded files if these are whole. */
+  /** Called after each load, with the last mark of the loaded files if these are whole. */
   onLoaded(mark: PositionMark | undefined): void;
   /** Passes all writes so far to the file, and returns their position. */
   takePosition(): PositionMark;
@@ -66,10 +66,19 @@ export class PositionLog {
     return writer.syncNow();
   }
 
-  /** Does the same with a file that has no writer yet. Returns the reason if that fails. */
+  /** Where the last mark of the current file ends. */
+  get markedBytes(): number | undefined {
+    return this.last?.end;
+  }
+
+  /** Returns the mark that a file must end with when it is cut at this length. */
+  lineAt(length: number): Uint8Array {
+    return new RunningSum(length).line(this.owner.takePosition());
+  }
+
+  /** Does the same as `secure` with a file that has no writer yet. Returns the reason if that fails. */
   secureNew(file: AppendFile): string | undefined {
-    const line = new RunningSum(file.length).line(this.owner.takePosition());
-    return file.append(line) ?? file.syncNow();
+    return file.append(this.lineAt(file.length)) ?? file.syncNow();
   }
 
   /** Pings change only the offset. They get no mark, so an idle node writes nothing. */

@@ -1,18 +1,52 @@
-import { AofMarks, type StreamPoint } from "../../persistence/aof-marks.ts";
+import { concat } from "../../base/bytes.ts";
+import type { StreamPoint } from "../../base/lineage.ts";
+import { AofMarks } from "../../persistence/aof-marks.ts";
+import { checkLine } from "../../persistence/check-marks.ts";
 import type { AofManifest } from "../../persistence/manifest.ts";
+import type { FilePoint } from "../../persistence/recovery.ts";
+import { type QuietLineage, StreamIndex } from "../../persistence/stream-index.ts";
+import { type Piece, StreamMatcher } from "../../persistence/stream-matcher.ts";
+import { encodeCommand } from "../../resp/command.ts";
 import type { BareNode } from "../bare-node.ts";
+import { hasCheckedLog } from "./aof-directory.ts";
 import type { AofWriter } from "./aof-writer.ts";
 
-/** Writes the marks of `aof-marks.ts`. Only a cluster has a use for them. */
+const noBytes = new Uint8Array();
+
+/** Writes the journal with the marks of `aof-marks.ts` and `check-marks.ts`. Only a cluster has a use for them. */
 export class StreamMarks {
   /** The point of the replication stream that the loaded files reach. */
-  loadedPoint: StreamPoint | undefined;
+  loadedPoint: FilePoint | undefined;
   /** The data is no longer that of this point. */
   hasNewHistory = false;
-  /** Those of the current file. */
+  readonly index = new StreamIndex();
+  /** The current file, and the database that it has selected. */
+  name = "";
+  database = 0;
   private marks: AofMarks | undefined;
+  private readonly matcher = new StreamMatcher();
 
   constructor(private readonly node: BareNode) {}
+
+  /** True if the files are to be a record of the stream. */
+  get keepsStream(): boolean {
+    return hasCheckedLog(this.node.configuration);
+  }
+
+  onLoaded(point: FilePoint | undefined, database: number): void {
+    this.loadedPoint = point;
+    this.hasNewHistory = false;
+    this.database = database;
+    this.matcher.clear();
+    if (point === undefined || !("ancestors" in point)) this.index.end();
+  }
+
+  /** Called when the writer begins with a file. Each is loaded from database 0 on. */
+  onFile(writer: AofWriter | undefined, name: string, isEmpty: boolean): void {
+    this.name = name;
+    if (writer !== undefined && isEmpty && this.keepsStream && this.database !== 0)
+      this.select(writer, this.database);
+  }
 
   /** Called for each new file, and each new base. `bytes` is the size of the files before the current one. */
   reset({ base, increments }: AofManifest, baseSequence: number, bytes: number): void {
@@ -22,26 +56,121 @@ export class StreamMarks {
     this.marks = new AofMarks(hasCommands ? { baseSequence, bytes } : undefined);
   }
 
-  /** Appends a mark if one is due. A primary's stream already has the `nextBytes` that will follow it. */
-  write(writer: AofWriter | undefined, nextBytes = 0): void {
-    const { marks } = this;
-    if (writer === undefined || marks === undefined) return;
-    const { replicationId, streamOffset, isReplica } = this.node.journal.stream;
-    const offset = Math.max(0, streamOffset - nextBytes);
-    const isUnmoved =
-      nextBytes === 0 && (offset === this.keptPoint?.offset || (isReplica && offset === 0));
-    const point = isUnmoved ? this.keptPoint : undefined;
-    const replid = point?.replid ?? replicationId;
-    const mark = marks.at(writer.endBytes, replid, point?.offset ?? offset, !isReplica);
-    if (mark !== undefined) writer.append(mark);
+  /** Called when this replica has executed these bytes of its primary. */
+  onExecuted(bytes: Uint8Array): void {
+    if (this.index.tail !== undefined)
+      this.matcher.add(bytes, this.node.journal.stream.streamOffset);
+  }
+
+  /** `isStream` is false if a primary's stream has got other bytes than these. */
+  append(writer: AofWriter, bytes: Uint8Array, isStream: boolean): void {
+    const { engine, journal } = this.node;
+    const lineage = isStream && this.keepsStream ? journal.stream.lineage : undefined;
+    const pieces = lineage && this.piecesOf(bytes, lineage);
+    if (lineage !== undefined && pieces !== undefined) {
+      for (const { offset, bytes: part } of pieces) {
+        this.check(writer, { ...lineage, offset, quietFrom: Math.min(lineage.quietFrom, offset) });
+        this.index.addCommands(part);
+        writer.append(part);
+      }
+    } else {
+      this.markRoughly(writer, bytes.length);
+      writer.append(bytes);
+    }
+    if (!this.keepsStream) return;
+    const selected = engine.journal.database;
+    if (selected >= 0) this.database = selected;
+    // The record begins anew after these bytes.
+    if (pieces === undefined) this.write(writer);
+  }
+
+  private piecesOf(bytes: Uint8Array, { offset }: StreamPoint): Piece[] | undefined {
+    if (!this.node.journal.stream.isReplica) return [{ offset: offset - bytes.length, bytes }];
+    return this.index.tail && this.matcher.match(bytes, this.database);
+  }
+
+  /** Appends a mark if one is due. With `closesSpan`, it has the checksum of all that was written. */
+  write(writer: AofWriter | undefined, closesSpan = false): void {
+    if (writer === undefined) return;
+    const { stream } = this.node.journal;
+    const lineage = this.keepsStream ? (this.keptLineage ?? stream.lineage) : undefined;
+    if (lineage === undefined) {
+      this.markRoughly(writer, 0);
+      return;
+    }
+    const { index, matcher } = this;
+    const goesOn = index.tailOf(lineage) !== undefined;
+    if (!goesOn) matcher.clear();
+    // At each check mark, the file has selected the database of the stream.
+    if (stream.isReplica && !goesOn) {
+      this.markRoughly(writer, 0);
+      this.select(writer, stream.streamDatabase);
+    }
+    const offset = stream.isReplica ? matcher.reached(lineage.offset) : lineage.offset;
+    this.check(writer, { ...lineage, offset }, closesSpan && index.tail?.spanBytes !== 0);
+  }
+
+  /** Lets go of what the stream has brought without a write. Called regularly. */
+  passIdleStream(writer: AofWriter | undefined): void {
+    const { journal, engine } = this.node;
+    const { isReplica, streamOffset } = journal.stream;
+    if (writer === undefined || !isReplica || engine.journal.length > 0) return;
+    const isWaiting =
+      this.index.tail !== undefined && this.matcher.reached(streamOffset) < streamOffset;
+    if (isWaiting && journal.stream.lineage !== undefined) this.append(writer, noBytes, true);
+  }
+
+  /** The files must not be read back any more, from before this point. */
+  endRecord(writer: AofWriter | undefined): void {
+    this.index.end();
+    this.write(writer);
   }
 
   skip(bytes: number): void {
     this.marks?.skip(bytes);
   }
 
+  private select(writer: AofWriter, database: number): void {
+    writer.append(encodeCommand(["SELECT", String(database)]));
+    this.database = database;
+    this.node.engine.journal.forgetDatabase();
+  }
+
+  private check(writer: AofWriter, point: QuietLineage, isForced = false): void {
+    const { index, marks, name } = this;
+    const mark = index.markFor(name, point, isForced);
+    if (mark === undefined || marks === undefined) return;
+    const line = checkLine(mark);
+    index.addMark(name, writer.endBytes, mark);
+    const rough = marks.next(writer.endBytes + line.length, point.replid, point.offset);
+    writer.append(concat([line, rough]));
+  }
+
+  /** A primary's stream already has the `nextBytes` that will follow the mark. */
+  private markRoughly(writer: AofWriter, nextBytes: number): void {
+    const { marks, index } = this;
+    if (marks === undefined) return;
+    const { replicationId, streamOffset, isReplica } = this.node.journal.stream;
+    const kept = nextBytes === 0 ? this.keptPoint : undefined;
+    const replid = kept?.replid ?? replicationId;
+    const offset = kept?.offset ?? Math.max(0, streamOffset - nextBytes);
+    const position = writer.endBytes;
+    // It ends a record, so it must be written then.
+    const isDue = index.tail !== undefined || !marks.implies(position, replid, offset, !isReplica);
+    index.end();
+    if (isDue) writer.append(marks.next(position, replid, offset));
+  }
+
   /** A new process has a new ID, and a replica counts from 0. Until the stream moves, the data is still where the files were. */
-  private get keptPoint(): StreamPoint | undefined {
-    return this.hasNewHistory || this.loadedPoint?.replid === "" ? undefined : this.loadedPoint;
+  private get keptPoint(): FilePoint | undefined {
+    const { loadedPoint: point } = this;
+    const { streamOffset, isReplica } = this.node.journal.stream;
+    if (this.hasNewHistory || point === undefined || point.replid === "") return undefined;
+    return streamOffset === point.offset || (isReplica && streamOffset === 0) ? point : undefined;
+  }
+
+  private get keptLineage(): QuietLineage | undefined {
+    const point = this.keptPoint;
+    return point !== undefined && "ancestors" in point ? point : undefined;
   }
 }

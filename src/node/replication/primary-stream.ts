@@ -234,6 +234,11 @@ export class PrimaryStream {
     return replies.length === 0 ? [] : errorsIn(replies.view());
   }
 
+  get hasUnreported(): boolean {
+    const { client } = this;
+    return client !== undefined && this.node.engine.consumed(client.handle) !== this.reportedBytes;
+  }
+
   /** Reports what has been executed so far, even in the middle of a chunk. */
   reportExecuted(): void {
     const { client, node } = this;

@@ -1,7 +1,9 @@
 import { unreachable } from "../../base/assert.ts";
+import type { StreamPoint } from "../../base/lineage.ts";
 import type { Prng } from "../../base/prng.ts";
 import type { ReplyValue } from "../../base/reply.ts";
-import type { StreamPoint } from "../../persistence/aof-marks.ts";
+import type { FilePoint } from "../../persistence/recovery.ts";
+import type { QuietLineage } from "../../persistence/stream-index.ts";
 import { ReplicationCore } from "../../replication/core.ts";
 import type {
   PrimaryChoice,
@@ -25,6 +27,7 @@ import { Downstream } from "./downstream.ts";
 import { replicaGateDirectives, replicationDirectives, replicationOptions } from "./options.ts";
 import { ReplicaOutputs } from "./outputs.ts";
 import type { PrimarySocket } from "./primary-stream.ts";
+import { Restart } from "./restart.ts";
 import { applyGates, applyRole, roleReply } from "./role.ts";
 import { StreamFiles } from "./stream-files.ts";
 import { Upstream } from "./upstream.ts";
@@ -59,6 +62,7 @@ export class NodeReplication implements ReplicationStream {
   /** The data is loaded, and the first link is about to be opened. */
   readonly beginning = new Observers();
   core: ReplicationCore;
+  readonly restart: Restart;
   private readonly outputs: ReplicaOutputs;
   readonly upstream: Upstream;
   readonly downstream: Downstream;
@@ -112,6 +116,7 @@ export class NodeReplication implements ReplicationStream {
       dispatch,
       onExecuted: () => this.flushSoon(),
     });
+    this.restart = new Restart(node, { ...modules, replaceCore: () => this.replaceCore() });
     node.journal.streamTo(this);
     this.watchConfiguration();
     applyRole(this.node, this.core);
@@ -126,7 +131,7 @@ export class NodeReplication implements ReplicationStream {
   begin(
     restored: SavedHistory | null,
     hasFile = true,
-    reached?: StreamPoint,
+    reached?: FilePoint,
     beginsHistory = false,
   ): void {
     this.dataLoaded = true;
@@ -135,7 +140,9 @@ export class NodeReplication implements ReplicationStream {
     if (beginsHistory && !this.isReplica) {
       this.core.endLoading(null, { replid: "", offset: 0 });
     } else this.core.endLoading(this.dataMatchesHistory ? restored : null, reached);
-    this.upstream.database = restored?.database ?? 0;
+    const copyNeed = this.restart.end();
+    if (copyNeed !== undefined) this.handle(copyNeed);
+    this.upstream.database = restored?.database ?? this.modules.appendOnly.marks.database;
     this.upstream.offsetAtStart = reached?.offset ?? 0;
     const { leftOutKeys } = this.modules.loader;
     if (this.isReplica && leftOutKeys > 0) {
@@ -144,6 +151,15 @@ export class NodeReplication implements ReplicationStream {
     this.applyState();
     this.beginning.notify();
     this.handle({ kind: "tick" });
+  }
+
+  /** Returns to the state before `begin`, and returns the core that has ended. */
+  private replaceCore(): ReplicationCore {
+    const { core } = this;
+    this.handle({ kind: "end" });
+    this.dataLoaded = false;
+    this.setPrimaryAtStart(core.primary);
+    return core;
   }
 
   /** Creates the core for the current role, in its loading state. */
@@ -156,6 +172,7 @@ export class NodeReplication implements ReplicationStream {
       primary: this.primaryAtStart,
       restored: null,
       spill: new StreamFiles(this.modules.files, node.log),
+      streamLog: this.modules.appendOnly.stream,
       holdsExpiringFields: () => node.engine.snapshot.holdsExpiringFields,
     });
     core.beginLoading();
@@ -208,7 +225,7 @@ export class NodeReplication implements ReplicationStream {
   }
 
   /** The database that the stream to our replicas has selected. */
-  private get streamDatabase(): number {
+  get streamDatabase(): number {
     return this.core.isReplica
       ? this.upstream.database
       : Math.max(0, this.node.engine.journal.database);
@@ -254,6 +271,10 @@ export class NodeReplication implements ReplicationStream {
     return this.core.offset;
   }
 
+  get lineage(): QuietLineage | undefined {
+    return this.dataLoaded && this.upstream.isSound ? this.core.lineage : undefined;
+  }
+
   get writtenOffset(): number {
     // On a replica the journal is only for its append-only file.
     const waiting = this.core.isReplica ? 0 : this.node.engine.journal.length;
@@ -277,7 +298,8 @@ export class NodeReplication implements ReplicationStream {
   }
 
   onJournal(bytes: Uint8Array): void {
-    this.core.feed(bytes);
+    if (!this.core.isReplica) this.core.feed(bytes);
+    else if (this.modules.appendOnly.stream.isKept) this.upstream.reportExecuted();
     if (this.node.journal.feedsReplicas) this.flushSoon();
   }
 
@@ -399,6 +421,12 @@ export class NodeReplication implements ReplicationStream {
       case "sendSpool":
       case "releaseSpool":
         this.downstream.perform(effect);
+        return;
+      case "snapshotNeeded":
+        this.modules.persistence.giveWay();
+        return;
+      case "rewind":
+        this.restart.takeBack(effect.offset);
         return;
       case "resetJournalDb":
         node.engine.journal.forgetDatabase();

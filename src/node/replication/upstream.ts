@@ -58,6 +58,8 @@ export class Upstream {
   readonly dataLost = new Observers();
   /** A transaction of the stream has run in part, so the data is in a state that the primary's never had. */
   readonly diverged = new Observers();
+  /** A copy of all data is about to replace the files. */
+  readonly replacing = new Observers();
   private readonly stream: PrimaryStream;
   private readonly sync: ReplicaSync;
   private readonly unsaved: UnsavedWrites;
@@ -84,6 +86,7 @@ export class Upstream {
       onApplied: (bytes) => {
         this.unsaved.check();
         modules.core().appendExecuted(bytes);
+        modules.appendOnly.marks.onExecuted(bytes);
         modules.onExecuted();
         if (this.link?.isBroken === false) this.executed.notify();
       },
@@ -130,6 +133,17 @@ export class Upstream {
     this.sync.onPromoted();
   }
 
+  /** False if a command of the stream has failed, or may have. The data then differs from what the offset says. */
+  get isSound(): boolean {
+    const { link, stream } = this;
+    return link?.isBroken !== true && !(stream.hasUnreported && stream.unreportedErrors.length > 0);
+  }
+
+  /** Lets the offset catch up with the data, unless a command has failed. */
+  reportExecuted(): void {
+    if (this.isSound) this.stream.reportExecuted();
+  }
+
   /**
    * Handles REPLCONF GETACK in the stream. The reply contains the offset before this command, as in Redis. There is none
    * after a command that has failed: WAIT must not count this replica.
@@ -173,6 +187,7 @@ export class Upstream {
         sync.abort();
         return;
       case "streamBegin":
+        this.modules.appendOnly.marks.hasNewHistory = true;
         // The link may have been lost while the RDB file was loaded. The core handles that next.
         if (!isOurs || this.link === undefined || stream.begin(this.link.socket)) return;
         this.abortStream("there is not enough memory for its client", true);
@@ -265,6 +280,7 @@ export class Upstream {
    */
   private onReplacing(hadKeys: boolean, keys: number): void {
     const core = this.modules.core();
+    this.replacing.notify();
     const incoming = core.incomingHistory;
     const isOther = incoming !== null && incoming.replid !== core.replid;
     const goesBack = isOther && incoming.offset < Math.max(core.offset, this.offsetAtStart);

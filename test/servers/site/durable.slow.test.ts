@@ -4,6 +4,7 @@ import { expect, test } from "bun:test";
 import { randomBytes } from "node:crypto";
 import { readDurableFacts } from "../../../src/resp/durable-info.ts";
 import { scaled } from "../../support/machine-speed.ts";
+import { until } from "../../support/server.ts";
 import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site.ts";
 import { Machine, testWithWeather } from "../../support/weather.ts";
 import { underLoad, untilMoreWrites } from "./scenarios.ts";
@@ -86,7 +87,7 @@ test(
 );
 
 testWithWeather(
-  "a restart needs room for one more copy, and the site says when that is missing",
+  "a site says when a rewrite has no room, and needs none after a power failure",
   async () => {
     await using site = await TestSite.create({ args: ["--durable"], nodeTimeoutMs: scaled(2500) });
     const machines = site.boxes.map((box) => new Machine(site, box));
@@ -102,9 +103,10 @@ testWithWeather(
     await untilSaid(/^at.risk.*no room on its disk/);
     await Promise.all(machines.map((machine) => machine.losePower()));
     for (const box of site.boxes) box.start();
-    await untilSaid(/^down.*no room on its disk/);
+    const [{ node }] = ownersOf(await site.untilServed());
+    await until(() => node.must("SET", "later", 1).then(Boolean, () => false), site.waitMs);
     for (const { disk } of machines) disk.leaveFree(28 << 20);
-    expect(await (await primaryOf(site)).must("DBSIZE")).toBe(16);
+    expect(await (await primaryOf(site)).must("DBSIZE")).toBe(17);
   },
   SITE_TIMEOUT_MS,
 );

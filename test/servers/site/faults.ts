@@ -1,5 +1,5 @@
 /** The faults of `bad-days.ts`. Each strikes one box, so two good boxes remain. */
-import { readFileSync, statSync, truncateSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, statSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Prng } from "../../../src/base/prng.ts";
 import { until } from "../../support/server.ts";
@@ -35,6 +35,12 @@ type Fault = (scene: Scene) => Lasting | Promise<Lasting>;
 const YEAR_MS = 365 * 86_400_000;
 const CLOCK_JUMPS_MS = [YEAR_MS, -YEAR_MS, 3_600_000, -3_600_000, 30_000, -30_000];
 const ZEROS = 512;
+const SMALL_FILES = [
+  "nodes.conf",
+  "shared.json",
+  "../atoll-box.json",
+  "appendonlydir/appendonly.aof.manifest",
+];
 /** Some boxes are back before a replica has taken over. */
 const REBOOT_MS_MAX = 1500;
 
@@ -65,6 +71,14 @@ function writeZeros(path: string, random: Prng): void {
   const bytes = readFileSync(path);
   const start = random.below(bytes.length >> 2);
   writeFileSync(path, bytes.fill(0, start, Math.min(start + ZEROS, bytes.length >> 1)));
+}
+
+/** Cuts the file, or changes one bit of it. */
+function spoil(path: string, random: Prng): void {
+  const bytes = readFileSync(path);
+  const at = random.below(bytes.length);
+  bytes[at] ^= 1 << random.below(8);
+  writeFileSync(path, random.chance(0.5) ? bytes : bytes.subarray(0, at));
 }
 
 function largestAppendOnlyFile(node: BoxNode): string {
@@ -160,6 +174,11 @@ export const faults = {
   },
   "damaged-nodes-conf": (scene) =>
     reboot(scene, () => writeZeros(join(folderOf(scene.node), "nodes.conf"), scene.random)),
+  "spoiled-small-file": (scene) =>
+    reboot(scene, () => {
+      const paths = SMALL_FILES.map((name) => join(folderOf(scene.node), name));
+      spoil(scene.random.pick(paths.filter(existsSync)), scene.random);
+    }),
   "empty-box-file": (scene) =>
     reboot(scene, () => writeFileSync(join(scene.victim.box.directory, "atoll-box.json"), "")),
   "empty-redis-conf": (scene) =>

@@ -78,7 +78,11 @@ for (const shards of ["1", "3"]) {
       await whileStopped((node) => copy(node, "appendonlydir", "backup"));
       await askAll("SET", "new");
       // The late box counts as failed by then.
-      await whileStopped((node, isPrimary) => isPrimary && halveLastFile(node), scaled(4000));
+      const damageAndChown = (node) => {
+        halveLastFile(node);
+        runInFolder(node, "chown -R $(id -u) . && chmod -R u+w .");
+      };
+      await whileStopped((node, isPrimary) => isPrimary && damageAndChown(node), scaled(4000));
       expect(await askAll("GET")).toEqual(new Set(["new"]));
       // A primary that starts later than this is replaced, and its files do not count.
       setNodeTimeout(scaled(5000));
@@ -88,7 +92,7 @@ for (const shards of ["1", "3"]) {
 
       const damages = [
         "rm -r appendonlydir",
-        "truncate -s 20 dump.rdb && cd appendonlydir && truncate -s $(head -1 *.manifest | wc -c) *.manifest",
+        "truncate -s 20 dump.rdb && cd appendonlydir && truncate -s $(head -2 *.manifest | wc -c) *.manifest",
         "truncate -s 0 appendonlydir/*.base.rdb",
       ];
       // The tests below damage the files of three shards.

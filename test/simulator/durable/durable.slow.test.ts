@@ -48,6 +48,19 @@ test("random faults lose no write, and the shard recovers", () => {
   ).toEqual([]);
 });
 
+test("random faults make replicas continue from files, and cut off their ends", () => {
+  const some = (kind) =>
+    seeds(100).some((seed) => runDurableSeed(seed).simulation.catchUps[kind] > 0);
+  expect([some("fromFile"), some("rewinds")]).toEqual([true, true]);
+});
+
+test("a replica that continues from a log which has diverged is caught", () => {
+  const errorOf = (seed) => String(runDurableSeed(seed, { ignoresDivergence: true }).error);
+  expect(seeds(300).some((seed) => /executes write \d+ .* not after/.test(errorOf(seed)))).toBe(
+    true,
+  );
+});
+
 test("the best replica is elected although it has missed its primary's last config epoch", () => {
   expect([20_821, 25_778, 38_361].filter((seed) => runDurableSeed(seed).error)).toEqual([]);
 });

@@ -5,7 +5,7 @@ import { addReplica } from "../one-shard.ts";
 import { command } from "../operators.ts";
 import { attempt, type SeedResult } from "../random.ts";
 import { disturb, scheduleOptions } from "../schedule.ts";
-import { firstPort, type SimNode } from "../sim-node.ts";
+import { firstPort, type Sabotage, type SimNode } from "../sim-node.ts";
 import { Simulation } from "../simulation.ts";
 
 export const durableOptions = {
@@ -15,8 +15,9 @@ export const durableOptions = {
   directives: { isDurable: true },
 };
 
-export function runDurableSeed(seed: number): SeedResult {
-  const simulation = new Simulation({ ...durableOptions, seed, isQuick: seed % 31 !== 0 });
+export function runDurableSeed(seed: number, sabotage: Sabotage = {}): SeedResult {
+  const isQuick = seed % 31 !== 0;
+  const simulation = new Simulation({ ...durableOptions, seed, isQuick, sabotage });
   return attempt(simulation, () => runSchedule(simulation));
 }
 

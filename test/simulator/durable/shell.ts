@@ -3,7 +3,9 @@ import type { Durable } from "../../../src/cluster/durable/state.ts";
 import { type CopyHost, DurableCopy } from "../../../src/node/durable/copy.ts";
 import type { Write, Writes } from "../writes.ts";
 
-interface Machine extends Pick<CopyHost, "replication" | "replicate" | "step"> {
+interface Machine extends Pick<CopyHost, "replicate" | "step"> {
+  /** Null while the files are loaded again. */
+  replication(): CopyHost["replication"] | null;
   /** Runs the action in the next turn of this process. */
   soon(action: () => void): void;
   sync(): void;
@@ -21,7 +23,9 @@ export class DurableShell {
     this.copy = new DurableCopy({
       ...machine,
       core: state.core,
-      adoptFiles: () => true,
+      get replication() {
+        return machine.replication()!;
+      },
       takeJournal: () => {},
       syncSoon: () => machine.soon(machine.sync),
       step: () => machine.soon(machine.step),
@@ -31,13 +35,13 @@ export class DurableShell {
 
   apply(): void {
     const { state } = this;
-    this.copy.follow(state.service);
+    if (this.machine.replication() !== null) this.copy.follow(state.service);
     if (state.service === "none") state.writtenOffset = 0;
     if (state.service === "none" || state.service === "refusing") this.held = [];
   }
 
   onWritten(): void {
-    this.state.writtenOffset = this.machine.replication.offset;
+    this.state.writtenOffset = this.machine.replication()!.offset;
     this.machine.soon(this.machine.sync);
   }
 

@@ -44,6 +44,7 @@ export class SiteWorld extends Timeline {
   checksTime = false;
   /** Firewalls in front of box ports, as "caller callee". The nodes still reach each other. */
   private readonly walls = new Set<string>();
+  readonly catchUps = { copies: 0, continued: 0, fromFile: 0, rewinds: 0 };
   private readonly clusters = new Map<string | undefined, World & { nodes: SimNode[] }>();
   private addressCount = 0;
 
@@ -130,6 +131,7 @@ export class SiteWorld extends Timeline {
       writes: new Writes(bounds, lastFailureMs),
       nodes,
       sabotage: {},
+      catchUps: this.catchUps,
       appendOnly: true,
       losesUnsynced: false,
       clocksJump: false,

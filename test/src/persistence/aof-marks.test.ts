@@ -9,7 +9,9 @@ function written(...writes: (readonly [offset: number, text: string])[]): string
   const marks = new AofMarks();
   let file = "";
   for (const [offset, text] of writes) {
-    file += latin1Text(marks.at(file.length, replid, offset, true) ?? new Uint8Array()) + text;
+    if (!marks.implies(file.length, replid, offset, true))
+      file += latin1Text(marks.next(file.length, replid, offset));
+    file += text;
   }
   return file;
 }

@@ -1,137 +1,106 @@
-/** Tests how a cluster node tells restored data files from its own. */
+/** What a node of a site notes about its files, from one start to the next. */
 import { expect, test } from "bun:test";
-import { fileVariable } from "../../../../src/cluster/file/nodes-conf.ts";
 import { StartFiles } from "../../../../src/node/cluster/start-files.ts";
-import type { DataKind, DataPrint } from "../../../../src/node/persistence/data-files.ts";
+import { recordVariables } from "../../../../src/persistence/file-record.ts";
 
-const own = (digest: string): DataPrint => ({ digest, modifiedMs: 1000 });
-const copied = (digest: string): DataPrint => ({ digest, modifiedMs: 1001 });
+const stamp = (bytes) => ({ bytes, modifiedMs: 100 });
 
-function startFiles(
-  disk: Partial<Record<DataKind, DataPrint>>,
-  record = "aa,bb,1000",
-  end = { stamp: "00", bytes: 0 },
-  front = { stamp: "00", bytes: 0 },
-): StartFiles {
-  const node = {
-    configuration: { get: () => true },
-    log: { warning: () => undefined },
-    engine: {},
-    clock: { nowMs: () => 2000 },
-  };
-  const files = {
-    describe: (kind: DataKind) => disk[kind],
-    modifiedMs: (kind: DataKind) => disk[kind]?.modifiedMs,
-    describeFolder: () => ({ end, front }),
-  };
-  return new StartFiles(
-    node as never,
-    files as never,
-    {
-      ...fileVariable("stoppedwith", record),
-      ...fileVariable("stoppedfolder", "ee,500"),
-      ...fileVariable("stoppedfront", "11,90"),
-    } as never,
-    true,
-  );
+/** A machine whose node has stopped in order. `variables` is what its nodes.conf has. */
+class Machine {
+  variables = { stoppedWith: ",bb,1000", stoppedFiles: "100,90:100,50:100,500:100" };
+  aof = { digest: "bb", modifiedMs: 100 };
+  folder = { modifiedMs: 100, changedMs: 100, files: [90, 50, 500].map(stamp) };
+  queries = { isPrimary: true, isReturning: true, config: () => ({}) };
+  kept = 0;
+  files: StartFiles;
+
+  /** Goes as far as the load. */
+  start() {
+    const node = {
+      configuration: { get: (name) => name === "appendonly" },
+      log: { warning: () => undefined },
+      engine: {},
+      clock: { nowMs: () => 2000 },
+    };
+    const files = {
+      describe: (kind) => (kind === "aof" ? this.aof : undefined),
+      modifiedMs: () => this.aof?.modifiedMs,
+      describeFolder: () => this.folder,
+      keep: () => this.kept++,
+    };
+    const { queries, variables } = this;
+    const modules = { files, queries, isInSite: true, save: () => this.save() };
+    this.files = new StartFiles(node, { nodes: [], fileVariables: variables }, modules);
+    return this.files.inspect().kind;
+  }
+
+  save() {
+    this.variables = recordVariables(this.files.record);
+  }
+
+  stop() {
+    this.files.onStopped();
+    this.save();
+  }
+
+  cutLog() {
+    this.aof = { digest: "cc", modifiedMs: 100 };
+    this.folder.files[2] = stamp(20);
+  }
 }
 
-test.each([
-  ["the same files", { rdb: own("aa"), aof: own("bb") }, undefined],
-  ["no files", {}, undefined],
-  ["a lost append-only file", { rdb: own("aa") }, undefined],
-  [
-    "a touched RDB file beside the append-only file",
-    { rdb: copied("aa"), aof: own("bb") },
-    undefined,
-  ],
-  ["an equal RDB file that was written again", { rdb: copied("aa") }, "rdb"],
-  [
-    "an equal append-only file that was written again",
-    { rdb: own("aa"), aof: copied("bb") },
-    "aof",
-  ],
-  ["another RDB file with an old time", { rdb: own("cc"), aof: copied("bb") }, "rdb"],
-  ["two other files", { rdb: own("cc"), aof: own("dd") }, "aof"],
-] as const)("a start with %s", (_, disk, restored) => {
-  expect(startFiles(disk).inspect()).toBe(restored);
-});
-
-test("a damaged record counts as none", () => {
-  expect(startFiles({ rdb: copied("cc") }, "aa,bb").inspect()).toBeUndefined();
-});
-
 test("a stop during the load keeps the record of the stop before", () => {
-  const files = startFiles({ rdb: copied("cc") });
-  files.onStopped({} as never);
-  expect(files.records.stoppedWith).toEqual({ rdb: "aa", aof: "bb", timeMs: 1000 });
+  const machine = new Machine();
+  machine.aof.digest = "cc";
+  machine.folder.modifiedMs = 1500;
+  machine.start();
+  machine.stop();
+  expect(machine.start()).toBe("restoredLog");
 });
 
-test.each([
-  ["shorter", own("aa"), { stamp: "ee", bytes: 499 }, undefined],
-  ["overwritten at its end", own("aa"), { stamp: "ee", bytes: 500 }, undefined],
-  ["longer", own("aa"), { stamp: "ee", bytes: 501 }, "aof"],
-  ["shorter in a changed folder", own("aa"), { stamp: "ff", bytes: 499 }, "aof"],
-  ["shorter beside an RDB file that may be cut", own("cc"), { stamp: "ee", bytes: 499 }, undefined],
-] as const)("in a site, a last file that is %s", (_, rdb, folder, restored) => {
-  const files = startFiles({ rdb, aof: copied("dd") }, undefined, folder);
-  expect(files.inspect()).toBe(restored);
-  expect(files.wasStopped).toBe(restored !== undefined);
-});
-
-test.each([
-  ["shorter", { stamp: "11", bytes: 89 }, undefined],
-  ["written again", { stamp: "11", bytes: 90 }, "aof"],
-  ["shorter beside another base", { stamp: "22", bytes: 89 }, "aof"],
-] as const)("in a site, a manifest that is %s", (_, front, restored) => {
-  const files = startFiles({ aof: copied("dd") }, undefined, undefined, front);
-  expect([files.inspect(), files.hasGap]).toEqual([restored, restored === undefined]);
-});
-
-test.each([
-  ["a stop", "aa,bb,1000", true],
-  ["a crash", "", true],
-  ["a stop without such a file", "aa,,1000", false],
-])("an old RDB file without the append-only file, after %s", (_, record, hasGap) => {
-  const files = startFiles({ rdb: own("aa") }, record);
-  expect([files.inspect(), files.hasGap, files.wasStopped]).toEqual([undefined, hasGap, !hasGap]);
-});
-
-test.each([true, false])(
-  "a stop ends the doubt of a crash if the node has served: %p",
-  (served) => {
-    const files = startFiles({ aof: own("bb") }, "");
-    const queries = { isPrimary: true, isReturning: !served } as never;
-    files.inspect();
-    files.onLoaded(queries);
-    files.onStopped(queries);
-    files.inspect();
-    expect(files.wasStopped).toBe(served);
+test.each(["is cut", "is missing"])(
+  "a crash after the repair of a log that %s is no restore",
+  (loss) => {
+    const machine = new Machine();
+    if (loss === "is cut") machine.cutLog();
+    else machine.aof = undefined;
+    machine.start();
+    machine.aof = { digest: "dd", modifiedMs: 3000 };
+    machine.folder.modifiedMs = 3000;
+    expect(machine.start()).toBe("behind");
   },
 );
 
 test.each([
-  ["still waits for its replica", true, own("bb"), true],
-  ["does not after it has served", false, own("bb"), false],
-  ["does not after a restore", true, copied("bb"), false],
-])("a damaged primary that was stopped again %s", (_, isReturning, aof, expected) => {
-  const damaged = startFiles({ aof: own("bb") }, "aa,cc,1000", { stamp: "ee", bytes: 0 });
-  damaged.inspect();
-  damaged.onLoaded({ isPrimary: true, isReturning: true });
-  damaged.onStopped({ isReturning });
-  const next = startFiles({ aof });
-  next.records.stoppedInDoubt = damaged.records.stoppedInDoubt;
-  next.inspect();
-  expect(next.hasLostData).toBe(expected);
+  ["loss", "stop", "behind", "whole"],
+  ["loss", "crash", "behind", "recent"],
+  ["crash", "stop", "behind", "whole"],
+])("after a %s, a %s ends the doubt only if the node has served", (first, second, ...kinds) => {
+  const found = [false, true].map((hasServed) => {
+    const machine = new Machine();
+    if (first === "loss") machine.cutLog();
+    else machine.variables = {};
+    machine.start();
+    machine.files.onLoaded();
+    machine.queries.isReturning = !hasServed;
+    if (hasServed) machine.files.endDoubt();
+    if (second === "stop") machine.stop();
+    return machine.start();
+  });
+  expect(found).toEqual(kinds);
 });
 
-test.each([false, true])("a crash ends a known loss only if the node has served: %p", (served) => {
-  const damaged = startFiles({ aof: own("bb") }, "aa,cc,1000", { stamp: "ee", bytes: 0 });
-  damaged.inspect();
-  damaged.onLoaded({ isPrimary: true, isReturning: true });
-  if (served) damaged.endDoubt();
-  const next = startFiles({ aof: own("bb") });
-  next.records = damaged.records;
-  next.inspect();
-  expect(next.hasLostData).toBe(!served);
+test.each([
+  [true, 1],
+  [false, 0],
+])("files that can be continued are kept only for a copy of all data: %p", (isCopy, kept) => {
+  const machine = new Machine();
+  machine.variables = {};
+  machine.queries.isPrimary = false;
+  machine.start();
+  machine.files.judge({ exactPoint: { replid: "e", offset: 1, ancestors: [] } });
+  machine.files.onLoaded();
+  expect(machine.kept).toBe(0);
+  machine.files.onSynchronizing(isCopy);
+  expect(machine.kept).toBe(kept);
 });

@@ -1,4 +1,5 @@
 /** The durable mode when a failure meets something else: a bad disk, a backup, a long script, or a crowd of clients. */
+
 import { afterEach, expect, test } from "bun:test";
 import { randomBytes } from "node:crypto";
 import {
@@ -12,12 +13,13 @@ import {
   truncateSync,
   writeFileSync,
 } from "node:fs";
+import { join } from "node:path";
 import { rewrite, untilRewritten } from "../../../support/append-only.ts";
 import type { ClusterMember } from "../../../support/cluster/cluster.ts";
 import { durable, factsOf, folderOf, logOf, untilWhole } from "../../../support/cluster/durable.ts";
 import { scaled } from "../../../support/machine-speed.ts";
 import { PlainCluster } from "../../../support/plain.ts";
-import { atollCommand, until } from "../../../support/server.ts";
+import { atollCommand, spawnServer, until } from "../../../support/server.ts";
 import { elapse } from "../../../support/time.ts";
 
 let shard: PlainCluster;
@@ -138,24 +140,52 @@ test.each([
   expect(await values()).toContain("zero");
 });
 
-test("a replica that has run a part of a transaction is no copy, also after its restart", async () => {
+test("replicas that have run a part of a transaction take it back, and stay copies", async () => {
   const primary = await startUnequal();
   (await shard.connect(0)).send("MULTI\r\nMOVE x 5\r\nAPPEND x new\r\nEXEC\r\n");
   const replicas = [shard.member(1), shard.member(2)];
-  await until(() => replicas.every(({ log }) => log.includes("== CRITICAL ==")));
+  await until(() =>
+    replicas.every(({ log }) => /== CRITICAL ==.*DB loaded from append/s.test(log)),
+  );
   await primary.kill();
-  await untilCopies(replicas[0], 0);
-  await replicas[0].kill();
-  await replicas[0].start();
-  await untilCopies(replicas[0], 0);
+  const values = () => Promise.all(replicas.map((replica) => replica.call("GET", "x")));
+  await until(async () => (await values()).some((value) => typeof value === "string"), 30_000);
+  expect(await values()).toContain("zero");
   for (const member of [primary, ...replicas]) {
     await member.kill();
     member.args.push("--cluster-databases", "16");
     await member.start();
   }
-  await untilCopies(primary, 1);
-  await primary.must("CLUSTER", "FAILOVER", "LOSE-DATA");
-  expect(await (await untilWhole(shard.cluster)).call("GET", "x")).toMatch(/^(zero|new)$/);
+  const next = await untilWhole(shard.cluster);
+  expect(await next.call("GET", "x")).toBe("zero");
+  expect(await next.call("INFO", "keyspace")).not.toContain("db5");
+});
+
+test("a nodes.conf that has lost its terms makes no majority with a replica that is behind", async () => {
+  const [primary, replica, behind] = await start(scaled(2000));
+  await behind.kill();
+  await primary.must("SET", "a", "confirmed");
+  await Promise.all([primary.kill(), replica.kill()]);
+  const whole = replica.nodesConf;
+  const ofEarlierRelease = whole.replace(/^vars (hasChecksum|checksum) .*\n/gm, "");
+  for (const [text, cause] of [
+    [whole.replace(/vars current.*/s, ""), "it has lost its end"],
+    [whole.replace(" durable 1,", " durable 9,"), "it does not match its checksum"],
+    [ofEarlierRelease.replace(/vars .*/s, ""), "it has lost its end"],
+    [ofEarlierRelease.replace(/ durable \S+/, ""), "but the append-only file has term"],
+  ]) {
+    writeFileSync(join(replica.directory, "nodes.conf"), text);
+    const server = await spawnServer({
+      cluster: true,
+      args: replica.args,
+      directory: replica.directory,
+    });
+    await server.untilLogged(cause);
+    expect(await server.process.exited).toBe(1);
+  }
+  writeFileSync(join(replica.directory, "nodes.conf"), ofEarlierRelease);
+  for (const member of [behind, replica, primary]) await member.start();
+  expect(await (await untilWhole(shard.cluster)).call("GET", "a")).toBe("confirmed");
 });
 
 /** Only the first two nodes get the last write. The replica's earlier files are in `<folder>.old`. */
@@ -251,11 +281,28 @@ test("a member that writes wait for does not wait for a backup, nor for further 
   await until(() => backup.leftover.includes("$EOF"));
   await primary.must("CONFIG", "SET", "repl-diskless-sync-delay", 600);
   await first.kill();
+  rmSync(folderOf(first), { recursive: true });
   await first.start();
   await until(async () => /connected_slaves:3/.test(String(await primary.call("INFO"))), 20_000);
   expect(primary.log).not.toContain("Ending the snapshot");
   await second.kill();
   await backup.untilClosed(10_000);
+  await primary.must("CONFIG", "SET", "rdb-key-save-delay", 0);
+  await until(async () => (await primary.call("SET", "a", 1)) === "OK", 30_000);
+});
+
+test("a member that writes wait for does not wait for a rewrite", async () => {
+  const [primary, first, second] = await start(scaled(2000));
+  for (let key = 0; key < 60; key++) await primary.must("SET", key, "x");
+  await Promise.all([first.kill(), second.kill()]);
+  await primary.must("CONFIG", "SET", "rdb-key-save-delay", 1_000_000);
+  await primary.must("BGREWRITEAOF");
+  rmSync(folderOf(first), { recursive: true });
+  await first.start();
+  await until(
+    () => /Killing running AOF rewrite.*Starting BGSAVE for SYNC/s.test(primary.log),
+    20_000,
+  );
   await primary.must("CONFIG", "SET", "rdb-key-save-delay", 0);
   await until(async () => (await primary.call("SET", "a", 1)) === "OK", 30_000);
 });

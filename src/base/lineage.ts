@@ -1,0 +1,62 @@
+/**
+ * Says whose stream some data has. A history gets a new replication ID whenever another process begins to write it, and
+ * offsets go on. So two nodes have the same data up to the point at which their histories part. Replication compares
+ * lineages, and append-only files store them.
+ */
+
+/** A replication ID, and a number of bytes of its stream. */
+export interface StreamPoint {
+  readonly replid: string;
+  readonly offset: number;
+}
+
+export interface Lineage extends StreamPoint {
+  /**
+   * The earlier IDs, the oldest first, each with the offset at which its successor began to write. Only the first ones may
+   * be missing: with a gap, or a point that is too early, two histories would seem to part earlier than they do.
+   */
+  readonly ancestors: readonly StreamPoint[];
+}
+
+/** A node that has missed more changes of the primary gets all data. */
+export const ancestorsMax = 16;
+
+/** Returns the offset up to which both have the same stream; -1 if they are not known to be related. */
+export function commonOffset(one: Lineage, other: Lineage): number {
+  let common = -1;
+  for (const own of [one, ...one.ancestors]) {
+    for (const { replid, offset } of [other, ...other.ancestors])
+      if (replid === own.replid) common = Math.max(common, Math.min(offset, own.offset));
+  }
+  return Math.min(common, one.offset, other.offset);
+}
+
+/** Returns the ancestors of a history that begins at this point. */
+export function ancestorsAfter({ replid, offset, ancestors }: Lineage): StreamPoint[] {
+  const reached = ancestors.map((each) => ({ ...each, offset: Math.min(each.offset, offset) }));
+  return [...reached, { replid, offset }].slice(-ancestorsMax);
+}
+
+/** Wherever ancestors are sent or stored, one more offset goes with them. */
+export interface Descent {
+  readonly offset: number;
+  readonly ancestors: readonly StreamPoint[];
+}
+
+/** `<offset>/<ID>=<offset>/<ID>=<offset>...` */
+export function descentText({ offset, ancestors }: Descent): string {
+  return [offset, ...ancestors.map((each) => `${each.replid}=${each.offset}`)].join("/");
+}
+
+const descentPattern = new RegExp(`^\\d{1,15}(?:/[0-9a-f]{40}=\\d{1,15}){0,${ancestorsMax}}$`);
+
+/** Returns undefined if the text is none. */
+export function parseDescent(text: string | undefined): Descent | undefined {
+  if (text === undefined || !descentPattern.test(text)) return undefined;
+  const [offset, ...rest] = text.split("/");
+  const ancestors = rest.map((each) => ({
+    replid: each.slice(0, 40),
+    offset: Number(each.slice(41)),
+  }));
+  return { offset: Number(offset), ancestors };
+}

@@ -1,0 +1,40 @@
+/** Decides whether a nodes.conf that parses is also what its node has saved. A node with half of it would forget its votes. */
+import { wholenessOf, withChecksum } from "../../base/checksums.ts";
+import type { ClusterConfig } from "./nodes-conf.ts";
+
+/** Redis takes any number of such lines, and passes over variables that it does not know. */
+const prefix = "vars";
+
+export function withClusterChecksum(text: string): string {
+  return withChecksum(text, prefix);
+}
+
+export type Finding =
+  | { readonly kind: "good" }
+  /** Outside the durable mode, an operator may edit the file. */
+  | { readonly kind: "edited" }
+  | { readonly kind: "damaged"; readonly reason: string };
+
+/** `wantsDurable` is the directive: a file that is cut may have lost its own record of the mode. */
+export function checkClusterConfig(
+  text: string,
+  { ledger }: ClusterConfig,
+  wantsDurable: boolean,
+): Finding {
+  const damaged = (reason: string): Finding => ({ kind: "damaged", reason });
+  const isDurable = wantsDurable || ledger !== undefined;
+  switch (wholenessOf(text, prefix)) {
+    case "whole":
+      return { kind: "good" };
+    case "cut":
+      return damaged("it has lost its end");
+    case "changed":
+      return isDurable ? damaged("it does not match its checksum") : { kind: "edited" };
+    case "unproven":
+      if (isDurable && !/\nvars [^\n]*\n\s*$/.test(text)) return damaged("it has lost its end");
+      // A node promises a term before it stores data of it.
+      if (ledger !== undefined && ledger.heldTerm > ledger.term)
+        return damaged("its terms contradict each other");
+      return { kind: "good" };
+  }
+}

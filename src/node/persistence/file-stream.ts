@@ -1,0 +1,90 @@
+import { attempt } from "../../base/attempt.ts";
+import type { Logger } from "../../base/log.ts";
+import type { QuietLineage } from "../../persistence/stream-index.ts";
+import { StreamReader } from "../../persistence/stream-reader.ts";
+import type { StreamLog, StreamLogReader, StreamReach } from "../../replication/stream-log.ts";
+import type { Journal } from "../journal/journal.ts";
+import type { AofWriter } from "./aof-writer.ts";
+import type { SnapshotSource } from "./files.ts";
+import type { StreamMarks } from "./stream-marks.ts";
+
+export interface FileStreamModules {
+  readonly log: Logger;
+  readonly journal: Journal;
+  readonly marks: StreamMarks;
+  /** Undefined unless a restart would load the present data. */
+  readonly currentWriter: () => AofWriter | undefined;
+  readonly open: (name: string) => SnapshotSource | undefined;
+}
+
+/** The replication stream as the append-only files have it. */
+export class FileStream implements StreamLog {
+  constructor(private readonly modules: FileStreamModules) {}
+
+  get isKept(): boolean {
+    return this.modules.marks.keepsStream;
+  }
+
+  private get tail(): QuietLineage | undefined {
+    const { marks, journal, currentWriter } = this.modules;
+    return currentWriter() && marks.index.tailOf(journal.stream.lineage);
+  }
+
+  reach(): StreamReach | undefined {
+    const { index, name } = this.modules.marks;
+    const { tail } = this;
+    return (
+      tail && { quietFrom: tail.quietFrom, cutFrom: index.firstIn(name)?.from ?? tail.quietFrom }
+    );
+  }
+
+  has(offset: number): boolean {
+    return this.tail !== undefined && this.modules.marks.index.placesFrom(offset).length > 0;
+  }
+
+  open(offset: number, until: number): StreamLogReader {
+    const { log, marks, currentWriter } = this.modules;
+    const { reader, close } = this.openAt(offset);
+    return {
+      until,
+      close,
+      read: (position) => {
+        const bytes = attempt(() => reader?.read(position, until)) ?? "changed";
+        if (bytes !== "changed") return bytes;
+        log.warning(
+          "An append only file cannot be read as it was written; check the disk. The replica gets all data.",
+        );
+        marks.endRecord(currentWriter());
+        return "lost";
+      },
+    };
+  }
+
+  /** Returns the length of the current file without its writes after this offset; undefined if that is not known. */
+  lengthAt(offset: number): number | undefined {
+    if (offset < (this.reach()?.cutFrom ?? Number.POSITIVE_INFINITY)) return undefined;
+    const { reader, close } = this.openAt(offset, true);
+    const length = attempt(() => reader?.positionOf(offset));
+    close();
+    return length;
+  }
+
+  /** The open files stay readable when a rewrite deletes them. */
+  private openAt(offset: number, syncs = false): { reader?: StreamReader; close: () => void } {
+    const { marks, currentWriter, open } = this.modules;
+    marks.write(currentWriter(), true);
+    if (syncs) currentWriter()?.syncNow();
+    const { tail } = this;
+    const places = marks.index.placesFrom(offset);
+    const entries = places.flatMap(({ name, position }) => {
+      const file = open(name);
+      return file === undefined ? [] : { file, position };
+    });
+    const close = (): void => {
+      for (const { file } of entries) file.close();
+    };
+    if (tail === undefined || places.length === 0 || entries.length < places.length)
+      return { close };
+    return { reader: new StreamReader(entries, tail.quietFrom), close };
+  }
+}

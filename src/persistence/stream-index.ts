@@ -1,0 +1,121 @@
+/** Which part of the replication stream the append-only files have, and where. Their reader and their writer both keep it. */
+import { crc32 } from "../base/crc32.ts";
+import { commonOffset, type Lineage } from "../base/lineage.ts";
+import { markDistanceBytes, type ReadableFile } from "./aof-marks.ts";
+import { type CheckMark, itemsOf } from "./check-marks.ts";
+
+/** A check mark, from which a file can be read. */
+export interface Place {
+  readonly name: string;
+  readonly position: number;
+  /** No write after this offset stands before the mark. */
+  readonly from: number;
+}
+
+/** A history, and the offset from which on its stream has changed no data. */
+export interface QuietLineage extends Lineage {
+  readonly quietFrom: number;
+}
+
+/** The end of the record. */
+interface Tail extends QuietLineage {
+  offset: number;
+  quietFrom: number;
+  /** Of the span that no mark has closed yet. */
+  crc: number;
+  spanBytes: number;
+}
+
+/** One SELECT may stand before the first mark of a file. It is not part of the stream. */
+const selectBytesMax = 32;
+
+export class StreamIndex {
+  /** The first mark of each file, and one for each `markDistanceBytes`. */
+  private places: Place[] = [];
+  /** Undefined while the files are no record of the stream. */
+  tail: Tail | undefined;
+
+  /** Returns the tail if the record has every write of this history, from its first place on. */
+  tailOf(lineage: Lineage | undefined): QuietLineage | undefined {
+    const { tail } = this;
+    return tail && lineage && commonOffset(tail, lineage) >= tail.quietFrom ? tail : undefined;
+  }
+
+  /** Returns the places from which all writes after this offset can be read: one in each file. None: the files lack some. */
+  placesFrom(offset: number): Place[] {
+    const { places } = this;
+    const first = places.findLastIndex(({ from }) => from <= offset);
+    if (first < 0) return [];
+    return places.slice(first).filter(({ name }, at, rest) => name !== rest[at - 1]?.name);
+  }
+
+  firstIn(name: string): Place | undefined {
+    return this.places.find((place) => place.name === name);
+  }
+
+  /** The earlier files are deleted. */
+  keepOnly(name: string): void {
+    this.places = this.places.filter((place) => place.name === name);
+  }
+
+  end(): void {
+    this.places = [];
+    this.tail = undefined;
+  }
+
+  /** Returns the mark that must precede commands at this point, in this file; undefined if the last one implies it. */
+  markFor(name: string, point: QuietLineage, isForced: boolean): CheckMark | undefined {
+    const { tail } = this;
+    const { replid, offset, ancestors } = point;
+    if (tail?.replid === replid && tail.quietFrom <= offset && this.places.at(-1)?.name === name) {
+      const isImplied = tail.offset === offset && tail.spanBytes < markDistanceBytes;
+      return isImplied && !isForced ? undefined : { offset, spanCrc: tail.crc, history: undefined };
+    }
+    const goesOn = this.tailOf(point) !== undefined;
+    const { quietFrom } = goesOn && tail ? tail : point;
+    const history = { replid, ancestors, offset: quietFrom };
+    return { offset, spanCrc: goesOn ? tail?.crc : undefined, history };
+  }
+
+  /** Returns false if the span before the mark does not match it. */
+  addMark(name: string, position: number, { offset, spanCrc, history }: CheckMark): boolean {
+    const isIntact = spanCrc === undefined || spanCrc === (this.tail?.crc ?? spanCrc);
+    if (spanCrc === undefined || !isIntact) this.end();
+    const known = history ? { ...history, quietFrom: history.offset } : this.tail;
+    if (known === undefined) return isIntact;
+    this.tail = { ...known, offset, crc: 0, spanBytes: 0 };
+    const last = this.places.at(-1);
+    if (last?.name !== name || position - last.position >= markDistanceBytes)
+      this.places.push({ name, position, from: known.quietFrom });
+    return isIntact;
+  }
+
+  addCommands(bytes: Uint8Array): void {
+    const { tail } = this;
+    if (tail === undefined) return;
+    tail.crc = crc32(bytes, tail.crc);
+    tail.spanBytes += bytes.length;
+    tail.offset += bytes.length;
+    tail.quietFrom = tail.offset;
+  }
+
+  /** Reads the next incremental file in steps. Returns false if it does not match its checksums. */
+  *read(name: string, file: ReadableFile): Generator<void, boolean> {
+    let isIntact = true;
+    let hasMark = false;
+    for (const item of itemsOf(file, 0)) {
+      if (item.kind === "check") {
+        hasMark = true;
+        isIntact = this.addMark(name, item.position, item.mark) && isIntact;
+      } else if (item.kind !== "commands") {
+        isIntact &&= item.kind === "end";
+        this.end();
+      } else if (hasMark) this.addCommands(item.bytes);
+      else if (item.position + item.bytes.length > selectBytesMax) this.end();
+      yield;
+    }
+    // Only a mark tells that the file has selected the stream's database.
+    if (!hasMark) this.end();
+    return isIntact;
+  }
+}

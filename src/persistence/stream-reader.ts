@@ -1,0 +1,96 @@
+/** Reads the replication stream back from append-only files (`check-marks.ts`): for a replica, or to find where to cut. */
+import { crc32 } from "../base/crc32.ts";
+import { loadChunkBytes } from "../base/limits.ts";
+import type { ReadableFile } from "./aof-marks.ts";
+import { itemsOf } from "./check-marks.ts";
+
+/** A file, and the position of a check mark in it. */
+export interface Entry {
+  readonly file: ReadableFile;
+  readonly position: number;
+}
+
+/** Bytes of the stream that follow each other in a file. */
+interface Run extends Entry {
+  readonly offset: number;
+  readonly length: number;
+}
+
+/** Empty lines take the place of what changed no data. Any of their bytes is a point from which a replica can continue. */
+const blanks = new Uint8Array(4096).fill(0x0a);
+
+export class StreamReader {
+  /** Those of the spans that have matched their checksums, and that the caller has not passed yet. */
+  private runs: Run[] = [];
+  private nextRun = 0;
+  /** The offset of the mark at `entries[0]`; -1 before the first one is read. */
+  private checkedUntil = -1;
+
+  /** `entries` has one mark of each file. A mark follows the last write, which ends at `quietFrom`. */
+  constructor(
+    private entries: readonly Entry[],
+    private readonly quietFrom: number,
+  ) {}
+
+  /**
+   * Returns some of the stream from this offset on, valid until the next call. "later": the files do not have it yet.
+   * "changed": they are not as they were written. Throws the errors of reading.
+   */
+  read(offset: number, until: number): Uint8Array | "later" | "changed" {
+    const run = this.find(offset);
+    if (typeof run === "string") return run;
+    const next = Math.min(run?.offset ?? until, until);
+    if (run === undefined || offset < next) return blanks.subarray(0, next - offset);
+    const skipped = offset - run.offset;
+    const count = Math.min(loadChunkBytes, run.length - skipped, until - offset);
+    const bytes = run.file.read(run.position + skipped, count);
+    return bytes.length > 0 ? bytes : "changed";
+  }
+
+  /** Returns where the first write after this offset begins in its file; undefined if that is not known. */
+  positionOf(offset: number): number | undefined {
+    const run = this.find(offset);
+    return typeof run === "object" ? run.position + Math.max(0, offset - run.offset) : undefined;
+  }
+
+  /** Returns the first run that ends after this offset; undefined if there is none. */
+  private find(offset: number): Run | undefined | "later" | "changed" {
+    for (;;) {
+      for (let run = this.runs[this.nextRun]; run !== undefined; run = this.runs[++this.nextRun])
+        if (run.offset + run.length > offset) return run;
+      if (this.checkedUntil >= this.quietFrom) return undefined;
+      const obstacle = this.readSpans();
+      if (obstacle !== undefined) return obstacle;
+    }
+  }
+
+  /** Takes the next spans, about one chunk of them. No byte is passed on before its span has matched its checksum. */
+  private readSpans(): "later" | "changed" | undefined {
+    const { entries } = this;
+    const checked: Run[] = [];
+    let span: { runs: Run[]; offset: number; crc: number } | undefined;
+    let bytes = 0;
+    this.runs = checked;
+    this.nextRun = 0;
+    for (const [at, { file, position }] of entries.entries()) {
+      for (const item of itemsOf(file, position)) {
+        if (item.kind === "commands" && span !== undefined) {
+          const { length } = item.bytes;
+          span.runs.push({ file, position: item.position, offset: span.offset, length });
+          span.offset += length;
+          span.crc = crc32(item.bytes, span.crc);
+          bytes += length;
+          continue;
+        }
+        if (item.kind !== "check") return "changed";
+        if (span !== undefined && item.mark.spanCrc !== span.crc) return "changed";
+        for (const run of span?.runs ?? []) checked.push(run);
+        span = { runs: [], offset: item.mark.offset, crc: 0 };
+        this.entries = [{ file, position: item.position }, ...entries.slice(at + 1)];
+        this.checkedUntil = item.mark.offset;
+        if (bytes >= loadChunkBytes || this.checkedUntil >= this.quietFrom) return undefined;
+      }
+    }
+    return checked.length > 0 ? undefined : "later";
+  }
+}

@@ -1,0 +1,35 @@
+/**
+ * The append-only files as a record of the replication stream. They let a replica continue where memory no longer
+ * reaches, also after a restart of either side. `FileStream` in `src/node/persistence/` implements it.
+ */
+export interface StreamLog {
+  /** False: this node keeps no such record, and talks to its primary as Redis does. */
+  readonly isKept: boolean;
+  /** Undefined unless the files have the present data, as a record. */
+  reach(): StreamReach | undefined;
+  /** Returns true if they have the stream from this offset on. */
+  has(offset: number): boolean;
+  open(offset: number, until: number): StreamLogReader;
+}
+
+export interface StreamReach {
+  /** The last write ends here. */
+  readonly quietFrom: number;
+  /** The files can be cut back to this offset, or to any later one. */
+  readonly cutFrom: number;
+}
+
+export interface StreamLogReader {
+  /** From this offset on, the stream comes from memory. */
+  readonly until: number;
+  /** Returns some bytes, valid until the next call. "later": they have not reached the file yet. */
+  read(offset: number): Uint8Array | "later" | "lost";
+  close(): void;
+}
+
+export const noLog: StreamLog = {
+  isKept: false,
+  reach: () => undefined,
+  has: () => false,
+  open: (_, until) => ({ until, read: () => "lost", close: () => undefined }),
+};

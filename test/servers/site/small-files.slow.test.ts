@@ -1,0 +1,84 @@
+/** Every cut and every changed bit in the small files of a real site is noticed, or changes nothing. */
+import { expect, test } from "bun:test";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { attempt } from "../../../src/base/attempt.ts";
+import { fromByteText, latin1 } from "../../../src/base/bytes.ts";
+import { hasChangedJson, wholenessOf } from "../../../src/base/checksums.ts";
+import { readBoxFile } from "../../../src/box/folder.ts";
+import { checkClusterConfig } from "../../../src/cluster/file/nodes-conf-check.ts";
+import { parseClusterConfig } from "../../../src/cluster/file/nodes-conf-read.ts";
+import { formatManifest, parseManifest } from "../../../src/persistence/manifest.ts";
+import { scaled } from "../../support/machine-speed.ts";
+import { mishapsOf } from "../../support/mishaps.ts";
+import { until } from "../../support/server.ts";
+import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site.ts";
+import { folderOf } from "./faults.ts";
+
+/** Each returns what a start would take from the text; undefined if it notices damage, or finds nothing. */
+const readers = (scratch: string) => ({
+  "nodes.conf": (text) => {
+    const { config } = parseClusterConfig(latin1(text));
+    return config && checkClusterConfig(text, config, true).kind === "good" ? config : undefined;
+  },
+  "appendonlydir/appendonly.aof.manifest": (text) => {
+    const manifest = parseManifest(text);
+    if ("reason" in manifest || ["cut", "changed"].includes(wholenessOf(text, "#")))
+      return undefined;
+    return formatManifest(manifest) || undefined;
+  },
+  "shared.json": (text) => {
+    const share = attempt(() => JSON.parse(fromByteText(text)));
+    if (share === undefined || hasChangedJson(share)) return undefined;
+    return [share.version, share.settings, share.fallbacks, share.users, share.deletedUsers];
+  },
+  "../atoll-box.json": (text) => {
+    writeFileSync(join(scratch, "atoll-box.json"), text, "latin1");
+    const file = readBoxFile(scratch);
+    if (typeof file === "string" && !file.includes("is damaged")) throw new Error(file);
+    return typeof file === "object" ? file : undefined;
+  },
+});
+
+test(
+  "no small file of a durable site is misread, and a node that has lost its terms costs no write",
+  async () => {
+    await using site = await TestSite.create({ args: ["--durable"], nodeTimeoutMs: scaled(1500) });
+    await site.found();
+    const [{ node: primary }] = ownersOf(await site.untilHealthy());
+    await primary.must("ACL", "SETUSER", "reader", "on", ">word", "+get", "~*");
+    const [behind, replica] = site.members.filter(({ box }) => box !== primary.box);
+    const pathOf = (name) => join(folderOf(replica), name);
+    await until(() =>
+      attempt(() => readFileSync(pathOf("shared.json"), "latin1").includes("reader")),
+    );
+    await behind.box.losePower();
+    await primary.must("SET", "key", "confirmed");
+    await Promise.all([primary.box.losePower(), replica.box.losePower()]);
+
+    const scratch = join(replica.box.setup.home, "scratch");
+    mkdirSync(scratch);
+    for (const [name, read] of Object.entries(readers(scratch))) {
+      const text = readFileSync(pathOf(name), "latin1");
+      const whole = read(text);
+      expect(whole).toBeDefined();
+      const misread = [...mishapsOf(text)].filter(
+        (each) => !Bun.deepEquals(read(each) ?? whole, whole),
+      );
+      expect([name, misread]).toEqual([name, []]);
+    }
+
+    const text = readFileSync(pathOf("nodes.conf"), "latin1");
+    writeFileSync(pathOf("nodes.conf"), text.replace(/vars currentEpoch.*/s, ""));
+    for (const { box } of [behind, replica]) box.start();
+    await site.until((states) =>
+      states.some(({ verdict }) => /^down.*damaged/.test(verdict))
+        ? undefined
+        : "no damage is named",
+    );
+    primary.box.start();
+    const [{ node }] = ownersOf(await site.untilHealthy());
+    expect(await node.must("GET", "key")).toBe("confirmed");
+  },
+  SITE_TIMEOUT_MS,
+);

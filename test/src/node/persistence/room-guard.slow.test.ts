@@ -1,0 +1,76 @@
+/** A server on a disk that has little more room than two copies of its data. */
+import { expect, test } from "bun:test";
+import { randomBytes } from "node:crypto";
+import { infoNumber, infoText } from "../../../../src/resp/info-fields.ts";
+import { run, untilRewritten } from "../../../support/append-only.ts";
+import { orSoak } from "../../../support/effort.ts";
+import { startServer, until } from "../../../support/server.ts";
+import { missingMount, mountDisk, unmount } from "../../../support/small-disk.ts";
+
+const MB = 1024 * 1024;
+
+async function onDisk(bytes: number, body: (directory: string) => Promise<unknown>) {
+  const directory = mountDisk(bytes)!;
+  try {
+    await body(directory);
+  } finally {
+    unmount(directory);
+  }
+}
+
+const info = async (client) => String(await client.must("INFO", "persistence"));
+
+test.skipIf(missingMount !== undefined).each(["1mb", "64mb"])(
+  "16 MB that are only overwritten never fill 42 MB, with auto-aof-rewrite-min-size %s",
+  (size) =>
+    onDisk(42 * MB, (directory) => {
+      const body = async (client) => {
+        const value = randomBytes(64 * 1024);
+        for (let round = 0; round < orSoak(4, 20); round++) {
+          const writes = Array.from({ length: 256 }, (_, key) => ["SET", key, value]);
+          expect(new Set(await client.pipeline(writes))).toEqual(new Set(["OK"]));
+        }
+        await untilRewritten(client);
+        expect(infoText(await info(client), "aof_last_bgrewrite_status")).toBe("ok");
+        await until(async () => !(await info(client)).includes("aof_rewrite_missing_bytes"));
+      };
+      return run(directory, body, { args: ["--auto-aof-rewrite-min-size", size] });
+    }),
+);
+
+test.skipIf(missingMount !== undefined)(
+  "the writes of a primary do not fill its replica's disk",
+  () =>
+    onDisk(42 * MB, async (directory) => {
+      const primary = await startServer({
+        args: ["--save", "", "--repl-diskless-sync-delay", "0"],
+      });
+      const body = async (client, replica) => {
+        const writer = await primary.connect();
+        await writer.must("WAIT", 1, 0);
+        await until(async () => (await info(client)).includes("aof_rewrites:1"));
+        const value = randomBytes(64 * 1024);
+        for (let round = 0; round < 4; round++)
+          await writer.pipeline(Array.from({ length: 256 }, (_, key) => ["SET", key, value]));
+        await writer.must("WAIT", 1, 0);
+        expect(replica.log).not.toMatch(/No space|failed/);
+      };
+      const args = ["--replicaof", "127.0.0.1", String(primary.port)];
+      await run(directory, body, { args }).finally(() => primary.stop());
+    }),
+);
+
+test.skipIf(missingMount !== undefined)(
+  "a server says when short commands have made too much data",
+  () =>
+    onDisk(20 * MB, async (directory) => {
+      const missing = async (client) => infoNumber(await info(client), "aof_rewrite_missing_bytes");
+      await run(directory, async (client) => {
+        await client.must("SET", 0, randomBytes(MB));
+        expect(await missing(client)).toBeUndefined();
+        for (let key = 1; key < 30; key++) await client.must("COPY", 0, key);
+        await until(async () => (await missing(client)) > 10 * MB);
+      });
+      expect(await run(directory, missing)).toBeGreaterThan(10 * MB);
+    }),
+);
