@@ -1,4 +1,5 @@
 /** A site of boxes with the default settings: its founding, a fourth box, a box that returns, and the cost of a box. */
+
 import { readFileSync } from "node:fs";
 import { Prng } from "../../../src/base/prng.ts";
 import { countOf } from "../../../src/keeper/ranges.ts";
@@ -11,11 +12,12 @@ import { elapse } from "../../support/time.ts";
 import { progress, say } from "../pair.ts";
 import { table, verdict } from "../report.ts";
 import { foundingTable } from "./founding.ts";
+import { restartsTable } from "./restarts.ts";
 
 interface Plan {
   readonly rounds: number;
   readonly scale: number;
-  /** Matches "founding", "founding, kill", "fourth", "return" and "idle". */
+  /** Matches "founding", "founding, kill", "fourth", "return", "restarts, durable", "restarts, usual" and "idle". */
   readonly only: RegExp;
   readonly boxes: { readonly gapMsMax: number; readonly megabytes: number };
 }
@@ -180,6 +182,16 @@ export async function measureSite({ rounds, scale, only, boxes }: Plan): Promise
       () => fourthBoxTable(megabytes),
     ],
     ["return", "Each box loses power and returns, under load", returnTable],
+    [
+      "restarts, durable",
+      `Nodes of a durable site return, with ${megabytes} MB of values`,
+      () => restartsTable(["--durable"], (site) => fill(site, megabytes)),
+    ],
+    [
+      "restarts, usual",
+      `Nodes of a usual site return, with ${megabytes} MB of values`,
+      () => restartsTable([], (site) => fill(site, megabytes)),
+    ],
     ["idle", "An idle box", () => idleTable(IDLE_MS * scale)],
   ];
   for (const [name, title, measure] of parts.filter(([name]) => only.test(name))) {
