@@ -67,9 +67,8 @@ function warningOf(info: string, durable: DurableFacts | undefined): string | un
   }
   if (durable?.missingDiskBytes || infoNumber(info, "aof_rewrite_missing_bytes"))
     return "has no room on its disk for a second copy of the data, which a rewrite of its file needs";
-  const waits = infoText(info, "role") === "master" && infoText(info, "cluster_state") !== "ok";
-  if (waits && infoText(info, "files_at_start") !== undefined)
-    return "has started with files that lack writes, and waits for a better copy";
+  if (infoNumber(info, "files_may_lack_writes") === 1 && infoText(info, "role") === "master")
+    return "has started with files that may lack writes, and waits for a better copy";
   if (infoText(info, "cluster_bus_secret_file_status") === "err")
     return "cannot read the secret file, and could not start again";
   if (infoNumber(info, "restore_is_unfinished") === 1 && infoText(info, "role") === "master")

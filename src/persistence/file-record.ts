@@ -8,6 +8,8 @@ export interface FileStamp {
 /** The folder of the append-only file. */
 export interface FolderStamps {
   readonly modifiedMs: number;
+  /** The later change time (ctime) of the folder and the base file. No tool can set it, but `chown` moves it, too. */
+  readonly changedMs: number;
   /** The manifest, and then its files in their order. */
   readonly files: readonly FileStamp[];
 }
@@ -17,10 +19,8 @@ export interface Stop {
   readonly rdb: string;
   readonly aof: string;
   readonly timeMs: number;
-  /** Only in a site. */
+  /** Only in a site, since release 0.3.0. */
   readonly folder?: FolderStamps | undefined;
-  /** In its place, release 0.2.0 has the length of the last file. */
-  readonly lastBytes?: number | undefined;
 }
 
 export interface FileRecord {
@@ -41,9 +41,8 @@ export function recordVariables({
   if (stop !== undefined) variables.stoppedWith = [stop.rdb, stop.aof, stop.timeMs].join();
   if (stop?.folder !== undefined) {
     const files = stop.folder.files.map(({ bytes, modifiedMs }) => `${bytes}:${modifiedMs}`);
-    variables.stoppedFiles = [stop.folder.modifiedMs, ...files].join();
+    variables.stoppedFiles = [stop.folder.modifiedMs, stop.folder.changedMs, ...files].join();
   }
-  if (stop?.lastBytes !== undefined) variables.stoppedFolder = `0,${stop.lastBytes}`;
   if (isInDoubt) variables.stoppedInDoubt = "1";
   if (restoredFrom !== undefined) variables.restoredFrom = restoredFrom;
   return variables;
@@ -51,17 +50,10 @@ export function recordVariables({
 
 /** Reads the variables of all releases. One that is malformed counts as none. */
 export function parseRecord(variables: Readonly<Record<string, string>> = {}): FileRecord {
-  const { stoppedWith = "", stoppedFiles = "", stoppedFolder = "", restoredFrom = "" } = variables;
+  const { stoppedWith = "", stoppedFiles = "", restoredFrom = "" } = variables;
   const [, rdb = "", aof = "", time] =
     /^([0-9a-f]*),([0-9a-f]*),(\d{1,15})$/.exec(stoppedWith) ?? [];
-  const lastBytes = /^[0-9a-f]+,(\d{1,15})$/.exec(stoppedFolder)?.[1];
-  const stop = {
-    rdb,
-    aof,
-    timeMs: Number(time),
-    folder: parseFolder(stoppedFiles),
-    lastBytes: lastBytes === undefined ? undefined : Number(lastBytes),
-  };
+  const stop = { rdb, aof, timeMs: Number(time), folder: parseFolder(stoppedFiles) };
   return {
     stop: time === undefined ? undefined : stop,
     restoredFrom: /^[0-9a-f]+$/.test(restoredFrom) ? restoredFrom : undefined,
@@ -70,11 +62,11 @@ export function parseRecord(variables: Readonly<Record<string, string>> = {}): F
 }
 
 function parseFolder(text: string): FolderStamps | undefined {
-  if (!/^-?\d{1,15}(?:,\d{1,15}:-?\d{1,15})+$/.test(text)) return undefined;
-  const [time, ...rest] = text.split(",");
+  if (!/^-?\d{1,15},-?\d{1,15}(?:,\d{1,15}:-?\d{1,15})+$/.test(text)) return undefined;
+  const [time, changed, ...rest] = text.split(",");
   const files = rest.map((each) => {
     const [bytes = 0, modifiedMs = 0] = each.split(":").map(Number);
     return { bytes, modifiedMs };
   });
-  return { modifiedMs: Number(time), files };
+  return { modifiedMs: Number(time), changedMs: Number(changed), files };
 }

@@ -17,11 +17,6 @@ export interface DataPrint {
   readonly modifiedMs: number;
 }
 
-export interface FolderFacts extends FolderStamps {
-  /** The later change time (ctime) of the folder and the base file. No tool can set it, but `chown` moves it, too. */
-  readonly changedMs: number;
-}
-
 export interface FileFacts {
   readonly record: FileRecord;
   /** Nobody looks after such a node, so a restore needs a sign of an operator. */
@@ -29,7 +24,7 @@ export interface FileFacts {
   /** The files before the load. Without a record that has their digests, they need not be given. */
   readonly rdb?: DataPrint | undefined;
   readonly aof?: DataPrint | undefined;
-  readonly folder?: FolderFacts | undefined;
+  readonly folder?: FolderStamps | undefined;
   /** "missing": the node should have an append-only file. Undefined: it needs none, or it is not loaded yet. */
   readonly log?: LogFacts | "missing" | undefined;
   /** For a primary of a site: the offset at which it last began to serve. */
@@ -100,9 +95,12 @@ const isWrittenAgain = (print: DataPrint | undefined, stop: Stop | undefined): b
 
 const cases: readonly Case[] = [
   {
-    // A node saves its promise before it stores data of that term.
+    // A node saves its promise before it stores data of that term. In a changed file, only that there was one is certain.
     kind: "forgetful",
-    applies: ({ mark, copy }) => mark !== undefined && mark.term > (copy?.term ?? 0),
+    applies: ({ mark, copy, log }) =>
+      mark !== undefined &&
+      mark.term > (copy?.term ?? 0) &&
+      (log?.change === undefined || !copy?.term),
     reason: ({ mark, copy }) =>
       `nodes.conf has term ${copy?.term}, but the append-only file has term ${mark?.term}: one is damaged or old. Remove nodes.conf, and add the node to its cluster again`,
   },
@@ -110,6 +108,8 @@ const cases: readonly Case[] = [
     // Before the checksums, because an operator may edit a file to take back a command.
     kind: "restoredLog",
     applies: ({ isOtherLog, loss }) => isOtherLog && loss === undefined,
+    reason: ({ log }) =>
+      log?.change ? `${log.change}. Unless you have edited it, restore another` : "",
   },
   {
     // The fault that has cut the log may have cut the RDB file, too. So that is a sign only beside a log that is whole.
@@ -120,7 +120,8 @@ const cases: readonly Case[] = [
   // After SHUTDOWN NOSAVE, a backup may be equal to the file that it replaces.
   {
     kind: "restoredLog",
-    applies: ({ stop, aof, isOtherLog }) => !isOtherLog && isWrittenAgain(aof, stop),
+    applies: ({ stop, aof, isOtherLog, log }) =>
+      !isOtherLog && isWrittenAgain(aof, stop) && log?.change === undefined,
   },
   {
     kind: "restoredRdb",
@@ -205,7 +206,7 @@ function findingsOf(facts: FileFacts): Findings {
     log,
     isLogMissing: isInSite === true && facts.log === "missing",
     isOtherLog,
-    loss: isOtherLog && folder !== undefined ? lossOf(stop, folder) : undefined,
+    loss: isOtherLog && isInSite && folder !== undefined ? lossOf(stop, folder) : undefined,
     mark: copy !== undefined && log?.position?.owner === copy.owner ? log.position : undefined,
   };
 }
@@ -224,13 +225,10 @@ function endsBefore({ replid, offset }: StreamPoint, servedFrom: number | undefi
  * A disk can lose the end of any file, and an older backup can be the same bytes. But whoever puts a backup there also
  * modifies the folder or a file that does not shrink, or gives a file an earlier time. `chown` and `chmod` do none of these.
  */
-function lossOf({ folder: before, lastBytes, timeMs }: Stop, now: FolderFacts): Findings["loss"] {
-  const isHandled = now.changedMs > timeMs;
-  if (before === undefined) {
-    // Release 0.2.0 has recorded no times. A manifest that names no incremental file is cut.
-    if (lastBytes === undefined || isHandled) return undefined;
-    return now.files.length < 3 || (now.files.at(-1)?.bytes ?? 0) <= lastBytes ? "end" : undefined;
-  }
+function lossOf({ folder: before, timeMs }: Stop, now: FolderStamps): Findings["loss"] {
+  // Earlier releases have recorded no times of files.
+  if (before === undefined) return now.changedMs > timeMs ? undefined : "end";
+  const isHandled = now.changedMs !== before.changedMs;
   if (now.modifiedMs !== before.modifiedMs) return undefined;
   let loss: Findings["loss"] = "end";
   for (const [at, { bytes, modifiedMs }] of now.files.entries()) {

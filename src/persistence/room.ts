@@ -9,9 +9,11 @@ export interface RoomFacts {
   /** All append-only files together, and the memory of the data. */
   readonly fileBytes: number;
   readonly usedMemory: number;
-  /** The same after the last rewrite. */
+  /** The base file alone, and the memory of its data. */
   readonly baseBytes: number;
   readonly baseMemory: number;
+  /** How many files with all data may have to be written at once. */
+  readonly copies?: number;
 }
 
 export interface Room {
@@ -24,7 +26,7 @@ export interface Room {
 }
 
 export function judgeRoom(facts: RoomFacts): Room {
-  const { freeBytes, fileBytes, usedMemory, baseBytes, baseMemory } = facts;
+  const { freeBytes, fileBytes, usedMemory, baseBytes, baseMemory, copies = 1 } = facts;
   // Data seldom takes more room in a file than in memory, unless it did so before.
   const limit = usedMemory * Math.max(1, baseBytes / Math.max(1, baseMemory));
   // A short command can make much data, and a write can replace data by some that compresses less.
@@ -38,6 +40,6 @@ export function judgeRoom(facts: RoomFacts): Room {
   return {
     headroom,
     isDue: isWorthIt && headroom < Math.min(gain, Math.max(most / 8, rewriteSpareBytes)),
-    missingBytes: Math.ceil(Math.max(0, most - freeBytes, lasting)),
+    missingBytes: Math.ceil(Math.max(0, copies * most - freeBytes, lasting)),
   };
 }

@@ -12,6 +12,12 @@ export interface Piece {
   readonly bytes: Uint8Array;
 }
 
+export interface Match {
+  readonly pieces: readonly Piece[];
+  /** The database that they leave selected; undefined if it is that of the journal's last write. */
+  readonly database: number | undefined;
+}
+
 const lineFeed = 0x0a;
 const headBytesMax = 32;
 const idlePattern = /^\*\d+\r\n\$(?:4\r\nPING|8\r\nREPLCONF)\r\n/i;
@@ -49,7 +55,7 @@ export class StreamMatcher {
     executed.append(rest);
   }
 
-  /** Returns how far the file has the stream, which is at `offset`. A SELECT waits for the write after it. */
+  /** Returns how far the file has the stream, which is at `offset`. */
   reached(offset: number): number {
     return offset === this.end ? offset - this.executed.length + this.start : offset;
   }
@@ -58,12 +64,13 @@ export class StreamMatcher {
    * Returns the commands of the stream that have the effect of this journal; undefined if there are none. `database` is the
    * one that the file has selected.
    */
-  match(journal: Uint8Array, database: number): Piece[] | undefined {
+  match(journal: Uint8Array, database: number): Match | undefined {
     if (this.hasOverflowed) return undefined;
     this.dropMatched();
     const stream = this.executed.buffer.subarray(0, this.executed.length);
     const pieces: Piece[] = [];
-    let [pieceStart, at, own, selected] = [0, 0, 0, database];
+    let [pieceStart, at, own] = [0, 0, 0];
+    let selected: number | undefined = database;
     const endPiece = (): void => {
       const offset = this.end - stream.length + pieceStart;
       if (at > pieceStart) pieces.push({ offset, bytes: stream.subarray(pieceStart, at) });
@@ -76,25 +83,25 @@ export class StreamMatcher {
     };
     // One comparison of all that is left spares most commands a look. It is repeated only after a difference.
     for (let mayBeEqual = true; ; ) {
-      if (mayBeEqual && own < journal.length && takes(journal.length - own)) selected = -1;
+      if (mayBeEqual && own < journal.length && takes(journal.length - own)) selected = undefined;
       mayBeEqual = true;
       const idle = idleBytes(stream, at);
       if (idle > 0) {
         endPiece();
         at += idle;
         pieceStart = at;
-      } else if (selectedBy(stream, at) === selected) at += commandBytes(stream, at);
-      else if (own === journal.length) break;
+      } else if (selectedBy(stream, at) !== undefined) {
+        // Also one that the journal spares: a replica that is served from this file may need it.
+        selected = selectedBy(stream, at);
+        at += commandBytes(stream, at);
+      } else if (own === journal.length) break;
       else if (selectedBy(journal, own) === selected) own += commandBytes(journal, own);
-      else {
-        selected = selectedBy(journal, own) ?? selected;
-        if (!takes(commandBytes(journal, own))) return undefined;
-        mayBeEqual = false;
-      }
+      else if (takes(commandBytes(journal, own))) mayBeEqual = false;
+      else return undefined;
     }
     endPiece();
     this.start = at;
-    return pieces;
+    return { pieces, database: selected };
   }
 }
 

@@ -16,19 +16,21 @@ interface Run extends Entry {
   readonly length: number;
 }
 
-/** Empty lines take the place of what changed no data. Any of their bytes is a point from which a replica can continue. */
+/** Empty lines take the place of what changed no data. A replica counts them with the command that follows. */
 const blanks = new Uint8Array(4096).fill(0x0a);
 
 export class StreamReader {
   /** Those of the spans that have matched their checksums, and that the caller has not passed yet. */
   private runs: Run[] = [];
   private nextRun = 0;
-  /** The offset of the mark at `entries[0]`; -1 before the first one is read. */
-  private checkedUntil = -1;
 
-  /** `entries` has one mark of each file. A mark follows the last write, which ends at `quietFrom`. */
+  /**
+   * `entries` has one mark of each file. The last write before the first mark ends at `checkedUntil`, and the last of all at
+   * `quietFrom`, with a mark after it. The offsets of marks alone say nothing: they go back when pings are taken back.
+   */
   constructor(
     private entries: readonly Entry[],
+    private checkedUntil: number,
     private readonly quietFrom: number,
   ) {}
 
@@ -84,10 +86,12 @@ export class StreamReader {
         }
         if (item.kind !== "check") return "changed";
         if (span !== undefined && item.mark.spanCrc !== span.crc) return "changed";
-        for (const run of span?.runs ?? []) checked.push(run);
+        for (const run of span?.runs ?? []) {
+          checked.push(run);
+          this.checkedUntil = run.offset + run.length;
+        }
         span = { runs: [], offset: item.mark.offset, crc: 0 };
         this.entries = [{ file, position: item.position }, ...entries.slice(at + 1)];
-        this.checkedUntil = item.mark.offset;
         if (bytes >= loadChunkBytes || this.checkedUntil >= this.quietFrom) return undefined;
       }
     }

@@ -8,7 +8,8 @@
 import { commonOffset, type Descent, type Lineage, type StreamPoint } from "../base/lineage.ts";
 
 export type CatchUp =
-  | { readonly kind: "continue" | "rewind"; readonly offset: number }
+  | { readonly kind: "continue"; readonly offset: number }
+  | { readonly kind: "rewind"; readonly offset: number }
   | { readonly kind: "copy"; readonly reason: string };
 
 /** `claim.offset` is how far back the replica can cut. `canServe` says whether we have the stream from an offset on. */

@@ -227,10 +227,10 @@ export class ReplicationCore {
     return this.isReplica ? this.replicaSide.lineage : this.context.history.lineage;
   }
 
-  /** See `Shortfall`. */
-  get retries(): { readonly failures: number; readonly retryAtMs: number } {
+  /** The event for the core that takes the place of this one. */
+  get copyNeed(): ReplicationEvent {
     const { failures, retryAtMs } = this.replicaSide.shortfall;
-    return { failures, retryAtMs };
+    return { kind: "copyNeeded", failures, retryAtMs, terms: this.context.terms };
   }
 
   /** See `ReplicationFacts`. */
@@ -429,6 +429,8 @@ export class ReplicationCore {
         replica.doubtFile();
         replica.shortfall.failures = event.failures;
         replica.shortfall.retryAtMs = event.retryAtMs;
+        // Only another term ends that wait.
+        this.context.terms = event.terms;
         return;
       case "end":
         replica.end();

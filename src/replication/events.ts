@@ -173,7 +173,12 @@ export type ReplicationEvent =
   /** Become a primary. Ignored if the node is one. */
   | { readonly kind: "unsetPrimary" }
   /** This replica must not continue from its files. It waits for its next attempt as the core before this one would have. */
-  | { readonly kind: "copyNeeded"; readonly failures: number; readonly retryAtMs: number }
+  | {
+      readonly kind: "copyNeeded";
+      readonly failures: number;
+      readonly retryAtMs: number;
+      readonly terms: Terms | null;
+    }
   /** Close all links, for good. */
   | { readonly kind: "end" }
   /** DEBUG CHANGE-REPL-ID: creates a new replication ID and clears the second one. */

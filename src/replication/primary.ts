@@ -362,8 +362,7 @@ export class PrimarySide implements SnapshotReplicas {
       const plan = planCatchUp(history.lineage, asked, claim, (from) => this.canServe(from));
       if (plan.kind === "continue") this.continueFrom(link, plan.offset);
       else if (plan.kind === "rewind") context.send(link.clientId, `-REWIND ${plan.offset}\r\n`);
-      else if (plan.kind === "copy")
-        context.log("notice", `Replica ${linkName(link)} needs all data: ${plan.reason}`);
+      else context.log("notice", `Replica ${linkName(link)} needs all data: ${plan.reason}`);
       return plan.kind !== "copy";
     }
     const refusal = this.partialRefusal(link, replid, offset);
@@ -392,8 +391,9 @@ export class PrimarySide implements SnapshotReplicas {
   private continueFrom(link: ReplicaLink, position: number): void {
     const { history, streamLog } = this.context;
     const { capaPsync2, capaLineage } = link.traits;
-    const backlogStart = history.backlog?.start ?? 0;
-    if (position < backlogStart) link.reader = streamLog.open(position, backlogStart);
+    const isInFile = position < (history.backlog?.start ?? 0);
+    // Memory takes over between two commands. Its oldest byte may be in the middle of a ping, which the file lacks.
+    if (isInFile) link.reader = streamLog.open(position, history.offset);
     link.position = position;
     link.state = "online";
     this.counters.partialOk += 1;
@@ -402,12 +402,14 @@ export class PrimarySide implements SnapshotReplicas {
     const descent = capaLineage ? ` ${descentText(history)}` : "";
     this.context.send(link.clientId, `+CONTINUE${name}${descent}\r\n`);
     this.context.emit({ kind: "streamReady", clientId: link.clientId });
-    const source = link.reader === undefined ? "backlog" : "the append only file and backlog";
+    const source = isInFile ? "the append only file" : "backlog";
     this.context.log(
       "notice",
       `Partial resynchronization request from ${linkName(link)} accepted. Sending ` +
         `${history.offset - position} bytes of ${source} starting from offset ${position + 1}.`,
     );
+    // Blanks stand for the pings that the file lacks, and count only when a command follows.
+    if (isInFile && !this.upstream.isReplica() && !this.pingsPaused) history.append(pingBytes);
     this.refreshGoodReplicas();
   }
 

@@ -518,6 +518,7 @@ export class ReplicaSide {
       context.emit({ kind: "rewind", offset });
       return;
     }
+    if (this.fsyncedOffset !== null) this.fsyncedOffset = Math.min(this.fsyncedOffset, offset);
     if (this.resumable) {
       context.history.adopt(lineage.replid, offset, lineage);
       context.history.createBacklog(context.options);

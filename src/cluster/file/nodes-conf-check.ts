@@ -15,21 +15,25 @@ export type Finding =
   | { readonly kind: "edited" }
   | { readonly kind: "damaged"; readonly reason: string };
 
-/** `wantsDurable` is the directive: a file that is cut may have lost its own record of the mode. */
+/** `wantsDurable` is the directive: a damaged file may have lost its own record of the mode. */
 export function checkClusterConfig(
   text: string,
   { ledger }: ClusterConfig,
-  wantsDurable: boolean,
+  { wantsDurable, isInSite }: { readonly wantsDurable: boolean; readonly isInSite: boolean },
 ): Finding {
   const damaged = (reason: string): Finding => ({ kind: "damaged", reason });
   const isDurable = wantsDurable || ledger !== undefined;
+  // Outside of a site, only the durable mode writes a checksum.
+  const mayBeEdited = isInSite && !isDurable;
   switch (wholenessOf(text, prefix)) {
     case "whole":
       return { kind: "good" };
     case "cut":
-      return damaged("it has lost its end");
+      return mayBeEdited && /\nvars currentEpoch [^\n]*\n/.test(text)
+        ? { kind: "edited" }
+        : damaged("it has lost its end");
     case "changed":
-      return isDurable ? damaged("it does not match its checksum") : { kind: "edited" };
+      return mayBeEdited ? { kind: "edited" } : damaged("it does not match its checksum");
     case "unproven":
       if (isDurable && !/\nvars [^\n]*\n\s*$/.test(text)) return damaged("it has lost its end");
       // A node promises a term before it stores data of it.

@@ -103,7 +103,10 @@ export class ClusterFile {
       isDamaged: true,
     });
     if ("reason" in parsed) return damaged(`, line ${parsed.line}: ${parsed.reason}`);
-    const finding = checkClusterConfig(text, parsed.config, wantsDurable);
+    const finding = checkClusterConfig(text, parsed.config, {
+      wantsDurable,
+      isInSite: this.isInSite,
+    });
     if (finding.kind === "damaged") return damaged(`: ${finding.reason}`);
     if (finding.kind === "edited")
       this.warn(
@@ -314,5 +317,8 @@ function isComplete(bytes: Uint8Array): boolean {
   const text = latin1Text(bytes);
   const parsed = /^[^\0]*\nvars [^\n\0]*\n[\n\0]*$/.test(text) && parseClusterConfig(bytes);
   if (parsed === false || "reason" in parsed) return false;
-  return checkClusterConfig(text, parsed.config, false).kind !== "damaged";
+  return (
+    checkClusterConfig(text, parsed.config, { wantsDurable: false, isInSite: true }).kind !==
+    "damaged"
+  );
 }

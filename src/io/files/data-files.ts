@@ -16,8 +16,9 @@ import { attempt } from "../../base/attempt.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import type { DataFiles, DataKind } from "../../node/persistence/data-files.ts";
+import type { FolderStamps } from "../../persistence/file-record.ts";
 import { manifestName, parseManifest } from "../../persistence/manifest.ts";
-import type { DataPrint, FolderFacts } from "../../persistence/recovery.ts";
+import type { DataPrint } from "../../persistence/recovery.ts";
 import { failureOf, freeRoom, syncDirectory } from "./disk.ts";
 import { withFile } from "./disk-steps.ts";
 import { pathBytes } from "./path.ts";
@@ -56,7 +57,7 @@ export class DiskDataFiles implements DataFiles {
     });
   }
 
-  describeFolder(): FolderFacts | undefined {
+  describeFolder(): FolderStamps | undefined {
     return attempt(() => {
       const name = this.configuration.get("appenddirname");
       const folder = statSync(pathBytes(name));

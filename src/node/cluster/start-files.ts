@@ -173,8 +173,8 @@ export class StartFiles {
     const [rdb, aof] = [files.describe("rdb"), files.describe("aof")];
     const folder = isInSite ? files.describeFolder() : undefined;
     // The clock of a file server may be ahead of ours.
-    const times = [rdb?.modifiedMs, aof?.modifiedMs, folder?.changedMs].map((time) => time ?? 0);
-    const timeMs = Math.max(Math.floor(this.node.clock.nowMs()), ...times);
+    const nowMs = Math.floor(this.node.clock.nowMs());
+    const timeMs = Math.max(nowMs, rdb?.modifiedMs ?? 0, aof?.modifiedMs ?? 0);
     this.record = {
       restoredFrom: this.record.restoredFrom,
       stop: { rdb: rdb?.digest ?? "", aof: aof?.digest ?? "", timeMs, folder },

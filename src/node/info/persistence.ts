@@ -3,7 +3,6 @@
 import { Stat } from "../../../assembly/abi.ts";
 import { Gate } from "../../../assembly/settings.ts";
 import { latin1 } from "../../base/bytes.ts";
-import { isLoss } from "../../persistence/recovery.ts";
 import { UNFINISHED_KEY } from "../../resp/site-terms.ts";
 import type { Node } from "../node.ts";
 import type { AppendOnlyFacts } from "../persistence/facts.ts";
@@ -84,8 +83,7 @@ export function persistence(node: Node, nowMs: number): string {
   const missingBytes =
     file.enabled && load === undefined && node.appendOnly.rewriter.room.missingBytes;
   if (missingBytes) text += `aof_rewrite_missing_bytes:${missingBytes}\r\n`;
-  const worth = node.cluster?.startFiles.worth.kind;
-  if (worth !== undefined && isLoss(worth)) text += `files_at_start:${worth}\r\n`;
+  if (node.cluster?.startFiles.record.isInDoubt) text += "files_may_lack_writes:1\r\n";
   if (node.engine.typeOf(0, latin1(UNFINISHED_KEY)) !== undefined)
     text += "restore_is_unfinished:1\r\n";
   if (load !== undefined) text += loadFields(load, nowMs);

@@ -18,6 +18,8 @@ export type AofLoadOutcome =
       readonly totalBytes: number;
       /** The database that the last file has left selected. */
       readonly database: number;
+      /** Some commands have failed, so the data may not be what the files say. */
+      readonly hasFailures: boolean;
     }
   /** The process must exit. */
   | { readonly ok: false; readonly fault: StartFault };
@@ -42,6 +44,7 @@ export class AofLoader {
   private baseBytes = 0;
   private baseMemory = 0;
   private database = 0;
+  private hasFailures = false;
   private isStarting = false;
   private nextIsDue = false;
 
@@ -125,8 +128,8 @@ export class AofLoader {
   private startNext(): void {
     const next = this.remaining.shift();
     if (next === undefined) {
-      const { baseBytes, baseMemory, totalBytes, database } = this;
-      this.onLoaded({ ok: true, baseBytes, baseMemory, totalBytes, database });
+      const { baseBytes, baseMemory, totalBytes, database, hasFailures } = this;
+      this.onLoaded({ ok: true, baseBytes, baseMemory, totalBytes, database, hasFailures });
       return;
     }
     const file = { ...next, startedMs: this.node.clock.monotonicMs() };
@@ -203,6 +206,7 @@ export class AofLoader {
       return;
     }
     if (outcome.failures > 0) {
+      this.hasFailures = true;
       log.warning(
         `${outcome.failures} commands of the append only file ${file.name} failed. The first error: ${log.userData(outcome.error)}`,
       );

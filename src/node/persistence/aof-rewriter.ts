@@ -30,6 +30,8 @@ interface Rewrite {
   readonly firstKept: AofFileEntry | undefined;
   readonly format: BaseFormat;
   readonly startedMs: number;
+  /** What the data used then. */
+  readonly memory: number;
   file: SnapshotFile | undefined;
   /** True while no manifest, not even one that is being written, names `firstKept`. */
   isUnlisted: boolean;
@@ -74,6 +76,10 @@ export class AofRewriter {
   rewrittenBytes = 0;
   /** Memory that the data used then. */
   private rewrittenMemory = 0;
+  /** The base file alone, and the memory of its data. */
+  private base = { bytes: 0, memory: 0 };
+  /** False until the first write after a load. A rewrite before it would keep a returning node from cutting its file. */
+  private hasGrown = false;
   private retryAtMs = 0;
   /** The same for a lost log, and for a durable copy without one. Clients wait for its rewrite, so the time does not grow. */
   private renewAtMs = 0;
@@ -99,10 +105,14 @@ export class AofRewriter {
         fileBytes: log.currentBytes,
         usedMemory: node.engine.usedMemory,
         // Outdated files say nothing about the present data.
-        baseBytes: log.isOutdated ? 0 : this.rewrittenBytes,
-        baseMemory: log.isOutdated ? 0 : this.rewrittenMemory,
+        baseBytes: log.isOutdated ? 0 : this.base.bytes,
+        baseMemory: log.isOutdated ? 0 : this.base.memory,
+        // With save points, the file that a replica has received stays.
+        copies: log.positions !== undefined && node.configuration.get("save").length > 0 ? 2 : 1,
       }),
       check: () => this.cron(node.clock.steadyMs()),
+      isRewriting: () => this.isRunning,
+      isBlocked: () => modules.snapshots.running && !log.isOutdated && this.isDue(),
     });
   }
 
@@ -121,10 +131,21 @@ export class AofRewriter {
   noteSize(bytes: number, memory = this.node.engine.usedMemory): void {
     this.rewrittenBytes = bytes;
     this.rewrittenMemory = memory;
+    this.base = { bytes, memory };
+    this.hasGrown = false;
+  }
+
+  onWritten(): void {
+    this.hasGrown = true;
+    this.room.onWritten(this.log.currentBytes);
   }
 
   cron(nowMs: number): void {
-    if (this.current !== undefined || !this.mayStart()) return;
+    if (this.current === undefined && this.mayStart()) this.beginIfDue(nowMs);
+    this.room.cron();
+  }
+
+  private beginIfDue(nowMs: number): void {
     const retryAtMs = this.isAwaited() ? Math.min(this.renewAtMs, this.retryAtMs) : this.retryAtMs;
     const earliestMs = this.log.isLost ? this.renewAtMs : retryAtMs;
     if (this.scheduled || (nowMs >= earliestMs && this.isDue())) this.begin();
@@ -155,7 +176,7 @@ export class AofRewriter {
     const { currentBytes } = log;
     const percentage = configuration.get("auto-aof-rewrite-percentage");
     const smallest = configuration.get("auto-aof-rewrite-min-size");
-    if (!log.isOn || percentage === 0) return false;
+    if (!log.isOn || percentage === 0 || !this.hasGrown) return false;
     if (this.room.isDue) return true;
     if (currentBytes <= smallest) return false;
     const growth = Math.max(1, engine.usedMemory / Math.max(1, this.rewrittenMemory));
@@ -191,11 +212,12 @@ export class AofRewriter {
       format,
       firstKept: next?.entry,
       startedMs: node.clock.steadyMs(),
+      memory: node.engine.usedMemory,
       file: undefined,
       isUnlisted: log.isOutdated,
     };
-    this.current = rewrite;
     this.room.onRewriteBegun();
+    this.current = rewrite;
     blockSnapshots(true);
     node.log.notice(`Background append only file rewriting started by pid ${node.system.pid}`);
     if (next === undefined || log.isOutdated) {
@@ -260,8 +282,10 @@ export class AofRewriter {
       (fault) => {
         if (this.current !== rewrite) return;
         if (fault === undefined) {
-          this.log.onRewritten(rewrite.file?.length ?? 0);
+          const bytes = rewrite.file?.length ?? 0;
+          this.log.onRewritten(bytes);
           this.noteSize(this.log.currentBytes);
+          this.base = { bytes, memory: rewrite.memory };
         }
         this.end(fault);
       },

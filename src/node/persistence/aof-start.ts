@@ -23,6 +23,7 @@ export interface AofStartModules {
 }
 
 type Fault = StartFault | undefined;
+type Loaded = Extract<AofLoadOutcome, { ok: true }>;
 
 /** The log that goes on in the files; `AppendOnly` implements it. */
 export interface StartedLog extends RewrittenLog {
@@ -93,7 +94,7 @@ export class AofStart {
         done(log.isOn ? this.resume(outcome.totalBytes) : undefined);
       };
       if (!outcome.ok) end(outcome.fault);
-      else if (node.configuration.get("cluster-enabled")) this.readMarks(outcome.database, end);
+      else if (node.configuration.get("cluster-enabled")) this.readMarks(outcome, end);
       else end();
     };
     this.loading = new AofLoader(node, this.modules, finish);
@@ -127,7 +128,7 @@ export class AofStart {
   }
 
   /** Reads in slices, so that the node still answers on the bus. */
-  private readMarks(database: number, done: (fault?: StartFault) => void): void {
+  private readMarks(loaded: Loaded, done: (fault?: StartFault) => void): void {
     const { clock, system } = this.node;
     const { marks, positions } = this.log;
     const index = marks.keepsStream ? marks.index : undefined;
@@ -136,15 +137,17 @@ export class AofStart {
       const endMs = clock.monotonicMs() + startLoadSliceMs;
       let step = steps.next();
       while (!step.done && clock.monotonicMs() < endMs) step = steps.next();
-      if (step.done) done(this.adopt(step.value, database));
+      if (step.done) done(this.adopt(step.value, loaded));
       else system.soon(slice);
     };
     slice();
   }
 
-  private adopt(facts: LogFacts, database: number): Fault {
+  private adopt(facts: LogFacts, { database, hasFailures }: Loaded): Fault {
     const { log } = this;
-    const { kind, reason, point, position } = this.judge(facts);
+    const { kind, reason, point, position } = this.judge(
+      hasFailures ? { ...facts, exactPoint: undefined } : facts,
+    );
     if (kind === "forgetful") return { lines: [`${reason}.`], damaged: "cluster" };
     log.isSuspect = facts.change !== undefined;
     log.marks.onLoaded(point, database);

@@ -9,6 +9,7 @@ export interface AofWriterEvents {
   onFault(): void;
   onLost(): void;
   onDelayed(): void;
+  beforeSync(): void;
   onFree(): void;
 }
 
@@ -30,6 +31,7 @@ export function writerHost(
     monotonicMs: () => clock.monotonicMs(),
     takeOffset: () => {
       node.journal.take();
+      events.beforeSync();
       return node.journal.stream.writtenOffset;
     },
     onWritten: (bytes, tookMs, isSyncing) => {

@@ -150,7 +150,7 @@ export class AppendOnly implements StartedLog {
     if (current !== undefined) node.journal.barrier.noteWriter(current);
     if (this.writer === undefined) return;
     this.marks.append(this.writer, bytes, isStream);
-    this.rewriter.room.onWritten(this.currentBytes);
+    this.rewriter.onWritten();
   }
 
   /** Appends a line that is not part of the stream. */
@@ -184,7 +184,7 @@ export class AppendOnly implements StartedLog {
   }
 
   cron(nowMs: number): void {
-    this.marks.passIdleStream(this.writer);
+    this.marks.settle(this.writer);
     this.positions?.sync();
     this.writer?.tick();
     // Not at once: a writer may be lost in the middle of a command, or of a step of the rewrite.
@@ -267,6 +267,8 @@ export class AppendOnly implements StartedLog {
         this.directory.markLost();
         this.applyGate(this.writer?.lacksRoom);
       },
+      // The marks of the durable mode have their own checksums.
+      beforeSync: () => this.positions === undefined && this.marks.closeSpan(this.writer),
       onFree: () => this.positions?.sync(),
       onDelayed: () => this.delayedSyncs++,
     });

@@ -1,4 +1,5 @@
-import type { DataPrint, FolderFacts } from "../../persistence/recovery.ts";
+import type { FolderStamps } from "../../persistence/file-record.ts";
+import type { DataPrint } from "../../persistence/recovery.ts";
 
 /** The RDB file, or the append-only file with its manifest. */
 export type DataKind = "rdb" | "aof";
@@ -10,7 +11,7 @@ export interface DataFiles {
   /** Returns only the time of `describe`, and reads no data. */
   modifiedMs(kind: DataKind): number | undefined;
   /** Returns undefined if the append-only file has no folder, or if that cannot be read. */
-  describeFolder(): FolderFacts | undefined;
+  describeFolder(): FolderStamps | undefined;
   /**
    * Keeps the files as `<name>.replaced`, instead of an earlier copy, and logs where they are and `why`. Does nothing
    * if they were kept already.

@@ -83,8 +83,9 @@ export class FileStream implements StreamLog {
     const close = (): void => {
       for (const { file } of entries) file.close();
     };
-    if (tail === undefined || places.length === 0 || entries.length < places.length)
+    const [first] = places;
+    if (tail === undefined || first === undefined || entries.length < places.length)
       return { close };
-    return { reader: new StreamReader(entries, tail.quietFrom), close };
+    return { reader: new StreamReader(entries, first.from, tail.quietFrom), close };
   }
 }

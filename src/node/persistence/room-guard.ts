@@ -4,14 +4,13 @@ import type { BareNode } from "../bare-node.ts";
 
 /**
  * Keeps the room that a rewrite needs (`src/persistence/room.ts`). It looks at the disk as the log grows. Writes that would
- * take the room of a running rewrite wait for its end.
+ * take the room of a rewrite wait for its end: of one that runs, or that only waits for another snapshot.
  */
 export class RoomGuard {
   private room: Room = { headroom: Number.POSITIVE_INFINITY, isDue: false, missingBytes: 0 };
   private looked = { atMs: Number.NEGATIVE_INFINITY, fileBytes: 0 };
   /** The size of the files at which the next look is due. */
   private nextBytes = roomLookBytesMin;
-  private isRewriting = false;
   private holdsWrites = false;
 
   constructor(
@@ -21,14 +20,15 @@ export class RoomGuard {
       readonly fileBytes: () => number;
       /** Begins a rewrite if one is due. */
       readonly check: () => void;
+      readonly isRewriting: () => boolean;
+      /** True if a rewrite is due, but the engine takes another snapshot. */
+      readonly isBlocked: () => boolean;
     },
   ) {}
 
   /** An idle node does not look at its disk. */
   get isDue(): boolean {
-    return this.modules.fileBytes() !== this.looked.fileBytes
-      ? this.recent().isDue
-      : this.room.isDue;
+    return (this.modules.fileBytes() === this.looked.fileBytes ? this.room : this.recent()).isDue;
   }
 
   get missingBytes(): number {
@@ -39,49 +39,53 @@ export class RoomGuard {
   onWritten(fileBytes: number): void {
     if (fileBytes < this.nextBytes) return;
     this.nextBytes = Number.POSITIVE_INFINITY;
-    this.node.system.soon(() => {
-      if (this.isRewriting) this.holdIfShort();
-      else {
-        this.look();
-        this.modules.check();
-      }
-    });
+    this.node.system.soon(() => this.guard());
   }
 
+  /** Must be called before the rewrite takes room. */
   onRewriteBegun(): void {
-    const { headroom } = this.look();
-    this.isRewriting = true;
-    this.nextBytes = this.looked.fileBytes + Math.max(headroom, roomLookBytesMin);
+    this.look();
   }
 
   onRewriteEnded(): void {
-    this.isRewriting = false;
     this.room = { ...this.room, isDue: false };
     this.looked = { atMs: Number.NEGATIVE_INFINITY, fileBytes: -1 };
     this.nextBytes = 0;
-    if (!this.holdsWrites) return;
-    this.holdsWrites = false;
-    this.node.system.soon(() => this.holdsWrites || this.node.pauses.end("room"));
+    if (this.holdsWrites) this.node.system.soon(() => this.cron());
   }
 
-  private holdIfShort(): void {
-    const { log, pauses } = this.node;
-    const { fileBytes } = this.looked;
-    // This look may have been asked for before the rewrite began.
-    const limit = fileBytes + Math.max(this.room.headroom, roomLookBytesMin);
-    if (this.modules.fileBytes() < limit) {
-      this.nextBytes = limit;
-      return;
+  cron(): void {
+    const { modules } = this;
+    if (!this.holdsWrites || modules.isRewriting() || modules.isBlocked()) return;
+    this.holdsWrites = false;
+    this.nextBytes = 0;
+    this.node.pauses.end("room");
+  }
+
+  private guard(): void {
+    const { modules, node } = this;
+    if (!modules.isRewriting()) {
+      this.look();
+      modules.check();
     }
-    log.notice("The disk has little room: writes wait until the append only file is rewritten.");
+    const { headroom } = this.room;
+    if (modules.isRewriting()) {
+      // A short rewrite need not stop the writes at once.
+      this.nextBytes = this.looked.fileBytes + Math.max(headroom, roomLookBytesMin);
+      if (modules.fileBytes() < this.nextBytes) return;
+    } else if (headroom > 0 || !modules.isBlocked()) return;
+    if (this.holdsWrites) return;
+    node.log.notice(
+      "The disk has little room: writes wait until the append only file is rewritten.",
+    );
     this.holdsWrites = true;
-    pauses.begin("room", "write", Number.MAX_SAFE_INTEGER);
+    node.pauses.begin("room", "write", Number.MAX_SAFE_INTEGER);
   }
 
   /** During a rewrite, its file has a part of the room. What was known before it then stays. */
   private recent(): Room {
     const isOld = this.node.clock.steadyMs() - this.looked.atMs >= roomLookPeriodMs;
-    return isOld && !this.isRewriting ? this.look() : this.room;
+    return isOld && !this.modules.isRewriting() ? this.look() : this.room;
   }
 
   private look(): Room {

@@ -5,7 +5,7 @@ import { checkLine } from "../../persistence/check-marks.ts";
 import type { AofManifest } from "../../persistence/manifest.ts";
 import type { FilePoint } from "../../persistence/recovery.ts";
 import { type QuietLineage, StreamIndex } from "../../persistence/stream-index.ts";
-import { type Piece, StreamMatcher } from "../../persistence/stream-matcher.ts";
+import { type Match, StreamMatcher } from "../../persistence/stream-matcher.ts";
 import { encodeCommand } from "../../resp/command.ts";
 import type { BareNode } from "../bare-node.ts";
 import { hasCheckedLog } from "./aof-directory.ts";
@@ -66,9 +66,9 @@ export class StreamMarks {
   append(writer: AofWriter, bytes: Uint8Array, isStream: boolean): void {
     const { engine, journal } = this.node;
     const lineage = isStream && this.keepsStream ? journal.stream.lineage : undefined;
-    const pieces = lineage && this.piecesOf(bytes, lineage);
-    if (lineage !== undefined && pieces !== undefined) {
-      for (const { offset, bytes: part } of pieces) {
+    const match = lineage && this.match(bytes, lineage);
+    if (lineage !== undefined && match !== undefined) {
+      for (const { offset, bytes: part } of match.pieces) {
         this.check(writer, { ...lineage, offset, quietFrom: Math.min(lineage.quietFrom, offset) });
         this.index.addCommands(part);
         writer.append(part);
@@ -78,15 +78,17 @@ export class StreamMarks {
       writer.append(bytes);
     }
     if (!this.keepsStream) return;
-    const selected = engine.journal.database;
-    if (selected >= 0) this.database = selected;
-    // The record begins anew after these bytes.
-    if (pieces === undefined) this.write(writer);
+    const journaled = engine.journal.database;
+    this.database = match?.database ?? (journaled < 0 ? this.database : journaled);
+    if (journaled >= 0 && journaled !== this.database) engine.journal.forgetDatabase();
+    // A replica may be in the middle of a command, which its offset does not count yet. `settle` begins its next record.
+    if (match === undefined && !journal.stream.isReplica) this.write(writer);
   }
 
-  private piecesOf(bytes: Uint8Array, { offset }: StreamPoint): Piece[] | undefined {
-    if (!this.node.journal.stream.isReplica) return [{ offset: offset - bytes.length, bytes }];
-    return this.index.tail && this.matcher.match(bytes, this.database);
+  private match(bytes: Uint8Array, { offset }: StreamPoint): Match | undefined {
+    if (this.node.journal.stream.isReplica)
+      return this.index.tail && this.matcher.match(bytes, this.database);
+    return { pieces: [{ offset: offset - bytes.length, bytes }], database: undefined };
   }
 
   /** Appends a mark if one is due. With `closesSpan`, it has the checksum of all that was written. */
@@ -110,14 +112,21 @@ export class StreamMarks {
     this.check(writer, { ...lineage, offset }, closesSpan && index.tail?.spanBytes !== 0);
   }
 
-  /** Lets go of what the stream has brought without a write. Called regularly. */
-  passIdleStream(writer: AofWriter | undefined): void {
-    const { journal, engine } = this.node;
-    const { isReplica, streamOffset } = journal.stream;
-    if (writer === undefined || !isReplica || engine.journal.length > 0) return;
-    const isWaiting =
-      this.index.tail !== undefined && this.matcher.reached(streamOffset) < streamOffset;
-    if (isWaiting && journal.stream.lineage !== undefined) this.append(writer, noBytes, true);
+  /** Called regularly, between two commands. A replica passes on what has come without a write, or begins a record. */
+  settle(writer: AofWriter | undefined): void {
+    const { journal } = this.node;
+    const { stream } = journal;
+    if (writer === undefined || !stream.isReplica || !this.keepsStream) return;
+    journal.take();
+    const isWaiting = this.matcher.reached(stream.streamOffset) < stream.streamOffset;
+    if ((this.index.tail !== undefined && !isWaiting) || stream.lineage === undefined) return;
+    if (this.index.tail === undefined) this.write(writer);
+    else this.append(writer, noBytes, true);
+  }
+
+  /** Gives the last writes their checksum. */
+  closeSpan(writer: AofWriter | undefined): void {
+    if (this.index.tail?.spanBytes) this.write(writer, true);
   }
 
   /** The files must not be read back any more, from before this point. */

@@ -188,6 +188,9 @@ export class NodeReplication implements ReplicationStream {
   }
 
   becomePrimary(): void {
+    const { appendOnly } = this.modules;
+    // The file must have the end of the stream before our own follows.
+    appendOnly.marks.settle(appendOnly.writer);
     if (this.dataLoaded) this.handle({ kind: "unsetPrimary" });
     else this.setPrimaryAtStart(null);
   }

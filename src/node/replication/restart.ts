@@ -57,7 +57,7 @@ export class Restart {
 
   private suspend(): void {
     const { node, modules } = this;
-    this.copyNeed = { kind: "copyNeeded", ...modules.replaceCore().retries };
+    this.copyNeed = modules.replaceCore().copyNeed;
     // The end of a transfer opens it.
     node.gates.set(Gate.Loading, true);
     modules.persistence.abortSave();

@@ -19,7 +19,10 @@ import { folderOf } from "./faults.ts";
 const readers = (scratch: string) => ({
   "nodes.conf": (text) => {
     const { config } = parseClusterConfig(latin1(text));
-    return config && checkClusterConfig(text, config, true).kind === "good" ? config : undefined;
+    return config &&
+      checkClusterConfig(text, config, { wantsDurable: true, isInSite: true }).kind === "good"
+      ? config
+      : undefined;
   },
   "appendonlydir/appendonly.aof.manifest": (text) => {
     const manifest = parseManifest(text);

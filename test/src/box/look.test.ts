@@ -71,3 +71,10 @@ test("of the nodes with an unfinished restore, the primary warns", () => {
   expect(warning("master")).toContain("unfinished restore");
   expect(warning("slave")).toBeUndefined();
 });
+
+test.each([
+  ["aof_rewrite_missing_bytes:5", "no room on its disk"],
+  ["role:master\r\nfiles_may_lack_writes:1", "waits for a better copy"],
+])("%j is a warning", (fields, text) => {
+  expect(ownNodeOf(1, `${fields}\r\n`, "", { items: [] }).warning).toContain(text);
+});

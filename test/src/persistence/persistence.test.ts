@@ -22,8 +22,8 @@ function written(random: Prng, valueBytes: number) {
   const files = { first: "", second: "" };
   const offsets = [];
   let stream = "";
-  const mark = (name, isForced) => {
-    const point = { replid, offset: stream.length, ancestors: [], quietFrom: 0 };
+  const mark = (name, isForced, ahead = 0) => {
+    const point = { replid, offset: stream.length + ahead, ancestors: [], quietFrom: 0 };
     const next = index.markFor(name, point, isForced);
     if (next === undefined) return;
     index.addMark(name, files[name].length, next);
@@ -32,6 +32,8 @@ function written(random: Prng, valueBytes: number) {
   for (let count = 0; count < 30; count++) {
     const name = count < 20 ? "first" : "second";
     offsets.push(stream.length);
+    // Pings that were taken back have left a mark with a later offset.
+    if (count % 9 === 2) mark(name, false, 100_000_000);
     if (random.chance(0.3)) stream += "\n".repeat(14);
     mark(name, false);
     // The value looks like a mark.
@@ -65,7 +67,7 @@ function served(index, files, from: number, until: number): string {
   const entries = index
     .placesFrom(from)
     .map(({ name, position }) => ({ file: fileOf(files[name]), position }));
-  const reader = new StreamReader(entries, index.tail.quietFrom);
+  const reader = new StreamReader(entries, index.placesFrom(from)[0].from, index.tail.quietFrom);
   let text = "";
   while (from + text.length < until) {
     const bytes = reader.read(from + text.length, until);

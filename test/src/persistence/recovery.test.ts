@@ -5,7 +5,7 @@ import { judgeFiles } from "../../../src/persistence/recovery.ts";
 
 const own = (digest) => ({ digest, modifiedMs: 1000 });
 const copied = (digest) => ({ digest, modifiedMs: 1001 });
-const stopped = { stoppedWith: "aa,bb,1000", stoppedFiles: "100,90:100,50:100,500:900" };
+const stopped = { stoppedWith: "aa,bb,1000", stoppedFiles: "100,900,90:100,50:100,500:900" };
 const point = { replid: "e".repeat(40), offset: 700 };
 const exactPoint = { ...point, ancestors: [], quietFrom: 700 };
 const log = { point, exactPoint, position: undefined, change: undefined };
@@ -15,7 +15,7 @@ const judge = (facts, variables = stopped) =>
 
 /** The files are the manifest, the base and the incremental file, each as `bytes:time`. */
 function folder(text, changedMs = 900) {
-  return { ...parseRecord({ ...stopped, stoppedFiles: text }).stop.folder, changedMs };
+  return parseRecord({ ...stopped, stoppedFiles: text.replace(",", `,${changedMs},`) }).stop.folder;
 }
 
 test.each([
@@ -29,6 +29,11 @@ test.each([
   ["two other files", { rdb: own("cc"), aof: own("dd") }, "restoredLog"],
   ["an edited log", { aof: own("dd"), log: { ...log, change: "x" } }, "restoredLog"],
   ["a changed byte", { aof: own("bb"), log: { ...log, change: "x" } }, "changed"],
+  [
+    "a changed byte in a copied folder",
+    { aof: copied("bb"), log: { ...log, change: "x" } },
+    "changed",
+  ],
   ["only the old RDB file", { rdb: own("aa"), log: "missing" }, "changed"],
   ["the same outside of a site", { rdb: own("aa"), log: "missing", isInSite: false }, "whole"],
 ])("after a stop, %s", (_, facts, kind) => {
@@ -44,6 +49,11 @@ test.each([
   ["is longer", folder("100,90:100,50:100,501:2000"), "restoredLog"],
   ["is shorter in a touched folder", folder("2000,90:100,50:100,499:900"), "restoredLog"],
   ["is an older copy with its times", folder("100,90:100,50:100,499:500", 2000), "restoredLog"],
+  [
+    "is such a copy, made under an early clock",
+    folder("100,90:100,50:100,499:500", 5),
+    "restoredLog",
+  ],
   ["has its manifest written again", folder("100,90:2000,50:100,499:900"), "restoredLog"],
   ["has a shorter manifest and another base", folder("100,89:2000,50:2000"), "restoredLog"],
 ])("in a site, a log that %s", (_, found, kind) => {
@@ -54,7 +64,7 @@ test.each([
 test.each([
   [folder("100,90:100,50:100,499:2000"), "behind"],
   [folder("100,40:2000,5000:100"), "behind"],
-  [folder("100,90:100,50:100,501:2000"), "restoredLog"],
+  [folder("100,60:2000,50:100,9000:100"), "behind"],
   [folder("100,90:100,50:100,499:900", 2000), "restoredLog"],
 ])("the record of release 0.2.0 with %j", (found, kind) => {
   const variables = { stoppedWith: "aa,bb,1000", stoppedFolder: "ee,500", stoppedFront: "11,90" };
@@ -109,8 +119,14 @@ test.each([
   expect(found).toEqual([kind, hasPosition, continues]);
 });
 
-test("a record survives its variables, also one of 0.2.0 that a stop during the load keeps", () => {
-  const old = { stoppedWith: "aa,bb,1000", stoppedFolder: "0,500" };
-  for (const variables of [{}, old, { ...stopped, stoppedInDoubt: "1", restoredFrom: "dd" }])
+test("a changed term in a mark condemns no nodes.conf, unless that has no term at all", () => {
+  const changed = { ...log, position: { owner: "me", term: 9, offset: 700 }, change: "x" };
+  const kindWith = (term) =>
+    judge({ log: changed, copy: { owner: "me", term, heldTerm: term } }, {}).kind;
+  expect([1, 0].map(kindWith)).toEqual(["changed", "forgetful"]);
+});
+
+test("a record survives its variables", () => {
+  for (const variables of [{}, { ...stopped, stoppedInDoubt: "1", restoredFrom: "dd" }])
     expect(recordVariables(parseRecord(variables))).toEqual(variables);
 });

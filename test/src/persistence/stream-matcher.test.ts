@@ -12,7 +12,7 @@ const resp = (lines: string) =>
     .join("");
 
 function match(matcher, journal: string, database = 0) {
-  const pieces = matcher.match(latin1(resp(journal)), database);
+  const pieces = matcher.match(latin1(resp(journal)), database)?.pieces;
   return pieces?.map(({ offset, bytes }) => [offset, latin1Text(bytes)]);
 }
 
@@ -55,13 +55,13 @@ test.each([
   expect(match(executed(stream), journal)).toBeUndefined();
 });
 
-test("a SELECT waits for its write", () => {
+test("a SELECT does not wait for its write", () => {
   const matcher = executed("INCR a,SELECT 1");
-  const [selectAt, end] = ["INCR a", "INCR a,SELECT 1"].map((text) => 1000 + resp(text).length);
-  expect(match(matcher, "INCR a")).toEqual([[1000, resp("INCR a")]]);
-  expect(matcher.reached(end)).toBe(selectAt);
+  const end = 1000 + resp("INCR a,SELECT 1").length;
+  expect(matcher.match(latin1(resp("INCR a")), 0).database).toBe(1);
+  expect(matcher.reached(end)).toBe(end);
   matcher.add(latin1(resp("INCR b")), end + resp("INCR b").length);
-  expect(match(matcher, "SELECT 1,INCR b")).toEqual([[selectAt, resp("SELECT 1,INCR b")]]);
+  expect(match(matcher, "SELECT 1,INCR b", 1)).toEqual([[end, resp("INCR b")]]);
 });
 
 test("a write beyond the bound is not kept for a comparison", () => {

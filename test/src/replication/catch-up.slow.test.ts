@@ -97,6 +97,26 @@ test("after the death of all, it gets them from the file of another replica", as
   expect(other.log).toContain("bytes of the append only file");
 });
 
+test("a replica that has missed only pings counts without the next one", async () => {
+  const [primary, replica, other] = await whole();
+  await primary.must("WAITAOF", 1, 2, 0);
+  await replica.kill();
+  const offset = async () => (await primary.fields("replication")).get("master_repl_offset");
+  const before = await offset();
+  await until(async () => (await offset()) !== before);
+  await other.kill();
+  await primary.must("SHUTDOWN", "NOSAVE", "NOW").catch(() => undefined);
+  await primary.untilEnded();
+  primary.args.push("--repl-ping-replica-period", "3600");
+  await expectNoCopy(async () => {
+    await Promise.all([primary.start(), replica.start()]);
+    await until(async () => (await factsOf(primary)).state === "confirming", 30_000);
+    await other.start();
+  });
+  primary.args.splice(-2);
+  await primary.must("CONFIG", "SET", "repl-ping-replica-period", 1);
+});
+
 test("the nodes of an idle shard continue after a rewrite and the death of all", async () => {
   const [primary] = await whole();
   const offset = async () => (await primary.fields("replication")).get("master_repl_offset");

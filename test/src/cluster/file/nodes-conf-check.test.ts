@@ -16,6 +16,12 @@ test.each([
   ["a file without variables", line, false, "good"],
   ["an edited file of a site", withClusterChecksum(usual).replace("10.0", "10.1"), false, "edited"],
   ["a cut file of a site", withClusterChecksum(usual).replace(/vars cu.*/s, ""), false, "damaged"],
+  [
+    "one without its checksum",
+    withClusterChecksum(usual).replace(/vars ch.*\n/, ""),
+    false,
+    "edited",
+  ],
   ["a file from before the durable mode", usual, true, "good"],
   ["a durable file of 0.2.0", durable, false, "good"],
   ["one without its last line", line, true, "damaged"],
@@ -29,5 +35,12 @@ test.each([
   ],
 ])("%s", (_, text, wantsDurable, kind) => {
   const { config } = parseClusterConfig(latin1(text));
-  expect(checkClusterConfig(text, config, wantsDurable).kind).toBe(kind);
+  expect(checkClusterConfig(text, config, { wantsDurable, isInSite: true }).kind).toBe(kind);
+});
+
+test("a changed bit does not end the durable mode of a node that has no directive for it", () => {
+  const text = withClusterChecksum(durable).replace("durable", "durabld");
+  const { config } = parseClusterConfig(latin1(text));
+  const place = { wantsDurable: false, isInSite: false };
+  expect(checkClusterConfig(text, config, place).kind).toBe("damaged");
 });

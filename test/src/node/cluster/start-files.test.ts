@@ -7,7 +7,7 @@ const stamp = (bytes) => ({ bytes, modifiedMs: 100 });
 
 /** A machine whose node has stopped in order. `variables` is what its nodes.conf has. */
 class Machine {
-  variables = { stoppedWith: ",bb,1000", stoppedFiles: "100,90:100,50:100,500:100" };
+  variables = { stoppedWith: ",bb,1000", stoppedFiles: "100,100,90:100,50:100,500:100" };
   aof = { digest: "bb", modifiedMs: 100 };
   folder = { modifiedMs: 100, changedMs: 100, files: [90, 50, 500].map(stamp) };
   queries = { isPrimary: true, isReturning: true, config: () => ({}) };

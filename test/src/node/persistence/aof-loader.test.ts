@@ -16,5 +16,7 @@ test("any number of empty increments is loaded, as rewrites that always fail lea
   );
   const increments = Array.from({ length: 100_000 }, (_, at) => ({ name: "e", sequence: at + 1 }));
   loader.load({ base: undefined, increments, history: [] }, "directory");
-  expect(outcomes).toEqual([{ ok: true, baseBytes: 0, baseMemory: 0, totalBytes: 0, database: 0 }]);
+  expect(outcomes).toEqual([
+    { ok: true, baseBytes: 0, baseMemory: 0, totalBytes: 0, database: 0, hasFailures: false },
+  ]);
 });

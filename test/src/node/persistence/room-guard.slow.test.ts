@@ -74,3 +74,29 @@ test.skipIf(missingMount !== undefined)(
       expect(await run(directory, missing)).toBeGreaterThan(10 * MB);
     }),
 );
+
+test.skipIf(missingMount !== undefined).each(["BGSAVE", "BGREWRITEAOF"])(
+  "writes during a slow %s leave the room for the next rewrite",
+  (command) =>
+    onDisk(64 * MB, (directory) =>
+      run(directory, async (client, server) => {
+        const value = randomBytes(64 * 1024);
+        const overwrite = () =>
+          client.pipeline(Array.from({ length: 256 }, (_, key) => ["SET", key, value]));
+        await overwrite();
+        await client.must("CONFIG", "SET", "rdb-key-save-delay", 4000);
+        // It is saved last, so the snapshot lasts although all other keys are overwritten.
+        await client.pipeline([
+          ["SELECT", 1],
+          ...Array.from({ length: 300 }, (_, key) => ["SET", key, 1]),
+          ["SELECT", 0],
+        ]);
+        await client.must(command);
+        await client.must("CONFIG", "SET", "auto-aof-rewrite-min-size", "1gb");
+        for (let round = 0; round < 5; round++)
+          expect(new Set(await overwrite())).toEqual(new Set(["OK"]));
+        expect(server.log).toContain("writes wait until");
+        expect(server.log).not.toMatch(/No space|failed/);
+      }),
+    ),
+);
