@@ -11,7 +11,7 @@ import { soakSeed } from "../support/seed.ts";
 import { until } from "../support/server.ts";
 import { TestSite, type TestSiteOptions } from "../support/site.ts";
 import { Machine, missingWeather } from "../support/weather.ts";
-import { durableFaultNames, soakDurableSite } from "./durable-days.ts";
+import { durableFaultNames, soakDurableSite, upgradeDurableSite } from "./durable-days.ts";
 
 const usage = `npm run bad-days -- [options]
   --faults N           so many faults (default 200)
@@ -23,7 +23,8 @@ const usage = `npm run bad-days -- [options]
   --durable            a durable site, which must lose nothing; adds ${durableFaultNames.slice(faultNames.length).join(", ")}
   --without-mode       with that: the same faults and checks on a usual site of one shard, which must fail
   --keep-going         after a breach, continue with a new site
-  --upgrade-from FILE  no faults: found a site with this executable, and under load upgrade it and change its secret
+  --upgrade-from FILE  no faults: found a site with this executable, and under load upgrade it and change its secret;
+                       with --durable: upgrade it box by box, with power cuts while the releases are mixed
   --in-1970            with that: one box has this year
 ATOLL_BINARY names the executable to test. Without it, one is built.`;
 
@@ -88,7 +89,10 @@ const site = {
   waitMs: 1000 * number(values.wait),
 };
 if (values["upgrade-from"] !== undefined) {
-  await upgrade({ ...site, executable: resolve(values["upgrade-from"]) });
+  const old = { ...site, executable: resolve(values["upgrade-from"]) };
+  if (values.durable)
+    await upgradeDurableSite(old, await useExecutable(), { seed, print: console.log });
+  else await upgrade(old);
   process.exit(0);
 }
 

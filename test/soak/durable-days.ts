@@ -1,6 +1,6 @@
 /** The bad days of a durable site: all faults and rules of `BadDays`, some more faults, and no loss at all. */
 import { execFileSync } from "node:child_process";
-import { readdirSync, rmSync } from "node:fs";
+import { copyFileSync, readdirSync, readlinkSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { Prng } from "../../src/base/prng.ts";
 import { readDurableFacts } from "../../src/resp/durable-info.ts";
@@ -8,8 +8,8 @@ import { BadDays, type Outcome, type SoakOptions } from "../servers/site/bad-day
 import { type FaultName, faultNames } from "../servers/site/faults.ts";
 import { LEDGER_ARGS, Ledger } from "../support/ledger.ts";
 import { until } from "../support/server.ts";
-import { ownersOf, type TestSite } from "../support/site.ts";
-import type { BoxNode } from "../support/site-box.ts";
+import { ownersOf, type TestSite, type TestSiteOptions } from "../support/site.ts";
+import type { BoxNode, TestBox } from "../support/site-box.ts";
 import { randomMoment } from "../support/time.ts";
 import type { Machine } from "../support/weather.ts";
 
@@ -78,6 +78,13 @@ export async function whenRepaired<Result>(
   return result!;
 }
 
+async function auditAll(site: TestSite, ledger: Ledger, hasMode: boolean, lost: number) {
+  await ledger.untilAllWork(site.waitMs);
+  const problems = await whenRepaired(site, hasMode, (primary) => ledger.audit(primary));
+  if (lost > 0) problems.push(`${lost} confirmed writes to the other lists are lost`);
+  if (problems.length > 0) throw new Error([...problems, site.history].join("\n"));
+}
+
 async function strike(days: BadDays, name: string, random: Prng): Promise<Outcome> {
   const { site, machines } = days;
   if (!(name in moreFaults)) {
@@ -127,10 +134,7 @@ export async function soakDurableSite(options: DurableOptions): Promise<number> 
     await whenRepaired(site, hasMode, () => {});
     let name = "";
     const check = async ({ lost, outageMs, cut }: Outcome): Promise<void> => {
-      await ledger.untilAllWork(site.waitMs);
-      const problems = await whenRepaired(site, hasMode, (primary) => ledger.audit(primary));
-      if (lost > 0) problems.push(`${lost} confirmed writes to the other lists are lost`);
-      if (problems.length > 0) throw new Error([...problems, site.history].join("\n"));
+      await auditAll(site, ledger, hasMode, lost);
       longestMs = Math.max(longestMs, outageMs);
       if (cut) verdicts++;
       const head = `${String(number).padStart(4)} ${age().padStart(8)}  ${name.padEnd(21)}`;
@@ -160,4 +164,44 @@ export async function soakDurableSite(options: DurableOptions): Promise<number> 
       `longest outage ${seconds(longestMs)}; ${breaches} breaches`,
   );
   return breaches;
+}
+
+function install({ program }: TestBox, executable: string): void {
+  copyFileSync(executable, `${program}.new`);
+  renameSync(`${program}.new`, program!);
+}
+
+/** Upgrades box by box under load. After each box all lose power, and then one. Throws if anything confirmed is lost. */
+export async function upgradeDurableSite(
+  options: TestSiteOptions & { readonly executable: string },
+  next: string,
+  { seed, print }: Pick<SoakOptions, "seed" | "print">,
+): Promise<void> {
+  const random = new Prng(seed);
+  await using days = await BadDays.create(seed, {
+    ...options,
+    args: ["--durable", ...LEDGER_ARGS],
+  });
+  const { site } = days;
+  for (const box of site.boxes) {
+    box.program = `${site.program}-${box.name}`;
+    install(box, options.executable);
+  }
+  await days.found();
+  await using ledger = new Ledger(site, Number(options.nodeTimeoutMs ?? 1000) + 2000);
+  const check = async (step: string, { lost }: Pick<Outcome, "lost">): Promise<void> => {
+    await auditAll(site, ledger, true, lost);
+    print(`${step}: nothing is lost`);
+  };
+  await check("founded", { lost: 0 });
+  for (const box of site.boxes) {
+    install(box, next);
+    await box.must("restart");
+    // The name of a file that was replaced ends with "(deleted)".
+    const running = readlinkSync(`/proc/${await box.nodes[0].pid()}/exe`);
+    if (running !== box.program) throw new Error(`${box.name} still runs ${running}`);
+    await check(`${box.name} is upgraded`, await days.recover());
+    for (const name of ["power-all", "power-all-two-back", "power"])
+      await check(`  ${name}`, await strike(days, name, random));
+  }
 }

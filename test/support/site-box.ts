@@ -38,6 +38,8 @@ export interface BoxSetup {
 export class TestBox {
   /** What follows `atoll up`. */
   args: readonly string[] = [];
+  /** Its own executable, if it does not share the site's. */
+  program: string | undefined;
   /** A command that runs the box's programs, such as `env`. */
   wrapper: readonly string[] = [];
   /** The output of all its processes so far. */
@@ -171,7 +173,8 @@ export class TestBox {
   }
 
   private spawn(...words: string[]): Subprocess<"ignore", "pipe", "pipe"> {
-    const { home, program } = this.setup;
+    const { home } = this.setup;
+    const program = this.program ?? this.setup.program;
     const command = [...(this.setup.place().wrapper ?? []), ...this.wrapper, program, ...words];
     return Bun.spawn({
       ...inOwnSession(command, "TERM"),
