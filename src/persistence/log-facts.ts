@@ -25,6 +25,8 @@ export interface LogFacts {
   readonly position: PositionMark | undefined;
   /** A sentence, if they are not as they were written. A lost end is no such change: nothing shows it. */
   readonly change: string | undefined;
+  /** The change is in a file with marks, so that their values may be wrong. */
+  readonly hasChangedMarks: boolean;
 }
 
 /** Yields between steps. Without an `index` to fill, check marks are not read; without `isCopy`, those of the durable mode. */
@@ -40,6 +42,7 @@ export function* readLogFacts(
     change ??= "The manifest of the append only file does not match its checksum";
   let point: StreamPoint | undefined;
   let position: PositionMark | undefined;
+  let hasChangedMarks = false;
   let lostBytes = 0;
   let frontBytes = lengthOf(folder, manifest.base);
   index?.end();
@@ -49,8 +52,10 @@ export function* readLogFacts(
     const reached = reachedPoint(file);
     const isIntact =
       index === undefined || file.length === 0 || (yield* index.read(entry.name, file));
-    if (!isIntact || (isCopy && hasChangedBytes(file)))
+    if (!isIntact || (isCopy && hasChangedBytes(file))) {
+      hasChangedMarks = true;
       change ??= `The append only file ${entry.name} does not match its checksum`;
+    }
     if (isCopy) position = lastPosition(file) ?? position;
     if (reached !== undefined) {
       const { front, ...rest } = reached;
@@ -63,7 +68,7 @@ export function* readLogFacts(
   }
   if (lostBytes > 0)
     change = `The earlier append only files have lost ${lostBytes} bytes, so writes are missing`;
-  return { point, exactPoint: index?.tail && { ...index.tail }, position, change };
+  return { point, exactPoint: index?.tail && { ...index.tail }, position, change, hasChangedMarks };
 }
 
 function lengthOf(folder: LogFolder, entry: AofFileEntry | undefined): number {

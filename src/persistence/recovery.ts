@@ -98,9 +98,7 @@ const cases: readonly Case[] = [
     // A node saves its promise before it stores data of that term. In a changed file, only that there was one is certain.
     kind: "forgetful",
     applies: ({ mark, copy, log }) =>
-      mark !== undefined &&
-      mark.term > (copy?.term ?? 0) &&
-      (log?.change === undefined || !copy?.term),
+      mark !== undefined && mark.term > (copy?.term ?? 0) && (!log?.hasChangedMarks || !copy?.term),
     reason: ({ mark, copy }) =>
       `nodes.conf has term ${copy?.term}, but the append-only file has term ${mark?.term}: one is damaged or old. Remove nodes.conf, and add the node to its cluster again`,
   },

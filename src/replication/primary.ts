@@ -385,7 +385,9 @@ export class PrimarySide implements SnapshotReplicas {
     const { history, streamLog } = this.context;
     const { backlog } = history;
     if (backlog === null) return false;
-    return position < backlog.start ? streamLog.has(position) : backlog.canServe(position);
+    if (position >= backlog.start) return backlog.canServe(position);
+    // A replica's file may end before its offset.
+    return !this.upstream.isReplica() && streamLog.has(position);
   }
 
   private continueFrom(link: ReplicaLink, position: number): void {
@@ -409,7 +411,7 @@ export class PrimarySide implements SnapshotReplicas {
         `${history.offset - position} bytes of ${source} starting from offset ${position + 1}.`,
     );
     // Blanks stand for the pings that the file lacks, and count only when a command follows.
-    if (isInFile && !this.upstream.isReplica() && !this.pingsPaused) history.append(pingBytes);
+    if (isInFile && !this.pingsPaused) history.append(pingBytes);
     this.refreshGoodReplicas();
   }
 

@@ -4,6 +4,7 @@ import type { ClusterConfig } from "./nodes-conf.ts";
 
 /** Redis takes any number of such lines, and passes over variables that it does not know. */
 const prefix = "vars";
+const editingAdvice = ". If you have edited it, also remove its first and its last line";
 
 export function withClusterChecksum(text: string): string {
   return withChecksum(text, prefix);
@@ -33,7 +34,8 @@ export function checkClusterConfig(
         ? { kind: "edited" }
         : damaged("it has lost its end");
     case "changed":
-      return mayBeEdited ? { kind: "edited" } : damaged("it does not match its checksum");
+      if (mayBeEdited) return { kind: "edited" };
+      return damaged(`it does not match its checksum${isDurable ? "" : editingAdvice}`);
     case "unproven":
       if (isDurable && !/\nvars [^\n]*\n\s*$/.test(text)) return damaged("it has lost its end");
       // A node promises a term before it stores data of it.

@@ -20,7 +20,8 @@ import type { SnapshotFiles, SnapshotSource } from "./files.ts";
 
 /** Returns true if the files get checksums, and are a record of the replication stream (`check-marks.ts`). */
 export function hasCheckedLog(configuration: Configuration): boolean {
-  return configuration.get("cluster-durable") || configuration.get("cluster-bus-site") !== "";
+  const isInSite = configuration.get("cluster-bus-site") !== "";
+  return configuration.get("cluster-enabled") && (isInSite || configuration.get("cluster-durable"));
 }
 
 /** The directory of the append-only file (`appenddirname`), and its manifest. */

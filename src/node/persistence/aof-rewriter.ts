@@ -13,7 +13,7 @@ import {
 } from "../../persistence/manifest.ts";
 import type { BareNode } from "../bare-node.ts";
 import { type BaseFormat, baseFormat, baseStart } from "./aof-base.ts";
-import type { AofDirectory } from "./aof-directory.ts";
+import { type AofDirectory, hasCheckedLog } from "./aof-directory.ts";
 import type { AppendFile } from "./append-files.ts";
 import type { SnapshotFile, SnapshotFiles } from "./files.ts";
 import type { DatasetLoader } from "./loader.ts";
@@ -78,7 +78,7 @@ export class AofRewriter {
   private rewrittenMemory = 0;
   /** The base file alone, and the memory of its data. */
   private base = { bytes: 0, memory: 0 };
-  /** False until the first write after a load. A rewrite before it would keep a returning node from cutting its file. */
+  /** False until the first write after a load or a rewrite. A rewrite before it would keep a returning node from cutting its file. */
   private hasGrown = false;
   private retryAtMs = 0;
   /** The same for a lost log, and for a durable copy without one. Clients wait for its rewrite, so the time does not grow. */
@@ -108,11 +108,13 @@ export class AofRewriter {
         baseBytes: log.isOutdated ? 0 : this.base.bytes,
         baseMemory: log.isOutdated ? 0 : this.base.memory,
         // With save points, the file that a replica has received stays.
-        copies: log.positions !== undefined && node.configuration.get("save").length > 0 ? 2 : 1,
+        copies:
+          hasCheckedLog(node.configuration) && node.configuration.get("save").length > 0 ? 2 : 1,
       }),
       check: () => this.cron(node.clock.steadyMs()),
       isRewriting: () => this.isRunning,
-      isBlocked: () => modules.snapshots.running && !log.isOutdated && this.isDue(),
+      isBlocked: () =>
+        modules.snapshots.running && !log.isOutdated && this.room.isDue && this.isDue(),
     });
   }
 

@@ -145,11 +145,13 @@ export class AofStart {
 
   private adopt(facts: LogFacts, { database, hasFailures }: Loaded): Fault {
     const { log } = this;
-    const { kind, reason, point, position } = this.judge(
-      hasFailures ? { ...facts, exactPoint: undefined } : facts,
-    );
+    // Other nodes have the writes of a record, and need not have failed at them.
+    const lacksWrites = hasFailures && facts.exactPoint !== undefined;
+    const change =
+      facts.change ?? (lacksWrites ? "Commands of the append only file have failed" : undefined);
+    const { kind, reason, point, position } = this.judge({ ...facts, change });
     if (kind === "forgetful") return { lines: [`${reason}.`], damaged: "cluster" };
-    log.isSuspect = facts.change !== undefined;
+    log.isSuspect = change !== undefined;
     log.marks.onLoaded(point, database);
     log.positions?.owner.onLoaded(position);
     return undefined;

@@ -268,7 +268,9 @@ export class AppendOnly implements StartedLog {
         this.applyGate(this.writer?.lacksRoom);
       },
       // The marks of the durable mode have their own checksums.
-      beforeSync: () => this.positions === undefined && this.marks.closeSpan(this.writer),
+      beforeSync: () => {
+        if (this.positions === undefined) this.marks.closeSpan(this.writer);
+      },
       onFree: () => this.positions?.sync(),
       onDelayed: () => this.delayedSyncs++,
     });

@@ -1,6 +1,7 @@
 import { Gate } from "../../../assembly/settings.ts";
 import type { LoadFailure } from "../../engine/load-failure.ts";
 import type { BareNode } from "../bare-node.ts";
+import { hasCheckedLog } from "../persistence/aof-directory.ts";
 import type { AppendOnly } from "../persistence/append-only.ts";
 import type { SnapshotFile, SnapshotFiles, SnapshotSource } from "../persistence/files.ts";
 import { type DatasetLoader, historyOf, type LoadOutcome } from "../persistence/loader.ts";
@@ -100,8 +101,11 @@ export class ReplicaSync {
   private beginFile(): void {
     const { configuration } = this.node;
     const isPersistent = configuration.get("save").length > 0 || configuration.get("appendonly");
-    // A durable copy needs that room for its new append-only file, and writes may wait for it.
-    const isSpare = configuration.get("cluster-durable") && configuration.get("save").length === 0;
+    // In a site and in the durable mode, the new append-only file needs that room.
+    const isSpare =
+      hasCheckedLog(configuration) &&
+      configuration.get("appendonly") &&
+      configuration.get("save").length === 0;
     this.keepsFile = !isSpare && (isPersistent || !configuration.get("rdb-del-sync-files"));
     const { files } = this.modules;
     const path = configuration.get("dbfilename");

@@ -121,9 +121,12 @@ test.each([
 
 test("a changed term in a mark condemns no nodes.conf, unless that has no term at all", () => {
   const changed = { ...log, position: { owner: "me", term: 9, offset: 700 }, change: "x" };
-  const kindWith = (term) =>
-    judge({ log: changed, copy: { owner: "me", term, heldTerm: term } }, {}).kind;
-  expect([1, 0].map(kindWith)).toEqual(["changed", "forgetful"]);
+  const kindWith = (term, hasChangedMarks) =>
+    judge({ log: { ...changed, hasChangedMarks }, copy: { owner: "me", term, heldTerm: term } }, {})
+      .kind;
+  expect([kindWith(1, true), kindWith(0, true)]).toEqual(["changed", "forgetful"]);
+  // A change elsewhere, as in the manifest, casts no doubt on the mark.
+  expect(kindWith(1, false)).toBe("forgetful");
 });
 
 test("a record survives its variables", () => {

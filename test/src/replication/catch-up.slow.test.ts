@@ -167,6 +167,21 @@ test.each(["is killed", "is cut off"])(
   },
 );
 
+test("a primary that cannot repeat a command of its file gives way to a replica", async () => {
+  const [primary, ...replicas] = await whole();
+  const script = `redis.set_repl(redis.REPL_REPLICA) redis.call('SET', '{a}old', 1)
+    redis.set_repl(redis.REPL_ALL) redis.call('RENAME', '{a}old', '{a}new')`;
+  await primary.must("EVAL", script, 1, "{a}old");
+  await expectEqualData();
+  await Promise.all(cluster.members.map((each) => each.kill()));
+  await Promise.all(cluster.members.map((each) => each.start()));
+  const [next] = await whole();
+  expect(replicas).toContain(next);
+  expect(await next.must("GET", "{a}new")).toBe("1");
+  expect(primary.log).toContain("Commands of the append only file have failed");
+  await expectEqualData();
+});
+
 test("a replica gets all data if the primary's file has changed, or has other writes than the stream", async () => {
   const [primary, replica] = await whole();
   const spoil = {
