@@ -258,6 +258,14 @@ export class ReplicationCore {
     return !this.isReplica && this.context.history.isBehind(replid, position, lastReplid);
   }
 
+  /** True if this client's history is not ours, and has followed `lastReplid`. Then our record of that ID is old. */
+  isOvertaken(clientId: number, replid: string, lastReplid: string): boolean {
+    const { lineage } = this.context.history;
+    const isOurs = [lineage, ...lineage.ancestors].some((each) => each.replid === replid);
+    const ancestors = this.primarySide.ancestorsOf(clientId);
+    return !this.isReplica && !isOurs && ancestors.some((each) => each.replid === lastReplid);
+  }
+
   get primaryAddress(): { readonly host: string; readonly port: number } | null {
     return this.replicaSide.primary;
   }

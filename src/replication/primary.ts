@@ -1,6 +1,7 @@
 /** The primary's side of replication. Used by `ReplicationCore`. */
 
 import { unreachable } from "../base/assert.ts";
+import type { StreamPoint } from "../base/lineage.ts";
 import { descentText } from "../base/lineage.ts";
 import { encodeCommand } from "../resp/command.ts";
 import { planCatchUp } from "./catch-up.ts";
@@ -300,6 +301,11 @@ export class PrimarySide implements SnapshotReplicas {
     if (count === this.goodReplicaCount) return;
     this.goodReplicaCount = count;
     this.context.emit({ kind: "goodReplicas", count });
+  }
+
+  /** Returns the earlier histories of a client that has told its lineage, and is not a replica yet. */
+  ancestorsOf(clientId: number): readonly StreamPoint[] {
+    return this.traits.get(clientId)?.claim?.ancestors ?? [];
   }
 
   // --- details ---

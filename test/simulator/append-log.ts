@@ -154,7 +154,11 @@ export class AppendLog {
       log: { notice: ignore, warning: note },
       clock: { nowMs, steadyMs: nowMs, monotonicMs: nowMs },
       system: { pid: 0, soon: (action: () => void) => this.later(action) },
-      engine: { usedMemory: 1, journal: { length: 0, database: 0, forgetDatabase: ignore } },
+      engine: {
+        usedMemory: 1,
+        memoryBesideReplies: 1,
+        journal: { length: 0, database: 0, forgetDatabase: ignore },
+      },
       journal: {
         stream: {
           get isReplica() {

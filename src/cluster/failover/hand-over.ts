@@ -8,7 +8,8 @@
  * later: nodes.conf has the ID of the last one that a replica has followed. Data that an operator has restored
  * belongs to neither (`src/persistence/recovery.ts`). In a site, a replica that has restarted, too, says how far its
  * append-only file goes. And there, nodes.conf has the offset at which the primary began to serve under that ID. A file
- * that ends before it is damaged, so a replica that has got further is ahead whatever its history is.
+ * that ends before it is damaged, so a replica that has got further is ahead whatever its history is. So is one
+ * whose history has followed that ID: then the whole folder is an old copy.
  */
 
 import { NodeFlag } from "../bus/message.ts";

@@ -74,7 +74,11 @@ function sync(
     return error("ERR replication is not forwarded. Connect to the usual port of the primary");
   }
   const { cluster } = call.node;
-  if (cluster !== undefined && request !== null && mayBeAhead(cluster, replication, request)) {
+  if (
+    cluster !== undefined &&
+    request !== null &&
+    mayBeAhead(cluster, replication, call.client.id, request)
+  ) {
     const isRefused = cluster.onReplicaAhead();
     if (isRefused) return error("NOMASTERLINK This master has lost writes that you have");
   }
@@ -97,11 +101,15 @@ function sync(
 function mayBeAhead(
   cluster: ClusterRuntime,
   replication: NodeReplication,
+  clientId: number,
   request: SyncRequest,
 ): boolean {
   if (cluster.core.queries.hadOldFile && !request.replid.startsWith("?")) return true;
+  const replid = request.replid.replace("?", "");
+  // nodes.conf is from a backup, too.
+  if (replication.core.isOvertaken(clientId, replid, cluster.historyBeforeStart)) return true;
   const { kind, endsEarly } = cluster.startFiles.worth;
-  const last = endsEarly ? request.replid.replace("?", "") : cluster.historyBeforeStart;
+  const last = endsEarly ? replid : cluster.historyBeforeStart;
   return replication.isBehind(request, last, kind === "whole" || isRestore(kind));
 }
 

@@ -285,7 +285,8 @@ export class AofLoader {
   }
 
   private noteLoaded(file: LoadedFile): void {
-    if (file.isBase) this.baseMemory = this.node.engine.usedMemory;
+    // `usedMemory` is that after the last command.
+    if (file.isBase) this.baseMemory = this.node.engine.memoryBesideReplies;
     const seconds = (this.node.clock.monotonicMs() - file.startedMs) / 1000;
     const kind = file.isBase ? "base" : "incr";
     this.node.log.notice(`DB loaded from ${kind} file ${file.name}: ${seconds.toFixed(3)} seconds`);

@@ -130,7 +130,7 @@ export class AofRewriter {
   }
 
   /** Records the size of an append-only file that was loaded or created. */
-  noteSize(bytes: number, memory = this.node.engine.usedMemory): void {
+  noteSize(bytes: number, memory = this.node.engine.memoryBesideReplies): void {
     this.rewrittenBytes = bytes;
     this.rewrittenMemory = memory;
     this.base = { bytes, memory };

@@ -79,6 +79,10 @@ export class AppendOnly implements StartedLog {
       marks: this.marks,
       currentWriter: () => (this.isCurrent ? this.writer : undefined),
       open: (name) => this.directory.open(name),
+      onChanged: () => {
+        this.isSuspect = true;
+        node.system.soon(() => this.renewSuspectFiles());
+      },
     });
     this.rewriter = new AofRewriter(node, { ...modules, directory: this.directory }, this);
     this.start = new AofStart(node, modules, this.directory, this);

@@ -14,6 +14,8 @@ export interface FileStreamModules {
   readonly marks: StreamMarks;
   /** Undefined unless a restart would load the present data. */
   readonly currentWriter: () => AofWriter | undefined;
+  /** Called when the files differ from what was written. */
+  readonly onChanged: () => void;
   readonly open: (name: string) => SnapshotSource | undefined;
 }
 
@@ -52,9 +54,10 @@ export class FileStream implements StreamLog {
         const bytes = attempt(() => reader?.read(position, until)) ?? "changed";
         if (bytes !== "changed") return bytes;
         log.warning(
-          "An append only file cannot be read as it was written; check the disk. The replica gets all data.",
+          "An append only file cannot be read as it was written; check the disk. It is rewritten, and the replica gets all data.",
         );
         marks.endRecord(currentWriter());
+        this.modules.onChanged();
         return "lost";
       },
     };

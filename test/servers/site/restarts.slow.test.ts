@@ -235,3 +235,29 @@ testRestart(
     expect(await Promise.any(owners.map(({ node }) => node.must("STRLEN", "k")))).toBe(3);
   },
 );
+
+testRestart(
+  "a primary whose whole folder is an old copy loses to its replicas",
+  async (site) => {
+    const writeAndStop = async (value) => {
+      const [{ node }] = ownersOf(await site.untilHealthy());
+      await node.must("SET", "kept", value);
+      await node.must("WAITAOF", 1, 2, 0);
+      await Promise.all(site.boxes.map((box) => box.losePower()));
+      return node;
+    };
+    const node = await writeAndStop("old");
+    // After a stop of this box alone, no other can take over.
+    node.box.start();
+    await untilLoaded(node);
+    await node.box.must("down");
+    await until(() => !node.box.isRunning, 60_000);
+    runInFolder(node, "cp -a . ../../../copy");
+    for (const box of site.boxes) box.start();
+    await writeAndStop("new");
+    runInFolder(node, "rm -r ./* && cp -a ../../../copy/. .");
+    for (const box of site.boxes) box.start();
+    expect(await ownersOf(await site.untilHealthy())[0].node.must("GET", "kept")).toBe("new");
+  },
+  { nodeTimeoutMs: scaled(2000), args: ["--shards", "1"] },
+);

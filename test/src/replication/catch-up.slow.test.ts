@@ -208,5 +208,6 @@ test("a replica gets all data if the primary's file has changed, or has other wr
     await whole();
     await replica.must("READONLY");
     expect(await replica.must("GET", "reading")).toBe("1234 kWh");
+    expect(readFileSync(logOf(primary)).includes("9234 kWh")).toBe(false);
   }
 });

@@ -53,13 +53,15 @@ test("a cut or malformed text is none", () => {
   expect(parseStanding(ledgerText(ledger))).toBeUndefined();
 });
 
-test("files that are behind or ahead of the ledger have no position", () => {
+test("files that are behind the ledger have no position, and none may be ahead", () => {
   const shown = (term: number) => {
     const core = new DurableCore(a, ledger);
     core.onLoaded({ term, offset: 1 });
     return core.standing.position?.term;
   };
-  expect([5, 6, 7, 8].map(shown)).toEqual([undefined, 6, 7, undefined]);
+  expect([5, 6, 7].map(shown)).toEqual([undefined, 6, 7]);
+  // Such a node does not start: `forgetful` in recovery.ts.
+  expect(() => shown(8)).toThrow("a term is promised before its data is stored");
 });
 
 test("a primary that has just started waits for each member that may answer", () => {

@@ -2,9 +2,9 @@
 import { expect, test } from "bun:test";
 import { randomBytes } from "node:crypto";
 import { infoNumber, infoText } from "../../../../src/resp/info-fields.ts";
-import { run, untilRewritten } from "../../../support/append-only.ts";
+import { rewrite, run, untilRewritten } from "../../../support/append-only.ts";
 import { orSoak } from "../../../support/effort.ts";
-import { startServer, until } from "../../../support/server.ts";
+import { spawnServer, startServer, until } from "../../../support/server.ts";
 import { missingMount, mountDisk, unmount } from "../../../support/small-disk.ts";
 
 const MB = 1024 * 1024;
@@ -99,4 +99,26 @@ test.skipIf(missingMount !== undefined).each(["BGSAVE", "BGREWRITEAOF"])(
         expect(server.log).not.toMatch(/No space|failed/);
       }),
     ),
+);
+
+test.skipIf(missingMount !== undefined)(
+  "a restart does not change the room that a rewrite needs",
+  () =>
+    onDisk(24 * MB, async (directory) => {
+      const write = async (client) => {
+        const writes = Array.from({ length: 800 }, (_, key) => ["SET", key, randomBytes(10_000)]);
+        expect(new Set(await client.pipeline(writes))).toEqual(new Set(["OK"]));
+      };
+      await run(directory, (client) => write(client).then(() => rewrite(client)));
+      // `run` would ask during the load, which brings the engine's figures up to date.
+      const server = await spawnServer({ directory, args: ["--appendonly", "yes", "--save", ""] });
+      try {
+        await server.untilLogged("Ready to accept");
+        const client = await server.connect();
+        expect(await info(client)).not.toContain("aof_rewrite_missing_bytes");
+        for (let round = 0; round < 3; round++) await write(client);
+      } finally {
+        await server.signal("SIGKILL");
+      }
+    }),
 );

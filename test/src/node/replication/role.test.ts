@@ -36,7 +36,7 @@ function start(): { replication: NodeReplication; load: () => void } {
   const replication = new NodeReplication(node, {
     connect: () => socket,
     persistence: {} as never,
-    appendOnly: {} as never,
+    appendOnly: { marks: { settle() {} } } as never,
     files: new DiskSnapshotFiles(),
     snapshots: new Snapshots({ ...modules, onSaved: soon }),
     loader,
