@@ -193,7 +193,7 @@ export class Dataset implements Host {
     this.begin();
   }
 
-  private begin(): void {
+  private begin(copyNeed?: ReplicationEvent): void {
     const { upstream, world, owner, file, streamLog } = this;
     this.core = new ReplicationCore({
       options: { ...options, port: owner.port },
@@ -211,6 +211,7 @@ export class Dataset implements Host {
     const reached = this.log?.start({ record: {}, copy }, this.durable?.copy);
     this.startedEmpty = file === null && reached === undefined;
     this.core.endLoading(file?.history ?? null, reached);
+    if (copyNeed !== undefined) this.handle(copyNeed);
     if (owner.machine !== undefined) this.core.vouchForFile(reached);
     if (reached === undefined) this.durable?.copy.onLoaded(undefined);
     this.durable?.apply();
@@ -222,12 +223,16 @@ export class Dataset implements Host {
     const { world, log } = this;
     const life = this.life;
     world.catchUps.rewinds++;
+    const copyNeed = this.core!.copyNeed;
+    // A rewrite may have begun since the handshake. Then the replica gets all data.
+    const isTooFar = offset < (this.streamLog?.reach()?.cutFrom ?? Infinity);
     log?.takeBack(offset, (isCut) => {
-      if (!isCut) throw new BrokenInvariant(`${this.name} cannot cut its file at ${offset}`);
+      if (!isCut && !isTooFar)
+        throw new BrokenInvariant(`${this.name} cannot cut its file at ${offset}`);
       const begin = (): void => {
         if (this.life !== life) return;
         if (this.owner.isAsleep) world.after(20, begin);
-        else this.begin();
+        else this.begin(isCut ? undefined : copyNeed);
       };
       world.after(world.prng.below(loadMaxMs), begin);
     });
