@@ -119,8 +119,8 @@ export class DamageRun {
   private load({ node }: SimulatedServer): boolean {
     let fault: readonly string[] | undefined;
     let isDone = false;
-    node.appendOnly.start.reload((lines) => {
-      fault = lines;
+    node.appendOnly.start.reload((found) => {
+      fault = found?.lines;
       isDone = true;
     });
     this.advanceUntil(() => isDone);

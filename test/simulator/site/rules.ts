@@ -93,7 +93,15 @@ export class Rules {
     if (command.kind !== "forget") return;
     const other = this.world.nodeOf(command.nodeId) as BoxNode;
     const member = node.box.record?.site.members.find(({ id }) => id === other.box.record?.id);
-    const isGone = other.isDeleted || member?.state === "gone";
+    // A box may die before any other has heard of it. The operator then gives up its name.
+    const isGivenUp = ({ name, state }: Member): boolean =>
+      state === "gone" &&
+      other.box.record?.site.members.some(
+        (own) => own.id === other.box.record?.id && own.name === name,
+      ) === true;
+    const isUnheard =
+      member === undefined && !other.up && node.box.record?.site.members.some(isGivenUp);
+    const isGone = other.isDeleted || member?.state === "gone" || isUnheard === true;
     demand(isGone, () => `${node.name} forgets ${other.name}, whose box is a member`);
     if (!node.state.find(other.id)?.slotCount) return;
     const mayLose = this.mayLoseData || node.box.record?.site.wasWhole === false;

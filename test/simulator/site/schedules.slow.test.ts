@@ -8,7 +8,7 @@ import { runSiteSeed } from "./schedules.ts";
 
 test("the first seeds, and those that have found a fault", () => {
   const first = Array.from({ length: effort(2, orSoak(12, 150)) }, (_, index) => index + 1);
-  for (const seed of [...first, ...[5730, 3004, 6771, 1415, 6878].slice(0, effort(1, 5))]) {
+  for (const seed of [...first, ...[5730, 3004, 6771, 1415, 6878, 1737].slice(0, effort(1, 6))]) {
     const { simulation, error } = runSiteSeed(seed);
     if (error === undefined) continue;
     console.error(`${simulation.transcript(120)}\nnpm run simulate -- --site --seed ${seed}`);
