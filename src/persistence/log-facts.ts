@@ -27,6 +27,8 @@ export interface LogFacts {
   readonly change: string | undefined;
   /** The change is in a file with marks, so that their values may be wrong. */
   readonly hasChangedMarks: boolean;
+  /** Some of their commands have failed in the load. */
+  readonly lacksWrites?: boolean;
 }
 
 /** Yields between steps. Without an `index` to fill, check marks are not read; without `isCopy`, those of the durable mode. */

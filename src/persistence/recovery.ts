@@ -146,6 +146,12 @@ const cases: readonly Case[] = [
     applies: ({ loss }) => loss === "earlier part",
     reason: () => lossText("earlier part"),
   },
+  {
+    kind: "behind",
+    applies: ({ log }) => log?.lacksWrites === true,
+    reason: () =>
+      "Commands of the append only file have failed. A node that has all its writes wins",
+  },
   { kind: "behind", applies: ({ loss }) => loss === "end", reason: () => lossText("end") },
   {
     // It may have acknowledged more than it has.
@@ -170,10 +176,11 @@ export function judgeFiles(facts: FileFacts): Worth {
   const { log, mark, copy, isOtherLog } = found;
   const match = cases.find(({ applies }) => applies(found));
   const kind = match?.kind ?? "recent";
-  const position = isOtherLog || log?.change !== undefined ? undefined : mark;
+  const isFaithful = log?.change === undefined && !log?.lacksWrites;
+  const position = isOtherLog || !isFaithful ? undefined : mark;
   // A copy that has lost what it has acknowledged would count again before it has that back.
   const isCopyWhole = (position?.term ?? 0) >= (copy?.heldTerm ?? 0);
-  const mayContinue = ["whole", "recent", "behind"].includes(kind) && isCopyWhole;
+  const mayContinue = ["whole", "recent", "behind"].includes(kind) && isCopyWhole && isFaithful;
   const point =
     kind === "changed" ? noPoint : (mayContinue && log?.exactPoint) || (log && pointOf(log));
   return {
@@ -210,8 +217,12 @@ function findingsOf(facts: FileFacts): Findings {
 }
 
 /** Without its lineage. */
-function pointOf({ point = noPoint, exactPoint, position }: LogFacts): StreamPoint {
-  if (exactPoint !== undefined) return { replid: exactPoint.replid, offset: exactPoint.offset };
+function pointOf({ point = noPoint, exactPoint, position, lacksWrites }: LogFacts): StreamPoint {
+  if (exactPoint !== undefined) {
+    const { replid, offset, quietFrom } = exactPoint;
+    // Then a replica with the last write is ahead, and no other.
+    return { replid, offset: lacksWrites ? Math.max(0, quietFrom - 1) : offset };
+  }
   return position?.term ? { ...point, offset: position.offset } : point;
 }
 

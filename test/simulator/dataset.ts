@@ -112,6 +112,7 @@ export class Dataset implements Host {
   /** What a restart finds on the disk. Null: no file. */
   private file: File | null = null;
   private readonly log: AppendLog | undefined;
+  private claimedCutFrom = Infinity;
   private streamLog: StreamLog | undefined;
   private life = 0;
   private startedEmpty = false;
@@ -218,6 +219,10 @@ export class Dataset implements Host {
     this.tick();
   }
 
+  private get cutFrom(): number {
+    return this.streamLog?.reach()?.cutFrom ?? Infinity;
+  }
+
   /** Cuts the file, and loads it again. Meanwhile the cluster core runs, and may change the role. */
   private rewind(offset: number): void {
     const { world, log } = this;
@@ -225,7 +230,7 @@ export class Dataset implements Host {
     world.catchUps.rewinds++;
     const copyNeed = this.core!.copyNeed;
     // A rewrite may have begun since the handshake. Then the replica gets all data.
-    const isTooFar = offset < (this.streamLog?.reach()?.cutFrom ?? Infinity);
+    const isTooFar = this.claimedCutFrom <= offset && offset < this.cutFrom;
     log?.takeBack(offset, (isCut) => {
       if (!isCut && !isTooFar)
         throw new BrokenInvariant(`${this.name} cannot cut its file at ${offset}`);
@@ -428,7 +433,7 @@ export class Dataset implements Host {
     else if (name === "REPLCONF") this.handle({ kind: "replconf", clientId, args });
     else if (name === "PSYNC") {
       const [replid = "", offset = ""] = args;
-      if (this.isBehind(replid, Number(offset) - 1) && this.owner.onReplicaAhead()) {
+      if (this.isBehind(clientId, replid, Number(offset) - 1) && this.owner.onReplicaAhead()) {
         socket.send(latin1("-NOMASTERLINK This master has lost writes that you have\r\n"));
         return;
       }
@@ -449,10 +454,11 @@ export class Dataset implements Host {
     this.handle({ kind: "writesMissed", silenceMs: 4000 });
   }
 
-  private isBehind(asked: string, position: number): boolean {
+  private isBehind(clientId: number, asked: string, position: number): boolean {
     const { core, owner } = this;
     const replid = asked.replace(/^\?/, "");
     if (replid === "") return false;
+    if (core?.isOvertaken(clientId, replid, owner.historyBeforeStart)) return true;
     if (!this.startedEmpty) {
       return core?.isBehind(replid, position, owner.historyBeforeStart) === true;
     }
@@ -462,6 +468,7 @@ export class Dataset implements Host {
   // --- the core ---
 
   private handle(event: ReplicationEvent): void {
+    if (event.kind === "primaryConnected") this.claimedCutFrom = this.cutFrom;
     const { core } = this;
     if (core === null) return;
     const wasLinkUp = core.linkUp;

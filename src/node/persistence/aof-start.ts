@@ -147,11 +147,9 @@ export class AofStart {
     const { log } = this;
     // Other nodes have the writes of a record, and need not have failed at them.
     const lacksWrites = hasFailures && facts.exactPoint !== undefined;
-    const change =
-      facts.change ?? (lacksWrites ? "Commands of the append only file have failed" : undefined);
-    const { kind, reason, point, position } = this.judge({ ...facts, change });
+    const { kind, reason, point, position } = this.judge({ ...facts, lacksWrites });
     if (kind === "forgetful") return { lines: [`${reason}.`], damaged: "cluster" };
-    log.isSuspect = change !== undefined;
+    log.isSuspect = lacksWrites || facts.change !== undefined;
     log.marks.onLoaded(point, database);
     log.positions?.owner.onLoaded(position);
     return undefined;

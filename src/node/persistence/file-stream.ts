@@ -54,10 +54,11 @@ export class FileStream implements StreamLog {
         const bytes = attempt(() => reader?.read(position, until)) ?? "changed";
         if (bytes !== "changed") return bytes;
         log.warning(
-          "An append only file cannot be read as it was written; check the disk. It is rewritten, and the replica gets all data.",
+          "An append only file cannot be read as it was written; check the disk. The replica gets all data.",
         );
         marks.endRecord(currentWriter());
-        this.modules.onChanged();
+        // A file that cannot be opened now may be sound.
+        if (reader !== undefined) this.modules.onChanged();
         return "lost";
       },
     };

@@ -133,3 +133,8 @@ test("a record survives its variables", () => {
   for (const variables of [{}, { ...stopped, stoppedInDoubt: "1", restoredFrom: "dd" }])
     expect(recordVariables(parseRecord(variables))).toEqual(variables);
 });
+
+test("after a command has failed, only a node with the last write is ahead", () => {
+  const worth = judge({ log: { ...log, lacksWrites: true } }, {});
+  expect([worth.kind, worth.point]).toEqual(["behind", { ...point, offset: 699 }]);
+});
