@@ -144,7 +144,9 @@ export class TestBox {
     const left = allPids().filter((pid) => worksIn(pid, this.directory));
     const pids = [...this.orphans.splice(0).filter((pid) => this.isOwn(pid)), ...left];
     for (const pid of pids) attempt(() => process.kill(pid, "SIGKILL"));
-    await until(() => !pids.some(isAlive), 30_000);
+    // The last thread of a large process holds its ports until the memory is freed.
+    const hasThreads = (pid) => (attempt(() => readdirSync(`/proc/${pid}/task`))?.length ?? 0) > 1;
+    await until(() => !pids.some((pid) => isAlive(pid) || hasThreads(pid)), 30_000);
   }
 
   /** `kill -9` of `atoll up`. Its nodes continue. */

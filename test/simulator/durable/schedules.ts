@@ -101,7 +101,9 @@ function operate(simulation: Simulation): void {
   else if (kind === "leave") {
     for (let tries = 0; tries < 2; tries++) {
       simulation.invariants.forget(node.id);
-      if (!node.isAsleep) command(simulation, node, { kind: "replicateNoOne" });
+      // A node that loads refuses this command.
+      if (!node.isAsleep && !node.data.facts.loading)
+        command(simulation, node, { kind: "replicateNoOne" });
       simulation.run(300);
     }
   } else if (!node.isAsleep) command(simulation, node, { kind: "failover", mode: kind });
