@@ -44,7 +44,9 @@ test.each(Object.keys(shortcuts))("a shortcut loses a write: %s", (name) => {
 test("random faults lose no write, and the shard recovers", () => {
   // In the first, a replica that is behind asks for votes just before the best one, round after round.
   expect(
-    [12_198, ...seeds(effort(5, orSoak(30, 100)))].filter((seed) => runDurableSeed(seed).error),
+    [12_198, 2182, 64_948, ...seeds(effort(5, orSoak(30, 100)))].filter(
+      (seed) => runDurableSeed(seed).error,
+    ),
   ).toEqual([]);
 });
 

@@ -41,7 +41,13 @@ export function awaitWhole(simulation: Simulation): SimNode {
   const { nodes } = simulation;
   simulation.until("all are members", 60_000, () => {
     const primary = nodes.find((node) => node.serves(100));
-    if (primary === undefined) return false;
+    if (primary === undefined) {
+      // A spare copy may leave at the moment in which it becomes a member. Beside a lost disk, writes wait for its return.
+      const owner = nodes.find((node) => node.up && node.owns(100));
+      const members = owner?.core.durable?.core.ids ?? [];
+      for (const node of nodes) if (members.includes(node.id)) join(node, owner!);
+      return false;
+    }
     for (const node of nodes) join(node, primary);
     const { core } = primary.core.durable!;
     return core.ids.length === nodes.length && core.holders(0).length === nodes.length;
