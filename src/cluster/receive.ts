@@ -162,7 +162,7 @@ function onPing(
   noteStanding(context, link, sender, body.extensions);
   if (remindOfLaterFile(context, link, sender, message)) return;
   noteRole(context, sender, message);
-  noteSlots(context, sender, message);
+  noteSlots(context, link, sender, message);
   noteList(context, sender, body.extensions.voters ?? null, message);
   reviseList(context);
   learnFromGossip(context, body.gossip, sender);
@@ -217,12 +217,17 @@ function noteRole(context: ClusterContext, sender: ClusterNode, message: BusMess
 }
 
 /** Applies the claimed slots. This must come after the role, because only a primary's claim counts. */
-function noteSlots(context: ClusterContext, sender: ClusterNode, message: BusMessage): void {
+function noteSlots(
+  context: ClusterContext,
+  link: Link,
+  sender: ClusterNode,
+  message: BusMessage,
+): void {
   sender.shownSlots = message.slots;
   const shardPrimary = sender.isPrimary ? sender : sender.primary;
   if (shardPrimary !== null && !equal(shardPrimary.slots, message.slots)) {
     if (sender.isPrimary) adoptClaim(context, sender, message.configEpoch, message.slots);
-    correctStaleClaim(context, sender, message);
+    correctStaleClaim(context, sender, message, link);
   }
   if (message.configEpoch === context.myself.configEpoch) resolveEpochCollision(context, sender);
 }

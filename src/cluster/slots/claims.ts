@@ -12,7 +12,7 @@ import type { SlotOwner, SlotState, SlotStateRange } from "../effects.ts";
 import { noteNewSlots } from "../failover/held-data.ts";
 import { onReminder } from "../file/old-file.ts";
 import { setNodeAsPrimary, setPrimary } from "../membership/roles.ts";
-import type { ClusterNode } from "../state.ts";
+import type { ClusterNode, Link } from "../state.ts";
 import { defendSlots } from "./epochs.ts";
 import {
   commonSlots,
@@ -118,12 +118,13 @@ export function followNewOwner(context: ClusterContext, owner: ClusterNode): voi
 
 /**
  * Sends an UPDATE to a sender that claims a slot which another node owns under a greater epoch. At most one UPDATE is
- * sent per message.
+ * sent per message. In a site it takes the link of that message, so that it is there before a pong renews a lease.
  */
 export function correctStaleClaim(
   context: ClusterContext,
   sender: ClusterNode,
   message: BusMessage,
+  link: Link | null = sender.link,
 ): void {
   const { state } = context;
   for (const owner of state.nodes.values()) {
@@ -136,20 +137,20 @@ export function correctStaleClaim(
       "verbose",
       `Node ${sender.id} has old slots configuration, sending an UPDATE message about ${owner.id}`,
     );
-    sendUpdate(context, sender, owner);
+    sendUpdate(context, context.site === null ? sender.link : link, owner);
     return;
   }
 }
 
-function sendUpdate(context: ClusterContext, target: ClusterNode, about: ClusterNode): void {
-  if (target.link === null) return;
+function sendUpdate(context: ClusterContext, link: Link | null, about: ClusterNode): void {
+  if (link === null) return;
   const body: UpdateBody = {
     type: "update",
     nodeId: about.id,
     configEpoch: about.configEpoch,
     slots: about.slots,
   };
-  context.send(target.link, context.message(body));
+  context.send(link, context.message(body));
 }
 
 export function onUpdate(context: ClusterContext, body: UpdateBody): void {

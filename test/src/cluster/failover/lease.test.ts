@@ -68,3 +68,28 @@ scenario("a restarted node follows the boxes' votes when it is told", options, (
   tell(f, simulation);
   expect(f.core.queries.siteFacts).toMatchObject({ hasVote: false, voterCount: 3 });
 });
+
+scenario(
+  "a primary that was replaced during a cut confirms nothing when that ends",
+  options,
+  (simulation) => {
+    const [[a, f], [, d]] = formBoxes(simulation);
+    // A node that is overloaded waits longer, too, before it gives up.
+    a.configure({ nodeTimeoutMs: 9000 + simulation.prng.below(20_000) });
+    simulation.network.isolate([a, f]);
+    // Its own connections to the voters come back first.
+    const { network } = simulation;
+    const connect = network.connect.bind(network);
+    network.connect = (source, address, ip) =>
+      connect(source, address === a.address ? 0 : address, ip);
+    simulation.until("its replica takes over", 8000, () => d.serves(100));
+    network.heal();
+    network.isolate([f]);
+    network.block(a, d);
+    for (let ms = 0; a.owns(100); ms++) {
+      expect([a.serves(100), ms < 20_000]).toEqual([false, true]);
+      simulation.run(1);
+    }
+    network.connect = connect;
+  },
+);
