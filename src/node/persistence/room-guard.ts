@@ -70,8 +70,8 @@ export class RoomGuard {
     }
     const { headroom } = this.room;
     if (modules.isRewriting()) {
-      // A short rewrite need not stop the writes at once.
-      this.nextBytes = this.looked.fileBytes + Math.max(headroom, roomLookBytesMin);
+      // A short rewrite need not stop the writes at once. They may add data, which the next one must write, too.
+      this.nextBytes = this.looked.fileBytes + Math.max(headroom / 2, roomLookBytesMin);
       if (modules.fileBytes() < this.nextBytes) return;
     } else if (headroom > 0 || !modules.isBlocked()) return;
     if (this.holdsWrites) return;

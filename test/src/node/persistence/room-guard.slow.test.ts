@@ -56,7 +56,7 @@ test.skipIf(missingMount !== undefined)(
         expect(replica.log).not.toMatch(/No space|failed/);
       };
       const args = ["--replicaof", "127.0.0.1", String(primary.port)];
-      await run(directory, body, { args }).finally(() => primary.stop());
+      await run(directory, body, { args, end: "SIGKILL" }).finally(() => primary.stop());
     }),
 );
 
@@ -120,5 +120,23 @@ test.skipIf(missingMount !== undefined)(
       } finally {
         await server.signal("SIGKILL");
       }
+    }),
+);
+
+test.skipIf(missingMount !== undefined)(
+  "data that arrives during a rewrite leaves room for the next one",
+  () =>
+    onDisk(42 * MB, (directory) => {
+      const body = async (client) => {
+        await client.must("SET", "first", 1);
+        await client.must("CONFIG", "SET", "rdb-key-save-delay", 2_000_000);
+        await client.must("BGREWRITEAOF");
+        const value = randomBytes(64 * 1024);
+        const writes = Array.from({ length: 1024 }, (_, key) => ["SET", key % 256, value]);
+        // The delay holds for the rewrite that has begun.
+        await client.must("CONFIG", "SET", "rdb-key-save-delay", 0);
+        expect(new Set(await client.pipeline(writes))).toEqual(new Set(["OK"]));
+      };
+      return run(directory, body, { end: "SIGKILL" });
     }),
 );
