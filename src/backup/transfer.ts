@@ -1,4 +1,5 @@
 /** Moves a backup between the spool and a store. What has arrived before is not sent again. */
+
 import {
   type Backup,
   type Entry,
@@ -19,9 +20,7 @@ import {
 import { areIntact, collectPieces, readPiece } from "./pieces.ts";
 import type { Spool } from "./spool.ts";
 import { BackupFault, type Store } from "./store.ts";
-
-/** Begins a step of long work. Returns the function that counts what is done. */
-export type BeginStep = (title: string, total: number, unit: string) => (count?: number) => void;
+import type { BeginStep } from "./tool.ts";
 
 /**
  * Two boxes may upload at once, on both sides of a broken network. Each has a folder of its own, and the one that finds

@@ -6,7 +6,7 @@ import { CallFailure } from "../remote/call-failure.ts";
 import { RespClient } from "../remote/resp-client.ts";
 import { type DurableFacts, readDurableFacts } from "../resp/durable-info.ts";
 import { infoKeyCount, infoNumber, infoText } from "../resp/info-fields.ts";
-import { parseClusterNodes } from "../resp/node-lines.ts";
+import { isRunningJob, parseClusterNodes } from "../resp/node-lines.ts";
 import type { Reply } from "../resp/reply.ts";
 import { recordsIn } from "../resp/reply.ts";
 import { readSiteFacts, UNFINISHED_KEY } from "../resp/site-terms.ts";
@@ -23,10 +23,6 @@ const TIMEOUT_MS = 2_000;
 /** A node with thousands of users has much to do for ACL LIST. */
 const DIGESTS_EVERY_MS = 2_500;
 const SECTIONS = ["clients", "memory", "persistence", "replication", "cluster", "keyspace"];
-
-export function isRunningJob(job: ReadonlyMap<string, string>): boolean {
-  return !["success", "failed", "cancelled"].includes(job.get("state") ?? "");
-}
 
 /** `info` has the replies to INFO and CLUSTER INFO, `jobs` is that to CLUSTER GETSLOTMIGRATIONS. */
 export function ownNodeOf(port: number, info: string, nodes: string, jobs: Reply): OwnNode {

@@ -7,8 +7,9 @@ import type { Step } from "../keeper/effects.ts";
 import { type NodeReport, reportOf } from "../keeper/report.ts";
 import { poll } from "../remote/poll.ts";
 import type { SlotRange } from "../resp/node-lines.ts";
+import { isRunningJob } from "../resp/node-lines.ts";
 import { recordsIn } from "../resp/reply.ts";
-import { isRunningJob, type NodeLink } from "./look.ts";
+import type { NodeLink } from "./look.ts";
 
 export type NodeStep = Exclude<Step, { kind: "restart" | "setAside" }>;
 

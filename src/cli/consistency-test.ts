@@ -6,11 +6,11 @@
 import { splitAddress } from "../base/address.ts";
 import { messageOf } from "../base/attempt.ts";
 import { keyHashSlot } from "../base/hash-slot.ts";
+import { ServerConnection } from "../remote/connection.ts";
 import { TlsOptions, tlsUsage } from "../remote/tls-options.ts";
 import type { Reply } from "../resp/reply.ts";
 import { clientVariable } from "../terminal/environment.ts";
 import { writeBytes } from "../terminal/visible.ts";
-import { ServerConnection } from "./client/connection.ts";
 import { parseAddress } from "./cluster/manager/addresses.ts";
 import { reportError } from "./shared/own-options.ts";
 

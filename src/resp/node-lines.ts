@@ -78,3 +78,8 @@ export function slotSignature(nodes: readonly NodeLine[]): string {
     .sort()
     .join("|");
 }
+
+/** `job` is a record of CLUSTER GETSLOTMIGRATIONS. */
+export function isRunningJob(job: ReadonlyMap<string, string>): boolean {
+  return !["success", "failed", "cancelled"].includes(job.get("state") ?? "");
+}

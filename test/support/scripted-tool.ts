@@ -1,6 +1,7 @@
 /** A tool for clusters whose nodes are a script: it records what is printed. */
-import { ManagedNode } from "../../src/cli/cluster/manager/node.ts";
+
 import type { ClusterTool, Level } from "../../src/cli/cluster/manager/tool.ts";
+import { ManagedNode } from "../../src/remote/managed-node.ts";
 
 export class ScriptedTool implements ClusterTool {
   readonly nodes: ManagedNode[];

@@ -1,19 +1,12 @@
 /** `atoll backup`: makes, lists and unpacks backups. */
-import { appendFileSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
 import { isFinished, isWhole, readCatalog } from "../../backup/catalog.ts";
 import { totalOf } from "../../backup/format.ts";
+import { makeBackup } from "../../backup/make.ts";
+import { timeText } from "../../backup/open.ts";
 import { BackupFault } from "../../backup/store.ts";
-import { attempt } from "../../base/attempt.ts";
-import { toByteText } from "../../base/bytes.ts";
+import { unpackBackup } from "../../backup/unpack.ts";
 import { megabytes } from "../../base/megabytes.ts";
-import { failureOf, syncDirectory } from "../../io/files/disk.ts";
-import type { BackupPart } from "../cluster/backup/backup-files.ts";
-import { bytesStep, say } from "../cluster/backup/steps.ts";
-import { slotRanges } from "../cluster/manager/node.ts";
 import { commonHelp, type Job, runJob } from "./job.ts";
-import { makeBackup } from "./make.ts";
-import { timeText, withBackup } from "./open.ts";
 
 const HELP = `usage: atoll backup HOST:PORT TARGET [--keep N] [--if-older TIME]
        atoll backup --list TARGET
@@ -32,7 +25,7 @@ ${commonHelp}`;
 /** Returns the exit code. */
 export function backup(argv: readonly string[]): Promise<number> {
   return runJob("backup", argv, HELP, (job) =>
-    job.has("list") ? list(job) : job.has("unpack") ? unpack(job) : makeBackup(job),
+    job.has("list") ? list(job) : job.has("unpack") ? unpack(job) : make(job),
   );
 }
 
@@ -60,38 +53,14 @@ async function list(job: Job): Promise<void> {
   if (flaws.length > 0) throw new BackupFault(flaws.join("; "));
 }
 
-async function unpack(job: Job): Promise<void> {
+function unpack(job: Job): Promise<void> {
   const [target = "", folder = ""] = job.expect("--unpack TARGET FOLDER", "keep", "if-older");
-  if (attempt(() => readdirSync(folder))?.length) throw new BackupFault(`${folder} is not empty`);
-  await withBackup(job, target, (parts) => {
-    const temporary = join(folder, "unfinished");
-    const failure = failureOf(() => writeFiles(job, parts, folder, temporary));
-    attempt(() => rmSync(temporary));
-    if (failure !== undefined) throw new BackupFault(`Cannot unpack into ${folder}: ${failure}`);
-    say(job.manager, "success", `${folder} has ${readdirSync(folder).sort().join(", ")}.`);
-  });
+  return unpackBackup(job.tool, job.place(target), job.count("number"), folder);
 }
 
-/** With `nodes.json`, the folder is one that `restore` reads. */
-function writeFiles(
-  { manager }: Job,
-  parts: readonly BackupPart[],
-  folder: string,
-  temporary: string,
-): void {
-  mkdirSync(folder, { recursive: true });
-  const count = bytesStep(manager, "Unpacking", parts);
-  const nodes = parts.map(({ chunks, slots }, index) => {
-    for (const chunk of chunks()) {
-      appendFileSync(temporary, chunk, { mode: 0o600, flush: true });
-      count(chunk.length);
-    }
-    renameSync(temporary, join(folder, `shard-${index + 1}.rdb`));
-    return {
-      name: String(index + 1),
-      slots: slotRanges(slots).map(({ first, last }) => [first, last]),
-    };
-  });
-  writeFileSync(join(folder, "nodes.json"), `${JSON.stringify(nodes)}\n`, { flush: true });
-  syncDirectory(toByteText(folder));
+function make(job: Job): Promise<void> {
+  const [server = "", target = ""] = job.expect("HOST:PORT TARGET", "number");
+  const [address, place] = [job.address(server), job.place(target)];
+  const order = { address, keep: job.count("keep"), ageMsMin: job.durationMs("if-older") };
+  return makeBackup(job.tool, place, order, job.result);
 }

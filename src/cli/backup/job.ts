@@ -3,10 +3,11 @@ import { homedir } from "node:os";
 import { join } from "node:path";
 import { FolderStore } from "../../backup/folder-store.ts";
 import { sourcePattern } from "../../backup/format.ts";
+import type { Place } from "../../backup/open.ts";
 import { findAccess } from "../../backup/s3-access.ts";
 import { S3Store } from "../../backup/s3-store.ts";
-import { Spool } from "../../backup/spool.ts";
 import { BackupFault, requestMs, type Store } from "../../backup/store.ts";
+import type { BackupTool } from "../../backup/tool.ts";
 import type { Address } from "../../base/address.ts";
 import { fromByteText, toByteText } from "../../base/bytes.ts";
 import { countOf, durationMs, targetProblem } from "../../keeper/backup-plan.ts";
@@ -18,6 +19,7 @@ import { completeLogin } from "../client/client.ts";
 import { Exit } from "../client/exit.ts";
 import { defaultOptions } from "../client/options.ts";
 import { Output } from "../client/output.ts";
+import { backupToolOf } from "../cluster/backup/tool.ts";
 import { parseAddress } from "../cluster/manager/addresses.ts";
 import { ClusterManager } from "../cluster/manager/manager.ts";
 import { ProgressLines } from "../cluster/manager/progress-lines.ts";
@@ -44,7 +46,7 @@ const ownOptions = {
   backup: { keep: word, "if-older": word, list: flag, unpack: flag },
   restore: { yes: flag, force: flag },
 };
-type Tool = keyof typeof ownOptions;
+type Command = keyof typeof ownOptions;
 type Option = keyof (typeof commonOptions &
   (typeof ownOptions)["backup"] &
   (typeof ownOptions)["restore"]);
@@ -57,11 +59,15 @@ export class Job {
   readonly result: Record<string, unknown> = {};
 
   constructor(
-    private readonly tool: Tool,
+    private readonly command: Command,
     private readonly words: readonly string[],
     private readonly values: Partial<Record<Option, unknown>>,
     readonly manager: ClusterManager,
   ) {}
+
+  get tool(): BackupTool {
+    return backupToolOf(this.manager);
+  }
 
   has(option: Option): boolean {
     return this.values[option] !== undefined;
@@ -96,7 +102,7 @@ export class Job {
   /** Returns the arguments, which must be those of `form`. `barred` are options that make no sense with it. */
   expect(form: string, ...barred: Option[]): readonly string[] {
     const odd = barred.find((option) => this.has(option));
-    const usage = `atoll ${this.tool} ${form}`;
+    const usage = `atoll ${this.command} ${form}`;
     if (odd !== undefined) throw new BackupFault(`--${odd} does not go with ${usage}`);
     if (this.words.length === form.match(/[A-Z:]+/g)?.length) return this.words;
     throw new BackupFault(`It takes ${usage}; see --help`);
@@ -119,16 +125,17 @@ export class Job {
     );
   }
 
-  secrets(): Secrets | undefined {
+  place(address: string): Place {
+    const caches = process.env["XDG_CACHE_HOME"] || join(homedir(), ".cache");
+    const workFolder = this.text("work-dir") ?? join(caches, "atoll-backup");
+    return { store: this.store(address), name: this.name, secrets: this.secrets(), workFolder };
+  }
+
+  private secrets(): Secrets | undefined {
     const path = this.text("key-file");
     const read = path === undefined ? undefined : readSecrets(path);
     if (read && "problem" in read) throw new BackupFault(read.problem.replace(/\.$/, ""));
     return read?.secrets;
-  }
-
-  spool(purpose: string): Spool {
-    const caches = process.env["XDG_CACHE_HOME"] || join(homedir(), ".cache");
-    return new Spool(this.text("work-dir") ?? join(caches, "atoll-backup"), purpose);
   }
 
   private parsed<Value>(
@@ -146,15 +153,21 @@ export class Job {
 
 /** Returns the exit code. */
 export async function runJob(
-  tool: Tool,
+  command: Command,
   argv: readonly string[],
   help: string,
   work: (job: Job) => Promise<void>,
 ): Promise<number> {
   const { tls, rest } = TlsOptions.extract(argv);
   const words: string[] = [];
-  const values = readOptions(tool, rest, { ...commonOptions, ...ownOptions[tool] }, [], words);
-  if (isBad(values)) return reportError(tool, errorText(values));
+  const values = readOptions(
+    command,
+    rest,
+    { ...commonOptions, ...ownOptions[command] },
+    [],
+    words,
+  );
+  if (isBad(values)) return reportError(command, errorText(values));
   if (values.help) {
     writeText(1, help);
     return 0;
@@ -165,24 +178,20 @@ export async function runJob(
   options.user = values.user && toByteText(values.user);
   options.password = values.pass && toByteText(values.pass);
   options.askPassword = values.askpass ? "text" : false;
-  const manager = new ClusterManager(
-    options,
-    new Map(["yes", "force"].filter((name) => name in values).map((name) => [name, ""])),
-    output,
-    lines,
-  );
-  const job = new Job(tool, words, values, manager);
+  const manager = new ClusterManager(options, new Map(), output, lines);
+  const job = new Job(command, words, values, manager);
   let error: string | undefined;
   try {
     options.timeoutMs = job.timeoutMs;
     manager.silenceMsMax = serverTimeouts * job.timeoutMs;
     await completeLogin(options, output);
     await work(job);
+    manager.progress?.clear();
   } catch (reason) {
     manager.progress?.clear();
     if (reason instanceof BackupFault) {
       error = reason.message;
-      reportError(tool, `${error}.`);
+      reportError(command, `${error}.`);
     } else if (reason instanceof Exit) {
       const last = manager.messages.findLast(({ level }) => level === "error");
       error = fromByteText(last?.text.trim() ?? "It was interrupted");

@@ -1,10 +1,11 @@
 /** `atoll restore`: finds the backup, and passes it to the restore of `atoll cluster`. */
+
+import { withBackup } from "../../backup/open.ts";
+import { type BackupPart, isPlainBackup, openBackup } from "../../backup/plain-files.ts";
+import { restoreParts, unchanged } from "../../backup/restore.ts";
+import { findShards } from "../../backup/shards.ts";
 import { toByteText } from "../../base/bytes.ts";
-import { type BackupPart, isPlainBackup, openBackup } from "../cluster/backup/backup-files.ts";
-import { restoreParts, unchanged } from "../cluster/backup/restore.ts";
-import { findShards } from "../cluster/backup/shards.ts";
 import { commonHelp, runJob } from "./job.ts";
-import { withBackup } from "./open.ts";
 
 const HELP = `usage: atoll restore HOST:PORT SOURCE [--number N] [--yes]
 
@@ -20,17 +21,24 @@ ${commonHelp}`;
 export function restore(argv: readonly string[]): Promise<number> {
   return runJob("restore", argv, HELP, async (job) => {
     const [server = "", source = ""] = job.expect("HOST:PORT SOURCE");
+    const { tool } = job;
     const address = job.address(server);
     const use = (parts: BackupPart[], sameOptions?: string): Promise<void> =>
-      restoreParts(job.manager, address, parts, { source, sameOptions, isWary: true });
+      restoreParts(tool, address, parts, {
+        source,
+        sameOptions,
+        isWary: true,
+        isConfirmed: job.has("yes"),
+        isForced: job.has("force"),
+      });
     try {
       if (isPlainBackup(toByteText(source))) {
         job.expect("HOST:PORT FILES", "number", "name", "key-file");
         return await use(openBackup(toByteText(source)));
       }
       // A wrong address or password must show before a long download.
-      await findShards(job.manager, address);
-      await withBackup(job, source, use);
+      await findShards(tool, address);
+      await withBackup(tool, job.place(source), job.count("number"), use);
     } catch (error) {
       throw unchanged(error);
     }

@@ -6,6 +6,7 @@
 import { readSync, utimesSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { latin1Text, toByteText } from "../../base/bytes.ts";
+import { CheckedFile } from "../../io/files/checked-file.ts";
 import { failureOf, readText } from "../../io/files/disk.ts";
 import { pathBytes } from "../../io/files/path.ts";
 import { compileHostCode } from "../../io/process/compiler-policy.ts";
@@ -21,7 +22,7 @@ import {
 import { lastPosition, positionLine, voidMark } from "../../persistence/position-marks.ts";
 import { judgeFiles } from "../../persistence/recovery.ts";
 import { StreamIndex } from "../../persistence/stream-index.ts";
-import { answerOptions, CheckedFile, printLine } from "./checked-file.ts";
+import { answerOptions, printLine } from "./options.ts";
 import { checkRdbFile } from "./rdb.ts";
 
 interface Request {

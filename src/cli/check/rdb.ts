@@ -7,10 +7,11 @@ import { Setting } from "../../../assembly/settings.ts";
 import { latin1Text, toByteText } from "../../base/bytes.ts";
 import type { Engine } from "../../engine/engine.ts";
 import { loadFailure } from "../../engine/load-failure.ts";
+import { CheckedFile } from "../../io/files/checked-file.ts";
 import { compileHostCode } from "../../io/process/compiler-policy.ts";
 import { engineModule } from "../../io/wasm/engine-module.ts";
 import { startEngine } from "../../io/wasm/start-engine.ts";
-import { answerOptions, CheckedFile, printLine } from "./checked-file.ts";
+import { answerOptions, printLine } from "./options.ts";
 
 const about = `
 Loads an RDB file as the server would, and says where it is damaged. The file is not changed.

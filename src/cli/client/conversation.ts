@@ -6,9 +6,9 @@
 import { addressText } from "../../base/address.ts";
 import { messageOf } from "../../base/attempt.ts";
 import { isPlainText } from "../../commands/plain-text.ts";
+import { ServerConnection, type Target } from "../../remote/connection.ts";
 import { withoutEcho } from "../../resp/echo.ts";
 import type { Reply } from "../../resp/reply.ts";
-import { ServerConnection, type Target } from "./connection.ts";
 import { Exit } from "./exit.ts";
 import { formatReply } from "./format.ts";
 import { integerOf, type Options } from "./options.ts";

@@ -1,6 +1,7 @@
 /** The cluster of `atoll up`: creates it, and lets a replica take over before a dead primary returns. */
 import { addressText } from "../../base/address.ts";
 import { VOTERS_MIN } from "../../base/votes.ts";
+import { ManagedNode } from "../../remote/managed-node.ts";
 import { poll } from "../../remote/poll.ts";
 import { RespClient } from "../../remote/resp-client.ts";
 import { infoNumber, infoText } from "../../resp/info-fields.ts";
@@ -8,7 +9,6 @@ import { type NodeLine, parseClusterNodes } from "../../resp/node-lines.ts";
 import type { NodePlace } from "../../supervisor/node.ts";
 import { commandLine, describeRoles, suggest } from "../../supervisor/texts.ts";
 import { failoverOf, untilProtected, untilServed } from "../cluster/manager/join.ts";
-import { ManagedNode } from "../cluster/manager/node.ts";
 import { TWO_SHARDS } from "../cluster/members/formation.ts";
 import { UpCluster } from "./cluster.ts";
 import { plainDirective } from "./config-file.ts";

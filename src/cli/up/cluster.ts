@@ -1,12 +1,12 @@
 /** Makes a cluster of the running nodes of `atoll up`, and checks it, with the steps of `atoll cluster`. */
 import { SLOT_COUNT } from "../../base/hash-slot.ts";
+import { ManagedNode } from "../../remote/managed-node.ts";
 import { poll } from "../../remote/poll.ts";
 import type { RespClient } from "../../remote/resp-client.ts";
 import type { NodeLine } from "../../resp/node-lines.ts";
 import { isError, type Reply } from "../../resp/reply.ts";
 import { checkAgreement, checkCoverage } from "../cluster/check/check.ts";
 import { doAgree, type Views, viewsOf, waitForViews } from "../cluster/manager/join.ts";
-import { ManagedNode } from "../cluster/manager/node.ts";
 import type { ClusterTool, Level } from "../cluster/manager/tool.ts";
 import { applyPlan, planReplica, planSlots, printPlan } from "../cluster/members/formation.ts";
 

@@ -1,11 +1,12 @@
 /** `--rdb` and `--functions-rdb`: writes an RDB file of the server to a file or to standard output. */
 import { closeSync, fsyncSync, openSync } from "node:fs";
+import type { ServerConnection } from "../../../remote/connection.ts";
+import { receiveRdb, startSync } from "../../../remote/rdb-transfer.ts";
 import { systemText } from "../../../remote/system-text.ts";
-import type { ServerConnection } from "../connection.ts";
 import type { Conversation } from "../conversation.ts";
 import { Exit } from "../exit.ts";
 import { type Output, writeAll } from "../output.ts";
-import { fail, receiveRdb, sendReplconf, startSync } from "./rdb-transfer.ts";
+import { fail, sendReplconf } from "./rdb-transfer.ts";
 
 export async function fetchRdb({ connection, options, output }: Conversation): Promise<number> {
   if (connection === undefined) return 1;

@@ -1,10 +1,11 @@
 /** `--replica`: prints the commands that the server sends to its replicas. */
 
+import type { ServerConnection } from "../../../remote/connection.ts";
+import { receiveRdb, startSync } from "../../../remote/rdb-transfer.ts";
 import { ReplyReader } from "../../../resp/reader.ts";
-import type { ServerConnection } from "../connection.ts";
 import type { Conversation } from "../conversation.ts";
 import { formatReply } from "../format.ts";
-import { fail, receiveRdb, sendReplconf, startSync } from "./rdb-transfer.ts";
+import { fail, sendReplconf } from "./rdb-transfer.ts";
 
 const ONLINE_AFTER_MS = 1000;
 

@@ -1,18 +1,18 @@
 /** `backup`: writes an RDB file of each primary, and the configuration of all nodes as JSON. */
 
 import { writeFileSync } from "node:fs";
+import { openPart } from "../../../backup/plain-files.ts";
+import { BackupReader } from "../../../backup/reader.ts";
+import { openForSync, type Shard, shardOf } from "../../../backup/shards.ts";
 import { BackupFault } from "../../../backup/store.ts";
 import { messageOf } from "../../../base/attempt.ts";
 import { latin1 } from "../../../base/bytes.ts";
+import { type ManagedNode, slotsText } from "../../../remote/managed-node.ts";
 import { saveRdb } from "../../client/modes/rdb.ts";
 import { checkCluster } from "../check/check.ts";
 import { addressIn } from "../manager/addresses.ts";
 import type { ClusterManager } from "../manager/manager.ts";
-import { type ManagedNode, slotsText } from "../manager/node.ts";
-import { openPart } from "./backup-files.ts";
-import { BackupReader } from "./backup-reader.ts";
-import { openForSync, type Shard, shardOf } from "./shards.ts";
-import { say } from "./steps.ts";
+import { backupToolOf } from "./tool.ts";
 
 export async function backup(manager: ClusterManager, args: readonly string[]): Promise<boolean> {
   const { host, port } = addressIn(manager, args.slice(0, 1));
@@ -27,7 +27,7 @@ export async function backup(manager: ClusterManager, args: readonly string[]): 
     await saveShards(manager, folder);
   } catch (error) {
     if (!(error instanceof BackupFault)) throw error;
-    say(manager, "error", `${error.message}.`);
+    backupToolOf(manager).say("error", `${error.message}.`);
     return false;
   }
   const path = `${folder}nodes.json`;
@@ -52,27 +52,26 @@ export async function backup(manager: ClusterManager, args: readonly string[]): 
 
 /** Unlike `atoll backup`, this also saves a cluster with problems, and files that Atoll cannot decode. So does redis-cli. */
 async function saveShards(manager: ClusterManager, folder: string): Promise<void> {
+  const tool = backupToolOf(manager);
   const shards: Shard[] = [];
   for (const node of manager.primaries)
-    shards.push(
-      await shardOf(manager, node, (await manager.tryCall(node, "INFO"))?.text ?? "", true),
-    );
+    shards.push(await shardOf(tool, node, (await manager.tryCall(node, "INFO"))?.text ?? "", true));
   if (shards.length === 0) return;
-  const reader = await BackupReader.open(manager, shards, "backup").catch((error) =>
-    say(manager, "warning", `The files are not checked: ${messageOf(error)}.`),
+  const reader = await BackupReader.open(tool, shards, "backup").catch((error) =>
+    tool.say("warning", `The files are not checked: ${messageOf(error)}.`),
   );
   for (const shard of shards) {
     const { address, host, port, id, slots } = shard.node;
     const path = `${folder}redis-node-${host}-${port}-${id}.rdb`;
     manager.log("info", `>>> Node ${address} -> Saving RDB...\n`);
-    await saveRdb(await openForSync(manager, shard), manager.output, path);
+    await saveRdb(await openForSync(tool, shard), manager.output, path);
     if (!reader) continue;
     const part = openPart(path, slots);
     try {
       reader.check(part);
     } catch (error) {
       if (!(error instanceof BackupFault) || reader.isDamaged) throw error;
-      say(manager, "warning", `This file is not checked: ${error.message}.`);
+      tool.say("warning", `This file is not checked: ${error.message}.`);
     }
   }
 }

@@ -2,14 +2,14 @@
 
 import { messageOf } from "../../../base/attempt.ts";
 import { keyHashSlot } from "../../../base/hash-slot.ts";
+import { ServerConnection } from "../../../remote/connection.ts";
+import { isPlainPort, ManagedNode } from "../../../remote/managed-node.ts";
 import { infoDatabases, infoNumber } from "../../../resp/info-fields.ts";
 import type { Reply } from "../../../resp/reply.ts";
 import { nodesUser } from "../../../secret/derived.ts";
-import { ServerConnection } from "../../client/connection.ts";
 import { checkCluster } from "../check/check.ts";
 import { addressIn, parseAddress } from "../manager/addresses.ts";
 import type { ClusterManager } from "../manager/manager.ts";
-import { isPlainPort, ManagedNode } from "../manager/node.ts";
 import { reportAllDifferences } from "../move/libraries.ts";
 import { loginFor, MIGRATE_TIMEOUT_MS } from "../move/move-slot.ts";
 

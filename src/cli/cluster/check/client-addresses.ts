@@ -1,7 +1,8 @@
 /** Checks the cluster from a client's side: can the addresses that it is sent to be reached from this machine? */
+
+import { ManagedNode } from "../../../remote/managed-node.ts";
 import type { Reply } from "../../../resp/reply.ts";
 import type { ClusterManager } from "../manager/manager.ts";
-import { ManagedNode } from "../manager/node.ts";
 
 interface Endpoint {
   readonly id: string;

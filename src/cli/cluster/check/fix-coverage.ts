@@ -1,9 +1,9 @@
 /** Gives an owner to slots that have none. */
 
 import { SLOT_COUNT } from "../../../base/hash-slot.ts";
+import { type ManagedNode, slotsText } from "../../../remote/managed-node.ts";
 import { Exit } from "../../client/exit.ts";
 import type { ClusterManager } from "../manager/manager.ts";
-import { type ManagedNode, slotsText } from "../manager/node.ts";
 import { canHoldSlots } from "../move/documents.ts";
 import { moveStrayKeys } from "../move/move-slot.ts";
 import { soleOwnerForPlainClients, warnOfSecondShard } from "../move/second-shard.ts";

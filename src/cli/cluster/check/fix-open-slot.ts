@@ -1,7 +1,7 @@
 /** Repairs a slot whose migration was interrupted. */
 
+import type { ManagedNode } from "../../../remote/managed-node.ts";
 import type { ClusterManager } from "../manager/manager.ts";
-import type { ManagedNode } from "../manager/node.ts";
 import { canHoldSlots } from "../move/documents.ts";
 import { moveSlot, moveStrayKeys } from "../move/move-slot.ts";
 import {

@@ -1,8 +1,8 @@
 /** Finds slots that several nodes own or have keys of. `fix` moves all their keys to one node. */
 
 import { SLOT_COUNT } from "../../../base/hash-slot.ts";
+import type { ManagedNode } from "../../../remote/managed-node.ts";
 import type { ClusterManager } from "../manager/manager.ts";
-import type { ManagedNode } from "../manager/node.ts";
 import { canHoldSlots } from "../move/documents.ts";
 import { moveStrayKeys } from "../move/move-slot.ts";
 import {

@@ -5,8 +5,8 @@ import { isIP } from "node:net";
 import type { Address } from "../../../base/address.ts";
 import { withoutBrackets } from "../../../base/address.ts";
 import { busPortIncrement } from "../../../cluster/limits.ts";
+import type { ManagedNode } from "../../../remote/managed-node.ts";
 import type { ClusterManager } from "./manager.ts";
-import type { ManagedNode } from "./node.ts";
 
 const NO_ADDRESS =
   "[ERR] Invalid arguments: you need to pass either a valid address (ie. 120.0.0.1:7000) or " +

@@ -1,5 +1,5 @@
+import type { ManagedNode } from "../../../remote/managed-node.ts";
 import type { ClusterManager } from "./manager.ts";
-import type { ManagedNode } from "./node.ts";
 
 /**
  * Calls `action` for each database of the node, which is selected then. Returns the results, or undefined after a failure.

@@ -1,11 +1,11 @@
 /** Waits for the nodes of a cluster. Each wait has an end. */
 
+import type { ManagedNode } from "../../../remote/managed-node.ts";
 import { poll } from "../../../remote/poll.ts";
 import { infoText } from "../../../resp/info-fields.ts";
 import { type NodeLine, parseClusterNodes, slotSignature } from "../../../resp/node-lines.ts";
 import { meet } from "./addresses.ts";
 import type { ClusterManager } from "./manager.ts";
-import type { ManagedNode } from "./node.ts";
 import { type FailoverVerdict, judgeFailover } from "./single-shard.ts";
 import type { ClusterTool } from "./tool.ts";
 

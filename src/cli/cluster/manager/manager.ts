@@ -2,18 +2,18 @@
 
 import type { Address } from "../../../base/address.ts";
 import { messageOf } from "../../../base/attempt.ts";
+import { ServerConnection } from "../../../remote/connection.ts";
+import { ManagedNode, whyNoCluster } from "../../../remote/managed-node.ts";
 import { encodeCommand } from "../../../resp/command.ts";
 import { readDurableFacts } from "../../../resp/durable-info.ts";
 import { infoNumber } from "../../../resp/info-fields.ts";
 import { readKeeperInfo } from "../../../resp/keeper-info.ts";
 import { type NodeLine, parseClusterNodes } from "../../../resp/node-lines.ts";
 import { isError, type Reply } from "../../../resp/reply.ts";
-import { ServerConnection } from "../../client/connection.ts";
 import { Exit } from "../../client/exit.ts";
 import type { ClusterOptions, Options } from "../../client/options.ts";
 import type { Output } from "../../client/output.ts";
 import { PipedLines } from "../../client/piped-lines.ts";
-import { ManagedNode, whyNoCluster } from "./node.ts";
 import { type Progress, ProgressBar } from "./progress-bar.ts";
 import type { ProgressLines } from "./progress-lines.ts";
 import type { ClusterTool, Level } from "./tool.ts";

@@ -1,5 +1,5 @@
 /** What creating and checking a cluster needs from the tool that does it: `atoll cluster` or `atoll up`. */
-import type { ManagedNode } from "./node.ts";
+import type { ManagedNode } from "../../../remote/managed-node.ts";
 
 export type Level = "info" | "warning" | "error" | "success";
 

@@ -1,6 +1,6 @@
+import type { ManagedNode } from "../../../remote/managed-node.ts";
 import { infoText } from "../../../resp/info-fields.ts";
 import type { ClusterManager } from "./manager.ts";
-import type { ManagedNode } from "./node.ts";
 
 /** Returns the primaries that can have slots and replicas. In CLUSTER NODES a witness looks like an empty primary. */
 export async function dataPrimaries(manager: ClusterManager): Promise<ManagedNode[]> {

@@ -1,12 +1,12 @@
 /** `create`: makes a cluster of empty nodes. */
 
 import { VOTERS_MIN } from "../../../base/votes.ts";
+import { ManagedNode } from "../../../remote/managed-node.ts";
 import { infoDatabases, infoNumber } from "../../../resp/info-fields.ts";
 import { checkCluster, checkFailover } from "../check/check.ts";
 import { meetCommand, parseAddress } from "../manager/addresses.ts";
 import { untilProtected, untilServed } from "../manager/join.ts";
 import type { ClusterManager } from "../manager/manager.ts";
-import { ManagedNode } from "../manager/node.ts";
 import { wouldLoseLibraries } from "../move/libraries.ts";
 import {
   applyPlan,

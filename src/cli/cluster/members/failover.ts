@@ -1,5 +1,6 @@
 /** `failover`: a replica takes the place of its primary. */
 import { manualFailoverTimeoutMs } from "../../../cluster/limits.ts";
+import type { ManagedNode } from "../../../remote/managed-node.ts";
 import { poll } from "../../../remote/poll.ts";
 import { infoText } from "../../../resp/info-fields.ts";
 import type { NodeLine } from "../../../resp/node-lines.ts";
@@ -7,7 +8,6 @@ import { addressIn } from "../manager/addresses.ts";
 import { doAgree, viewsOf } from "../manager/join.ts";
 import { warnOfKeeper } from "../manager/keeper.ts";
 import type { ClusterManager } from "../manager/manager.ts";
-import type { ManagedNode } from "../manager/node.ts";
 
 /** A failover is often wanted because a node is silent, which the others may not have noticed yet. */
 const ANSWER_WITHIN_MS = 3000;

@@ -1,7 +1,7 @@
 /** The steps from empty nodes to a cluster, with the texts of redis-cli. `atoll cluster create` and `atoll up` take them. */
 import { SLOT_COUNT } from "../../../base/hash-slot.ts";
+import { describeNode, type ManagedNode, numbersOf } from "../../../remote/managed-node.ts";
 import { waitForJoin } from "../manager/join.ts";
-import { describeNode, type ManagedNode, numbersOf } from "../manager/node.ts";
 import type { ClusterTool } from "../manager/tool.ts";
 
 /** With fewer primaries, no majority remains after a failure. redis-cli refuses them too. */

@@ -2,13 +2,13 @@
 
 import { deletedNodeUnaware } from "../../../base/tool-warnings.ts";
 import { VOTERS_MIN } from "../../../base/votes.ts";
+import { ManagedNode } from "../../../remote/managed-node.ts";
 import { readDurableFacts } from "../../../resp/durable-info.ts";
 import { checkCluster } from "../check/check.ts";
 import { addressIn, meet } from "../manager/addresses.ts";
 import { untilAllConnected, untilNodesAgree, waitForJoin } from "../manager/join.ts";
 import { warnOfKeeper } from "../manager/keeper.ts";
 import type { ClusterManager } from "../manager/manager.ts";
-import { ManagedNode } from "../manager/node.ts";
 import { dataPrimaries } from "../manager/witnesses.ts";
 import { reportAllDifferences, wouldLoseLibraries } from "../move/libraries.ts";
 import { warnOfSecondShard } from "../move/second-shard.ts";

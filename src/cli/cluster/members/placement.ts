@@ -2,7 +2,7 @@
  * Chooses the primaries of a new cluster, and a primary for each replica. Nodes that hold the same data should be on
  * different hosts.
  */
-import type { ManagedNode } from "../manager/node.ts";
+import type { ManagedNode } from "../../../remote/managed-node.ts";
 
 /** Alternates between the hosts, so that the primaries, which are the first nodes, are distributed over them. */
 export function alternateHosts(nodes: readonly ManagedNode[]): ManagedNode[] {

@@ -1,12 +1,12 @@
 /** Moves many slots in one step. Valkey 9 has commands for this, Redis 8.4 has others, Atoll has both. */
 
+import { type ManagedNode, slotRanges } from "../../../remote/managed-node.ts";
 import { poll } from "../../../remote/poll.ts";
 import { keepsLibraries } from "../../../resp/capabilities.ts";
 import { infoKeyCount, infoVersion } from "../../../resp/info-fields.ts";
 import { recordsIn } from "../../../resp/reply.ts";
 import { forEachDatabase } from "../manager/databases.ts";
 import type { ClusterManager } from "../manager/manager.ts";
-import { type ManagedNode, slotRanges } from "../manager/node.ts";
 
 /** Between two nodes of one family, slots can move in one step. */
 type Family = "atoll" | "valkey" | "redis";

@@ -1,5 +1,6 @@
 /** Keeps slots with JSON documents away from servers that cannot hold them. */
 import { keyHashSlot } from "../../../base/hash-slot.ts";
+import type { ManagedNode } from "../../../remote/managed-node.ts";
 import {
   documentsStayText,
   hasJson,
@@ -9,7 +10,6 @@ import {
 import { isError } from "../../../resp/reply.ts";
 import { forEachDatabase } from "../manager/databases.ts";
 import type { ClusterManager } from "../manager/manager.ts";
-import type { ManagedNode } from "../manager/node.ts";
 
 /** Returns false, after printing why, if `target` lacks JSON and one of the sources has documents in these slots. */
 export async function canHoldSlots(

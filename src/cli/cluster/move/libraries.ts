@@ -1,6 +1,7 @@
 /** Compares the function libraries of nodes. No command of the cluster manager may cost a node one of its libraries. */
+
+import type { ManagedNode } from "../../../remote/managed-node.ts";
 import type { ClusterManager } from "../manager/manager.ts";
-import type { ManagedNode } from "../manager/node.ts";
 
 /** The code of each library, by name. */
 type Libraries = ReadonlyMap<string, string>;

@@ -1,8 +1,9 @@
 /** Moves a slot with its keys from one node to another, while both continue to serve clients. */
+
+import type { ManagedNode } from "../../../remote/managed-node.ts";
 import type { Reply } from "../../../resp/reply.ts";
 import { forEachDatabase } from "../manager/databases.ts";
 import type { ClusterManager } from "../manager/manager.ts";
-import type { ManagedNode } from "../manager/node.ts";
 import { copyLibraries, reportLibraries } from "./libraries.ts";
 import { warnOfSecondShard } from "./second-shard.ts";
 import { closeSlot, setSlot } from "./slots.ts";

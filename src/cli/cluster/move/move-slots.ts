@@ -3,8 +3,8 @@
  * redis-cli does.
  */
 
+import { type ManagedNode, slotsText } from "../../../remote/managed-node.ts";
 import type { ClusterManager } from "../manager/manager.ts";
-import { type ManagedNode, slotsText } from "../manager/node.ts";
 import { commonFamily, moveAtOnce, replacesLibraries } from "./atomic-move.ts";
 import { canHoldSlots } from "./documents.ts";
 import { copyLibraries } from "./libraries.ts";

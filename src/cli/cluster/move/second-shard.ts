@@ -1,7 +1,8 @@
 /** The warning before a second primary gets slots, which takes much from the clients of plain ports. */
+
+import type { ManagedNode } from "../../../remote/managed-node.ts";
 import { infoNumber } from "../../../resp/info-fields.ts";
 import type { ClusterManager } from "../manager/manager.ts";
-import type { ManagedNode } from "../manager/node.ts";
 
 const CONSEQUENCES =
   "Once a second primary has slots, commands, transactions and scripts with keys of several slots fail " +

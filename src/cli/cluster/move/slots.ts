@@ -1,7 +1,8 @@
 /** The commands that change who owns a slot. Each returns false, after printing the error, if the node refuses. */
+
+import type { ManagedNode } from "../../../remote/managed-node.ts";
 import { forEachDatabase } from "../manager/databases.ts";
 import type { ClusterManager } from "../manager/manager.ts";
-import type { ManagedNode } from "../manager/node.ts";
 import { warnOfSecondShard } from "./second-shard.ts";
 
 export type SlotState = "importing" | "migrating" | "node";

@@ -1,13 +1,13 @@
 /** `rebalance`: moves slots until each node has its share. */
 
 import { sharesOf, type Transfer, transfersOf, usualThreshold } from "../../../base/slot-shares.ts";
+import type { ManagedNode } from "../../../remote/managed-node.ts";
 import { fixed } from "../../client/modes/numbers.ts";
 import { checkCluster } from "../check/check.ts";
 import { addressIn } from "../manager/addresses.ts";
 import { untilNodesAgree } from "../manager/join.ts";
 import { warnOfKeeper } from "../manager/keeper.ts";
 import type { ClusterManager } from "../manager/manager.ts";
-import type { ManagedNode } from "../manager/node.ts";
 import { dataPrimaries } from "../manager/witnesses.ts";
 import { reportLibraries } from "../move/libraries.ts";
 import { moveSlots } from "../move/move-slots.ts";

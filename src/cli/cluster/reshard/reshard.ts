@@ -1,13 +1,13 @@
 /** `reshard`: moves a number of slots to one node. */
 
 import { SLOT_COUNT } from "../../../base/hash-slot.ts";
+import { describeNode, type ManagedNode, slotsText } from "../../../remote/managed-node.ts";
 import { integerOf } from "../../client/options.ts";
 import { checkCluster } from "../check/check.ts";
 import { addressIn } from "../manager/addresses.ts";
 import { untilNodesAgree } from "../manager/join.ts";
 import { warnOfKeeper } from "../manager/keeper.ts";
 import type { ClusterManager } from "../manager/manager.ts";
-import { describeNode, type ManagedNode, slotsText } from "../manager/node.ts";
 import { reportLibraries } from "../move/libraries.ts";
 import { moveSlots, type SlotMove } from "../move/move-slots.ts";
 import { warnOfSecondShard } from "../move/second-shard.ts";

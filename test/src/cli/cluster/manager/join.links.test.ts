@@ -1,7 +1,7 @@
 /** Why the nodes of a new cluster do not meet. */
 import { expect, test } from "bun:test";
 import { brokenLinks } from "../../../../../src/cli/cluster/manager/join.ts";
-import { ManagedNode } from "../../../../../src/cli/cluster/manager/node.ts";
+import { ManagedNode } from "../../../../../src/remote/managed-node.ts";
 import { parseClusterNodes } from "../../../../../src/resp/node-lines.ts";
 
 test("nodes that others cannot reach are found in the views of the others", () => {

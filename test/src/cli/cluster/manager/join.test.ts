@@ -4,7 +4,7 @@ import { defaultOptions } from "../../../../../src/cli/client/options.ts";
 import { Output } from "../../../../../src/cli/client/output.ts";
 import { waitForJoin } from "../../../../../src/cli/cluster/manager/join.ts";
 import { ClusterManager } from "../../../../../src/cli/cluster/manager/manager.ts";
-import { ManagedNode } from "../../../../../src/cli/cluster/manager/node.ts";
+import { ManagedNode } from "../../../../../src/remote/managed-node.ts";
 import { ScriptedTool } from "../../../../support/scripted-tool.ts";
 
 afterEach(() => mock.restore());

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { SLOT_COUNT } from "../../../../../src/base/hash-slot.ts";
-import { slotsText } from "../../../../../src/cli/cluster/manager/node.ts";
 import { countPrimaries, planSlots } from "../../../../../src/cli/cluster/members/formation.ts";
+import { slotsText } from "../../../../../src/remote/managed-node.ts";
 import { ScriptedTool } from "../../../../support/scripted-tool.ts";
 
 function sharesOf(primaryCount: number): Set<number>[] {

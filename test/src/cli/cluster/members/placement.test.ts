@@ -1,12 +1,12 @@
 /** Which nodes become primaries, and whose replicas the others become. */
 import { describe, expect, test } from "bun:test";
-import { ManagedNode } from "../../../../../src/cli/cluster/manager/node.ts";
 import {
   alternateHosts,
   assignReplicas,
   improve,
   rate,
 } from "../../../../../src/cli/cluster/members/placement.ts";
+import { ManagedNode } from "../../../../../src/remote/managed-node.ts";
 
 describe("plans", () => {
   const nodesOn = (...hosts: string[]): ManagedNode[] =>

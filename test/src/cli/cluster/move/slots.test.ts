@@ -4,7 +4,6 @@ import { keyHashSlot } from "../../../../../src/base/hash-slot.ts";
 import { defaultOptions } from "../../../../../src/cli/client/options.ts";
 import { Output } from "../../../../../src/cli/client/output.ts";
 import { ClusterManager } from "../../../../../src/cli/cluster/manager/manager.ts";
-import type { ManagedNode } from "../../../../../src/cli/cluster/manager/node.ts";
 import {
   closeSlot,
   countKeysInSlot,
@@ -13,6 +12,7 @@ import {
   setSlot,
   takeSlotFromAll,
 } from "../../../../../src/cli/cluster/move/slots.ts";
+import type { ManagedNode } from "../../../../../src/remote/managed-node.ts";
 import { TestCluster } from "../../../../support/cluster/cluster.ts";
 import { until } from "../../../../support/server.ts";
 

@@ -1,7 +1,7 @@
 /** Which slots a reshard takes from each node. */
 import { expect, test } from "bun:test";
-import { ManagedNode, slotsText } from "../../../../../src/cli/cluster/manager/node.ts";
 import { chooseSlots } from "../../../../../src/cli/cluster/reshard/reshard.ts";
+import { ManagedNode, slotsText } from "../../../../../src/remote/managed-node.ts";
 
 function nodeWith(count: number, firstSlot = 0): ManagedNode {
   const node = new ManagedNode("h", 7000);

@@ -1,19 +1,18 @@
 /** Finds out whether a restore would succeed, without changing anything. */
 
-import { BackupFault } from "../../../backup/store.ts";
-import { latin1 } from "../../../base/bytes.ts";
-import { keyHashSlot } from "../../../base/hash-slot.ts";
-import { megabytes } from "../../../base/megabytes.ts";
-import { quote } from "../../../config/quoting.ts";
-import { functionDump } from "../../../engine/function-dump.ts";
-import { encodeAround } from "../../../resp/command.ts";
-import { infoNumber, infoVersion } from "../../../resp/info-fields.ts";
-import type { ClusterManager } from "../manager/manager.ts";
-import type { BackupPart } from "./backup-files.ts";
-import type { BackupKey, BackupReader } from "./backup-reader.ts";
+import { latin1 } from "../base/bytes.ts";
+import { keyHashSlot } from "../base/hash-slot.ts";
+import { megabytes } from "../base/megabytes.ts";
+import { quote } from "../config/quoting.ts";
+import { functionDump } from "../engine/function-dump.ts";
+import { encodeAround } from "../resp/command.ts";
+import { infoNumber, infoVersion } from "../resp/info-fields.ts";
+import { type BackupPart, bytesStep } from "./plain-files.ts";
+import type { BackupKey, BackupReader } from "./reader.ts";
 import { sharesOf } from "./restore-keys.ts";
 import { ask, nextReply, refusalOf, type Shard, settingOf } from "./shards.ts";
-import { bytesStep, say, stepsOf } from "./steps.ts";
+import { BackupFault } from "./store.ts";
+import type { BackupTool } from "./tool.ts";
 
 /** What one primary would get. */
 export class Load {
@@ -58,14 +57,14 @@ export function sum(numbers: readonly number[]): number {
 
 /** Decodes all files as the restore will. Returns the load of each shard. */
 export function rehearse(
-  manager: ClusterManager,
+  tool: BackupTool,
   reader: BackupReader,
   parts: readonly BackupPart[],
   shards: readonly Shard[],
   isWary: boolean,
 ): Load[] {
   const loads = new Map(shards.map((shard) => [shard, new Load(isWary)]));
-  const countBytes = bytesStep(manager, "Checking", parts);
+  const countBytes = bytesStep(tool, "Checking", parts);
   const sources = parts.map((part) => {
     const { name, length, slots } = part;
     const facts = reader.check(part, countBytes);
@@ -77,7 +76,7 @@ export function rehearse(
     return { ...facts, slots };
   });
   const stored = sum(sources.map(({ keys }) => keys));
-  const count = stepsOf(manager)("Assigning", stored, "keys");
+  const count = tool.begin("Assigning", stored, "keys");
   let [expired, foreign] = [0, 0];
   for (const part of parts) {
     for (const shares of sharesOf(reader, part, shards)) {
@@ -101,10 +100,9 @@ export function rehearse(
     if (isWary && load.libraries.length > 0) load.trial = trialOf(reader, load.libraries);
   }
   if (foreign > 0)
-    say(manager, "warning", `Left out ${foreign} keys of slots that belonged to other nodes.`);
+    tool.say("warning", `Left out ${foreign} keys of slots that belonged to other nodes.`);
   if (expired > 0)
-    say(
-      manager,
+    tool.say(
       "warning",
       `Left out ${expired} keys that have expired. The server's clock shows ${new Date(reader.nowMs).toISOString()}.`,
     );
@@ -145,10 +143,11 @@ async function tryLibraries({ node }: Shard, trial: Uint8Array): Promise<void> {
 
 /** Throws if the primary would not take its load, or the commands that come before it. */
 export async function checkShard(
-  manager: ClusterManager,
+  tool: BackupTool,
   shard: Shard,
   load: Load,
   commands: readonly [string, ...string[]][],
+  isForced: boolean,
 ): Promise<void> {
   const { node, info } = shard;
   const isOther = infoVersion(info, "atoll") === undefined;
@@ -157,13 +156,13 @@ export async function checkShard(
   const limit =
     infoNumber(info, "maxmemory") || infoNumber(info, "total_system_memory") || Infinity;
   const needed = bytes + (infoNumber(info, "used_memory_startup") ?? 0);
-  if (needed > limit && !manager.clusterOptions.has("force"))
+  if (needed > limit && !isForced)
     throw new BackupFault(
       `The backup ${growth > 1 ? "may" : "does"} not fit: ${node.address} needs ${growth > 1 ? "up to" : "about"} ${megabytes(needed)}, and its 'maxmemory' or its machine allows ${megabytes(limit)}. --force overrules this estimate`,
     );
   for (const name of ["proto-max-bulk-len", "client-query-buffer-limit"]) {
     const { key, length } = load.largest;
-    if (length > Number((await settingOf(manager, node, name)) ?? Infinity))
+    if (length > Number((await settingOf(tool, node, name)) ?? Infinity))
       throw new BackupFault(
         `The key ${quote(key.slice(0, 100))} has ${megabytes(length)}, which is more than '${name}' of ${node.address}`,
       );
@@ -171,11 +170,11 @@ export async function checkShard(
   // FLUSHALL also works where RESTORE does not, as while the cluster is down.
   await tryValue(shard, undefined);
   for (const sample of load.samples.values()) await tryValue(shard, sample);
-  if (load.trial && !manager.clusterOptions.has("force")) await tryLibraries(shard, load.trial);
+  if (load.trial && !isForced) await tryLibraries(shard, load.trial);
   if (node.databaseCount > 1)
     for (const database of load.databases) await ask(node, "SELECT", String(database));
   // A server checks the name of a command, and the user's right to it, when it queues it.
-  if ((await manager.tryCall(node, "MULTI"))?.type !== "status") return;
+  if ((await tool.tryCall(node, "MULTI"))?.type !== "status") return;
   for (const words of commands) {
     node.connection!.send(words);
     const reply = await nextReply(node);

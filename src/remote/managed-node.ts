@@ -1,10 +1,10 @@
 /** A node as the cluster manager knows it: its connection, and its own line of CLUSTER NODES. */
 
-import type { DurableFacts } from "../../../resp/durable-info.ts";
-import { infoNumber } from "../../../resp/info-fields.ts";
-import type { KeeperState } from "../../../resp/keeper-info.ts";
-import { type NodeLine, rangesText, type SlotRange } from "../../../resp/node-lines.ts";
-import type { ServerConnection } from "../../client/connection.ts";
+import type { DurableFacts } from "../resp/durable-info.ts";
+import { infoNumber } from "../resp/info-fields.ts";
+import type { KeeperState } from "../resp/keeper-info.ts";
+import { type NodeLine, rangesText, type SlotRange } from "../resp/node-lines.ts";
+import type { ServerConnection } from "./connection.ts";
 
 export class ManagedNode {
   connection: ServerConnection | undefined;

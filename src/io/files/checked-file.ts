@@ -1,13 +1,9 @@
-/** Files that `atoll check-rdb` and `atoll check-aof` read. Paths and names have one character per byte. */
-
-import { closeSync, constants, existsSync, fstatSync, openSync, readSync } from "node:fs";
-import { didYouMean } from "../../base/spelling.ts";
-import { redisVersion } from "../../base/version.ts";
-import { cutFile } from "../../io/files/append-files.ts";
-import { failureOf } from "../../io/files/disk.ts";
-import { pathBytes } from "../../io/files/path.ts";
-import { errorCodeText, systemErrorText } from "../../io/system-error.ts";
-import { writeBytes, writeText } from "../../terminal/visible.ts";
+/** A file that a tool reads in pieces. Paths and names have one character per byte. */
+import { closeSync, constants, fstatSync, openSync, readSync } from "node:fs";
+import { errorCodeText, systemErrorText } from "../system-error.ts";
+import { cutFile } from "./append-files.ts";
+import { failureOf } from "./disk.ts";
+import { pathBytes } from "./path.ts";
 
 const chunkBytes = 1024 * 1024;
 
@@ -64,29 +60,4 @@ export class CheckedFile {
   close(): void {
     closeSync(this.descriptor);
   }
-}
-
-/** Answers --help, --version and unknown options, and returns the exit code. Returns undefined for all else. */
-export function answerOptions(
-  words: readonly string[],
-  program: string,
-  help: string,
-  known: readonly string[],
-): number | undefined {
-  const option = words.find(
-    (word) => /^--?[a-z]/i.test(word) && !known.includes(word) && !existsSync(word),
-  );
-  if (option === undefined) return undefined;
-  if (option === "-h" || option === "--help") writeText(1, `${help}\n`);
-  else if (option === "-v" || option === "--version") printLine(`${program} ${redisVersion}`);
-  else {
-    const advice = didYouMean(option, [...known, "--help", "--version"]);
-    writeText(2, `Unknown option '${option}'.${advice}\n${help.split("\n")[0]}\n`);
-    return 1;
-  }
-  return 0;
-}
-
-export function printLine(text: string): void {
-  writeBytes(1, `${text}\n`);
 }

@@ -1,13 +1,15 @@
 /** Backups that are plain files: the folder that `cluster backup` writes, or one RDB file. Paths have one character per byte. */
+
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { array, number, object, optional, record, safeParse, string } from "zod/mini";
-import { BackupFault } from "../../../backup/store.ts";
-import { attempt } from "../../../base/attempt.ts";
-import { fromByteText } from "../../../base/bytes.ts";
-import { SLOT_COUNT } from "../../../base/hash-slot.ts";
-import { pathBytes } from "../../../io/files/path.ts";
-import { systemErrorText } from "../../../io/system-error.ts";
-import { CheckedFile } from "../../check/checked-file.ts";
+import { attempt } from "../base/attempt.ts";
+import { fromByteText } from "../base/bytes.ts";
+import { SLOT_COUNT } from "../base/hash-slot.ts";
+import { CheckedFile } from "../io/files/checked-file.ts";
+import { pathBytes } from "../io/files/path.ts";
+import { systemErrorText } from "../io/system-error.ts";
+import { BackupFault } from "./store.ts";
+import type { BackupTool } from "./tool.ts";
 
 /** The RDB file of one primary, and the slots whose keys it holds. */
 export interface BackupPart {
@@ -79,4 +81,13 @@ function isFile(path: string): boolean {
 
 function fail(text: string): never {
   throw new BackupFault(fromByteText(text));
+}
+
+export function bytesStep(
+  tool: BackupTool,
+  title: string,
+  parts: readonly BackupPart[],
+): (bytes: number) => void {
+  const total = parts.reduce((sum, { length }) => sum + length, 0);
+  return tool.begin(title, total, "bytes");
 }

@@ -1,22 +1,22 @@
 /** The engine decodes the RDB files of a backup piece by piece, so only their largest slot must fit into memory. */
 
-import { LoadStatus, MoveStatus } from "../../../../assembly/abi.ts";
-import { Setting } from "../../../../assembly/settings.ts";
-import { BackupFault } from "../../../backup/store.ts";
-import { latin1Text } from "../../../base/bytes.ts";
-import { SLOT_COUNT } from "../../../base/hash-slot.ts";
-import { Prng } from "../../../base/prng.ts";
-import { findDirective } from "../../../config/directives.ts";
-import type { Engine } from "../../../engine/engine.ts";
-import type { MovingKey } from "../../../engine/key-transfer.ts";
-import { loadFailure } from "../../../engine/load-failure.ts";
-import { typeSettings } from "../../../engine/type-settings.ts";
-import { compileHostCode } from "../../../io/process/compiler-policy.ts";
-import { engineModule } from "../../../io/wasm/engine-module.ts";
-import { startEngine } from "../../../io/wasm/start-engine.ts";
-import type { ClusterManager } from "../manager/manager.ts";
-import type { BackupPart } from "./backup-files.ts";
+import { LoadStatus, MoveStatus } from "../../assembly/abi.ts";
+import { Setting } from "../../assembly/settings.ts";
+import { latin1Text } from "../base/bytes.ts";
+import { SLOT_COUNT } from "../base/hash-slot.ts";
+import { Prng } from "../base/prng.ts";
+import { findDirective } from "../config/directives.ts";
+import type { Engine } from "../engine/engine.ts";
+import type { MovingKey } from "../engine/key-transfer.ts";
+import { loadFailure } from "../engine/load-failure.ts";
+import { typeSettings } from "../engine/type-settings.ts";
+import { compileHostCode } from "../io/process/compiler-policy.ts";
+import { engineModule } from "../io/wasm/engine-module.ts";
+import { startEngine } from "../io/wasm/start-engine.ts";
+import type { BackupPart } from "./plain-files.ts";
 import { type Shard, settingOf, timeOf } from "./shards.ts";
+import { BackupFault } from "./store.ts";
+import type { BackupTool } from "./tool.ts";
 
 export interface PartFacts {
   readonly keys: number;
@@ -56,7 +56,7 @@ export class BackupReader {
 
   /** For a restore, keys in a database that a shard lacks are a fault, and so are types that Atoll lacks. */
   static async open(
-    manager: ClusterManager,
+    tool: BackupTool,
     shards: readonly Shard[],
     purpose: "backup" | "restore",
   ): Promise<BackupReader> {
@@ -70,7 +70,7 @@ export class BackupReader {
     engine.setSetting(Setting.RdbLoadUnknown, Number(purpose === "backup"));
     // So values have the size that they will have there, and small hashes keep their order.
     for (const [name, setting] of typeSettings) {
-      const value = await settingOf(manager, shards[0]!.node, name);
+      const value = await settingOf(tool, shards[0]!.node, name);
       engine.setSetting(setting, Number(value ?? findDirective(name)?.directive.initial));
     }
     return new BackupReader(

@@ -1,9 +1,5 @@
 import { expect, test } from "bun:test";
-import {
-  describeNode,
-  ManagedNode,
-  slotsText,
-} from "../../../../../src/cli/cluster/manager/node.ts";
+import { describeNode, ManagedNode, slotsText } from "../../../src/remote/managed-node.ts";
 
 test("slots are sorted by number and joined to ranges", () => {
   expect(slotsText([100, 9, 10, 11, 2])).toBe("[2],[9-11],[100]");

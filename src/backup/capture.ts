@@ -1,21 +1,20 @@
 /** Fetches the data of each shard, checks it, and puts it into the spool. */
 
 import { hostname } from "node:os";
-import { type Manifest, Packer, type StoredFile } from "../../backup/format.ts";
-import { PieceWriter } from "../../backup/pieces.ts";
-import type { Spool } from "../../backup/spool.ts";
-import { BackupFault } from "../../backup/store.ts";
-import type { Address } from "../../base/address.ts";
-import { SLOT_COUNT } from "../../base/hash-slot.ts";
-import { isLoopback } from "../../base/ip.ts";
-import { isRunningJob } from "../../box/look.ts";
-import { readText } from "../../io/files/disk.ts";
-import { infoKeyCount, infoNumber, infoText } from "../../resp/info-fields.ts";
-import { recordsIn } from "../../resp/reply.ts";
-import { UNFINISHED_KEY } from "../../resp/site-terms.ts";
-import { hex, randomBytes, type Secret } from "../../secret/secret.ts";
-import { receiveRdb, startSync } from "../client/modes/rdb-transfer.ts";
-import { BackupReader } from "../cluster/backup/backup-reader.ts";
+import type { Address } from "../base/address.ts";
+import { SLOT_COUNT } from "../base/hash-slot.ts";
+import { isLoopback } from "../base/ip.ts";
+import { readText } from "../io/files/disk.ts";
+import { slotRanges, slotsText } from "../remote/managed-node.ts";
+import { receiveRdb, startSync } from "../remote/rdb-transfer.ts";
+import { infoKeyCount, infoNumber, infoText } from "../resp/info-fields.ts";
+import { isRunningJob } from "../resp/node-lines.ts";
+import { recordsIn } from "../resp/reply.ts";
+import { UNFINISHED_KEY } from "../resp/site-terms.ts";
+import { hex, randomBytes, type Secret } from "../secret/secret.ts";
+import { type Manifest, Packer, type StoredFile } from "./format.ts";
+import { PieceWriter } from "./pieces.ts";
+import { BackupReader } from "./reader.ts";
 import {
   ask,
   findShards,
@@ -25,18 +24,18 @@ import {
   settingOf,
   timeOf,
   unreadable,
-} from "../cluster/backup/shards.ts";
-import { say, stepsOf } from "../cluster/backup/steps.ts";
-import type { ClusterManager } from "../cluster/manager/manager.ts";
-import { slotRanges, slotsText } from "../cluster/manager/node.ts";
+} from "./shards.ts";
+import type { Spool } from "./spool.ts";
+import { BackupFault } from "./store.ts";
+import type { BackupTool } from "./tool.ts";
 
 /** Returns the name under which this source keeps its backups. */
 export async function nameOf(
-  manager: ClusterManager,
+  tool: BackupTool,
   { host, port }: Address,
   [shard]: readonly Shard[],
 ): Promise<string> {
-  const siteId = shard && (await settingOf(manager, shard.node, "cluster-bus-site"));
+  const siteId = shard && (await settingOf(tool, shard.node, "cluster-bus-site"));
   const machine = isLoopback(host) || host === "localhost" ? machineName() : host;
   const name = siteId ? `site-${siteId}` : `${machine.toLowerCase()}-${port}`;
   return name.slice(-100).replace(/^\W|[^\w.-]/g, "_");
@@ -72,12 +71,12 @@ function layoutOf(shards: readonly Shard[]): string {
 }
 
 /** Returns the shards if each key is in exactly one of them. */
-export async function settledShards(manager: ClusterManager, address: Address): Promise<Shard[]> {
-  const shards = await findShards(manager, address);
+export async function settledShards(tool: BackupTool, address: Address): Promise<Shard[]> {
+  const shards = await findShards(tool, address);
   const slots = shards.flatMap(({ node }) => [...node.slots]);
   const missing = SLOT_COUNT - new Set(slots).size;
   if (missing > 0) throw new BackupFault(`${missing} slots have no primary that answers`);
-  if ((await manager.tryCall(shards.find(holdsMark)!.node, "EXISTS", UNFINISHED_KEY))?.text === "1")
+  if ((await tool.tryCall(shards.find(holdsMark)!.node, "EXISTS", UNFINISHED_KEY))?.text === "1")
     throw new BackupFault(
       `A restore runs, or has failed. Finish it, or delete the key ${UNFINISHED_KEY}`,
     );
@@ -92,7 +91,7 @@ export async function settledShards(manager: ClusterManager, address: Address): 
       slots.length > SLOT_COUNT ||
       node.migrating.size + node.importing.size > 0 ||
       (infoNumber(text, "cluster_slot_migration_active_tasks") ?? 0) > 0 ||
-      recordsIn(await manager.tryCall(node, "CLUSTER", "GETSLOTMIGRATIONS")).some(isRunningJob);
+      recordsIn(await tool.tryCall(node, "CLUSTER", "GETSLOTMIGRATIONS")).some(isRunningJob);
     if (isMoving)
       throw new BackupFault(
         `${node.address} moves slots. Wait for that, or see atoll cluster check`,
@@ -112,28 +111,27 @@ export interface Capture {
 
 /** Fills the empty spool. After a failure it is empty again. */
 export async function capture(
-  manager: ClusterManager,
+  tool: BackupTool,
   { address, shards, spool, number, keep, secret }: Capture,
 ): Promise<Manifest> {
   const id = hex(randomBytes(16));
   const packer = new Packer(id, secret);
   const files: StoredFile[] = [];
-  const reader = await BackupReader.open(manager, shards, "backup");
+  const reader = await BackupReader.open(tool, shards, "backup");
   const keyCount = shards.reduce((sum, { info }) => sum + infoKeyCount(info), 0);
-  const count = stepsOf(manager)("Reading", keyCount, "keys");
+  const count = tool.begin("Reading", keyCount, "keys");
   try {
     for (const [file, shard] of shards.entries()) {
       const { node } = shard;
       const writer = new PieceWriter(packer, file, (name, parts) => spool.save(name, parts));
       reader.begin(`The data of ${node.address}`, true);
-      await fetchData(manager, shard, (bytes) => {
+      await fetchData(tool, shard, (bytes) => {
         count(reader.push(bytes));
         writer.push(bytes);
       });
       const { keys, unknownKeys } = reader.end();
       if (unknownKeys > 0)
-        say(
-          manager,
+        tool.say(
           "warning",
           `${node.address} has ${unknownKeys} keys of types that Atoll lacks. Such a backup can be unpacked, but not restored.`,
         );
@@ -143,7 +141,7 @@ export async function capture(
       ]);
       files.push({ slots, keys: keys + unknownKeys, ...writer.end() });
     }
-    if (layoutOf(await settledShards(manager, address)) !== layoutOf(shards))
+    if (layoutOf(await settledShards(tool, address)) !== layoutOf(shards))
       throw new BackupFault("Slots have changed their primary during the backup");
     const manifest = packer.signed({
       format: 1,
@@ -164,14 +162,14 @@ export async function capture(
 }
 
 async function fetchData(
-  manager: ClusterManager,
+  tool: BackupTool,
   shard: Shard,
   consume: (bytes: Uint8Array) => void,
 ): Promise<void> {
   const fail = (reason?: string): never => {
     throw unreadable(shard.node, reason);
   };
-  const connection = await openForSync(manager, shard);
+  const connection = await openForSync(tool, shard);
   await ask(shard.node, "REPLCONF", "capa", "eof");
   const end = await startSync(connection, (reason) =>
     fail(reason.includes("failed") ? reason : undefined),

@@ -1,18 +1,18 @@
 /** The servers that hold all keys: the primaries of a cluster, or one server, which then counts as the owner of all slots. */
 
-import { BackupFault } from "../../../backup/store.ts";
-import type { Address } from "../../../base/address.ts";
-import { messageOf } from "../../../base/attempt.ts";
-import { fromByteText } from "../../../base/bytes.ts";
-import { keyHashSlot } from "../../../base/hash-slot.ts";
-import { closedByServer } from "../../../remote/open-link.ts";
-import { infoDatabases, infoNumber, infoText } from "../../../resp/info-fields.ts";
-import type { Reply } from "../../../resp/reply.ts";
-import { UNFINISHED_KEY } from "../../../resp/site-terms.ts";
-import type { ServerConnection } from "../../client/connection.ts";
-import type { ClusterManager } from "../manager/manager.ts";
-import { isPlainPort, ManagedNode } from "../manager/node.ts";
-import { slotsIn } from "./backup-files.ts";
+import type { Address } from "../base/address.ts";
+import { messageOf } from "../base/attempt.ts";
+import { fromByteText } from "../base/bytes.ts";
+import { keyHashSlot } from "../base/hash-slot.ts";
+import type { ServerConnection } from "../remote/connection.ts";
+import { isPlainPort, ManagedNode } from "../remote/managed-node.ts";
+import { closedByServer } from "../remote/open-link.ts";
+import { infoDatabases, infoNumber, infoText } from "../resp/info-fields.ts";
+import type { Reply } from "../resp/reply.ts";
+import { UNFINISHED_KEY } from "../resp/site-terms.ts";
+import { slotsIn } from "./plain-files.ts";
+import { BackupFault } from "./store.ts";
+import type { BackupTool } from "./tool.ts";
 
 export function holdsMark({ node }: Shard): boolean {
   return node.slots.has(keyHashSlot(UNFINISHED_KEY));
@@ -25,14 +25,13 @@ export interface Shard {
 }
 
 /** Connects anew. Returns those that answer, in the order of their slots. */
-export async function findShards(manager: ClusterManager, address: Address): Promise<Shard[]> {
-  for (const { connection } of manager.nodes.splice(0)) connection?.close();
+export async function findShards(tool: BackupTool, address: Address): Promise<Shard[]> {
   const first = new ManagedNode(address.host, address.port);
-  const failure = await manager.open(first);
+  const failure = await tool.openFirst(first);
   if (failure !== undefined)
     throw new BackupFault(`Cannot connect to ${first.address}: ${fromByteText(failure)}`);
   const { text } = await ask(first, "INFO").catch(({ message }: Error) => {
-    const mayNeedTls = first.connection?.failure === closedByServer && !manager.options.tls.isOn;
+    const mayNeedTls = first.connection?.failure === closedByServer && !tool.usesTls;
     throw new BackupFault(mayNeedTls ? `${message}. It may need --tls` : message);
   });
   if (isPlainPort(text))
@@ -40,28 +39,23 @@ export async function findShards(manager: ClusterManager, address: Address): Pro
   if (infoText(text, "sentinel_masters") !== undefined)
     throw new BackupFault(`${first.address} is a sentinel. Use the address of the primary`);
   const isCluster = infoNumber(text, "cluster_enabled") === 1;
-  if (isCluster) {
-    first.connection?.close();
-    await manager.load(address);
-  } else {
-    first.slots = slotsIn();
-    first.replicaCount = infoNumber(text, "connected_slaves") ?? 0;
-    manager.nodes = [first];
-  }
+  first.slots = slotsIn();
+  first.replicaCount = infoNumber(text, "connected_slaves") ?? 0;
+  const primaries = isCluster ? await tool.loadPrimaries(address) : [first];
   const shards: Shard[] = [];
-  for (const node of manager.primaries.filter(({ slots }) => slots.size > 0))
-    shards.push(await shardOf(manager, node, (await ask(node, "INFO")).text, isCluster));
+  for (const node of primaries.filter(({ slots }) => slots.size > 0))
+    shards.push(await shardOf(tool, node, (await ask(node, "INFO")).text, isCluster));
   const firstSlot = ({ node }: Shard): number => node.slots.values().next().value ?? 0;
   return shards.sort((one, other) => firstSlot(one) - firstSlot(other));
 }
 
 export async function shardOf(
-  manager: ClusterManager,
+  tool: BackupTool,
   node: ManagedNode,
   info: string,
   isCluster: boolean,
 ): Promise<Shard> {
-  const setting = await settingOf(manager, node, isCluster ? "cluster-databases" : "databases");
+  const setting = await settingOf(tool, node, isCluster ? "cluster-databases" : "databases");
   const used = (infoDatabases(info).at(-1)?.database ?? 0) + 1;
   node.databaseCount = Number(setting ?? Math.max(used, isCluster ? 1 : 16));
   return { node, info, isCluster };
@@ -69,21 +63,21 @@ export async function shardOf(
 
 /** Returns a new connection that is ready for SYNC. The server may have closed the idle one while another shard was read. */
 export async function openForSync(
-  manager: ClusterManager,
+  tool: BackupTool,
   { node, info }: Shard,
 ): Promise<ServerConnection> {
   node.connection?.close();
-  const failure = await manager.open(node);
+  const failure = await tool.open(node);
   if (failure !== undefined) throw unreadable(node, failure);
-  const now = await manager.tryCall(node, "INFO", "server");
+  const now = await tool.tryCall(node, "INFO", "server");
   if (now === undefined) throw unreadable(node);
   if (infoText(now.text, "run_id") !== infoText(info, "run_id"))
     throw unreadable(node, now.type === "error" ? fromByteText(now.text) : "it has restarted");
   // Otherwise Valkey 9 chooses an old format, and gives up at a hash with expiring fields.
   const version = infoText(info, "valkey_version");
-  if (version !== undefined) await manager.tryCall(node, "REPLCONF", "version", version);
+  if (version !== undefined) await tool.tryCall(node, "REPLCONF", "version", version);
   // Servers before Redis 6.2 refuse this one.
-  await manager.tryCall(node, "REPLCONF", "rdb-only", "1");
+  await tool.tryCall(node, "REPLCONF", "rdb-only", "1");
   return node.connection!;
 }
 
@@ -101,11 +95,11 @@ export function timeOf(shards: readonly Shard[]): number {
 
 /** Returns undefined if the server lacks the directive, or hides it. */
 export async function settingOf(
-  manager: ClusterManager,
+  tool: BackupTool,
   node: ManagedNode,
   name: string,
 ): Promise<string | undefined> {
-  return (await manager.tryCall(node, "CONFIG", "GET", name))?.items[1]?.text;
+  return (await tool.tryCall(node, "CONFIG", "GET", name))?.items[1]?.text;
 }
 
 /** Returns the next reply, also if it is an error. */

@@ -1,8 +1,8 @@
 /** Finds the primary for each key of a backup, and sends it there. */
-import { encodeAround, encodeCommand } from "../../../resp/command.ts";
-import { infoVersion } from "../../../resp/info-fields.ts";
-import type { BackupPart } from "./backup-files.ts";
-import type { BackupKey, BackupReader } from "./backup-reader.ts";
+import { encodeAround, encodeCommand } from "../resp/command.ts";
+import { infoVersion } from "../resp/info-fields.ts";
+import type { BackupPart } from "./plain-files.ts";
+import type { BackupKey, BackupReader } from "./reader.ts";
 import { nextReply, refusalOf, type Shard } from "./shards.ts";
 
 /** Returns the keys in batches, by their new primary. Those of slots that belonged to other nodes have none. */

@@ -1,9 +1,9 @@
 /** The connection of `atoll cli` and `atoll cluster`: texts are bytes, and failures have the words of redis-cli. */
 
-import { type LinkTarget, openLink } from "../../remote/open-link.ts";
-import { encodeCommand } from "../../resp/command.ts";
-import type { Link } from "../../resp/link.ts";
-import type { Reply } from "../../resp/reply.ts";
+import { encodeCommand } from "../resp/command.ts";
+import type { Link } from "../resp/link.ts";
+import type { Reply } from "../resp/reply.ts";
+import { type LinkTarget, openLink } from "./open-link.ts";
 
 export interface Target extends LinkTarget {
   /** The version of IP to prefer for a host name. */

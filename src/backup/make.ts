@@ -1,5 +1,12 @@
 /** Makes a backup: finishes a cut upload, saves the present data, and only then deletes old backups. */
+
 import { getPriority, setPriority } from "node:os";
+import type { Address } from "../base/address.ts";
+import { attempt } from "../base/attempt.ts";
+import { megabytes } from "../base/megabytes.ts";
+import { earliestTimeMs } from "../keeper/limits.ts";
+import type { Secrets } from "../secret/secret.ts";
+import { capture, nameOf, runOf, settledShards, stateOf } from "./capture.ts";
 import {
   type Entry,
   isFinished,
@@ -8,37 +15,46 @@ import {
   readCatalog,
   removeEntry,
   rotate,
-} from "../../backup/catalog.ts";
-import { FolderStore } from "../../backup/folder-store.ts";
-import { folderOf, type Manifest, totalOf } from "../../backup/format.ts";
-import type { Spool } from "../../backup/spool.ts";
-import { BackupFault, type Store } from "../../backup/store.ts";
-import { upload, verify } from "../../backup/transfer.ts";
-import { attempt } from "../../base/attempt.ts";
-import { megabytes } from "../../base/megabytes.ts";
-import { earliestTimeMs } from "../../keeper/limits.ts";
-import type { Secrets } from "../../secret/secret.ts";
-import { type Shard, timeOf } from "../cluster/backup/shards.ts";
-import { say, stepsOf } from "../cluster/backup/steps.ts";
-import { capture, nameOf, runOf, settledShards, stateOf } from "./capture.ts";
-import type { Job } from "./job.ts";
+} from "./catalog.ts";
+import { FolderStore } from "./folder-store.ts";
+import { folderOf, type Manifest, totalOf } from "./format.ts";
+import type { Place } from "./open.ts";
+import { type Shard, timeOf } from "./shards.ts";
+import { Spool } from "./spool.ts";
+import { BackupFault, type Store } from "./store.ts";
+import type { BackupTool } from "./tool.ts";
+import { upload, verify } from "./transfer.ts";
 
 /** The server's clients go first. */
 const niceness = 10;
 /** Unchanged data is saved again after so long, because its only backup may decay. */
 const trustedMsMax = 30 * 86_400_000;
 
-export async function makeBackup(job: Job): Promise<void> {
-  const { manager } = job;
-  const [server = "", target = ""] = job.expect("HOST:PORT TARGET", "number");
-  const [address, store, secrets] = [job.address(server), job.store(target), job.secrets() ?? []];
-  const [keep, ageMsMin] = [job.count("keep"), job.durationMs("if-older")];
+export interface Order {
+  readonly address: Address;
+  readonly keep: number | undefined;
+  /** Set for a timer: no backup is made if the newest is younger, or has the present data. */
+  readonly ageMsMin: number | undefined;
+}
+
+/** The newest backup, and until when it has all data. It is kept up to date, because a later step may fail. */
+export interface Newest {
+  number?: number | undefined;
+  savedMs?: number | undefined;
+}
+
+export async function makeBackup(
+  tool: BackupTool,
+  place: Place,
+  { address, keep, ageMsMin }: Order,
+  newest: Newest,
+): Promise<void> {
+  const { store, secrets = [] } = place;
   attempt(() => setPriority(Math.max(getPriority(), niceness)));
-  const source =
-    job.name ?? (await nameOf(manager, address, await settledShards(manager, address)));
+  const source = place.name ?? (await nameOf(tool, address, await settledShards(tool, address)));
   // When nobody watches, a missing folder means that its disk is not mounted.
   if (store instanceof FolderStore && ageMsMin === undefined) await store.create();
-  const series = new Series(job, store, source, secrets);
+  const series = new Series(tool, store, source, secrets, place.workFolder, newest);
   await series.read();
   // The run of the last backup may have ended before its deletions, and the room is needed. A failure shows at the end.
   const makeRoom = (): Promise<unknown> =>
@@ -49,21 +65,20 @@ export async function makeBackup(job: Job): Promise<void> {
   const cut = await series.finishCut();
   if (cut !== undefined) await makeRoom();
 
-  const shards = await settledShards(manager, address);
+  const shards = await settledShards(tool, address);
   const { last, spool, entries } = series;
   const ageMs = ageOf(last, shards);
   const isSame = last?.state === stateOf(shards) && ageMs < trustedMsMax;
   if (isSame && (ageMsMin !== undefined || last.id === cut?.id)) {
-    job.result["savedMs"] = timeOf(shards);
-    say(manager, "success", `Nothing has changed since backup ${last.number}.`);
+    newest.savedMs = timeOf(shards);
+    tool.say("success", `Nothing has changed since backup ${last.number}.`);
   } else if (ageMs < (ageMsMin ?? 0))
-    say(manager, "success", `Backup ${last?.number} is recent enough.`);
+    tool.say("success", `Backup ${last?.number} is recent enough.`);
   else {
     const [secret, number] = [secrets.at(-1), nextNumber(entries)];
-    await series.send(await capture(manager, { address, shards, spool, secret, number, keep }));
+    await series.send(await capture(tool, { address, shards, spool, secret, number, keep }));
   }
-  for (const warning of await series.prune(keep)) say(manager, "warning", warning);
-  manager.progress?.clear();
+  for (const warning of await series.prune(keep)) tool.say("warning", warning);
 }
 
 /** A backup from the future has no known age. Nor has one from before a restart, if the clock began in 1970 again. */
@@ -81,12 +96,14 @@ class Series {
   readonly spool: Spool;
 
   constructor(
-    private readonly job: Job,
+    private readonly tool: BackupTool,
     private readonly store: Store,
     private readonly source: string,
     private readonly secrets: Secrets,
+    workFolder: string,
+    private readonly newest: Newest,
   ) {
-    this.spool = job.spool(`${source} to ${store.folder ?? store.address}`);
+    this.spool = new Spool(workFolder, `${source} to ${store.folder ?? store.address}`);
   }
 
   /** The newest backup, if it is whole and has today's key. */
@@ -98,21 +115,17 @@ class Series {
   async read(): Promise<void> {
     this.entries = await readCatalog(this.store, this.source);
     const known = this.entries.findLast(isWhole)?.manifest;
-    Object.assign(this.job.result, { number: known?.number, savedMs: known?.createdMs });
+    Object.assign(this.newest, { number: known?.number, savedMs: known?.createdMs });
   }
 
   async send(manifest: Manifest): Promise<void> {
-    const { store, source, job } = this;
-    await upload(store, this.spool, { source, manifest }, this.entries, stepsOf(job.manager));
+    const { store, source, tool } = this;
+    await upload(store, this.spool, { source, manifest }, this.entries, tool.begin);
     await this.read();
     const made = this.entries.find(({ folder }) => folder === folderOf(source, manifest));
     if (!made?.manifest) throw new BackupFault(`The new backup ${made?.flaw ?? "is not listed"}`);
     const size = `${totalOf(manifest, "keys")} keys, ${megabytes(totalOf(manifest, "storedBytes"))}`;
-    say(
-      job.manager,
-      "success",
-      `Backup ${made.number} of ${source} is in ${store.address}: ${size}.`,
-    );
+    tool.say("success", `Backup ${made.number} of ${source} is in ${store.address}: ${size}.`);
   }
 
   /** Sends what an earlier run has left in the spool, or drops it. Returns its manifest. */
@@ -122,7 +135,7 @@ class Series {
     const isUsable =
       cut?.number === nextNumber(entries) && cut.key === this.secrets.at(-1)?.fingerprint;
     const folder = cut && folderOf(this.source, cut);
-    if (isUsable && attempt(() => verify(spool.folder, cut, stepsOf(this.job.manager))))
+    if (isUsable && attempt(() => verify(spool.folder, cut, this.tool.begin)))
       await this.send(cut).catch((fault: BackupFault) => {
         // The data may have shrunk since, so the next run begins anew.
         if (fault.kind === "full") spool.clear();
@@ -165,11 +178,7 @@ class Series {
   private async remove(surplus: readonly Entry[]): Promise<void> {
     for (const entry of surplus) {
       const title = `Deleting ${isFinished(entry) ? "" : "the unfinished "}backup ${entry.number}`;
-      await removeEntry(
-        this.store,
-        entry,
-        stepsOf(this.job.manager)(title, entry.sizes.size, "files"),
-      );
+      await removeEntry(this.store, entry, this.tool.begin(title, entry.sizes.size, "files"));
       this.entries = this.entries.filter((each) => each !== entry);
     }
   }
