@@ -70,7 +70,12 @@ const requestSchema = z.object({
   share: z.optional(
     z.union([
       z.object({ kind: z.literal("show") }),
-      z.object({ kind: z.literal("apply"), text: z.string(), isTrial: z.boolean() }),
+      z.object({
+        kind: z.literal("apply"),
+        text: z.string(),
+        isTrial: z.boolean(),
+        isConfirmed: z.optional(z.boolean()),
+      }),
       z.object({
         kind: z.literal("setUser"),
         name: z.string(),

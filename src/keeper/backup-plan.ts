@@ -10,6 +10,9 @@ export interface BackupPlan {
   readonly words: readonly string[];
 }
 
+/** The default of `backup-keep`. */
+export const backupsKept = 30;
+
 const dayMs = 86_400_000;
 const unitsMs: Readonly<Record<string, number>> = {
   m: 60_000,
@@ -71,7 +74,7 @@ export function backupPlanOf(
   });
   const words = [
     "--keep",
-    settingOf("backup-keep") ?? "30",
+    settingOf("backup-keep") ?? String(backupsKept),
     "--if-older",
     settingOf("backup-interval") ?? "1d",
     ...files,

@@ -131,7 +131,12 @@ export interface NodeShare {
 
 export type ShareRequest =
   | { readonly kind: "show" }
-  | { readonly kind: "apply"; readonly text: string; readonly isTrial: boolean }
+  | {
+      readonly kind: "apply";
+      readonly text: string;
+      readonly isTrial: boolean;
+      readonly isConfirmed?: boolean | undefined;
+    }
   /** `base` has the rules with which the user begins if the text does not name it. */
   | {
       readonly kind: "setUser";
@@ -152,4 +157,6 @@ export interface ShareReply {
   /** The text, or one line for each change. */
   readonly lines: readonly string[];
   readonly warnings: readonly string[];
+  /** Clauses. Unless the request is confirmed, they are the cause of its refusal. */
+  readonly dangers?: readonly string[] | undefined;
 }

@@ -28,6 +28,7 @@ export class ShareDesk {
       text: keeper.shared.text,
       usersOfBoxes: () => [userNames, ...keeper.usersOfMembers],
       ownDirectives: Object.keys(values),
+      nodes: keeper.lines().flatMap(({ nodes }) => nodes),
       edit,
     });
     if (reply.refusal !== undefined) return reply;

@@ -1,4 +1,5 @@
 /** Turns `atoll config`, ACL SETUSER and ACL DELUSER into changes of the site's text, and says what they change. */
+
 import { parseUserLine } from "../../acl/files.ts";
 import { newUser, ruleFaultText, withRules } from "../../acl/user.ts";
 import { cleanText } from "../../base/saved-text.ts";
@@ -9,6 +10,7 @@ import type { TextChange } from "../../keeper/shared-text.ts";
 import type { ShareReply, ShareRequest } from "../../resp/site-terms.ts";
 import { SITE_CONFIG } from "../paths.ts";
 import { checkText } from "./check.ts";
+import { dangersOf, type RunningNode } from "./dangers.ts";
 import { formatText, parseText, rulesOf, type SiteText } from "./text.ts";
 
 export interface ShareHost {
@@ -18,6 +20,7 @@ export interface ShareHost {
   usersOfBoxes(): readonly (readonly string[] | undefined)[];
   /** Those of this box's own files. */
   readonly ownDirectives: readonly string[];
+  readonly nodes: readonly RunningNode[];
   /** Returns why the change is not confirmed. */
   edit(change: TextChange): Promise<string | undefined>;
 }
@@ -30,6 +33,7 @@ interface Edit {
   unlisted?(before: SiteText): readonly string[];
   readonly warnings?: readonly string[];
   readonly isTrial?: boolean;
+  readonly isConfirmed?: boolean | undefined;
 }
 
 const SHARES_USERS = "cluster-shared-users";
@@ -57,10 +61,14 @@ export async function answerShare(request: ShareRequest, host: ShareHost): Promi
 async function carryOut(edit: Edit | string, host: ShareHost): Promise<ShareReply> {
   if (typeof edit === "string") return { refusal: edit, lines: [], warnings: [] };
   let lines: string[] = [];
+  let dangers: string[] = [];
   const change: TextChange = (stored) => {
     const before = parseText(stored);
     const after = edit.next(parseText(stored), before, stored);
     if (typeof after === "string") return { refusal: after };
+    dangers = dangersOf(before.settings, after.settings, host.nodes);
+    if (dangers.length > 0 && !edit.isTrial && !edit.isConfirmed)
+      return { refusal: `${dangers.join("; ")}. If you mean that, add --yes` };
     const text = formatText(after);
     for (const name of edit.unlisted?.(before) ?? []) after.users.delete(name);
     lines = [...settingChanges(before, after, host), ...userChanges(before, after, host)];
@@ -71,7 +79,12 @@ async function carryOut(edit: Edit | string, host: ShareHost): Promise<ShareRepl
         };
   };
   const refusal = edit.isTrial ? refusalOf(change(host.text)) : await host.edit(change);
-  return { refusal, lines: refusal === undefined ? lines : [], warnings: edit.warnings ?? [] };
+  return {
+    refusal,
+    lines: refusal === undefined ? lines : [],
+    warnings: edit.warnings ?? [],
+    dangers,
+  };
 }
 
 function refusalOf(result: ReturnType<TextChange>): string | undefined {
@@ -89,7 +102,7 @@ function keepDeleted(before: SiteText, after: SiteText, host: ShareHost, isFile:
 }
 
 function applying(
-  { text: file, isTrial }: ShareRequest & { kind: "apply" },
+  { text: file, isTrial, isConfirmed }: ShareRequest & { kind: "apply" },
   host: ShareHost,
 ): Edit | string {
   const checked = checkText(file);
@@ -105,7 +118,7 @@ function applying(
       text.settings.set(SHARES_USERS, "yes");
     return text;
   };
-  return { next, warnings: checked.warnings, isTrial };
+  return { next, warnings: checked.warnings, isTrial, isConfirmed };
 }
 
 function settingUser(

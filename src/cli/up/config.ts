@@ -1,24 +1,28 @@
 /** `atoll config`: shows and changes the users and settings that all boxes of a site share. */
+
 import { openSync, readSync } from "node:fs";
+import { isatty } from "node:tty";
 import { messageOf } from "../../base/attempt.ts";
 import { fromByteText } from "../../base/bytes.ts";
 import { holdsBox, SERVICE_DIRECTORY } from "../../box/paths.ts";
 import { askForShare } from "../../io/net/box-socket.ts";
 import { sharedTextBytesMax } from "../../keeper/limits.ts";
-import type { ShareRequest } from "../../resp/site-terms.ts";
+import type { ShareReply, ShareRequest } from "../../resp/site-terms.ts";
 import { DIRECTORY } from "../../supervisor/directory.ts";
 import { writeText } from "../../terminal/visible.ts";
+import { readLine } from "../client/input.ts";
 import { reportError } from "../shared/own-options.ts";
 import { readCommand } from "./command.ts";
 
 const HELP = `usage: atoll config show [--dir PATH]
-       atoll config apply FILE [--dry-run] [--dir PATH]
+       atoll config apply FILE [--dry-run] [--yes] [--dir PATH]
 
 Shows or replaces the users and settings of all boxes of a site, in the syntax of redis.conf. Run it
 on any box. apply checks the file first, needs the majority of the boxes, and says what has changed.
 What the file does not name is removed, so begin with the output of show. "-" is standard input.
 
   --dry-run     only check the file, and say what would change
+  --yes         do not ask before a change that deletes keys or backups, or stops writes
   --dir PATH    the directory of this box (default ./${DIRECTORY}, or else ${SERVICE_DIRECTORY})
 `;
 
@@ -28,14 +32,25 @@ const fileBytesMax = 4 * sharedTextBytesMax;
 /** Returns the exit code. */
 export async function config(argv: readonly string[]): Promise<number> {
   const words: string[] = [];
-  const command = readCommand("config", argv, HELP, { "dry-run": { type: "boolean" } }, words);
+  const flag = { type: "boolean" } as const;
+  const command = readCommand("config", argv, HELP, { "dry-run": flag, yes: flag }, words);
   if (typeof command === "number") return command;
   const { directory, values } = command;
   const request = requestOf(words, values["dry-run"] === true);
   if (typeof request === "string") return reportError("config", request);
   if (!holdsBox(directory))
     return reportError("config", `there is no box in ${directory}; set its directory with --dir`);
-  const { refusal, lines, warnings } = await askForShare(directory, request);
+  const ask = (isConfirmed: boolean): Promise<ShareReply> =>
+    askForShare(directory, request.kind === "apply" ? { ...request, isConfirmed } : request);
+  let reply = await ask(values.yes === true);
+  if (reply.refusal !== undefined && reply.dangers?.length && isatty(0) && words[1] !== "-") {
+    writeText(1, `Careful: ${reply.dangers.join("; ")}.\nApply it? (type 'yes' to accept): `);
+    if ((await readLine()).trim() !== "yes")
+      return reportError("config", "the change was not confirmed. Nothing was changed");
+    reply = await ask(true);
+  }
+  const { refusal, lines, warnings, dangers = [] } = reply;
+  if (values["dry-run"]) for (const danger of dangers) reportError("config", `warning: ${danger}`);
   for (const warning of warnings) reportError("config", fromByteText(warning));
   if (refusal !== undefined) return reportError("config", fromByteText(refusal));
   const done = values["dry-run"]

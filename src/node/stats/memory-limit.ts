@@ -98,7 +98,8 @@ export class MemoryWatch {
     const isOver = usedBytes > this.limitBytes * (isReplica ? nearlyFullShare : 1);
     if (!isOver) return false;
     const policy = configuration.get("maxmemory-policy");
-    return policy.startsWith("volatile-") ? !engine.hasExpiring : policy === "noeviction";
+    if (policy === "noeviction") return true;
+    return policy.startsWith("volatile-") ? !engine.hasExpiring : engine.isEmpty;
   }
 
   /** The bytes that the data set may use: `maxmemory`, but no more than the engine can hold. Without it, the ceiling. */

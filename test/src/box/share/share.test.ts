@@ -3,6 +3,11 @@ import { hashOf } from "../../../../src/acl/user.ts";
 import { answerShare } from "../../../../src/box/share/requests.ts";
 import { savedForms } from "../../../support/saved-forms.ts";
 
+const figures = { usedBytes: 50 << 20, limitBytes: 90 << 20, evicts: false };
+const nodes = [
+  { ...figures, id: "a", slots: [{ first: 0, last: 9 }] },
+  { ...figures, id: "b", primaryId: "a", slots: [] },
+];
 let text = "";
 let otherBox: string[] | undefined;
 beforeEach(() => {
@@ -20,6 +25,7 @@ function ask(request) {
     text,
     usersOfBoxes: () => [[], otherBox],
     ownDirectives: ["maxmemory"],
+    nodes,
     edit,
   });
 }
@@ -119,4 +125,23 @@ test("only a line that says so ends the sharing of users", async () => {
   expect((await apply("cluster-shared-users no")).lines).toEqual([
     "cluster-shared-users: yes -> no",
   ]);
+});
+
+test.each([
+  ["maxmemory 512\nmaxmemory-policy allkeys-lru", "maxmemory of 512 bytes it deletes keys"],
+  ["maxmemory 40mb", "a primary uses 50.0 MB, so with a maxmemory of 40.0 MB it refuses writes"],
+  ["min-replicas-to-write 2", "stops writes"],
+  ["backup-interval 24", "means seconds"],
+  ["backup-keep 3", "deletes up to 27 backups"],
+])("%j needs a confirmation, but only when it is new", async (lines, danger) => {
+  const base = "backup-target /backups\nmin-replicas-to-write 1\nmaxmemory 60mb\n";
+  expect((await apply(base)).refusal).toBeUndefined();
+  const [before, file] = [text, base + lines];
+  expect(await apply(file, true)).toMatchObject({
+    refusal: undefined,
+    dangers: [expect.stringContaining(danger)],
+  });
+  expect([(await apply(file)).refusal, text]).toEqual([expect.stringContaining(danger), before]);
+  expect((await ask({ kind: "apply", text: file, isConfirmed: true })).refusal).toBeUndefined();
+  expect((await apply(`${file}\ntimeout 5`)).lines).toHaveLength(1);
 });

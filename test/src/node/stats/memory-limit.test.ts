@@ -140,13 +140,14 @@ test("in a site the ceiling follows the box, but never falls below data that has
   expect(half).toBeGreaterThan(2 * quarter);
   expect(share(quarter, 2, 100)).toBe(quarter + 100);
   expect(share(quarter + 200, 2, 0)).toBe(quarter + 100);
-  const isFull = (policy, expiring) => {
+  const isFull = (policy, expiring, isEmpty = false) => {
     settings["maxmemory-policy"] = policy;
-    Object.assign(engine, { hasExpiring: expiring > 0 });
+    Object.assign(engine, { hasExpiring: expiring > 0, isEmpty });
     return watch.isFull(0, false);
   };
   expect([isFull("noeviction", 1), isFull("volatile-lru", 0)]).toEqual([true, true]);
   expect([isFull("allkeys-lru", 0), isFull("volatile-lru", 1)]).toEqual([false, false]);
+  expect(isFull("allkeys-lru", 0, true)).toBe(true);
   expect(share(9, 2, 0)).toBe(quarter + 100);
   expect([share(quarter, 2), share(half - 9, 4), share(9, 4)]).toEqual([half, half - 9, quarter]);
   expect(share(9, 4, undefined, 2000 << 20)).toBe(half);

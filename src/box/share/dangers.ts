@@ -1,0 +1,60 @@
+/** Compares a change of the site's settings with the running nodes, and finds what would destroy data or stop writes. */
+import { megabytes } from "../../base/megabytes.ts";
+import { backupsKept } from "../../keeper/backup-plan.ts";
+import type { NodeReport } from "../../keeper/report.ts";
+
+type Settings = ReadonlyMap<string, string>;
+export type RunningNode = Pick<
+  NodeReport,
+  "id" | "primaryId" | "usedBytes" | "limitBytes" | "evicts" | "slots"
+>;
+
+/** Returns clauses. What does not change is no danger, so a text that is stored stays valid. */
+export function dangersOf(
+  before: Settings,
+  after: Settings,
+  nodes: readonly RunningNode[],
+): string[] {
+  const changed = (name: string): string | undefined =>
+    before.get(name) === after.get(name) ? undefined : after.get(name);
+  const primaries = nodes.filter(({ slots }) => slots.length > 0);
+  const interval = changed("backup-interval") ?? "";
+  const [keptBefore, kept] = [before, after].map((each) =>
+    Number(each.get("backup-keep") ?? backupsKept),
+  );
+  const hasBackups =
+    before.has("backup-target") &&
+    changed("backup-target") === undefined &&
+    after.has("backup-target");
+  const replicasMin = Number(changed("min-replicas-to-write") ?? 0);
+  const lacksReplicas = ({ id }: RunningNode): boolean =>
+    nodes.filter(({ primaryId }) => primaryId === id).length < replicasMin;
+  return [
+    memoryDanger(changed("maxmemory"), changed("maxmemory-policy"), primaries),
+    primaries.some(lacksReplicas) &&
+      `min-replicas-to-write ${replicasMin} stops writes: a primary has fewer replicas`,
+    /^\d+$/.test(interval) &&
+      `backup-interval ${interval} means seconds, so new backups soon replace all old ones. Write ${interval}h, or ${interval}s`,
+    hasBackups &&
+      kept! < keptBefore! &&
+      `backup-keep ${kept} deletes up to ${keptBefore! - kept!} backups`,
+  ].filter((clause) => typeof clause === "string");
+}
+
+function memoryDanger(
+  limit: string | undefined,
+  policy: string | undefined,
+  primaries: readonly RunningNode[],
+): string | undefined {
+  if ((limit ?? policy) === undefined) return undefined;
+  const limitOf = ({ limitBytes }: RunningNode): number =>
+    limit === undefined ? limitBytes : Number(limit) || Infinity;
+  const [fullest] = primaries
+    .filter((node) => node.usedBytes > limitOf(node))
+    .sort((one, other) => other.usedBytes - one.usedBytes);
+  if (fullest === undefined) return undefined;
+  const evicts = policy === undefined ? fullest.evicts : policy !== "noeviction";
+  const bytes = limitOf(fullest);
+  const size = bytes < 2 ** 20 ? `${bytes} bytes` : megabytes(bytes);
+  return `a primary uses ${megabytes(fullest.usedBytes)}, so with a maxmemory of ${size} it ${evicts ? "deletes keys" : "refuses writes"}`;
+}
