@@ -8,6 +8,8 @@ import { FURTHER_PARTS, LUA_PARTS, type Part, RUNTIME_PARTS } from "./parts.ts";
 /** Packages with code in the executable, and their files with notices. Of AssemblyScript it is the library. */
 export const BUNDLED_PACKAGES: Readonly<Record<string, readonly string[]>> = {
   "@msgpack/msgpack": ["LICENSE"],
+  "@noble/curves": ["LICENSE"],
+  "@noble/hashes": ["LICENSE"],
   assemblyscript: ["NOTICE", "LICENSE"],
   aws4fetch: ["LICENSE"],
   hono: ["LICENSE"],

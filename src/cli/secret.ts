@@ -1,6 +1,8 @@
 /** `atoll secret`: prints a new secret, or the clients' password or authority that follows from one. */
 
+import { createPrivateKey } from "node:crypto";
 import { fchmodSync, fstatSync, writeSync } from "node:fs";
+import { p256 } from "@noble/curves/nist.js";
 import { attempt, messageOf } from "../base/attempt.ts";
 import { authorityOf } from "../secret/authority.ts";
 import { clientsPassword } from "../secret/derived.ts";
@@ -16,7 +18,8 @@ Prints a new secret for 'atoll up --secret-file' or cluster-bus-secret-file. If 
 only its owner can read it afterwards. Copy the file to each machine.
 
   --password FILE   print the clients' password, which follows from the last secret in FILE
-  --ca FILE         print the authority that clients with TLS must trust, for each secret in FILE
+  --ca FILE         print the authority that clients with TLS must trust, for each secret in FILE,
+                    the last one first
 
 To change the secret, add a new one as a second line on each machine. Give the clients the new
 password and authority. Then remove the first line on each machine. Nothing needs a restart.
@@ -42,9 +45,18 @@ export function secret(argv: readonly string[]): number {
     return reportError("secret", "give --password or --ca, not both");
   const read = readSecrets(file);
   if ("problem" in read) return reportError("secret", read.problem);
-  if (ca !== undefined)
-    return print(read.secrets.map((each) => authorityOf(each).cert.trim()).join("\n"));
+  // Some tools, such as keytool, import only the first. The newest is the one that lasts.
+  if (ca !== undefined) return print(read.secrets.toReversed().map(authorityText).join("\n"));
   return printPrivately(clientsPassword(read.secrets.at(-1) as Secret));
+}
+
+/** It is the same each time, so that tools such as Ansible see no change. The runtime's own signatures are random. */
+function authorityText(secret: Secret): string {
+  const signAlike = (body: Uint8Array, key: string): Uint8Array => {
+    const { d = "" } = createPrivateKey(key).export({ format: "jwk" });
+    return p256.sign(body, Buffer.from(d, "base64url"), { format: "der" });
+  };
+  return authorityOf(secret, { signAlike }).cert.trim();
 }
 
 function printPrivately(line: string): number {

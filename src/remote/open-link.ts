@@ -79,8 +79,12 @@ class ToolSocket {
       data: (_, bytes) => events.onData(bytes),
       drain: () => this.flush(),
       close: (_, fault) => {
-        const isOpening = fault !== undefined && this.channel === undefined && !opensEarly;
-        events.onClose(isOpening ? `SSL_connect failed: ${fault}` : (fault ?? closedByServer));
+        if (fault === undefined || this.channel !== undefined)
+          events.onClose(fault ?? closedByServer);
+        else
+          events.onClose(
+            `${opensEarly ? "" : "SSL_connect failed: "}${fault}${address.tls?.advice ?? ""}`,
+          );
       },
       error: (_, error) => events.onClose(systemText(error)),
     });

@@ -88,6 +88,13 @@ export class TlsOptions {
     return attempt(() => ({ user: nodesUser, password: toolsPassword(secretsIn(loginSecret)) }));
   }
 
+  /** A sentence for a handshake that has failed, or "". */
+  get advice(): string {
+    return this.settings.loginSecret === undefined
+      ? ""
+      : ". The server may have another secret, or no TLS, as in release 0.1.0. Then use -a with the output of 'atoll secret --password'";
+  }
+
   /** Returns undefined without `--tls`. The first call reads the files and may wait for the key's password. Throws if they are invalid. */
   load(): OpenSession | undefined {
     if (!this.isOn) return undefined;

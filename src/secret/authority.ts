@@ -2,14 +2,17 @@
  * The authority that follows from a secret. Each process derives it, and issues its own certificate in memory. Signatures
  * differ between processes, but name and key do not, so their copies of the authority are interchangeable.
  */
-import { createIdentity, type Identity } from "../tls/certificates.ts";
+import { type CertificateRequest, createIdentity, type Identity } from "../tls/certificates.ts";
 import type { TlsSettings } from "../tls/session.ts";
 import type { Secret, Secrets } from "./secret.ts";
 
-export function authorityOf(secret: Secret, issuer?: Identity): Identity {
+export function authorityOf(
+  secret: Secret,
+  signer: Pick<CertificateRequest, "issuer" | "signAlike"> = {},
+): Identity {
   const name = `Atoll authority ${secret.fingerprint}`;
   const seed = secret.derive("key of the authority");
-  return createIdentity({ name, usage: "authority", seed, ...(issuer && { issuer }) });
+  return createIdentity({ name, usage: "authority", seed, ...signer });
 }
 
 /**
@@ -27,7 +30,7 @@ export function certificatesOf(secrets: Secrets, hosts: readonly string[]): TlsS
   });
   const bridges = authorities
     .slice(0, -1)
-    .map((old) => authorityOf(secrets.at(-1) as Secret, old).cert);
+    .map((old) => authorityOf(secrets.at(-1) as Secret, { issuer: old }).cert);
   return {
     identity: { chain: [cert, ...bridges], key },
     authorities: authorities.map((each) => each.cert),

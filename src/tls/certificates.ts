@@ -32,6 +32,8 @@ export interface CertificateRequest {
   readonly validDays?: number;
   /** 32 secret bytes from which the key follows. Without them it is random. */
   readonly seed?: Uint8Array;
+  /** Signs without chance (RFC 6979). With it, the same seed gives the same certificate. */
+  readonly signAlike?: ((body: Uint8Array, key: string) => Uint8Array) | undefined;
 }
 
 const dayMs = 86_400_000;
@@ -75,7 +77,7 @@ const objectIds = {
 };
 
 export function createIdentity(request: CertificateRequest): Identity {
-  const { seed, validDays } = request;
+  const { seed, validDays, signAlike } = request;
   const privateKey = seed
     ? keyOfSeed(seed)
     : generateKeyPairSync("ec", { namedCurve: "P-256" }).privateKey;
@@ -88,7 +90,7 @@ export function createIdentity(request: CertificateRequest): Identity {
   const body = sequence(
     der(tags.version, der(tags.integer, [2])),
     // The first byte makes the serial number positive.
-    der(tags.integer, [1], randomBytes(16)),
+    der(tags.integer, [1], signAlike ? keyId.subarray(0, 16) : randomBytes(16)),
     algorithm,
     distinguishedName(issuer.name),
     // A machine without a battery starts in 1970.
@@ -104,7 +106,11 @@ export function createIdentity(request: CertificateRequest): Identity {
       ),
     ),
   );
-  const signature = der(tags.bits, [0], sign("sha256", body, issuer.key));
+  const signature = der(
+    tags.bits,
+    [0],
+    signAlike?.(body, issuer.key) ?? sign("sha256", body, issuer.key),
+  );
   return { ...subject, cert: new X509Certificate(sequence(body, algorithm, signature)).toString() };
 }
 

@@ -1,4 +1,5 @@
 import { afterAll, expect, test } from "bun:test";
+import { X509Certificate } from "node:crypto";
 import { appendFileSync, chmodSync, mkdtempSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -26,4 +27,14 @@ test("a new file becomes private, and the password is that of its last secret", 
   expect(run("--password site.key")).toEqual([0, `${password}\n`, ""]);
   appendFileSync(path, newSecretText());
   expect(run("--password site.key")).toEqual([1, "", expect.stringContaining("has 3 secrets")]);
+});
+
+test("--ca prints the same each time, and the newest authority first", () => {
+  run("> two.key");
+  run(">> two.key");
+  const [, text] = run("--ca two.key");
+  expect(run("--ca two.key")).toEqual([0, text, ""]);
+  const first = new X509Certificate(text);
+  expect(first.subject).toEndWith(readSecrets(join(directory, "two.key")).secrets[1].fingerprint);
+  expect([first.verify(first.publicKey), text.match(/BEGIN/g).length]).toEqual([true, 2]);
 });

@@ -1,5 +1,7 @@
 import { expect, test } from "bun:test";
 import { closedByServer, openLink } from "../../../src/remote/open-link.ts";
+import { newSecretText } from "../../../src/secret/secret.ts";
+import { BackupRig } from "../../support/backups.ts";
 import { freePort } from "../../support/ports.ts";
 import { until } from "../../support/server.ts";
 
@@ -21,4 +23,15 @@ test("a link that the server closes reports that", async () => {
   const link = await openLink({ host, port: server.port }, { onMessage: hear, onLoss: hear });
   await until(() => link.loss !== undefined);
   expect([link.hasOpened, heard]).toEqual([true, ["bye", closedByServer]]);
+});
+
+test("--secret-file names what to do with a server that has no TLS", async () => {
+  await using rig = new BackupRig();
+  await Bun.write(rig.path("site.key"), newSecretText());
+  const socket = { data: (each: Bun.Socket) => void each.end("-ERR unknown command\r\n") };
+  using server = Bun.listen({ hostname: host, port: 0, socket });
+  for (const line of [`cli -p ${server.port} ping`, `backup ${host}:${server.port} target`])
+    expect(await rig.run(line.replace(" ", " --secret-file site.key "))).toContain(
+      "as in release 0.1.0",
+    );
 });
