@@ -1,10 +1,7 @@
 /** Fetches the data of each shard, checks it, and puts it into the spool. */
 
-import { hostname } from "node:os";
 import type { Address } from "../base/address.ts";
 import { SLOT_COUNT } from "../base/hash-slot.ts";
-import { isLoopback } from "../base/ip.ts";
-import { readText } from "../io/files/disk.ts";
 import { slotRanges, slotsText } from "../remote/managed-node.ts";
 import { receiveRdb, startSync } from "../remote/rdb-transfer.ts";
 import { infoKeyCount, infoNumber, infoText } from "../resp/info-fields.ts";
@@ -15,39 +12,11 @@ import { hex, randomBytes, type Secret } from "../secret/secret.ts";
 import { type Manifest, Packer, type StoredFile } from "./format.ts";
 import { PieceWriter } from "./pieces.ts";
 import { BackupReader } from "./reader.ts";
-import {
-  ask,
-  findShards,
-  holdsMark,
-  openForSync,
-  type Shard,
-  settingOf,
-  timeOf,
-  unreadable,
-} from "./shards.ts";
+import { holdsMark, markFinder } from "./restore-mark.ts";
+import { ask, findShards, openForSync, type Shard, timeOf, unreadable } from "./shards.ts";
 import type { Spool } from "./spool.ts";
 import { BackupFault } from "./store.ts";
 import type { BackupTool } from "./tool.ts";
-
-/** Returns the name under which this source keeps its backups. */
-export async function nameOf(
-  tool: BackupTool,
-  { host, port }: Address,
-  [shard]: readonly Shard[],
-): Promise<string> {
-  const siteId = shard && (await settingOf(tool, shard.node, "cluster-bus-site"));
-  const machine = isLoopback(host) || host === "localhost" ? machineName() : host;
-  const name = siteId ? `site-${siteId}` : `${machine.toLowerCase()}-${port}`;
-  return name.slice(-100).replace(/^\W|[^\w.-]/g, "_");
-}
-
-/** Many machines have the same host name. */
-function machineName(): string {
-  const id = readText("/etc/machine-id");
-  return id.ok && id.value
-    ? `${hostname()}-${Bun.SHA256.hash(id.value, "hex").slice(0, 6)}`
-    : hostname();
-}
 
 export function runOf(shards: readonly Shard[]): string {
   return Bun.SHA256.hash(shards.map(({ info }) => infoText(info, "run_id")).join(), "hex");
@@ -70,16 +39,25 @@ function layoutOf(shards: readonly Shard[]): string {
   return shards.map(({ node }) => [node.id, node.epoch, slotsText(node.slots)]).join();
 }
 
+/** Returns undefined if the server does not say. */
+async function hasMark(tool: BackupTool, shards: readonly Shard[]): Promise<boolean | undefined> {
+  const reply = await tool.tryCall(shards.find(holdsMark)!.node, "EXISTS", UNFINISHED_KEY);
+  return reply?.type === "integer" ? reply.text === "1" : undefined;
+}
+
+function unfinished(): BackupFault {
+  return new BackupFault(
+    `A restore runs, or has failed. Finish it, or delete the key ${UNFINISHED_KEY}`,
+  );
+}
+
 /** Returns the shards if each key is in exactly one of them. */
 export async function settledShards(tool: BackupTool, address: Address): Promise<Shard[]> {
   const shards = await findShards(tool, address);
   const slots = shards.flatMap(({ node }) => [...node.slots]);
   const missing = SLOT_COUNT - new Set(slots).size;
   if (missing > 0) throw new BackupFault(`${missing} slots have no primary that answers`);
-  if ((await tool.tryCall(shards.find(holdsMark)!.node, "EXISTS", UNFINISHED_KEY))?.text === "1")
-    throw new BackupFault(
-      `A restore runs, or has failed. Finish it, or delete the key ${UNFINISHED_KEY}`,
-    );
+  if (await hasMark(tool, shards)) throw unfinished();
   for (const { node, info, isCluster } of shards) {
     if (infoText(info, "master_link_status") === "down")
       throw new BackupFault(`${node.address} has lost its primary, so its data may be outdated`);
@@ -107,12 +85,13 @@ export interface Capture {
   readonly number: number;
   readonly keep: number | undefined;
   readonly secret: Secret | undefined;
+  readonly origin: string | undefined;
 }
 
 /** Fills the empty spool. After a failure it is empty again. */
 export async function capture(
   tool: BackupTool,
-  { address, shards, spool, number, keep, secret }: Capture,
+  { address, shards, spool, number, keep, secret, origin }: Capture,
 ): Promise<Manifest> {
   const id = hex(randomBytes(16));
   const packer = new Packer(id, secret);
@@ -121,11 +100,15 @@ export async function capture(
   const keyCount = shards.reduce((sum, { info }) => sum + infoKeyCount(info), 0);
   const count = tool.begin("Reading", keyCount, "keys");
   try {
-    for (const [file, shard] of shards.entries()) {
-      const { node } = shard;
+    const mustSearch = (await hasMark(tool, shards)) === undefined;
+    // The mark comes last, so that it shows a restore that begins meanwhile.
+    for (const shard of shards.toSorted((one, other) => +holdsMark(one) - +holdsMark(other))) {
+      const [{ node }, file] = [shard, shards.indexOf(shard)];
+      const findsMark = mustSearch && holdsMark(shard) ? markFinder() : undefined;
       const writer = new PieceWriter(packer, file, (name, parts) => spool.save(name, parts));
       reader.begin(`The data of ${node.address}`, true);
       await fetchData(tool, shard, (bytes) => {
+        if (findsMark?.(bytes)) throw unfinished();
         count(reader.push(bytes));
         writer.push(bytes);
       });
@@ -139,7 +122,7 @@ export async function capture(
         first,
         last,
       ]);
-      files.push({ slots, keys: keys + unknownKeys, ...writer.end() });
+      files[file] = { slots, keys: keys + unknownKeys, ...writer.end() };
     }
     if (layoutOf(await settledShards(tool, address)) !== layoutOf(shards))
       throw new BackupFault("Slots have changed their primary during the backup");
@@ -151,6 +134,7 @@ export async function capture(
       createdMs: timeOf(shards),
       state: stateOf(shards),
       run: runOf(shards),
+      origin,
       files,
     });
     spool.saveManifest(manifest);

@@ -1,20 +1,24 @@
 /** What a store holds, which backup a restore means, and which ones may go. Numbers decide, never clocks. */
 import {
   decodeManifest,
+  filePattern,
   folderOf,
-  folderPattern,
   MANIFEST,
   type Manifest,
+  nameIn,
+  numberPattern,
   objectBytesMax,
   pieceNames,
+  sourcePattern,
   totalOf,
 } from "./format.ts";
 import { BackupFault, type Store } from "./store.ts";
 
 /** The folder of one backup. With neither a manifest nor a flaw, its upload is not finished. */
 export interface Entry {
+  /** Empty if the store is the folder of this source. If it is that of this backup, `folder` is empty, too. */
   readonly source: string;
-  readonly number: number;
+  number: number;
   readonly folder: string;
   readonly sizes: Map<string, number>;
   manifest?: Manifest;
@@ -36,10 +40,14 @@ export function isFinished({ sizes }: Entry): boolean {
 export async function listEntries(store: Store, only?: string): Promise<Entry[]> {
   const entries = new Map<string, Entry>();
   for (const [name, size] of await store.list(only)) {
-    const [, folder = "", file = ""] =
-      /^(.*)\/((?:manifest|\d+\.\d{6})(?:\.tmp)?)$/.exec(name) ?? [];
-    const [, source, number] = folderPattern.exec(folder) ?? [];
-    if (source === undefined || source !== (only ?? source)) continue;
+    const words = name.split("/");
+    const file = words.pop()!;
+    const folder = words.join("/");
+    const number = words.length === 0 ? "0" : numberPattern.exec(words.pop()!)?.[1];
+    const source = words.join("/");
+    const isOurs = source === "" ? only === undefined : sourcePattern.test(source);
+    if (!isOurs || number === undefined || !filePattern.test(file) || source !== (only ?? source))
+      continue;
     const entry = entries.get(folder) ?? {
       source,
       number: Number(number),
@@ -54,14 +62,19 @@ export async function listEntries(store: Store, only?: string): Promise<Entry[]>
 
 /** Returns the entries of each source, the oldest first. */
 export async function readCatalog(store: Store, only?: string): Promise<Entry[]> {
-  const entries = await listEntries(store, only);
+  return readManifests(store, await listEntries(store, only));
+}
+
+/** Gives each of these that is finished its manifest or its flaw. */
+export async function readManifests(store: Store, entries: Entry[]): Promise<Entry[]> {
   for (const entry of entries.filter(isFinished)) {
     const { folder, source } = entry;
-    const manifest = await readManifest(store, entry);
+    const manifest = entry.manifest ?? (await readManifest(store, entry));
     if (typeof manifest === "string") entry.flaw = manifest;
-    else if (folderOf(source, manifest) !== folder) entry.flaw = "has the manifest of another one";
+    else if (folder !== "" && folderOf(source, manifest) !== folder)
+      entry.flaw = "has the manifest of another one";
     else if (!hasPieces(entry, manifest)) entry.flaw = "has missing or damaged pieces";
-    else entry.manifest = manifest;
+    else Object.assign(entry, { manifest, number: manifest.number });
   }
   const timeOf = ({ manifest }: Entry): number => manifest?.createdMs ?? 0;
   return entries.sort(
@@ -77,7 +90,7 @@ async function readManifest(store: Store, { folder, sizes }: Entry): Promise<Man
   const size = sizes.get(MANIFEST)!;
   if (size > objectBytesMax) return "has a damaged manifest";
   return store
-    .read(`${folder}/${MANIFEST}`, size)
+    .read(nameIn(folder, MANIFEST), size)
     .then(decodeManifest, (fault: BackupFault) =>
       fault.kind === "refused" ? `is not readable (${fault.message})` : Promise.reject(fault),
     );

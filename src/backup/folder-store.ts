@@ -1,86 +1,144 @@
 /** A folder as a store. Its calls run in other threads, because a network's file system may never answer. */
-import { mkdir, opendir, readFile, rename, rm, rmdir, stat, writeFile } from "node:fs/promises";
-import { dirname, join, resolve } from "node:path";
+import {
+  chmod,
+  mkdir,
+  open,
+  opendir,
+  readFile,
+  realpath,
+  rename,
+  rm,
+  rmdir,
+  stat,
+} from "node:fs/promises";
+import { basename, dirname, join, resolve } from "node:path";
 import { toByteText } from "../base/bytes.ts";
 import { runLater, syncName } from "../io/files/disk-steps.ts";
 import { codeOf, systemErrorText } from "../io/system-error.ts";
-import { folderPattern, MANIFEST, sourcePattern } from "./format.ts";
-import { BackupFault, deadlineMs, listedMax, type Store } from "./store.ts";
+import { filePattern, MANIFEST, numberPattern, sourcePattern } from "./format.ts";
+import { mountProblem } from "./mounts.ts";
+import { type Patience, Silence } from "./silence.ts";
+import { BackupFault, listedMax, type Store } from "./store.ts";
+
+/** A file moves in such parts, each of which shows that the target still answers. */
+const partBytes = 512 * 1024;
+/** As scp and Windows name another machine. */
+const remotePattern = /^(?:(?:[\w.-]+@)?(?:[\w.-]+|\[[\da-f:]+\]):(?!\d)|\\\\)/i;
+/** The set-group-ID bit, and all rights for the group. */
+const groupBits = 0o2070;
 
 export class FolderStore implements Store {
   readonly folder: string;
 
   constructor(
     readonly address: string,
-    private readonly timeoutMs: number,
+    private readonly patience: Patience,
   ) {
     this.folder = resolve(address);
   }
 
-  /** The folder above it must exist. */
-  create(): Promise<void> {
-    return this.timed("create", "", 0, makeFolder(this.folder));
+  /** Throws if backups would not reach the disk that the user means. The folder above it must exist. */
+  async prepare(mayCreate: boolean): Promise<void> {
+    const { address, folder } = this;
+    if (remotePattern.test(address))
+      throw new BackupFault(
+        `${address} looks like a folder of another machine. Mount that, or use S3. For a local folder, begin with ./`,
+      );
+    await this.timed("use", "", 0, async () => {
+      const found = await realpath(folder).catch(ignoring("ENOENT"));
+      const path = found ?? join(await realpath(dirname(folder)), basename(folder));
+      const textOf = (name: string): Promise<string> => readFile(name, "utf8").catch(() => "");
+      const tables = {
+        fstab: await textOf("/etc/fstab"),
+        mountinfo: await textOf("/proc/self/mountinfo"),
+      };
+      const problem = mountProblem(path, tables, found === undefined);
+      if (problem !== undefined) throw new Error(problem);
+    });
+    if (mayCreate) await this.timed("create", "", 0, () => makeFolder(folder));
   }
 
   async list(source?: string): Promise<Map<string, number>> {
     const sizes = new Map<string, number>();
     const namesIn = (name: string, ...harmless: string[]): Promise<string[]> =>
-      this.timed("read", name, 0, readNames(join(this.folder, name), harmless));
-    const isSource = (name: string): boolean =>
-      sourcePattern.test(name) && name === (source ?? name);
-    for (const top of (await namesIn("")).filter(isSource)) {
+      this.timed("read", name, 0, () => readNames(join(this.folder, name), harmless));
+    const add = async (name: string): Promise<void> => {
+      const status = () => stat(join(this.folder, name)).catch(() => undefined);
+      sizes.set(name, (await this.timed("read", name, 0, status))?.size ?? 0);
+      if (sizes.size > listedMax)
+        throw new BackupFault(`${this.address} has more than ${listedMax} files`);
+    };
+    const addBackup = async (folder: string): Promise<void> => {
+      // The failure shows when its manifest is read, and stops no other backup.
+      const files = await namesIn(folder, "ENOENT").catch((fault: BackupFault) =>
+        fault.kind === "refused" ? [MANIFEST] : Promise.reject(fault),
+      );
+      for (const file of files) await add(`${folder}/${file}`);
+    };
+    for (const top of await namesIn("")) {
+      if (!sourcePattern.test(top) || top !== (source ?? top)) continue;
+      if (source === undefined && filePattern.test(top)) await add(top);
+      if (source === undefined && numberPattern.test(top)) await addBackup(top);
       const inners = await namesIn(top, "ENOTDIR", "ENOENT").catch(({ message }: Error) => {
         throw new BackupFault(
           source ? message : `${message}. If that is another's folder, give yours with --name`,
         );
       });
-      for (const inner of inners) {
-        const folder = `${top}/${inner}`;
-        if (!folderPattern.test(folder)) continue;
-        // The failure shows when its manifest is read, and stops no other backup.
-        const files = await namesIn(folder, "ENOENT").catch((fault: BackupFault) =>
-          fault.kind === "refused" ? [MANIFEST] : Promise.reject(fault),
-        );
-        for (const file of files) {
-          const name = `${folder}/${file}`;
-          const status = stat(join(this.folder, name)).catch(() => undefined);
-          sizes.set(name, (await this.timed("read", name, 0, status))?.size ?? 0);
-          if (sizes.size > listedMax)
-            throw new BackupFault(`${this.address} has more than ${listedMax} files`);
-        }
-      }
+      for (const inner of inners) if (numberPattern.test(inner)) await addBackup(`${top}/${inner}`);
     }
     return sizes;
   }
 
   read(name: string, bytes: number): Promise<Uint8Array> {
-    return this.timed("read", name, bytes, readFile(join(this.folder, name)));
+    return this.timed("read", name, bytes, async (silence) => {
+      await using file = await open(join(this.folder, name));
+      // One byte more shows a file that has grown, and a folder.
+      const content = new Uint8Array(bytes + 1);
+      for (let at = 0; ; silence.onFlow()) {
+        const { bytesRead } = await file.read(
+          content,
+          at,
+          Math.min(partBytes, content.length - at),
+          at,
+        );
+        at += bytesRead;
+        if (bytesRead === 0 || at >= bytes) return content.subarray(0, at);
+      }
+    });
   }
 
   write(name: string, content: Uint8Array): Promise<void> {
-    return this.timed("write", name, content.length, writeWhole(join(this.folder, name), content));
+    const path = join(this.folder, name);
+    return this.timed("write", name, content.length, (silence) =>
+      writeWhole(path, content, silence),
+    );
   }
 
   remove(name: string): Promise<void> {
     const path = join(this.folder, name);
-    const work = rm(path, { force: true }).then(() => rmdir(dirname(path)).catch(() => undefined));
-    return this.timed("delete", name, 0, work);
+    return this.timed("delete", name, 0, async () => {
+      await rm(path, { force: true });
+      await rmdir(dirname(path)).catch(() => undefined);
+    });
   }
 
-  private async timed<T>(verb: string, name: string, bytes: number, work: Promise<T>): Promise<T> {
-    const ms = deadlineMs(this.timeoutMs, bytes);
+  private async timed<T>(
+    verb: string,
+    name: string,
+    bytes: number,
+    work: (silence: Silence) => Promise<T>,
+  ): Promise<T> {
+    using silence = new Silence(this.patience, bytes);
     const late = Promise.withResolvers<never>();
-    const timer = setTimeout(late.reject, ms, new Error(`no answer in ${Math.ceil(ms / 1000)} s`));
+    silence.signal.onabort = () => late.reject(silence.signal.reason);
     try {
-      return await Promise.race([work, late.promise]);
+      return await Promise.race([work(silence), late.promise]);
     } catch (error) {
       const code = codeOf(error);
       throw new BackupFault(
         `Cannot ${verb} ${join(this.address, name)}: ${systemErrorText(error)}`,
         /ENOSPC|EDQUOT/.test(code) ? "full" : /^E/.test(code) ? "refused" : undefined,
       );
-    } finally {
-      clearTimeout(timer);
     }
   }
 }
@@ -109,16 +167,36 @@ function keepName(path: string): Promise<void> {
   );
 }
 
-function makeFolder(path: string): Promise<void> {
-  return mkdir(path, { mode: 0o700 }).then(() => keepName(path), ignoring("EEXIST"));
+async function isForGroup(folder: string): Promise<boolean> {
+  return ((await stat(folder)).mode & groupBits) === groupBits;
 }
 
-async function writeWhole(path: string, content: Uint8Array): Promise<void> {
+/** A share without modes refuses to change them. */
+function openToGroup(path: string, mode: number): Promise<void> {
+  return chmod(path, mode).catch(ignoring("EPERM", "ENOTSUP", "EOPNOTSUPP"));
+}
+
+async function makeFolder(path: string): Promise<void> {
+  const isMade = await mkdir(path, { mode: 0o700 }).then(() => true, ignoring("EEXIST"));
+  if (!isMade) return;
+  if (await isForGroup(dirname(path))) await openToGroup(path, 0o700 | groupBits);
+  await keepName(path);
+}
+
+async function writeWhole(path: string, content: Uint8Array, silence: Silence): Promise<void> {
   await makeFolder(dirname(dirname(path)));
   await makeFolder(dirname(path));
   const temporary = `${path}.tmp`;
   try {
-    await writeFile(temporary, content, { mode: 0o600, flush: true });
+    {
+      await using file = await open(temporary, "w", 0o600);
+      if (await isForGroup(dirname(path))) await openToGroup(temporary, 0o660);
+      for (let at = 0; at < content.length; silence.onFlow()) {
+        at += (await file.write(content, at, Math.min(partBytes, content.length - at)))
+          .bytesWritten;
+        await file.sync();
+      }
+    }
     await rename(temporary, path);
   } catch (error) {
     await rm(temporary, { force: true }).catch(() => undefined);

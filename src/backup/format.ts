@@ -14,8 +14,9 @@ export const pieceBytes = 4 * 1024 * 1024;
 export const objectBytesMax = pieceBytes + 65_536;
 export const MANIFEST = "manifest";
 export const sourcePattern = /^\w[\w.-]{0,99}$/;
-/** The source, the number and the ID. */
-export const folderPattern = /^(\w[\w.-]{0,99})\/(\d{8,15})-([0-9a-f]{32})$/;
+/** The folder of a backup: its number and its ID. */
+export const numberPattern = /^(\d{8,15})-[0-9a-f]{32}$/;
+export const filePattern = /^(?:manifest|\d+\.\d{6})(?:\.tmp)?$/;
 const tagBytes = 16;
 
 const count = z.int().check(z.gte(0));
@@ -37,6 +38,7 @@ const manifestSchema = z.object({
   state: digits,
   keep: z.optional(count),
   run: z.optional(digits),
+  origin: z.optional(digits),
   key: z.optional(digits),
   files: z.array(fileSchema).check(z.minLength(1)),
   signature: z.optional(digits),
@@ -53,7 +55,11 @@ export function totalOf(
 }
 
 export function folderOf(source: string, { number, id }: Manifest): string {
-  return `${source}/${String(number).padStart(8, "0")}-${id}`;
+  return nameIn(source, `${String(number).padStart(8, "0")}-${id}`);
+}
+
+export function nameIn(folder: string, name: string): string {
+  return folder === "" ? name : `${folder}/${name}`;
 }
 
 /** Both count from 0 here. */

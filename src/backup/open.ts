@@ -34,7 +34,10 @@ export async function withBackup(
   const backup = choose(entries, store.address, number);
   const { manifest, source } = backup;
   const packer = Packer.of(manifest, secrets);
-  tool.say("info", `Backup ${backup.number} of ${source}, from ${timeText(manifest)}`);
+  tool.say(
+    "info",
+    `Backup ${backup.number} of ${source || store.address}, from ${timeText(manifest)}`,
+  );
   const larger = entries
     .filter(isWhole)
     .findLast((each) => each.source === source && dwarfs(each, backup));
@@ -52,7 +55,7 @@ export async function withBackup(
       slots: slotsIn(slots),
       chunks: () => unpackFile(spool.folder, manifest, file, packer),
     })),
-    ` with --name ${source} --number ${backup.number}`,
+    ` with${source && ` --name ${source}`} --number ${backup.number}`,
   );
   spool.clear();
 }

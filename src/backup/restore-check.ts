@@ -9,14 +9,24 @@ import { encodeAround } from "../resp/command.ts";
 import { infoNumber, infoVersion } from "../resp/info-fields.ts";
 import { type BackupPart, bytesStep } from "./plain-files.ts";
 import type { BackupKey, BackupReader } from "./reader.ts";
-import { sharesOf } from "./restore-keys.ts";
+import { isWanted, sharesOf } from "./restore-keys.ts";
 import { ask, nextReply, refusalOf, type Shard, settingOf } from "./shards.ts";
 import { BackupFault } from "./store.ts";
 import type { BackupTool } from "./tool.ts";
 
+export interface RestoreRules {
+  /** Also refuses what might not fit, and bad functions. Scripts rely on `cluster restore` to bring the keys back then. */
+  readonly isWary: boolean;
+  /** Overrules the estimate of memory, and the trial of the functions. */
+  readonly isForced: boolean;
+  /** Only the keys that match come back, and nothing is deleted. It has one character for each byte. */
+  readonly pattern?: string | undefined;
+}
+
 /** What one primary would get. */
 export class Load {
   keys = 0;
+  expiringKeys = 0;
   /** The memory that they need. */
   bytes = 0;
   /** In proportion to that. */
@@ -30,14 +40,15 @@ export class Load {
   readonly samples = new Map<number, BackupKey>();
   largest = { key: "", length: 0 };
 
-  constructor(readonly isWary: boolean) {}
+  constructor(readonly rules: RestoreRules) {}
 
   add(entry: BackupKey): void {
     const { key, payload, database } = entry;
     const { length } = payload;
     const form = payload[0]! * 256 + payload.at(-10)!;
     this.keys++;
-    this.weight += key.length + length;
+    this.weight += weightOf(entry);
+    if (entry.expiresMs > 0) this.expiringKeys++;
     this.databases.add(database);
     if (length < (this.samples.get(form)?.payload.length ?? Infinity))
       this.samples.set(form, entry);
@@ -45,8 +56,14 @@ export class Load {
   }
 }
 
-/** For the tables of keys, and what Redis and Valkey add to each: docs/performance.md, "Memory". */
-const keyBytes = { atoll: 6, other: 24 };
+function weightOf({ key, payload }: BackupKey): number {
+  return key.length + payload.length;
+}
+
+/** For a table of keys or of expiry times while it grows, and what Redis and Valkey add to each key. */
+const keyBytes = { atoll: 16, other: 24 };
+/** The estimate of the values was up to 3 % too low, and a server needs buffers for the restore itself. */
+const margin = { factor: 1.04, bytes: 512 * 1024 };
 
 /** Redis 8.8 needed 0.6 (small sets) to 2.1 times (large sorted sets) the estimate. */
 const otherGrowthMax = 2.2;
@@ -61,9 +78,10 @@ export function rehearse(
   reader: BackupReader,
   parts: readonly BackupPart[],
   shards: readonly Shard[],
-  isWary: boolean,
+  rules: RestoreRules,
 ): Load[] {
-  const loads = new Map(shards.map((shard) => [shard, new Load(isWary)]));
+  const { isWary, pattern } = rules;
+  const loads = new Map(shards.map((shard) => [shard, new Load(rules)]));
   const countBytes = bytesStep(tool, "Checking", parts);
   const sources = parts.map((part) => {
     const { name, length, slots } = part;
@@ -77,21 +95,24 @@ export function rehearse(
   });
   const stored = sum(sources.map(({ keys }) => keys));
   const count = tool.begin("Assigning", stored, "keys");
-  let [expired, foreign] = [0, 0];
+  let [expired, foreign, weight] = [0, 0, 0];
   for (const part of parts) {
     for (const shares of sharesOf(reader, part, shards)) {
       foreign += shares.get(undefined)?.length ?? 0;
-      for (const [shard, load] of loads) for (const key of shares.get(shard) ?? []) load.add(key);
+      for (const [shard, load] of loads)
+        for (const key of shares.get(shard) ?? []) {
+          weight += weightOf(key);
+          if (isWanted(key, pattern)) load.add(key);
+        }
       count(sum([...shares.values()].map(({ length }) => length)));
     }
     expired += reader.end().expiredKeys;
   }
   const bytes =
     sum(sources.map((source) => source.bytes)) * (1 - (expired + foreign) / (stored || 1));
-  const weight = sum([...loads.values()].map((load) => load.weight));
   for (const load of loads.values()) load.bytes = (bytes * load.weight) / (weight || 1);
   // A primary gets the libraries of the nodes that had its slots. That with the most has the last word.
-  for (const [{ node }, load] of loads) {
+  for (const [{ node }, load] of pattern === undefined ? loads : []) {
     load.libraries = sources
       .map(({ slots, libraries }) => ({ libraries, shared: slots.intersection(node.slots).size }))
       .filter(({ shared }) => shared > 0)
@@ -141,25 +162,36 @@ async function tryLibraries({ node }: Shard, trial: Uint8Array): Promise<void> {
   throw new BackupFault(`${message}. --force restores the keys all the same`);
 }
 
+function checkMemory({ node, info }: Shard, load: Load): void {
+  const { isWary, pattern } = load.rules;
+  const figure = (name: string): number => infoNumber(info, name) ?? 0;
+  const isOther = infoVersion(info, "atoll") === undefined;
+  const growth = isOther && isWary ? otherGrowthMax : margin.factor;
+  const tables = (load.keys + load.expiringKeys) * keyBytes[isOther ? "other" : "atoll"];
+  const kept =
+    pattern === undefined
+      ? sum(["used_memory_startup", "mem_replication_backlog", "mem_clients_normal"].map(figure))
+      : figure("used_memory");
+  const rest = Math.max(0, kept - figure("mem_not_counted_for_evict"));
+  const needed = growth * (load.bytes + tables) + rest + margin.bytes + load.largest.length;
+  const limit = figure("maxmemory") || figure("total_system_memory") || Infinity;
+  const isRough = growth > margin.factor;
+  if (needed > limit && (load.keys > 0 || pattern === undefined))
+    throw new BackupFault(
+      `The backup ${isRough ? "may" : "does"} not fit: ${node.address} needs ${isRough ? "up to" : "about"} ${megabytes(needed)} during the restore, and its 'maxmemory' or its machine allows ${megabytes(limit)}. Raise that for the time, or overrule this estimate with --force`,
+    );
+}
+
 /** Throws if the primary would not take its load, or the commands that come before it. */
 export async function checkShard(
   tool: BackupTool,
   shard: Shard,
   load: Load,
   commands: readonly [string, ...string[]][],
-  isForced: boolean,
 ): Promise<void> {
-  const { node, info } = shard;
-  const isOther = infoVersion(info, "atoll") === undefined;
-  const growth = isOther && load.isWary ? otherGrowthMax : 1;
-  const bytes = growth * (load.bytes + load.keys * keyBytes[isOther ? "other" : "atoll"]);
-  const limit =
-    infoNumber(info, "maxmemory") || infoNumber(info, "total_system_memory") || Infinity;
-  const needed = bytes + (infoNumber(info, "used_memory_startup") ?? 0);
-  if (needed > limit && !isForced)
-    throw new BackupFault(
-      `The backup ${growth > 1 ? "may" : "does"} not fit: ${node.address} needs ${growth > 1 ? "up to" : "about"} ${megabytes(needed)}, and its 'maxmemory' or its machine allows ${megabytes(limit)}. --force overrules this estimate`,
-    );
+  const { node } = shard;
+  const { isForced } = load.rules;
+  if (!isForced) checkMemory(shard, load);
   for (const name of ["proto-max-bulk-len", "client-query-buffer-limit"]) {
     const { key, length } = load.largest;
     if (length > Number((await settingOf(tool, node, name)) ?? Infinity))

@@ -1,4 +1,5 @@
 /** Finds the primary for each key of a backup, and sends it there. */
+import { globMatch } from "../base/glob.ts";
 import { encodeAround, encodeCommand } from "../resp/command.ts";
 import { infoVersion } from "../resp/info-fields.ts";
 import type { BackupPart } from "./plain-files.ts";
@@ -16,6 +17,10 @@ export function* sharesOf(
   const valkeys = new Set(shards.filter(({ info }) => infoVersion(info, "valkey") !== undefined));
   for (const batch of reader.batches(part, (slot) => valkeys.has(owners[slot]!)))
     yield Map.groupBy(batch, ({ slot }) => (part.slots.has(slot) ? owners[slot] : undefined));
+}
+
+export function isWanted({ key }: BackupKey, pattern: string | undefined): boolean {
+  return pattern === undefined || globMatch(pattern, key);
 }
 
 /** Some clients say "never" with the largest integer, which a double rounds up. */

@@ -7,17 +7,15 @@ import type { Address } from "../base/address.ts";
 import { SLOT_COUNT } from "../base/hash-slot.ts";
 import { slotsText } from "../remote/managed-node.ts";
 import { infoKeyCount, infoNumber, infoText } from "../resp/info-fields.ts";
-import { UNFINISHED_KEY } from "../resp/site-terms.ts";
 import type { BackupPart } from "./plain-files.ts";
 import { BackupReader } from "./reader.ts";
-import { checkShard, type Load, rehearse, sum } from "./restore-check.ts";
-import { sendKeys, sharesOf } from "./restore-keys.ts";
-import { ask, findShards, holdsMark, type Shard, settingOf } from "./shards.ts";
+import { checkShard, type Load, type RestoreRules, rehearse, sum } from "./restore-check.ts";
+import { keepingAlive, secure } from "./restore-disk.ts";
+import { isWanted, sendKeys, sharesOf } from "./restore-keys.ts";
+import { FLUSH, holdsMark, RestoreMark } from "./restore-mark.ts";
+import { ask, findShards, type Shard } from "./shards.ts";
 import { BackupFault } from "./store.ts";
 import type { BackupTool } from "./tool.ts";
-
-const REPLICAS_WITHIN_MS = 10_000;
-const FLUSH: [string, string] = ["FLUSHALL", "SYNC"];
 
 interface Target extends Shard {
   readonly hasLibraries: boolean;
@@ -25,15 +23,11 @@ interface Target extends Shard {
   readonly commands: readonly [string, ...string[]][];
 }
 
-interface RestoreOptions {
+interface RestoreOptions extends RestoreRules {
   readonly source: string;
   /** What a second attempt needs to find the same backup. */
   readonly sameOptions?: string | undefined;
-  /** Also refuses what might not fit, and bad functions. Scripts rely on `cluster restore` to bring the keys back then. */
-  readonly isWary: boolean;
   readonly isConfirmed: boolean;
-  /** Overrules the estimate of memory, and the trial of the functions. */
-  readonly isForced: boolean;
 }
 
 /** The old data is gone. */
@@ -49,8 +43,9 @@ export async function restoreParts(
   tool: BackupTool,
   address: Address,
   parts: readonly BackupPart[],
-  { source, sameOptions = "", isWary, isConfirmed, isForced }: RestoreOptions,
+  options: RestoreOptions,
 ): Promise<void> {
+  const { source, sameOptions = "", isConfirmed, pattern } = options;
   const shards = await findShards(tool, address);
   if (shards[0]?.isCluster !== false) {
     if (!(await tool.checkCluster()))
@@ -58,22 +53,31 @@ export async function restoreParts(
   } else if (infoText(shards[0].info, "role") !== "master")
     throw new BackupFault(`${shards[0].node.address} is a replica. Use the address of its primary`);
   const reader = await BackupReader.open(tool, shards, "restore");
-  const loads = rehearse(tool, reader, parts, shards, isWary);
+  const loads = rehearse(tool, reader, parts, shards, options);
   const total = sum(loads.map(({ keys }) => keys));
   const missing = SLOT_COUNT - new Set(parts.flatMap(({ slots }) => [...slots])).size;
-  if (missing > 0) tool.say("warning", `The backup lacks ${missing} slots. They will be empty.`);
+  if (missing > 0)
+    tool.say(
+      "warning",
+      `The backup lacks ${missing} slots.${pattern ? "" : " They will be empty."}`,
+    );
+  if (pattern !== undefined && total === 0)
+    throw new BackupFault("No key of the backup matches the pattern");
 
-  let targets = await checkedTargets(tool, address, shards, loads, isForced);
+  let targets = await checkedTargets(tool, address, shards, loads);
   const keys = sum(targets.map(({ info }) => infoKeyCount(info)));
   if (!isConfirmed && (keys > 0 || targets.some(({ hasLibraries }) => hasLibraries))) {
-    const question = `Delete the ${keys} keys and the function libraries of the ${shards[0]?.isCluster ? "cluster" : "server"} at ${address.host}:${address.port}, and restore the ${total} keys of the backup?`;
+    const place = `the ${shards[0]?.isCluster ? "cluster" : "server"} at ${address.host}:${address.port}`;
+    const question = pattern
+      ? `Restore the ${total} keys that match, and replace those with the same names on ${place}?`
+      : `Delete the ${keys} keys and the function libraries of ${place}, and restore the ${total} keys of the backup?`;
     if (!(await tool.confirm(question))) throw new BackupFault("The restore was not confirmed");
-    targets = await checkedTargets(tool, address, shards, loads, isForced);
+    targets = await checkedTargets(tool, address, shards, loads);
   }
+  const sendAll = (): Promise<void> =>
+    fill(reader, parts, targets, pattern, tool.begin("Restoring", total, "keys"));
   try {
-    await replace(tool, targets, () =>
-      fill(reader, parts, targets, tool.begin("Restoring", total, "keys")),
-    );
+    await (pattern ? addKeys : replace)(tool, targets, sendAll);
   } catch (error) {
     if (!(error instanceof BackupFault)) throw error;
     throw new Unfinished(
@@ -89,7 +93,6 @@ async function checkedTargets(
   address: Address,
   before: readonly Shard[],
   loads: readonly Load[],
-  isForced: boolean,
 ): Promise<Target[]> {
   const shards = await findShards(tool, address);
   const layoutOf = (some: readonly Shard[]): string =>
@@ -98,14 +101,12 @@ async function checkedTargets(
   const targets: Target[] = [];
   for (const [index, shard] of shards.entries()) {
     const load = loads[index]!;
-    // Before Redis 7 the reply is an error, which has no items.
-    const hasLibraries = Boolean(
-      (await tool.tryCall(shard.node, "FUNCTION", "LIST"))?.items.length,
-    );
+    const isWhole = load.rules.pattern === undefined;
+    const hasLibraries = isWhole && (infoNumber(shard.info, "number_of_libraries") ?? 0) > 0;
     const commands: [string, ...string[]][] = [];
     if (hasLibraries) commands.push(["FUNCTION", "FLUSH"]);
     for (const code of load.libraries) commands.push(["FUNCTION", "LOAD", "REPLACE", code]);
-    await checkShard(tool, shard, load, [FLUSH, ...commands], isForced);
+    await checkShard(tool, shard, load, isWhole ? [FLUSH, ...commands] : []);
     targets.push({ ...shard, hasLibraries, commands });
   }
   return targets;
@@ -116,59 +117,66 @@ async function fill(
   reader: BackupReader,
   parts: readonly BackupPart[],
   shards: readonly Shard[],
+  pattern: string | undefined,
   count: (keys: number) => void,
 ): Promise<void> {
   for (const part of parts) {
     for (const shares of sharesOf(reader, part, shards)) {
       const sent = shards.map(async (shard) => {
-        const keys = shares.get(shard);
-        await (keys ? sendKeys(shard, keys) : ask(shard.node, "DBSIZE"));
-        count(keys?.length ?? 0);
+        const keys = shares.get(shard)?.filter((key) => isWanted(key, pattern)) ?? [];
+        await (keys.length > 0 ? sendKeys(shard, keys) : ask(shard.node, "DBSIZE"));
+        count(keys.length);
       });
       await Promise.all(sent);
     }
   }
 }
 
+async function addKeys(
+  tool: BackupTool,
+  targets: readonly Target[],
+  sendAll: () => Promise<void>,
+): Promise<void> {
+  await sendAll();
+  for (const target of targets) await complete(target);
+  await secureAll(tool, targets);
+}
+
+/** Whenever the power fails, the disks have the old data, or the new, or the mark. */
 async function replace(
   tool: BackupTool,
   targets: readonly Target[],
   sendAll: () => Promise<void>,
 ): Promise<void> {
-  const { node: first } = targets.find(holdsMark)!;
-  await ask(first, ...FLUSH);
-  // A mark that this user cannot delete would stop all later backups.
-  const mayMark = (await tool.tryCall(first, "DEL", UNFINISHED_KEY))?.type === "integer";
-  const mark = async (): Promise<boolean> => {
-    if (!mayMark) return false;
-    if (first.databaseCount > 1) await tool.tryCall(first, "SELECT", "0");
-    return (await tool.tryCall(first, "SET", UNFINISHED_KEY, "1"))?.text === "OK";
-  };
-  const wasMarked = await mark();
-  for (const { node } of targets) if (node !== first) await ask(node, ...FLUSH);
+  const first = targets.find(holdsMark)!;
+  const others = targets.filter((each) => each !== first);
+  const mark = await RestoreMark.open(tool, first);
+  const isAtomic = await mark.replaceData();
+  // A failure shows again at the end. Here it would cost the data in memory, too.
+  if (!isAtomic || others.length > 0)
+    await keepingAlive(
+      others,
+      secure(tool, first).catch(() => undefined),
+    );
+  for (const { node } of others) await ask(node, ...FLUSH);
   await sendAll();
-  // It may have been evicted.
-  const isMarked = (await mark()) || wasMarked;
+  await mark.renew();
   const faults: unknown[] = [];
   const note = (fault: unknown): unknown => faults.push(fault);
   // The libraries come last. If a shard refuses them, that costs neither the keys nor the other shards' libraries.
   for (const target of targets) await complete(target).catch(note);
-  if (isMarked && faults.length === 0) await ask(first, "DEL", UNFINISHED_KEY).catch(note);
-  await Promise.all(targets.map((target) => secure(tool, target).catch(note)));
+  await keepingAlive([first], secureAll(tool, others).catch(note));
+  if (faults.length === 0) await mark.remove().catch(note);
+  await secureAll(tool, [first]).catch(note);
   if (faults.length > 0) throw faults[0];
 }
 
-/** Waits for the replicas, and starts a save where FLUSHALL has left an empty file. */
-async function secure(tool: BackupTool, { node }: Shard): Promise<void> {
-  const { address, replicaCount } = node;
-  const waitMs = Math.min(REPLICAS_WITHIN_MS, tool.silenceMsMax / 2);
-  const waited = await ask(node, "WAIT", String(replicaCount), String(waitMs));
-  if (Number(waited.text) < replicaCount)
-    tool.say(
-      "warning",
-      `Only ${waited.text} of ${replicaCount} replicas of ${address} have the data yet.`,
-    );
-  if (await settingOf(tool, node, "save")) await tool.tryCall(node, "BGSAVE", "SCHEDULE");
+async function secureAll(tool: BackupTool, shards: readonly Shard[]): Promise<void> {
+  const results = await Promise.allSettled(shards.map((shard) => secure(tool, shard)));
+  for (const result of results) {
+    if (result.status === "rejected") throw result.reason;
+    for (const warning of result.value) tool.say("warning", warning);
+  }
 }
 
 async function complete({ node, info, commands }: Target): Promise<void> {

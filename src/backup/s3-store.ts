@@ -1,20 +1,27 @@
 /** A place in a bucket as a store. The runtime's own client has no deadlines, and always signs with this machine's time. */
+
 import { AwsV4Signer } from "aws4fetch";
 import * as z from "zod/mini";
 import { attempt, messageOf } from "../base/attempt.ts";
 import { codeOf } from "../io/system-error.ts";
 import type { S3Access } from "./s3-access.ts";
-import { BackupFault, deadlineMs, listedMax, type Store } from "./store.ts";
+import { type Patience, Silence } from "./silence.ts";
+import { BackupFault, listedMax, type Store } from "./store.ts";
 
 const triesMax = 3;
 /** For a listing of 1000 names, each of at most 1024 bytes, or an error. */
 const textBytesMax = 2 * 1024 * 1024;
 const skewMsMax = 60_000;
+/** What may pass by itself, beside the statuses from 500 on: "Error responses" of S3, and "Retry behavior" of its SDKs. */
+const passingStatuses = [307, 408, 425, 429];
+const passingCodes =
+  /Timeout|Digest|SHA256|Incomplete|Throttl|SlowDown|TooManyRequests|RequestLimitExceeded|BandwidthLimit|PriorRequestNotComplete|OperationAborted|ConditionalRequestConflict|InternalError|ServiceUnavailable/;
 
 const entry = z.object({ Key: z.string(), Size: z.string() });
 const listing = z.object({
   ListBucketResult: z.object({
     Contents: z.optional(z.union([entry, z.array(entry)])),
+    EncodingType: z.optional(z.string()),
     IsTruncated: z.optional(z.string()),
     NextContinuationToken: z.optional(z.string()),
   }),
@@ -65,7 +72,7 @@ export class S3Store implements Store {
   constructor(
     readonly address: string,
     private readonly access: S3Access,
-    private readonly timeoutMs: number,
+    private readonly patience: Patience,
   ) {
     const [, bucket = "", ...folders] = address.split("/").filter(Boolean);
     this.bucket = bucket;
@@ -75,7 +82,7 @@ export class S3Store implements Store {
 
   async list(source?: string): Promise<Map<string, number>> {
     const sizes = new Map<string, number>();
-    const first = `?list-type=2&prefix=${encoded(this.prefix + (source ? `${source}/` : ""))}`;
+    const first = `?encoding-type=url&list-type=2&prefix=${encoded(this.prefix + (source ? `${source}/` : ""))}`;
     for (
       let query = first, pages = 0;
       sizes.size <= listedMax && pages < listedMax / 100;
@@ -89,8 +96,14 @@ export class S3Store implements Store {
         throw new BackupFault(
           `${this.base} does not list ${this.address} as S3 does; check AWS_ENDPOINT_URL`,
         );
-      for (const { Key, Size } of [page.Contents ?? []].flat())
-        sizes.set(Key.slice(this.prefix.length), Number(Size));
+      for (const { Key, Size } of [page.Contents ?? []].flat()) {
+        // XML cannot carry every name. One that is not Unicode is not ours.
+        const name =
+          page.EncodingType === "url"
+            ? attempt(() => decodeURIComponent(Key.replaceAll("+", " ")))
+            : Key;
+        if (name !== undefined) sizes.set(name.slice(this.prefix.length), Number(Size));
+      }
       if (page.IsTruncated !== "true") return sizes;
       query = `${first}&continuation-token=${encoded(page.NextContinuationToken!)}`;
     }
@@ -120,9 +133,8 @@ export class S3Store implements Store {
   }
 
   private async request(call: Call): Promise<Uint8Array> {
-    const ms = deadlineMs(this.timeoutMs, call.bytes ?? 0);
     for (let tries = 1; ; tries++) {
-      const result = await this.send(call, ms).catch((error) => lossOf(error, this.base, ms));
+      const result = await this.attempt(call);
       if (result instanceof Uint8Array) return result;
       if (!result.mayPass || tries === triesMax) {
         const verb = { GET: call.name ? "read" : "list", PUT: "write", DELETE: "delete" }[
@@ -134,11 +146,17 @@ export class S3Store implements Store {
           result.kind,
         );
       }
-      await Bun.sleep((this.timeoutMs / 20) * tries ** 2);
+      await Bun.sleep((this.patience.timeoutMs / 20) * tries ** 2);
     }
   }
 
-  private async send(call: Call, ms: number): Promise<Uint8Array | Failure> {
+  private async attempt(call: Call): Promise<Uint8Array | Failure> {
+    using silence = new Silence(this.patience, call.bytes ?? 0);
+    if (call.body !== undefined) silence.watchSockets();
+    return await this.send(call, silence).catch((error) => lossOf(error, this.base, silence));
+  }
+
+  private async send(call: Call, silence: Silence): Promise<Uint8Array | Failure> {
     const { method, name, query, body, bytes = 0 } = call;
     const { accessKeyId, secretAccessKey, sessionToken, authorities } = this.access;
     const url = `${this.base}/${query ?? encoded(this.prefix + name).replaceAll("%2F", "/")}`;
@@ -156,9 +174,9 @@ export class S3Store implements Store {
       ...{ method, headers, body: body ?? null, timeout: false },
       ...(authorities && { tls: { ca: authorities } }),
       redirect: "manual",
-      signal: AbortSignal.timeout(ms),
+      signal: silence.signal,
     });
-    const content = await contentOf(response, Math.max(bytes, textBytesMax));
+    const content = await contentOf(response, Math.max(bytes, textBytesMax), silence);
     const isGone = method === "DELETE" && response.status === 404;
     return response.ok || isGone ? content : this.learnFrom(response, content);
   }
@@ -173,7 +191,7 @@ export class S3Store implements Store {
     if (isElsewhere) this.region = region;
     if (isSkewed) this.skewMs = skewMs;
     const meaning = meanings.find(({ pattern }) => pattern.test(`${Code} ${Message}`));
-    const isBusy = status >= 500 || status === 429 || /Timeout|Digest|SHA256|Incomplete/.test(Code);
+    const isBusy = status >= 500 || passingStatuses.includes(status) || passingCodes.test(Code);
     return {
       reason: `${meaning?.text ?? Message?.replace(/\.$/, "") ?? "the server refuses"} (${Code})`,
       kind: meaning?.kind ?? (isBusy ? undefined : "refused"),
@@ -201,21 +219,25 @@ function decode<Type>(schema: z.ZodMiniType<Type>, content: Uint8Array): Type | 
   return attempt(() => z.parse(schema, Bun.XML.parse(new TextDecoder().decode(content))));
 }
 
-async function contentOf({ body }: Response, bytesMax: number): Promise<Uint8Array> {
+async function contentOf(
+  { body }: Response,
+  bytesMax: number,
+  silence: Silence,
+): Promise<Uint8Array> {
   const chunks: Uint8Array[] = [];
   let length = 0;
   for await (const chunk of body ?? []) {
     length += chunk.length;
     if (length > bytesMax) throw new Error("its reply is too long");
     chunks.push(chunk);
+    silence.onFlow();
   }
   return Buffer.concat(chunks);
 }
 
-function lossOf(error: unknown, base: string, ms: number): Failure {
+function lossOf(error: unknown, base: string, { signal }: Silence): Failure {
   const host = base.split("/")[2];
-  if (error instanceof Error && error.name === "TimeoutError")
-    return { reason: `${host} gave no answer in ${Math.ceil(ms / 1000)} s`, mayPass: true };
+  if (signal.aborted) return { reason: `${host} gave ${messageOf(signal.reason)}`, mayPass: true };
   const code = codeOf(error);
   const cause = messageOf(error).replace(/\.(?: .*)?$/s, "");
   if (!/CERT|SIGNATURE/.test(code))

@@ -3,20 +3,14 @@
 import type { Address } from "../base/address.ts";
 import { messageOf } from "../base/attempt.ts";
 import { fromByteText } from "../base/bytes.ts";
-import { keyHashSlot } from "../base/hash-slot.ts";
 import type { ServerConnection } from "../remote/connection.ts";
 import { isPlainPort, ManagedNode } from "../remote/managed-node.ts";
 import { closedByServer } from "../remote/open-link.ts";
 import { infoDatabases, infoNumber, infoText } from "../resp/info-fields.ts";
 import type { Reply } from "../resp/reply.ts";
-import { UNFINISHED_KEY } from "../resp/site-terms.ts";
 import { slotsIn } from "./plain-files.ts";
 import { BackupFault } from "./store.ts";
 import type { BackupTool } from "./tool.ts";
-
-export function holdsMark({ node }: Shard): boolean {
-  return node.slots.has(keyHashSlot(UNFINISHED_KEY));
-}
 
 export interface Shard {
   readonly node: ManagedNode;
@@ -107,6 +101,11 @@ export function nextReply({ connection, address }: ManagedNode): Promise<Reply> 
   return connection!.reply().catch((error) => {
     throw new BackupFault(`The connection to ${address} is lost: ${messageOf(error)}`);
   });
+}
+
+/** Returns true if the user lacks the right, or the server the command. Such a reply says nothing about the data. */
+export function isForbidden(reply: Reply | undefined): boolean {
+  return reply?.type === "error" && /^(?:NOPERM|ERR unknown (?:sub)?command)/i.test(reply.text);
 }
 
 export function refusalOf({ address }: ManagedNode, what: string, { text }: Reply): BackupFault {

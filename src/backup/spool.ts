@@ -10,6 +10,7 @@ import {
   readFileSync,
   rmSync,
   statSync,
+  writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../base/attempt.ts";
@@ -45,6 +46,15 @@ export class Spool {
 
   saveManifest(manifest: Manifest): void {
     this.save(MANIFEST, [encodeManifest(manifest)]);
+  }
+
+  /** A digest of the target after the last deletions. It only saves requests, so it may get lost. */
+  get tidyState(): string | undefined {
+    return attempt(() => readFileSync(`${this.folder}.tidy`, "utf8"));
+  }
+
+  set tidyState(state: string) {
+    attempt(() => writeFileSync(`${this.folder}.tidy`, state, { mode: 0o600 }));
   }
 
   sizeOf(name: string): number | undefined {

@@ -16,17 +16,12 @@ export const listedMax = 250_000;
 /** The default of `--timeout`. */
 export const requestMs = 20_000;
 
-/** A request has its time once more for each 256 KB. By default that allows 13 KB a second. */
-export function deadlineMs(timeoutMs: number, bytes: number): number {
-  return Math.ceil(timeoutMs * (1 + bytes / 2 ** 18));
-}
-
-/** Each call has a deadline, and rejects with a `BackupFault`. */
+/** Each call ends after a `Silence`, and rejects with a `BackupFault`. */
 export interface Store {
   readonly address: string;
   /** Set if the objects are files below this folder. */
   readonly folder?: string;
-  /** Returns the sizes of the objects of one source, or of all. */
+  /** Returns the sizes of the objects of one source, or of all. Those of all include a single backup, or a single source, at the top. */
   list(source?: string): Promise<Map<string, number>>;
   /** `bytes` is the size from the listing. */
   read(name: string, bytes: number): Promise<Uint8Array>;

@@ -14,6 +14,7 @@ import {
   folderOf,
   MANIFEST,
   type Manifest,
+  nameIn,
   pieceNames,
   totalOf,
 } from "./format.ts";
@@ -91,7 +92,7 @@ export async function download(
   const missing = pieceNames(manifest).filter((name) => spool.sizeOf(name) !== sizes.get(name));
   const count = begin("Downloading", missing.length, "pieces");
   for (const name of missing) {
-    spool.save(name, [await store.read(`${backup.folder}/${name}`, sizes.get(name)!)]);
+    spool.save(name, [await store.read(nameIn(backup.folder, name), sizes.get(name)!)]);
     collectPieces();
     count();
   }

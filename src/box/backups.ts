@@ -15,7 +15,7 @@ import type { BoxOptions } from "./options.ts";
 import { parseText } from "./share/text.ts";
 
 const WORK_FOLDER = "backup-work";
-/** More than the three tries of the longest request. */
+/** More than the three silent tries of the longest request. */
 const STALL_MS = 20 * 60_000;
 const LINE_BYTES_MAX = 16_384;
 const REASON_LENGTH_MAX = 400;

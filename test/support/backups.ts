@@ -26,6 +26,8 @@ export class BackupRig extends AsyncDisposableStack {
   );
   /** All variables of the tool, so that it finds no real keys. */
   env: Record<string, string> = { HOME: this.home };
+  /** A command that runs the tool. */
+  wrapper: string[] = [];
 
   path(...names: string[]): string {
     return join(this.home, ...names);
@@ -38,7 +40,7 @@ export class BackupRig extends AsyncDisposableStack {
   }
 
   spawn(line: string, env = {}, input = "") {
-    const command = [...atollCommand(), ...line.split(" ")];
+    const command = [...this.wrapper, ...atollCommand(), ...line.split(" ")];
     const child = Bun.spawn(command, {
       cwd: this.home,
       env: { ...this.env, ...env },

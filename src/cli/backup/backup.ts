@@ -34,7 +34,7 @@ async function list(job: Job): Promise<void> {
   const entries = (await readCatalog(job.store(target), job.name)).filter(isFinished);
   const backups = entries.filter(isWhole);
   const rows = backups.map(({ source, number, manifest }) => [
-    ...[source, String(number), timeText(manifest), String(totalOf(manifest, "keys"))],
+    ...[source || ".", String(number), timeText(manifest), String(totalOf(manifest, "keys"))],
     ...[megabytes(totalOf(manifest, "storedBytes")), manifest.key ? "yes" : "no"],
   ]);
   const table = [["name", "number", "made", "keys", "size", "encrypted"], ...rows];

@@ -29,7 +29,7 @@ export const commonHelp = `  --name NAME              the source's folder in the
   --key-file FILE          the key of encrypted backups; atoll secret prints a new one
   --credentials-file FILE  the keys for S3, instead of the AWS_* variables
   --work-dir FOLDER        holds one compressed backup on its way (default ~/.cache/atoll-backup)
-  --timeout SECONDS        for each request to the target, and for each 256 KB of it (default ${requestMs / 1000})
+  --timeout SECONDS        of silence in a request to the target, and more for each 256 KB (default ${requestMs / 1000})
   --progress               print lines of JSON that say how far it is, and the result
   -a PASSWORD, --user NAME, --askpass, --secret-file FILE, --tls ...   log in, as atoll cli does
 `;
@@ -44,7 +44,7 @@ const commonOptions = {
 };
 const ownOptions = {
   backup: { keep: word, "if-older": word, list: flag, unpack: flag },
-  restore: { yes: flag, force: flag },
+  restore: { yes: flag, force: flag, keys: word },
 };
 type Command = keyof typeof ownOptions;
 type Option = keyof (typeof commonOptions &
@@ -117,12 +117,12 @@ export class Job {
   store(address: string): Store {
     const problem = targetProblem(address);
     if (problem !== undefined) throw new BackupFault(`The target ${problem}`);
-    if (!address.startsWith("s3://")) return new FolderStore(address, this.timeoutMs);
-    return new S3Store(
-      address,
-      findAccess(this.text("credentials-file"), process.env),
-      this.timeoutMs,
-    );
+    const patience = {
+      timeoutMs: this.timeoutMs,
+      onFlow: () => this.manager.progressLines?.beat(),
+    };
+    if (!address.startsWith("s3://")) return new FolderStore(address, patience);
+    return new S3Store(address, findAccess(this.text("credentials-file"), process.env), patience);
   }
 
   place(address: string): Place {

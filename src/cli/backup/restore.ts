@@ -7,12 +7,13 @@ import { findShards } from "../../backup/shards.ts";
 import { toByteText } from "../../base/bytes.ts";
 import { commonHelp, runJob } from "./job.ts";
 
-const HELP = `usage: atoll restore HOST:PORT SOURCE [--number N] [--yes]
+const HELP = `usage: atoll restore HOST:PORT SOURCE [--number N] [--keys PATTERN] [--yes]
 
 Replaces all keys and functions of a server or a cluster. It checks everything first, and asks.
-SOURCE is a target of atoll backup, an RDB file, or a folder of atoll cluster backup.
+SOURCE is a target of atoll backup or a folder in it, an RDB file, or a folder of atoll cluster backup.
 
   --number N               which backup (default: the newest)
+  --keys PATTERN           only the keys that match, as in KEYS; all others and the functions stay
   --yes                    do not ask
   --force                  also if the data seems not to fit, or the functions are refused
 ${commonHelp}`;
@@ -22,11 +23,13 @@ export function restore(argv: readonly string[]): Promise<number> {
   return runJob("restore", argv, HELP, async (job) => {
     const [server = "", source = ""] = job.expect("HOST:PORT SOURCE");
     const { tool } = job;
+    const pattern = job.has("keys") ? toByteText(job.text("keys")!) : undefined;
     const address = job.address(server);
     const use = (parts: BackupPart[], sameOptions?: string): Promise<void> =>
       restoreParts(tool, address, parts, {
         source,
         sameOptions,
+        pattern,
         isWary: true,
         isConfirmed: job.has("yes"),
         isForced: job.has("force"),

@@ -84,7 +84,7 @@ test("each changed byte of a manifest is found, and with a key also a forged one
 
 test("of two uploads with one number, the later gives up and leaves nothing", async () => {
   await using rig = new BackupRig();
-  const store = new FolderStore(rig.home, 30_000);
+  const store = new FolderStore(rig.home, { timeoutMs: 30_000 });
   const send = (digit: string) => {
     const spool = new Spool(rig.path(".work"), digit);
     spool.save("1.000000", [Uint8Array.of(1)]);

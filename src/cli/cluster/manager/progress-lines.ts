@@ -10,9 +10,17 @@ const REPORT_MS = 100;
 /** Only a write shows that the reader has gone. */
 const REPEAT_MS = 1000;
 
+interface State {
+  readonly step: string;
+  done: number;
+  total: number;
+  readonly unit: string;
+  beats?: number;
+}
+
 export class ProgressLines implements Progress {
   isStopping = false;
-  private state = { step: "", done: 0, total: 0, unit: "" };
+  private state: State = { step: "", done: 0, total: 0, unit: "" };
   private finishedCount = 0;
   private reportedAt = 0;
   private readonly timer = setInterval(() => this.report(), REPEAT_MS);
@@ -45,6 +53,11 @@ export class ProgressLines implements Progress {
     const done = this.finishedCount + Math.floor(count * Math.min(part, 1));
     state.done = Math.min(state.total, Math.max(state.done, done));
     if (performance.now() - this.reportedAt >= REPORT_MS) this.report();
+  }
+
+  /** Makes the next line another one, while a single unit takes long. */
+  beat(): void {
+    this.state.beats = (this.state.beats ?? 0) + 1;
   }
 
   finish(): void {

@@ -1,0 +1,157 @@
+/** The backups of one source in one target. */
+import { attempt } from "../base/attempt.ts";
+import { megabytes } from "../base/megabytes.ts";
+import type { Secrets } from "../secret/secret.ts";
+import {
+  type Entry,
+  isFinished,
+  isWhole,
+  listEntries,
+  nextNumber,
+  readCatalog,
+  readManifests,
+  removeEntry,
+  rotate,
+} from "./catalog.ts";
+import { folderOf, type Manifest, totalOf } from "./format.ts";
+import type { Place } from "./open.ts";
+import { Spool } from "./spool.ts";
+import { BackupFault, type Store } from "./store.ts";
+import type { BackupTool } from "./tool.ts";
+import { upload, verify } from "./transfer.ts";
+
+/** The newest backup, and until when it has all data. It is kept up to date, because a later step may fail. */
+export interface Newest {
+  number?: number | undefined;
+  savedMs?: number | undefined;
+}
+
+export class Series {
+  entries: Entry[] = [];
+  readonly spool: Spool;
+  private readonly store: Store;
+  private readonly secrets: Secrets | readonly [];
+
+  constructor(
+    private readonly tool: BackupTool,
+    { store, secrets, workFolder }: Place,
+    private readonly source: string,
+    private readonly newest: Newest,
+  ) {
+    this.store = store;
+    this.secrets = secrets ?? [];
+    this.spool = new Spool(workFolder, `${source} to ${store.folder ?? store.address}`);
+  }
+
+  /** The newest backup, if it is whole and has today's key. */
+  get last(): Manifest | undefined {
+    const manifest = this.entries.findLast(isFinished)?.manifest;
+    return manifest?.key === this.secrets.at(-1)?.fingerprint ? manifest : undefined;
+  }
+
+  /** Reads only the newest manifest: some providers allow few requests a day. */
+  async glance(): Promise<void> {
+    const entries = await listEntries(this.store, this.source);
+    this.entries = entries.sort((one, other) => one.number - other.number);
+    const { number } = entries.findLast(isFinished) ?? {};
+    const latest = entries.filter((each) => each.number === number);
+    entries.splice(
+      entries.indexOf(latest[0]!),
+      latest.length,
+      ...(await readManifests(this.store, latest)),
+    );
+  }
+
+  async read(): Promise<void> {
+    this.entries = await readCatalog(this.store, this.source);
+    this.report();
+  }
+
+  report(): void {
+    const known = this.entries.findLast(isWhole)?.manifest;
+    Object.assign(this.newest, { number: known?.number, savedMs: known?.createdMs });
+  }
+
+  /** Returns true if a run would find nothing to send or delete. That needs no manifest. */
+  isTidy(keep = Infinity): boolean {
+    const { entries, spool } = this;
+    const isPlain = entries.length <= keep && entries.every(isFinished);
+    return spool.manifest === undefined && (isPlain || spool.tidyState === this.stateWith(keep));
+  }
+
+  noteTidy(keep = Infinity): void {
+    const state = this.stateWith(keep);
+    if (!this.isTidy(keep)) this.spool.tidyState = state;
+  }
+
+  private stateWith(keep: number): string {
+    const folders = this.entries.map(({ folder, sizes }) => `${folder} ${sizes.size}`).sort();
+    const keys = this.secrets.map(({ fingerprint }) => fingerprint);
+    return Bun.SHA256.hash(String([keep, keys, folders]), "hex");
+  }
+
+  async send(manifest: Manifest): Promise<void> {
+    const { store, source, tool } = this;
+    await upload(store, this.spool, { source, manifest }, this.entries, tool.begin);
+    await this.read();
+    const made = this.entries.find(({ folder }) => folder === folderOf(source, manifest));
+    if (!made?.manifest) throw new BackupFault(`The new backup ${made?.flaw ?? "is not listed"}`);
+    const size = `${totalOf(manifest, "keys")} keys, ${megabytes(totalOf(manifest, "storedBytes"))}`;
+    tool.say("success", `Backup ${made.number} of ${source} is in ${store.address}: ${size}.`);
+  }
+
+  /** Sends what an earlier run has left in the spool, or drops it. Returns its manifest. */
+  async finishCut(): Promise<Manifest | undefined> {
+    const { spool, entries } = this;
+    const cut = spool.manifest;
+    const isUsable =
+      cut?.number === nextNumber(entries) && cut.key === this.secrets.at(-1)?.fingerprint;
+    const folder = cut && folderOf(this.source, cut);
+    if (isUsable && attempt(() => verify(spool.folder, cut, this.tool.begin)))
+      await this.send(cut).catch((fault: BackupFault) => {
+        // The data may have shrunk since, so the next run begins anew.
+        if (fault.kind === "full") spool.clear();
+        throw fault;
+      });
+    // A key that may not delete must not hold up the next backup.
+    else
+      await this.remove(
+        entries.filter((each) => each.folder === folder && !isFinished(each)),
+      ).catch(() => undefined);
+    spool.clear();
+    return cut;
+  }
+
+  /** Returns warnings about those that stay beyond `keep`. A box with a wrong key file must not replace what the right one opens. */
+  async prune(keep = Infinity): Promise<string[]> {
+    const keys = [undefined, ...this.secrets.map(({ fingerprint }) => fingerprint)];
+    const locked = this.entries.filter(({ manifest }) => !keys.includes(manifest?.key));
+    const { surplus, spared } = rotate(
+      this.entries.filter((each) => !locked.includes(each)),
+      keep,
+    );
+    await this.remove(surplus);
+    const stay = (some: readonly Entry[], reason: string): string[] =>
+      some.length === 0
+        ? []
+        : [
+            `These backups stay, because ${reason}: ${some.map(({ number }) => number).join(", ")}.`,
+          ];
+    return [
+      ...stay(spared.reverse(), "the data has shrunk by more than half since"),
+      ...stay(locked, "they have another key"),
+      ...stay(
+        this.entries.filter(({ flaw }) => flaw),
+        "they are damaged or not readable",
+      ),
+    ];
+  }
+
+  private async remove(surplus: readonly Entry[]): Promise<void> {
+    for (const entry of surplus) {
+      const title = `Deleting ${isFinished(entry) ? "" : "the unfinished "}backup ${entry.number}`;
+      await removeEntry(this.store, entry, this.tool.begin(title, entry.sizes.size, "files"));
+      this.entries = this.entries.filter((each) => each !== entry);
+    }
+  }
+}

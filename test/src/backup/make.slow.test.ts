@@ -1,0 +1,137 @@
+/** Where `atoll backup` puts a backup, and when it makes none. */
+import { expect, test } from "bun:test";
+import { cpSync, mkdirSync, statSync, writeFileSync } from "node:fs";
+import { dirname } from "node:path";
+import { UNFINISHED_KEY } from "../../../src/resp/site-terms.ts";
+import { BackupRig, testWithMinio } from "../../support/backups.ts";
+import { unless } from "../../support/needs.ts";
+import { missingMount } from "../../support/small-disk.ts";
+
+test("a user who may read no key saves no half-restored server", async () => {
+  await using rig = new BackupRig();
+  const { address, ask } = await rig.server();
+  await ask("ACL SETUSER saver on >word +info +sync +replconf +config|get +exists +cluster");
+  const line = `backup ${address} target --user saver -a word`;
+  await ask(`SET note ${UNFINISHED_KEY}`);
+  await rig.must(line);
+  await ask(`SET ${UNFINISHED_KEY} 1`);
+  expect(await rig.run(line)).toMatch(/^1 .*A restore runs, or has failed/s);
+  expect(await rig.numbers("target")).toEqual([1]);
+});
+
+test("the name of another machine's folder is refused", async () => {
+  await using rig = new BackupRig();
+  const { address } = await rig.server();
+  for (const target of ["admin@nas:backups", "nas:/backups", "\\\\nas\\backups"])
+    expect(await rig.run(`backup ${address} ${target}`)).toMatch(
+      /^1 .*(another machine|must be a folder)/,
+    );
+  expect(rig.files("**/manifest")).toEqual([]);
+  await rig.must(`backup ${address} ./nas:backups`);
+  expect(await rig.numbers("nas:backups")).toEqual([1]);
+});
+
+test("backups are open to a group only in a folder that is set up for one", async () => {
+  await using rig = new BackupRig();
+  const { address } = await rig.server();
+  for (const [mode, expected] of [
+    [0o2775, [0o660, 0o2770, 0o2770]],
+    [0o1777, [0o600, 0o700, 0o700]],
+  ]) {
+    mkdirSync(rig.path(`${mode}`));
+    Bun.spawnSync(["chmod", mode.toString(8), rig.path(`${mode}`)]);
+    await rig.must(`backup ${address} ${mode}`);
+    const [file] = rig.files(`${mode}/**/manifest`);
+    const paths = [file, dirname(file), dirname(dirname(file))];
+    expect(paths.map((path) => statSync(path).mode & 0o7777)).toEqual(expected);
+  }
+});
+
+test("the folder of one backup, or of one source, restores wherever it is", async () => {
+  await using rig = new BackupRig();
+  const { address, ask } = await rig.server();
+  for (const value of ["first", "second"]) {
+    await ask(`SET key ${value}`);
+    await rig.must(`backup ${address} target --name a`);
+  }
+  const folder = dirname(rig.files("target/**/manifest")[0]);
+  cpSync(folder, rig.path("(copy)"), { recursive: true });
+  for (const [source, value] of [
+    [folder, "first"],
+    ["target/a", "second"],
+    ["(copy)", "first"],
+  ]) {
+    await rig.must(`restore ${address} ${source} --yes`);
+    expect(await ask("GET key")).toBe(value);
+  }
+});
+
+/** Runs the tool with other contents in a file of the system. */
+function withFile(rig: BackupRig, path: string, text: string): void {
+  const own = rig.path(Bun.hash(text).toString());
+  writeFileSync(own, text);
+  rig.wrapper = ["unshare", "-m", "sh", "-c", `mount --bind ${own} ${path} && exec "$@"`, "sh"];
+}
+
+const missingFile = (path) => (Bun.file(path).size > 0 ? missingMount : `no ${path} here`);
+
+unless(missingFile("/etc/fstab"), test)("a share that is not mounted gets no backup", async () => {
+  await using rig = new BackupRig();
+  const { address } = await rig.server();
+  mkdirSync(rig.path("nas/old"), { recursive: true });
+  withFile(rig, "/etc/fstab", `//nas/share ${rig.path("nas")} cifs nofail 0 0\n`);
+  for (const words of ["nas/new", "nas/old --if-older 1d"])
+    expect(await rig.run(`backup ${address} ${words}`)).toMatch(
+      /^1 .*is in \/etc\/fstab, but not mounted/,
+    );
+  expect(rig.files("nas/**")).toEqual([]);
+});
+
+unless(missingFile("/etc/machine-id"), test)(
+  "two plants with one address each get their backups",
+  async () => {
+    await using rig = new BackupRig();
+    const { server, ask } = await rig.server();
+    mkdirSync(rig.path("target"));
+    // This form of the address does not count as the tool's own machine.
+    const save = async (machine: string) => {
+      withFile(rig, "/etc/machine-id", machine);
+      await ask("INCR changes");
+      return rig.must(`backup 0.0.0.0:${server.port} target --if-older 1d --keep 1`);
+    };
+    expect(await save("a".repeat(32))).toContain(`Backup 1 of 0.0.0.0-${server.port} is in`);
+    expect(await save("b".repeat(32))).toMatch(/Backup 1 of 0.0.0.0-\d+-\w{6} is in/);
+    for (const digit of "ab") expect(await save(digit.repeat(32))).toContain("recent enough");
+    expect(await rig.numbers("target")).toEqual([1, 1]);
+  },
+);
+
+testWithMinio(
+  "a timer with nothing to do reads one manifest, also beside backups that stay",
+  async () => {
+    await using rig = new BackupRig();
+    const { port } = await rig.minio();
+    const { address, ask } = await rig.server();
+    const methods: string[] = [];
+    const counter = rig.use(
+      Bun.serve({
+        hostname: "127.0.0.1",
+        port: 0,
+        fetch({ url, method, headers }) {
+          methods.push(method);
+          return fetch(Object.assign(new URL(url), { port }), { headers, decompress: false });
+        },
+      }),
+    );
+    const line = `backup ${address} s3://bucket/a --name a --keep 2`;
+    for (const change of ["DEBUG POPULATE 100", "FLUSHALL", "INCR changes"]) {
+      await ask(change);
+      await rig.must(line);
+      methods.length = 0;
+      const env = { AWS_ENDPOINT_URL: counter.url.origin };
+      expect(await rig.must(`${line} --if-older 1d`, env)).toContain("Nothing has changed");
+      expect(methods).toEqual(["GET", "GET"]);
+    }
+    expect(await rig.numbers("s3://bucket/a")).toEqual([1, 2, 3]);
+  },
+);

@@ -1,0 +1,24 @@
+import { expect, test } from "bun:test";
+import { mountProblem } from "../../../src/backup/mounts.ts";
+
+const fstab = `# //old /srv cifs
+UUID=1 / ext4 defaults 0 1
+/swap none swap sw 0 0
+//nas/backups\t/srv/my\\040nas/ cifs nofail 0 0\r
+`;
+const mounts = (...points) =>
+  points.map((point) => `30 1 8:1 / ${point} rw - ext4 x rw\n`).join("");
+
+test.each([
+  ["/srv/my nas/plant", ["/", "/srv"], false, "/srv/my nas is in /etc/fstab, but not mounted"],
+  ["/srv/my nas", ["/"], false, "not mounted"],
+  ["/srv/my nas/plant", ["/", "/srv/my\\040nas"], true, ""],
+  ["/srv/my nasty", ["/"], true, ""],
+  ["/mnt/usb/plant", ["/"], true, "no disk is mounted there"],
+  ["/mnt/usb/plant", ["/"], false, ""],
+  ["/media/pi/usb/plant", ["/", "/media/pi/usb"], true, ""],
+  ["/mnt/usb/plant", [], true, ""],
+])("%s with the mounts %j, new: %p", (folder, points, isNew, clause) => {
+  const problem = mountProblem(folder, { fstab, mountinfo: mounts(...points) }, isNew);
+  expect(problem).toEqual(clause ? expect.stringContaining(clause) : undefined);
+});
