@@ -4,7 +4,7 @@ import type { Address } from "../base/address.ts";
 import { SLOT_COUNT } from "../base/hash-slot.ts";
 import { slotRanges, slotsText } from "../remote/managed-node.ts";
 import { receiveRdb, startSync } from "../remote/rdb-transfer.ts";
-import { infoKeyCount, infoNumber, infoText } from "../resp/info-fields.ts";
+import { infoKeyCount, infoNumber, infoText, infoVersion } from "../resp/info-fields.ts";
 import { isRunningJob } from "../resp/node-lines.ts";
 import { recordsIn } from "../resp/reply.ts";
 import { UNFINISHED_KEY } from "../resp/site-terms.ts";
@@ -41,7 +41,9 @@ function layoutOf(shards: readonly Shard[]): string {
 
 /** Returns undefined if the server does not say. */
 async function hasMark(tool: BackupTool, shards: readonly Shard[]): Promise<boolean | undefined> {
-  const reply = await tool.tryCall(shards.find(holdsMark)!.node, "EXISTS", UNFINISHED_KEY);
+  const { node, info } = shards.find(holdsMark)!;
+  if (infoNumber(info, "restore_is_unfinished") === 1) return true;
+  const reply = await tool.tryCall(node, "EXISTS", UNFINISHED_KEY);
   return reply?.type === "integer" ? reply.text === "1" : undefined;
 }
 
@@ -101,6 +103,11 @@ export async function capture(
   const count = tool.begin("Reading", keyCount, "keys");
   try {
     const mustSearch = (await hasMark(tool, shards)) === undefined;
+    if (mustSearch && shards.length > 1 && infoVersion(shards[0]!.info, "atoll") === undefined)
+      tool.say(
+        "warning",
+        `This user may not read the key ${UNFINISHED_KEY}, so a restore that ends during the backup is not noticed.`,
+      );
     // The mark comes last, so that it shows a restore that begins meanwhile.
     for (const shard of shards.toSorted((one, other) => +holdsMark(one) - +holdsMark(other))) {
       const [{ node }, file] = [shard, shards.indexOf(shard)];

@@ -20,8 +20,7 @@ import { mountProblem } from "./mounts.ts";
 import { type Patience, Silence } from "./silence.ts";
 import { BackupFault, listedMax, type Store } from "./store.ts";
 
-/** A file moves in such parts, each of which shows that the target still answers. */
-const partBytes = 512 * 1024;
+const partBytesMin = 32 * 1024;
 /** As scp and Windows name another machine. */
 const remotePattern = /^(?:(?:[\w.-]+@)?(?:[\w.-]+|\[[\da-f:]+\]):(?!\d)|\\\\)/i;
 /** The set-group-ID bit, and all rights for the group. */
@@ -52,7 +51,9 @@ export class FolderStore implements Store {
         fstab: await textOf("/etc/fstab"),
         mountinfo: await textOf("/proc/self/mountinfo"),
       };
-      const problem = mountProblem(path, tables, found === undefined);
+      const isFirst =
+        found === undefined && (await readNames(dirname(path), ["EACCES"])).length === 0;
+      const problem = mountProblem(path, tables, isFirst);
       if (problem !== undefined) throw new Error(problem);
     });
     if (mayCreate) await this.timed("create", "", 0, () => makeFolder(folder));
@@ -94,16 +95,9 @@ export class FolderStore implements Store {
       await using file = await open(join(this.folder, name));
       // One byte more shows a file that has grown, and a folder.
       const content = new Uint8Array(bytes + 1);
-      for (let at = 0; ; silence.onFlow()) {
-        const { bytesRead } = await file.read(
-          content,
-          at,
-          Math.min(partBytes, content.length - at),
-          at,
-        );
-        at += bytesRead;
-        if (bytesRead === 0 || at >= bytes) return content.subarray(0, at);
-      }
+      const read = async (at: number, count: number): Promise<number> =>
+        (await file.read(content, at, count, at)).bytesRead;
+      return content.subarray(0, await inParts(content.length, silence, read));
     });
   }
 
@@ -167,6 +161,22 @@ function keepName(path: string): Promise<void> {
   );
 }
 
+/** Each part shows that the target still answers. They grow while they are quick. Returns the bytes that have moved. */
+async function inParts(
+  length: number,
+  silence: Silence,
+  move: (at: number, count: number) => Promise<number>,
+): Promise<number> {
+  let at = 0;
+  for (let part = partBytesMin, moved = 1; at < length && moved > 0; at += moved) {
+    const beganMs = performance.now();
+    moved = await move(at, Math.min(part, length - at));
+    silence.onFlow();
+    if (performance.now() - beganMs < silence.ms / 16) part *= 4;
+  }
+  return at;
+}
+
 async function isForGroup(folder: string): Promise<boolean> {
   return ((await stat(folder)).mode & groupBits) === groupBits;
 }
@@ -191,11 +201,11 @@ async function writeWhole(path: string, content: Uint8Array, silence: Silence): 
     {
       await using file = await open(temporary, "w", 0o600);
       if (await isForGroup(dirname(path))) await openToGroup(temporary, 0o660);
-      for (let at = 0; at < content.length; silence.onFlow()) {
-        at += (await file.write(content, at, Math.min(partBytes, content.length - at)))
-          .bytesWritten;
+      await inParts(content.length, silence, async (at, count) => {
+        const { bytesWritten } = await file.write(content, at, count);
         await file.sync();
-      }
+        return bytesWritten;
+      });
     }
     await rename(temporary, path);
   } catch (error) {

@@ -33,13 +33,19 @@ export async function makeBackup(
 ): Promise<void> {
   const { store, name, secrets } = place;
   attempt(() => setPriority(Math.max(getPriority(), niceness)));
-  const source: SourceName = name
-    ? { name }
-    : await nameOf(tool, address, await settledShards(tool, address));
+  const first = name ? [] : await settledShards(tool, address);
+  const source: SourceName = name ? { name } : await nameOf(tool, address, first);
   const { origin } = source;
+  // The same process is the same server, from whichever machine it is saved.
+  const isForeign = (manifest: Manifest): boolean =>
+    origin !== undefined && (manifest.origin ?? origin) !== origin && manifest.run !== runOf(first);
   // When nobody watches, a missing folder means that its disk is not mounted.
   if (store instanceof FolderStore) await store.prepare(ageMsMin === undefined);
-  const series = await seriesOf(source, (each) => new Series(tool, place, each, newest));
+  const series = await seriesOf(
+    tool,
+    source,
+    (each) => new Series(tool, place, each, newest, isForeign),
+  );
   series.report();
 
   /** Returns false if a backup is due. `isAsked`: also of data that has not changed. */
@@ -79,14 +85,25 @@ export async function makeBackup(
 }
 
 /** The machine that has made the newest backup keeps the usual name. Once a source has its second name, it stays there. */
-async function seriesOf(source: SourceName, open: (name: string) => Series): Promise<Series> {
+async function seriesOf(
+  tool: BackupTool,
+  source: SourceName,
+  open: (name: string) => Series,
+): Promise<Series> {
   const second = source.origin === undefined ? undefined : open(secondName(source));
   await second?.glance();
   if (second !== undefined && second.entries.length > 0) return second;
   const usual = open(source.name);
   await usual.glance();
-  const { origin = source.origin } = usual.entries.findLast(isWhole)?.manifest ?? {};
-  return origin === source.origin ? usual : (second ?? usual);
+  if (second === undefined) return usual;
+  if (!usual.entries.some(isWhole)) await usual.read();
+  const manifest = usual.entries.findLast(isWhole)?.manifest;
+  if (manifest === undefined || !usual.isForeign(manifest)) return usual;
+  tool.say(
+    "warning",
+    `Another machine has made the backups of ${source.name}, so these are named ${secondName(source)}. If it is the same server, give --name ${source.name}.`,
+  );
+  return second;
 }
 
 /** A backup from the future has no known age. Nor has one of another process, if the clock began in 1970 again, or it may be another source's. */
@@ -97,6 +114,6 @@ function ageOf(
 ): number {
   const nowMs = timeOf(shards);
   if (manifest === undefined || manifest.createdMs > nowMs) return Infinity;
-  const isDoubtful = nowMs < earliestTimeMs || (origin ?? manifest.origin) !== manifest.origin;
+  const isDoubtful = nowMs < earliestTimeMs || origin !== manifest.origin;
   return isDoubtful && manifest.run !== runOf(shards) ? Infinity : nowMs - manifest.createdMs;
 }

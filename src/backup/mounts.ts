@@ -3,32 +3,44 @@
 /** Where disks and shares are mounted by convention. */
 const usualPlaces = /^\/(?:mnt|media)\/./;
 
-/** Both tables have octal escapes for blanks and backslashes. */
-function pointsIn(table: string, column: number): string[] {
+/** Both tables have octal escapes for blanks and backslashes. Paths lose their last slash, so the root is "". */
+function rowsOf(table: string): string[][] {
+  const clean = (field: string): string =>
+    field
+      .replace(/\\([0-7]{3})/g, (_, code) => String.fromCharCode(Number.parseInt(code, 8)))
+      .replace(/\/+$/, "");
   return table
     .split("\n")
-    .filter((line) => !/^\s*#/.test(line))
-    .map((line) => line.trim().split(/\s+/)[column] ?? "")
-    .map((path) =>
-      path.replace(/\\([0-7]{3})/g, (_, code) => String.fromCharCode(Number.parseInt(code, 8))),
-    )
-    .map((path) => path.replace(/\/+$/, ""))
-    .filter((path) => path.startsWith("/"));
+    .filter((line) => /^\s*[^\s#]/.test(line))
+    .map((line) => line.trim().split(/\s+/).map(clean));
 }
 
-/** `folder` is a whole path without links. Takes the texts of /etc/fstab and /proc/self/mountinfo. Returns a clause. */
+/** Leaves out folders that are bound onto themselves, as by `ReadWritePaths` of systemd. */
+function mountPoints(mountinfo: string): string[] {
+  const rows = rowsOf(mountinfo);
+  return rows.flatMap(([, parentId, device, root, point = ""]) => {
+    const [, , above, aboveRoot, abovePoint = ""] = rows.find(([id]) => id === parentId) ?? [];
+    const isSame = device === above && root === aboveRoot + point.slice(abovePoint.length);
+    return isSame || point === "" ? [] : point;
+  });
+}
+
+/** `folder` is a whole path without links. Takes the texts of /etc/fstab and /proc/self/mountinfo. `isFirst`: it
+ * would be the first entry of the folder above it. Returns a clause. */
 export function mountProblem(
   folder: string,
   { fstab, mountinfo }: { readonly fstab: string; readonly mountinfo: string },
-  isNew: boolean,
+  isFirst: boolean,
 ): string | undefined {
   if (mountinfo === "") return undefined;
   const isAbove = (point: string): boolean => `${folder}/`.startsWith(`${point}/`);
-  const mounted = pointsIn(mountinfo, 4).filter(isAbove);
+  const mounted = mountPoints(mountinfo).filter(isAbove);
   const isCovered = (point: string): boolean => mounted.some((each) => each.length >= point.length);
-  const missing = pointsIn(fstab, 1).find((point) => isAbove(point) && !isCovered(point));
+  const missing = rowsOf(fstab)
+    .map(([, point = ""]) => point)
+    .find((point) => point !== "" && isAbove(point) && !isCovered(point));
   if (missing !== undefined) return `${missing} is in /etc/fstab, but not mounted`;
-  return isNew && usualPlaces.test(folder) && mounted.length === 0
+  return isFirst && usualPlaces.test(folder) && mounted.length === 0
     ? "no disk is mounted there. If you mean this machine's own, create the folder yourself"
     : undefined;
 }

@@ -18,6 +18,7 @@ import { BackupFault } from "./store.ts";
 import type { BackupTool } from "./tool.ts";
 
 interface Target extends Shard {
+  readonly load: Load;
   readonly hasLibraries: boolean;
   /** They replace its libraries. */
   readonly commands: readonly [string, ...string[]][];
@@ -107,7 +108,7 @@ async function checkedTargets(
     if (hasLibraries) commands.push(["FUNCTION", "FLUSH"]);
     for (const code of load.libraries) commands.push(["FUNCTION", "LOAD", "REPLACE", code]);
     await checkShard(tool, shard, load, isWhole ? [FLUSH, ...commands] : []);
-    targets.push({ ...shard, hasLibraries, commands });
+    targets.push({ ...shard, load, hasLibraries, commands });
   }
   return targets;
 }
@@ -138,8 +139,9 @@ async function addKeys(
   sendAll: () => Promise<void>,
 ): Promise<void> {
   await sendAll();
-  for (const target of targets) await complete(target);
-  await secureAll(tool, targets);
+  const changed = targets.filter(({ load }) => load.keys > 0);
+  for (const target of changed) await complete(target);
+  await secureAll(tool, changed);
 }
 
 /** Whenever the power fails, the disks have the old data, or the new, or the mark. */
@@ -152,12 +154,9 @@ async function replace(
   const others = targets.filter((each) => each !== first);
   const mark = await RestoreMark.open(tool, first);
   const isAtomic = await mark.replaceData();
-  // A failure shows again at the end. Here it would cost the data in memory, too.
-  if (!isAtomic || others.length > 0)
-    await keepingAlive(
-      others,
-      secure(tool, first).catch(() => undefined),
-    );
+  // Its warnings come again at the end. With one shard, a failure would only cost the data in memory, too.
+  if (others.length > 0) await keepingAlive(others, secure(tool, first));
+  else if (!isAtomic) await secure(tool, first).catch(() => undefined);
   for (const { node } of others) await ask(node, ...FLUSH);
   await sendAll();
   await mark.renew();

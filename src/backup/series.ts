@@ -37,6 +37,8 @@ export class Series {
     { store, secrets, workFolder }: Place,
     private readonly source: string,
     private readonly newest: Newest,
+    /** Returns true for a backup that may be of another source with the same name. */
+    readonly isForeign: (manifest: Manifest) => boolean,
   ) {
     this.store = store;
     this.secrets = secrets ?? [];
@@ -126,8 +128,9 @@ export class Series {
   async prune(keep = Infinity): Promise<string[]> {
     const keys = [undefined, ...this.secrets.map(({ fingerprint }) => fingerprint)];
     const locked = this.entries.filter(({ manifest }) => !keys.includes(manifest?.key));
+    const foreign = this.entries.filter(({ manifest }) => manifest && this.isForeign(manifest));
     const { surplus, spared } = rotate(
-      this.entries.filter((each) => !locked.includes(each)),
+      this.entries.filter((each) => !locked.includes(each) && !foreign.includes(each)),
       keep,
     );
     await this.remove(surplus);
@@ -140,6 +143,7 @@ export class Series {
     return [
       ...stay(spared.reverse(), "the data has shrunk by more than half since"),
       ...stay(locked, "they have another key"),
+      ...stay(foreign, "another machine has made them"),
       ...stay(
         this.entries.filter(({ flaw }) => flaw),
         "they are damaged or not readable",

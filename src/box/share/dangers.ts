@@ -9,6 +9,9 @@ export type RunningNode = Pick<
   "id" | "primaryId" | "usedBytes" | "limitBytes" | "evicts" | "slots"
 >;
 
+/** A smaller number without a unit is surely meant as hours or minutes. */
+const secondsMin = 300;
+
 /** Returns clauses. What does not change is no danger, so a text that is stored stays valid. */
 export function dangersOf(
   before: Settings,
@@ -34,6 +37,7 @@ export function dangersOf(
     primaries.some(lacksReplicas) &&
       `min-replicas-to-write ${replicasMin} stops writes: a primary has fewer replicas`,
     /^\d+$/.test(interval) &&
+      Number(interval) < secondsMin &&
       `backup-interval ${interval} means seconds, so new backups soon replace all old ones. Write ${interval}h, or ${interval}s`,
     hasBackups &&
       kept! < keptBefore! &&

@@ -107,7 +107,7 @@ for (const instance of await startEngines()) {
         [signature("0000"), LoadStatus.BadVersion],
         [signature("00x1"), LoadStatus.BadVersion],
         [file("0010", "fe 10"), LoadStatus.NoDatabase],
-        [file("0010", "f7 81 0123456789abcdef 02 01 00"), LoadStatus.ModuleAux],
+        [file("0010", "f7 81 0123456789abcdef 02 01 02 00 02 01 00"), LoadStatus.ModuleAux],
         [file("0010", "07 01 61 81 0123456789abcdef 00"), LoadStatus.ModuleData],
         [file("0010", "00 01 61 c3 03 7f 016161"), LoadStatus.Corrupt],
         [file("0010", "00 01 61 c4"), LoadStatus.Corrupt],

@@ -29,6 +29,18 @@ for (const instance of await startEngines()) {
       });
     }
 
+    test("records of a module that hold only counts of 0 are passed over", () => {
+      const aux = (items) => `\xf7\x81${"\x01".repeat(8)}\x02\x02${items}\x00`;
+      const fileWith = (items) =>
+        rdbFile("REDIS0011", aux(""), aux("\x02\x00\x02\x00"), key(0, "k", text("v")), aux(items));
+      for (const size of [1, 1000]) {
+        expect(loadAll(engine, fileWith("\x02\x00"), size)).toBe(LoadStatus.Done);
+        expect([ask("GET k"), engine.rdbReader.leftOut().moduleRecords]).toEqual(["v", 0]);
+        for (const items of ["\x02\x00\x02\x01", "\x02\x00\x05\x00"])
+          expect(loadAll(engine, fileWith(items), size)).toBe(LoadStatus.ModuleAux);
+      }
+    });
+
     for (const [what, signature, record] of foreign) {
       test(`${what} stops the load, or is left out`, () => {
         const file = rdbFile(signature, record, key(0, "last", text("v")));

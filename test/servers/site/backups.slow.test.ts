@@ -1,15 +1,20 @@
 /** A site makes its backups by itself, and they bring its data back after the loss of all boxes. */
+
 import { expect, test } from "bun:test";
 import { mkdirSync, renameSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { Cluster } from "ioredis";
+import { Prng } from "../../../src/base/prng.ts";
+import { UNFINISHED_KEY } from "../../../src/resp/site-terms.ts";
 import { BackupRig, FAR_MS, KEYS, missingMinio } from "../../support/backups.ts";
 import { orSoak } from "../../support/effort.ts";
 import { missingLater } from "../../support/later-servers.ts";
 import { unless } from "../../support/needs.ts";
+import { testSeed } from "../../support/seed.ts";
 import { until } from "../../support/server.ts";
-import { SITE_TIMEOUT_MS, TestSite } from "../../support/site.ts";
-import { pace } from "../../support/time.ts";
+import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site.ts";
+import { pace, randomMoment } from "../../support/time.ts";
+import { Machine, testWithWeather } from "../../support/weather.ts";
 
 async function found(rig: BackupRig, ...args: string[]) {
   const site = rig.use(await TestSite.create({ args }));
@@ -144,4 +149,62 @@ test(
     await makerOf(3);
   },
   SITE_TIMEOUT_MS,
+);
+
+testWithWeather(
+  "after a power cut during a restore, a site has the old data, the new, or the mark",
+  async () => {
+    await using rig = new BackupRig();
+    await using site = await TestSite.create();
+    const machines = site.boxes.map((each) => new Machine(site, each));
+    const [box] = site.boxes;
+    const random = new Prng(testSeed);
+    const source = await rig.server();
+    await source.ask("DEBUG POPULATE 20000");
+    await rig.must(`backup ${source.address} target`);
+    await site.found();
+    const askAll = async (states, ...words) => {
+      const replies = await Promise.allSettled(
+        ownersOf(states).map(({ node }) => node.must(...words)),
+      );
+      return replies.flatMap(({ value }) => value ?? []);
+    };
+    const sum = (numbers) => numbers.reduce((total, each) => total + each, 0);
+    let lastedMs = 0;
+    // The first restore runs to its end.
+    for (let cut = 0; cut <= orSoak(0, 50); cut++) {
+      const states = await site.untilCopied(true);
+      await askAll(states, "FLUSHALL");
+      for (const tag of "abc") await askAll(states, "SET", `{${tag}}old`, 1);
+      await askAll(states, "WAITAOF", 1, 1, 5000);
+      const key = join(box.setup.home, "site.key");
+      const child = rig.spawn(`restore ${box.host}:${site.port} target --yes --secret-file ${key}`);
+      await until(
+        async () => child.exitCode !== null || sum(await askAll(states, "DBSIZE")) !== 3,
+        60_000,
+      );
+      const beganMs = performance.now();
+      await (cut === 0 ? child.exited : randomMoment(random, lastedMs));
+      lastedMs ||= performance.now() - beganMs;
+      const isDone = child.exitCode === 0;
+      expect(isDone || cut > 0).toBe(true);
+      child.kill("SIGKILL");
+      await Promise.all(machines.map((machine) => machine.losePower()));
+      for (const each of site.boxes) each.start();
+      const after = await site.untilCopied(true);
+      const isMarked = sum(await askAll(after, "EXISTS", UNFINISHED_KEY)) === 1;
+      const state = isMarked ? "mark" : sum(await askAll(after, "DBSIZE"));
+      expect(isDone ? [20_000] : [3, 20_000, "mark"]).toContain(state);
+    }
+    // This site also serves to show that a text deletes its keys only after a confirmation.
+    writeFileSync(
+      join(box.setup.home, "small.conf"),
+      "maxmemory 512\nmaxmemory-policy allkeys-lru",
+    );
+    const { code, text } = await box.run("config", "apply", "small.conf");
+    expect([code, text]).toEqual([1, expect.stringMatching(/deletes keys.*add --yes/)]);
+    await box.must("config", "apply", "small.conf", "--yes");
+    await untilStatus(site, /is full, and refuses writes/);
+  },
+  orSoak(SITE_TIMEOUT_MS, 3_600_000),
 );

@@ -1,10 +1,12 @@
 /** Where `atoll backup` puts a backup, and when it makes none. */
+
 import { expect, test } from "bun:test";
 import { cpSync, mkdirSync, statSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { UNFINISHED_KEY } from "../../../src/resp/site-terms.ts";
 import { BackupRig, testWithMinio } from "../../support/backups.ts";
 import { unless } from "../../support/needs.ts";
+import { freePort } from "../../support/ports.ts";
 import { missingMount } from "../../support/small-disk.ts";
 
 test("a user who may read no key saves no half-restored server", async () => {
@@ -91,18 +93,23 @@ unless(missingFile("/etc/machine-id"), test)(
   "two plants with one address each get their backups",
   async () => {
     await using rig = new BackupRig();
-    const { server, ask } = await rig.server();
+    const port = freePort();
     mkdirSync(rig.path("target"));
     // This form of the address does not count as the tool's own machine.
-    const save = async (machine: string) => {
-      withFile(rig, "/etc/machine-id", machine);
-      await ask("INCR changes");
-      return rig.must(`backup 0.0.0.0:${server.port} target --if-older 1d --keep 1`);
+    const save = (machine: string, options = "--if-older 1d") => {
+      withFile(rig, "/etc/machine-id", machine.repeat(32));
+      return rig.must(`backup 0.0.0.0:${port} target --keep 1 ${options}`.trim());
     };
-    expect(await save("a".repeat(32))).toContain(`Backup 1 of 0.0.0.0-${server.port} is in`);
-    expect(await save("b".repeat(32))).toMatch(/Backup 1 of 0.0.0.0-\d+-\w{6} is in/);
-    for (const digit of "ab") expect(await save(digit.repeat(32))).toContain("recent enough");
-    expect(await rig.numbers("target")).toEqual([1, 1]);
+    const first = await rig.server({ port });
+    expect(await save("a")).toContain(`Backup 1 of 0.0.0.0-${port} is in`);
+    // One server is one source, from any machine.
+    expect(await save("c", "")).toContain(`Backup 2 of 0.0.0.0-${port} is in`);
+    await first.server.signal("SIGKILL");
+    const { ask } = await rig.server({ port });
+    expect(await save("b")).toMatch(/Another machine.*Backup 1 of 0.0.0.0-\d+-\w{6} is in/s);
+    await ask("INCR changes");
+    for (const machine of "bc") expect(await save(machine)).toContain("recent enough");
+    expect(await rig.numbers("target")).toEqual([2, 1]);
   },
 );
 

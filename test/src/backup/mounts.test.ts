@@ -22,3 +22,16 @@ test.each([
   const problem = mountProblem(folder, { fstab, mountinfo: mounts(...points) }, isNew);
   expect(problem).toEqual(clause ? expect.stringContaining(clause) : undefined);
 });
+
+test("a folder that systemd binds onto itself is on the disk above it", () => {
+  const problemWith = (...lines) =>
+    mountProblem(
+      "/srv/my nas/a",
+      { fstab, mountinfo: ["1 0 8:1 / / rw", ...lines].join("\n") },
+      false,
+    );
+  expect(problemWith("2 1 8:1 /srv/my\\040nas/a /srv/my\\040nas/a rw")).toContain("not mounted");
+  expect(
+    problemWith("2 1 0:9 / /srv/my\\040nas rw", "3 2 0:9 /a /srv/my\\040nas/a rw"),
+  ).toBeUndefined();
+});

@@ -134,7 +134,8 @@ test.each([
   ["backup-interval 24", "means seconds"],
   ["backup-keep 3", "deletes up to 27 backups"],
 ])("%j needs a confirmation, but only when it is new", async (lines, danger) => {
-  const base = "backup-target /backups\nmin-replicas-to-write 1\nmaxmemory 60mb\n";
+  const base =
+    "backup-target /backups\nbackup-interval 3600\nmin-replicas-to-write 1\nmaxmemory 60mb\n";
   expect((await apply(base)).refusal).toBeUndefined();
   const [before, file] = [text, base + lines];
   expect(await apply(file, true)).toMatchObject({
