@@ -49,7 +49,7 @@ const refused: readonly [name: string, record: string, lines: readonly string[]]
   [
     "what a module keeps beside its values",
     `\xf7${json}\x02\x01\x02\x01\x00`,
-    ["AUX module data I can't load: no matching module 'ReJSON-RL'", "(at byte 16)"],
+    ["AUX module data I can't load: no matching module 'ReJSON-RL'", "(at byte 28)"],
   ],
   [
     "a type of a newer version",
