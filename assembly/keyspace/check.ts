@@ -2,11 +2,11 @@
 
 import { ValueType } from "../abi";
 import { BUCKET, OVERFLOW_MAX, WIDTH } from "../base/bucket";
-import { alloc, canAllocate, free, usableSize } from "../base/memory";
+import { alloc, canAllocate, free } from "../base/memory";
 import { beginHashes, checkHash, checkNames } from "../structures/hash/check";
 import { NEVER } from "../structures/hash/expiring-fields";
 import { hashNextExpiry } from "../structures/hash/value";
-import { checkJson, Json } from "../structures/json/value";
+import { checkDocument } from "../structures/json/document";
 import { checkQuicklist } from "../structures/list/quicklist";
 import { checkSet } from "../structures/set-value";
 import { checkSortedSet } from "../structures/sorted-set/value";
@@ -53,7 +53,7 @@ function checkValue(database: Database, slot: u32, e: usize): bool {
     case ValueType.Hash:
       return checkHashEntry(database, slot, e);
     case ValueType.Json:
-      return <usize>Json.size(ptr) <= usableSize(ptr) && checkJson(ptr, 0);
+      return checkDocument(ptr);
     default:
       return unreachable();
   }

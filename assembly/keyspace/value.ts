@@ -1,7 +1,9 @@
 /** Operations on values of any type that lie outside their entries. Each calls the functions of the type's own file. */
+
 import { Encoding, ValueType } from "../abi";
 import { alloc, canAllocate, free, usableSize } from "../base/memory";
 import { hashBytes, hashCopy, hashCount, hashFreeSome } from "../structures/hash/value";
+import { jsonBytes, jsonCopy, jsonFree } from "../structures/json/document";
 import { listBytes, listCopy, listCount, listFreeSome } from "../structures/list/value";
 import { setBytes, setCopy, setCount, setFreeSome } from "../structures/set-value";
 import {
@@ -46,7 +48,7 @@ export function valueSize(type: u32, encoding: u32, ptr: usize, samples: u32): u
     case ValueType.Stream:
       return streamBytes(encoding, ptr, samples);
     case ValueType.Json:
-      return usableSize(ptr);
+      return jsonBytes(ptr);
     default:
       return unreachable();
   }
@@ -55,7 +57,8 @@ export function valueSize(type: u32, encoding: u32, ptr: usize, samples: u32): u
 /** Frees up to `budget` elements and returns their number. When it is less than `budget`, the whole value is freed. */
 export function freeSomeOf(type: u32, encoding: u32, ptr: usize, budget: u32): u32 {
   if (type == <u32>ValueType.String || type == <u32>ValueType.Json) {
-    free(ptr);
+    if (type == <u32>ValueType.Json) jsonFree(ptr);
+    else free(ptr);
     return 1;
   }
   switch (type) {
@@ -76,7 +79,8 @@ export function freeSomeOf(type: u32, encoding: u32, ptr: usize, budget: u32): u
 
 /** Returns a deep copy of the value, or 0 when memory is short. */
 export function copyOf(type: u32, encoding: u32, ptr: usize): usize {
-  if (type == <u32>ValueType.String || type == <u32>ValueType.Json) {
+  if (type == <u32>ValueType.Json) return jsonCopy(ptr);
+  if (type == <u32>ValueType.String) {
     const size = usableSize(ptr);
     if (!canAllocate(size)) return 0;
     const copy = alloc(size);

@@ -324,11 +324,12 @@ function layOut(out: usize, found: u64, power: i32): i32 {
   return layOutScientific(out, found, count, scientific, 1);
 }
 
-/** Writes `found` * 10^`power` so that JSON tells it from an integer: `3.0`, `0.25`, `1e+16`. */
+/** Writes `found` * 10^`power` so that JSON tells it from an integer: `3.0`, `0.25`, `1e16`. */
 export function layOutFloat(out: usize, found: u64, power: i32): i32 {
   const count = digitCount(found);
   const scientific = count + power - 1;
-  if (scientific < -5 || scientific > 15) return layOutScientific(out, found, count, scientific, 1);
+  if (scientific < -5 || scientific > 15)
+    return layOutScientific(out, found, count, scientific, 1, false);
   if (power < 0) return layOutFraction(out, found, count, power);
   return layOutFraction(out, found * powerOfTen(power + 1), scientific + 2, -1);
 }
@@ -349,7 +350,14 @@ function layOutFraction(out: usize, found: u64, count: i32, power: i32): i32 {
 }
 
 /** Writes one digit, the others after a point, and an exponent of at least `digitsMin` digits. */
-function layOutScientific(out: usize, found: u64, count: i32, power: i32, digitsMin: i32): i32 {
+function layOutScientific(
+  out: usize,
+  found: u64,
+  count: i32,
+  power: i32,
+  digitsMin: i32,
+  hasPlus: bool = true,
+): i32 {
   writeDigits(out + 1, found, count);
   store<u8>(out, load<u8>(out, 1));
   let at = out + 1;
@@ -357,12 +365,12 @@ function layOutScientific(out: usize, found: u64, count: i32, power: i32, digits
     store<u8>(out, 0x2e, 1);
     at += <usize>count;
   }
-  store<u8>(at, 0x65);
-  store<u8>(at, power < 0 ? 0x2d : 0x2b, 1);
+  store<u8>(at++, 0x65);
+  if (power < 0 || hasPlus) store<u8>(at++, power < 0 ? 0x2d : 0x2b);
   const magnitude = <u64>abs(power);
   const length = max(digitCount(magnitude), digitsMin);
-  writeDigits(at + 2, magnitude, length);
-  return <i32>(at - out) + 2 + length;
+  writeDigits(at, magnitude, length);
+  return <i32>(at - out) + length;
 }
 
 /**

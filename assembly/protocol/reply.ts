@@ -158,6 +158,17 @@ export function replyNull(): void {
   setReplyAt(replyAt + 5);
 }
 
+/** RESP3 `#t` or `#f`, or an integer. */
+export function replyBoolean(isTrue: bool): void {
+  if (!resp3) {
+    replyInt(<i64>isTrue);
+    return;
+  }
+  ensureReplySpace(8);
+  store<u32>(replyAt, isTrue ? 0x0a0d7423 : 0x0a0d6623);
+  setReplyAt(replyAt + 4);
+}
+
 /** A missing array: `*-1` or RESP3 `_`. */
 export function replyNullArray(): void {
   if (resp3) {

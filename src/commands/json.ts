@@ -49,7 +49,7 @@ export const jsonCommands = family({ group: "json", categories: "json", host: fa
     -2,
     "write",
     "Takes an element out of arrays, by default the last",
-    "key#0 [place(path [index:integer])]",
+    "key#0 [FORMAT format] [place(path [index:integer])]",
   ),
   row(
     "json.arrtrim",
@@ -66,7 +66,7 @@ export const jsonCommands = family({ group: "json", categories: "json", host: fa
     -2,
     "readonly",
     "Returns values as JSON text",
-    "key#0 [INDENT indent] [NEWLINE newline] [SPACE space] [path...]",
+    "key#0 [INDENT indent] [NEWLINE newline] [SPACE space] [FORMAT format] [path...]",
   ),
   row(
     "json.merge",

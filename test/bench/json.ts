@@ -49,6 +49,44 @@ async function measureMemory(server: BenchServer, client: RespClient): Promise<v
   say(`\n${table(rows)}`);
 }
 
+/** Fills an object member by member, and works on it. The times are of the server, so they have no round trips. */
+async function measureMaps(client: RespClient): Promise<void> {
+  const sizes = [2000, 20_000, 200_000];
+  const lines = [
+    (at) => `HSET map m${at} 1000`,
+    (at) => `JSON.SET doc $.m${at} 1000`,
+    (at, size) => `JSON.GET doc $.m${(at * 7919) % size}`,
+    (at, size) => `JSON.NUMINCRBY doc $.m${(at * 7919) % size} 1`,
+    (at) => `JSON.MERGE merged $ {"m${at}":1000}`,
+    (at) => `JSON.ARRAPPEND list $ ${at}`,
+    () => "JSON.ARRPOP list $",
+    (at, size) => `JSON.DEL doc $.m${(at * 7919) % size}`,
+  ];
+  const rows = [["µs for each, by members", ...sizes.map(String)]];
+  const timed = async (commands: string[][]) => {
+    await client.must("CONFIG", "RESETSTAT");
+    for (let at = 0; at < commands.length; at += 1000)
+      await Promise.all(commands.slice(at, at + 1000).map((words) => client.must(...words)));
+    const stats = await client.must("INFO", "commandstats");
+    return Number(new RegExp(`${commands[0][0]}:.*,usec=(\\d+)`, "i").exec(stats)[1]);
+  };
+  for (const size of sizes) {
+    await client.must("FLUSHALL", "SYNC");
+    await client.must("JSON.MSET", "doc", "$", "{}", "merged", "$", "{}", "list", "$", "[]");
+    for (const [row, line] of lines.entries()) {
+      const commands = Array.from({ length: size }, (_, at) => line(at, size).split(" "));
+      rows[row + 1] ??= [commands[0][0]];
+      rows[row + 1].push(((await timed(commands)) / size).toFixed(2));
+    }
+    const triples = Array.from({ length: 5000 }, (_, at) => ["merged", `$.new${at}`, "1"]);
+    rows[lines.length + 1] ??= ["JSON.MSET of 5000 new ones"];
+    rows[lines.length + 1].push(
+      ((await timed([["JSON.MSET", ...triples.flat()]])) / 5000).toFixed(2),
+    );
+  }
+  say(`\n${table(rows)}`);
+}
+
 /** The median of the ratios, and their range. The two take turns in being first. */
 async function compared(name: string, rounds: number, ...sides: (() => Promise<number>)[]) {
   progress(name);
@@ -90,6 +128,7 @@ export async function measureJson({ rounds }: Size, programs: Programs): Promise
   const releases = [];
   try {
     await measureMemory(pair.atoll, atoll);
+    await measureMaps(atoll);
     const fields = Array.from({ length: 40 }, (_, at) => [
       at === 20 ? "state" : `field${at}`,
       prng.hex(12),

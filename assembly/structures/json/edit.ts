@@ -3,16 +3,20 @@
  *
  *   1. The command adds edits, while the document stays as it is. Two of one owner are the same, or do not overlap.
  *   2. `planEdits` turns them into splices of bytes, also for the headers around them. It drops an
- *      edit that is repeated, or that lies in what another one removes.
+ *      edit that is repeated, or that lies in what another one removes. It shifts the marks of
+ *      outlines at once, so after a fault the document loses its outlines.
  *   3. `applyEdits` takes the memory, and then moves each part between two splices once.
  */
+
 import { copyBytes } from "../../base/bytes";
 import { canAllocate, resize, roundedSize, usableSize } from "../../base/memory";
 import { NO_MEMORY } from "../../protocol/reply";
 import { Build } from "./build";
+import { documentBytes, keptOutline, Shelf } from "./document";
 import { Match } from "./find";
-import { Fault, Scratch, sortedTable } from "./scratch";
-import { Json } from "./value";
+import { Outline } from "./outline";
+import { Fault, Scratch, sortedTable, Work } from "./scratch";
+import { HEADER_BYTES_MAX, Json } from "./value";
 
 @unmanaged
 class Edit {
@@ -42,6 +46,8 @@ let document: usize = 0;
 let order: u32 = 0;
 let nextEdit: u32 = 0;
 let growth: i64 = 0;
+let nextSplice: u32 = 0;
+let shiftSoFar: i32 = 0;
 
 export class Edits {
   /** How many the last plan has kept. */
@@ -60,15 +66,12 @@ export class Edits {
   }
 
   static replace(match: Match, source: u32): void {
-    if (Fault.any) return;
-    addEdit(
-      match.parent,
-      match.value,
-      Json.end(match.value),
-      source,
-      Json.size(Build.at(source)),
-      0,
-    );
+    Edits.replaceValue(match.parent, match.value, source);
+  }
+
+  /** `parent` is 0 for the root. */
+  static replaceValue(parent: usize, value: usize, source: u32): void {
+    if (!Fault.any) addEdit(parent, value, Json.end(value), source, Json.size(Build.at(source)), 0);
   }
 }
 
@@ -131,24 +134,51 @@ function planInside(value: usize): i64 {
   const body = Json.body(value);
   const end = Json.end(value);
   const header = addSplice(value, body, 0, 0);
-  let length = <i64>(end - body);
-  let count = Json.isContainer(value) ? Json.count(value) : 0;
+  const oldCount = Json.isContainer(value) ? Json.count(value) : 0;
+  const outline = Outline.at(keptOutline(document, value));
+  const hasMarks = changetype<usize>(outline) != 0;
+  let grown: i64 = 0;
+  let added: i32 = 0;
+  /** The first mark that is not shifted yet. */
+  let mark: u32 = 0;
   let child = body;
+  let doneFrom: usize = 0;
   let doneUpTo: usize = 0;
   while (nextEdit < Edits.count && !Fault.any) {
     const edit = editAt(load<u32>(Scratch.tables.word(order, nextEdit)));
     if (edit.owner < value || edit.owner >= end) break;
-    if (edit.owner != value && edit.owner >= doneUpTo) {
-      for (let next = Json.end(child); next <= edit.owner; next = Json.end(child)) child = next;
-      length += planInside(child);
+    const isOwn = edit.owner == value;
+    const place = isOwn ? edit.start : edit.owner;
+    if (place < doneUpTo || (isOwn && edit.start == doneFrom && edit.end == doneUpTo)) {
+      assert(edit.end <= doneUpTo);
+      nextEdit++;
       continue;
     }
-    nextEdit++;
-    if (edit.end <= doneUpTo) continue;
-    assert(edit.owner == value && edit.start >= doneUpTo);
-    length += keepEdit(edit);
-    count += edit.addedCount;
-    doneUpTo = edit.end;
+    if (hasMarks) {
+      const next = outline.markAfter(mark, <u32>(place - body));
+      if (next > mark) child = body + outline.offsetAt(next - 1);
+      outline.shift(mark, next, <i32>grown, added);
+      mark = next;
+      // It would take a walk to find the child at which that mark belongs now.
+      if (isOwn && mark < outline.markCount && body + outline.offsetAt(mark) < edit.end)
+        outline.isWorn = true;
+    }
+    if (isOwn) {
+      nextEdit++;
+      grown += keepEdit(edit);
+      added += edit.addedCount;
+      doneFrom = edit.start;
+      doneUpTo = edit.end;
+    } else {
+      for (; Json.end(child) <= place && Work.spend(1); ) child = Json.end(child);
+      grown += planInside(child);
+    }
+  }
+  const count = oldCount + added;
+  const length = <i64>(end - body) + grown;
+  if (hasMarks) {
+    outline.shift(mark, outline.markCount, <i32>grown, added);
+    if (!outline.suits(count)) outline.isWorn = true;
   }
   const source = Build.offset;
   Build.header(Json.kind(value), <u32>min<i64>(length, u32.MAX_VALUE), count);
@@ -166,22 +196,53 @@ export function planEdits(root: usize): bool {
   // A path that matches the root matches nothing else.
   growth = editAt(0).owner == 0 ? keepEdit(editAt(0)) : planInside(root);
   Scratch.tables.length = order;
+  if (!Fault.any) Work.move(movedBytes(Json.size(root)) + Shelf.countOf(root) * 64);
+  if (Fault.any) Shelf.drop(root);
   return !Fault.any;
+}
+
+/** Counts from the first splice that changes a length. */
+function movedBytes(size: u32): u32 {
+  for (let at: u32 = 0; at < Scratch.splices.length; at += <u32>offsetof<Splice>()) {
+    const splice = spliceAt(at);
+    if (splice.length != splice.end - splice.start) return size - splice.end;
+  }
+  return 0;
 }
 
 /** Returns the document, which may have moved. After a fault it is unchanged. */
 export function applyEdits(root: usize): usize {
-  const oldSize = Json.size(root);
-  const size = oldSize + <u32>growth;
+  const oldSize = documentBytes(Json.size(root));
+  const size = documentBytes(Json.size(root) + <u32>growth);
   const spare: u32 = size > TIGHT_BYTES_MAX ? size >> 5 : 0;
   if (<usize>size > usableSize(root)) {
-    if (canAllocate(size + spare)) root = resize(root, oldSize, size + spare);
-    else Fault.set(NO_MEMORY);
+    if (!canAllocate(size + spare)) {
+      Fault.set(NO_MEMORY);
+      Shelf.drop(root);
+      return root;
+    }
+    root = resize(root, oldSize, size + spare);
   }
-  if (Fault.any) return root;
+  const shelf = Shelf.of(root);
+  nextSplice = 0;
+  shiftSoFar = 0;
+  Shelf.rearrange(shelf, offsetAfterSplices);
   applySplices(root);
+  Shelf.give(root, shelf);
   const isLoose = growth < 0 && usableSize(root) > roundedSize(size + spare * 2);
   return isLoose && canAllocate(size) ? resize(root, size, size) : root;
+}
+
+/** Takes the offsets of large containers in their order. Returns -1 for one that is replaced or removed. */
+function offsetAfterSplices(offset: u32): i32 {
+  for (; nextSplice < Scratch.splices.length; nextSplice += <u32>offsetof<Splice>()) {
+    const splice = spliceAt(nextSplice);
+    const replaced = splice.end - splice.start;
+    if (splice.end > offset)
+      return splice.start <= offset && replaced > HEADER_BYTES_MAX ? -1 : offset + shiftSoFar;
+    shiftSoFar += splice.length - replaced;
+  }
+  return offset + shiftSoFar;
 }
 
 function applySplices(root: usize): void {

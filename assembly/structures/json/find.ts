@@ -1,9 +1,13 @@
 /** Follows a compiled path through a document. Matches come in the order of RFC 9535. */
+
 import { Build } from "./build";
 import { compareJson } from "./compare";
+import { elementOf, memberOf } from "./document";
 import { Op, Path, PathNode } from "./path";
+import { compileRegex } from "./regex";
+import { Instruction, matchesRegex } from "./regex-run";
 import { Fault, Scratch, Work } from "./scratch";
-import { Json, Tag } from "./value";
+import { Json, Kind, Tag } from "./value";
 
 @unmanaged
 export class Match {
@@ -74,15 +78,8 @@ function follow(segmentPtr: usize, parent: usize, start: usize, depth: u32): voi
 
 function followName(selector: PathNode, rest: usize, object: usize, depth: u32): void {
   if (!Json.isObject(object)) return;
-  const name = Build.at(selector.operand);
-  const end = Json.end(object);
-  let at = Json.body(object);
-  let passed: u32 = 0;
-  for (; at < end && !Json.isSame(at, name); passed++) at = Json.end(Json.end(at));
-  // Long names take longer to compare.
-  const steps =
-    Json.size(name) > 64 ? passed + ((<u32>(at - object) + Json.size(name)) >> 6) : passed;
-  if (Work.spend(steps) && at < end) follow(rest, object, at, depth);
+  const start = memberOf(root, object, Build.at(selector.operand));
+  if (start != 0 && !Fault.any) follow(rest, object, start, depth);
 }
 
 /** An index below 0 counts from the end. */
@@ -96,12 +93,14 @@ function followRange(selector: PathNode, rest: usize, array: usize, depth: u32):
   const first = fromStart(selector.operand, count);
   const isSlice = selector.op == Op.Slice;
   const stop = min(isSlice ? fromStart(selector.stop, count) : first + 1, count);
-  let at = Json.body(array);
-  let gap = <u32>max<i64>(first, 0);
-  for (let index = <i64>gap; index < stop && Work.spend(gap); index += gap) {
-    at = Json.skip(at, gap);
+  if (max<i64>(first, 0) >= stop) return;
+  let index = max<i64>(first, 0);
+  let at = elementOf(root, array, <u32>index);
+  while (!Fault.any) {
     follow(rest, array, at, depth);
-    gap = isSlice ? selector.step : 1;
+    index += isSlice ? selector.step : 1;
+    if (index >= stop || !Work.spend(selector.step)) break;
+    at = Json.skip(at, selector.step);
   }
 }
 
@@ -129,8 +128,8 @@ function passes(test: PathNode, value: usize): bool {
   if (test.op == Op.Literal) return Json.tag(Build.at(test.operand)) != Tag.False;
   const before = Match.count;
   openTests++;
-  const holds =
-    test.op == Op.Compare ? comparesAny(test, value) : addTerm(test, value, true) > before;
+  const hasSides = test.op == Op.Compare || test.op == Op.Regex;
+  const holds = hasSides ? comparesAny(test, value) : addTerm(test, value, true) > before;
   openTests--;
   Match.keep(before);
   return holds;
@@ -143,11 +142,21 @@ function comparesAny(test: PathNode, current: usize): bool {
   const end = addTerm(PathNode.at(PathNode.at(test.child).next), current);
   for (let left = first; left < middle; left++) {
     for (let right = middle; right < end && !Fault.any; right++) {
-      const order = compareJson(Match.at(left).value, Match.at(right).value, false);
-      if ((order & test.operand) != 0) return true;
+      if (holdsFor(test, Match.at(left).value, Match.at(right).value)) return true;
     }
   }
   return false;
+}
+
+function holdsFor(test: PathNode, left: usize, right: usize): bool {
+  if (test.op == Op.Compare) return (compareJson(left, right, false) & test.operand) != 0;
+  if (!Work.spend(1) || (Json.kind(left) & Json.kind(right)) != Kind.String) return false;
+  if (test.stop != 0) return matchesRegex(test.operand, test.stop, left);
+  const first = Instruction.count;
+  compileRegex(right);
+  const holds = !Fault.any && matchesRegex(first, Instruction.count - first, left);
+  Instruction.keep(first);
+  return holds;
 }
 
 /** Adds the values of a term to the matches. Returns the number of all matches. */

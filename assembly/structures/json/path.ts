@@ -8,11 +8,15 @@
  *   test      "!" test | "(" any ")" | term [operator term]
  *   term      ("@" | "$") segments | scalar
  */
+
 import { Build } from "./build";
 import { Order } from "./compare";
 import { Char, Input, placeIn } from "./input";
 import { parseScalar, parseString } from "./parse";
+import { compileRegex } from "./regex";
+import { Instruction } from "./regex-run";
 import { Fault, Scratch } from "./scratch";
+import { Json, Kind } from "./value";
 
 const PATH_BYTES_MAX: u32 = 64 << 10;
 /** Bounds the recursion. A filter counts more than a parenthesis, because each may descend through the whole document. */
@@ -37,6 +41,8 @@ export enum Op {
   All,
   Not,
   Compare,
+  /** `operand` and `stop` are the first instruction and their number; 0 for a pattern from the document. */
+  Regex,
   // Terms. The children of the first two are segments.
   Root,
   Current,
@@ -74,6 +80,7 @@ export function compilePath(ptr: usize, length: u32): bool {
   if (length > PATH_BYTES_MAX) return Fault.set("ERR a path is limited to 64 KB");
   // Nodes must not move. Each has a byte of its own, but for the first segment of an old path and the node at a fault.
   Scratch.path.length = 0;
+  Instruction.keep(0);
   if (!Scratch.path.reserve((length + 4) * <u32>offsetof<PathNode>())) return false;
   Input.begin(ptr, length);
   nesting = 0;
@@ -116,10 +123,15 @@ function isAtSegment(): bool {
   return !Fault.any && (Input.next == Char.Dot || Input.next == Char.OpenBracket);
 }
 
+function isBeforeSegment(): bool {
+  Input.peek();
+  return isAtSegment();
+}
+
 function parseSegments(): usize {
-  if (!isAtSegment()) return 0;
+  if (!isBeforeSegment()) return 0;
   const first = parseSegment();
-  for (let last = first; isAtSegment(); ) last = append(last, parseSegment());
+  for (let last = first; isBeforeSegment(); ) last = append(last, parseSegment());
   return first;
 }
 
@@ -213,6 +225,8 @@ function parseTest(): usize {
     return inner;
   }
   const left = parseTerm();
+  Input.peek();
+  if (Input.takeWord("=~")) return parseRegex(left);
   const orders = parseOperator();
   if (orders == 0 || Fault.any) return left;
   append(left, parseTerm());
@@ -220,16 +234,24 @@ function parseTest(): usize {
   return orders < 0 ? newNode(Op.Not, comparison) : comparison;
 }
 
+function parseRegex(left: usize): usize {
+  if (Fault.any) return left;
+  const right = PathNode.at(append(left, parseTerm()));
+  const node = newNode(Op.Regex, left, Instruction.count);
+  if (!Fault.any && right.op == Op.Literal && Json.kind(Build.at(right.operand)) == Kind.String)
+    compileRegex(Build.at(right.operand));
+  PathNode.at(node).stop = Instruction.count - PathNode.at(node).operand;
+  return node;
+}
+
 /** Returns the bits of `Order`; below 0 for their negation, and 0 without an operator. */
 function parseOperator(): i32 {
-  Input.peek();
   if (Input.takeWord("==")) return Order.Equal;
   if (Input.takeWord("!=")) return -Order.Equal;
   if (Input.takeWord("<=")) return Order.Less | Order.Equal;
   if (Input.takeWord(">=")) return Order.Greater | Order.Equal;
   if (Input.takeWord("<")) return Order.Less;
   if (Input.takeWord(">")) return Order.Greater;
-  if (Input.takeWord("=~")) Fault.set("ERR regular expressions in paths are not supported");
   return 0;
 }
 

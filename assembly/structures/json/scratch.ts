@@ -34,7 +34,7 @@ const STEPS_PER_BYTE: i64 = 16;
 /** Enough to look at each value of the largest document. */
 const STEPS_FOR_BYTES_MAX: i64 = 80 << 20;
 
-/** A step is about one value that is looked at, or 16 bytes of text. */
+/** A step is about one value that is looked at, 16 bytes of text, or 64 bytes that move. */
 export class Work {
   static left: i64 = STEPS_AT_LEAST;
   static allowed: i64 = 0;
@@ -52,6 +52,10 @@ export class Work {
     return count;
   }
 
+  @inline static move(bytes: u32): bool {
+    return Work.spend(bytes >> 6);
+  }
+
   /** Returns false when the work must stop, also after any other fault. */
   @inline static spend(steps: u32): bool {
     Work.left -= steps;
@@ -62,7 +66,7 @@ export class Work {
 /** Each buffer has this much without an allocation, so small commands work when memory is full. */
 const OWN_BYTES: u32 = 2048;
 const BUFFER_BYTES: u32 = 16 + OWN_BYTES;
-const BUFFER_COUNT: u32 = 6;
+const BUFFER_COUNT: u32 = 7;
 /** A patch, and the document that results from it. */
 const SCRATCH_BYTES_MAX: u64 = 2 * <u64>DOCUMENT_BYTES_MAX + OWN_BYTES;
 const buffers: usize = memory.data(BUFFER_BYTES * BUFFER_COUNT, 16);
@@ -93,6 +97,10 @@ export class Scratch {
   /** A stack of tables of u32, which are known by their offsets. */
   @inline static get tables(): Scratch {
     return changetype<Scratch>(buffers + BUFFER_BYTES * 5);
+  }
+  /** The regular expressions of the path. */
+  @inline static get programs(): Scratch {
+    return changetype<Scratch>(buffers + BUFFER_BYTES * 6);
   }
 
   /** Returns false after a fault. Otherwise the buffer does not move for the next `bytes`. */

@@ -1,5 +1,5 @@
 /**
- * The stored form of a JSON document: one allocation that holds its root value. Each value begins with a tag.
+ * The stored form of a JSON document: one allocation that begins with its root value. Each value begins with a tag.
  *
  *   00..7f   string of that many bytes        ef       u64 above the range of i64
  *   80..df   integer 0 to 95                  f0..f2   null, false, true
@@ -10,8 +10,7 @@
  * From f4 on, the last two bits say whether length and count have 1, 2 or 4 bytes. A container of up to 255 bytes has no
  * count. Each value has exactly one form, so equal scalars have equal bytes. Files never hold this form.
  */
-import { bytesEqual, copyBytes, Search } from "../../base/bytes";
-import { alloc, canAllocate } from "../../base/memory";
+import { bytesEqual, Search } from "../../base/bytes";
 
 /** The text has at most seven times as many bytes, so it fits into one argument of a command. */
 export const DOCUMENT_BYTES_MAX: u32 = 64 << 20;
@@ -130,15 +129,6 @@ export function writeJsonHeader(at: usize, kind: Kind, length: u32, count: u32):
   store<u32>(at, length, 1);
   store<u32>(at + (1 << form), count, 1);
   return <u32>(Json.body(at) - at);
-}
-
-/** Returns a new document with this value, or 0 when memory is short. */
-export function jsonCopy(value: usize): usize {
-  const size = Json.size(value);
-  if (!canAllocate(size)) return 0;
-  const document = alloc(size);
-  copyBytes(document, value, size);
-  return document;
 }
 
 const expectedHeader: usize = memory.data(16, 16);

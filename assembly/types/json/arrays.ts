@@ -1,11 +1,15 @@
 /** Commands on the arrays in a document. */
-import { argc, commandId } from "../../base/frame";
+
+import { Arg, argc, commandId, resp3 } from "../../base/frame";
 import { Command } from "../../command-ids";
+import { parseInt64 } from "../../protocol/number";
 import { replyInt, replyNull } from "../../protocol/reply";
 import { compareJson, Order } from "../../structures/json/compare";
+import { elementOf } from "../../structures/json/document";
 import { Edits } from "../../structures/json/edit";
 import { fromStart, Match } from "../../structures/json/find";
-import { Fault, Work } from "../../structures/json/scratch";
+import { Path } from "../../structures/json/path";
+import { Fault } from "../../structures/json/scratch";
 import { Json, Kind } from "../../structures/json/value";
 import {
   changeMatches,
@@ -13,14 +17,16 @@ import {
   Given,
   hasAtMost,
   integerArgument,
+  isReplayed,
   pathArgument,
   readMatches,
-  replyValueText,
 } from "./common";
+import { Format, formatArgument, NEEDS_RESP3, replyInFormat, WRONG_FORMAT } from "./format";
 
 /** The indexes among the arguments. */
 let start: i64 = 0;
 let stop: i64 = 0;
+let format: Format = Format.Strings;
 
 /** Returns the index of the element that is nearest to a given one, or 0. */
 function nearestIndex(index: i64, count: u32): u32 {
@@ -28,9 +34,7 @@ function nearestIndex(index: i64, count: u32): u32 {
 }
 
 function elementAt(array: usize, index: u32): usize {
-  if (index == Json.count(array)) return Json.end(array);
-  Work.spend(index);
-  return Json.skip(Json.body(array), index);
+  return elementOf(Doc.root, array, index);
 }
 
 export function jsonArrAppend(): void {
@@ -60,8 +64,21 @@ function insert(match: Match): void {
 }
 
 export function jsonArrPop(): void {
-  start = integerArgument(3, -1);
-  if (hasAtMost(4) && pathArgument(2)) changeMatches(Kind.Array, pop, "json.arrpop");
+  const hasFormat = argc > 3 && Arg.is(2, "format") && !isAtInteger(3);
+  const path: u32 = hasFormat ? 4 : 2;
+  format = hasFormat ? formatArgument(3) : Format.Strings;
+  if (format == Format.String) Fault.set(WRONG_FORMAT);
+  if (hasFormat && !resp3 && !isReplayed()) Fault.set(NEEDS_RESP3);
+  start = integerArgument(path + 1, -1);
+  if (!hasAtMost(path + 2) || !pathArgument(path)) return;
+  if (Path.isOld && format != Format.Strings)
+    Fault.set("ERR an old path works only with FORMAT STRINGS");
+  changeMatches(Kind.Array, pop, "json.arrpop");
+}
+
+/** `format` may also be an old path, which an index follows. */
+function isAtInteger(argument: u32): bool {
+  return parseInt64(Arg.ptr(argument), <i32>Arg.length(argument));
 }
 
 function pop(match: Match): void {
@@ -72,7 +89,7 @@ function pop(match: Match): void {
   }
   const element = elementAt(match.value, nearestIndex(start, count));
   Edits.remove(match.value, element, Json.end(element), 1);
-  replyValueText(element);
+  replyInFormat(element, format);
 }
 
 export function jsonArrTrim(): void {

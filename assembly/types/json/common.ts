@@ -1,7 +1,6 @@
 /** What the JSON commands share. They report an error as a `Fault`, which replaces the reply that they have begun. */
 import { ClientFlag, Encoding, Notify, Stat, ValueType } from "../../abi";
 import { Arg, argc, clientFlags, dropReply, replyLost, slot } from "../../base/frame";
-import { free } from "../../base/memory";
 import { Stats } from "../../base/stats";
 import { Entry, setPointer } from "../../keyspace/entry";
 import { Journal } from "../../keyspace/journal";
@@ -26,6 +25,7 @@ import {
   WRONG_TYPE,
 } from "../../protocol/reply";
 import { Build } from "../../structures/json/build";
+import { jsonFree } from "../../structures/json/document";
 import { applyEdits, Edits, planEdits } from "../../structures/json/edit";
 import { findMatches, Match } from "../../structures/json/find";
 import { floatOf, integerOf, isInt64 } from "../../structures/json/number";
@@ -154,7 +154,7 @@ export class Doc {
       );
     } else {
       willChange(database, Doc.keySlot, Doc.entry);
-      free(Doc.root);
+      jsonFree(Doc.root);
     }
     setPointer(Doc.entry, Encoding.Json, document);
   }

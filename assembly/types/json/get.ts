@@ -1,15 +1,17 @@
 /** JSON.GET and JSON.MGET. */
-import { Arg, argc, replyLost } from "../../base/frame";
+import { compareBytes } from "../../base/bytes";
+import { Arg, argc, replyLost, resp3 } from "../../base/frame";
 import { replyArray, replyNull } from "../../protocol/reply";
 import { findMatches, Match } from "../../structures/json/find";
 import { Char } from "../../structures/json/input";
 import { Path } from "../../structures/json/path";
-import { Fault, Scratch, Work } from "../../structures/json/scratch";
+import { Fault, Scratch, sortedTable, Work } from "../../structures/json/scratch";
 import { Layout, Text } from "../../structures/json/text";
 import { Json } from "../../structures/json/value";
 import { Doc, NO_PATH, pathArgument, replyText } from "./common";
+import { Format, formatArgument, NEEDS_RESP3, replyInFormat, WRONG_FORMAT } from "./format";
 
-/** For JSON.GET, the first table has two words for each path: its argument, and where its matches end. */
+/** For JSON.GET, the first table has two words for each path: its argument, and where its matches end. A repeated path has the argument 0. */
 let pathCount: u32 = 0;
 let areAllOld: bool = false;
 
@@ -25,22 +27,63 @@ export function jsonGet(): void {
   const exists = Doc.open(1, false);
   pathCount = 0;
   areAllOld = true;
+  let format = Format.String;
   for (let i: u32 = 2; i < argc && !Fault.any; i++) {
     const hasNext = i + 1 < argc;
     if (hasNext && Arg.is(i, "indent")) Layout.indent = ++i;
     else if (hasNext && Arg.is(i, "newline")) Layout.newline = ++i;
     else if (hasNext && Arg.is(i, "space")) Layout.space = ++i;
-    else if (!Arg.is(i, "noescape")) addPath(i, exists);
+    else if (hasNext && Arg.is(i, "format")) {
+      if (!resp3 && pathCount == 0) Fault.set(NEEDS_RESP3);
+      format = formatArgument(++i);
+      if (format == Format.Strings) Fault.set(WRONG_FORMAT);
+    } else if (!Arg.is(i, "noescape")) addPath(i, exists);
   }
   if (pathCount == 0) addPath(argc, exists);
-  for (let i: u32 = 0; i < pathCount && exists && areAllOld; i++) {
-    if (firstMatchOfPath(i) == firstMatchOfPath(i + 1)) Fault.set(NO_PATH);
-  }
   if (!exists || Fault.any) replyNull();
-  else replyText(pathCount == 1 ? writeAllMatches : writeByPath);
+  else if (resp3 && format != Format.String) replyByPath(format);
+  else replyAsText();
   Layout.indent = 0;
   Layout.newline = 0;
   Layout.space = 0;
+}
+
+function replyByPath(format: Format): void {
+  replyArray(pathCount);
+  for (let i: u32 = 0; i < pathCount; i++) {
+    const end = firstMatchOfPath(i + 1);
+    replyArray(end - firstMatchOfPath(i));
+    for (let match = firstMatchOfPath(i); match < end && !Fault.any && !replyLost; match++)
+      replyInFormat(Match.at(match).value, format);
+  }
+}
+
+function replyAsText(): void {
+  for (let i: u32 = 0; i < pathCount && areAllOld; i++) {
+    if (firstMatchOfPath(i) == firstMatchOfPath(i + 1)) Fault.set(NO_PATH);
+  }
+  if (pathCount > 1) markRepeats();
+  if (!Fault.any) replyText(pathCount == 1 ? writeAllMatches : writeByPath);
+}
+
+function compareTexts(leftPath: u32, rightPath: u32): i32 {
+  const left = argumentOfPath(leftPath);
+  const right = argumentOfPath(rightPath);
+  return compareBytes(Arg.ptr(left), Arg.length(left), Arg.ptr(right), Arg.length(right));
+}
+
+function comparePaths(left: u32, right: u32): i32 {
+  const order = compareTexts(left, right);
+  return order != 0 ? order : <i32>(left - right);
+}
+
+function markRepeats(): void {
+  const order = sortedTable(pathCount, comparePaths);
+  for (let i = pathCount - 1; i > 0 && !Fault.any; i--) {
+    const path = load<u32>(Scratch.tables.word(order, i));
+    if (compareTexts(load<u32>(Scratch.tables.word(order, i - 1)), path) == 0)
+      store<u32>(Scratch.tables.word(0, path * 2), 0);
+  }
 }
 
 function addPath(argument: u32, exists: bool): void {
@@ -73,6 +116,7 @@ function writeAllMatches(): void {
 function writeByPath(): void {
   Text.open(Char.OpenBrace);
   for (let i: u32 = 0; i < pathCount && !Text.isTooLong; i++) {
+    if (argumentOfPath(i) == 0) continue;
     Text.item(i == 0);
     Text.name(Arg.ptr(argumentOfPath(i)), Arg.length(argumentOfPath(i)));
     writeMatches(firstMatchOfPath(i), firstMatchOfPath(i + 1));

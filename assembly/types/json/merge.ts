@@ -1,12 +1,19 @@
 /** JSON.MERGE, after RFC 7396. */
+
 import { Build } from "../../structures/json/build";
+import { memberOf, outlineOf } from "../../structures/json/document";
 import { Edits } from "../../structures/json/edit";
 import { Match } from "../../structures/json/find";
 import { Names } from "../../structures/json/names";
 import { Fault, Scratch, sortedTable, Work } from "../../structures/json/scratch";
 import { Json, Kind, Tag } from "../../structures/json/value";
-import { Given, pathArgument } from "./common";
+import { Doc, Given, pathArgument } from "./common";
 import { replaceMatches, setOrAdd } from "./set";
+
+/** A smaller object is written anew. */
+const EDITED_BYTES_MIN: u32 = 4096;
+/** So many names may be looked up in an object without an outline. */
+const SCANNED_NAMES_MAX: u32 = 64;
 
 export function jsonMerge(): void {
   if (!pathArgument(2) || !Given.parse(3, 1)) return;
@@ -27,19 +34,56 @@ function mergeMatches(): void {
     if (previous != 0 && match.value < Json.end(previous))
       Fault.set("ERR an object cannot be merged into matches that contain each other");
     previous = match.value;
-    const size = Json.size(match.value);
-    // The patch is in the same buffer, and must not move. A merged header exceeds its two sources by at most 2 bytes.
-    const bytes = size + Given.length + min(size, Given.length);
-    if (
-      !Given.fitAt(match.depth) ||
-      !Work.spend(Given.length >> 4) ||
-      !Scratch.values.reserve(bytes)
-    )
-      return;
-    const merged = Build.offset;
-    merge(match.value, Given.value);
-    Edits.replace(match, merged);
+    if (Given.fitAt(match.depth)) mergeInto(match.parent, match.value, Given.offset);
   }
+}
+
+/** Adds the edits for one value. The patch is known by its offset, because its buffer grows. */
+function mergeInto(parent: usize, target: usize, patch: u32): void {
+  if (isWorthEditing(target, Build.at(patch))) editMembers(target, patch);
+  else if (reserveFor(Json.size(target), patch)) {
+    const merged = Build.offset;
+    merge(target, Build.at(patch));
+    Edits.replaceValue(parent, target, merged);
+  }
+}
+
+function isWorthEditing(target: usize, patch: usize): bool {
+  if (!Json.isObject(target) || !Json.isObject(patch) || Json.size(target) < EDITED_BYTES_MIN)
+    return false;
+  const names = Json.count(patch);
+  if (names <= SCANNED_NAMES_MAX) return true;
+  return names * 4 < Json.count(target) && outlineOf(Doc.root, target) != 0;
+}
+
+/** The patch must not move during `merge`. A merged header exceeds its two sources by at most 2 bytes. */
+function reserveFor(targetSize: u32, patch: u32): bool {
+  const size = Json.size(Build.at(patch));
+  return Work.spend(size >> 4) && Scratch.values.reserve(targetSize + size + min(targetSize, size));
+}
+
+/** Changes the members that exist, and then adds the others in one edit, which may be empty. */
+function editMembers(object: usize, patch: u32): void {
+  const missing = Scratch.tables.length;
+  const end = patch + Json.size(Build.at(patch));
+  let name = patch + <u32>(Json.body(Build.at(patch)) - Build.at(patch));
+  while (name < end && !Fault.any) {
+    const change = name + Json.size(Build.at(name));
+    const start = memberOf(Doc.root, object, Build.at(name));
+    if (Json.tag(Build.at(change)) == Tag.Null) {
+      if (start != 0) Edits.remove(object, start, Json.skip(start, 2), 1);
+    } else if (start != 0) mergeInto(object, Json.end(start), change);
+    else if (Scratch.tables.reserve(4)) store<u32>(Scratch.tables.take(4), name);
+    name = change + Json.size(Build.at(change));
+  }
+  const count = (Scratch.tables.length - missing) >> 2;
+  const added = Build.offset;
+  for (let i: u32 = 0; i < count && (i > 0 ? !Fault.any : reserveFor(0, patch)); i++) {
+    const member = Build.at(load<u32>(Scratch.tables.word(missing, i)));
+    mergeMember(member, 0, Json.end(member));
+  }
+  Edits.insert(object, Json.end(object), added, Build.offset - added, count);
+  Scratch.tables.length = missing;
 }
 
 /** Appends the result. `target` may be 0. */

@@ -1,18 +1,19 @@
 /** JSON.SET and JSON.MSET. */
 import { compareBytes } from "../../base/bytes";
 import { Arg, argc, commandId } from "../../base/frame";
-import { canAllocate, free } from "../../base/memory";
+import { canAllocate } from "../../base/memory";
 import { Command } from "../../command-ids";
 import { Journal } from "../../keyspace/journal";
 import { currentDatabase } from "../../keyspace/keyspace";
 import { largestTable } from "../../keyspace/slot-table";
 import { NO_MEMORY, replyNull, replyOk, SYNTAX } from "../../protocol/reply";
 import { Build } from "../../structures/json/build";
+import { jsonCopy, jsonFree, Shelf } from "../../structures/json/document";
 import { applyEdits, Edits, planEdits } from "../../structures/json/edit";
 import { findMatches, Match } from "../../structures/json/find";
 import { Op, Path, PathNode } from "../../structures/json/path";
-import { Fault, Scratch, sortedTable } from "../../structures/json/scratch";
-import { Json, jsonCopy } from "../../structures/json/value";
+import { Fault, Scratch, sortedTable, Work } from "../../structures/json/scratch";
+import { Json } from "../../structures/json/value";
 import { Doc, Given, isReplayed, NO_PATH, pathArgument } from "./common";
 
 const ONLY_AT_ROOT = "ERR new objects must be created at the root";
@@ -23,11 +24,17 @@ export function jsonSet(): void {
   for (let i: u32 = 4; i < argc; i++) {
     if (mayAdd && Arg.is(i, "nx")) mayReplace = false;
     else if (mayReplace && Arg.is(i, "xx")) mayAdd = false;
+    else if (Arg.is(i, "format") && i + 1 < argc) checkValueFormat(++i);
     else if (Arg.is(i, "fpha")) Fault.set("ERR arrays of short floats (FPHA) are not supported");
     else Fault.set(SYNTAX);
   }
   if (pathArgument(2) && Given.parse(3, 1))
     setOrAdd(mayAdd, mayReplace ? replaceMatches : keepMatches, "json.set");
+}
+
+function checkValueFormat(argument: u32): void {
+  if (Arg.is(argument, "bson")) Fault.set("ERR values in BSON are not supported");
+  else if (!Arg.is(argument, "json") && !Arg.is(argument, "string")) Fault.set("ERR wrong format");
 }
 
 function keepMatches(): void {
@@ -67,6 +74,15 @@ function copyOrFault(value: usize): usize {
   const document = jsonCopy(value);
   if (document == 0) Fault.set(NO_MEMORY);
   return document;
+}
+
+/** The copy takes over the outlines. */
+function draftOf(root: usize): usize {
+  const draft = Work.move(Json.size(root)) ? copyOrFault(root) : 0;
+  if (draft == 0) return 0;
+  Shelf.give(draft, Shelf.of(root));
+  Shelf.give(root, 0);
+  return draft;
 }
 
 function newDocument(): usize {
@@ -152,7 +168,7 @@ export function jsonMSet(): void {
   if (!canAllocate(keyBytes + largestTable * 2)) Fault.set(NO_MEMORY);
   for (let i: u32 = 0; i < count; i++) {
     const draft = load<usize>(tables.word(0, i));
-    if (Fault.any) free(draft);
+    if (Fault.any) jsonFree(draft);
     else if (draft != 0) {
       Doc.lookUp(keyOfTriple(i), true);
       Doc.put(draft);
@@ -171,7 +187,7 @@ function setInDraft(draft: usize, key: u32): usize {
   const exists = Doc.open(key, true);
   if (!pathArgument(key + 1) || !Given.parse(key + 2, 1)) return draft;
   if (draft == 0 && (!exists || Path.first == 0)) return newDocument();
-  if (draft == 0) draft = copyOrFault(Doc.root);
+  if (draft == 0) draft = draftOf(Doc.root);
   if (!Fault.any) editOrAdd(draft, true, replaceMatches);
   // Redis passes on a command of which only some paths had a place.
   if (Edits.count == 0 && !isReplayed()) Fault.set(NO_PATH);

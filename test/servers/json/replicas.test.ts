@@ -58,7 +58,7 @@ for (const way of ["a snapshot", "JSON.SET", "RESTORE"]) {
 test.each([
   ["JSON.SET b $ 1", "unknown command", WITHOUT_JSON],
   ["JSON.SET b $ [1.5] FPHA FP16", "FPHA", writable],
-  ['JSON.DEL b $[?(@=~"a")]', "regular expressions", writable],
+  ["JSON.DEL b $[?length(@)>1]", "functions and arithmetic", writable],
 ])("a replica that cannot run %s says so, and is no candidate", async (line, reason, args) => {
   using stack = new DisposableStack();
   const primary = stack.adopt(await FakePrimary.start(), (each) => each.stop());

@@ -48,6 +48,8 @@ testLines(
   get k b x => ERR Path does not exist
   get k b x $.a[0] => {"b":[{"a":2}],"x":[],"$.a[0]":[1]}
   get k INDENT - NEWLINE / NOESCAPE SPACE _ => {/-"a":_[/--1,/--{}/-],/-"b":_{/--"a":_2/-}/}
+  get k $.b a[0] $.b $.b => {"$.b":[{"a":2}],"a[0]":[1]}
+  get k b b => {"b":{"a":2}}
   get none $ => nil
   SET text v => OK
   set l $ [] => OK
