@@ -65,8 +65,21 @@ export async function readCatalog(store: Store, only?: string): Promise<Entry[]>
   return readManifests(store, await listEntries(store, only));
 }
 
+/** Sorts the entries, and reads only the manifests with the highest number. */
+export async function readNewest(store: Store, entries: Entry[]): Promise<Entry[]> {
+  entries.sort((one, other) => one.number - other.number);
+  const { number } = entries.findLast(isFinished) ?? {};
+  const latest = entries.filter((each) => each.number === number);
+  entries.splice(
+    entries.indexOf(latest[0]!),
+    latest.length,
+    ...(await readManifests(store, latest)),
+  );
+  return entries;
+}
+
 /** Gives each of these that is finished its manifest or its flaw. */
-export async function readManifests(store: Store, entries: Entry[]): Promise<Entry[]> {
+async function readManifests(store: Store, entries: Entry[]): Promise<Entry[]> {
   for (const entry of entries.filter(isFinished)) {
     const { folder, source } = entry;
     const manifest = entry.manifest ?? (await readManifest(store, entry));

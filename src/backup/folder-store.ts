@@ -80,11 +80,14 @@ export class FolderStore implements Store {
       if (!sourcePattern.test(top) || top !== (source ?? top)) continue;
       if (source === undefined && filePattern.test(top)) await add(top);
       if (source === undefined && numberPattern.test(top)) await addBackup(top);
-      const inners = await namesIn(top, "ENOTDIR", "ENOENT").catch(({ message }: Error) => {
-        throw new BackupFault(
-          source ? message : `${message}. If that is another's folder, give yours with --name`,
-        );
-      });
+      const inners = await namesIn(top, "ENOTDIR", "ENOENT").catch(
+        ({ message, kind }: BackupFault) => {
+          throw new BackupFault(
+            source ? message : `${message}. If that is another's folder, give yours with --name`,
+            kind,
+          );
+        },
+      );
       for (const inner of inners) if (numberPattern.test(inner)) await addBackup(`${top}/${inner}`);
     }
     return sizes;

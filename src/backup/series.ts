@@ -9,7 +9,7 @@ import {
   listEntries,
   nextNumber,
   readCatalog,
-  readManifests,
+  readNewest,
   removeEntry,
   rotate,
 } from "./catalog.ts";
@@ -23,6 +23,7 @@ import { upload, verify } from "./transfer.ts";
 /** The newest backup, and until when it has all data. It is kept up to date, because a later step may fail. */
 export interface Newest {
   number?: number | undefined;
+  madeMs?: number | undefined;
   savedMs?: number | undefined;
 }
 
@@ -53,15 +54,7 @@ export class Series {
 
   /** Reads only the newest manifest: some providers allow few requests a day. */
   async glance(): Promise<void> {
-    const entries = await listEntries(this.store, this.source);
-    this.entries = entries.sort((one, other) => one.number - other.number);
-    const { number } = entries.findLast(isFinished) ?? {};
-    const latest = entries.filter((each) => each.number === number);
-    entries.splice(
-      entries.indexOf(latest[0]!),
-      latest.length,
-      ...(await readManifests(this.store, latest)),
-    );
+    this.entries = await readNewest(this.store, await listEntries(this.store, this.source));
   }
 
   async read(): Promise<void> {
@@ -71,7 +64,8 @@ export class Series {
 
   report(): void {
     const known = this.entries.findLast(isWhole)?.manifest;
-    Object.assign(this.newest, { number: known?.number, savedMs: known?.createdMs });
+    const madeMs = known?.createdMs;
+    Object.assign(this.newest, { number: known?.number, madeMs, savedMs: madeMs });
   }
 
   /** Returns true if a run would find nothing to send or delete. That needs no manifest. */

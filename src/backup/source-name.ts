@@ -18,7 +18,7 @@ export async function nameOf(
   [shard]: readonly Shard[],
 ): Promise<SourceName> {
   const siteId = shard && (await settingOf(tool, shard.node, "cluster-bus-site"));
-  if (siteId) return { name: validName(`site-${siteId}`) };
+  if (siteId) return { name: siteName(siteId) };
   const id = readText("/etc/machine-id");
   const digest = id.ok && id.value ? Bun.SHA256.hash(id.value, "hex") : undefined;
   if (!isLoopback(host) && host !== "localhost")
@@ -26,6 +26,10 @@ export async function nameOf(
   // Many machines have the same host name.
   const machine = digest === undefined ? hostname() : `${hostname()}-${digest.slice(0, 6)}`;
   return { name: validName(`${machine.toLowerCase()}-${port}`) };
+}
+
+export function siteName(siteId: string): string {
+  return validName(`site-${siteId}`);
 }
 
 /** Returns the name for a source whose usual one another machine has taken. */

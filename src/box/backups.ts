@@ -2,6 +2,7 @@
 
 import { rm } from "node:fs/promises";
 import { join, resolve } from "node:path";
+import { siteName } from "../backup/source-name.ts";
 import { addressText } from "../base/address.ts";
 import { attempt, messageOf } from "../base/attempt.ts";
 import { byLines } from "../base/by-lines.ts";
@@ -9,6 +10,7 @@ import { fromByteText, toByteText } from "../base/bytes.ts";
 import { printableUnicode } from "../base/printable.ts";
 import { type RunningTool, startOwnTool } from "../io/process/own-tool.ts";
 import { type BackupPlan, backupPlanOf } from "../keeper/backup-plan.ts";
+import type { CheckResult } from "../keeper/backup-proof.ts";
 import type { BackupResult, BackupSchedule } from "../keeper/backups.ts";
 import { backupText } from "../resp/keeper-info.ts";
 import type { BoxOptions } from "./options.ts";
@@ -21,12 +23,13 @@ const LINE_BYTES_MAX = 16_384;
 const REASON_LENGTH_MAX = 400;
 
 /** A line of `--progress`. */
-interface Line extends Omit<BackupResult, "hasProgressed"> {
+interface Line extends Omit<BackupResult, "hasProgressed">, CheckResult {
   readonly progress?: { readonly step: string; readonly done: number; readonly total: number };
   readonly ok?: boolean;
 }
 
 interface Run {
+  readonly isCheck: boolean;
   tool?: RunningTool;
   readonly watchdog: ReturnType<typeof setTimeout>;
   lastLine?: string;
@@ -73,7 +76,7 @@ export class BoxBackups {
   /** Frees the disk of a cut upload when a later backup exists. */
   tidy(): void {
     const { number } = this.schedule.report ?? {};
-    if (this.run !== undefined || number === undefined) return;
+    if (this.run?.isCheck === false || number === undefined) return;
     this.workedAfter ??= { number };
     if (this.workedAfter.number === number) return;
     this.workedAfter = { number };
@@ -85,29 +88,31 @@ export class BoxBackups {
     const { options, plan } = this;
     // The same round may have brought another plan.
     if (plan === undefined || this.schedule.report?.doing === undefined) return;
+    this.start(plan, false, [
+      ...[addressText(options.bind ?? "127.0.0.1", port), plan.target, ...plan.words],
+      ...["--secret-file", resolve(options.secretFile)],
+      ...["--work-dir", join(this.directory, WORK_FOLDER)],
+    ]);
+  }
+
+  check(siteId: string): void {
+    const { plan } = this;
+    if (plan !== undefined)
+      this.start(plan, true, ["--check", plan.target, "--name", siteName(siteId)]);
+  }
+
+  private start({ accessWords }: BackupPlan, isCheck: boolean, words: readonly string[]): void {
+    this.stop();
+    const unanswered = (error: string): Line => ({ error, isUnanswered: true });
     const watchdog = setTimeout(
-      () => this.end(run, { error: "It has made no progress for 20 minutes" }),
+      () => this.end(run, unanswered("It has made no progress for 20 minutes")),
       STALL_MS,
     );
-    const run: Run = { watchdog, hasProgressed: false };
+    const run: Run = { isCheck, watchdog, hasProgressed: false };
     this.run = run;
     try {
       run.tool = startOwnTool({
-        words: [
-          ...[
-            "backup",
-            addressText(options.bind ?? "127.0.0.1", port),
-            plan.target,
-            ...plan.words,
-            "--progress",
-          ],
-          ...[
-            "--secret-file",
-            resolve(options.secretFile),
-            "--work-dir",
-            join(this.directory, WORK_FOLDER),
-          ],
-        ],
+        words: ["backup", ...words, ...accessWords, "--progress"],
         input: "",
         variables: /^(?:AWS_\w+|HOME|(?:HTTPS?|NO)_PROXY|NODE_EXTRA_CA_CERTS)$/i,
         onOutput: byLines(LINE_BYTES_MAX, (line) => this.onLine(run, line)),
@@ -116,10 +121,10 @@ export class BoxBackups {
           if (text !== undefined) this.log(printableUnicode(text));
         }),
       });
-      const killed = { error: "Its process has ended without a result; memory may be short" };
+      const killed = unanswered("Its process has ended without a result; memory may be short");
       void run.tool.ended.then(() => this.end(run, run.result ?? killed));
     } catch (error) {
-      this.end(run, { error: `Its process cannot start: ${messageOf(error)}` });
+      this.end(run, unanswered(`Its process cannot start: ${messageOf(error)}`));
     }
   }
 
@@ -152,6 +157,10 @@ export class BoxBackups {
     this.stop();
     const error =
       result.error && printableUnicode(toByteText(result.error.slice(0, REASON_LENGTH_MAX)));
+    if (run.isCheck) {
+      this.schedule.onChecked({ ...result, error }, performance.now());
+      return;
+    }
     if (error !== undefined && error !== this.loggedError)
       this.log(`The backup has failed: ${error}.`);
     this.loggedError = error;

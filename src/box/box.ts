@@ -339,6 +339,9 @@ export class Box {
       case "backup":
         this.backups.begin(this.keeper.report().nodes[0]?.port ?? this.start.options.port);
         break;
+      case "checkBackup":
+        this.backups.check(this.keeper.record!.site.id);
+        break;
       case "log":
         this.output.log(effect.text);
         break;

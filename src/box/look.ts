@@ -13,6 +13,7 @@ import { readSiteFacts, UNFINISHED_KEY } from "../resp/site-terms.ts";
 import { nodesPassword, nodesUser } from "../secret/derived.ts";
 import type { Secrets } from "../secret/secret.ts";
 import type { Login, NodePlace } from "../supervisor/node.ts";
+import type { CertificateState } from "../tls/certificate-life.ts";
 import { COMPARED_DIRECTIVES } from "./digests.ts";
 
 export function loginOf(secrets: Secrets, site: Site): Login {
@@ -69,7 +70,21 @@ function warningOf(info: string, durable: DurableFacts | undefined): string | un
     return "cannot read the secret file, and could not start again";
   if (infoNumber(info, "restore_is_unfinished") === 1 && infoText(info, "role") === "master")
     return `is in an unfinished restore: finish it, or delete the key ${UNFINISHED_KEY}`;
-  return undefined;
+  return certificateWarning(info);
+}
+
+function certificateWarning(info: string): string | undefined {
+  const endMs = (infoNumber(info, "cluster_certificate_end") ?? 0) * 1000;
+  const day = new Date(endMs).toISOString().slice(0, 10);
+  const clauses: Record<CertificateState, string | undefined> = {
+    ok: undefined,
+    expiring: `expires on ${day}; renew tls-cert-file`,
+    expired: `has expired on ${day}, so clients refuse it; renew tls-cert-file`,
+    early: "is not valid yet by its clock",
+    "not-for-servers": "is not for servers, so clients refuse it",
+  };
+  const clause = clauses[infoText(info, "cluster_certificate_state") as CertificateState];
+  return clause && `has a certificate that ${clause}`;
 }
 
 export class NodeLink {

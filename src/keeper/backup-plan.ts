@@ -6,7 +6,8 @@ export interface BackupPlan {
   readonly id: string;
   readonly intervalMs: number;
   readonly target: string;
-  /** The options of `atoll backup`. */
+  /** The options of `atoll backup` that open the target, and those that only making a backup takes. */
+  readonly accessWords: readonly string[];
   readonly words: readonly string[];
 }
 
@@ -68,7 +69,7 @@ export function backupPlanOf(
   const target = settingOf("backup-target");
   if (target === undefined) return undefined;
   const intervalMs = durationMs(settingOf("backup-interval") ?? "") ?? dayMs;
-  const files = ["key-file", "credentials-file"].flatMap((name) => {
+  const accessWords = ["key-file", "credentials-file"].flatMap((name) => {
     const path = settingOf(`backup-${name}`);
     return path === undefined ? [] : [`--${name}`, path];
   });
@@ -77,7 +78,7 @@ export function backupPlanOf(
     settingOf("backup-keep") ?? String(backupsKept),
     "--if-older",
     settingOf("backup-interval") ?? "1d",
-    ...files,
   ];
-  return { id: digest(`${target}\n${settingOf("backup-key-file")}`), intervalMs, target, words };
+  const id = digest(`${target}\n${settingOf("backup-key-file")}`);
+  return { id, intervalMs, target, accessWords, words };
 }

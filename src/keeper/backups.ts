@@ -8,9 +8,11 @@
  *
  * If two boxes run at once all the same, that only wastes work: `src/backup/transfer.ts`.
  */
+
 import { assert } from "../base/assert.ts";
 import type { BackupStanding } from "../resp/keeper-info.ts";
 import type { BackupPlan } from "./backup-plan.ts";
+import { BackupProof, type CheckResult } from "./backup-proof.ts";
 import {
   backupGraceMsMin,
   backupRetryMsMax,
@@ -23,6 +25,7 @@ import type { Box, Survey } from "./survey.ts";
 export interface BackupResult {
   readonly savedMs?: number | undefined;
   readonly number?: number | undefined;
+  readonly madeMs?: number | undefined;
   readonly error?: string | undefined;
   readonly hasProgressed: boolean;
 }
@@ -31,6 +34,9 @@ export class BackupSchedule {
   /** Undefined without a plan. */
   report: BackupReport | undefined;
   standing: BackupStanding | undefined;
+  /** Why some box may be unable to restore. */
+  risks: readonly string[] = [];
+  private proof = new BackupProof(0);
   private plan: BackupPlan | undefined;
   private retryMs = 0;
   private mostFailures = 0;
@@ -39,11 +45,14 @@ export class BackupSchedule {
   follow(plan: BackupPlan | undefined): void {
     const known = plan?.id === this.plan?.id ? this.report : undefined;
     this.plan = plan;
+    this.proof = new BackupProof(graceMs(plan?.intervalMs ?? 0));
     this.report = plan && {
       planId: plan.id,
       failures: 0,
       savedMs: known?.savedMs,
       number: known?.number,
+      madeMs: known?.madeMs,
+      proof: this.proof.report,
     };
     this.retryMs = 0;
   }
@@ -52,6 +61,7 @@ export class BackupSchedule {
   round(survey: Survey, nowMs: number, offsetMs: number | undefined): boolean {
     const { plan, report: known } = this;
     this.standing = undefined;
+    this.risks = [];
     if (plan === undefined || known === undefined) return false;
     const siteMs = nowMs + (offsetMs ?? Number.NaN);
     const boxes = survey.boxes.filter(
@@ -62,8 +72,10 @@ export class BackupSchedule {
     const own = learned(known, reports, siteMs, plan);
     this.report = own;
     const ageMs = own.savedMs === undefined ? undefined : Math.max(0, siteMs - own.savedMs);
-    this.standing = standingOf(plan, own, ageMs, boxes);
-    const [maker] = boxes.filter(({ member }) => !member.isWitness).sort(byFitness);
+    const hosts = boxes.filter(({ member }) => !member.isWitness);
+    this.standing = standingOf(plan, own, ageMs, hosts);
+    if (ageMs !== undefined) this.risks = hosts.flatMap(riskOf);
+    const [maker] = hosts.sort(byFitness);
     const isDue = (ageMs ?? Infinity) >= plan.intervalMs && nowMs >= this.retryMs;
     const isBusy =
       survey.boxes.some(({ report }) => report.wantsTurn || report.backup?.doing !== undefined) ||
@@ -75,15 +87,26 @@ export class BackupSchedule {
       survey.owners.every(({ isOk }) => isOk);
     if (!isDue || isBusy || !isReady || maker?.report.runId !== survey.own.runId) return false;
     assert(own.doing === undefined, "a box has one run at a time");
+    this.proof.cancel();
     this.onProgress("beginning", false);
     return true;
+  }
+
+  /** Follows `round`. Returns true if this box must try to open the newest backup. */
+  beginsCheck(nowMs: number): boolean {
+    return this.report !== undefined && this.proof.begins(this.report, nowMs);
+  }
+
+  onChecked(result: CheckResult, nowMs: number): void {
+    this.proof.onChecked(result, nowMs);
+    this.report &&= { ...this.report, proof: this.proof.report };
   }
 
   onProgress(doing: string, isReading: boolean): void {
     this.report &&= { ...this.report, doing, isReading };
   }
 
-  onEnded({ savedMs, number, error, hasProgressed }: BackupResult, nowMs: number): void {
+  onEnded({ savedMs, number, madeMs, error, hasProgressed }: BackupResult, nowMs: number): void {
     const { report, plan } = this;
     assert(report !== undefined && plan !== undefined, "a run has a plan");
     // A box that has restarted joins the others' count, or it would get many tries in a row.
@@ -93,9 +116,11 @@ export class BackupSchedule {
     const failures = error === undefined ? 0 : counted;
     const isLater = savedMs !== undefined && savedMs > (report.savedMs ?? -1);
     const hasUpload = error !== undefined && (hasProgressed || report.hasUpload);
+    if (error === undefined) this.proof.onProved(savedMs, nowMs);
     this.report = {
       ...report,
-      ...(isLater && { savedMs, number }),
+      ...(isLater && { savedMs, number, madeMs }),
+      proof: this.proof.report,
       doing: undefined,
       isReading: false,
       problem: error,
@@ -117,9 +142,9 @@ function learned(
   const isPast = ({ savedMs = Infinity }: BackupReport): boolean =>
     savedMs <= siteMs + clockToleranceMs;
   let own = isPast(known) ? known : { ...known, savedMs: undefined };
-  for (const { savedMs = 0, number, problem } of reports.filter(isPast)) {
+  for (const { savedMs = 0, number, madeMs, problem } of reports.filter(isPast)) {
     if (savedMs <= (own.savedMs ?? -1)) continue;
-    own = { ...own, savedMs, number };
+    own = { ...own, savedMs, number, madeMs };
     // The box that has succeeded keeps the work, because this one's count stays above its.
     if (problem === undefined || siteMs - savedMs < intervalMs)
       own = { ...own, problem: undefined, hasUpload: false, failures: Math.min(own.failures, 1) };
@@ -137,6 +162,20 @@ function byFitness(one: Box, other: Box): number {
   return rank(one) - rank(other) || (one.member.id < other.member.id ? -1 : 1);
 }
 
+function graceMs(intervalMs: number): number {
+  return Math.max(intervalMs / 2, backupGraceMsMin);
+}
+
+function obstacleText(box: Box): string {
+  return `${box.shown} cannot open the newest backup: ${reportIn(box).proof?.obstacle}`;
+}
+
+function riskOf(box: Box): string[] {
+  const { isUntried, obstacle, isUnsure } = reportIn(box).proof ?? {};
+  if (isUntried) return [`${box.shown} has not opened the newest backup yet`];
+  return obstacle === undefined || isUnsure ? [] : [obstacleText(box)];
+}
+
 function standingOf(
   { intervalMs }: BackupPlan,
   own: BackupReport,
@@ -145,14 +184,15 @@ function standingOf(
 ): BackupStanding {
   const maker = boxes.find((box) => reportIn(box).doing !== undefined);
   const failed = boxes.find((box) => reportIn(box).problem !== undefined);
-  const isOverdue =
-    ageMs === undefined || ageMs > intervalMs + Math.max(intervalMs / 2, backupGraceMsMin);
+  const shut = boxes.find((box) => reportIn(box).proof?.obstacle !== undefined);
+  const isOverdue = ageMs === undefined || ageMs > intervalMs + graceMs(intervalMs);
   const notes = [
     maker ? `${maker.shown} is ${reportIn(maker).doing}` : [],
     failed ? `${failed.shown} has failed: ${reportIn(failed).problem}` : [],
+    shut && !failed ? obstacleText(shut) : [],
   ];
   return {
-    state: isOverdue ? "overdue" : failed ? "failing" : "ok",
+    state: isOverdue ? "overdue" : failed || shut ? "failing" : "ok",
     ageSeconds: ageMs === undefined ? undefined : Math.floor(ageMs / 1000),
     number: own.number,
     note: notes.flat().join("; "),

@@ -382,7 +382,9 @@ export class Keeper {
     const survey = this.takeSurvey(membership, answers, nowMs);
     const { level: before } = this.health;
     if (this.backups.round(survey, nowMs, this.clock.offsetMs)) effects.push({ kind: "backup" });
-    this.health = healthOf(survey, this.backups.standing);
+    else if (!this.settings.isWitness && this.backups.beginsCheck(nowMs))
+      effects.push({ kind: "checkBackup" });
+    this.health = healthOf(survey, this.backups);
     // A change of its own entry that the box cannot save would silence it.
     if (this.seen.diskTrouble === undefined)
       membership.setVoter(ownVoterId(survey, this.seen.nodes));

@@ -38,6 +38,8 @@ export type KeeperEffect =
   | { readonly kind: "begin"; readonly step: Step }
   /** Runs `atoll backup`, and tells `Keeper.backups` how that goes. */
   | { readonly kind: "backup" }
+  /** The same with `atoll backup --check`. */
+  | { readonly kind: "checkBackup" }
   | { readonly kind: "log"; readonly text: string }
   /** A change of the shared text has ended. Without a problem it is confirmed. */
   | { readonly kind: "edited"; readonly id: string; readonly problem?: string | undefined }

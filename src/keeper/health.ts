@@ -4,8 +4,9 @@
  */
 
 import { majorityOf, votesByRole } from "../base/votes.ts";
-import type { BackupStanding, Health } from "../resp/keeper-info.ts";
+import type { Health } from "../resp/keeper-info.ts";
 import type { Refusal } from "../resp/site-terms.ts";
+import type { BackupSchedule } from "./backups.ts";
 import { lossText } from "./cover.ts";
 import { isNeeded, stalledOwner, troubleText } from "./durable.ts";
 import { staying } from "./membership.ts";
@@ -15,10 +16,12 @@ import { versionName } from "./shared-state.ts";
 import { shortName } from "./site.ts";
 import type { BoxNode, Survey } from "./survey.ts";
 
+type Backups = Pick<BackupSchedule, "standing" | "risks">;
+
 /** More reasons than this are only counted. */
 const reasonsShownMax = 4;
 
-export function healthOf(survey: Survey, backup?: BackupStanding): Health {
+export function healthOf(survey: Survey, backups?: Backups): Health {
   const absences = survey.absences(false);
   const troubles = [...absences, ...unfitness(survey)];
   const outage = outageOf(survey);
@@ -32,7 +35,7 @@ export function healthOf(survey: Survey, backup?: BackupStanding): Health {
     ...troubles,
     ...(absences.length === 0 ? weaknesses(survey) : []),
     ...oddSettings(survey),
-    ...lackOfBackup(backup),
+    ...lackOfBackup(backups),
   ];
   return { level: risks.length === 0 ? "healthy" : "at-risk", reason: summary(risks) };
 }
@@ -101,9 +104,10 @@ function weaknesses(survey: Survey): string[] {
   return [...ofCopies, ...busWeakness(survey), ...voteWeakness(survey)];
 }
 
-function lackOfBackup(backup: BackupStanding | undefined): string[] {
-  if (backup?.state !== "overdue") return [];
-  return [backup.ageSeconds === undefined ? "no backup is known yet" : "the backup is overdue"];
+function lackOfBackup(backups: Backups | undefined): readonly string[] {
+  const { standing, risks = [] } = backups ?? {};
+  if (standing?.state !== "overdue") return risks;
+  return [standing.ageSeconds === undefined ? "no backup is known yet" : "the backup is overdue"];
 }
 
 function lackOfMode({ site, nodes }: Survey): string[] {

@@ -75,3 +75,5 @@ export const backupGraceMsMin = 10_000;
 /** The pause after a failed backup doubles from the first to the second, and is at most the interval. */
 export const backupRetryMsMin = 5000;
 export const backupRetryMsMax = 1_800_000;
+/** A box that cannot open the newest backup tries again at least so often. */
+export const backupCheckMsMax = 300_000;

@@ -126,12 +126,24 @@ export interface Look {
   readonly ended?: { readonly problem?: string | undefined } | undefined;
 }
 
+/** Empty if the box has opened the newest backup. */
+export interface ProofReport {
+  readonly isUntried?: boolean | undefined;
+  readonly obstacle?: string | undefined;
+  /** The obstacle may be the line, and has not lasted long. */
+  readonly isUnsure?: boolean | undefined;
+}
+
 /** What a box knows of the site's backups, and what it does for them. */
 export interface BackupReport {
   readonly planId: string;
   /** The backup with this number has the data of that moment, by the site's time. */
   readonly savedMs?: number | undefined;
   readonly number?: number | undefined;
+  /** When it was made. It tells two backups with one number apart. */
+  readonly madeMs?: number | undefined;
+  /** Release 0.2.0 does not send it. */
+  readonly proof?: ProofReport | undefined;
   /** "uploading (40 %)". */
   readonly doing?: string | undefined;
   /** It reads the nodes, so no slots may move. */

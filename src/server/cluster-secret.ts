@@ -54,7 +54,7 @@ export class ClusterSecret {
     const { watcher } = this;
     if (watcher === undefined) return "";
     const { sealed, encrypted, open, refused } = this.bus.linkCounts();
-    return Object.entries({
+    const lines = Object.entries({
       secrets: watcher.secrets.length,
       secret_fingerprints: fingerprints(watcher.secrets),
       secret_file_status: watcher.isStale ? "err" : "ok",
@@ -62,9 +62,8 @@ export class ClusterSecret {
       links_open: open,
       links_refused: refused,
       links_encrypted: encrypted,
-    })
-      .map(([name, value]) => `cluster_bus_${name}:${value}\r\n`)
-      .join("");
+    }).map(([name, value]) => `cluster_bus_${name}:${value}\r\n`);
+    return lines.join("") + this.tls.info();
   }
 
   private configure(): string | undefined {

@@ -15,6 +15,7 @@ import type {
   BoxReport,
   DurableReport,
   NodeReport,
+  ProofReport,
 } from "../../keeper/report.ts";
 import type { SharedReport, SharedText, TextVersion } from "../../keeper/shared-state.ts";
 import type { Member, Seat, Shape, Site } from "../../keeper/site.ts";
@@ -153,6 +154,14 @@ const backup = fields<BackupReport>({
   planId: word,
   savedMs: z.optional(count),
   number: z.optional(count),
+  madeMs: z.optional(count),
+  proof: z.optional(
+    fields<ProofReport>({
+      isUntried: z.optional(flag),
+      obstacle: z.optional(sentence),
+      isUnsure: z.optional(flag),
+    }),
+  ),
   doing: z.optional(sentence),
   isReading: z.optional(flag),
   hasUpload: z.optional(flag),

@@ -1,5 +1,7 @@
-/** `atoll backup`: makes, lists and unpacks backups. */
+/** `atoll backup`: makes, lists, checks and unpacks backups. */
+
 import { isFinished, isWhole, readCatalog } from "../../backup/catalog.ts";
+import { checkBackup } from "../../backup/check.ts";
 import { totalOf } from "../../backup/format.ts";
 import { makeBackup } from "../../backup/make.ts";
 import { timeText } from "../../backup/open.ts";
@@ -10,6 +12,7 @@ import { commonHelp, type Job, runJob } from "./job.ts";
 
 const HELP = `usage: atoll backup HOST:PORT TARGET [--keep N] [--if-older TIME]
        atoll backup --list TARGET
+       atoll backup --check TARGET
        atoll backup --unpack TARGET FOLDER [--number N]
 
 Saves all data of a server or a cluster, also of Redis or Valkey. TARGET is a folder, or
@@ -18,15 +21,29 @@ s3://bucket/name. After an interruption, the same command continues the upload.
   --keep N                 then delete all but the newest N backups of this source (default: none)
   --if-older TIME          for timers: only if the data has changed, and the newest is as old as 30m, 6h ...
   --list                   show the backups
+  --check                  test that the newest one opens with this key and these rights
   --unpack                 write one as plain RDB files
   --number N               which one (default: the newest)
 ${commonHelp}`;
 
 /** Returns the exit code. */
 export function backup(argv: readonly string[]): Promise<number> {
-  return runJob("backup", argv, HELP, (job) =>
-    job.has("list") ? list(job) : job.has("unpack") ? unpack(job) : make(job),
+  return runJob("backup", argv, HELP, (job) => {
+    if (job.has("check")) return check(job);
+    return job.has("list") ? list(job) : job.has("unpack") ? unpack(job) : make(job);
+  });
+}
+
+function check(job: Job): Promise<void> {
+  const [target = ""] = job.expect(
+    "--check TARGET",
+    "keep",
+    "if-older",
+    "list",
+    "unpack",
+    "number",
   );
+  return checkBackup(job.tool, job.place(target), job.result);
 }
 
 async function list(job: Job): Promise<void> {

@@ -43,7 +43,7 @@ const commonOptions = {
   help: { ...flag, short: "h" },
 };
 const ownOptions = {
-  backup: { keep: word, "if-older": word, list: flag, unpack: flag },
+  backup: { keep: word, "if-older": word, list: flag, check: flag, unpack: flag },
   restore: { yes: flag, force: flag, keys: word },
 };
 type Command = keyof typeof ownOptions;

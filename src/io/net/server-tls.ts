@@ -6,6 +6,7 @@ import type { Logger } from "../../base/log.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import { directiveNames } from "../../config/directives.ts";
 import { secretServerName } from "../../secret/secret-tls.ts";
+import { type CertificateLife, lifeOf, stateOf } from "../../tls/certificate-life.ts";
 import { createTlsContext } from "../../tls/context.ts";
 import { byServerName } from "../../tls/late-sessions.ts";
 import { expectingNames } from "../../tls/peer-names.ts";
@@ -27,6 +28,7 @@ export class ServerTls {
   readonly expiryMs = new Map<TlsRole["side"], number>();
   readonly ofSecret: NodeCertificate;
   private contexts: Record<TlsRole["side"], TlsContext> | undefined;
+  private life: CertificateLife | undefined;
   private nextBusWarningMs = 0;
   /** For `tls-auto-reload-interval`: the state of the files that are loaded, and when it was last compared. */
   private loadedFiles = "";
@@ -50,6 +52,14 @@ export class ServerTls {
 
   private get hasFiles(): boolean {
     return this.configuration.get("tls-cert-file") !== "";
+  }
+
+  /** Returns the lines of CLUSTER INFO about the operator's certificate, if clients get one. */
+  info(): string {
+    const { life, configuration } = this;
+    if (life === undefined || !this.hasFiles) return "";
+    const state = stateOf(life, Date.now(), configuration.get("tls-auto-reload-interval") > 0);
+    return `cluster_certificate_state:${state}\r\ncluster_certificate_end:${life.endMs / 1000}\r\n`;
   }
 
   /** Opens a session of the TLS port. */
@@ -158,15 +168,16 @@ export class ServerTls {
   /** Only warns: as in Redis, peers decide whether they accept a certificate. */
   private checkDates(side: TlsRole["side"], { certFile }: TlsSettings): void {
     this.expiryMs.delete(side);
+    if (side === "server") this.life = undefined;
     if (certFile === undefined) return;
-    // A static import would delay every start.
-    const { X509Certificate } = process.getBuiltinModule("node:crypto");
     try {
-      const { validFrom, validTo } = new X509Certificate(readFileSync(pathBytes(certFile)));
-      this.expiryMs.set(side, Date.parse(validTo));
-      if (Date.parse(validFrom) <= Date.now() && Date.now() <= Date.parse(validTo)) return;
+      const life = lifeOf(readFileSync(pathBytes(certFile), "latin1"));
+      if (side === "server") this.life = life;
+      this.expiryMs.set(side, life.ownEndMs);
+      if (life.startMs <= Date.now() && Date.now() <= life.endMs) return;
+      const [from, to] = [life.startMs, life.endMs].map((ms) => new Date(ms).toUTCString());
       this.log.warning(
-        `WARNING: The certificate ${certFile} is only valid from ${validFrom} to ${validTo}. Peers will refuse it.`,
+        `WARNING: The certificate ${certFile} is only valid from ${from} to ${to}. Peers will refuse it.`,
       );
     } catch (reason) {
       this.log.warning(`Cannot read the dates of ${certFile}: ${(reason as Error).message}`);
@@ -186,7 +197,7 @@ export const fileDirectives = [
 
 /** Returns a text that changes when a file is written or replaced, also behind a symbolic link. */
 function filesState(configuration: Configuration): string {
-  const stateOf = (path: string): string => {
+  const markOf = (path: string): string => {
     try {
       const { ino, size, ctimeMs } = statSync(pathBytes(path));
       return `${ino} ${size} ${ctimeMs}`;
@@ -195,7 +206,7 @@ function filesState(configuration: Configuration): string {
     }
   };
   const paths = fileDirectives.map((name) => configuration.get(name)).filter((path) => path !== "");
-  return paths.map(stateOf).join();
+  return paths.map(markOf).join();
 }
 
 function hasTlsClients(configuration: Configuration): boolean {

@@ -1,11 +1,20 @@
 /** A site makes its backups by itself, and they bring its data back after the loss of all boxes. */
 
 import { expect, test } from "bun:test";
-import { mkdirSync, renameSync, writeFileSync } from "node:fs";
+import {
+  cpSync,
+  mkdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { basename, join } from "node:path";
 import { Cluster } from "ioredis";
 import { Prng } from "../../../src/base/prng.ts";
 import { UNFINISHED_KEY } from "../../../src/resp/site-terms.ts";
+import { createIdentity } from "../../../src/tls/certificates.ts";
 import { BackupRig, FAR_MS, KEYS, missingMinio } from "../../support/backups.ts";
 import { orSoak } from "../../support/effort.ts";
 import { missingLater } from "../../support/later-servers.ts";
@@ -147,6 +156,51 @@ test(
     };
     await (await makerOf(2)).kill();
     await makerOf(3);
+  },
+  SITE_TIMEOUT_MS,
+);
+
+testWithWeather(
+  "a box with its own key or its own folder, or with an expired certificate, is no health",
+  async () => {
+    await using rig = new BackupRig();
+    const { site } = await found(rig, "--shards", "1");
+    const [target, keyFile] = [rig.path("own", "saved"), rig.path("own", "backup.key")];
+    const own = (at: number, name: string) => rig.path(`box${at}`, name);
+    for (const name of ["share", "own"]) mkdirSync(rig.path(name));
+    for (const [at, { pid }] of site.boxes.entries()) {
+      mkdirSync(own(at, "saved"), { recursive: true });
+      writeFileSync(own(at, "backup.key"), site.newSecret());
+      // Each box has its own mounts.
+      await Bun.$`nsenter -t ${pid} -m mount --bind ${own(at, "")} ${rig.path("own")}`;
+    }
+    await apply(site, `backup-target ${target}`, `backup-key-file ${keyFile}`);
+    await untilStatus(site, /at risk.*cannot open the newest backup: \S+ has no backup/);
+    for (const at of [0, 1, 2]) {
+      cpSync(own(at, "saved"), rig.path("share"), { recursive: true });
+      rmSync(own(at, "saved"), { recursive: true });
+    }
+    for (const at of [0, 1, 2]) symlinkSync(rig.path("share"), own(at, "saved"));
+    await untilStatus(site, /at risk.*cannot open the newest backup: Backup 1 .* another key/);
+    const maker = site.boxes.findIndex(({ output }) => output.includes("Backup 1 of site-"));
+    const key = readFileSync(own(maker, "backup.key"));
+    for (const at of [0, 1, 2]) writeFileSync(own(at, "backup.key"), key);
+    await site.untilHealthy();
+
+    for (const [validDays, reason] of [
+      [-1, /at risk.*has a certificate that has expired on \d{4}-/],
+      [20, /at risk.*has a certificate that expires on \d{4}-/],
+      [22, /healthy/],
+    ] as const) {
+      const { cert, key } = createIdentity({ name: "node", usage: ["server"], validDays });
+      writeFileSync(rig.path("node.pem"), cert + key);
+      const files = ["tls-cert-file", "tls-key-file"].flatMap((name) => [
+        name,
+        rig.path("node.pem"),
+      ]);
+      await site.members[1].must("CONFIG", "SET", ...files);
+      await untilStatus(site, reason);
+    }
   },
   SITE_TIMEOUT_MS,
 );

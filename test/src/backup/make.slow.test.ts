@@ -1,7 +1,7 @@
 /** Where `atoll backup` puts a backup, and when it makes none. */
 
 import { expect, test } from "bun:test";
-import { cpSync, mkdirSync, statSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { UNFINISHED_KEY } from "../../../src/resp/site-terms.ts";
 import { BackupRig, testWithMinio } from "../../support/backups.ts";
@@ -142,3 +142,18 @@ testWithMinio(
     expect(await rig.numbers("s3://bucket/a")).toEqual([1, 2, 3]);
   },
 );
+
+test("--check opens the newest backup, or says why it cannot", async () => {
+  await using rig = new BackupRig();
+  const { address } = await rig.server();
+  for (const name of ["one.key", "other.key"])
+    writeFileSync(rig.path(name), (await rig.must("secret")).match(/\S{20,}/)[0]);
+  for (const _ of [1, 2]) await rig.must(`backup ${address} target --key-file one.key`);
+  expect(await rig.must("backup --check target --key-file one.key")).toMatch(/Backup 2, .* opens/);
+  expect(await rig.run("backup --check target --key-file other.key")).toContain("another key");
+  expect(await rig.run("backup --check target --name other")).toContain("has no backup");
+  rmSync(rig.files("target/*/00000002-*/1.*")[0]);
+  expect(await rig.run("backup --check target --key-file one.key")).toContain(
+    "Backup 2 has missing or damaged",
+  );
+});

@@ -11,7 +11,7 @@ const success = (savedMs: number) => ({ savedMs, number: 1, hasProgressed: false
 function threeBoxes() {
   const all = { a: new BackupSchedule(), b: new BackupSchedule(), c: new BackupSchedule() };
   for (const each of Object.values(all))
-    each.follow({ id: "plan", intervalMs: HOUR, target: "", words: [] });
+    each.follow({ id: "plan", intervalMs: HOUR, target: "", accessWords: [], words: [] });
   /** Returns the boxes that begin. All look at the same moment. */
   const round = (nowMs: number, changes: Boxes = {}, details: Details = {}): string => {
     const site = { ...usual, ...changes };
@@ -65,12 +65,66 @@ test("a site without a recent backup is not healthy, and a time from the future 
   const { a, b, round } = threeBoxes();
   const reasonAt = (nowMs: number) => {
     round(nowMs);
-    return healthOf(surveyOf(usual), b.standing).reason;
+    return healthOf(surveyOf(usual), { standing: b.standing, risks: [] }).reason;
   };
   a.onEnded(success(9 * HOUR), 0);
   expect(reasonAt(0)).toBe("no backup is known yet");
   a.onEnded(success(0), 0);
   expect([1.5 * HOUR, 1.6 * HOUR].map(reasonAt)).toEqual(["", "the backup is overdue"]);
+});
+
+/** Box a has made the first backup, and b tries to open it. */
+function afterFirstBackup() {
+  const site = threeBoxes();
+  const opened = { number: 1, madeMs: 50 };
+  site.round(0);
+  site.a.onEnded({ ...success(50), ...opened }, 50);
+  site.round(60);
+  site.c.beginsCheck(60);
+  site.c.onChecked(opened, 60);
+  const reasonAt = (nowMs: number) => {
+    site.round(nowMs);
+    return healthOf(surveyOf(usual), site.a).reason;
+  };
+  const check = (nowMs: number, result) => {
+    expect(site.b.beginsCheck(nowMs)).toBe(true);
+    site.b.onChecked(result, nowMs);
+    return reasonAt(nowMs);
+  };
+  return { ...site, opened, reasonAt, check };
+}
+
+test("each box opens each backup once, unless it has made it", () => {
+  const { a, b, opened, reasonAt, check, round } = afterFirstBackup();
+  expect(reasonAt(70)).toBe("b has not opened the newest backup yet");
+  expect(check(70, opened)).toBe("");
+  expect([a.beginsCheck(HOUR), b.beginsCheck(HOUR)]).toEqual([false, false]);
+  round(HOUR + 50);
+  a.onEnded(success(HOUR + 50), HOUR + 50);
+  round(HOUR + 60);
+  expect([b.beginsCheck(HOUR + 60), b.beginsCheck(HOUR + 70)]).toEqual([true, false]);
+});
+
+test.each([
+  [{ error: "it has another key" }, "it has another key"],
+  [{ number: 1, madeMs: 49 }, "its target has only an older one. All boxes need the same folder"],
+  [{ number: 7, madeMs: 10 }, "its target has only an older one. All boxes need the same folder"],
+])("a box that finds %j is a risk until it opens the backup", (result, reason) => {
+  const { a, b, opened, check } = afterFirstBackup();
+  const risk = `b cannot open the newest backup: ${reason}`;
+  expect(check(70, result)).toBe(risk);
+  expect(a.standing).toMatchObject({ state: "failing", note: risk });
+  expect(b.beginsCheck(5069)).toBe(false);
+  expect(check(5070, { error: "no answer", isUnanswered: true })).toBe(risk);
+  expect(b.beginsCheck(15_069)).toBe(false);
+  expect(check(15_070, opened)).toBe("");
+});
+
+test("a target that does not answer is a risk only after half an interval", () => {
+  const { a, check } = afterFirstBackup();
+  const silence = { error: "no answer", isUnanswered: true };
+  expect([check(70, silence), a.standing.state]).toEqual(["", "failing"]);
+  expect(check(70 + HOUR / 2, silence)).toBe("b cannot open the newest backup: no answer");
 });
 
 test.each([

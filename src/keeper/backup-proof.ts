@@ -1,0 +1,79 @@
+/**
+ * Whether this box could restore the newest backup. Its key, its rights or its folder may differ from those of the maker.
+ *
+ *   1. It opens each backup of which it learns, unless it has made that itself.
+ *   2. A target that does not answer proves nothing. That counts against the site only when it has lasted.
+ */
+import { backupCheckMsMax, backupGraceMsMin, backupRetryMsMin } from "./limits.ts";
+import type { BackupReport, ProofReport } from "./report.ts";
+
+/** Of `atoll backup --check`: the newest backup that it has opened, or the reason. */
+export interface CheckResult {
+  readonly number?: number | undefined;
+  readonly madeMs?: number | undefined;
+  readonly error?: string | undefined;
+  readonly isUnanswered?: boolean | undefined;
+}
+
+export class BackupProof {
+  report: ProofReport = { isUntried: true };
+  /** What was known when the running check began. */
+  private wanted: BackupReport | undefined;
+  private triedSavedMs: number | undefined;
+  private endedMs = -Infinity;
+  private failures = 0;
+  private silentSinceMs: number | undefined;
+
+  /** `patienceMs`: for how long the target may be silent. */
+  constructor(private readonly patienceMs: number) {}
+
+  /** Returns true if a check must begin. */
+  begins(known: BackupReport, nowMs: number): boolean {
+    if (known.savedMs === undefined || known.doing !== undefined || this.wanted !== undefined)
+      return false;
+    const retryMs =
+      this.failures === 0
+        ? Infinity
+        : Math.min(backupRetryMsMin * 2 ** (this.failures - 1), backupCheckMsMax);
+    const pauseMs = Math.min(
+      retryMs,
+      known.savedMs === this.triedSavedMs ? Infinity : backupGraceMsMin,
+    );
+    if (nowMs - this.endedMs < pauseMs) return false;
+    this.wanted = known;
+    return true;
+  }
+
+  /** A backup of this box ends its check. */
+  cancel(): void {
+    this.wanted = undefined;
+  }
+
+  onChecked({ number = 0, madeMs = 0, error, isUnanswered }: CheckResult, nowMs: number): void {
+    const { wanted } = this;
+    if (wanted === undefined) return;
+    this.wanted = undefined;
+    const isOlder = number < (wanted.number ?? 0) || madeMs < (wanted.madeMs ?? 0);
+    if (error === undefined && !isOlder) {
+      this.onProved(wanted.savedMs, nowMs);
+      return;
+    }
+    this.triedSavedMs = wanted.savedMs;
+    this.endedMs = nowMs;
+    this.failures++;
+    this.silentSinceMs = isUnanswered ? (this.silentSinceMs ?? nowMs) : undefined;
+    const isKnownBad = this.report.obstacle !== undefined && !this.report.isUnsure;
+    const isUnsure = nowMs < (this.silentSinceMs ?? -Infinity) + this.patienceMs;
+    if (isKnownBad && isUnsure) return;
+    const obstacle = error ?? "its target has only an older one. All boxes need the same folder";
+    this.report = { obstacle, isUnsure };
+  }
+
+  onProved(savedMs: number | undefined, nowMs: number): void {
+    this.report = {};
+    this.triedSavedMs = savedMs;
+    this.endedMs = nowMs;
+    this.failures = 0;
+    this.silentSinceMs = undefined;
+  }
+}
