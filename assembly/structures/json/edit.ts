@@ -178,6 +178,7 @@ function planInside(value: usize): i64 {
   const length = <i64>(end - body) + grown;
   if (hasMarks) {
     outline.shift(mark, outline.markCount, <i32>grown, added);
+    outline.trim();
     if (!outline.suits(count)) outline.isWorn = true;
   }
   const source = Build.offset;

@@ -146,6 +146,16 @@ export class Outline {
     }
   }
 
+  /** Drops the empty groups at the end of an array, which each further pop would have to shift. */
+  trim(): void {
+    if (this.cellCount != 0) return;
+    while (
+      this.markCount > 1 &&
+      this.childAt(this.markCount - 1) == this.childAt(this.markCount - 2)
+    )
+      this.markCount--;
+  }
+
   /** Returns whether each mark is at the child that it names. */
   check(container: usize): bool {
     let at = Json.body(container);
