@@ -27,6 +27,7 @@ import { measureCost } from "./peers/cost.ts";
 import { measureEveryCommand } from "./peers/every-command.ts";
 import { measureFiles } from "./peers/files.ts";
 import { measureItems } from "./peers/items.ts";
+import { measureLight } from "./peers/light.ts";
 import { measureRdbFiles } from "./rdb-files.ts";
 import {
   BYTES_PER_KEY_MAX,
@@ -51,13 +52,13 @@ const HELP = `usage: npm run bench -- [options]
   --quick            fewer requests, rounds and keys: a first impression
   --rounds N         rounds of each measurement, of which the median counts (default 5)
   --mode MODE        standalone, cluster or both, for memory, values and start (default cluster)
-  --tests LIST       (default cost,files,items,start)
-                     beside Redis 8.8 and Valkey 9.1: cost, commands (each one), files, items;
+  --tests LIST       (default light,cost,files,items,start)
+                     beside Redis 8.8 and Valkey 9.1: light, cost, commands (each one), files, items;
                      beside Redis 8.8: start, memory, values, sync, rdb, turns, saving, arguments, failover, stops, json,
                      migration, sentinel, rest (with webdis), forwarding (with nutcracker), durable (with etcd);
                      alone: replies, growth, rest-memory, closed-bus, dashboard (needs chromium), site, backup
-  --profile FOLDER   for cost: leaves a profile of Atoll's processes for each row there (needs perf)
-  --only PATTERN     for cost, items, commands, replies and growth: the rows whose names match this regular expression;
+  --profile FOLDER   for light and cost: leaves a profile of Atoll's processes for each row there (needs perf)
+  --only PATTERN     for light, cost, items, commands, replies and growth: the rows whose names match this regular expression;
                      for dashboard such names as "open: overview", "nodes: slots" and "keys: node";
                      for site: "founding", "founding, kill", "fourth", "return", "restarts" and "idle";
                      for durable: "writes", "ratios" and "pauses"
@@ -67,7 +68,7 @@ const HELP = `usage: npm run bench -- [options]
   --node-timeouts L  list of milliseconds, for failover (default 1000,5000); durable takes the first
   --gap SECONDS      the longest time between the starts of two boxes, for site (default 60)
   --megabytes N      the data for "fourth" and "restarts" of site (default 1024)
-  --release PATH     the executable of the last release, for cost, forwarding, durable and json
+  --release PATH     the executable of the last release, for light, cost, forwarding, durable and json
 `;
 
 interface Plan {
@@ -96,6 +97,7 @@ function inModes(
 }
 
 const NAMED: ReadonlyMap<string, Benchmark> = new Map<string, Benchmark>([
+  ["light", measureLight],
   ["cost", measureCost],
   ["files", measureFiles],
   ["start", inModes(measureStart)],
@@ -274,7 +276,7 @@ function parsePlan(argv: readonly string[]): Plan | undefined {
       quick: { type: "boolean", default: false },
       rounds: { type: "string" },
       mode: { type: "string", default: "cluster" },
-      tests: { type: "string", default: "cost,files,items,start" },
+      tests: { type: "string", default: "light,cost,files,items,start" },
       profile: { type: "string" },
       only: { type: "string", default: "" },
       keys: { type: "string" },
