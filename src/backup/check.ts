@@ -20,7 +20,7 @@ export async function checkBackup(
   const entries = await listEntries(store, name)
     .then((listed) => readNewest(store, listed))
     .catch((fault: BackupFault) => {
-      result.isUnanswered = fault.kind === undefined;
+      result.isUnanswered = fault.kind === "silent";
       throw fault;
     });
   const sources = new Set(entries.map(({ source }) => source));

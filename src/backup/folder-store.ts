@@ -134,7 +134,13 @@ export class FolderStore implements Store {
       const code = codeOf(error);
       throw new BackupFault(
         `Cannot ${verb} ${join(this.address, name)}: ${systemErrorText(error)}`,
-        /ENOSPC|EDQUOT/.test(code) ? "full" : /^E/.test(code) ? "refused" : undefined,
+        /ENOSPC|EDQUOT/.test(code)
+          ? "full"
+          : /^E/.test(code)
+            ? "refused"
+            : silence.signal.aborted
+              ? "silent"
+              : undefined,
       );
     }
   }

@@ -36,7 +36,10 @@ export function mountProblem(
   const isAbove = (point: string): boolean => `${folder}/`.startsWith(`${point}/`);
   const mounted = mountPoints(mountinfo).filter(isAbove);
   const isCovered = (point: string): boolean => mounted.some((each) => each.length >= point.length);
+  const points = rowsOf(mountinfo).map(([, , , , point]) => point);
   const missing = rowsOf(fstab)
+    // A subvolume or a bind may look like a folder that is bound onto itself.
+    .filter(([, point, , options = ""]) => !(/subvol|bind/.test(options) && points.includes(point)))
     .map(([, point = ""]) => point)
     .find((point) => point !== "" && isAbove(point) && !isCovered(point));
   if (missing !== undefined) return `${missing} is in /etc/fstab, but not mounted`;

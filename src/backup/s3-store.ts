@@ -143,7 +143,7 @@ export class S3Store implements Store {
         const place = `s3://${this.bucket}/${this.prefix}${call.name}`;
         throw new BackupFault(
           `Cannot ${verb} ${place}: ${this.withoutKeys(result.reason)}`,
-          result.kind,
+          result.kind ?? (result.mayPass ? "silent" : undefined),
         );
       }
       await Bun.sleep((this.patience.timeoutMs / 20) * tries ** 2);

@@ -2,10 +2,10 @@
 
 /** Its message is a sentence for the user, without a full stop. It never has a key. */
 export class BackupFault extends Error {
-  /** `refused`: a store has answered, and would answer the same again. */
+  /** `refused`: a store has answered, and would answer the same again. `silent`: it may answer later. */
   constructor(
     message: string,
-    readonly kind?: "full" | "refused" | undefined,
+    readonly kind?: "full" | "refused" | "silent" | undefined,
   ) {
     super(message);
   }

@@ -79,7 +79,7 @@ function certificateWarning(info: string): string | undefined {
   const clauses: Record<CertificateState, string | undefined> = {
     ok: undefined,
     expiring: `expires on ${day}; renew tls-cert-file`,
-    expired: `has expired on ${day}, so clients refuse it; renew tls-cert-file`,
+    expired: `has expired on ${day}; renew tls-cert-file`,
     early: "is not valid yet by its clock",
     "not-for-servers": "is not for servers, so clients refuse it",
   };

@@ -2,7 +2,8 @@
  * Whether this box could restore the newest backup. Its key, its rights or its folder may differ from those of the maker.
  *
  *   1. It opens each backup of which it learns, unless it has made that itself.
- *   2. A target that does not answer proves nothing. That counts against the site only when it has lasted.
+ *   2. While any box fails at that, all try again.
+ *   3. A target that does not answer proves nothing. After a success, that counts against the site only when it has lasted.
  */
 import { backupCheckMsMax, backupGraceMsMin, backupRetryMsMin } from "./limits.ts";
 import type { BackupReport, ProofReport } from "./report.ts";
@@ -13,6 +14,10 @@ export interface CheckResult {
   readonly madeMs?: number | undefined;
   readonly error?: string | undefined;
   readonly isUnanswered?: boolean | undefined;
+}
+
+export function isShut(report: ProofReport | undefined): boolean {
+  return report?.obstacle !== undefined && !report.isUnsure;
 }
 
 export class BackupProof {
@@ -28,13 +33,14 @@ export class BackupProof {
   constructor(private readonly patienceMs: number) {}
 
   /** Returns true if a check must begin. */
-  begins(known: BackupReport, nowMs: number): boolean {
+  begins(known: BackupReport, nowMs: number, hasAnyFailed: boolean): boolean {
     if (known.savedMs === undefined || known.doing !== undefined || this.wanted !== undefined)
       return false;
-    const retryMs =
-      this.failures === 0
-        ? Infinity
-        : Math.min(backupRetryMsMin * 2 ** (this.failures - 1), backupCheckMsMax);
+    const backOffMs = this.failures === 0 ? Infinity : backupRetryMsMin * 2 ** (this.failures - 1);
+    const retryMs = Math.min(
+      backOffMs,
+      hasAnyFailed || this.failures > 0 ? backupCheckMsMax : Infinity,
+    );
     const pauseMs = Math.min(
       retryMs,
       known.savedMs === this.triedSavedMs ? Infinity : backupGraceMsMin,
@@ -53,7 +59,8 @@ export class BackupProof {
     const { wanted } = this;
     if (wanted === undefined) return;
     this.wanted = undefined;
-    const isOlder = number < (wanted.number ?? 0) || madeMs < (wanted.madeMs ?? 0);
+    const isOlder =
+      wanted.madeMs === undefined ? number < (wanted.number ?? 0) : madeMs < wanted.madeMs;
     if (error === undefined && !isOlder) {
       this.onProved(wanted.savedMs, nowMs);
       return;
@@ -62,9 +69,8 @@ export class BackupProof {
     this.endedMs = nowMs;
     this.failures++;
     this.silentSinceMs = isUnanswered ? (this.silentSinceMs ?? nowMs) : undefined;
-    const isKnownBad = this.report.obstacle !== undefined && !this.report.isUnsure;
-    const isUnsure = nowMs < (this.silentSinceMs ?? -Infinity) + this.patienceMs;
-    if (isKnownBad && isUnsure) return;
+    const hasOpened = !this.report.isUntried && !isShut(this.report);
+    const isUnsure = hasOpened && nowMs < (this.silentSinceMs ?? -Infinity) + this.patienceMs;
     const obstacle = error ?? "its target has only an older one. All boxes need the same folder";
     this.report = { obstacle, isUnsure };
   }

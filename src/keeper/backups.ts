@@ -1,7 +1,7 @@
 /**
  * When this box makes the site's backup. It takes no turn, because an upload may last for hours, and repairs must go on.
  *
- *   1. A backup is due when no box knows of one within the interval. Nothing is stored: a run reads that from the target.
+ *   1. A backup is due when no box knows of one within the interval, or none can open it. Nothing is stored: a run reads that from the target.
  *   2. The box with the fewest failures makes it. So all try in turn, and each pauses longer after each of its failures.
  *   3. A failure after some progress does not count, so that the same box continues its upload.
  *   4. None begins during a step of the keeper, and no move begins while the nodes are read (`decide.ts`).
@@ -12,7 +12,7 @@
 import { assert } from "../base/assert.ts";
 import type { BackupStanding } from "../resp/keeper-info.ts";
 import type { BackupPlan } from "./backup-plan.ts";
-import { BackupProof, type CheckResult } from "./backup-proof.ts";
+import { BackupProof, type CheckResult, isShut } from "./backup-proof.ts";
 import {
   backupGraceMsMin,
   backupRetryMsMax,
@@ -40,6 +40,7 @@ export class BackupSchedule {
   private plan: BackupPlan | undefined;
   private retryMs = 0;
   private mostFailures = 0;
+  private hasAnyFailed = false;
 
   /** The box has ended any run of the earlier plan. */
   follow(plan: BackupPlan | undefined): void {
@@ -76,7 +77,10 @@ export class BackupSchedule {
     this.standing = standingOf(plan, own, ageMs, hosts);
     if (ageMs !== undefined) this.risks = hosts.flatMap(riskOf);
     const [maker] = hosts.sort(byFitness);
-    const isDue = (ageMs ?? Infinity) >= plan.intervalMs && nowMs >= this.retryMs;
+    const shut = hosts.filter((box) => isShut(reportIn(box).proof));
+    this.hasAnyFailed = shut.length > 0;
+    const isLacking = (ageMs ?? Infinity) >= plan.intervalMs || shut.length === hosts.length;
+    const isDue = isLacking && nowMs >= this.retryMs;
     const isBusy =
       survey.boxes.some(({ report }) => report.wantsTurn || report.backup?.doing !== undefined) ||
       survey.nodes.some(({ isMoving }) => isMoving);
@@ -94,7 +98,7 @@ export class BackupSchedule {
 
   /** Follows `round`. Returns true if this box must try to open the newest backup. */
   beginsCheck(nowMs: number): boolean {
-    return this.report !== undefined && this.proof.begins(this.report, nowMs);
+    return this.report !== undefined && this.proof.begins(this.report, nowMs, this.hasAnyFailed);
   }
 
   onChecked(result: CheckResult, nowMs: number): void {
@@ -171,9 +175,9 @@ function obstacleText(box: Box): string {
 }
 
 function riskOf(box: Box): string[] {
-  const { isUntried, obstacle, isUnsure } = reportIn(box).proof ?? {};
-  if (isUntried) return [`${box.shown} has not opened the newest backup yet`];
-  return obstacle === undefined || isUnsure ? [] : [obstacleText(box)];
+  const { proof } = reportIn(box);
+  if (proof?.isUntried) return [`${box.shown} has not opened the newest backup yet`];
+  return isShut(proof) ? [obstacleText(box)] : [];
 }
 
 function standingOf(

@@ -197,7 +197,7 @@ export function planEdits(root: usize): bool {
   // A path that matches the root matches nothing else.
   growth = editAt(0).owner == 0 ? keepEdit(editAt(0)) : planInside(root);
   Scratch.tables.length = order;
-  if (!Fault.any) Work.move(movedBytes(Json.size(root)) + Shelf.countOf(root) * 64);
+  if (!Fault.any) Work.move(movedBytes(Json.size(root)) + Shelf.countOf(root) * 256);
   if (Fault.any) Shelf.drop(root);
   return !Fault.any;
 }

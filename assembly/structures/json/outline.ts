@@ -17,6 +17,9 @@ const STEPS_WORN: u32 = 512;
 const GROUP_BITS: u32 = 22;
 const GROUP_MASK: u32 = (1 << GROUP_BITS) - 1;
 
+/** By the scans of one search; an empty group counts as one. */
+let passedMembers: u32 = 0;
+
 /** The marks follow it, and then the cells. */
 @unmanaged
 export class Outline {
@@ -79,12 +82,9 @@ export class Outline {
     const count = Json.count(container);
     let at = body + this.offsetAt(this.markCount - 1);
     for (let child = this.childAt(this.markCount - 1); count - child >= GROUP_CHILDREN; ) {
-      const start = at;
       if (this.cellCount == 0) at = Json.skip(at, GROUP_CHILDREN);
       else for (let i: u32 = 0; i < GROUP_CHILDREN; i++) at = this.addName(at);
-      Work.spend(
-        this.cellCount == 0 ? GROUP_CHILDREN : GROUP_CHILDREN * 2 + (<u32>(at - start) >> 6),
-      );
+      Work.spend(GROUP_CHILDREN);
       child += GROUP_CHILDREN;
       assert(this.markCount < this.markCapacity);
       store<u32>(this.mark(this.markCount), at - body);
@@ -95,6 +95,7 @@ export class Outline {
   /** Returns the next member. */
   addName(name: usize): usize {
     const hash = hash32(name, Json.size(name), hashSeed);
+    Work.spend(1 + (Json.size(name) >> 6));
     let index = this.firstCell(hash);
     while (load<u32>(this.cell(index)) != 0) index = this.nextCell(index);
     store<u32>(this.cell(index), (hash << GROUP_BITS) | this.markCount);
@@ -105,7 +106,7 @@ export class Outline {
   findMember(object: usize, name: usize): usize {
     const body = Json.body(object);
     const hash = hash32(name, Json.size(name), hashSeed);
-    const stepsBefore = Work.left;
+    passedMembers = 0;
     let found: usize = 0;
     for (let index = this.firstCell(hash); found == 0; index = this.nextCell(index)) {
       const cell = load<u32>(this.cell(index));
@@ -114,7 +115,7 @@ export class Outline {
       const group = cell & GROUP_MASK;
       found = scanMembers(body + this.offsetAt(group - 1), body + this.offsetAt(group), name);
     }
-    if (stepsBefore - Work.left > <i64>(STEPS_WORN + Json.size(name))) this.isWorn = true;
+    if (passedMembers > STEPS_WORN) this.isWorn = true;
     if (found != 0) return found;
     return scanMembers(body + this.offsetAt(this.markCount - 1), Json.end(object), name);
   }
@@ -174,8 +175,10 @@ export function scanMembers(first: usize, end: usize, name: usize): usize {
   let at = first;
   let steps: u32 = 1;
   for (; at < end && !Json.isSame(at, name); steps++) at = Json.end(Json.end(at));
+  passedMembers += steps;
   // Long names take longer to compare.
-  if (Json.size(name) > 64) steps += (<u32>(at - first) + Json.size(name)) >> 6;
+  const size = Json.size(name);
+  if (size > 64) steps += <u32>(min(<u64>steps * size, <u64>(at - first) + size) >> 6);
   Work.spend(steps);
   return at < end ? at : 0;
 }

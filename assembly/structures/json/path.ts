@@ -84,7 +84,7 @@ export function compilePath(ptr: usize, length: u32): bool {
   if (!Scratch.path.reserve((length + 4) * <u32>offsetof<PathNode>())) return false;
   Input.begin(ptr, length);
   nesting = 0;
-  Path.isOld = !(Input.take(Char.Dollar) && (length == 1 || isAtSegment()));
+  Path.isOld = !(Input.take(Char.Dollar) && (length == 1 || isBeforeSegment()));
   if (Path.isOld) Input.at = ptr;
   if (length == 1 && Input.take(Char.Dot)) Path.first = 0;
   else if (Path.isOld && !isAtSegment()) {

@@ -17,7 +17,7 @@ const INSTRUCTIONS_MAX: u32 = 10_000;
 const NESTING_MAX: u32 = 32;
 const TOO_LONG = "ERR the regular expression is too long, or nested too deeply";
 const LEFT_OUT =
-  "ERR \\p, \\<, \\>, operations on classes and the flags u, x and R are not supported in a regular expression";
+  "ERR \\p, \\<, \\>, \\b{...}, [:^...:], classes in classes, and the flags u, x and R are not supported in a regular expression";
 /** In the order of `Flag`. `U` changes which match is found, and not whether there is one. */
 const FLAG_LETTERS = "imsU";
 /** Each name of POSIX is followed by its ranges. */
@@ -220,6 +220,7 @@ function parseAtom(): void {
   else if (next() == Char.Backslash && at + 1 < end && placeIn("AzbB", load<u8>(at, 1)) >= 0) {
     add(Step.Check, placeIn("AzbB", load<u8>(at, 1)), 0);
     at += 2;
+    if (next() == Char.OpenBrace) Fault.set(LEFT_OUT);
   } else parseSet();
 }
 

@@ -7,6 +7,7 @@ import { DOCUMENT_BYTES_MAX, Json } from "./value";
 export const TOO_LARGE = "ERR a JSON document is limited to 64 MB";
 export const TOO_DEEP = "ERR recursion limit exceeded";
 const TOO_MUCH_WORK = "ERR the path has too many matches, or takes too many steps";
+const TOO_MUCH_MOVED = "ERR the changes take too many steps; use several commands, or JSON.MERGE";
 
 /** After a fault, what the buffers hold must not be read. */
 export class Fault {
@@ -34,7 +35,7 @@ const STEPS_PER_BYTE: i64 = 16;
 /** Enough to look at each value of the largest document. */
 const STEPS_FOR_BYTES_MAX: i64 = 80 << 20;
 
-/** A step is about one value that is looked at, 16 bytes of text, or 64 bytes that move. */
+/** A step is about one value that is looked at, 16 bytes of text, or 256 bytes that move. */
 export class Work {
   static left: i64 = STEPS_AT_LEAST;
   static allowed: i64 = 0;
@@ -52,8 +53,9 @@ export class Work {
     return count;
   }
 
-  @inline static move(bytes: u32): bool {
-    return Work.spend(bytes >> 6);
+  static move(bytes: u32): bool {
+    if (Work.left < <i64>(bytes >> 8)) Fault.set(TOO_MUCH_MOVED);
+    return Work.spend(bytes >> 8);
   }
 
   /** Returns false when the work must stop, also after any other fault. */

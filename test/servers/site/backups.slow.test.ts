@@ -227,7 +227,8 @@ testWithWeather(
     let lastedMs = 0;
     // The first restore runs to its end.
     for (let cut = 0; cut <= orSoak(0, 50); cut++) {
-      const states = await site.untilCopied(true);
+      // A site with the mark is not healthy.
+      const states = await site.untilCopied();
       await askAll(states, "FLUSHALL");
       for (const tag of "abc") await askAll(states, "SET", `{${tag}}old`, 1);
       await askAll(states, "WAITAOF", 1, 1, 5000);
@@ -245,7 +246,7 @@ testWithWeather(
       child.kill("SIGKILL");
       await Promise.all(machines.map((machine) => machine.losePower()));
       for (const each of site.boxes) each.start();
-      const after = await site.untilCopied(true);
+      const after = await site.untilCopied();
       const isMarked = sum(await askAll(after, "EXISTS", UNFINISHED_KEY)) === 1;
       const state = isMarked ? "mark" : sum(await askAll(after, "DBSIZE"));
       expect(isDone ? [20_000] : [3, 20_000, "mark"]).toContain(state);

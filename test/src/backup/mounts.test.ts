@@ -35,3 +35,12 @@ test("a folder that systemd binds onto itself is on the disk above it", () => {
     problemWith("2 1 0:9 / /srv/my\\040nas rw", "3 2 0:9 /a /srv/my\\040nas/a rw"),
   ).toBeUndefined();
 });
+
+test("a subvolume at its own path is mounted", () => {
+  const fstab = "UUID=1 /var btrfs subvol=/@/var 0 0";
+  const root = "1 0 0:30 /@ / rw";
+  const problems = [root, `${root}\n2 1 0:30 /@/var /var rw`].map((mountinfo) =>
+    mountProblem("/var/backups/atoll", { fstab, mountinfo }, false),
+  );
+  expect(problems).toEqual(["/var is in /etc/fstab, but not mounted", undefined]);
+});

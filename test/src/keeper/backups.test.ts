@@ -115,16 +115,37 @@ test.each([
   expect(check(70, result)).toBe(risk);
   expect(a.standing).toMatchObject({ state: "failing", note: risk });
   expect(b.beginsCheck(5069)).toBe(false);
-  expect(check(5070, { error: "no answer", isUnanswered: true })).toBe(risk);
+  expect(check(5070, { error: "no answer", isUnanswered: true })).toContain("cannot open");
   expect(b.beginsCheck(15_069)).toBe(false);
   expect(check(15_070, opened)).toBe("");
 });
 
-test("a target that does not answer is a risk only after half an interval", () => {
-  const { a, check } = afterFirstBackup();
+test("a target that does not answer is a risk before the first success, or after half an interval", () => {
+  const { a, check, opened, round } = afterFirstBackup();
   const silence = { error: "no answer", isUnanswered: true };
-  expect([check(70, silence), a.standing.state]).toEqual(["", "failing"]);
-  expect(check(70 + HOUR / 2, silence)).toBe("b cannot open the newest backup: no answer");
+  const risk = "b cannot open the newest backup: no answer";
+  expect([check(70, silence), check(6000, opened)]).toEqual([risk, ""]);
+  a.onEnded({ ...success(20_000), ...opened }, 20_000);
+  round(20_000);
+  expect([check(20_000, silence), a.standing.state]).toEqual(["", "failing"]);
+  expect(check(20_000 + HOUR / 2, silence)).toBe(risk);
+});
+
+test("a new target may begin with a lower number", () => {
+  expect(afterFirstBackup().check(70, { number: 0, madeMs: 60 })).toBe("");
+});
+
+test("when no box can open the newest backup, one makes a new one", () => {
+  const site = afterFirstBackup();
+  const lost = { error: "it has no backup" };
+  site.check(70, lost);
+  expect(site.a.beginsCheck(300_049)).toBe(false);
+  for (const box of [site.a, site.c]) {
+    expect(site.round(300_060)).toBe("");
+    expect(box.beginsCheck(300_060)).toBe(true);
+    box.onChecked(lost, 300_060);
+  }
+  expect(site.round(300_070)).toBe("a");
 });
 
 test.each([

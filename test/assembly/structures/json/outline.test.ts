@@ -31,9 +31,17 @@ testEngines("members and elements are found without a walk", (session) => {
   expect(read(".")).toBe(JSON.stringify(mapOf(30_000)));
 });
 
+testEngines("long names with long values are found as fast", (session) => {
+  const nameOf = (at: number) => `${at}`.padStart(70, "n");
+  const members = upTo(2000).map((at) => [nameOf(at), "v".repeat(4000)]);
+  session.call("JSON.SET", "k", "$", JSON.stringify(Object.fromEntries(members)));
+  const path = `$[${Array(800).fill(`"${nameOf(1599)}"`)}]`;
+  expect(session.call("JSON.STRLEN", "k", path)).toEqual(Array(800).fill(4000));
+});
+
 testEngines("the bytes that JSON.MSET moves count as work", (session) => {
   session.call("JSON.SET", "k", "$", JSON.stringify({ a: 0, b: "x".repeat(8 << 20) }));
-  const triples = upTo(1000).flatMap((at) => ["k", "$.a", at % 2 === 0 ? 1000 : 1]);
+  const triples = upTo(3000).flatMap((at) => ["k", "$.a", at % 2 === 0 ? 1000 : 1]);
   expect(session.call("JSON.MSET", ...triples).error).toContain("too many steps");
   expect(session.call("JSON.GET", "k", "a")).toBe("0");
 });

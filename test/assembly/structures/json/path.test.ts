@@ -19,7 +19,7 @@ testLines(
   get k $.l[?false] => []
   get k $.l[::-1] => ERR invalid path: the step of a slice must be above 0 at byte 9
   get k $.l[::0] => ERR invalid path: the step of a slice must be above 0 at byte 8
-  get k $.l·[0]·.v => [[1]]
+  get k $·.l·[0]·.v => [[1]]
   get k $[?length(@)>1] => ERR functions and arithmetic in paths are not supported at byte 4
   get k $.l.length() => ERR functions and arithmetic in paths are not supported at byte 11`,
 );

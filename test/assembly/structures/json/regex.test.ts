@@ -56,7 +56,7 @@ testEngines("the syntax is that of Rust", (session) => {
     "\\xg",
   ])
     expect(matching(session, `|${wrong}`, texts), wrong).toEqual([]);
-  for (const leftOut of ["\\p{L}", "[a&&b]", "[a[b]]", "(?x)a"])
+  for (const leftOut of ["\\p{L}", "[a&&b]", "[a[b]]", "(?x)a", "\\b{start}a"])
     expect(matching(session, leftOut, texts)).toContain("not supported");
   for (const large of ["(a{200}){200}", "(".repeat(99)])
     expect(matching(session, large, texts)).toContain("too long");
