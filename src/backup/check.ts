@@ -1,11 +1,13 @@
 /** Opens the newest backup as a restore would, but reads only its manifest. */
-import { choose, isFinished, listEntries, readNewest } from "./catalog.ts";
+import { isFinished, listEntries, readNewest } from "./catalog.ts";
 import { Packer } from "./format.ts";
 import { type Place, timeText } from "./open.ts";
 import { BackupFault } from "./store.ts";
 import type { BackupTool } from "./tool.ts";
 
 export interface Checked {
+  /** Of all that are finished. */
+  count?: number | undefined;
   number?: number | undefined;
   madeMs?: number | undefined;
   /** The failure says nothing about the backup. */
@@ -26,7 +28,11 @@ export async function checkBackup(
   const sources = new Set(entries.map(({ source }) => source));
   if (sources.size > 1)
     throw new BackupFault(`${store.address} has ${sources.size} sources. Choose one with --name`);
-  const { manifest } = choose(entries, store.address, entries.findLast(isFinished)?.number);
+  const finished = entries.filter(isFinished);
+  result.count = finished.length;
+  const { number, manifest, flaw } = finished.at(-1) ?? {};
+  if (manifest === undefined)
+    throw new BackupFault(flaw ? `Backup ${number} ${flaw}` : `${store.address} has no backup`);
   Packer.of(manifest, secrets);
   Object.assign(result, { number: manifest.number, madeMs: manifest.createdMs });
   tool.say(

@@ -19,6 +19,7 @@ import { parseText } from "./share/text.ts";
 const WORK_FOLDER = "backup-work";
 /** More than the three silent tries of the longest request. */
 const STALL_MS = 20 * 60_000;
+const COUNT_MS_MAX = 8000;
 const LINE_BYTES_MAX = 16_384;
 const REASON_LENGTH_MAX = 400;
 
@@ -35,6 +36,48 @@ interface Run {
   lastLine?: string;
   result?: Line;
   hasProgressed: boolean;
+}
+
+function planOf(settings: ReadonlyMap<string, string>): BackupPlan | undefined {
+  const settingOf = (name: string): string | undefined =>
+    settings.get(name) && fromByteText(settings.get(name)!);
+  return backupPlanOf(settingOf, (key) => Bun.SHA256.hash(key, "hex").slice(0, 16));
+}
+
+function checkWords({ target }: BackupPlan, siteId: string): string[] {
+  return ["--check", target, "--name", siteName(siteId)];
+}
+
+function startBackup(
+  { accessWords }: BackupPlan,
+  words: readonly string[],
+  onLine: (line: string) => void,
+  onErrorLine: (line: string) => void = () => undefined,
+): RunningTool {
+  return startOwnTool({
+    words: ["backup", ...words, ...accessWords, "--progress"],
+    input: "",
+    variables: /^(?:AWS_\w+|HOME|(?:HTTPS?|NO)_PROXY|NODE_EXTRA_CA_CERTS)$/i,
+    onOutput: byLines(LINE_BYTES_MAX, onLine),
+    onErrorOutput: byLines(LINE_BYTES_MAX, onErrorLine),
+  });
+}
+
+/** Returns how many backups of the site the target of these settings has; undefined if it does not tell soon. */
+export async function countBackups(
+  settings: ReadonlyMap<string, string>,
+  siteId: string,
+): Promise<number | undefined> {
+  const plan = planOf(settings);
+  let count: number | undefined;
+  const onLine = (line: string): void => {
+    count ??= attempt(() => JSON.parse(line).count);
+  };
+  const tool = plan && attempt(() => startBackup(plan, checkWords(plan, siteId), onLine));
+  if (tool === undefined) return undefined;
+  await Promise.race([tool.ended, Bun.sleep(COUNT_MS_MAX)]);
+  tool.signal("SIGKILL");
+  return count;
 }
 
 export class BoxBackups {
@@ -62,10 +105,7 @@ export class BoxBackups {
 
   /** `text` is that of the site. */
   follow(text: string): void {
-    const { settings } = parseText(text);
-    const settingOf = (name: string): string | undefined =>
-      settings.get(name) && fromByteText(settings.get(name)!);
-    const plan = backupPlanOf(settingOf, (key) => Bun.SHA256.hash(key, "hex").slice(0, 16));
+    const plan = planOf(parseText(text).settings);
     if (JSON.stringify(plan) === JSON.stringify(this.plan)) return;
     this.stop();
     if (this.plan !== undefined && plan?.id !== this.plan.id) this.removeWork();
@@ -97,11 +137,10 @@ export class BoxBackups {
 
   check(siteId: string): void {
     const { plan } = this;
-    if (plan !== undefined)
-      this.start(plan, true, ["--check", plan.target, "--name", siteName(siteId)]);
+    if (plan !== undefined) this.start(plan, true, checkWords(plan, siteId));
   }
 
-  private start({ accessWords }: BackupPlan, isCheck: boolean, words: readonly string[]): void {
+  private start(plan: BackupPlan, isCheck: boolean, words: readonly string[]): void {
     this.stop();
     const unanswered = (error: string): Line => ({ error, isUnanswered: true });
     const watchdog = setTimeout(
@@ -111,16 +150,15 @@ export class BoxBackups {
     const run: Run = { isCheck, watchdog, hasProgressed: false };
     this.run = run;
     try {
-      run.tool = startOwnTool({
-        words: ["backup", ...words, ...accessWords, "--progress"],
-        input: "",
-        variables: /^(?:AWS_\w+|HOME|(?:HTTPS?|NO)_PROXY|NODE_EXTRA_CA_CERTS)$/i,
-        onOutput: byLines(LINE_BYTES_MAX, (line) => this.onLine(run, line)),
-        onErrorOutput: byLines(LINE_BYTES_MAX, (line) => {
+      run.tool = startBackup(
+        plan,
+        words,
+        (line) => this.onLine(run, line),
+        (line) => {
           const [, text] = /^(?:\*\*\*|\[OK\](?=.* is in )) (.*)/.exec(line) ?? [];
           if (text !== undefined) this.log(printableUnicode(text));
-        }),
-      });
+        },
+      );
       const killed = unanswered("Its process has ended without a result; memory may be short");
       void run.tool.ended.then(() => this.end(run, run.result ?? killed));
     } catch (error) {

@@ -78,8 +78,9 @@ function certificateWarning(info: string): string | undefined {
   const day = new Date(endMs).toISOString().slice(0, 10);
   const clauses: Record<CertificateState, string | undefined> = {
     ok: undefined,
-    expiring: `expires on ${day}; renew tls-cert-file`,
-    expired: `has expired on ${day}; renew tls-cert-file`,
+    expiring: `expires on ${day}; renew it, and run atoll restart`,
+    expired: `has expired on ${day}; renew it, and run atoll restart`,
+    unreadable: "does not load any more, so it could not start again",
     early: "is not valid yet by its clock",
     "not-for-servers": "is not for servers, so clients refuse it",
   };

@@ -1,11 +1,11 @@
 /**
  * Whether this box could restore the newest backup. Its key, its rights or its folder may differ from those of the maker.
  *
- *   1. It opens each backup of which it learns, unless it has made that itself.
+ *   1. It opens each backup of which it learns, unless it has made that itself, and looks again each hour.
  *   2. While any box fails at that, all try again.
  *   3. A target that does not answer proves nothing. After a success, that counts against the site only when it has lasted.
  */
-import { backupCheckMsMax, backupGraceMsMin, backupRetryMsMin } from "./limits.ts";
+import { backupCheckMsMax, backupGraceMsMin, backupProofMs, backupRetryMsMin } from "./limits.ts";
 import type { BackupReport, ProofReport } from "./report.ts";
 
 /** Of `atoll backup --check`: the newest backup that it has opened, or the reason. */
@@ -39,7 +39,7 @@ export class BackupProof {
     const backOffMs = this.failures === 0 ? Infinity : backupRetryMsMin * 2 ** (this.failures - 1);
     const retryMs = Math.min(
       backOffMs,
-      hasAnyFailed || this.failures > 0 ? backupCheckMsMax : Infinity,
+      hasAnyFailed || this.failures > 0 ? backupCheckMsMax : backupProofMs,
     );
     const pauseMs = Math.min(
       retryMs,

@@ -77,3 +77,5 @@ export const backupRetryMsMin = 5000;
 export const backupRetryMsMax = 1_800_000;
 /** A box that cannot open the newest backup tries again at least so often. */
 export const backupCheckMsMax = 300_000;
+/** One that can, so often. */
+export const backupProofMs = 3_600_000;

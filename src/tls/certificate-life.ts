@@ -1,6 +1,12 @@
 /** Whether clients accept an operator's certificate, as far as its file tells. */
 
-export type CertificateState = "ok" | "expiring" | "expired" | "early" | "not-for-servers";
+export type CertificateState =
+  | "ok"
+  | "expiring"
+  | "expired"
+  | "early"
+  | "not-for-servers"
+  | "unreadable";
 
 export interface CertificateLife {
   /** Of the first certificate. */

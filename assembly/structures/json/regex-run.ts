@@ -4,7 +4,7 @@
  */
 import { casemap } from "util/casemap";
 import { isAlpha, isSpace } from "util/string";
-import { Scratch, Work } from "./scratch";
+import { Fault, Scratch, Work } from "./scratch";
 import { Json } from "./value";
 
 export enum Step {
@@ -65,6 +65,17 @@ export class Instruction {
 const NEWLINE = 0x0a;
 const NONE = -1;
 
+const TOO_SLOW = "ERR the regular expression takes too many steps on these strings";
+
+/** The two cases of the current character, once they are needed. */
+let upper = NONE;
+let lower = NONE;
+
+/** Returns the same for all cases of a letter. */
+export function foldCase(code: i32): i32 {
+  return casemap(casemap(code, 1), 0);
+}
+
 /** Stored strings are valid UTF-8. */
 export function characterBytes(at: usize): u32 {
   return max<u32>(clz(~((<u32>load<u8>(at)) << 24)), 1);
@@ -94,6 +105,7 @@ export function matchesRegex(first: u32, length: u32, text: usize): bool {
   for (let at = Json.body(text), round: u32 = 1; !isFound; round++) {
     const code = at < end ? codeAt(at) : NONE;
     let laterCount: u32 = 0;
+    upper = NONE;
     let steps: u32 = 0;
     store<u32>(pending + (count++ << 2), 0);
     for (; count > 0 && !isFound; steps++) {
@@ -113,7 +125,10 @@ export function matchesRegex(first: u32, length: u32, text: usize): bool {
           store<u32>(pending + (count++ << 2), index + 1);
       }
     }
-    if (!Work.spend(steps) || code == NONE) break;
+    // An instruction takes far less time than a look at a value.
+    const cost = 1 + (steps >> 2);
+    if (Work.left < <i64>cost) Fault.set(TOO_SLOW);
+    if (!Work.spend(cost) || code == NONE) break;
     const emptied = pending;
     pending = later;
     later = emptied;
@@ -129,8 +144,11 @@ function isInSet(index: u32, code: i32): bool {
   const flags = Instruction.at(index).right;
   let isIn = isInItems(index, code);
   if (!isIn && (flags & SetFlag.AnyCase) != 0) {
-    const upper = casemap(code, 1);
-    isIn = isInItems(index, upper) || isInItems(index, casemap(upper, 0));
+    if (upper == NONE) {
+      upper = casemap(code, 1);
+      lower = foldCase(code);
+    }
+    isIn = (upper != code && isInItems(index, upper)) || (lower != code && isInItems(index, lower));
   }
   return isIn != ((flags & SetFlag.Opposite) != 0);
 }

@@ -9,7 +9,16 @@
  */
 import { hexDigit } from "../../protocol/inline";
 import { byteOf, Char, placeIn } from "./input";
-import { characterBytes, codeAt, Group, Instruction, Place, SetFlag, Step } from "./regex-run";
+import {
+  characterBytes,
+  codeAt,
+  foldCase,
+  Group,
+  Instruction,
+  Place,
+  SetFlag,
+  Step,
+} from "./regex-run";
 import { Fault, Scratch, Work } from "./scratch";
 import { Json } from "./value";
 
@@ -198,9 +207,10 @@ function repeat(start: u32, least: i32, most: i32): void {
     return;
   }
   const copies = most < 0 ? max(least, 1) : most;
-  if (least == 0) insert(start++, Step.Fork, length + 1 + <i32>(most < 0), 0);
+  // A copy that is left out ends the repetition, so few ways are open at a time.
+  if (least == 0) insert(start++, Step.Fork, (length + 1) * copies + <i32>(most < 0), 0);
   for (let i = 1; i < copies && !Fault.any; i++) {
-    if (i >= least) add(Step.Fork, length + 1, 0);
+    if (i >= least) add(Step.Fork, (length + 1) * (copies - i), 0);
     const copy = Instruction.count;
     if (!makeRoom(length)) return;
     memory.copy(
@@ -236,8 +246,7 @@ function parseSet(): void {
     do parseItem();
     while (isGoing() && !take(Char.CloseBracket));
   } else {
-    const code = parseLiteral();
-    if (code >= 0) add(Step.Range, code, code);
+    addRange(parseLiteral(), -1);
   }
   insert(start, Step.Set, Instruction.count - start, setFlags);
 }
@@ -250,9 +259,16 @@ function parseItem(): void {
   if (at + 1 < end && placeIn("&-~", next()) >= 0 && next() == load<u8>(at, 1)) Fault.set(LEFT_OUT);
   const low = parseLiteral();
   const isRange = next() == Char.Minus && at + 1 < end && placeIn("]-", load<u8>(at, 1)) < 0;
-  const high = isRange && take(Char.Minus) ? parseLiteral() : low;
+  const high = isRange && take(Char.Minus) ? parseLiteral() : -1;
   expect(!isRange || (low >= 0 && low <= high));
-  if (low >= 0) add(Step.Range, low, high);
+  addRange(low, high);
+}
+
+/** `low` below 0: there is none. `high` below 0: it is one character. */
+function addRange(low: i32, high: i32): void {
+  if (low < 0) return;
+  const code = high < 0 && (flags & Flag.AnyCase) != 0 ? foldCase(low) : low;
+  add(Step.Range, code, high < 0 ? code : high);
 }
 
 function parsePosixClass(): bool {

@@ -12,23 +12,30 @@ export type RunningNode = Pick<
 /** A smaller number without a unit is surely meant as hours or minutes. */
 const secondsMin = 300;
 
+function keptBy(settings: Settings): number {
+  return Number(settings.get("backup-keep") ?? backupsKept);
+}
+
+/** Returns true if the site may delete backups that it would have left alone. */
+export function changesRotation(before: Settings, after: Settings): boolean {
+  const target = after.get("backup-target");
+  if (target === undefined) return false;
+  return target !== before.get("backup-target") || keptBy(after) < keptBy(before);
+}
+
 /** Returns clauses. What does not change is no danger, so a text that is stored stays valid. */
 export function dangersOf(
   before: Settings,
   after: Settings,
   nodes: readonly RunningNode[],
+  backupCount: number | undefined,
 ): string[] {
   const changed = (name: string): string | undefined =>
     before.get(name) === after.get(name) ? undefined : after.get(name);
   const primaries = nodes.filter(({ slots }) => slots.length > 0);
   const interval = changed("backup-interval") ?? "";
-  const [keptBefore, kept] = [before, after].map((each) =>
-    Number(each.get("backup-keep") ?? backupsKept),
-  );
-  const hasBackups =
-    before.has("backup-target") &&
-    changed("backup-target") === undefined &&
-    after.has("backup-target");
+  const usualCount = changed("backup-target") === undefined ? keptBy(before) : 0;
+  const surplus = changesRotation(before, after) ? (backupCount ?? usualCount) - keptBy(after) : 0;
   const replicasMin = Number(changed("min-replicas-to-write") ?? 0);
   const lacksReplicas = ({ id }: RunningNode): boolean =>
     nodes.filter(({ primaryId }) => primaryId === id).length < replicasMin;
@@ -39,9 +46,11 @@ export function dangersOf(
     /^\d+$/.test(interval) &&
       Number(interval) < secondsMin &&
       `backup-interval ${interval} means seconds, so new backups soon replace all old ones. Write ${interval}h, or ${interval}s`,
-    hasBackups &&
-      kept! < keptBefore! &&
-      `backup-keep ${kept} deletes up to ${keptBefore! - kept!} backups`,
+    surplus > 0 && `backup-keep ${keptBy(after)} deletes up to ${surplus} backups`,
+    before.has("backup-key-file") &&
+      !after.has("backup-key-file") &&
+      after.has("backup-target") &&
+      "without backup-key-file, new backups are not encrypted",
   ].filter((clause) => typeof clause === "string");
 }
 

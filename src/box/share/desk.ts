@@ -1,8 +1,10 @@
 /** Takes the requests about the site's text at a box, and keeps each one until the keeper has ended it. */
+
 import type { Keeper } from "../../keeper/core.ts";
 import { versionName } from "../../keeper/shared-state.ts";
 import type { EditEnd, TextChange } from "../../keeper/shared-text.ts";
 import type { ShareReply, ShareRequest } from "../../resp/site-terms.ts";
+import { countBackups } from "../backups.ts";
 import type { OwnSettings } from "../settings.ts";
 import { answerShare } from "./requests.ts";
 
@@ -19,6 +21,7 @@ export class ShareDesk {
     if (keeper.record === undefined)
       return { refusal: "this box is in no site yet", lines: [], warnings: [] };
     const { values, userNames } = modules.readOwn();
+    const siteId = keeper.record.site.id;
     let isEdit = false;
     const edit = (change: TextChange): Promise<string | undefined> => {
       isEdit = true;
@@ -29,6 +32,7 @@ export class ShareDesk {
       usersOfBoxes: () => [userNames, ...keeper.usersOfMembers],
       ownDirectives: Object.keys(values),
       nodes: keeper.lines().flatMap(({ nodes }) => nodes),
+      countBackups: (settings) => countBackups(settings, siteId),
       edit,
     });
     if (reply.refusal !== undefined) return reply;

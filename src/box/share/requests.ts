@@ -10,7 +10,7 @@ import type { TextChange } from "../../keeper/shared-text.ts";
 import type { ShareReply, ShareRequest } from "../../resp/site-terms.ts";
 import { SITE_CONFIG } from "../paths.ts";
 import { checkText } from "./check.ts";
-import { dangersOf, type RunningNode } from "./dangers.ts";
+import { changesRotation, dangersOf, type RunningNode } from "./dangers.ts";
 import { formatText, parseText, rulesOf, type SiteText } from "./text.ts";
 
 export interface ShareHost {
@@ -21,6 +21,8 @@ export interface ShareHost {
   /** Those of this box's own files. */
   readonly ownDirectives: readonly string[];
   readonly nodes: readonly RunningNode[];
+  /** Returns how many backups of the site the target of these settings has, if it tells. */
+  countBackups(settings: SiteText["settings"]): Promise<number | undefined>;
   /** Returns why the change is not confirmed. */
   edit(change: TextChange): Promise<string | undefined>;
 }
@@ -32,6 +34,7 @@ interface Edit {
   /** Returns the users that the reply treats as absent from the next text. */
   unlisted?(before: SiteText): readonly string[];
   readonly warnings?: readonly string[];
+  readonly backupCount?: number | undefined;
   readonly isTrial?: boolean;
   readonly isConfirmed?: boolean | undefined;
 }
@@ -50,7 +53,7 @@ export async function answerShare(request: ShareRequest, host: ShareHost): Promi
     case "show":
       return { lines: [baseLine(host.text), ...(host.text.match(/.+/g) ?? [])], warnings: [] };
     case "apply":
-      return carryOut(applying(request, host), host);
+      return carryOut(await applying(request, host), host);
     case "setUser":
       return carryOut(settingUser(request, host), host);
     case "deleteUsers":
@@ -66,7 +69,7 @@ async function carryOut(edit: Edit | string, host: ShareHost): Promise<ShareRepl
     const before = parseText(stored);
     const after = edit.next(parseText(stored), before, stored);
     if (typeof after === "string") return { refusal: after };
-    dangers = dangersOf(before.settings, after.settings, host.nodes);
+    dangers = dangersOf(before.settings, after.settings, host.nodes, edit.backupCount);
     if (dangers.length > 0 && !edit.isTrial && !edit.isConfirmed)
       return { refusal: `${dangers.join("; ")}. If you mean that, add --yes` };
     const text = formatText(after);
@@ -101,10 +104,10 @@ function keepDeleted(before: SiteText, after: SiteText, host: ShareHost, isFile:
   }
 }
 
-function applying(
+async function applying(
   { text: file, isTrial, isConfirmed }: ShareRequest & { kind: "apply" },
   host: ShareHost,
-): Edit | string {
+): Promise<Edit | string> {
   const checked = checkText(file);
   if (typeof checked === "string") return checked;
   const base = new RegExp(`${BASE_MARK}[0-9a-f]{12}`).exec(cleanText(file))?.[0];
@@ -118,7 +121,10 @@ function applying(
       text.settings.set(SHARES_USERS, "yes");
     return text;
   };
-  return { next, warnings: checked.warnings, isTrial, isConfirmed };
+  const mayDelete =
+    !isConfirmed && changesRotation(parseText(host.text).settings, checked.settings);
+  const backupCount = mayDelete ? await host.countBackups(checked.settings) : undefined;
+  return { next, warnings: checked.warnings, backupCount, isTrial, isConfirmed };
 }
 
 function settingUser(

@@ -44,7 +44,7 @@ const commonOptions = {
 };
 const ownOptions = {
   backup: { keep: word, "if-older": word, list: flag, check: flag, unpack: flag },
-  restore: { yes: flag, force: flag, keys: word },
+  restore: { yes: flag, force: flag, keys: { ...word, multiple: true } },
 };
 type Command = keyof typeof ownOptions;
 type Option = keyof (typeof commonOptions &
@@ -74,8 +74,10 @@ export class Job {
   }
 
   text(option: Option): string | undefined {
-    if (this.values[option] === "") throw new BackupFault(`--${option} needs a value`);
-    return this.values[option]?.toString();
+    const [value, second] = [this.values[option]].flat();
+    if (value === "") throw new BackupFault(`--${option} needs a value`);
+    if (second !== undefined) throw new BackupFault(`--${option} may be given only once`);
+    return value?.toString();
   }
 
   count(option: Option): number | undefined {

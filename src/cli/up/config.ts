@@ -43,8 +43,11 @@ export async function config(argv: readonly string[]): Promise<number> {
   const ask = (isConfirmed: boolean): Promise<ShareReply> =>
     askForShare(directory, request.kind === "apply" ? { ...request, isConfirmed } : request);
   let reply = await ask(values.yes === true);
-  if (reply.refusal !== undefined && reply.dangers?.length && isatty(0) && words[1] !== "-") {
-    writeText(1, `Careful: ${reply.dangers.join("; ")}.\nApply it? (type 'yes' to accept): `);
+  const mayAsk = request.kind === "apply" && isatty(0) && words[1] !== "-";
+  if (mayAsk && reply.refusal !== undefined && reply.dangers?.length) {
+    const { lines } = await askForShare(directory, { ...request, isTrial: true });
+    const question = `Careful: ${reply.dangers.join("; ")}.\nApply it? (type 'yes' to accept): `;
+    writeText(2, fromByteText([...lines, question].join("\n")));
     if ((await readLine()).trim() !== "yes")
       return reportError("config", "the change was not confirmed. Nothing was changed");
     reply = await ask(true);

@@ -33,6 +33,7 @@ export class ServerTls {
   /** For `tls-auto-reload-interval`: the state of the files that are loaded, and when it was last compared. */
   private loadedFiles = "";
   private comparedMs = 0;
+  private hasBadFiles = false;
 
   constructor(
     private readonly configuration: Configuration,
@@ -58,7 +59,9 @@ export class ServerTls {
   info(): string {
     const { life, configuration } = this;
     if (life === undefined || !this.hasFiles) return "";
-    const state = stateOf(life, Date.now(), configuration.get("tls-auto-reload-interval") > 0);
+    const isRenewed = configuration.get("tls-auto-reload-interval") > 0;
+    const state =
+      isRenewed && this.hasBadFiles ? "unreadable" : stateOf(life, Date.now(), isRenewed);
     return `cluster_certificate_state:${state}\r\ncluster_certificate_end:${life.endMs / 1000}\r\n`;
   }
 
@@ -112,7 +115,7 @@ export class ServerTls {
     if (intervalMs === 0 || this.contexts === undefined) return;
     if (performance.now() < this.comparedMs + intervalMs) return;
     this.comparedMs = performance.now();
-    if (filesState(this.configuration) !== this.loadedFiles) this.load();
+    this.hasBadFiles = filesState(this.configuration) !== this.loadedFiles && !this.load();
   }
 
   /** Reads the files if TLS is on. If that fails, logs the reason, keeps the old certificates, and returns false. */
@@ -148,6 +151,7 @@ export class ServerTls {
       return false;
     }
     this.loadedFiles = files;
+    this.hasBadFiles = false;
     old?.server.close();
     old?.client.close();
     log.notice(`TLS certificates loaded, using ${server.library}`);

@@ -20,7 +20,7 @@ import { orSoak } from "../../support/effort.ts";
 import { missingLater } from "../../support/later-servers.ts";
 import { unless } from "../../support/needs.ts";
 import { testSeed } from "../../support/seed.ts";
-import { until } from "../../support/server.ts";
+import { atollCommand, until } from "../../support/server.ts";
 import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site.ts";
 import { pace, randomMoment } from "../../support/time.ts";
 import { Machine, testWithWeather } from "../../support/weather.ts";
@@ -201,6 +201,22 @@ testWithWeather(
       await site.members[1].must("CONFIG", "SET", ...files);
       await untilStatus(site, reason);
     }
+    await site.members[1].must("CONFIG", "SET", "tls-auto-reload-interval", 1);
+    writeFileSync(rig.path("node.pem"), "");
+    await untilStatus(site, /at risk.*has a certificate that does not load/);
+
+    const { host, setup } = site.box(0);
+    const byHand = `backup ${host}:${site.port} by-hand --secret-file ${setup.home}/site.key`;
+    for (const _ of [1, 2, 3]) await rig.must(byHand);
+    writeFileSync(
+      join(setup.home, "other.conf"),
+      `backup-target ${rig.path("by-hand")}\nbackup-keep 1`,
+    );
+    const { text } = await site.box(0).run("config", "apply", "other.conf");
+    expect(text).toContain("backup-keep 1 deletes up to 2 backups");
+    const command = `${atollCommand().join(" ")} config apply other.conf`;
+    const asked = await Bun.$`echo yes | script -qec ${command} /dev/null`.cwd(setup.home).text();
+    expect(asked).toMatch(/backup-keep: \(not set\) -> 1.*Apply it\?.*has stored it/s);
   },
   SITE_TIMEOUT_MS,
 );

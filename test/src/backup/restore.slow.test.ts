@@ -121,6 +121,7 @@ test("--keys brings back the keys that match, and leaves all else alone", async 
   for (const line of ["FLUSHALL", "MSET süd:2 later süd:9 later north:2 later"]) await ask(line);
   await client.must("FUNCTION", "LOAD", LIBRARY);
   const line = `restore ${address} target --keys`;
+  expect(await rig.run(`${line} a --keys b --yes`)).toContain("--keys may be given only once");
   expect(await rig.run(`${line} west:*`)).toMatch(/^1 .*No key of the backup matches/s);
   expect(await rig.run(`${line} süd:*`)).toMatch(
     /^1 .*Restore the 3 keys that match.*not confirmed/s,

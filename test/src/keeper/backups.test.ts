@@ -94,11 +94,12 @@ function afterFirstBackup() {
   return { ...site, opened, reasonAt, check };
 }
 
-test("each box opens each backup once, unless it has made it", () => {
+test("each box opens each backup that it has not made, and looks again after an hour", () => {
   const { a, b, opened, reasonAt, check, round } = afterFirstBackup();
   expect(reasonAt(70)).toBe("b has not opened the newest backup yet");
   expect(check(70, opened)).toBe("");
   expect([a.beginsCheck(HOUR), b.beginsCheck(HOUR)]).toEqual([false, false]);
+  expect(afterFirstBackup().a.beginsCheck(HOUR + 50)).toBe(true);
   round(HOUR + 50);
   a.onEnded(success(HOUR + 50), HOUR + 50);
   round(HOUR + 60);

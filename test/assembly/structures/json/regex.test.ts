@@ -32,6 +32,7 @@ testEngines("the syntax is that of Rust", (session) => {
     ["(?i:a)B", ["AB"]],
     ["(?i)a(?-i)b|^Σ Σ$", ["ab"]],
     ["(?i)^Σ Σ$", ["σ ς"]],
+    ["(?i)^ς [σ]$", ["σ ς"]],
     ["(?m)^b", ["a\nb"]],
     ["(?s)a.b", ["a\nb"]],
     ["\\A.?\\z", ["", "😀"]],
@@ -95,5 +96,6 @@ testEngines("random patterns match as those of JavaScript do", (session) => {
 testEngines("the work is linear in the text, and bounded", (session) => {
   const texts = ["a".repeat(100_000)];
   expect(matching(session, "^(a+)+(a|aa)*b", texts)).toEqual([]);
+  expect(matching(session, ".{0,100}error", Array(1000).fill("x".repeat(85)))).toEqual([]);
   expect(matching(session, "(a?){3000}b", texts)).toContain("too many steps");
 });

@@ -9,9 +9,11 @@ const nodes = [
   { ...figures, id: "b", primaryId: "a", slots: [] },
 ];
 let text = "";
+let backupCount: number | undefined;
 let otherBox: string[] | undefined;
 beforeEach(() => {
   otherBox = ["local"];
+  backupCount = undefined;
   text = "";
 });
 
@@ -26,6 +28,7 @@ function ask(request) {
     usersOfBoxes: () => [[], otherBox],
     ownDirectives: ["maxmemory"],
     nodes,
+    countBackups: async () => backupCount,
     edit,
   });
 }
@@ -145,4 +148,14 @@ test.each([
   expect([(await apply(file)).refusal, text]).toEqual([expect.stringContaining(danger), before]);
   expect((await ask({ kind: "apply", text: file, isConfirmed: true })).refusal).toBeUndefined();
   expect((await apply(`${file}\ntimeout 5`)).lines).toHaveLength(1);
+});
+
+test("a target that has more backups than stay, and the end of encryption, need a confirmation", async () => {
+  const file = "backup-target /backups\nbackup-key-file /key\nbackup-keep 5";
+  backupCount = 365;
+  expect((await apply(file)).refusal).toContain("backup-keep 5 deletes up to 360 backups");
+  backupCount = 1;
+  expect((await apply(file)).refusal).toBeUndefined();
+  expect((await apply(file.replace("5", "2"))).refusal).toBeUndefined();
+  expect((await apply("backup-target /backups")).refusal).toContain("not encrypted");
 });
