@@ -134,13 +134,7 @@ export class FolderStore implements Store {
       const code = codeOf(error);
       throw new BackupFault(
         `Cannot ${verb} ${join(this.address, name)}: ${systemErrorText(error)}`,
-        /ENOSPC|EDQUOT/.test(code)
-          ? "full"
-          : /^E/.test(code)
-            ? "refused"
-            : silence.signal.aborted
-              ? "silent"
-              : undefined,
+        silence.signal.aborted ? "silent" : kindOf(code),
       );
     }
   }
@@ -222,4 +216,10 @@ async function writeWhole(path: string, content: Uint8Array, silence: Silence): 
     throw error;
   }
   await keepName(path);
+}
+
+function kindOf(code: string): BackupFault["kind"] {
+  if (/ENOSPC|EDQUOT/.test(code)) return "full";
+  if (/EHOSTDOWN|EHOSTUNREACH|ETIMEDOUT/.test(code)) return "silent";
+  return /^E/.test(code) ? "refused" : undefined;
 }

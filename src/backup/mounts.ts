@@ -36,10 +36,13 @@ export function mountProblem(
   const isAbove = (point: string): boolean => `${folder}/`.startsWith(`${point}/`);
   const mounted = mountPoints(mountinfo).filter(isAbove);
   const isCovered = (point: string): boolean => mounted.some((each) => each.length >= point.length);
-  const points = rowsOf(mountinfo).map(([, , , , point]) => point);
+  // A subvolume at its own path looks like a folder that is bound onto itself.
+  const isSubvolume = ([, point, , options = ""]: readonly string[]): boolean =>
+    rowsOf(mountinfo).some(
+      ([, , , root, at]) => at === point && root === `/${/\bsubvol=\/?([^,]*)/.exec(options)?.[1]}`,
+    );
   const missing = rowsOf(fstab)
-    // A subvolume or a bind may look like a folder that is bound onto itself.
-    .filter(([, point, , options = ""]) => !(/subvol|bind/.test(options) && points.includes(point)))
+    .filter((row) => row[0] !== row[1] && !isSubvolume(row))
     .map(([, point = ""]) => point)
     .find((point) => point !== "" && isAbove(point) && !isCovered(point));
   if (missing !== undefined) return `${missing} is in /etc/fstab, but not mounted`;

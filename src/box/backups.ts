@@ -19,7 +19,7 @@ import { parseText } from "./share/text.ts";
 const WORK_FOLDER = "backup-work";
 /** More than the three silent tries of the longest request. */
 const STALL_MS = 20 * 60_000;
-const COUNT_MS_MAX = 8000;
+const COUNT_MS_MAX = 5000;
 const LINE_BYTES_MAX = 16_384;
 const REASON_LENGTH_MAX = 400;
 

@@ -1,9 +1,8 @@
 /**
  * Whether this box could restore the newest backup. Its key, its rights or its folder may differ from those of the maker.
  *
- *   1. It opens each backup of which it learns, unless it has made that itself, and looks again each hour.
- *   2. While any box fails at that, all try again.
- *   3. A target that does not answer proves nothing. After a success, that counts against the site only when it has lasted.
+ *   1. It opens each backup of which it learns, also its own, and looks again each hour.
+ *   2. A target that does not answer proves nothing. After a success, that counts against the site only when it has lasted.
  */
 import { backupCheckMsMax, backupGraceMsMin, backupProofMs, backupRetryMsMin } from "./limits.ts";
 import type { BackupReport, ProofReport } from "./report.ts";
@@ -33,14 +32,11 @@ export class BackupProof {
   constructor(private readonly patienceMs: number) {}
 
   /** Returns true if a check must begin. */
-  begins(known: BackupReport, nowMs: number, hasAnyFailed: boolean): boolean {
+  begins(known: BackupReport, nowMs: number): boolean {
     if (known.savedMs === undefined || known.doing !== undefined || this.wanted !== undefined)
       return false;
-    const backOffMs = this.failures === 0 ? Infinity : backupRetryMsMin * 2 ** (this.failures - 1);
-    const retryMs = Math.min(
-      backOffMs,
-      hasAnyFailed || this.failures > 0 ? backupCheckMsMax : backupProofMs,
-    );
+    const backOffMs = Math.min(backupRetryMsMin * 2 ** (this.failures - 1), backupCheckMsMax);
+    const retryMs = this.failures === 0 ? backupProofMs : backOffMs;
     const pauseMs = Math.min(
       retryMs,
       known.savedMs === this.triedSavedMs ? Infinity : backupGraceMsMin,
@@ -61,25 +57,19 @@ export class BackupProof {
     this.wanted = undefined;
     const isOlder =
       wanted.madeMs === undefined ? number < (wanted.number ?? 0) : madeMs < wanted.madeMs;
-    if (error === undefined && !isOlder) {
-      this.onProved(wanted.savedMs, nowMs);
-      return;
-    }
     this.triedSavedMs = wanted.savedMs;
     this.endedMs = nowMs;
+    if (error === undefined && !isOlder) {
+      this.report = {};
+      this.failures = 0;
+      this.silentSinceMs = undefined;
+      return;
+    }
     this.failures++;
     this.silentSinceMs = isUnanswered ? (this.silentSinceMs ?? nowMs) : undefined;
     const hasOpened = !this.report.isUntried && !isShut(this.report);
     const isUnsure = hasOpened && nowMs < (this.silentSinceMs ?? -Infinity) + this.patienceMs;
     const obstacle = error ?? "its target has only an older one. All boxes need the same folder";
     this.report = { obstacle, isUnsure };
-  }
-
-  onProved(savedMs: number | undefined, nowMs: number): void {
-    this.report = {};
-    this.triedSavedMs = savedMs;
-    this.endedMs = nowMs;
-    this.failures = 0;
-    this.silentSinceMs = undefined;
   }
 }

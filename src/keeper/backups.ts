@@ -1,7 +1,7 @@
 /**
  * When this box makes the site's backup. It takes no turn, because an upload may last for hours, and repairs must go on.
  *
- *   1. A backup is due when no box knows of one within the interval, or none can open it. Nothing is stored: a run reads that from the target.
+ *   1. A backup is due when no box knows of one within the interval. Nothing is stored: a run reads that from the target.
  *   2. The box with the fewest failures makes it. So all try in turn, and each pauses longer after each of its failures.
  *   3. A failure after some progress does not count, so that the same box continues its upload.
  *   4. None begins during a step of the keeper, and no move begins while the nodes are read (`decide.ts`).
@@ -40,7 +40,6 @@ export class BackupSchedule {
   private plan: BackupPlan | undefined;
   private retryMs = 0;
   private mostFailures = 0;
-  private hasAnyFailed = false;
 
   /** The box has ended any run of the earlier plan. */
   follow(plan: BackupPlan | undefined): void {
@@ -77,10 +76,7 @@ export class BackupSchedule {
     this.standing = standingOf(plan, own, ageMs, hosts);
     if (ageMs !== undefined) this.risks = hosts.flatMap(riskOf);
     const [maker] = hosts.sort(byFitness);
-    const shut = hosts.filter((box) => isShut(reportIn(box).proof));
-    this.hasAnyFailed = shut.length > 0;
-    const isLacking = (ageMs ?? Infinity) >= plan.intervalMs || shut.length === hosts.length;
-    const isDue = isLacking && nowMs >= this.retryMs;
+    const isDue = (ageMs ?? Infinity) >= plan.intervalMs && nowMs >= this.retryMs;
     const isBusy =
       survey.boxes.some(({ report }) => report.wantsTurn || report.backup?.doing !== undefined) ||
       survey.nodes.some(({ isMoving }) => isMoving);
@@ -98,7 +94,7 @@ export class BackupSchedule {
 
   /** Follows `round`. Returns true if this box must try to open the newest backup. */
   beginsCheck(nowMs: number): boolean {
-    return this.report !== undefined && this.proof.begins(this.report, nowMs, this.hasAnyFailed);
+    return this.report !== undefined && this.proof.begins(this.report, nowMs);
   }
 
   onChecked(result: CheckResult, nowMs: number): void {
@@ -120,11 +116,9 @@ export class BackupSchedule {
     const failures = error === undefined ? 0 : counted;
     const isLater = savedMs !== undefined && savedMs > (report.savedMs ?? -1);
     const hasUpload = error !== undefined && (hasProgressed || report.hasUpload);
-    if (error === undefined) this.proof.onProved(savedMs, nowMs);
     this.report = {
       ...report,
       ...(isLater && { savedMs, number, madeMs }),
-      proof: this.proof.report,
       doing: undefined,
       isReading: false,
       problem: error,

@@ -115,7 +115,7 @@ export function matchesRegex(first: u32, length: u32, text: usize): bool {
       const instruction = Instruction.at(first + index);
       const step = instruction.step;
       if (step == Step.Set) {
-        steps += instruction.left >> 2;
+        steps += instruction.left >> ((instruction.right & SetFlag.AnyCase) != 0 ? 0 : 1);
         if (code != NONE && isInSet(first + index, code))
           store<u32>(later + (laterCount++ << 2), index + 1 + instruction.left);
       } else if (step == Step.Found) isFound = true;

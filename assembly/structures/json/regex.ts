@@ -26,7 +26,7 @@ const INSTRUCTIONS_MAX: u32 = 10_000;
 const NESTING_MAX: u32 = 32;
 const TOO_LONG = "ERR the regular expression is too long, or nested too deeply";
 const LEFT_OUT =
-  "ERR \\p, \\<, \\>, \\b{...}, [:^...:], classes in classes, and the flags u, x and R are not supported in a regular expression";
+  "ERR \\p, \\<, \\>, \\b{...}, [:^...:], classes in classes, operations on classes, and the flags u, x and R are not supported in a regular expression";
 /** In the order of `Flag`. `U` changes which match is found, and not whether there is one. */
 const FLAG_LETTERS = "imsU";
 /** Each name of POSIX is followed by its ranges. */

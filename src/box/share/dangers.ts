@@ -34,7 +34,7 @@ export function dangersOf(
     before.get(name) === after.get(name) ? undefined : after.get(name);
   const primaries = nodes.filter(({ slots }) => slots.length > 0);
   const interval = changed("backup-interval") ?? "";
-  const usualCount = changed("backup-target") === undefined ? keptBy(before) : 0;
+  const usualCount = before.has("backup-target") ? keptBy(before) : 0;
   const surplus = changesRotation(before, after) ? (backupCount ?? usualCount) - keptBy(after) : 0;
   const replicasMin = Number(changed("min-replicas-to-write") ?? 0);
   const lacksReplicas = ({ id }: RunningNode): boolean =>

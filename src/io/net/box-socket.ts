@@ -8,7 +8,7 @@ import { BOX_SOCKET } from "../../resp/site-terms.ts";
 import { codeOf } from "../system-error.ts";
 
 /** More than the box itself waits for the others. */
-const SHARE_WITHIN_MS = 30_000;
+const SHARE_WITHIN_MS = 35_000;
 
 /** A socket's path may have only 107 bytes, so it leads through a descriptor of the directory. */
 export function shortPath(directory: string): { path: string; close: () => void } {

@@ -22,6 +22,8 @@ import { NodeCertificate } from "./node-certificate.ts";
 
 /** Nodes try to connect ten times a second. */
 const busWarningEveryMs = 10_000;
+/** Files that did not load may have been caught in the middle of a renewal. */
+const retryMsMax = 60_000;
 
 export class ServerTls {
   /** The end of each of our certificates, in milliseconds since 1970, by the side that presents it. */
@@ -113,7 +115,8 @@ export class ServerTls {
   reloadIfChanged(): void {
     const intervalMs = this.configuration.get("tls-auto-reload-interval") * 1000;
     if (intervalMs === 0 || this.contexts === undefined) return;
-    if (performance.now() < this.comparedMs + intervalMs) return;
+    const pauseMs = this.hasBadFiles ? Math.min(intervalMs, retryMsMax) : intervalMs;
+    if (performance.now() < this.comparedMs + pauseMs) return;
     this.comparedMs = performance.now();
     this.hasBadFiles = filesState(this.configuration) !== this.loadedFiles && !this.load();
   }

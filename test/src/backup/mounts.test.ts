@@ -43,4 +43,9 @@ test("a subvolume at its own path is mounted", () => {
     mountProblem("/var/backups/atoll", { fstab, mountinfo }, false),
   );
   expect(problems).toEqual(["/var is in /etc/fstab, but not mounted", undefined]);
+  const tables = {
+    fstab: "UUID=2 /var btrfs subvol=b 0 0",
+    mountinfo: `${root}\n2 1 0:30 /@/var /var rw`,
+  };
+  expect(mountProblem("/var/backups", tables, false)).toContain("not mounted");
 });

@@ -80,8 +80,10 @@ function afterFirstBackup() {
   site.round(0);
   site.a.onEnded({ ...success(50), ...opened }, 50);
   site.round(60);
-  site.c.beginsCheck(60);
-  site.c.onChecked(opened, 60);
+  for (const box of [site.a, site.c]) {
+    expect(box.beginsCheck(60)).toBe(true);
+    box.onChecked(opened, 60);
+  }
   const reasonAt = (nowMs: number) => {
     site.round(nowMs);
     return healthOf(surveyOf(usual), site.a).reason;
@@ -94,12 +96,12 @@ function afterFirstBackup() {
   return { ...site, opened, reasonAt, check };
 }
 
-test("each box opens each backup that it has not made, and looks again after an hour", () => {
+test("each box opens each backup, and looks again after an hour", () => {
   const { a, b, opened, reasonAt, check, round } = afterFirstBackup();
   expect(reasonAt(70)).toBe("b has not opened the newest backup yet");
   expect(check(70, opened)).toBe("");
   expect([a.beginsCheck(HOUR), b.beginsCheck(HOUR)]).toEqual([false, false]);
-  expect(afterFirstBackup().a.beginsCheck(HOUR + 50)).toBe(true);
+  expect(afterFirstBackup().a.beginsCheck(HOUR + 60)).toBe(true);
   round(HOUR + 50);
   a.onEnded(success(HOUR + 50), HOUR + 50);
   round(HOUR + 60);
@@ -134,19 +136,6 @@ test("a target that does not answer is a risk before the first success, or after
 
 test("a new target may begin with a lower number", () => {
   expect(afterFirstBackup().check(70, { number: 0, madeMs: 60 })).toBe("");
-});
-
-test("when no box can open the newest backup, one makes a new one", () => {
-  const site = afterFirstBackup();
-  const lost = { error: "it has no backup" };
-  site.check(70, lost);
-  expect(site.a.beginsCheck(300_049)).toBe(false);
-  for (const box of [site.a, site.c]) {
-    expect(site.round(300_060)).toBe("");
-    expect(box.beginsCheck(300_060)).toBe(true);
-    box.onChecked(lost, 300_060);
-  }
-  expect(site.round(300_070)).toBe("a");
 });
 
 test.each([
