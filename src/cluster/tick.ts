@@ -1,6 +1,6 @@
 /**
  * Runs ten times a second, as clusterCron does: opens links, sends pings, detects failures, and advances failovers and
- * replica migration. In a healthy cluster, a tick of an idle node may come up to 0.9 s late (`tickSlackMs`).
+ * replica migration. In a healthy cluster, a tick of a node with little load may come up to 0.9 s late (`tickSlackMs`).
  */
 
 import { NodeFlag } from "./bus/message.ts";

@@ -338,7 +338,7 @@ export class Engine {
 
   /** True if a key of any database has an expiry time. */
   get hasExpiring(): boolean {
-    for (let index = this.databaseCount - 1; index >= 0; index--) {
+    for (let index = 0, count = this.databaseCount; index < count; index++) {
       if (this.expiresCount(index) > 0) return true;
     }
     return false;

@@ -21,8 +21,15 @@ interface CronTask {
   readonly slackMs?: number;
 }
 
+/** Work that clients' writes cause, and that cannot wait for a late round. */
+interface GlanceTask {
+  readonly needsGlance: boolean;
+  cron(steadyMs: number): void;
+}
+
 /**
- * Periodic work, `hz` times a second: expiry, lazy freeing, idle clients, metrics.
+ * Periodic work, `hz` times a second: expiry, lazy freeing, idle clients, metrics. At a light load, most of these rounds
+ * are replaced by glances: `src/server/cron-timer.ts`.
  *
  * Active expiry follows Redis's slow cycle (expire.c): at most 25 % of the CPU at effort 1, 43 % at effort 10, and it
  * continues only while a large share of the checked keys had expired. Unlike Redis, it does not use its time at once:
@@ -37,6 +44,9 @@ export class Cron {
   holdsExpiry = false;
   private readonly tasks: CronTask[] = [];
   private readonly clientQueue: Client[] = [];
+  /** Set once, by a node with data. */
+  glanced: GlanceTask | undefined;
+  private lastClientsMs = 0;
   private lastMetricMs = 0;
   private lastPurgeMs = 0;
   private sliceScheduled = false;
@@ -76,12 +86,28 @@ export class Cron {
       lazyFree.isScheduled ||
       pauses.nextEndMs !== undefined ||
       clients.waits.size > 0 ||
-      clients.size > clientsCronMin ||
-      this.node.engine.hasExpiring;
+      clients.size > clientsPerCall;
     if (isWorking) return 0;
     let slackMs = cronSlackMs;
     for (const task of this.tasks) slackMs = Math.min(slackMs, task.slackMs ?? slackMs);
     return slackMs;
+  }
+
+  get needsGlance(): boolean {
+    if (this.glanced?.needsGlance === true) return true;
+    const { engine, journal, configuration } = this.node;
+    if (journal.stream.isReplica && configuration.get("replica-read-only")) return false;
+    return engine.hasExpiring;
+  }
+
+  glance(): void {
+    const { glanced } = this;
+    const { clock } = this.node;
+    clock.resync();
+    if (this.paused) return;
+    if (glanced?.needsGlance === true) glanced.cron(clock.steadyMs());
+    this.beginExpiry();
+    this.beginEviction();
   }
 
   tick(): void {
@@ -133,7 +159,9 @@ export class Cron {
   private checkClients(nowMs: number): void {
     const { clients, configuration } = this.node;
     const timeoutMs = configuration.get("timeout") * 1000;
-    let left = Math.max(clientsCronMin, Math.ceil(clients.size / configuration.get("hz")));
+    const share = Math.min((nowMs - this.lastClientsMs) / 1000, 1);
+    this.lastClientsMs = nowMs;
+    let left = Math.max(clientsCronMin, Math.ceil(clients.size * share));
     // The array is reused: a new one per round would be most of what an idle server allocates.
     if (this.clientQueue.length === 0) for (const client of clients) this.clientQueue.push(client);
     while (left-- > 0) {

@@ -30,6 +30,7 @@ import type { Client } from "../node/clients/client.ts";
 import { httpMemoryOf } from "../node/clients/http-memory.ts";
 import { applySettings } from "../node/settings.ts";
 import { logBanner, logStart } from "./banner.ts";
+import { CronTimer } from "./cron-timer.ts";
 import { nodeClients, type OtherConnections } from "./node-clients.ts";
 import { setTitle, writePid } from "./pid-and-title.ts";
 import { type StartConfiguration, startLogger } from "./start-configuration.ts";
@@ -64,6 +65,7 @@ export class ServerProcess {
   private readonly compiler = new CompilerPolicy(() =>
     this.node.engine.counters.stat(Stat.Commands),
   );
+  private readonly timer: CronTimer;
   private http: HttpPort | undefined;
   private listener: Listener<Client> | undefined;
   private pidFile: (() => string) | undefined;
@@ -98,12 +100,14 @@ export class ServerProcess {
     const polledLoop = PolledLoop.open();
     this.polledLoop = polledLoop;
     this.loop = polledLoop ?? runtimeLoop;
+    this.timer = new CronTimer(this.loop);
     const system = nodeSystem({
       executable: toByteText(process.execPath),
       configFile,
       loop: this.loop,
       startDirectory: loaded.directory,
       supervisor: this.supervision.supervisor,
+      hurryCron: () => this.timer.hurry(),
       expectLoad: () => this.compiler.expectLoad(),
       serveDuringScript: () => this.http?.serveDuringScript(),
     });
@@ -183,23 +187,21 @@ export class ServerProcess {
   runCron(task?: () => void, openedCount?: () => number): void {
     const { node, http, listener } = this;
     assert(http !== undefined && listener !== undefined, "the ports are open");
-    const { cron } = node;
     const garbage = new GarbageWatch(
       () => listener.acceptedCount + (openedCount?.() ?? 0) + http.garbage + node.access.garbage,
     );
-    const idleGarbage = new IdleGarbage({ youngEveryMs: 4000 });
-    const tick = (): void => {
-      cron.tick();
+    const idleGarbage = new IdleGarbage({ youngEveryMs: 4000, workMin: 500 });
+    this.timer.start(node, () => {
       this.compiler.check();
       garbage.check();
-      if (this.compiler.isIdle)
-        idleGarbage.check(node.engine.counters.stat(Stat.Commands), performance.now());
+      // A reply such as that to INFO leaves as much garbage as many small commands.
+      const work =
+        node.engine.counters.stat(Stat.Commands) + node.diagnostics.stats.netOutputBytes / 64;
+      if (this.timer.isLight) idleGarbage.check(work, performance.now());
       task?.();
       this.tls.reloadIfChanged();
       http.checkConnections();
-      this.loop.after(cron.intervalMs, tick, cron.slackMs);
-    };
-    this.loop.after(cron.intervalMs, tick);
+    });
   }
 
   reportReady(): void {

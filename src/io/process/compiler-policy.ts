@@ -1,16 +1,22 @@
-/** With this many commands between two checks, compiled code saves more than the compiler costs. */
-const commandsPerCheckMin = 50;
+/** At this rate of commands, compiled code soon saves more than the compiler costs. */
+const heavyPerMs = 0.5;
+/** At this one it halves the processor time, for about 8 MB. That is worth it only if the load lasts. */
+const lightPerMs = 0.05;
+const lightLastsMs = 10_000;
+/** Checks may come more often, but rates are not counted for a shorter time. */
+const spanMsMin = 100;
 /**
  * Other work, such as messages of the cluster bus, counts as load when it takes this much processor time between checks,
- * several times in a row. An idle cluster node needs about a quarter of it.
+ * and this share of a core, several times in a row. An idle cluster node needs about a quarter of it.
  */
 const busyMsMin = 10;
+const busyShareMin = 0.025;
 const busyChecksMin = 4;
 /** Meeting the cluster keeps a new node busy for most of a second, with code that does not run again. */
 const startChecks = 50;
 const busyChecksAtStartMin = 12;
-/** The load counts as over after this many checks without it. */
-const calmChecksMax = 10;
+/** The load counts as over after so long without it. */
+const calmMsMax = 1000;
 
 /** Scales of the runtime's thresholds for compiling. The executable starts with `reluctant`: build/executable.ts. */
 const normal = 1;
@@ -23,39 +29,46 @@ const reluctant = 1000;
  */
 export class CompilerPolicy {
   private commandsBefore = 0;
+  private lightSinceMs = 0;
   private processorMsBefore = 0;
+  private checkedMs: number | undefined;
   private busyChecks = 0;
   private checks = 0;
   private compiles = false;
-  private calmChecks = 0;
+  private loadedMs = 0;
 
   /** `commandCount` returns the number of all commands so far. */
   constructor(
     private readonly commandCount: () => number,
     private readonly processorMs = usedProcessorMs,
+    private readonly nowMs: () => number = () => performance.now(),
   ) {}
-
-  get isIdle(): boolean {
-    return !this.compiles;
-  }
 
   /** Call this regularly. */
   check(): void {
+    const nowMs = this.nowMs();
     const count = this.commandCount();
     const usedMs = this.processorMs();
-    this.busyChecks = usedMs - this.processorMsBefore >= busyMsMin ? this.busyChecks + 1 : 0;
+    const spanMs = Math.max(nowMs - (this.checkedMs ?? nowMs), spanMsMin);
+    const perMs = (count - this.commandsBefore) / spanMs;
+    const isBusy = usedMs - this.processorMsBefore >= Math.max(busyMsMin, spanMs * busyShareMin);
+    this.busyChecks = isBusy ? this.busyChecks + 1 : 0;
+    this.commandsBefore = count;
     this.processorMsBefore = usedMs;
+    this.checkedMs = nowMs;
+    if (perMs < lightPerMs) this.lightSinceMs = nowMs;
     const checksMin = ++this.checks <= startChecks ? busyChecksAtStartMin : busyChecksMin;
     const isLoaded =
-      count - this.commandsBefore >= commandsPerCheckMin || this.busyChecks >= checksMin;
-    this.commandsBefore = count;
+      perMs >= heavyPerMs ||
+      nowMs - this.lightSinceMs >= lightLastsMs ||
+      this.busyChecks >= checksMin;
     if (isLoaded) this.expectLoad();
-    else if (++this.calmChecks === calmChecksMax) this.setCompiling(false);
+    else if (nowMs - this.loadedMs >= calmMsMax) this.setCompiling(false);
   }
 
   /** Starts to compile without waiting for the next check. */
   expectLoad(): void {
-    this.calmChecks = 0;
+    this.loadedMs = this.nowMs();
     this.setCompiling(true);
   }
 

@@ -76,14 +76,19 @@ export class IdleGarbage {
 
   /** Collecting young objects takes about 3 ms, and all about 20 ms. Without `allEveryMs`, that is left to the runtime. */
   constructor(
-    private readonly options: { readonly youngEveryMs: number; readonly allEveryMs?: number },
+    private readonly options: {
+      readonly youngEveryMs: number;
+      readonly allEveryMs?: number;
+      readonly workMin?: number;
+    },
     private readonly collectYoung: () => void = edenGC,
   ) {}
 
-  /** `workCount` is the number of commands or rounds so far. Nothing is collected while it stays the same. */
+  /** `workCount` grows with the garbage. Nothing is collected until it has changed by `workMin`. */
   check(workCount: number, nowMs: number): void {
-    const { youngEveryMs, allEveryMs = Number.POSITIVE_INFINITY } = this.options;
-    if (workCount === this.workBefore || nowMs < this.youngAtMs + youngEveryMs) return;
+    const { youngEveryMs, allEveryMs = Number.POSITIVE_INFINITY, workMin = 1 } = this.options;
+    if (Math.abs(workCount - this.workBefore) < workMin || nowMs < this.youngAtMs + youngEveryMs)
+      return;
     this.workBefore = workCount;
     this.youngAtMs = nowMs;
     if (nowMs < this.allAtMs + allEveryMs) this.collectYoung();

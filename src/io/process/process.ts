@@ -22,6 +22,7 @@ export function nodeSystem(options: {
   readonly startDirectory: string;
   readonly loop: EventLoop;
   readonly supervisor: string;
+  readonly hurryCron: () => void;
   readonly expectLoad: () => void;
   /** Serves what the loop does not, while a script runs long. */
   readonly serveDuringScript?: () => void;
@@ -48,7 +49,7 @@ export function nodeSystem(options: {
     replaceFile: (path, text) => replaceFile(path, latin1(text)),
     soon: (action) => loop.soon(action),
     after: (milliseconds, action) => loop.after(milliseconds, action),
-    cancelSlack: () => loop.cancelSlack(),
+    cancelSlack: options.hurryCron,
     expectLoad: options.expectLoad,
     garbage: new TrafficGarbage((action) => loop.soon(action)),
     luaModule,

@@ -290,7 +290,8 @@ export class ClusterRuntime implements BusEvents {
 
   private perform(effects: readonly ClusterEffect[]): void {
     for (const effect of effects) {
-      if (effect.kind !== "send") this.node.system.cancelSlack();
+      if (effect.kind !== "send" && effect.kind !== "deliverPublish")
+        this.node.system.cancelSlack();
       if (this.duringScript.holds(effect)) continue;
       if (layoutEffects.has(effect.kind)) this.layoutChanging.notify();
       this.performOne(effect);

@@ -71,6 +71,8 @@ export class DurableWrites {
       () => "the files of a durable copy must stay with its nodes.conf",
     );
     journal.onTaken = () => {
+      // Only rounds notice that a write is not confirmed.
+      this.node.system.cancelSlack();
       if (replication.isReplica) return;
       modules.state().writtenOffset = this.held.writtenOffset = replication.streamOffset;
       if (this.service === "refusing") node.gates.set(Gate.Unconfirmed, true);

@@ -17,6 +17,13 @@ import type { Timing } from "./timing.ts";
 import type { TurnEnd } from "./turn-end.ts";
 import { YieldedCommand } from "./yielded-command.ts";
 
+/** What clients, replicas and monitoring send all the time. After any other command, the cron comes on time. */
+const leavesNoWork: ReadonlySet<string> = new Set([
+  ...["auth", "hello", "quit", "client|setname", "client|setinfo", "info", "time", "replconf"],
+  ...["cluster|info", "cluster|nodes", "cluster|slots", "cluster|shards", "config|get"],
+  ...["cluster|getslotmigrations", "acl|list", "publish", "spublish"],
+]);
+
 /** Runs commands that the engine leaves to the host: those that do not access data. */
 export class HostCommands {
   private readonly engine: Engine;
@@ -45,6 +52,7 @@ export class HostCommands {
     // Earlier key events are published before the effects of this command.
     if (engine.eventsLength > 0) replies.takeEvents();
     client.hostCommand = row.fullName;
+    if (!leavesNoWork.has(row.fullName)) node.system.cancelSlack();
     const isMonitored = node.monitors.isActive;
     // The commands of a script are shown after the script.
     if (isMonitored && (row.flags & CommandFlag.SkipMonitor) !== 0) {

@@ -182,9 +182,13 @@ export class AppendOnly implements StartedLog {
     this.marks.reset(this.directory.manifest, this.baseSequence, this.olderBytes);
   }
 
-  /** The cron must come on time while something is not durable yet. */
+  get needsGlance(): boolean {
+    return this.writer?.isDirty === true;
+  }
+
   get slackMs(): number {
-    return this.writer?.isDirty === true || this.rewriter.scheduled ? 0 : cronSlackMs;
+    const isUrgent = this.rewriter.scheduled || (this.positions !== undefined && this.needsGlance);
+    return isUrgent ? 0 : cronSlackMs;
   }
 
   cron(nowMs: number): void {

@@ -7,15 +7,23 @@ test("the runtime compiles while there is load, and not before or after it", () 
   try {
     let commandCount = 0;
     let usedMs = 0;
+    let nowMs = 0;
     const policy = new CompilerPolicy(
       () => commandCount,
       () => usedMs,
+      () => nowMs,
     );
-    const run = (checks: number, commandsPerCheck: number, msPerCheck = 3): number[] => {
+    const run = (
+      checks: number,
+      commandsPerCheck: number,
+      msPerCheck = 3,
+      gapMs = 100,
+    ): number[] => {
       setPolicy.mockClear();
       for (let check = 0; check < checks; check++) {
         commandCount += commandsPerCheck;
         usedMs += msPerCheck;
+        nowMs += gapMs;
         policy.check();
       }
       return setPolicy.mock.calls.map(([scale]) => scale);
@@ -30,20 +38,26 @@ test("the runtime compiles while there is load, and not before or after it", () 
     expect(run(1, 0, 100)).toEqual([]);
     expect(run(10, 0)).toEqual([]);
     expect(run(10, 0, 20)).toEqual([1]);
+    // The rates count, however often it checks.
+    expect(run(100, 10, 15, 1000)).toEqual([1000]);
+    expect(run(90, 10)).toEqual([]);
+    expect(run(20, 10)).toEqual([1]);
+    expect(run(100, 100, 3, 1000)).toEqual([]);
   } finally {
     setPolicy.mockRestore();
   }
 });
 
 test("at the start, work without commands must last longer to count as load", () => {
-  using _ = spyOn(Bun.unsafe, "setJITPolicy").mockImplementation(() => undefined);
+  using setPolicy = spyOn(Bun.unsafe, "setJITPolicy").mockImplementation(() => undefined);
   const checksUntilLoad = (commandsPerCheck: number): number => {
     let checks = 0;
     const policy = new CompilerPolicy(
       () => checks * commandsPerCheck,
       () => checks * 20,
     );
-    while (policy.isIdle && ++checks < 100) policy.check();
+    setPolicy.mockClear();
+    while (setPolicy.mock.calls.length === 0 && ++checks < 100) policy.check();
     return checks;
   };
   expect([0, 1000].map(checksUntilLoad)).toEqual([12, 1]);

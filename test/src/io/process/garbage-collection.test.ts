@@ -43,3 +43,13 @@ test("a process with little work collects at intervals, and one without work nev
   for (let nowMs = 0; nowMs < 100; nowMs++) garbage.check(Math.min(nowMs, 8), nowMs);
   expect(done).toEqual(["young", "young", "all", "young"]);
 });
+
+test("little work waits for more before its garbage is collected", () => {
+  let collections = 0;
+  const garbage = new IdleGarbage({ youngEveryMs: 10, workMin: 500 }, () => void collections++);
+  const counts = [499, 500, 999].map((work, at) => {
+    garbage.check(work, 100 * (at + 1));
+    return collections;
+  });
+  expect(counts).toEqual([0, 1, 1]);
+});
