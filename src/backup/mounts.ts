@@ -37,10 +37,13 @@ export function mountProblem(
   const mounted = mountPoints(mountinfo).filter(isAbove);
   const isCovered = (point: string): boolean => mounted.some((each) => each.length >= point.length);
   // A subvolume at its own path looks like a folder that is bound onto itself.
-  const isSubvolume = ([, point, , options = ""]: readonly string[]): boolean =>
-    rowsOf(mountinfo).some(
-      ([, , , root, at]) => at === point && root === `/${/\bsubvol=\/?([^,]*)/.exec(options)?.[1]}`,
-    );
+  const isSubvolume = ([, point, , options = ""]: readonly string[]): boolean => {
+    const [, path] = /\bsubvol=\/?([^,]*)/.exec(options) ?? [];
+    const [id = "none"] = /\bsubvolid=\d+/.exec(options) ?? [];
+    const isIt = (row: readonly string[]): boolean =>
+      row[3] === `/${path}` || row.at(-1)!.split(",").includes(id);
+    return rowsOf(mountinfo).some((row) => row[4] === point && isIt(row));
+  };
   const missing = rowsOf(fstab)
     .filter((row) => row[0] !== row[1] && !isSubvolume(row))
     .map(([, point = ""]) => point)

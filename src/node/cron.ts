@@ -161,10 +161,10 @@ export class Cron {
     const timeoutMs = configuration.get("timeout") * 1000;
     const share = Math.min((nowMs - this.lastClientsMs) / 1000, 1);
     this.lastClientsMs = nowMs;
-    let left = Math.max(clientsCronMin, Math.ceil(clients.size * share));
-    // The array is reused: a new one per round would be most of what an idle server allocates.
-    if (this.clientQueue.length === 0) for (const client of clients) this.clientQueue.push(client);
+    let left = Math.min(Math.max(clientsCronMin, Math.ceil(clients.size * share)), clients.size);
     while (left-- > 0) {
+      // The array is reused: a new one per round would be most of what an idle server allocates.
+      if (this.clientQueue.length === 0) for (const each of clients) this.clientQueue.push(each);
       const client = this.clientQueue.pop();
       if (client === undefined) return;
       if (client.closed) continue;

@@ -141,6 +141,7 @@ export class PlainFront implements Front {
     if (served === undefined) return "failed";
     this.waiting.delete(client);
     if (way === "tunnel" && this.clients.has(client)) this.tunnelledCount++;
+    if (way === "spread") this.node.system.cancelSlack();
     client.begin(way, served);
     return "served";
   }

@@ -71,7 +71,7 @@ export class ReplicationCore {
   private readonly replicaSide: ReplicaSide;
   private readonly failover: Failover;
   /** The first tick runs the cron, so that a replica connects at once. */
-  private nextCronMs = 0;
+  nextCronMs = 0;
   private cronLoops = 0;
 
   constructor(start: ReplicationStart) {

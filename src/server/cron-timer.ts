@@ -9,9 +9,9 @@ import { Stat } from "../../assembly/abi.ts";
 import type { EventLoop } from "../io/event-loop.ts";
 import type { BareNode } from "../node/bare-node.ts";
 
-/** More than this between two calls is no light load. */
-const lightCommandsMax = 200;
-const lightBytesMax = 256 * 1024;
+/** More than this in a millisecond is no light load. */
+const lightCommandsMax = 2;
+const lightBytesMax = 2560;
 
 export class CronTimer {
   /** The load was light at the last call. */
@@ -44,11 +44,13 @@ export class CronTimer {
         cron.tick();
         afterRound();
         this.intervalMs = cron.intervalMs;
-        this.roundByMs = nowMs + this.intervalMs + cron.slackMs;
+        this.roundByMs = nowMs + this.intervalMs + Math.floor(cron.slackMs);
       } else cron.glance();
-      const slackMs = cron.needsGlance ? 0 : Math.floor(this.roundByMs - nowMs - this.intervalMs);
+      const leftMs = this.roundByMs - nowMs;
+      const pauseMs = Math.min(this.intervalMs, Math.ceil(leftMs));
+      const slackMs = cron.needsGlance ? 0 : Math.max(Math.round(leftMs - pauseMs), 0);
       this.hasSlack = slackMs > 0;
-      this.loop.after(this.intervalMs, wake, Math.max(slackMs, 0));
+      this.loop.after(pauseMs, wake, slackMs);
     };
     this.loop.after(cron.intervalMs, wake);
   }
@@ -58,9 +60,10 @@ export class CronTimer {
     const bytes = stats.netInputBytes + stats.netOutputBytes;
     const hasSlept = this.hasSlack && commands === this.commands;
     this.isLight =
-      commands - this.commands <= lightCommandsMax && bytes - this.bytes <= lightBytesMax;
+      commands - this.commands <= lightCommandsMax * this.intervalMs &&
+      bytes - this.bytes <= lightBytesMax * this.intervalMs;
     this.commands = commands;
     this.bytes = bytes;
-    return this.isWanted || !this.isLight || hasSlept || nowMs + this.intervalMs > this.roundByMs;
+    return this.isWanted || !this.isLight || hasSlept || nowMs + 1 >= this.roundByMs;
   }
 }

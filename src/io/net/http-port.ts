@@ -167,8 +167,10 @@ export class HttpPort {
 
   /** Closes the connections of slow and idle peers. Called by the cron. */
   checkConnections(): void {
-    if (this.server === undefined || performance.now() < this.nextTickMs) return;
-    this.nextTickMs = performance.now() + 1000;
+    const nowMs = performance.now();
+    if (this.server === undefined || nowMs < this.nextTickMs) return;
+    // Counted from when it was due, so that late calls do not lengthen the timeouts.
+    this.nextTickMs = (nowMs < this.nextTickMs + 1000 ? this.nextTickMs : nowMs) + 1000;
     this.server.tick();
   }
 }

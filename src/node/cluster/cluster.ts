@@ -73,6 +73,7 @@ export class ClusterRuntime implements BusEvents {
   private handledKind: ClusterEvent["kind"] = "start";
   private adminReply: AdminReply | undefined;
   private lastTickMs = 0;
+  private owesTick = false;
   private readonly saved: SavedConfig;
   private readonly report: ReplicationReport;
   /** The replication ID that our replicas were told last, before this process started; "": none. */
@@ -427,7 +428,8 @@ export class ClusterRuntime implements BusEvents {
 
   /** Sends the core a tick ten times a second, because the node's cron may run more often (`hz`). */
   cron(nowMs: number): void {
-    if (nowMs - this.lastTickMs < tickMs - tickToleranceMs) return;
+    this.owesTick = nowMs - this.lastTickMs < tickMs - tickToleranceMs;
+    if (this.owesTick) return;
     this.lastTickMs = nowMs;
     this.router.watchStall();
     this.dispatch({ kind: "tick" });
@@ -449,8 +451,10 @@ export class ClusterRuntime implements BusEvents {
     return this.node.configuration.get("cluster-shared-users") ? this.modules.askBox : undefined;
   }
 
+  /** Ticks renew the lease, which the writes of a site's primary need. */
   get slackMs(): number {
-    return this.core.tickSlackMs;
+    const isWritten = this.node.diagnostics.stats.replicationOutput.perSecond > idleStreamBytesMax;
+    return this.owesTick || (this.isInSite && isWritten) ? 0 : this.core.tickSlackMs;
   }
 
   stepDown(done: () => void): boolean {
@@ -469,3 +473,6 @@ export class ClusterRuntime implements BusEvents {
     this.modules.store.close();
   }
 }
+
+/** Bytes a second to the replicas that pings alone do not reach. */
+const idleStreamBytesMax = 50;

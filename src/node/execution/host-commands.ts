@@ -52,7 +52,7 @@ export class HostCommands {
     // Earlier key events are published before the effects of this command.
     if (engine.eventsLength > 0) replies.takeEvents();
     client.hostCommand = row.fullName;
-    if (!leavesNoWork.has(row.fullName)) node.system.cancelSlack();
+    if (client.kind === "master" || !leavesNoWork.has(row.fullName)) node.system.cancelSlack();
     const isMonitored = node.monitors.isActive;
     // The commands of a script are shown after the script.
     if (isMonitored && (row.flags & CommandFlag.SkipMonitor) !== 0) {

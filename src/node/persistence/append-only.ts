@@ -183,11 +183,14 @@ export class AppendOnly implements StartedLog {
   }
 
   get needsGlance(): boolean {
-    return this.writer?.isDirty === true;
+    const { writer, node } = this;
+    if (writer === undefined || writer.isDirty) return writer !== undefined;
+    return !this.isOutdated && this.syncedOffset !== node.journal.stream.writtenOffset;
   }
 
   get slackMs(): number {
-    const isUrgent = this.rewriter.scheduled || (this.positions !== undefined && this.needsGlance);
+    const isUrgent =
+      this.rewriter.scheduled || (this.positions !== undefined && this.writer?.isDirty === true);
     return isUrgent ? 0 : cronSlackMs;
   }
 

@@ -344,6 +344,13 @@ export class NodeReplication implements ReplicationStream {
     this.handle({ kind: "changeReplid" });
   }
 
+  /** Pings and acknowledgements go once a second, and some settings leave them little margin. */
+  get slackMs(): number {
+    if (!this.isReplica && this.outputs.count === 0) return Number.POSITIVE_INFINITY;
+    const { clock, cron } = this.node;
+    return Math.max(this.core.nextCronMs + 1 - clock.steadyMs() - cron.intervalMs, 0);
+  }
+
   cron(nowMs: number): void {
     if (!this.dataLoaded) return;
     const { stats } = this.node.diagnostics;

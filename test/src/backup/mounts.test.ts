@@ -48,4 +48,9 @@ test("a subvolume at its own path is mounted", () => {
     mountinfo: `${root}\n2 1 0:30 /@/var /var rw`,
   };
   expect(mountProblem("/var/backups", tables, false)).toContain("not mounted");
+  const byId = {
+    fstab: "UUID=1 /var btrfs subvolid=257 0 0",
+    mountinfo: `${tables.mountinfo} - btrfs /dev/sda rw,subvolid=257`,
+  };
+  expect(mountProblem("/var/backups", byId, false)).toBeUndefined();
 });
