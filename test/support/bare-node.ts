@@ -46,6 +46,7 @@ export function bareNode(engine: Engine = newEngine(), loop: EventLoop = runtime
       startDirectory: ".",
       loop,
       supervisor: "no",
+      hurryCron: () => loop.cancelSlack(),
       expectLoad: () => undefined,
     }),
   });

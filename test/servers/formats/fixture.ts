@@ -21,7 +21,10 @@ export class Fixture {
 
   static async read(release: string): Promise<Fixture> {
     const files = await new Bun.Archive(await Bun.file(archiveOf(release)).bytes()).files();
-    return new Fixture(files, await files.get("expected.json")!.json());
+    // 0.2.0 wrote a plus into the exponents of a document, which Redis does not.
+    const respelled = (_, each) =>
+      each?.type === "ReJSON-RL" ? { ...each, value: each.value.replace(/(\de)\+/g, "$1") } : each;
+    return new Fixture(files, JSON.parse(await files.get("expected.json")!.text(), respelled));
   }
 
   /** `folders` has the path of each folder by its name in the archive. */
