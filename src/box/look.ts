@@ -74,17 +74,18 @@ function warningOf(info: string, durable: DurableFacts | undefined): string | un
 }
 
 function certificateWarning(info: string): string | undefined {
+  const state = infoText(info, "cluster_certificate_state") as CertificateState | undefined;
+  if (state === undefined || state === "ok") return undefined;
   const endMs = (infoNumber(info, "cluster_certificate_end") ?? 0) * 1000;
   const day = new Date(endMs).toISOString().slice(0, 10);
-  const clauses: Record<CertificateState, string | undefined> = {
-    ok: undefined,
+  const clauses: Record<typeof state, string> = {
     expiring: `expires on ${day}; renew it, and run atoll restart`,
     expired: `has expired on ${day}; renew it, and run atoll restart`,
     unreadable: "does not load any more, so it could not start again",
     early: "is not valid yet by its clock",
     "not-for-servers": "is not for servers, so clients refuse it",
   };
-  const clause = clauses[infoText(info, "cluster_certificate_state") as CertificateState];
+  const clause = clauses[state];
   return clause && `has a certificate that ${clause}`;
 }
 

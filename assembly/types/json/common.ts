@@ -1,5 +1,6 @@
 /** What the JSON commands share. They report an error as a `Fault`, which replaces the reply that they have begun. */
 import { ClientFlag, Encoding, Notify, Stat, ValueType } from "../../abi";
+import { compareBytes } from "../../base/bytes";
 import { Arg, argc, clientFlags, dropReply, replyLost, slot } from "../../base/frame";
 import { Stats } from "../../base/stats";
 import { Entry, setPointer } from "../../keyspace/entry";
@@ -51,6 +52,10 @@ export function pathArgument(index: u32): bool {
   Path.first = 0;
   Path.isOld = true;
   return true;
+}
+
+export function compareArguments(left: u32, right: u32): i32 {
+  return compareBytes(Arg.ptr(left), Arg.length(left), Arg.ptr(right), Arg.length(right));
 }
 
 export function hasAtMost(count: u32): bool {

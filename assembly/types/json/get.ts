@@ -1,5 +1,4 @@
 /** JSON.GET and JSON.MGET. */
-import { compareBytes } from "../../base/bytes";
 import { Arg, argc, replyLost, resp3 } from "../../base/frame";
 import { replyArray, replyNull } from "../../protocol/reply";
 import { findMatches, Match } from "../../structures/json/find";
@@ -8,7 +7,7 @@ import { Path } from "../../structures/json/path";
 import { Fault, Scratch, sortedTable, Work } from "../../structures/json/scratch";
 import { Layout, Text } from "../../structures/json/text";
 import { Json } from "../../structures/json/value";
-import { Doc, NO_PATH, pathArgument, replyText } from "./common";
+import { compareArguments, Doc, NO_PATH, pathArgument, replyText } from "./common";
 import { Format, formatArgument, NEEDS_RESP3, replyInFormat, WRONG_FORMAT } from "./format";
 
 /** For JSON.GET, the first table has two words for each path: its argument, and where its matches end. A repeated path has the argument 0. */
@@ -67,9 +66,7 @@ function replyAsText(): void {
 }
 
 function compareTexts(leftPath: u32, rightPath: u32): i32 {
-  const left = argumentOfPath(leftPath);
-  const right = argumentOfPath(rightPath);
-  return compareBytes(Arg.ptr(left), Arg.length(left), Arg.ptr(right), Arg.length(right));
+  return compareArguments(argumentOfPath(leftPath), argumentOfPath(rightPath));
 }
 
 function comparePaths(left: u32, right: u32): i32 {

@@ -1,5 +1,4 @@
 /** JSON.SET and JSON.MSET. */
-import { compareBytes } from "../../base/bytes";
 import { Arg, argc, commandId } from "../../base/frame";
 import { canAllocate } from "../../base/memory";
 import { Command } from "../../command-ids";
@@ -14,7 +13,7 @@ import { findMatches, Match } from "../../structures/json/find";
 import { Op, Path, PathNode } from "../../structures/json/path";
 import { Fault, Scratch, sortedTable, Work } from "../../structures/json/scratch";
 import { Json } from "../../structures/json/value";
-import { Doc, Given, isReplayed, NO_PATH, pathArgument } from "./common";
+import { compareArguments, Doc, Given, isReplayed, NO_PATH, pathArgument } from "./common";
 
 const ONLY_AT_ROOT = "ERR new objects must be created at the root";
 
@@ -129,9 +128,7 @@ function keyOfTriple(triple: u32): u32 {
 }
 
 function compareKeys(leftTriple: u32, rightTriple: u32): i32 {
-  const left = keyOfTriple(leftTriple);
-  const right = keyOfTriple(rightTriple);
-  return compareBytes(Arg.ptr(left), Arg.length(left), Arg.ptr(right), Arg.length(right));
+  return compareArguments(keyOfTriple(leftTriple), keyOfTriple(rightTriple));
 }
 
 function compareTriples(left: u32, right: u32): i32 {
