@@ -1,4 +1,4 @@
-import { expect, test } from "bun:test";
+import { expect, spyOn, test } from "bun:test";
 import {
   plainEndingMsMax,
   plainGiveUpMs,
@@ -172,4 +172,11 @@ test("each change of the way is logged once", () => {
     "New plain clients are served by this node, which has all slots",
     "New plain clients wait, because the cluster is down",
   ]);
+});
+
+test("the cron comes on time as soon as a client's commands are spread", () => {
+  const { rig } = rigWithWays({ way: "spread" });
+  const hurry = spyOn(rig.node.system, "cancelSlack");
+  rig.open();
+  expect([hurry.mock.calls.length, rig.front.slackMs]).toEqual([1, 0]);
 });
