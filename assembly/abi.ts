@@ -139,6 +139,8 @@ export enum Stat {
   TrackedItems = 21,
   /** 1: memory was too short for an invalidation. The host must invalidate everything, and reset this. */
   InvalidationLost = 22,
+  /** The wall clock time from which keys may have to be expired or evicted. Only a hint: the cron looks anyway. */
+  DueMs = 23,
   /** 1: a command that `Setting.OlderReplicas` lack was journaled. The host logs that, and resets this. */
   LaterEffect = 27,
   /** 1: a JSON document was changed, restored, or written to a snapshot. The host names replicas without JSON, and resets this. */

@@ -222,6 +222,7 @@ export function resizeTables(budget: u32): u32 {
 export function expireCycle(nowMs: f64, budget: u32): u32 {
   setNow(<i64>nowMs);
   refreshClock();
+  Stats.set(Stat.DueMs, Infinity);
   if (!isReplica) forgetReplicaKeys();
   const deleted = isReplica
     ? expireReplicaKeys(budget)

@@ -5,7 +5,7 @@
  *   engine-release.wasm the same code with the test exports of `assembly/verify.ts`
  *   engine-verify.wasm  the same as engine-release, with invariant checks and assertions. It is scalar, so that the
  *                       engine's tests run both kinds of code.
- * They import only the clock and the limits for replies. `engine-release` is also searched for parts of AssemblyScript's managed runtime. That
+ * They import only the clock, the limits for replies, and the renewal of views. `engine-release` is also searched for parts of AssemblyScript's managed runtime. That
  * needs its text format, which takes two seconds more, so the first build does not do it.
  *
  * Another module, lua.wasm, runs scripts. It is scalar on every processor: see `lua.ts`.
@@ -104,7 +104,7 @@ async function compileEngine(flavour: Flavour, output: string): Promise<void> {
 
 function checkImports(flavour: Flavour, code: Uint8Array<ArrayBuffer>): void {
   const imports = WebAssembly.Module.imports(new WebAssembly.Module(code));
-  const found = imports.find(({ module }) => module !== "clock" && module !== "guard");
+  const found = imports.find(({ module }) => !["clock", "guard", "views"].includes(module));
   if (found === undefined) return;
   throw new Error(`${flavour} imports ${found.module}.${found.name}: the engine must stand alone`);
 }

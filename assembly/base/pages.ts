@@ -4,6 +4,8 @@
  * of its slabs there, too.
  */
 
+import { renew } from "./views";
+
 export const PAGE_SHIFT: u32 = 12;
 export const PAGE_SIZE: usize = 4096;
 const EXACT_BINS: u32 = 32;
@@ -181,7 +183,10 @@ export function ensureTop(pages: u32): bool {
 
 function growTo(pages: u32): bool {
   const have = <u32>memory.size();
-  return pages <= have || memory.grow(<i32>(pages - have)) >= 0;
+  if (pages <= have) return true;
+  if (memory.grow(<i32>(pages - have)) < 0) return false;
+  renew();
+  return true;
 }
 
 // The spare region: nothing is ever allocated there, so that there is always space for one reply.

@@ -23,6 +23,9 @@ export class Stats {
   @inline static get(stat: u32): f64 {
     return load<f64>(statsPointer + ((<usize>stat) << 3));
   }
+  @inline static dueBy(atMs: f64): void {
+    if (Stats.get(Stat.DueMs) > atMs) Stats.set(Stat.DueMs, atMs);
+  }
   @inline static addCommand(id: u32, stat: u32): void {
     const ptr = commandStatsPointer + <usize>id * (CommandStat.Size << 3) + ((<usize>stat) << 3);
     store<f64>(ptr, load<f64>(ptr) + 1);

@@ -269,6 +269,7 @@ export function replaceFound(database: Database, slot: u32, e: usize): void {
 function noteExpiry(facts: SlotFacts, expireAt: i64): void {
   const at = <f64>expireAt;
   if (facts.expires == 0 || at < facts.nextExpiry) facts.nextExpiry = at;
+  Stats.dueBy(at);
   ExpiryWalks.keys.noteExpiry(changetype<usize>(facts), at);
 }
 
@@ -313,9 +314,14 @@ export function fieldTick(at: i64): u32 {
   return <u32>min<i64>(at >> 9, 0xfffffffe) + 1;
 }
 
+export function tickStart(tick: u32): f64 {
+  return <f64>((<i64>tick - 1) << 9);
+}
+
 /** Registers that a field of a hash in the slot expires at this time. */
 export function noteFieldExpiry(database: Database, slot: u32, at: i64): void {
   if (at == NEVER) return;
+  Stats.dueBy(<f64>at);
   const tick = fieldTick(at);
   const facts = database.factsOf(slot);
   ExpiryWalks.fields.noteExpiry(changetype<usize>(facts), <f64>at);

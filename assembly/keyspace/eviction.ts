@@ -131,14 +131,19 @@ export function evict(): EvictionResult {
   while (overLimit()) {
     if (hasGarbage()) {
       freeGarbage(GARBAGE_BUDGET);
-      if (left-- == 0) return EvictionResult.Running;
+      if (left-- == 0) return continueLater();
       continue;
     }
     if (!hasEvictionPolicy()) return EvictionResult.Nothing;
-    if (left-- == 0) return EvictionResult.Running;
+    if (left-- == 0) return continueLater();
     if (!evictOne(policy)) return EvictionResult.Nothing;
   }
   return EvictionResult.Enough;
+}
+
+function continueLater(): EvictionResult {
+  Stats.dueBy(0);
+  return EvictionResult.Running;
 }
 
 function isRandom(policy: u32): bool {

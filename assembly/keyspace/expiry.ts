@@ -4,8 +4,10 @@
  * the new bound.
  */
 
+import { Stat } from "../abi";
 import { WIDTH } from "../base/bucket";
 import { now } from "../base/frame";
+import { Stats } from "../base/stats";
 import { keySlot } from "../protocol/crc16";
 import { Database, databaseAt, find, SLOT_COUNT } from "./database";
 import { Entry } from "./entry";
@@ -74,6 +76,7 @@ export function expireReplicaKeys(budget: u32): u32 {
     for (let i: u32 = 0; i < count; i++) expireReplicaKey(replicaKeyAt(i));
     expiringExamined += count;
   } while (!isRoundOver() && expiringExamined < budget);
+  if (Stats.get(Stat.ReplicaKeys) > 0) Stats.dueBy(0);
   return deleted;
 }
 
@@ -101,13 +104,15 @@ function expireDatabase(database: Database): bool {
   let slot = nextOccupied(database, cycleSlot);
   while (slot < SLOT_COUNT) {
     const facts = database.factsOf(slot);
-    if (facts.expires != 0 && facts.nextExpiry < <f64>now && !HiddenSlots.has(slot)) {
-      let done = false;
+    if (facts.expires != 0 && !HiddenSlots.has(slot)) {
+      let done = facts.nextExpiry >= <f64>now;
       while (!done && budgetLeft > 0) done = expireSlot(database, slot);
       if (budgetLeft <= 0) {
         cycleSlot = done ? slot + 1 : slot;
+        Stats.dueBy(0);
         return false;
       }
+      Stats.dueBy(facts.nextExpiry);
     }
     slot = nextOccupied(database, slot + 1);
   }

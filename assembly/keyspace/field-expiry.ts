@@ -15,7 +15,15 @@ import { ExpiringTable, NEVER } from "../structures/hash/expiring-fields";
 import { CurrentHash, HashText } from "../structures/hash/fields";
 import { FieldRecord } from "../structures/hash/record";
 import { hashExpires, hashNextExpiry } from "../structures/hash/value";
-import { Database, databaseAt, fieldTick, find, noteFieldExpiry, SLOT_COUNT } from "./database";
+import {
+  Database,
+  databaseAt,
+  fieldTick,
+  find,
+  noteFieldExpiry,
+  SLOT_COUNT,
+  tickStart,
+} from "./database";
 import { Entry, setPointer } from "./entry";
 import { ExpiryWalks } from "./expiry-walk";
 import { HiddenSlots } from "./hidden-slots";
@@ -158,8 +166,10 @@ function expireInDatabases(databaseTotal: u32, exists: (index: u32) => bool, bud
     }
     if (!exists(index)) continue;
     const database = databaseAt(index);
-    if (database.fieldExpiry == 0 || database.fieldExpiry > fieldTick(now)) continue;
-    if (!expireInDatabase(database)) return;
+    if (database.fieldExpiry == 0) continue;
+    const isComplete = database.fieldExpiry > fieldTick(now) || expireInDatabase(database);
+    if (database.fieldExpiry != 0) Stats.dueBy(tickStart(database.fieldExpiry));
+    if (!isComplete) return;
   }
 }
 

@@ -189,6 +189,7 @@ export class ClusterContext {
   private promisedData = "";
   private nextLinkId: LinkId = 1;
   private savesLast = false;
+  readonly myself: ClusterNode;
   private localEffects: ClusterEffect[] = [];
   private outgoingEffects: ClusterEffect[] = [];
 
@@ -198,10 +199,8 @@ export class ClusterContext {
     /** Returns 40 unique hexadecimal digits. */
     readonly makeNodeId: () => string,
     readonly state: ClusterState,
-  ) {}
-
-  get myself(): ClusterNode {
-    return this.state.myself;
+  ) {
+    this.myself = state.myself;
   }
 
   /** Converts one of our times to milliseconds since 1970. 0 means "never" in both. */

@@ -161,28 +161,28 @@ export class ClusterNode {
   }
 
   get isPrimary(): boolean {
-    return this.is(NodeFlag.primary);
+    return (this.flags & NodeFlag.primary) !== 0;
   }
 
   get isReplica(): boolean {
-    return this.is(NodeFlag.replica);
+    return (this.flags & NodeFlag.replica) !== 0;
   }
 
   get inHandshake(): boolean {
-    return this.is(NodeFlag.handshake);
+    return (this.flags & NodeFlag.handshake) !== 0;
   }
 
   /** PFAIL: only we suspect the node. */
   get isSuspected(): boolean {
-    return this.is(NodeFlag.pfail);
+    return (this.flags & NodeFlag.pfail) !== 0;
   }
 
   get isFailed(): boolean {
-    return this.is(NodeFlag.fail);
+    return (this.flags & NodeFlag.fail) !== 0;
   }
 
   get hasAddress(): boolean {
-    return !this.is(NodeFlag.noAddress);
+    return (this.flags & NodeFlag.noAddress) === 0;
   }
 
   get workingReplicaCount(): number {

@@ -4,18 +4,10 @@ import type { EngineMemory } from "./memory.ts";
 
 /** The arguments of the command that the engine has left to the host. */
 export class Arguments {
-  constructor(
-    private readonly modules: { readonly memory: EngineMemory },
-    private readonly frame: number,
-  ) {}
+  constructor(private readonly modules: { readonly memory: EngineMemory }) {}
 
   get count(): number {
-    return this.frameWord(Frame.ArgumentCount);
-  }
-
-  /** Returns the index in `memory.words` of an argument's address. Its length follows. */
-  private pairOf(index: number): number {
-    return (this.frameWord(Frame.ArgumentsPtr) >>> 2) + index * 2;
+    return this.modules.memory.frame[Frame.ArgumentCount]!;
   }
 
   /** Returns a copy of argument `index` of the current host command. */
@@ -25,19 +17,22 @@ export class Arguments {
 
   /** Returns the address of argument `index` in the engine's memory, valid until the next call into the engine. */
   addressOf(index: number): number {
-    return this.modules.memory.words[this.pairOf(index)] as number;
+    const { words, frame } = this.modules.memory;
+    return words[(frame[Frame.ArgumentsPtr]! >>> 2) + 2 * index]!;
   }
 
   lengthOf(index: number): number {
-    return this.modules.memory.words[this.pairOf(index) + 1] as number;
+    const { words, frame } = this.modules.memory;
+    return words[(frame[Frame.ArgumentsPtr]! >>> 2) + 2 * index + 1]!;
   }
 
   /** Returns the sum of the lengths of all arguments. */
   get totalBytes(): number {
-    const { words } = this.modules.memory;
-    const end = this.pairOf(this.count);
+    const { words, frame } = this.modules.memory;
+    const first = frame[Frame.ArgumentsPtr]! >>> 2;
+    const end = first + 2 * frame[Frame.ArgumentCount]!;
     let bytes = 0;
-    for (let at = this.pairOf(0) + 1; at < end; at += 2) bytes += words[at] as number;
+    for (let at = first + 1; at < end; at += 2) bytes += words[at] as number;
     return bytes;
   }
 
@@ -49,9 +44,10 @@ export class Arguments {
   /** Returns all arguments in that form. */
   texts(): string[] {
     const { memory } = this.modules;
-    const { words } = memory;
+    const { words, frame } = memory;
     const texts = new Array<string>(this.count);
-    for (let index = 0, at = this.pairOf(0); index < texts.length; index++, at += 2) {
+    let at = frame[Frame.ArgumentsPtr]! >>> 2;
+    for (let index = 0; index < texts.length; index++, at += 2) {
       texts[index] = memory.text(words[at] as number, words[at + 1] as number);
     }
     return texts;
@@ -68,9 +64,5 @@ export class Arguments {
     const list: Uint8Array[] = [];
     for (let index = 0; index < count; index++) list.push(this.copy(index));
     return list;
-  }
-
-  private frameWord(field: Frame): number {
-    return this.modules.memory.words[this.frame + field] as number;
   }
 }

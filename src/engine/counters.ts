@@ -5,33 +5,30 @@ import type { EngineMemory } from "./memory.ts";
 
 /** The engine's counters: in total, by command, and by the code of error replies. */
 export class EngineCounters {
-  private readonly stats: number;
   private readonly commandStats: number;
 
   constructor(
     private readonly modules: { readonly wasm: EngineExports; readonly memory: EngineMemory },
   ) {
-    this.stats = (modules.wasm.statsPtr() >>> 0) / 8;
     this.commandStats = (modules.wasm.commandStatsPtr() >>> 0) / 8;
   }
 
   stat(stat: Stat): number {
-    return this.modules.memory.floats[this.stats + stat] as number;
+    return this.modules.memory.stats[stat] as number;
   }
 
   /** Counts a change that the host has made to the data set. */
   countChange(): void {
-    const { floats } = this.modules.memory;
-    floats[this.stats + Stat.Dirty] = this.stat(Stat.Dirty) + 1;
+    this.modules.memory.stats[Stat.Dirty] = this.stat(Stat.Dirty) + 1;
   }
 
   /** Counts a command that the host has run for a script. The engine counts all others. */
   countCommand(): void {
-    this.modules.memory.floats[this.stats + Stat.Commands] = this.stat(Stat.Commands) + 1;
+    this.modules.memory.stats[Stat.Commands] = this.stat(Stat.Commands) + 1;
   }
 
   resetStat(stat: Stat): void {
-    this.modules.memory.floats[this.stats + stat] = 0;
+    this.modules.memory.stats[stat] = 0;
   }
 
   /** Returns a counter of one command. `index` is the `stat` of the command's row. */

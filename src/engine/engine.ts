@@ -15,15 +15,16 @@ import { writeCommands } from "./command-rows.ts";
 import { EngineCounters } from "./counters.ts";
 import { DebugCalls } from "./debug-calls.ts";
 import type { EngineExports } from "./exports.ts";
+import type { EngineInstance } from "./instantiate.ts";
 import { JournalRegion } from "./journal.ts";
 import { KeyTransfer } from "./key-transfer.ts";
 import { lend } from "./lend.ts";
-import { EngineMemory, InputRegion } from "./memory.ts";
+import type { EngineMemory, InputRegion } from "./memory.ts";
 import { type CallObserver, observedExports } from "./observed.ts";
 import { OutputRegion } from "./output.ts";
 import { Permissions } from "./permissions.ts";
 import { RdbFileReader } from "./rdb-file-reader.ts";
-import { ReplyGuard, ReplyRegion } from "./replies.ts";
+import { type ReplyGuard, ReplyRegion } from "./replies.ts";
 import { ScriptCalls } from "./script-calls.ts";
 import { Slots } from "./slots.ts";
 import { Snapshot } from "./snapshot.ts";
@@ -35,9 +36,6 @@ import { TrackingTable } from "./tracking-table.ts";
  */
 const purgePagesMin = 256;
 const purgePagesMax = 1024;
-
-/** Maximum length of one read of commands, so that all clients are served. */
-const directBytesMax = 64 * 1024;
 
 /** Address of the engine's record of a client. */
 export type ClientHandle = number;
@@ -51,8 +49,6 @@ export class Engine {
   private readonly exports: EngineExports;
   /** `exports`, or the same functions with an observer. */
   private wasm: EngineExports;
-  private readonly frame: number;
-  private readonly inputRegion: InputRegion;
   /** Modules that the parts of the engine share. */
   private readonly shared: { wasm: EngineExports; memory: EngineMemory; output: OutputRegion };
   readonly databaseCount: number;
@@ -75,25 +71,24 @@ export class Engine {
   /** `seed`: 64 random bits, the key of the hash function. Throws `RangeError` when memory is too small. */
   constructor(
     options: { readonly databases: number; readonly seed: readonly [number, number] },
-    modules: { readonly wasm: EngineExports; readonly guard?: ReplyGuard },
+    modules: EngineInstance,
   ) {
     this.exports = modules.wasm;
     this.wasm = modules.wasm;
-    this.guard = modules.guard ?? new ReplyGuard();
+    this.guard = modules.guard;
     if (this.wasm.init(options.seed[0], options.seed[1], options.databases) === 0) {
       throw new RangeError("not enough memory for the engine");
     }
     this.databaseCount = options.databases;
     this.hasAllAddresses = this.wasm.isMemoryLimited() === 0;
-    this.memory = new EngineMemory(this.wasm.memory);
-    this.frame = this.wasm.framePtr() >>> 2;
-    this.inputRegion = new InputRegion(this.memory, this.wasm.inputPtr() >>> 0, directBytesMax);
+    this.memory = modules.memory;
+    this.memory.renew();
     const { wasm, memory } = this;
-    const output = new OutputRegion(memory, this.frame);
+    const output = new OutputRegion(memory);
     this.shared = { wasm, memory, output };
-    this.arguments = new Arguments(this.shared, this.frame);
-    this.replies = new ReplyRegion(this.shared, this.frame);
-    this.journal = new JournalRegion(this.shared, this.frame);
+    this.arguments = new Arguments(this.shared);
+    this.replies = new ReplyRegion(this.shared);
+    this.journal = new JournalRegion(this.shared);
     this.slots = new Slots(this.shared);
     this.counters = new EngineCounters(this.shared);
     this.snapshot = new Snapshot(this.shared);
@@ -166,7 +161,7 @@ export class Engine {
   }
 
   clientFlags(client: ClientHandle): number {
-    return this.clientWord(client, Client.Flags);
+    return this.memory.words[(client >>> 2) + Client.Flags]!;
   }
 
   /**
@@ -174,7 +169,9 @@ export class Engine {
    * the limit of the query buffer or of memory is exceeded: the connection must close.
    */
   execute(client: ClientHandle, chunk: Uint8Array, nowMs: number): Yield | -1 {
-    const target = this.inputTarget(client, chunk.length);
+    const target = this.holdsInput(client)
+      ? this.wasm.inputReserve(client, chunk.length) >>> 0
+      : this.memory.input.offset;
     if (target === 0) return -1;
     this.memory.write(target, chunk);
     return this.wasm.execute(client, chunk.length, nowMs);
@@ -183,15 +180,6 @@ export class Engine {
   /** After `execute` has returned -1: true if memory was short. */
   get inputLackedMemory(): boolean {
     return this.wasm.inputLackedMemory() === 1;
-  }
-
-  /**
-   * Returns the address for new input. This is nearly always the shared input region, which is found without a call.
-   */
-  private inputTarget(client: ClientHandle, length: number): number {
-    return this.holdsInput(client)
-      ? this.wasm.inputReserve(client, length) >>> 0
-      : this.inputRegion.offset;
   }
 
   /** Returns true if the client has an incomplete command. */
@@ -206,7 +194,7 @@ export class Engine {
    * client has another incomplete command.
    */
   directInput(client: ClientHandle): InputRegion | undefined {
-    return this.holdsInput(client) ? this.restOfArgument(client) : this.inputRegion;
+    return this.holdsInput(client) ? this.restOfArgument(client) : this.memory.input;
   }
 
   private restOfArgument(client: ClientHandle): InputRegion | undefined {
@@ -217,12 +205,14 @@ export class Engine {
     // A short rest is read together with the commands that follow it.
     if (length < Region.BigArgument) return undefined;
     const address = this.wasm.inputReserve(client, length) >>> 0;
-    return address === 0 ? undefined : new InputRegion(this.memory, address, length);
+    return address === 0
+      ? undefined
+      : { bytes: this.memory.bytes, offset: address, lengthMax: length };
   }
 
   /** Returns the first `length` bytes of the input region. */
   inputView(length: number): Uint8Array {
-    return this.inputRegion.view(length);
+    return this.memory.view(this.memory.input.offset, length);
   }
 
   /** Does the same as `execute` with `length` bytes that are in the region from `directInput`. */
@@ -251,12 +241,12 @@ export class Engine {
 
   /** After `Yield.Blocked`: timeout in milliseconds from now; 0 if there is none. */
   get blockedTimeoutMs(): number {
-    return this.memory.floats[(this.frame + Frame.BlockedTimeout) / 2] as number;
+    return this.frameFloat(Frame.BlockedTimeout);
   }
 
   /** After `Yield.Blocked`: when the command must run again although no key is ready; Infinity if never. */
   get blockedRetryMs(): number {
-    return this.memory.floats[(this.frame + Frame.BlockedRetry) / 2] as number;
+    return this.frameFloat(Frame.BlockedRetry);
   }
 
   /** Returns the type of a key's value; undefined if the key does not exist. Counts no hit or miss. */
@@ -290,13 +280,18 @@ export class Engine {
   }
 
   frameWord(field: Frame): number {
-    return this.memory.words[this.frame + field] as number;
+    return this.memory.frame[field]!;
+  }
+
+  private frameFloat(field: Frame): number {
+    const { floats, frame } = this.memory;
+    return floats[frame.byteOffset / 8 + field / 2]!;
   }
 
   // Key events, which must be taken after a call.
 
   get eventsLength(): number {
-    return this.frameWord(Frame.EventsLength);
+    return this.memory.frame[Frame.EventsLength]!;
   }
 
   eventsView(): Uint8Array {

@@ -1,6 +1,7 @@
 import { unlessRefused } from "../base/allocation.ts";
 import { engineBytesMin } from "../base/limits.ts";
 import type { EngineExports } from "./exports.ts";
+import { EngineMemory } from "./memory.ts";
 import { ReplyGuard } from "./replies.ts";
 
 const pageBytes = 65_536;
@@ -17,8 +18,12 @@ export interface InstanceOptions {
   readonly addressBytes?: number | undefined;
   /** With a clock, the engine notices that a call has taken long, and returns for a new time. */
   readonly wallMs?: (() => number) | undefined;
-  /** Give the `Engine` the same one. */
-  readonly guard?: ReplyGuard;
+}
+
+export interface EngineInstance {
+  readonly wasm: EngineExports;
+  readonly memory: EngineMemory;
+  readonly guard: ReplyGuard;
 }
 
 /**
@@ -28,9 +33,12 @@ export interface InstanceOptions {
  */
 export function instantiate(
   module: WebAssembly.Module,
-  { addressBytes = ampleBytes, wallMs = () => 0, guard = new ReplyGuard() }: InstanceOptions = {},
-): EngineExports {
-  const instance = new WebAssembly.Instance(module, { clock: { wallMs }, guard: guard.imports });
+  { addressBytes = ampleBytes, wallMs = () => 0 }: InstanceOptions = {},
+): EngineInstance {
+  const guard = new ReplyGuard();
+  const views = { renew: (): void => memory.renew() };
+  const imports = { clock: { wallMs }, guard: guard.imports, views };
+  const instance = new WebAssembly.Instance(module, imports);
   const wasm = instance.exports as unknown as EngineExports;
   if (addressBytes >= ampleBytes) growTo(wasm.memory, startPages);
   else {
@@ -38,7 +46,8 @@ export function instantiate(
     // The engine adds a sixteenth for replies.
     if (pages < pagesMax) wasm.limitMemory(Math.floor((pages * 16) / 17));
   }
-  return wasm;
+  const memory = new EngineMemory(wasm);
+  return { wasm, memory, guard };
 }
 
 /** Grows the memory as far as the limit allows, but leaves room for the host and for Lua. Returns its size in pages. */

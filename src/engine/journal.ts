@@ -7,11 +7,10 @@ import type { EngineMemory } from "./memory.ts";
 export class JournalRegion {
   constructor(
     private readonly modules: { readonly wasm: EngineExports; readonly memory: EngineMemory },
-    private readonly frame: number,
   ) {}
 
   get length(): number {
-    return this.frameWord(Frame.JournalLength);
+    return this.modules.memory.frame[Frame.JournalLength]!;
   }
 
   /** Also in the middle of a transaction or script, where `length` is 0. */
@@ -20,7 +19,8 @@ export class JournalRegion {
   }
 
   view(): Uint8Array {
-    return this.modules.memory.view(this.frameWord(Frame.JournalPtr), this.length);
+    const { memory } = this.modules;
+    return memory.view(memory.frame[Frame.JournalPtr]!, memory.frame[Frame.JournalLength]!);
   }
 
   clear(): void {
@@ -44,9 +44,5 @@ export class JournalRegion {
     const append = (at: number): number =>
       this.modules.wasm.journalAppend(database, at, bytes.length);
     return lend(this.modules, bytes, append) === 1;
-  }
-
-  private frameWord(field: Frame): number {
-    return this.modules.memory.words[this.frame + field] as number;
   }
 }

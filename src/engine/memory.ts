@@ -1,46 +1,44 @@
+import { Frame, Stat } from "../../assembly/abi.ts";
 import { copyBytes } from "../base/bytes.ts";
 import { RecentTexts } from "../base/recent-texts.ts";
+import type { EngineExports } from "./exports.ts";
+
+/** Maximum length of one read of commands, so that all clients are served. */
+const directBytesMax = 64 * 1024;
 
 /**
  * Views of the engine's linear memory. `memory.grow` detaches every view, so only this file creates them. Callers must
- * get them again after each call into the engine.
+ * read these fields again after each call into the engine.
  */
 export class EngineMemory {
-  private bytesView: Uint8Array;
-  private wordsView: Uint32Array;
-  private floatsView: Float64Array;
-  private dataView: DataView;
+  bytes!: Uint8Array;
+  /** All memory as little-endian u32 words: index is address / 4. */
+  words!: Uint32Array;
+  floats!: Float64Array;
+  /** The results of the last call, by `Frame`. */
+  frame!: Uint32Array;
+  /** The engine's counters, by `Stat`. */
+  stats!: Float64Array;
+  /** For the input of clients that have no incomplete command. */
+  input!: InputRegion;
+  private dataView!: DataView;
   private readonly recentTexts = new RecentTexts();
 
-  constructor(private readonly memory: WebAssembly.Memory) {
-    this.bytesView = new Uint8Array(memory.buffer);
-    this.wordsView = new Uint32Array(memory.buffer);
-    this.floatsView = new Float64Array(memory.buffer);
-    this.dataView = new DataView(memory.buffer);
+  constructor(private readonly wasm: EngineExports) {
+    this.renew();
   }
 
-  private renewViews(): void {
-    this.bytesView = new Uint8Array(this.memory.buffer);
-    this.wordsView = new Uint32Array(this.memory.buffer);
-    this.floatsView = new Float64Array(this.memory.buffer);
-    this.dataView = new DataView(this.memory.buffer);
-  }
-
-  /** All memory as bytes. A detached view has length 0. */
-  get bytes(): Uint8Array {
-    if (this.bytesView.length === 0) this.renewViews();
-    return this.bytesView;
-  }
-
-  /** All memory as little-endian u32 words: index is address / 4. */
-  get words(): Uint32Array {
-    if (this.wordsView.length === 0) this.renewViews();
-    return this.wordsView;
-  }
-
-  get floats(): Float64Array {
-    if (this.floatsView.length === 0) this.renewViews();
-    return this.floatsView;
+  /** Called when the engine has placed its regions, and whenever its memory has grown. */
+  renew(): void {
+    const { wasm } = this;
+    const { buffer } = wasm.memory;
+    this.bytes = new Uint8Array(buffer);
+    this.words = new Uint32Array(buffer);
+    this.floats = new Float64Array(buffer);
+    this.frame = new Uint32Array(buffer, wasm.framePtr(), Frame.Size);
+    this.stats = new Float64Array(buffer, wasm.statsPtr(), Stat.Size);
+    this.input = { bytes: this.bytes, offset: wasm.inputPtr(), lengthMax: directBytesMax };
+    this.dataView = new DataView(buffer);
   }
 
   /** Returns `length` bytes at `address` with one character for each. */
@@ -66,21 +64,9 @@ export class EngineMemory {
   }
 }
 
-/** A region of the engine's memory that input is written to: at most `lengthMax` bytes at `offset` of `bytes`. */
-export class InputRegion {
-  constructor(
-    private readonly memory: EngineMemory,
-    readonly offset: number,
-    readonly lengthMax: number,
-  ) {}
-
-  /** Must be read again after each call into the engine. */
-  get bytes(): Uint8Array {
-    return this.memory.bytes;
-  }
-
-  /** Returns a view of the first `length` bytes of the region. */
-  view(length: number): Uint8Array {
-    return this.memory.view(this.offset, length);
-  }
+/** At most `lengthMax` bytes of input may be written at `offset` of `bytes`. Valid until the next call into the engine. */
+export interface InputRegion {
+  readonly bytes: Uint8Array;
+  readonly offset: number;
+  readonly lengthMax: number;
 }

@@ -3,17 +3,12 @@ import type { EngineMemory } from "./memory.ts";
 
 /** The region that holds results of engine calls if these are bytes. */
 export class OutputRegion {
-  /** `frame` is the index of the frame's first word. */
-  constructor(
-    private readonly memory: EngineMemory,
-    private readonly frame: number,
-  ) {}
+  constructor(private readonly memory: EngineMemory) {}
 
   /** Returns a view that is valid until the next call. */
   view(): Uint8Array {
-    const { words } = this.memory;
-    const address = words[this.frame + Frame.OutputPtr] as number;
-    return this.memory.view(address, words[this.frame + Frame.OutputLength] as number);
+    const { frame } = this.memory;
+    return this.memory.view(frame[Frame.OutputPtr]!, frame[Frame.OutputLength]!);
   }
 
   /** Returns copies of the strings in the region, where each follows its length (u32, little-endian). */

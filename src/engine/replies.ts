@@ -23,15 +23,14 @@ export class ReplyGuard {
 export class ReplyRegion {
   constructor(
     private readonly modules: { readonly wasm: EngineExports; readonly memory: EngineMemory },
-    private readonly frame: number,
   ) {}
 
   get length(): number {
-    return this.frameWord(Frame.ReplyLength);
+    return this.modules.memory.frame[Frame.ReplyLength]!;
   }
 
   get address(): number {
-    return this.frameWord(Frame.ReplyPtr);
+    return this.modules.memory.frame[Frame.ReplyPtr]!;
   }
 
   /** Returns a view of the replies to send, valid until the next call. */
@@ -41,7 +40,7 @@ export class ReplyRegion {
       const end = this.address + this.length - 2;
       this.modules.memory.write(
         end - uncopiedLength,
-        this.modules.memory.view(this.frameWord(Frame.UncopiedPtr), uncopiedLength),
+        this.modules.memory.view(this.modules.memory.frame[Frame.UncopiedPtr]!, uncopiedLength),
       );
     }
     return this.modules.memory.view(this.address, this.length);
@@ -49,19 +48,19 @@ export class ReplyRegion {
 
   /** If this is not 0, the replies lie in several places: see `parts`. */
   get uncopiedLength(): number {
-    return this.frameWord(Frame.UncopiedLength);
+    return this.modules.memory.frame[Frame.UncopiedLength]!;
   }
 
   /** Returns pairs of address and length: the replies up to a value that was not copied, that value, and its line end. */
   parts(): number[] {
     const { address, uncopiedLength } = this;
     const headLength = this.length - uncopiedLength - 2;
-    const value = this.frameWord(Frame.UncopiedPtr);
+    const value = this.modules.memory.frame[Frame.UncopiedPtr]!;
     return [address, headLength, value, uncopiedLength, address + headLength + uncopiedLength, 2];
   }
 
   clear(): void {
-    this.modules.memory.words[this.frame + Frame.UncopiedLength] = 0;
+    this.modules.memory.frame[Frame.UncopiedLength] = 0;
     this.modules.wasm.clearReplies();
   }
 
@@ -71,9 +70,5 @@ export class ReplyRegion {
     if (target === 0) return false;
     this.modules.memory.write(target, bytes, length);
     return true;
-  }
-
-  private frameWord(field: Frame): number {
-    return this.modules.memory.words[this.frame + field] as number;
   }
 }

@@ -7,7 +7,7 @@ export interface EventLoop {
   soon(action: () => void): void;
   /**
    * Runs `action` once, after at least `milliseconds`. It may run up to `slackMs` later, so that the process wakes up
-   * less often: if the process is awake for something else in the second half of that time, `action` runs then.
+   * less often. A busy loop grants no slack.
    */
   after(milliseconds: number, action: () => void, slackMs?: number): void;
   /** Runs `action` now. Its short writes to sockets are sent together afterwards. */

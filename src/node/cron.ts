@@ -21,15 +21,9 @@ interface CronTask {
   readonly slackMs?: number;
 }
 
-/** Work that clients' writes cause, and that cannot wait for a late round. */
-interface GlanceTask {
-  readonly needsGlance: boolean;
-  cron(steadyMs: number): void;
-}
-
 /**
- * Periodic work, `hz` times a second: expiry, lazy freeing, idle clients, metrics. At a light load, most of these rounds
- * are replaced by glances: `src/server/cron-timer.ts`.
+ * Periodic work, `hz` times a second: expiry, lazy freeing, idle clients, metrics. At a light load these rounds come late
+ * (`src/server/cron-timer.ts`), and keys that are due meanwhile get a timer.
  *
  * Active expiry follows Redis's slow cycle (expire.c): at most 25 % of the CPU at effort 1, 43 % at effort 10, and it
  * continues only while a large share of the checked keys had expired. Unlike Redis, it does not use its time at once:
@@ -44,8 +38,10 @@ export class Cron {
   holdsExpiry = false;
   private readonly tasks: CronTask[] = [];
   private readonly clientQueue: Client[] = [];
-  /** Set once, by a node with data. */
-  glanced: GlanceTask | undefined;
+  /** Monotonic times: of the last look at due keys, of the next one by a timer, and until which the next round may wait. */
+  private lookedMs = 0;
+  private lookAtMs = Number.POSITIVE_INFINITY;
+  private lateUntilMs = 0;
   private lastClientsMs = 0;
   private lastMetricMs = 0;
   private lastPurgeMs = 0;
@@ -57,7 +53,9 @@ export class Cron {
   constructor(
     private readonly node: Commons,
     private readonly execution: Execution,
-  ) {}
+  ) {
+    execution.dueChanged.add(() => this.planLook());
+  }
 
   /** Tasks run in the order in which they were added. */
   add(task: CronTask): void {
@@ -93,19 +91,33 @@ export class Cron {
     return slackMs;
   }
 
-  get needsGlance(): boolean {
-    if (this.glanced?.needsGlance === true) return true;
-    const { engine, journal, configuration } = this.node;
-    if (journal.stream.isReplica && configuration.get("replica-read-only")) return false;
-    return engine.hasExpiring;
+  /** Called after a round, with the slack that the next one has got. */
+  expectDelay(slackMs: number): void {
+    this.lateUntilMs = this.lookedMs + slackMs;
+    this.planLook();
   }
 
-  glance(): void {
-    const { glanced } = this;
-    const { clock } = this.node;
-    clock.resync();
+  /** Sets a timer if keys are due well before the next round. It comes no more often than rounds that are on time. */
+  private planLook(): void {
+    if (this.lateUntilMs <= this.lookedMs) return;
+    const { clock, engine, system } = this.node;
+    const nowMs = clock.monotonicMs();
+    const dueMs = nowMs + engine.counters.stat(Stat.DueMs) + 1 - clock.wallMs(nowMs);
+    if (dueMs >= Math.min(this.lateUntilMs, this.lookAtMs)) return;
+    const atMs = Math.max(dueMs, this.lookedMs + this.intervalMs);
+    if (atMs >= Math.min(this.lateUntilMs, this.lookAtMs)) return;
+    this.lookAtMs = atMs;
+    system.after(Math.max(atMs - nowMs, 0), () => {
+      if (this.lookAtMs !== atMs) return;
+      this.lookAtDueKeys();
+      this.planLook();
+    });
+  }
+
+  private lookAtDueKeys(): void {
+    this.lookedMs = this.node.clock.monotonicMs();
+    this.lookAtMs = Number.POSITIVE_INFINITY;
     if (this.paused) return;
-    if (glanced?.needsGlance === true) glanced.cron(clock.steadyMs());
     this.beginExpiry();
     this.beginEviction();
   }
@@ -114,6 +126,7 @@ export class Cron {
     const { node } = this;
     const { clock } = node;
     clock.resync();
+    this.lateUntilMs = 0;
     if (this.paused) return;
     const nowMs = clock.steadyMs();
     if (nowMs - this.lastMetricMs >= metricPeriodMs) this.sampleMetrics(nowMs);
@@ -121,9 +134,8 @@ export class Cron {
     if (pauseEndMs !== undefined && pauseEndMs <= nowMs) node.pauses.apply();
     this.checkClients(nowMs);
     for (const task of this.tasks) task.cron(nowMs);
-    this.beginExpiry();
+    this.lookAtDueKeys();
     node.lazyFree.begin();
-    this.beginEviction();
     this.resizeTables();
     this.execution.afterChanges();
     if (nowMs - this.lastPurgeMs >= purgePeriodMs) this.purge(nowMs);

@@ -28,7 +28,6 @@ export function createNode(
   const shutdown = new Shutdown(node, cluster, ending);
   for (const task of [replication, persistence, appendOnly, cluster]) if (task) cron.add(task);
   cron.add({ cron: (nowMs) => clients.waits.check(nowMs) });
-  cron.glanced = appendOnly;
   cron.add(shutdown);
   replication.acknowledged.add(() => {
     // In a later turn, because it may end the process.

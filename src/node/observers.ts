@@ -11,6 +11,7 @@ export class Observers<Value = void> {
   }
 
   notify(value: Value): void {
-    for (const observer of this.observers) observer(value);
+    const { observers } = this;
+    for (let at = 0; at < observers.length; at++) observers[at]!(value);
   }
 }

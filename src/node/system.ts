@@ -41,7 +41,7 @@ export interface NodeSystem {
   replaceFile(path: string, text: string): string | undefined;
   after(milliseconds: number, action: () => void): void;
   /** Makes the next cron call come on time: there is new work that the cron may have to continue. */
-  cancelSlack(): void;
+  hurryCron(): void;
   /** Runs `action` after all sockets that are readable now have been read. */
   soon(action: () => void): void;
   /** Returns the compiled Lua, which is loaded when the first script comes. */

@@ -85,7 +85,7 @@ export class PlainFront implements Front {
       const waitMs = node.configuration.get("cluster-node-timeout") + plainWaitExtraMs;
       client.deadlineMs = node.clock.steadyMs() + waitMs;
       this.waiting.add(client);
-      node.system.cancelSlack();
+      node.system.hurryCron();
     }
     return admission === "failed" ? undefined : client;
   }
@@ -141,7 +141,7 @@ export class PlainFront implements Front {
     if (served === undefined) return "failed";
     this.waiting.delete(client);
     if (way === "tunnel" && this.clients.has(client)) this.tunnelledCount++;
-    if (way === "spread") this.node.system.cancelSlack();
+    if (way === "spread") this.node.system.hurryCron();
     client.begin(way, served);
     return "served";
   }

@@ -107,7 +107,7 @@ export function dismiss(node: BareNode, client: Client): void {
 export function closeAfterReplies(node: BareNode, client: Client): void {
   if (client.closed) return;
   const { link } = client;
-  if (node.publisher.hasWaiting) node.publisher.flushTo(client);
+  node.publisher.flushTo(client);
   link.closeAfterSending();
   node.lifecycle.close(client);
   if (link.pendingBytes > 0) node.system.after(plainEndingMsMax, () => link.destroy());

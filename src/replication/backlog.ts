@@ -8,6 +8,7 @@ import { noSpill, type StreamSpill } from "./stream-spill.ts";
 /** `bytes[0..used)` holds the stream from position `start`. Only the newest segment may be partly filled. */
 interface Segment {
   readonly bytes: Uint8Array;
+  readonly size: number;
   start: number;
   used: number;
 }
@@ -32,7 +33,8 @@ export class Backlog {
   private head = 0;
   private spare: Uint8Array | null = null;
   private sizeBytes: number;
-  private endPosition: number;
+  /** The position after the newest byte. Only this class changes it. */
+  end: number;
   private allocated = 0;
   /** How much of the stream may be in memory for slow readers. */
   memoryBytes = Number.POSITIVE_INFINITY;
@@ -48,12 +50,7 @@ export class Backlog {
     private readonly spill: StreamSpill = noSpill,
   ) {
     this.sizeBytes = Math.max(sizeBytes, BACKLOG_BYTES_MIN);
-    this.endPosition = startPosition;
-  }
-
-  /** The position after the newest byte. */
-  get end(): number {
-    return this.endPosition;
+    this.end = startPosition;
   }
 
   /** The position of the oldest byte kept. */
@@ -63,12 +60,12 @@ export class Backlog {
 
   /** The position of the oldest byte in memory. */
   get memoryStart(): number {
-    return this.segments[this.head]?.start ?? this.endPosition;
+    return this.segments[this.head]?.start ?? this.end;
   }
 
   /** The number of bytes kept. It may exceed the size by one segment and by the lag of the slowest reader. */
   get histlen(): number {
-    return this.endPosition - this.start;
+    return this.end - this.start;
   }
 
   /** `repl_backlog_first_byte_offset` of INFO. Redis numbers the bytes from 1. */
@@ -92,21 +89,21 @@ export class Backlog {
 
   /** Appends a copy of `bytes`. */
   feed(bytes: Uint8Array): void {
-    let from = 0;
-    while (from < bytes.length) {
+    const { length } = bytes;
+    for (let from = 0; from < length; ) {
       const tail = this.tailWithSpace();
-      const count = Math.min(bytes.length - from, tail.bytes.length - tail.used);
-      const whole = count === bytes.length;
-      tail.bytes.set(whole ? bytes : bytes.subarray(from, from + count), tail.used);
+      const count = Math.min(length - from, tail.size - tail.used);
+      tail.bytes.set(count === length ? bytes : bytes.subarray(from, from + count), tail.used);
       tail.used += count;
-      this.endPosition += count;
+      this.end += count;
       from += count;
     }
   }
 
   /** Returns true when all bytes from this position on are still kept, so a reader can continue there. */
   canServe(position: number): boolean {
-    return position >= this.start && position <= this.endPosition;
+    if (position > this.end) return false;
+    return position >= (this.segments[this.head]?.start ?? this.end) || position >= this.start;
   }
 
   /**
@@ -115,9 +112,9 @@ export class Backlog {
    */
   view(position: number): Uint8Array | null {
     assert(this.canServe(position), "the backlog is read outside of what it keeps");
-    if (position === this.endPosition) return null;
-    if (position < this.memoryStart) return this.spill.read(position);
-    const segment = this.segments[this.indexOf(position)] as Segment;
+    if (position === this.end) return null;
+    const segment = this.segments[this.indexOf(position)];
+    if (segment === undefined || position < segment.start) return this.spill.read(position);
     return segment.bytes.subarray(position - segment.start, segment.used);
   }
 
@@ -126,7 +123,7 @@ export class Backlog {
    */
   moveBy(byteCount: number): void {
     for (const segment of this.segments) segment.start += byteCount;
-    this.endPosition += byteCount;
+    this.end += byteCount;
   }
 
   /** Changes the size. A larger backlog fills up as bytes arrive; a smaller one drops the oldest segments at once. */
@@ -143,8 +140,8 @@ export class Backlog {
 
   /** Drops the segments that neither the size nor a reader requires. */
   trim(): void {
-    const keptFrom = Math.min(this.endPosition - this.sizeBytes, this.oldestReader());
-    const inMemoryFrom = this.endPosition - Math.max(this.sizeBytes, this.memoryBytes);
+    const keptFrom = Math.min(this.end - this.sizeBytes, this.oldestReader());
+    const inMemoryFrom = this.end - Math.max(this.sizeBytes, this.memoryBytes);
     // First, so that what is stored stays contiguous.
     this.spill.release(keptFrom);
     for (;;) {
@@ -168,14 +165,14 @@ export class Backlog {
 
   private tailWithSpace(): Segment {
     const tail = this.segments[this.segments.length - 1];
-    if (tail !== undefined && this.segments.length > this.head && tail.used < tail.bytes.length) {
+    if (tail !== undefined && this.segments.length > this.head && tail.used < tail.size) {
       return tail;
     }
     this.trim();
     const bytes = this.spare ?? new Uint8Array(this.segmentBytes());
     if (this.spare === null) this.allocated += bytes.length;
     this.spare = null;
-    const added: Segment = { bytes, start: this.endPosition, used: 0 };
+    const added: Segment = { bytes, size: bytes.length, start: this.end, used: 0 };
     this.segments.push(added);
     return added;
   }
@@ -198,10 +195,12 @@ export class Backlog {
     this.spare = null;
   }
 
-  /** Returns the index of the segment that contains `position`, by binary search. */
+  /** Returns the index of the segment that contains `position`; `head` if none does. */
   private indexOf(position: number): number {
     let low = this.head;
     let high = this.segments.length - 1;
+    // Most readers are in the newest one.
+    if (low < high && this.segments[high]!.start <= position) return high;
     while (low < high) {
       const middle = (low + high + 1) >>> 1;
       if ((this.segments[middle] as Segment).start <= position) low = middle;

@@ -66,6 +66,7 @@ type FailoverEvent = Extract<ReplicationEvent, { kind: "failover" }>;
  *   }
  */
 export class ReplicationCore {
+  readonly history: Readonly<Pick<StreamHistory, "replid" | "offset">>;
   private readonly context: ReplicationContext;
   private readonly primarySide: PrimarySide;
   private readonly replicaSide: ReplicaSide;
@@ -83,6 +84,7 @@ export class ReplicationCore {
       start.random,
       start.streamLog ?? noLog,
     );
+    this.history = history;
     this.context.nowMs = start.nowMs;
     const upstream = {
       isReplica: () => this.replicaSide.isReplica,

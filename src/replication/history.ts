@@ -26,7 +26,8 @@ export class StreamHistory {
   ancestors: readonly StreamPoint[] = [];
   /** At the offset `at`, the data was the same as from `from` on. */
   private quiet = { from: 0, at: -1 };
-  private offsetWithoutBacklog = 0;
+  /** `master_repl_offset`: the number of stream bytes so far. Only this class changes it. */
+  offset = 0;
   /** True when `replid` was created at a restart, for a history from a file, and was not yet sent to any replica. */
   private unpublished = false;
   /** Where the file ended from which this primary has restarted. Null after a change of role. */
@@ -40,11 +41,6 @@ export class StreamHistory {
     this.replid = random.hex(REPLID_LENGTH);
   }
 
-  /** `master_repl_offset`: the number of stream bytes so far. */
-  get offset(): number {
-    return this.backlog === null ? this.offsetWithoutBacklog : this.backlog.end;
-  }
-
   get lineage(): Lineage & { readonly quietFrom: number } {
     const { replid, offset, ancestors, quiet } = this;
     return { replid, offset, ancestors, quietFrom: quiet.at === offset ? quiet.from : offset };
@@ -55,21 +51,20 @@ export class StreamHistory {
     readonly streamMemoryBytes: number;
   }): void {
     if (this.backlog !== null) return;
-    const { offsetWithoutBacklog, oldestReader, spill } = this;
-    this.backlog = new Backlog(options.backlogBytes, offsetWithoutBacklog, oldestReader, spill);
+    const { offset, oldestReader, spill } = this;
+    this.backlog = new Backlog(options.backlogBytes, offset, oldestReader, spill);
     this.backlog.memoryBytes = options.streamMemoryBytes;
   }
 
   freeBacklog(): void {
-    this.offsetWithoutBacklog = this.offset;
     this.backlog = null;
     this.spill.release(Number.POSITIVE_INFINITY);
   }
 
   /** Appends stream bytes that are now part of the data set. */
   append(bytes: Uint8Array): void {
-    if (this.backlog !== null) this.backlog.feed(bytes);
-    else this.offsetWithoutBacklog += bytes.length;
+    this.backlog?.feed(bytes);
+    this.offset = this.backlog?.end ?? this.offset + bytes.length;
   }
 
   /**
@@ -78,7 +73,7 @@ export class StreamHistory {
    */
   adopt(replid: string, offset: number, descent?: Descent): void {
     this.freeBacklog();
-    this.offsetWithoutBacklog = offset;
+    this.offset = offset;
     this.replid = replid;
     this.ancestors = descent?.ancestors ?? [];
     this.quiet = { from: Math.min(descent?.offset ?? offset, offset), at: offset };
@@ -110,8 +105,8 @@ export class StreamHistory {
    */
   continueFrom(replid: string, offset: number, ancestors: readonly StreamPoint[] = []): void {
     this.ancestors = ancestorsAfter({ replid, offset, ancestors });
-    if (this.backlog === null) this.offsetWithoutBacklog = offset;
-    else this.backlog.moveBy(offset);
+    this.backlog?.moveBy(offset);
+    this.offset = this.backlog?.end ?? offset;
     this.replid2 = replid;
     this.secondOffset = offset + 1;
     this.unpublished = true;
@@ -120,7 +115,7 @@ export class StreamHistory {
 
   /** Continues only the offsets of a file's history, so that they can be compared. There must be no backlog. */
   countFrom(reached: ReplicationHistory): void {
-    this.offsetWithoutBacklog = reached.offset;
+    this.offset = reached.offset;
     this.loaded = reached;
   }
 

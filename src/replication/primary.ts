@@ -181,7 +181,8 @@ export class PrimarySide implements SnapshotReplicas {
       if (bytes !== "lost") return bytes === "later" ? null : bytes;
     }
     // After a loss, the cron finds that the backlog lacks the position.
-    closeReader(link);
+    if (link.reader !== undefined) closeReader(link);
+    if (link.position === backlog.end) return null;
     return backlog.canServe(link.position) ? backlog.view(link.position) : null;
   }
 

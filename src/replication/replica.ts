@@ -46,6 +46,8 @@ interface PrimaryAddress {
  */
 export class ReplicaSide {
   primary: PrimaryAddress | null = null;
+  /** There is a `primary`. */
+  isReplica = false;
   state: ReplicaState = "none";
   /** Our data is a prefix of the history in `context.history`, so PSYNC may ask to continue from it. */
   resumable = false;
@@ -89,10 +91,6 @@ export class ReplicaSide {
     private readonly subReplicas: SubReplicas,
   ) {}
 
-  get isReplica(): boolean {
-    return this.primary !== null;
-  }
-
   get linkUp(): boolean {
     return this.state === "connected";
   }
@@ -125,6 +123,7 @@ export class ReplicaSide {
     this.wasTransferCut = false;
     this.shortfall.endWait();
     this.primary = { host, port, nodeId };
+    this.isReplica = true;
     if (wasPrimary) {
       this.resumable = true;
       this.context.history.restoreFileHistory();
@@ -164,6 +163,7 @@ export class ReplicaSide {
   /** Sets the configured primary at the start. The first cron connects to it. */
   startAsReplicaOf(host: string, port: number, nodeId: string | null = null): void {
     this.primary = { host, port, nodeId };
+    this.isReplica = true;
     this.state = "connect";
   }
 
@@ -188,6 +188,7 @@ export class ReplicaSide {
       this.context.log("warning", `Becoming a master that lacks data: ${reason}`);
     this.shortfall.clear();
     this.primary = null;
+    this.isReplica = false;
     this.state = "none";
     if (this.resumable) this.context.log("notice", "Discarding previously cached master state.");
     const { history } = this.context;

@@ -1,9 +1,6 @@
 /**
- * Decides when the cron runs. With cold caches a whole round costs as much as several requests, so a node with a light
- * load makes as few as an idle one, and only glances in between.
- *
- *   1. A round comes on time after `hurry`, under load, and while `Cron.slackMs` is 0. Otherwise it may use that slack.
- *   2. A glance comes on time after a client's input, and for as long as the last one has asked for that.
+ * Decides when the cron runs. With cold caches a round costs as much as ten requests, so a node with a light load makes
+ * as few as an idle one: a round may use `Cron.slackMs`. It comes on time after `hurry`, and under load.
  */
 import { Stat } from "../../assembly/abi.ts";
 import type { EventLoop } from "../io/event-loop.ts";
@@ -14,14 +11,10 @@ const lightCommandsMax = 2;
 const lightBytesMax = 2560;
 
 export class CronTimer {
-  /** The load was light at the last call. */
+  /** The load was light before the last round. */
   isLight = true;
-  private isWanted = true;
-  private intervalMs = 0;
-  private roundByMs = 0;
-  private hasSlack = false;
-  private commands = 0;
-  private bytes = 0;
+  private isWanted = false;
+  private before = { nowMs: 0, commands: 0, bytes: 0 };
 
   constructor(
     private readonly loop: Pick<EventLoop, "after" | "cancelSlack">,
@@ -37,33 +30,27 @@ export class CronTimer {
   /** `afterRound` follows each round. */
   start(node: BareNode, afterRound: () => void): void {
     const { cron } = node;
-    const wake = (): void => {
-      const nowMs = this.nowMs();
-      if (this.isRoundDue(node, nowMs)) {
-        this.isWanted = false;
-        cron.tick();
-        afterRound();
-        this.intervalMs = cron.intervalMs;
-        this.roundByMs = nowMs + this.intervalMs + Math.floor(cron.slackMs);
-      } else cron.glance();
-      const leftMs = this.roundByMs - nowMs;
-      const pauseMs = Math.min(this.intervalMs, Math.ceil(leftMs));
-      const slackMs = cron.needsGlance ? 0 : Math.max(Math.round(leftMs - pauseMs), 0);
-      this.hasSlack = slackMs > 0;
-      this.loop.after(pauseMs, wake, slackMs);
+    const round = (): void => {
+      this.isWanted = false;
+      this.measureLoad(node);
+      cron.tick();
+      afterRound();
+      const slackMs = this.isWanted || !this.isLight ? 0 : Math.floor(cron.slackMs);
+      this.loop.after(cron.intervalMs, round, slackMs);
+      cron.expectDelay(slackMs);
     };
-    this.loop.after(cron.intervalMs, wake);
+    this.loop.after(cron.intervalMs, round);
   }
 
-  private isRoundDue({ engine, diagnostics: { stats } }: BareNode, nowMs: number): boolean {
+  private measureLoad({ engine, diagnostics: { stats } }: BareNode): void {
+    const { before } = this;
+    const nowMs = this.nowMs();
     const commands = engine.counters.stat(Stat.Commands);
     const bytes = stats.netInputBytes + stats.netOutputBytes;
-    const hasSlept = this.hasSlack && commands === this.commands;
+    const spanMs = nowMs - before.nowMs;
     this.isLight =
-      commands - this.commands <= lightCommandsMax * this.intervalMs &&
-      bytes - this.bytes <= lightBytesMax * this.intervalMs;
-    this.commands = commands;
-    this.bytes = bytes;
-    return this.isWanted || !this.isLight || hasSlept || nowMs + 1 >= this.roundByMs;
+      commands - before.commands <= lightCommandsMax * spanMs &&
+      bytes - before.bytes <= lightBytesMax * spanMs;
+    this.before = { nowMs, commands, bytes };
   }
 }

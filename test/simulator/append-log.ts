@@ -153,7 +153,9 @@ export class AppendLog {
       },
       log: { notice: ignore, warning: note },
       clock: { nowMs, steadyMs: nowMs, monotonicMs: nowMs },
-      system: { pid: 0, soon: (action: () => void) => this.later(action) },
+      // The machine's cron is never late, so the file needs no timer of its own.
+      system: { pid: 0, soon: (action: () => void) => this.later(action), after: ignore },
+      cron: { intervalMs: 100 },
       engine: {
         usedMemory: 1,
         memoryBesideReplies: 1,

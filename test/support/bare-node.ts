@@ -6,7 +6,6 @@ import { CommandTable } from "../../src/commands/table.ts";
 import { Configuration } from "../../src/config/configuration.ts";
 import { Engine } from "../../src/engine/engine.ts";
 import { instantiate } from "../../src/engine/instantiate.ts";
-import { ReplyGuard } from "../../src/engine/replies.ts";
 import { SystemClock } from "../../src/io/clock.ts";
 import { type EventLoop, runtimeLoop } from "../../src/io/event-loop.ts";
 import { configEnvironment } from "../../src/io/files/disk.ts";
@@ -23,11 +22,7 @@ let engineModule: WebAssembly.Module | undefined;
 
 function newEngine(): Engine {
   engineModule ??= new WebAssembly.Module(readFileSync(serverEnginePath()));
-  const guard = new ReplyGuard();
-  return new Engine(
-    { databases: 16, seed: [1, 2] },
-    { wasm: instantiate(engineModule, { guard }), guard },
-  );
+  return new Engine({ databases: 16, seed: [1, 2] }, instantiate(engineModule));
 }
 
 /** Returns a node without ports, files and replication, whose log goes nowhere. */

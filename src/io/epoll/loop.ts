@@ -5,12 +5,15 @@ import type { EventLoop } from "../event-loop.ts";
 import { descriptorOf } from "../net/socket.ts";
 import { descriptorTargets } from "../process/open-files.ts";
 import { Outbox, type PolledSocket } from "./socket.ts";
-import { EpollEvent, SystemCalls } from "./system-calls.ts";
+import { descriptorWord, EpollEvent, eventWords, SystemCalls } from "./system-calls.ts";
 import { WaitPolicy } from "./wait-policy.ts";
 
-/** While our sockets are busy, the runtime's loop runs at least this often, in milliseconds. */
+/** The runtime's loop runs after so many milliseconds of work, and with the first turn after `lightTurnMs`. */
 const busyTurnMs = 10;
-/** The runtime's loop always runs at least this often, in milliseconds. */
+const lightTurnMs = 250;
+/** The loop is busy if that work has taken no longer than this. */
+const busySpanMs = 50;
+/** No wait is longer than this, in milliseconds. */
 const idleTurnMs = 1000;
 
 const napsMax = 2;
@@ -36,10 +39,8 @@ export interface Polled {
 
 interface Timer {
   readonly dueMs: number;
-  /** Does not run before this, even if the loop is awake. Without slack, the same as `dueMs`. */
-  earliestMs: number;
-  /** The loop does not sleep longer than this. Without slack, the same as `dueMs`. */
-  latestMs: number;
+  /** With the slack. */
+  atMs: number;
   readonly action: () => void;
 }
 
@@ -47,12 +48,14 @@ interface Timer {
  * An event loop for clients' sockets, inside the runtime's loop. The runtime's loop costs more per socket event than
  * the engine needs for a command. This loop waits for our descriptors and for the runtime's own epoll instance, and
  * lets the runtime's loop run one turn whenever that has events. Timers of the runtime are not visible there. So `soon`
- * and `after` are implemented here, and any other timer may fire up to `idleTurnMs` late.
+ * and `after` are implemented here, and any other timer may fire about a second late.
  */
 export class PolledLoop implements EventLoop {
   private readonly polled: (Polled | undefined)[] = [];
-  /** Ordered by `earliestMs`, the latest first. There are only a few. */
+  /** Ordered by `atMs`, the latest first. There are only a few. */
   private readonly timers: Timer[] = [];
+  /** The time of the next one. */
+  private timerAtMs = Number.POSITIVE_INFINITY;
   /** Some timers have slack. */
   private hasSlack = false;
   /** The actions of timers that also run during a script. */
@@ -121,11 +124,12 @@ export class PolledLoop implements EventLoop {
   after(milliseconds: number, action: () => void, slackMs = 0): void {
     const { timers } = this;
     const dueMs = performance.now() + milliseconds;
-    const earliestMs = dueMs + slackMs / 2;
+    const atMs = dueMs + slackMs;
     if (slackMs > 0) this.hasSlack = true;
     let at = timers.length;
-    while (at > 0 && (timers[at - 1] as Timer).earliestMs <= earliestMs) at--;
-    timers.splice(at, 0, { dueMs, earliestMs, latestMs: dueMs + slackMs, action });
+    while (at > 0 && timers[at - 1]!.atMs <= atMs) at--;
+    timers.splice(at, 0, { dueMs, atMs, action });
+    this.timerAtMs = Math.min(this.timerAtMs, atMs);
   }
 
   /** Like `after`, but `serveNow` runs the action, too. It must be safe in the middle of a script. */
@@ -139,7 +143,7 @@ export class PolledLoop implements EventLoop {
   }
 
   gather(action: () => void): void {
-    this.outbox.open();
+    this.outbox.isOpen = true;
     try {
       action();
     } finally {
@@ -150,8 +154,9 @@ export class PolledLoop implements EventLoop {
   cancelSlack(): void {
     if (!this.hasSlack) return;
     this.hasSlack = false;
-    for (const timer of this.timers) timer.earliestMs = timer.latestMs = timer.dueMs;
+    for (const timer of this.timers) timer.atMs = timer.dueMs;
     this.timers.sort((left, right) => right.dueMs - left.dueMs);
+    this.timerAtMs = this.timers.at(-1)?.atMs ?? Number.POSITIVE_INFINITY;
   }
 
   serveNow(): void {
@@ -205,40 +210,48 @@ export class PolledLoop implements EventLoop {
   /** Runs turns until the runtime's loop must run. */
   private run(): void {
     if (this.closed) return;
-    let nowMs = performance.now();
-    const handOverMs = nowMs + busyTurnMs;
-    for (;;) {
-      if (this.servedCount === this.readyCount) {
-        this.servedCount = 0;
-        this.readyCount = this.wait(this.waitMs(nowMs), nowMs);
-        if (this.readyCount < 0) {
-          // A signal interrupted the wait. The runtime's handler must run.
-          this.readyCount = 0;
-          this.runtimeWaits = true;
-        }
-      }
+    const { counts, outbox } = this;
+    const startedMs = performance.now();
+    const busyMsMax = counts.busyMs + busyTurnMs;
+    let nowMs = startedMs;
+    do {
+      if (this.servedCount === this.readyCount) this.wait(nowMs);
       const wokeMs = performance.now();
-      this.serveWithOutbox();
-      nowMs = this.runTimers(this.runActions());
+      outbox.isOpen = true;
+      try {
+        this.serve();
+        if (outbox.barrier?.log !== undefined) this.serveLateWriters();
+      } finally {
+        outbox.close();
+      }
+      nowMs = this.actions.length > 0 ? this.runActions() : performance.now();
+      if (nowMs >= this.timerAtMs) nowMs = this.runTimers(nowMs);
       drainMicrotasks();
-      this.counts.turns++;
-      this.counts.busyMs += nowMs - wokeMs;
+      counts.turns++;
+      counts.busyMs += nowMs - wokeMs;
       if (this.closed) return;
-      if (this.runtimeWaits || nowMs >= handOverMs) break;
-    }
+    } while (!this.runtimeWaits && counts.busyMs < busyMsMax && nowMs < startedMs + lightTurnMs);
     this.runtimeWaits = false;
+    if (counts.busyMs >= busyMsMax && nowMs < startedMs + busySpanMs) this.cancelSlack();
   }
 
-  /** Waits up to `milliseconds`. Returns how many descriptors are ready. */
-  private wait(milliseconds: number, nowMs: number): number {
-    const { system, epoll, waitPolicy } = this;
-    if (milliseconds === 0) return system.wait(epoll, 0);
-    if (waitPolicy.shouldNap(nowMs)) {
-      const count = this.nap();
+  /** Waits until descriptors are ready, or something else is due. */
+  private wait(nowMs: number): void {
+    const { waitPolicy } = this;
+    const leftMs = this.actions.length > 0 ? 0 : this.timerAtMs - nowMs;
+    let count = 0;
+    if (leftMs > 0 && waitPolicy.shouldNap(nowMs)) {
+      count = this.nap();
       waitPolicy.recordAttempt(count !== 0);
-      if (count !== 0) return count;
     }
-    return system.wait(epoll, milliseconds);
+    if (count === 0) {
+      const milliseconds = leftMs <= 0 ? 0 : leftMs < idleTurnMs ? (leftMs | 0) + 1 : idleTurnMs;
+      count = this.system.wait(this.epoll, milliseconds);
+    }
+    // A signal has interrupted the wait. The runtime's handler must run.
+    if (count < 0) this.runtimeWaits = true;
+    this.readyCount = count < 0 ? 0 : count;
+    this.servedCount = 0;
   }
 
   private nap(): number {
@@ -249,17 +262,6 @@ export class PolledLoop implements EventLoop {
       count = system.wait(epoll, 0);
     }
     return count;
-  }
-
-  private serveWithOutbox(): void {
-    const { outbox } = this;
-    outbox.open();
-    try {
-      this.serve();
-      if (outbox.barrier?.isActive === true) this.serveLateWriters();
-    } finally {
-      outbox.close();
-    }
   }
 
   /** Serves clients that are about to write, so that they share this turn's sync of the append-only file. */
@@ -279,26 +281,24 @@ export class PolledLoop implements EventLoop {
 
   /** Serves the ready descriptors. If that takes too long, the rest is served after other waiting work. */
   private serve(): void {
-    const { waitPolicy, system } = this;
+    const { waitPolicy, system, outbox } = this;
     let inputBytes = 0;
     let endMs = 0;
     let served = 0;
     while (this.servedCount < this.readyCount) {
-      const index = this.servedCount++;
-      const descriptor = system.readyDescriptor(index);
+      const at = eventWords * this.servedCount++;
+      const descriptor = system.events[at + descriptorWord]!;
       if (descriptor === this.runtimeEpoll) {
         this.runtimeWaits = true;
         continue;
       }
       const polled = this.polled[descriptor];
       if (polled === undefined) continue;
-      const taken = polled.onReady(system.readyEvents(index));
-      const { outbox } = this;
+      const taken = polled.onReady(system.events[at]!);
       if (++served % servedPerFlush === 0 && outbox.barrier?.isActive !== true) outbox.flush();
       if (taken > 0 && polled.activeIn !== waitPolicy.window) {
         polled.activeIn = waitPolicy.window;
         waitPolicy.countActive();
-        this.cancelSlack();
       }
       inputBytes += taken;
       if (inputBytes < inputBytesPerTimeCheck) continue;
@@ -309,30 +309,18 @@ export class PolledLoop implements EventLoop {
     }
   }
 
-  private waitMs(nowMs: number): number {
-    if (this.actions.length > 0) return 0;
-    let waitMs = idleTurnMs;
-    for (let at = this.timers.length - 1; at >= 0; at--) {
-      const { earliestMs, latestMs } = this.timers[at] as Timer;
-      if (earliestMs - nowMs >= waitMs) break;
-      waitMs = Math.min(waitMs, latestMs - nowMs);
-    }
-    return Math.max(0, Math.ceil(waitMs));
-  }
-
   /** Runs the actions that exist now. If that takes too long, the rest runs later, as in `serve`. Returns the time. */
   private runActions(): number {
     let nowMs = performance.now();
     const { actions } = this;
     const end = actions.length;
-    if (end === 0) return nowMs;
     const endMs = nowMs + passMs;
     while (this.actionsDone < end && nowMs < endMs) {
       const action = actions[this.actionsDone++] as () => void;
       action();
       nowMs = performance.now();
     }
-    this.actions = actions.slice(this.actionsDone);
+    this.actions = this.actionsDone === actions.length ? [] : actions.slice(this.actionsDone);
     this.actionsDone = 0;
     return nowMs;
   }
@@ -347,12 +335,9 @@ export class PolledLoop implements EventLoop {
   /** Runs the timers that are due. Returns the time. */
   private runTimers(nowMs: number): number {
     const { timers } = this;
-    let hasRun = false;
-    while (timers.length > 0 && (timers[timers.length - 1] as Timer).earliestMs <= nowMs) {
-      timers.pop()?.action();
-      hasRun = true;
-    }
-    return hasRun ? performance.now() : nowMs;
+    while (timers.length > 0 && timers[timers.length - 1]!.atMs <= nowMs) timers.pop()!.action();
+    this.timerAtMs = timers.at(-1)?.atMs ?? Number.POSITIVE_INFINITY;
+    return performance.now();
   }
 }
 

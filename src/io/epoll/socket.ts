@@ -1,5 +1,6 @@
 /** Clients' sockets in our own loop, and the outbox that collects their short writes. */
 import { type Pointer, ptr } from "bun:ffi";
+import type { ReplyBarrier } from "../../node/journal/reply-barrier.ts";
 import type { AcceptedSocket, ClientSocketEvents } from "../net/client-socket.ts";
 import { EpollEvent, isTemporary, type SystemCalls } from "./system-calls.ts";
 
@@ -94,7 +95,7 @@ export class PolledSocket implements AcceptedSocket {
     }
     const { system, isDuringScript } = this.loop;
     const readBuffer = isDuringScript ? bufferDuringScript : usualBuffer;
-    const direct = events.directInput;
+    const direct = events.directInput?.();
     const wanted = direct === undefined ? readBytesMax : direct.lengthMax;
     const length =
       direct === undefined
@@ -129,10 +130,11 @@ export class PolledSocket implements AcceptedSocket {
   }
 
   write(bytes: Uint8Array, offset: number, length: number): number {
-    this.sendNow();
+    if (this.lastGathered >= 0) this.loop.outbox.flush();
     // Earlier output must be sent first. The caller tries again after `onDrain`.
     if (this.closed || this.writing) return 0;
-    return this.taken(this.loop.system.send(this.fd, bytes, offset, length), length);
+    const taken = this.loop.system.send(this.fd, bytes, offset, length);
+    return taken === length ? taken : this.notAllTaken(taken);
   }
 
   writeParts(bytes: Uint8Array, parts: readonly number[]): number {
@@ -140,15 +142,15 @@ export class PolledSocket implements AcceptedSocket {
     if (this.closed || this.writing) return 0;
     let length = 0;
     for (let at = 1; at < parts.length; at += 2) length += parts[at]!;
-    return this.taken(this.loop.system.sendParts(this.fd, bytes, parts), length);
+    const taken = this.loop.system.sendParts(this.fd, bytes, parts);
+    return taken === length ? taken : this.notAllTaken(taken);
   }
 
   /**
-   * Handles the result of a send. Returns how many bytes the system has accepted. The rest may be sent again unless the
+   * Handles the result of an incomplete send. Returns how many bytes the system has accepted. The rest may be sent again unless the
    * socket has failed.
    */
-  private taken(taken: number, length: number): number {
-    if (taken === length) return taken;
+  private notAllTaken(taken: number): number {
     if (taken < 0 && !isTemporary(this.loop.system.errno)) {
       // What another node has sent before its end still counts. Reading then finds that end.
       if (this.events?.acceptsInput === undefined) this.closeSoon();
@@ -178,9 +180,10 @@ export class PolledSocket implements AcceptedSocket {
   /** Sends the bytes that the outbox has collected for this socket. */
   sendGathered(address: Pointer, bytes: Uint8Array, offset: number, length: number): void {
     if (this.closed) return;
-    const { system } = this.loop;
-    const taken = this.taken(system.sendFrom(this.fd, address, length), length);
-    if (taken < length) this.events?.onReturned?.(bytes, offset + taken, length - taken);
+    const result = this.loop.system.sendFrom(this.fd, address, length);
+    if (result === length) return;
+    const taken = this.notAllTaken(result);
+    this.events?.onReturned?.(bytes, offset + taken, length - taken);
   }
 
   pause(): void {
@@ -252,18 +255,12 @@ export class Outbox {
   private readonly nexts = new Uint32Array(writesMax);
   private count = 0;
   private end = 0;
-  private isOpen = false;
+  /** Writes are collected from when this is set, until `close`. */
+  isOpen = false;
   /** Passed before anything is sent. While it is active, writes are collected until the end of the turn. */
-  barrier:
-    | { readonly isActive: boolean; readonly expectsWriters: boolean; pass(): void }
-    | undefined;
+  barrier: Pick<ReplyBarrier, "isActive" | "log" | "expectsWriters" | "pass"> | undefined;
 
   constructor(private readonly system: SystemCalls) {}
-
-  /** Collects writes from now on, until `close`. */
-  open(): void {
-    this.isOpen = true;
-  }
 
   close(): void {
     this.isOpen = false;
@@ -317,7 +314,7 @@ export class Outbox {
       if (socket === undefined) continue;
       socket.lastGathered = -1;
       if (this.nexts[index] === 0) {
-        const start = this.startOf(index);
+        const start = index === 0 ? 0 : this.ends[index - 1]!;
         const length = (this.ends[index] as number) - start;
         socket.sendGathered((this.address + start) as Pointer, this.bytes, start, length);
       } else {
@@ -328,16 +325,12 @@ export class Outbox {
     this.isOpen = isOpen;
   }
 
-  private startOf(index: number): number {
-    return index === 0 ? 0 : (this.ends[index - 1] as number);
-  }
-
   /** Joins a write and all later ones to the same socket. Returns their total length in bytes. */
   private join(first: number): number {
     let length = 0;
     let index = first;
     do {
-      const start = this.startOf(index);
+      const start = index === 0 ? 0 : this.ends[index - 1]!;
       const bytes = (this.ends[index] as number) - start;
       this.system.copy((this.joinedAddress + length) as Pointer, this.bytes, start, bytes);
       length += bytes;

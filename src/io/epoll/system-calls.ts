@@ -46,6 +46,10 @@ const TCP_KEEPIDLE = 4;
 const TCP_KEEPINTVL = 5;
 const TCP_KEEPCNT = 6;
 
+/** The layout of `struct epoll_event`, which is packed on x64 only. */
+export const eventWords = process.arch === "x64" ? 3 : 4;
+export const descriptorWord = process.arch === "x64" ? 1 : 2;
+
 /** Maximum number of pairs for `sendParts`. */
 const partsMax = 3;
 /** The runtime moves the memory of an array up to this length when a view of it is made. */
@@ -88,13 +92,11 @@ export class SystemCalls {
   /** Maximum number of events that one `wait` returns. */
   static readonly eventsMax = 512;
 
-  // struct epoll_event is packed on x64 only.
-  private readonly eventWords = process.arch === "x64" ? 3 : 4;
-  private readonly dataWord = process.arch === "x64" ? 1 : 2;
-  private readonly events = new Uint32Array(SystemCalls.eventsMax * this.eventWords);
+  /** What the last `wait` has found: `eventWords` for each descriptor. The first has its events. */
+  readonly events = new Uint32Array(SystemCalls.eventsMax * eventWords);
   private readonly eventsPtr = ptr(this.events);
   // These have their own ArrayBuffer, because the memory of a small typed array may move.
-  private readonly event = new Uint32Array(new ArrayBuffer(this.eventWords * 4));
+  private readonly event = new Uint32Array(new ArrayBuffer(eventWords * 4));
   private readonly eventPtr = ptr(this.event);
   private readonly option = new Int32Array(new ArrayBuffer(4));
   private readonly optionPtr = ptr(this.option);
@@ -150,24 +152,13 @@ export class SystemCalls {
 
   private control(epoll: number, operation: number, descriptor: number, events: number): boolean {
     this.event[0] = events;
-    this.event[this.dataWord] = descriptor;
+    this.event[descriptorWord] = descriptor;
     return this.library.epoll_ctl(epoll, operation, descriptor, this.eventPtr) === 0;
   }
 
-  /**
-   * Waits up to `milliseconds`. Returns how many descriptors are ready; `readyDescriptor` and `readyEvents` describe
-   * them.
-   */
+  /** Waits up to `milliseconds`. Returns how many descriptors are ready; `events` describes them. */
   wait(epoll: number, milliseconds: number): number {
     return this.library.epoll_wait(epoll, this.eventsPtr, SystemCalls.eventsMax, milliseconds);
-  }
-
-  readyDescriptor(index: number): number {
-    return this.events[index * this.eventWords + this.dataWord] as number;
-  }
-
-  readyEvents(index: number): number {
-    return this.events[index * this.eventWords] as number;
   }
 
   // Sockets.

@@ -46,16 +46,13 @@ export class WaitPolicy {
       this.window++;
       this.windowEndMs = nowMs + windowMs;
     }
-    if (this.recentlyActive < manyClients) return false;
+    if (this.activeBefore < manyClients && this.active < manyClients) return false;
     return this.successScore > 0 || ++this.waitsSinceProbe % probeEvery === 0;
   }
 
   get napMicroseconds(): number {
-    return Math.min(this.recentlyActive * napMicrosecondsPerClient, napMicrosecondsMax) | 0;
-  }
-
-  private get recentlyActive(): number {
-    return Math.max(this.activeBefore, this.active);
+    const clients = Math.max(this.activeBefore, this.active);
+    return Math.min(clients * napMicrosecondsPerClient, napMicrosecondsMax) | 0;
   }
 
   /** Records whether input arrived during an attempt to stay awake. */

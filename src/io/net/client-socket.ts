@@ -54,10 +54,10 @@ export interface ClientSocketEvents {
   /** Called when all input has been read, maybe several times. Returns true if the socket must stay open for output. */
   onInputEnd?(): boolean;
   /**
-   * The memory that input may be read into directly: `directInput.bytes` from `offset` on, at most `lengthMax` bytes.
+   * Returns the memory that input may be read into directly: `bytes` from `offset` on, at most `lengthMax` bytes.
    * If undefined, input is passed to `onData`.
    */
-  readonly directInput?: InputSpace | undefined;
+  directInput?(): InputSpace | undefined;
   /** Called when `length` bytes have been read into that memory. */
   onDirectInput?(length: number): void;
 }

@@ -134,7 +134,7 @@ export class Connection<Client> implements ClientLink, ClientSocketEvents {
 
   // Events of the socket.
 
-  get directInput(): InputRegion | undefined {
+  directInput(): InputRegion | undefined {
     return this.client === undefined || this.ending
       ? undefined
       : this.host.input.directInput?.(this.client);

@@ -22,8 +22,8 @@ export class FirstByte implements ClientSocketEvents {
     private readonly decide: (isTls: boolean) => ClientSocketEvents | undefined,
   ) {}
 
-  get directInput(): InputSpace | undefined {
-    return this.isDecided ? this.next.directInput : undefined;
+  directInput(): InputSpace | undefined {
+    return this.isDecided ? this.next.directInput?.() : undefined;
   }
 
   onData(chunk: Uint8Array): void {

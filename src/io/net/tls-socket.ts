@@ -26,7 +26,7 @@ interface TlsSocketModules {
  */
 export class TlsSocket implements ClientSocket, ClientSocketEvents, OutboxSocket {
   readonly fd: number;
-  readonly directInput = ciphertext;
+  readonly directInput = (): InputSpace => ciphertext;
   lastGathered = -1;
   private readonly stream: TlsStream;
   private readonly outbox: Outbox | undefined;
@@ -41,7 +41,7 @@ export class TlsSocket implements ClientSocket, ClientSocketEvents, OutboxSocket
         this.events?.onSecured?.(() => this.stream.peerCertificate());
       },
       onData: (bytes) => this.events?.onData(bytes),
-      directInput: () => this.events?.directInput,
+      directInput: () => this.events?.directInput?.(),
       onDirectInput: (length) => this.events?.onDirectInput?.(length),
       onDrain: () => this.events?.onDrain?.(),
       onFault: (reason) => modules.onFault(reason, this.stream.isEstablished),

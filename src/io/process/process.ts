@@ -49,7 +49,7 @@ export function nodeSystem(options: {
     replaceFile: (path, text) => replaceFile(path, latin1(text)),
     soon: (action) => loop.soon(action),
     after: (milliseconds, action) => loop.after(milliseconds, action),
-    cancelSlack: options.hurryCron,
+    hurryCron: options.hurryCron,
     expectLoad: options.expectLoad,
     garbage: new TrafficGarbage((action) => loop.soon(action)),
     luaModule,

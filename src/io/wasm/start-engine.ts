@@ -2,7 +2,6 @@
 import { isRefusal } from "../../base/allocation.ts";
 import { Engine } from "../../engine/engine.ts";
 import { instantiate } from "../../engine/instantiate.ts";
-import { ReplyGuard } from "../../engine/replies.ts";
 import { describeBound, type MemoryBound } from "../../node/stats/memory-limit.ts";
 import { addressLimit } from "../process/machine-memory.ts";
 import { execAgain } from "../process/own-program.ts";
@@ -38,9 +37,8 @@ export function startEngine(
 ): { readonly engine: Engine; readonly addresses: MemoryBound | undefined } | string {
   const addresses = addressLimit();
   try {
-    const guard = new ReplyGuard();
-    const wasm = instantiate(module, { addressBytes: addresses?.bytes, wallMs, guard });
-    return { engine: new Engine(options, { wasm, guard }), addresses };
+    const instance = instantiate(module, { addressBytes: addresses?.bytes, wallMs });
+    return { engine: new Engine(options, instance), addresses };
   } catch (reason) {
     const note = shortageNote(reason);
     if (note === undefined) throw reason;

@@ -157,12 +157,11 @@ export class BlockedClients {
 
   // Keys that are ready.
 
-  get hasReady(): boolean {
-    return this.ready.length > 0;
-  }
+  hasReady = false;
 
   noteReady(database: number, key: Uint8Array): void {
     this.ready.push({ database, key: key.slice() });
+    this.hasReady = true;
   }
 
   /**
@@ -173,6 +172,7 @@ export class BlockedClients {
     while (this.ready.length > 0) {
       const batch = this.ready;
       this.ready = [];
+      this.hasReady = false;
       for (const key of batch) this.serveKey(key, run);
     }
   }
@@ -220,6 +220,7 @@ export class BlockedClients {
         ready.set(name, { database, key: argv[at] as Uint8Array });
     }
     for (const key of ready.values()) this.ready.push(key);
+    this.hasReady = this.ready.length > 0;
   }
 
   /** Removes and returns the clients whose timeout has passed. */

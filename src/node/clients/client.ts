@@ -96,6 +96,8 @@ export interface TrackingState extends TrackingOptions {
 export class Client {
   /** Changed only by `ClientRegistry.setState`. */
   state: ClientState = ClientState.Ready;
+  /** The state is `Closed`. */
+  closed = false;
   /** The engine keeps the rest of its input, which `resume` continues. */
   parked = false;
   kind: ClientKind = "normal";
@@ -169,10 +171,6 @@ export class Client {
     readonly createdMs: number,
   ) {
     this.lastActiveMs = createdMs;
-  }
-
-  get closed(): boolean {
-    return this.state === ClientState.Closed;
   }
 }
 

@@ -69,6 +69,6 @@ export class CurrentCall {
     this.client = undefined;
     this.chunk = undefined;
     this.inputLength = 0;
-    this.freeClosedClients();
+    if (this.closedHandles.length > 0) this.freeClosedClients();
   }
 }

@@ -82,6 +82,7 @@ export class ClientRegistry {
   setState(client: Client, state: ClientState): void {
     if (isBlocked(client)) this.blockedCount--;
     client.state = state;
+    client.closed = state === ClientState.Closed;
     if (isBlocked(client)) this.blockedCount++;
   }
 

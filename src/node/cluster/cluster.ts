@@ -6,7 +6,7 @@ import { ClusterCore } from "../../cluster/core.ts";
 import type { AdminReply, ClusterEffect, LinkId } from "../../cluster/effects.ts";
 import type { AdminCommand, ClusterEvent } from "../../cluster/events.ts";
 import type { ClusterConfig } from "../../cluster/file/nodes-conf.ts";
-import { tickMs } from "../../cluster/limits.ts";
+import { offsetSamplePeriodMs, tickMs } from "../../cluster/limits.ts";
 import { isLoss } from "../../persistence/recovery.ts";
 import type { Connect } from "../../resp/link.ts";
 import type { ShareReply, ShareRequest } from "../../resp/site-terms.ts";
@@ -265,7 +265,7 @@ export class ClusterRuntime implements BusEvents {
 
   onLinkClosed(linkId: LinkId, reason: string): void {
     // The next tick connects again. Until then a peer that has failed is not suspected.
-    this.node.system.cancelSlack();
+    this.node.system.hurryCron();
     this.dispatch({ kind: "linkClosed", linkId, reason });
   }
 
@@ -291,8 +291,7 @@ export class ClusterRuntime implements BusEvents {
 
   private perform(effects: readonly ClusterEffect[]): void {
     for (const effect of effects) {
-      if (effect.kind !== "send" && effect.kind !== "deliverPublish")
-        this.node.system.cancelSlack();
+      if (effect.kind !== "send" && effect.kind !== "deliverPublish") this.node.system.hurryCron();
       if (this.duringScript.holds(effect)) continue;
       if (layoutEffects.has(effect.kind)) this.layoutChanging.notify();
       this.performOne(effect);
@@ -451,10 +450,12 @@ export class ClusterRuntime implements BusEvents {
     return this.node.configuration.get("cluster-shared-users") ? this.modules.askBox : undefined;
   }
 
-  /** Ticks renew the lease, which the writes of a site's primary need. */
+  /** In a site, ticks note the offset and renew the lease. That must be exact while there are writes. */
   get slackMs(): number {
-    const isWritten = this.node.diagnostics.stats.replicationOutput.perSecond > idleStreamBytesMax;
-    return this.owesTick || (this.isInSite && isWritten) ? 0 : this.core.tickSlackMs;
+    if (this.owesTick) return 0;
+    const { replicationOutput } = this.node.diagnostics.stats;
+    const isWritten = this.isInSite && replicationOutput.perSecond > idleStreamBytesMax;
+    return Math.min(this.core.tickSlackMs, isWritten ? offsetSamplePeriodMs - tickMs : Infinity);
   }
 
   stepDown(done: () => void): boolean {

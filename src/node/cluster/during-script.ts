@@ -37,13 +37,13 @@ export class DuringScript {
 
   /** Returns true, and keeps the effect, if it must wait. */
   holds(effect: ClusterEffect): boolean {
-    if (!this.isActive || harmless.has(effect.kind)) return false;
+    if (harmless.has(effect.kind) || !this.isActive) return false;
     if (this.held.push(effect) === 1) this.node.execution.onTurnEnd(this.onEnded);
     return true;
   }
 
   /** Returns the effects that have waited, if the script has ended. */
   takeHeld(): ClusterEffect[] {
-    return this.isActive ? [] : this.held.splice(0);
+    return this.held.length === 0 || this.isActive ? [] : this.held.splice(0);
   }
 }

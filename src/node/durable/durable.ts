@@ -72,7 +72,7 @@ export class DurableWrites {
     );
     journal.onTaken = () => {
       // Only rounds notice that a write is not confirmed.
-      this.node.system.cancelSlack();
+      this.node.system.hurryCron();
       if (replication.isReplica) return;
       modules.state().writtenOffset = this.held.writtenOffset = replication.streamOffset;
       if (this.service === "refusing") node.gates.set(Gate.Unconfirmed, true);

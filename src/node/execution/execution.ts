@@ -1,4 +1,4 @@
-import { Frame, Region, Yield } from "../../../assembly/abi.ts";
+import { Frame, Region, Stat, Yield } from "../../../assembly/abi.ts";
 import { unreachable } from "../../base/assert.ts";
 import type { ReplyValue } from "../../base/reply.ts";
 import type { Engine } from "../../engine/engine.ts";
@@ -31,6 +31,9 @@ export class Execution {
   readonly pausedInput = new Observers<{ client: Client; chunk: Uint8Array }>();
   /** Called when others are served in the middle of a script, for work that otherwise waits for the next turn. */
   readonly duringScript = new Set<() => void>();
+  /** `Stat.DueMs` has changed. */
+  readonly dueChanged = new Observers();
+  private dueMs = 0;
   /** Undefined without cluster mode. */
   private router: Router | undefined;
   private readonly engine: Engine;
@@ -113,8 +116,9 @@ export class Execution {
     this.turnShare.begin(started);
     client.lastActiveMs = started;
     client.inputBytes += length;
-    node.diagnostics.stats.reads++;
-    node.diagnostics.stats.netInputBytes += length;
+    const { stats } = node.diagnostics;
+    stats.reads++;
+    stats.netInputBytes += length;
     call.inputLength = length;
     call.chunkCommands = 0;
     call.client = client;
@@ -142,6 +146,7 @@ export class Execution {
   /** Resumes the engine after each yield until the client's input is used up or the client must wait. */
   run(client: Client, first: Yield | -1, measuredBefore = 0): void {
     const { call, parking } = this;
+    const { publisher } = this.node;
     let yielded = first;
     const startedMs = call.segmentStartMs;
     // The engine counts a host command when it resumes after it.
@@ -152,7 +157,7 @@ export class Execution {
       switch (yielded) {
         case Yield.Idle:
           this.replies.flushOutput(client);
-          parking.afterRun(client);
+          if (client.link.pendingBytes > 0) parking.afterRun(client);
           return;
         case Yield.Flush:
           this.replies.flushOutput(client);
@@ -164,7 +169,7 @@ export class Execution {
           break;
         case Yield.Host:
           // A transaction that has ended its subscriptions does not yield for the messages that it has caused.
-          if (this.node.publisher.isReleaseDue) {
+          if (publisher.holdsMessages && publisher.isReleaseDue) {
             this.replies.flushOutput(client);
             if (client.closed) return;
           }
@@ -174,7 +179,7 @@ export class Execution {
             this.replies.flushOutput(client);
             return;
           }
-          if (this.node.publisher.isReleaseDue) this.replies.flushOutput(client);
+          if (publisher.holdsMessages && publisher.isReleaseDue) this.replies.flushOutput(client);
           measuredCommands = 1;
           break;
         case Yield.Slice:
@@ -218,7 +223,7 @@ export class Execution {
       if (isOver && call.suspended === undefined && parking.yieldTurn(client, measuredCommands))
         return;
       // A transaction has one time from beginning to end: no key expires in the middle of it.
-      if (this.engine.frameWord(Frame.InsideExec) === 0) {
+      if (this.engine.memory.frame[Frame.InsideExec] === 0) {
         call.nowMs = this.node.clock.wallMs(call.segmentStartMs);
       }
       yielded = this.engine.resume(client.handle, call.nowMs);
@@ -234,14 +239,19 @@ export class Execution {
 
   /** Ends the turn: there is no current client any more, and the actions that waited for that run. */
   endTurn(): void {
-    const { turnEnd } = this;
-    const { client } = this.call;
-    this.call.clear();
+    const { turnEnd, call, node } = this;
+    const { client } = call;
+    call.clear();
     // What follows may change data, and a script is in the middle of its work.
-    if (this.call.suspended !== undefined) return;
-    if (client !== undefined) this.node.limits.checkMemory(client);
-    if (!turnEnd.performing) this.blocking.serveReady();
-    this.node.lazyFree.begin();
+    if (call.suspended !== undefined) return;
+    if (client !== undefined) node.limits.checkMemory(client);
+    if (node.clients.blocked.hasReady && !turnEnd.performing) this.blocking.serveReady();
+    if (this.engine.memory.stats[Stat.LazyfreePending] !== 0) node.lazyFree.begin();
+    const dueMs = this.engine.memory.stats[Stat.DueMs]!;
+    if (dueMs !== this.dueMs) {
+      this.dueMs = dueMs;
+      this.dueChanged.notify();
+    }
     if (turnEnd.isDue) turnEnd.run();
   }
 

@@ -21,7 +21,7 @@ import { YieldedCommand } from "./yielded-command.ts";
 const leavesNoWork: ReadonlySet<string> = new Set([
   ...["auth", "hello", "quit", "client|setname", "client|setinfo", "info", "time", "replconf"],
   ...["cluster|info", "cluster|nodes", "cluster|slots", "cluster|shards", "config|get"],
-  ...["cluster|getslotmigrations", "acl|list", "publish", "spublish"],
+  ...["cluster|getslotmigrations", "cluster|keeper", "acl|list", "publish", "spublish"],
 ]);
 
 /** Runs commands that the engine leaves to the host: those that do not access data. */
@@ -52,7 +52,7 @@ export class HostCommands {
     // Earlier key events are published before the effects of this command.
     if (engine.eventsLength > 0) replies.takeEvents();
     client.hostCommand = row.fullName;
-    if (client.kind === "master" || !leavesNoWork.has(row.fullName)) node.system.cancelSlack();
+    if (client.kind === "master" || !leavesNoWork.has(row.fullName)) node.system.hurryCron();
     const isMonitored = node.monitors.isActive;
     // The commands of a script are shown after the script.
     if (isMonitored && (row.flags & CommandFlag.SkipMonitor) !== 0) {

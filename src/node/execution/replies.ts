@@ -43,46 +43,42 @@ export class Replies {
 
   /** Sends the client's replies. The journal goes to the replicas at the end of the turn. */
   flushOutput(client: Client): void {
-    const { engine } = this;
-    if (engine.journal.length > 0) this.node.journal.schedule(client);
-    if (engine.eventsLength > 0) this.takeEvents(client);
-    if (engine.replies.length > 0) this.sendReplies(client);
-    if (this.node.publisher.isReleaseDue) this.node.publisher.release(client);
-    if (this.node.tracking.isFlushDue) this.node.tracking.afterReplies(client);
+    const { node } = this;
+    const { memory } = this.engine;
+    if (memory.frame[Frame.JournalLength] !== 0) node.journal.schedule(client);
+    if (memory.frame[Frame.EventsLength] !== 0) this.takeEvents(client);
+    if (memory.frame[Frame.ReplyLength] !== 0) this.sendReplies(client);
+    if (node.publisher.holdsMessages && node.publisher.isReleaseDue) node.publisher.release(client);
+    if (node.tracking.isFlushDue) node.tracking.afterReplies(client);
   }
 
   /** Returns the bytes of all replies to the current client so far. Some commands send earlier replies while they run. */
   totalBytes(client: Client): number {
-    return client.replyBytes + this.engine.replies.length;
+    return client.replyBytes + this.engine.memory.frame[Frame.ReplyLength]!;
   }
 
   sendReplies(client: Client): void {
-    const { engine } = this;
-    const length = engine.replies.length;
+    const { replies, memory } = this.engine;
+    const { publisher, limits } = this.node;
+    const length = memory.frame[Frame.ReplyLength]!;
     client.replyBytes += length;
-    if (this.node.publisher.hasWaiting) this.node.publisher.flushTo(client);
+    if (client.kind !== "normal") publisher.flushTo(client);
     if (client.kind === "replica") this.disconnectReplica(client);
-    else if (client.isCutOff || this.isTooLong(client, length))
-      this.node.limits.closeForOutput(client);
+    else if (client.isCutOff || (length >= limits.replyBytesMax && hasReplyLimit(client)))
+      limits.closeForOutput(client);
     else if (!client.closed) {
       const { link } = client;
-      const { replies, memory } = engine;
-      if (replies.uncopiedLength > 0 && link.sendParts)
-        link.sendParts(memory.bytes, replies.parts());
+      const isInParts = memory.frame[Frame.UncopiedLength] !== 0;
+      if (isInParts && link.sendParts) link.sendParts(memory.bytes, replies.parts());
       else if (length > 4 * pieceBytes) this.sendInPieces(client);
-      else if (replies.uncopiedLength > 0) link.send(replies.view(), 0, length);
-      else link.send(memory.bytes, replies.address, length);
-      this.diagnostics.stats.netOutputBytes += length;
-      this.diagnostics.stats.writes++;
-      if (client.link.pendingBytes > 0) this.node.limits.checkOutput(client);
+      else if (isInParts) link.send(replies.view(), 0, length);
+      else link.send(memory.bytes, memory.frame[Frame.ReplyPtr]!, length);
+      const { stats } = this.diagnostics;
+      stats.netOutputBytes += length;
+      stats.writes++;
+      if (client.link.pendingBytes > 0) limits.checkOutput(client);
     }
-    engine.replies.clear();
-  }
-
-  /** Redis collects a whole reply before it sends the first byte, so a reply over the limit closes the client at once. */
-  private isTooLong(client: Client, length: number): boolean {
-    if (length < this.node.limits.replyBytesMax) return false;
-    return client.kind === "normal" && !client.link.isShared;
+    replies.clear();
   }
 
   /** Returns each piece to the system when the link has its copy, so that a long reply is never held twice. */
@@ -150,4 +146,9 @@ export class Replies {
     } else if (!engine.replies.append(encoded.buffer, encoded.length))
       this.node.clients.drop(client);
   }
+}
+
+/** Redis collects a whole reply before it sends the first byte, so a reply over the limit closes the client at once. */
+function hasReplyLimit(client: Client): boolean {
+  return client.kind === "normal" && !client.link.isShared;
 }

@@ -24,7 +24,8 @@ export const sampleEvery = 8;
 const quickMicroseconds = 1000;
 
 /** Commands that take well under a microsecond with any data: see `sampleWeight`. */
-const quickCommands: ReadonlySet<Command> = new Set([
+const isQuick: boolean[] = [];
+for (const id of [
   Command.Get,
   Command.Set,
   Command.Incr,
@@ -33,7 +34,8 @@ const quickCommands: ReadonlySet<Command> = new Set([
   Command.DecrBy,
   Command.Expire,
   Command.Ttl,
-]);
+])
+  isQuick[id] = true;
 const quickBytesMax = 16 * 1024;
 
 /** Measures commands for INFO commandstats and latencystats, and for the slow log. */
@@ -57,13 +59,13 @@ export class Timing {
   measure(client: Client, measuredCommands: number): void {
     const { engine, call, diagnostics } = this;
     const before = call.chunkCommands;
-    const counted = engine.frameWord(Frame.CommandCount);
+    const counted = engine.memory.frame[Frame.CommandCount]!;
     call.chunkCommands += counted;
     const count = counted - measuredCommands;
     if (count <= 0) return;
     const id = engine.clientWord(client.handle, Field.LastCommandId);
     client.hostCommand = "";
-    const weight = count === 1 ? this.sampleWeight(id) : 1;
+    const weight = count === 1 && isQuick[id] === true ? this.sampleWeight(id) : 1;
     if (weight === 0) return;
     const elapsed = (this.node.clock.monotonicMs() - call.segmentStartMs) * 1000;
     engine.counters.addCommandStat(id, CommandStat.Microseconds, elapsed * weight);
@@ -72,7 +74,7 @@ export class Timing {
     if (diagnostics.tracksLatency) diagnostics.latencies.add(id, elapsed / count, count * weight);
     if (diagnostics.latencyMonitor.thresholdMs > 0)
       this.noteLatency(this.node.commands.rowOf(id), elapsed);
-    if (this.isSlow(elapsed)) {
+    if (elapsed >= diagnostics.slowlog.threshold) {
       this.logSlowBatch(client, { elapsed, count, before: before + measuredCommands, id });
     }
   }
@@ -85,7 +87,6 @@ export class Timing {
    * or output, or any call if the slow log has a low limit.
    */
   private sampleWeight(id: Command): number {
-    if (!quickCommands.has(id)) return 1;
     const { engine } = this;
     if (engine.counters.commandStat(id, CommandStat.Calls) < timedCallsMin) return 1;
     if (this.measuresAll) return 1;

@@ -4,6 +4,7 @@ import type { CurrentCall } from "../clients/current-call.ts";
 export class TurnEnd {
   private actions: (() => void)[] = [];
   private at = 0;
+  isDue = false;
   /** True while the actions run. Actions that are added meanwhile run after the existing ones. */
   private running = false;
   /** True while effects of a core (replication, cluster) are performed: clients continue afterwards. */
@@ -17,6 +18,7 @@ export class TurnEnd {
   /** Runs `action` when there is no current client: at once, or at the end of the current call. */
   add(action: () => void): void {
     this.actions.push(action);
+    this.isDue = true;
     if (this.call.client === undefined) this.endTurn();
   }
 
@@ -38,11 +40,8 @@ export class TurnEnd {
     this.endTurn();
   }
 
-  get isDue(): boolean {
-    return this.actions.length > 0 && !this.running;
-  }
-
   run(): void {
+    if (this.running) return;
     this.running = true;
     try {
       while (this.at < this.actions.length && !this.performing) {
@@ -55,5 +54,6 @@ export class TurnEnd {
     if (this.at < this.actions.length) return;
     this.actions = [];
     this.at = 0;
+    this.isDue = false;
   }
 }

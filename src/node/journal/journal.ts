@@ -66,7 +66,8 @@ export class Journal {
   feedsReplicas = false;
   /** Only in the durable mode: called when writes have been passed to the readers. */
   onTaken: (() => void) | undefined;
-  private replication = noStream;
+  /** Only `streamTo` changes it. */
+  stream = noStream;
   private file: FileReader | undefined;
   private slotReader: SlotReader | undefined;
   private readonly engine: Engine;
@@ -79,15 +80,11 @@ export class Journal {
     this.barrier = new ReplyBarrier(clock, clients, () => this.take());
   }
 
-  get stream(): ReplicationStream {
-    return this.replication;
-  }
-
   // Readers. Each begins and ends with an empty journal.
 
   /** Called once. The stream gets all bytes, also those that are written only for other readers. */
   streamTo(replication: ReplicationStream): void {
-    this.replication = replication;
+    this.stream = replication;
   }
 
   setFeedsReplicas(on: boolean): void {
@@ -125,10 +122,11 @@ export class Journal {
   schedule(client?: Client): void {
     const { engine } = this;
     // The offset is known only when the commands that replicas do not get have been removed.
-    if (engine.journal.length >= Region.FlushAt || engine.scripts.hasTargets) this.take();
-    else this.replication.onJournalWaiting();
+    const length = engine.memory.frame[Frame.JournalLength]!;
+    if (length >= Region.FlushAt || engine.scripts.hasTargets) this.take();
+    else this.stream.onJournalWaiting();
     if (client === undefined) return;
-    client.writeOffset = this.replication.writtenOffset;
+    client.writeOffset = this.stream.writtenOffset;
     this.barrier.noteWriter(client);
   }
 
@@ -149,7 +147,7 @@ export class Journal {
    * Passes the journal to replication and to the append-only file. Called before anything reads the replication offset.
    */
   take(): void {
-    if (this.engine.journal.length > 0) this.pass(true);
+    if (this.engine.memory.frame[Frame.JournalLength] !== 0) this.pass(true);
   }
 
   private pass(toFile: boolean): void {
@@ -157,13 +155,13 @@ export class Journal {
     const { hasTargets } = engine.scripts;
     engine.scripts.hasTargets = false;
     const bytes = engine.journal.view();
-    this.replication.onJournal(hasTargets ? journalFor(JournalTarget.Replicas, bytes) : bytes);
+    this.stream.onJournal(hasTargets ? journalFor(JournalTarget.Replicas, bytes) : bytes);
     if (toFile)
       this.file?.onJournal(hasTargets ? journalFor(JournalTarget.File, bytes) : bytes, !hasTargets);
     this.slotReader?.onWrites(engine.slots.journalOf(this.slotReader.slots));
     engine.journal.clear();
     this.onTaken?.();
     const current = this.clients.call.client;
-    if (current !== undefined) current.writeOffset = this.replication.writtenOffset;
+    if (current !== undefined) current.writeOffset = this.stream.writtenOffset;
   }
 }

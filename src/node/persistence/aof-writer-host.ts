@@ -35,10 +35,12 @@ export function writerHost(
       return node.journal.stream.writtenOffset;
     },
     onWritten: (bytes, tookMs, isSyncing) => {
-      node.diagnostics.diskWrites.add("aof", bytes);
+      const { diskWrites, latencyMonitor } = node.diagnostics;
+      diskWrites.add("aof", bytes);
+      if (latencyMonitor.thresholdMs === 0) return;
       const alone = snapshots.running ? "aof-write-active-child" : "aof-write-alone";
-      node.diagnostics.latencyMonitor.add(isSyncing ? "aof-write-pending-fsync" : alone, tookMs);
-      node.diagnostics.latencyMonitor.add("aof-write", tookMs);
+      latencyMonitor.add(isSyncing ? "aof-write-pending-fsync" : alone, tookMs);
+      latencyMonitor.add("aof-write", tookMs);
     },
     onSynced: (offset, waitedMs) => {
       const isAlways = configuration.get("appendfsync") === "always";

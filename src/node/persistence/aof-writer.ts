@@ -192,6 +192,11 @@ export class AofWriter {
     return !this.lost;
   }
 
+  /** How long it is until `tick` starts a sync. */
+  get syncInMs(): number {
+    return this.lastSyncMs + aofSyncPeriodMs - this.host.monotonicMs();
+  }
+
   /** Called regularly: starts the next sync, and writes what was held too long. */
   tick(): void {
     const nowMs = this.host.monotonicMs();

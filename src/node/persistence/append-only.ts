@@ -55,6 +55,7 @@ export class AppendOnly implements StartedLog {
   /** That base file. The manifest may have a later one, of a rewrite that was stopped at its end. */
   private baseSequence = 0;
   private syncedOffset = 0;
+  private isSyncPlanned = false;
   /** The replication offset at which the snapshot of the last rewrite began. */
   private baseOffset = 0;
   /** Seconds in the last annotation (`aof-timestamp-enabled`). */
@@ -155,6 +156,7 @@ export class AppendOnly implements StartedLog {
     if (this.writer === undefined) return;
     this.marks.append(this.writer, bytes, isStream);
     this.rewriter.onWritten();
+    if (!this.isSyncPlanned) this.planSync(this.writer);
   }
 
   /** Appends a line that is not part of the stream. */
@@ -182,10 +184,16 @@ export class AppendOnly implements StartedLog {
     this.marks.reset(this.directory.manifest, this.baseSequence, this.olderBytes);
   }
 
-  get needsGlance(): boolean {
-    const { writer, node } = this;
-    if (writer === undefined || writer.isDirty) return writer !== undefined;
-    return !this.isOutdated && this.syncedOffset !== node.journal.stream.writtenOffset;
+  /** The cron's rounds may be late, so a file with new writes has its own timer. */
+  private planSync(writer: AofWriter): void {
+    const { cron, system, clock, configuration } = this.node;
+    const syncs = configuration.get("appendfsync") !== "no";
+    this.isSyncPlanned = true;
+    system.after(syncs ? Math.max(writer.syncInMs + 1, cron.intervalMs) : cronSlackMs, () => {
+      if (!cron.paused) this.cron(clock.steadyMs());
+      this.isSyncPlanned = false;
+      if (syncs && this.writer?.isDirty === true) this.planSync(this.writer);
+    });
   }
 
   get slackMs(): number {
@@ -282,7 +290,10 @@ export class AppendOnly implements StartedLog {
       beforeSync: () => {
         if (this.positions === undefined) this.marks.closeSpan(this.writer);
       },
-      onFree: () => this.positions?.sync(),
+      onFree: () => {
+        if (this.positions === undefined) this.followOffset();
+        else this.positions.sync();
+      },
       onDelayed: () => this.delayedSyncs++,
     });
     this.writer = new AofWriter(file, host);

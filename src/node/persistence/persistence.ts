@@ -183,7 +183,7 @@ export class Persistence {
   /** Starts a background save when nothing else uses the engine's snapshot, and no transaction runs. */
   scheduleSave(): void {
     this.scheduled = true;
-    this.node.system.cancelSlack();
+    this.node.system.hurryCron();
   }
 
   /** BGSAVE CANCEL. Returns which save was cancelled, if any. */

@@ -65,7 +65,8 @@ export class StreamMarks {
   /** `isStream` is false if a primary's stream has got other bytes than these. */
   append(writer: AofWriter, bytes: Uint8Array, isStream: boolean): void {
     const { engine, journal } = this.node;
-    const lineage = isStream && this.keepsStream ? journal.stream.lineage : undefined;
+    const { keepsStream } = this;
+    const lineage = isStream && keepsStream ? journal.stream.lineage : undefined;
     const match = lineage && this.match(bytes, lineage);
     if (lineage !== undefined && match !== undefined) {
       for (const { offset, bytes: part } of match.pieces) {
@@ -77,7 +78,7 @@ export class StreamMarks {
       this.markRoughly(writer, bytes.length);
       writer.append(bytes);
     }
-    if (!this.keepsStream) return;
+    if (!keepsStream) return;
     const journaled = engine.journal.database;
     this.database = match?.database ?? (journaled < 0 ? this.database : journaled);
     if (journaled >= 0 && journaled !== this.database) engine.journal.forgetDatabase();

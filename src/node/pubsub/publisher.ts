@@ -48,6 +48,7 @@ export class Publisher {
   private copiedBytes = 0;
   /** Messages that wait for the end of a reply. They count for the output limit of their client. */
   private readonly held = new Map<Client, ByteSink>();
+  holdsMessages = false;
   private flushDue = false;
   private readonly batch = new Uint8Array(batchBytes);
   private readonly encoder = new ReplyEncoder();
@@ -187,11 +188,12 @@ export class Publisher {
     if (this.held.has(client)) return;
     this.flushTo(client);
     this.held.set(client, new ByteSink());
+    this.holdsMessages = true;
   }
 
   /** True if messages are held, and no transaction or script is running. */
   get isReleaseDue(): boolean {
-    return this.held.size > 0 && this.node.engine.frameWord(Frame.InsideExec) === 0;
+    return this.holdsMessages && this.node.engine.frameWord(Frame.InsideExec) === 0;
   }
 
   /** Sends the messages that were held. The client's replies must have been sent. */
@@ -199,6 +201,7 @@ export class Publisher {
     const sink = this.held.get(client);
     if (sink === undefined) return;
     this.held.delete(client);
+    this.holdsMessages = this.held.size > 0;
     this.write(client, sink.bytes(), 0, sink.length);
   }
 
@@ -206,11 +209,6 @@ export class Publisher {
     if (this.flushDue) return;
     this.flushDue = true;
     this.node.system.soon(this.flushNow);
-  }
-
-  /** True while messages wait to be sent. */
-  get hasWaiting(): boolean {
-    return this.log.length > 0;
   }
 
   /** Called before the client is sent anything else. */
@@ -323,7 +321,7 @@ export class Publisher {
 
   private write(client: Client, bytes: Uint8Array, offset: number, length: number): void {
     if (length === 0 || client.closed || client.isCutOff) return;
-    const sink = this.held.size === 0 ? undefined : this.held.get(client);
+    const sink = this.holdsMessages ? this.held.get(client) : undefined;
     if (sink !== undefined) {
       const { limits } = this.node;
       const room = Math.min(limits.ownRoom(client), Math.max(limits.roomBytes, modestClientBytes));

@@ -28,8 +28,8 @@ interface SpoolReader {
  */
 export class ReplicaOutputs {
   private readonly attached = new Map<number, Client>();
-  /** Replicas that receive the stream. */
-  private readonly streaming = new Set<Client>();
+  /** Replicas that receive the stream. A change replaces the array. */
+  streaming: readonly Client[] = [];
   private readonly readers = new Map<number, SpoolReader>();
   private readonly spools = new Map<number, Spool>();
   /** Unsent bytes of replicas that receive a snapshot, from the last check. */
@@ -50,10 +50,6 @@ export class ReplicaOutputs {
     return this.attached.size;
   }
 
-  get hasStreaming(): boolean {
-    return this.streaming.size > 0;
-  }
-
   /** Unsent output of all replicas, in bytes. */
   get heldBytes(): number {
     let sum = 0;
@@ -71,7 +67,7 @@ export class ReplicaOutputs {
 
   forget(client: Client): void {
     this.attached.delete(client.id);
-    this.streaming.delete(client);
+    this.streaming = this.streaming.filter((each) => each !== client);
     this.readers.delete(client.id);
     this.unsent.delete(client.id);
   }
@@ -84,21 +80,24 @@ export class ReplicaOutputs {
 
   beginStream(clientId: number): void {
     const client = this.attached.get(clientId);
-    if (client !== undefined) this.streaming.add(client);
+    if (client !== undefined && !this.streaming.includes(client))
+      this.streaming = [...this.streaming, client];
   }
 
   /** Sends each streaming replica as much as its socket accepts. */
-  flush(): void {
-    const core = this.modules.core();
-    for (const client of this.streaming) {
+  flush(core: ReplicationCore): void {
+    const { streaming } = this;
+    for (let at = 0; at < streaming.length; at++) {
+      const client = streaming[at]!;
       const { link, id } = client;
-      if (link.pendingBytes > 0) continue;
+      if (link.pendingBytes > 0 || client.closed) continue;
       for (let view = core.pending(id); view !== null; view = core.pending(id)) {
-        const taken = link.offer(view, 0, view.length);
+        const { length } = view;
+        const taken = link.offer(view, 0, length);
         client.pushedBytes += taken;
         core.sent(id, taken);
         this.node.diagnostics.stats.replicationOutputBytes += taken;
-        if (taken < view.length) break;
+        if (taken < length) break;
       }
     }
   }

@@ -1,3 +1,4 @@
+import { Frame } from "../../../assembly/abi.ts";
 import { unreachable } from "../../base/assert.ts";
 import type { StreamPoint } from "../../base/lineage.ts";
 import type { Prng } from "../../base/prng.ts";
@@ -62,6 +63,8 @@ export class NodeReplication implements ReplicationStream {
   /** The data is loaded, and the first link is about to be opened. */
   readonly beginning = new Observers();
   core: ReplicationCore;
+  /** As the core says. Every write reads it. */
+  isReplica = false;
   readonly restart: Restart;
   private readonly outputs: ReplicaOutputs;
   readonly upstream: Upstream;
@@ -176,6 +179,7 @@ export class NodeReplication implements ReplicationStream {
       holdsExpiringFields: () => node.engine.snapshot.holdsExpiringFields,
     });
     core.beginLoading();
+    this.isReplica = core.isReplica;
     return core;
   }
 
@@ -205,7 +209,7 @@ export class NodeReplication implements ReplicationStream {
    * there was none, and on a primary.
    */
   get lastContactMs(): number {
-    if (!this.core.isReplica) return 0;
+    if (!this.isReplica) return 0;
     const nowMs = this.node.clock.steadyMs();
     return Math.max(0, nowMs - this.core.dataAgeMs(nowMs));
   }
@@ -229,15 +233,13 @@ export class NodeReplication implements ReplicationStream {
 
   /** The database that the stream to our replicas has selected. */
   get streamDatabase(): number {
-    return this.core.isReplica
-      ? this.upstream.database
-      : Math.max(0, this.node.engine.journal.database);
+    return this.isReplica ? this.upstream.database : Math.max(0, this.node.engine.journal.database);
   }
 
   /** Changes the role while the data set is still being loaded. */
   private setPrimaryAtStart(primary: PrimaryChoice | null): void {
     this.node.journal.take();
-    if (this.core.offset > 0) this.dataMatchesHistory = false;
+    if (this.core.history.offset > 0) this.dataMatchesHistory = false;
     this.primaryAtStart = primary;
     this.core = this.newCore();
     applyRole(this.node, this.core);
@@ -245,10 +247,6 @@ export class NodeReplication implements ReplicationStream {
   }
 
   // State.
-
-  get isReplica(): boolean {
-    return this.core.isReplica;
-  }
 
   /** True while this replica's link to its primary is up; false on a primary. */
   get linkUp(): boolean {
@@ -261,17 +259,17 @@ export class NodeReplication implements ReplicationStream {
   }
 
   get replicationId(): string {
-    return this.core.replid;
+    return this.core.history.replid;
   }
 
   /** Adds everything written so far to the replication stream, and returns the offset after it. */
   updateOffset(): number {
     this.node.journal.take();
-    return this.core.offset;
+    return this.core.history.offset;
   }
 
   get streamOffset(): number {
-    return this.core.offset;
+    return this.core.history.offset;
   }
 
   get lineage(): QuietLineage | undefined {
@@ -280,8 +278,8 @@ export class NodeReplication implements ReplicationStream {
 
   get writtenOffset(): number {
     // On a replica the journal is only for its append-only file.
-    const waiting = this.core.isReplica ? 0 : this.node.engine.journal.length;
-    return this.core.offset + waiting;
+    const waiting = this.isReplica ? 0 : this.node.engine.memory.frame[Frame.JournalLength]!;
+    return this.core.history.offset + waiting;
   }
 
   /** Returns how far each replica is behind `offset`. */
@@ -301,9 +299,9 @@ export class NodeReplication implements ReplicationStream {
   }
 
   onJournal(bytes: Uint8Array): void {
-    if (!this.core.isReplica) this.core.feed(bytes);
+    if (!this.isReplica) this.core.feed(bytes);
     else if (this.modules.appendOnly.stream.isKept) this.upstream.reportExecuted();
-    if (this.node.journal.feedsReplicas) this.flushSoon();
+    if (this.node.journal.feedsReplicas && !this.flushPending) this.flushSoon();
   }
 
   /** Returns INFO replication after the title. */
@@ -392,13 +390,14 @@ export class NodeReplication implements ReplicationStream {
     this.node.journal.take();
     const { linkUp, shortfall } = this.core;
     const effects = this.core.handle(event, this.node.clock.steadyMs());
+    this.isReplica = this.core.isReplica;
     this.node.execution.asTurn(() => {
       for (const effect of effects) this.perform(effect);
       this.applyState();
       const isChanged = (!linkUp && this.core.linkUp) || shortfall !== this.core.shortfall;
       if (isChanged) this.synchronized.notify();
     });
-    if (this.outputs.hasStreaming) this.flushSoon();
+    if (this.outputs.streaming.length > 0) this.onJournalWaiting();
   }
 
   private perform(effect: ReplicationEffect): void {
@@ -465,7 +464,7 @@ export class NodeReplication implements ReplicationStream {
 
   /** Sets the journal and the gates as the core's state requires. */
   private applyState(): void {
-    this.node.journal.setFeedsReplicas(!this.core.isReplica && this.core.hasBacklog);
+    this.node.journal.setFeedsReplicas(!this.isReplica && this.core.hasBacklog);
     applyGates(this.node, this.core, this.goodReplicas);
   }
 
@@ -483,7 +482,7 @@ export class NodeReplication implements ReplicationStream {
   }
 
   private flushSoon(): void {
-    if (this.outputs.hasStreaming || this.ackRequestDue) this.onJournalWaiting();
+    if (this.outputs.streaming.length > 0 || this.ackRequestDue) this.onJournalWaiting();
   }
 
   /** Runs at the end of a turn: the journal goes to the backlog, and from there to the replicas. */
@@ -497,6 +496,6 @@ export class NodeReplication implements ReplicationStream {
       this.ackRequestDue = false;
       this.core.handle({ kind: "requestAcks" }, this.node.clock.steadyMs());
     }
-    this.outputs.flush();
+    this.outputs.flush(this.core);
   }
 }

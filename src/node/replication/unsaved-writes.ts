@@ -16,11 +16,11 @@ export class UnsavedWrites {
 
   /** Called when a part of the primary's stream was executed. */
   check(): void {
-    const { engine, clock, system, log, configuration } = this.node;
-    const writes = engine.counters.stat(Stat.Dirty);
+    const writes = this.node.engine.memory.stats[Stat.Dirty]!;
     const hasWritten = writes !== this.writes;
     this.writes = writes;
     if (!hasWritten || !this.node.gates.has(Gate.DiskError | Gate.AofError)) return;
+    const { clock, system, log, configuration } = this.node;
     if (!configuration.get("replica-ignore-disk-write-errors")) {
       log.warning("Guru Meditation: Replica was unable to write command to disk.");
       system.abort();

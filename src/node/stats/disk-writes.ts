@@ -9,44 +9,38 @@ const hoursKept = 24;
 
 /** Counts bytes written to disk, because flash memory wears out. */
 export class DiskWrites {
-  private readonly totals = new Map<DiskUse, number>();
-  /** Bytes of each of the last 24 hours, at the index `hour % 24`. */
-  private readonly hourly = new Map<DiskUse, Float64Array>();
-  private hour: number;
+  /** For each use: all bytes, and those of each of the last 24 hours, at the index `hour % 24`. */
+  private readonly tallies = new Map(
+    diskUses.map((use) => [use, { total: 0, hourly: new Float64Array(hoursKept) }]),
+  );
+  private hour = 0;
 
-  constructor(private readonly clock: Clock) {
-    this.hour = this.currentHour();
-    for (const use of diskUses) this.hourly.set(use, new Float64Array(hoursKept));
-  }
+  constructor(private readonly clock: Clock) {}
 
   add(use: DiskUse, bytes: number): void {
-    this.totals.set(use, this.total(use) + bytes);
     this.forgetOldHours();
-    const hours = this.hourly.get(use) as Float64Array;
-    const index = this.hour % hoursKept;
-    hours[index] = (hours[index] as number) + bytes;
+    const tally = this.tallies.get(use)!;
+    tally.total += bytes;
+    tally.hourly[this.hour % hoursKept]! += bytes;
   }
 
   /** Bytes since the start. */
   total(use: DiskUse): number {
-    return this.totals.get(use) ?? 0;
+    return this.tallies.get(use)!.total;
   }
 
   /** Bytes in the current hour and the 23 hours before it. */
   lastDay(use: DiskUse): number {
-    if (!this.totals.has(use)) return 0;
+    const { total, hourly } = this.tallies.get(use)!;
     this.forgetOldHours();
-    return (this.hourly.get(use) as Float64Array).reduce((sum, bytes) => sum + bytes, 0);
-  }
-
-  private currentHour(): number {
-    return Math.floor(this.clock.steadyMs() / hourMs);
+    return total === 0 ? 0 : hourly.reduce((sum, bytes) => sum + bytes, 0);
   }
 
   private forgetOldHours(): void {
-    const now = this.currentHour();
+    const now = Math.floor(this.clock.steadyMs() / hourMs);
+    if (now === this.hour) return;
     for (let passed = Math.min(now - this.hour, hoursKept); passed > 0; passed--) {
-      for (const hours of this.hourly.values()) hours[(now - passed + 1) % hoursKept] = 0;
+      for (const { hourly } of this.tallies.values()) hourly[(now - passed + 1) % hoursKept] = 0;
     }
     this.hour = now;
   }

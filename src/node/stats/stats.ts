@@ -121,10 +121,10 @@ export class InstantMetric {
       const rate = elapsedMs > 0 ? (moved * 1000) / elapsedMs : 0;
       // An idle server takes samples less often, so one counts for several periods.
       const periods = Math.round(elapsedMs / metricPeriodMs);
-      for (let left = Math.min(Math.max(periods, 1), metricSamples); left > 0; left--) {
-        this.samples[this.next] = rate;
-        this.next = (this.next + 1) % metricSamples;
-      }
+      const end = this.next + Math.min(Math.max(periods, 1), metricSamples);
+      this.samples.fill(rate, this.next, end);
+      if (end > metricSamples) this.samples.fill(rate, 0, end - metricSamples);
+      this.next = end % metricSamples;
     }
     this.lastMs = nowMs;
     this.lastCount = count;

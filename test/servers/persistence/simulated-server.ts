@@ -92,7 +92,7 @@ export function createServer(
     randomHex: (length) => options.random.hex(length),
     soon: (action) => time.after(0, action),
     after: (milliseconds, action) => time.after(milliseconds, action),
-    cancelSlack: () => undefined,
+    hurryCron: () => undefined,
     residentBytes: () => 0,
     usage: () => ({ userSeconds: 0, systemSeconds: 0, mainUserSeconds: 0, mainSystemSeconds: 0 }),
   };
@@ -100,7 +100,7 @@ export function createServer(
     options.log.push(line.trimEnd());
   };
   const bare = createBareNode({
-    engine: new Engine({ databases: 1, seed: [1, 2] }, { wasm: instantiate(engineModule) }),
+    engine: new Engine({ databases: 1, seed: [1, 2] }, instantiate(engineModule)),
     configuration,
     commands,
     log: new Logger({ pid: 1 }, { nowMs: time.clock.nowMs, localTime, write }),

@@ -176,7 +176,7 @@ test("each change of the way is logged once", () => {
 
 test("the cron comes on time as soon as a client's commands are spread", () => {
   const { rig } = rigWithWays({ way: "spread" });
-  const hurry = spyOn(rig.node.system, "cancelSlack");
+  const hurry = spyOn(rig.node.system, "hurryCron");
   rig.open();
   expect([hurry.mock.calls.length, rig.front.slackMs]).toEqual([1, 0]);
 });

@@ -3,62 +3,148 @@ import { ClusterRuntime } from "../../../src/node/cluster/cluster.ts";
 import { CronTimer } from "../../../src/server/cron-timer.ts";
 import { linkClient, wholeNode } from "../../support/bare-node.ts";
 
-/** A node whose timer runs on a simulated clock. It is as late as it may be. */
+/** A node whose timers run on a simulated clock. They are as late as they may be. */
 function timed(hz = 10) {
   const node = wholeNode();
   const { say } = linkClient(node);
   say(`CONFIG SET hz ${hz}`);
-  let [nowMs, rounds, glances] = [0, 0, 0];
-  let next = { dueMs: 0, latestMs: 0, action: () => undefined };
+  let [nowMs, rounds, wakes] = [0, 0, 0];
+  let timers = [];
   const loop = {
     after(milliseconds, action, slackMs = 0) {
-      next = { dueMs: nowMs + milliseconds, latestMs: nowMs + milliseconds + slackMs, action };
+      timers.push({ dueMs: nowMs + milliseconds, atMs: nowMs + milliseconds + slackMs, action });
     },
     cancelSlack() {
-      next.latestMs = Math.max(next.dueMs, nowMs);
+      for (const each of timers) each.atMs = each.dueMs;
     },
   };
-  node.clock.steadyMs = () => nowMs;
+  const { clock, system } = node;
+  clock.monotonicMs = () => nowMs;
+  clock.wallMs = clock.nowMs = () => 1e12 + nowMs;
   const timer = new CronTimer(loop, () => nowMs);
-  node.system.cancelSlack = () => timer.hurry();
-  node.cron.glance = () => void glances++;
+  system.hurryCron = () => timer.hurry();
+  system.after = loop.after;
   timer.start(node, () => void rounds++);
-  /** Sends the text at each step, for ten seconds. Returns the rounds and the glances. */
-  const run = (text = "", stepMs = 100) => {
-    rounds = glances = 0;
-    for (let step = 0; step < 10_000 / stepMs; step++) {
-      if (text !== "") {
-        say(text);
-        loop.cancelSlack();
-      }
+  /** Sends the text at each step. Returns the rounds, and how many other timers have run. */
+  const run = (text = "", stepMs = 100, forMs = 10_000) => {
+    rounds = wakes = 0;
+    for (let step = 0; step < forMs / stepMs; step++) {
+      if (text !== "") say(text);
       nowMs += stepMs;
-      if (next.latestMs <= nowMs) next.action();
+      const due = timers.filter(({ atMs }) => atMs <= nowMs);
+      timers = timers.filter(({ atMs }) => atMs > nowMs);
+      wakes += due.length;
+      for (const { action } of due) action();
     }
-    return [rounds, glances];
+    return [rounds, wakes - rounds];
   };
-  run();
+  // Ends just after a round.
+  run("", 100, 10_100);
   return { node, run, say };
 }
 
 test.each([
-  ["nothing", "", [10, 0]],
-  ["a few commands", "SET a 1\r\nINFO", [10, 90]],
-  ["many commands", "PING\r\n".repeat(300).trim(), [100, 0]],
-  ["large values", `SET a ${"v".repeat(60_000)}${"\r\nGET a".repeat(5)}`, [100, 0]],
-  ["commands that may leave work", "CONFIG SET timeout 0", [100, 0]],
-])("the rounds and glances of a node that gets %s", (_, text, counts) => {
-  expect(timed().run(text)).toEqual(counts);
-});
-
-test("keys that expire need glances, and no rounds", () => {
-  const { run, say } = timed();
-  say("SET a 1 EX 1000");
-  run("PING");
-  expect(run()).toEqual([10, 90]);
+  ["nothing", "", 10],
+  ["a few commands", "SET a 1\r\nINFO", 10],
+  ["keys that expire much later", "SET a 1 EX 1000", 10],
+  ["many commands", "PING\r\n".repeat(300).trim(), 100],
+  ["large values", `SET a ${"v".repeat(60_000)}${"\r\nGET a".repeat(5)}`, 100],
+  ["commands that may leave work", "CONFIG SET timeout 0", 100],
+])("the rounds of a node that gets %s; nothing else wakes it", (_, text, rounds) => {
+  const { run } = timed();
+  run(text);
+  expect(run(text)).toEqual([rounds, 0]);
 });
 
 test("a load that is not light at 10 calls a second is not light at 100", () => {
-  expect(timed(100).run("PING\r\n".repeat(30).trim(), 10)).toEqual([1000, 0]);
+  const { run } = timed(100);
+  const text = "PING\r\n".repeat(30).trim();
+  run(text, 10, 1000);
+  expect(run(text, 10)).toEqual([1000, 0]);
+});
+
+test.each([
+  ["a key", "SET a 1 PX", "", 250],
+  ["a key", "SET a 1 PX", "", 5250],
+  ["a hash field", "HSETEX a PX", "FIELDS 1 f 1", 250],
+  ["a hash field", "HSETEX a PX", "FIELDS 1 f 1", 5250],
+])("%s is deleted on time between two rounds: %s %s %d", (_, head, tail, lifeMs) => {
+  const { node, run, say } = timed();
+  say(`${head} ${lifeMs} ${tail}`);
+  const [before] = run("", 1, lifeMs);
+  expect(node.engine.keyCount(0)).toBe(1);
+  const [after] = run("", 1, 101);
+  expect([node.engine.keyCount(0), before + after]).toEqual([0, Math.floor(lifeMs / 1000)]);
+});
+
+test("keys that expire all the time wake the node no more often than `hz` says", () => {
+  const { node, run, say } = timed();
+  for (let at = 1; at <= 1000; at++) say(`SET key:${at} 1 PX ${10 * at}`);
+  const [rounds, others] = run("", 1, 10_200);
+  expect(node.engine.keyCount(0)).toBe(0);
+  expect(rounds).toBe(10);
+  expect(others).toBeWithin(70, 93);
+});
+
+test("an eviction that a command has left goes on before the next round", () => {
+  const { node, run, say } = timed();
+  for (let at = 0; at < 1500; at++) say(`SET key:${at} ${"v".repeat(1000)} EX 999`);
+  say(`CONFIG SET maxmemory-policy volatile-random maxmemory ${node.engine.usedMemory + 9999}`);
+  run();
+  while (run("", 10, 10)[0] === 0);
+  say("SETRANGE large 999999 x");
+  say("SET a 1");
+  const keys = node.engine.keyCount(0);
+  expect(run("", 10, 500)[0]).toBe(0);
+  expect(node.engine.keyCount(0)).toBeLessThan(keys - 100);
+});
+
+/** Gives the node an append-only file. Each sync waits until the test ends it. */
+function withFile({ node, say }, policy = "everysec") {
+  say(`CONFIG SET appendfsync ${policy}`);
+  node.configuration.overwrite("appendonly", true);
+  const syncs = [];
+  const file = {
+    length: 0,
+    append: () => undefined,
+    sync: (done) => syncs.push({ atMs: node.clock.steadyMs(), done }),
+  };
+  node.appendOnly["openWriter"](file);
+  node.system.soon = (action) => node.system.after(0, action);
+  return syncs;
+}
+
+test("a write after a quiet time is synced soon, and further ones once a second", () => {
+  const rig = timed();
+  const syncs = withFile(rig);
+  rig.run("", 100, 2100);
+  const startedMs = rig.node.clock.steadyMs();
+  for (let at = 0; at < 350; at++) {
+    if (at % 7 === 0) rig.say("INCR a");
+    rig.run("", 10, 10);
+    syncs.at(-1)?.done?.(undefined);
+    if (syncs.length > 0) syncs.at(-1).done = undefined;
+  }
+  expect(syncs.map(({ atMs }) => atMs - startedMs)).toEqual([110, 1120, 2130, 3140]);
+});
+
+test("a file that is never synced does not keep a timer running", () => {
+  const rig = timed();
+  withFile(rig, "no");
+  rig.say("INCR a");
+  rig.run();
+  expect(rig.run()).toEqual([10, 0]);
+});
+
+test("the end of a sync also reports an offset that only PUBLISH has moved, for WAITAOF", () => {
+  const rig = timed();
+  const syncs = withFile(rig);
+  rig.run("", 100, 2100);
+  rig.say("INCR a");
+  rig.run("", 10, 200);
+  Object.defineProperty(rig.node.journal.stream, "writtenOffset", { value: 400 });
+  syncs[0].done(undefined);
+  expect(rig.node.appendOnly.fsyncedOffset()).toBe(400);
 });
 
 test.each(["", "PING"])("a round comes exactly when its slack ends, with the input %p", (text) => {
@@ -90,23 +176,13 @@ test("a replica's acknowledgements are due each second, whenever the round befor
 
 test("REPLCONF hurries the next round only if it comes from the primary", () => {
   const node = wholeNode();
-  const hurry = spyOn(node.system, "cancelSlack");
+  const hurry = spyOn(node.system, "hurryCron");
   const { client, say } = linkClient(node);
   say("REPLCONF GETACK *");
   expect(hurry).toHaveBeenCalledTimes(0);
   client.kind = "master";
   say("REPLCONF GETACK *");
   expect(hurry).toHaveBeenCalledTimes(1);
-});
-
-test("an offset that only PUBLISH has moved needs a glance, for WAITAOF", () => {
-  const { appendOnly, journal } = wholeNode();
-  Object.assign(appendOnly, { writer: { isDirty: false }, isOutdated: false });
-  expect(appendOnly.needsGlance).toBe(false);
-  Object.defineProperty(journal.stream, "writtenOffset", { value: 40 });
-  expect(appendOnly.needsGlance).toBe(true);
-  appendOnly["followOffset"]();
-  expect(appendOnly.needsGlance).toBe(false);
 });
 
 test("a round that is a second late checks every client once", () => {
@@ -132,7 +208,7 @@ function calmCluster(isStartedByBox: boolean) {
 }
 
 test.each([
-  ["a site, with writes", true, 500, 0],
+  ["a site, with writes", true, 500, 150],
   ["a site, with pings alone", true, 14, 300],
   ["another cluster, with writes", false, 500, 300],
 ])("the slack of the ticks that renew a lease: %s", (_, isInSite, bytesPerSecond, slackMs) => {

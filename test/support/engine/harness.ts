@@ -10,6 +10,7 @@ import { defaultReportedVersion, redisVersion, versionNumber } from "../../../sr
 import { CommandTable } from "../../../src/commands/table.ts";
 import { Engine } from "../../../src/engine/engine.ts";
 import type { EngineExports } from "../../../src/engine/exports.ts";
+import { ReplyGuard } from "../../../src/engine/replies.ts";
 import { takeKeyEvents } from "../../../src/node/pubsub/key-events.ts";
 import { type Build, entry, loadBuilds } from "./unit-module.ts";
 
@@ -30,7 +31,8 @@ export async function startEngines(databases = 16, seed = 1): Promise<Instance[]
 export function startEngine(build: Build, databases = 16, seed = 1): Instance {
   const exports = { ...build.exports, memory: build.memory };
   const wasm = exports as unknown as EngineExports;
-  const engine = new Engine({ databases, seed: [seed, seed * 7 + 1] }, { wasm });
+  const instance = { wasm, memory: build.views, guard: new ReplyGuard() };
+  const engine = new Engine({ databases, seed: [seed, seed * 7 + 1] }, instance);
   engine.setCommands(table.engineRows());
   engine.setSetting(Setting.ProtoMaxBulkLength, 512 * 1024 * 1024);
   engine.setSetting(Setting.QueryBufferLimit, 1024 * 1024 * 1024);

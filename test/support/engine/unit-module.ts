@@ -5,6 +5,7 @@
 import { readFile } from "node:fs/promises";
 import { buildStale, modulePath } from "../../../build/wasm.ts";
 import { memoize } from "../../../src/base/memoize.ts";
+import { EngineMemory } from "../../../src/engine/memory.ts";
 import { ReplyGuard } from "../../../src/engine/replies.ts";
 
 /** Results of 64 bits are bigint, all others are numbers; booleans are 0 and 1. */
@@ -15,6 +16,7 @@ export interface Build {
   readonly name: "engine-release" | "engine-verify";
   readonly exports: Record<string, Exported | undefined>;
   readonly memory: WebAssembly.Memory;
+  readonly views: EngineMemory;
   readonly guard: ReplyGuard;
   /** The start of `SCRATCH_BYTES` of zeroed memory. The engine does not use it before it is started. */
   readonly scratch: number;
@@ -66,12 +68,15 @@ export async function loadBuilds(wallMs = () => 0): Promise<Build[]> {
     const instance = new WebAssembly.Instance(await moduleOf(name), {
       clock: { wallMs },
       guard: guard.imports,
+      views: { renew: () => views.renew() },
     });
+    const views = new EngineMemory(instance.exports);
     const memory = instance.exports["memory"] as WebAssembly.Memory;
     builds.push({
       name,
       exports: instance.exports as Record<string, Exported>,
       memory,
+      views,
       guard,
       scratch: memory.buffer.byteLength - SCRATCH_BYTES,
     });

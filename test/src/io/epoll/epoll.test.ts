@@ -528,3 +528,28 @@ test("an exception reaches the process's handler, and the loop continues", async
   expect(await new Response(child.stdout).text()).toBe("first\nsecond\nthird\nfourth\n");
   expect(await child.exited).toBe(7);
 });
+
+test("a timer keeps its slack while the loop has little to do, and loses it when that is busy", async () => {
+  // The loop's clock moves only with its work and its waits.
+  const script = `
+    import { PolledLoop } from "${import.meta.dir}/../../../../src/io/epoll/loop.ts";
+    let nowMs = 0;
+    performance.now = () => nowMs;
+    const loop = PolledLoop.open();
+    loop.system.wait = (_, milliseconds) => ((nowMs += milliseconds), 0);
+    const work = () => {
+      nowMs++;
+      loop.after(nowMs < 3000 ? 10 : 1, work);
+    };
+    const round = (fromMs) => loop.after(100, () => {
+      console.log(Math.round((nowMs - fromMs) / 100));
+      if (nowMs > 3500) process.exit(0);
+      round(nowMs);
+    }, 900);
+    work();
+    round(0);
+  `;
+  const child = Bun.spawn([process.execPath, "-e", script], { stdout: "pipe", stderr: "inherit" });
+  const tenths = (await new Response(child.stdout).text()).trim().split("\n").map(Number);
+  expect([...tenths.slice(0, 3), ...tenths.slice(-3)]).toEqual([10, 10, 10, 1, 1, 1]);
+});

@@ -193,7 +193,7 @@ describe("only in our own loop", () => {
     const link = open(true, { host: "127.0.0.1", port: echoPort }, { onData });
     await until(() => link.localIp !== "");
     using calls = spyOn(loop.system, "sendFrom");
-    loop.outbox.open();
+    loop.outbox.isOpen = true;
     for (let at = 0; at < sent.length; at += 1024) link.send(sent, at, 1024);
     loop.outbox.close();
     expect(calls.mock.calls.length).toBeLessThan(sent.length / 1024 / 16);

@@ -19,7 +19,7 @@ const commandCount = Number(process.argv[2]);
 const cronCalls = Number(process.argv[3]);
 const wasm = new WebAssembly.Module(readFileSync(serverEnginePath()));
 const dueActions: (() => void)[] = [];
-const engine = new Engine({ databases: 16, seed: [1, 2] }, { wasm: instantiate(wasm) });
+const engine = new Engine({ databases: 16, seed: [1, 2] }, instantiate(wasm));
 const bare = bareNode(engine, { ...runtimeLoop, soon: (action) => void dueActions.push(action) });
 const node = assembleNode(openDataServices(bare), undefined, {
   closeEverything() {},

@@ -22,7 +22,7 @@ const wasm = new WebAssembly.Module(readFileSync(serverEnginePath()));
 const primary = { host: "127.0.0.1", port: 1 };
 
 function start(): { replication: NodeReplication; load: () => void } {
-  const engine = new Engine({ databases: 16, seed: [1, 2] }, { wasm: instantiate(wasm) });
+  const engine = new Engine({ databases: 16, seed: [1, 2] }, instantiate(wasm));
   const node = bareNode(engine);
   const { clock, log } = node;
   const soon = (): void => undefined;
