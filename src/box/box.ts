@@ -270,7 +270,9 @@ export class Box {
     const seen = await this.nodes.look();
     const wallOffsetMs = Date.now() - performance.now();
     keeper.look({ ...seen, freeBytes: this.freeBytes(), wallOffsetMs, ended });
-    const answers = (await this.peers?.call(keeper.contacts(), keeper.report())) ?? [];
+    // With the clock, a call has the bytes of an answer, so each end reads only one of them.
+    const report = { ...keeper.report(), clock: keeper.clock.reading(performance.now()) };
+    const answers = (await this.peers?.call(keeper.contacts(), report)) ?? [];
     this.silences = answers.flatMap((answer) => ("silence" in answer ? answer.silence : []));
     if (this.ending === undefined) this.perform(keeper.round(answers, performance.now()));
   }

@@ -3,16 +3,12 @@
  * sends its own, and the listening side answers with its own.
  */
 
-import { decode, encode } from "@msgpack/msgpack";
-import { attempt } from "../../base/attempt.ts";
 import { tlsWriteBytesMax } from "../../base/limits.ts";
-import { checkMessagePack } from "../../base/message-pack.ts";
 import type { BoxReport } from "../../keeper/report.ts";
 import { type Role, SealedLink, type SealFault } from "../../secret/sealed.ts";
 import { includesSecret } from "../../secret/secret.ts";
 import type { TlsSession } from "../../tls/session.ts";
 import { boxReportBytesMax } from "./limits.ts";
-import { reportSchema } from "./schema.ts";
 import { type LinkSettings, type Silence, silences } from "./settings.ts";
 
 export interface ChannelOwner {
@@ -23,7 +19,6 @@ export interface ChannelOwner {
   onFault(silence: Silence): void;
 }
 
-const packLimits = { depthMax: 16, elementsMax: boxReportBytesMax / 4, allowsMaps: true };
 const faultSilences: Readonly<Record<SealFault, Silence>> = {
   "no-secret": silences.stranger,
   "other-site": silences.stranger,
@@ -35,13 +30,10 @@ export class Channel {
   private readonly seal: SealedLink;
   private session: TlsSession | undefined;
   private isEnded = false;
-  /** An idle site repeats its reports. To encode and check them again would be most of a box's work. */
-  private sent: { readonly text: string; readonly bytes: Uint8Array } | undefined;
-  private received: { readonly bytes: Buffer; readonly report: BoxReport | undefined } | undefined;
 
   constructor(
     private readonly role: Role,
-    private readonly settings: Pick<LinkSettings, "secrets" | "tls" | "needsTls">,
+    private readonly settings: Pick<LinkSettings, "secrets" | "tls" | "needsTls" | "codec">,
     private readonly owner: ChannelOwner,
   ) {
     const recordBytesMax = boxReportBytesMax;
@@ -60,12 +52,12 @@ export class Channel {
     return secret !== undefined && !includesSecret(this.settings.secrets(), secret);
   }
 
+  get usesTls(): boolean {
+    return this.seal.usesTls;
+  }
+
   send(report: BoxReport): void {
-    const text = JSON.stringify(report);
-    if (text !== this.sent?.text) {
-      this.sent = { text, bytes: encode(report, { ignoreUndefined: true }) };
-    }
-    const record = this.seal.seal(this.sent.bytes);
+    const record = this.seal.seal(this.settings.codec.encode(report));
     if (this.isRefused) this.owner.onFault(silences.noTls);
     else if (this.session === undefined) this.owner.write(record);
     else
@@ -111,10 +103,7 @@ export class Channel {
     else if (!wasProven && seal.secret !== undefined) this.onSecretProven();
     for (const record of records) {
       if (this.isEnded) return;
-      if (!this.received?.bytes.equals(record)) {
-        this.received = { bytes: Buffer.from(record), report: attempt(() => readReport(record)) };
-      }
-      const { report } = this.received;
+      const report = this.settings.codec.decode(record);
       if (report === undefined) owner.onFault(silences.unreadable);
       else owner.onReport(report);
     }
@@ -127,9 +116,4 @@ export class Channel {
     this.isEnded = true;
     this.session?.close(() => undefined);
   }
-}
-
-function readReport(bytes: Uint8Array): BoxReport | undefined {
-  if (checkMessagePack(bytes, packLimits) !== undefined) return undefined;
-  return reportSchema.safeParse(decode(bytes)).data;
 }

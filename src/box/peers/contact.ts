@@ -22,6 +22,8 @@ export class Contact {
   /** Settles when the first dial has ended, or has taken too long. */
   private readonly firstDial = Promise.withResolvers<void>();
   private isAwaited = true;
+  /** The link has led to this process itself, and is trusted to do so until then. */
+  private loop: { readonly link: OutgoingLink; readonly untilMs: number } | undefined;
 
   constructor(
     private readonly name: string,
@@ -37,21 +39,26 @@ export class Contact {
   }
 
   async call(own: BoxReport): Promise<Answer> {
-    const { answerMs, redialMs } = this.settings.times;
+    const { answerMs, redialMs, resolveMs } = this.settings.times;
     const deadlineMs = performance.now() + answerMs;
     if (this.isAwaited) await this.firstDial.promise;
     this.isAwaited = false;
     const { link, name: contact } = this;
     if (link === undefined) return { contact, silence: this.silence };
     void this.checkAddress(link);
+    const { ip, ownIp } = link;
+    if (link === this.loop?.link && performance.now() < this.loop.untilMs)
+      return { contact, report: own, ip, ownIp };
     const report = await link.call(own, deadlineMs - performance.now());
     if (typeof report === "string") return { contact, silence: report };
     // Not at the proof already: a box whose answers are useless would be dialled without a pause.
     this.pauseMs = redialMs;
     const receivedMs = performance.now();
+    if (link.usesTls && report.id === own.id && report.runId === own.runId)
+      this.loop = { link, untilMs: receivedMs + resolveMs };
     // If this process has stood still, the answer has waited in its socket, and its clock seems to be behind.
     const timely = receivedMs > deadlineMs ? { ...report, clock: undefined } : report;
-    return { contact, report: timely, ip: link.ip, ownIp: link.ownIp, receivedMs };
+    return { contact, report: timely, ip, ownIp, receivedMs };
   }
 
   /** Dials now, unless the link is open. A running dial may be waiting for a packet that was lost. */

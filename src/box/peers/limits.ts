@@ -20,7 +20,7 @@ export const boxLinkTimes = {
   /** The pause after a failed dial, which doubles up to the maximum. */
   redialMs: 100,
   redialMsMax: 2000,
-  /** How often the name of an open link is resolved again. */
+  /** How often the name of an open link is resolved again, and a box calls itself. */
   resolveMs: 3000,
   /** A caller that has been silent this long may have lost its power. */
   idleMs: 60_000,

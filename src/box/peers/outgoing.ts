@@ -66,6 +66,10 @@ export class OutgoingLink {
     return this.channel?.hasRemovedSecret ?? false;
   }
 
+  get usesTls(): boolean {
+    return this.channel?.usesTls ?? false;
+  }
+
   /** Only for a proven link. It ends when the answer is late, so no later call can get that answer. */
   call(report: BoxReport, withinMs: number): Promise<BoxReport | Silence> {
     if (this.silence !== undefined) return Promise.resolve(this.silence);

@@ -8,12 +8,13 @@ import type { Answer, BoxReport } from "../../keeper/report.ts";
 import { SecretTls } from "../../secret/secret-tls.ts";
 import { plainIp } from "./addresses.ts";
 import { Callers } from "./callers.ts";
+import { ReportCodec } from "./codec.ts";
 import { Contact } from "./contact.ts";
 import { boxLinkTimes } from "./limits.ts";
 import { type LinkSettings, silences } from "./settings.ts";
 
 type ForTests = "resolve" | "times";
-export type PeersOptions = Omit<LinkSettings, ForTests | "tls"> &
+export type PeersOptions = Omit<LinkSettings, ForTests | "tls" | "codec"> &
   Partial<Pick<LinkSettings, ForTests>>;
 
 const allAddresses: readonly string[] = ["*", "0.0.0.0", "::"];
@@ -30,6 +31,7 @@ export class Peers {
       resolve: addressesOf,
       times: boxLinkTimes,
       tls: new SecretTls(() => ({ secrets: options.secrets() })),
+      codec: new ReportCodec(),
       ...options,
       bind: allAddresses.includes(bind) ? undefined : bind,
     });

@@ -4,6 +4,7 @@ import type { BoxReport } from "../../keeper/report.ts";
 import { faultTexts } from "../../secret/sealed.ts";
 import type { Secrets } from "../../secret/secret.ts";
 import type { SecretTls } from "../../secret/secret-tls.ts";
+import type { ReportCodec } from "./codec.ts";
 import type { boxLinkTimes } from "./limits.ts";
 
 export interface LinkSettings {
@@ -13,6 +14,7 @@ export interface LinkSettings {
   readonly bind?: string | undefined;
   readonly secrets: () => Secrets;
   readonly tls: SecretTls;
+  readonly codec: ReportCodec;
   /** Returns true if a box of a release without TLS must be refused. */
   readonly needsTls?: () => boolean;
   /** Answers the call of a box at `ip`, which has dialled `ownIp`. */

@@ -113,6 +113,24 @@ describe("a call", () => {
     expect(b.calls).toEqual(["a 127.0.0.1"]);
   });
 
+  test.each([
+    [never, 1],
+    [0, 3],
+  ])(
+    "of this box itself is made again after %d ms, and others each time",
+    async (resolveMs, count) => {
+      const [a, b] = [openBox("a", { times: { resolveMs } }), openBox("b")];
+      for (const freeBytes of [1, 2, 3]) {
+        a.report = fullReport({ id: "a", freeBytes });
+        expect(await a.call(a.name, b.name)).toMatchObject([
+          { report: a.report },
+          { report: b.report },
+        ]);
+      }
+      expect([a.calls.length, b.calls.length]).toEqual([count, 3]);
+    },
+  );
+
   test("carries a report that is larger than a socket's buffer, and fields that are undefined", async () => {
     const [a, b] = [openBox("a"), openBox("b")];
     b.report = fullReport({ list: new Array(4000).fill("x".repeat(500)), name: undefined });

@@ -1,0 +1,77 @@
+/**
+ * Reports as MessagePack. To encode and check one takes a millisecond, and each passes several links, mostly with nothing
+ * new but its clock. So the clock comes last, and what is before it is encoded and checked only when it has changed.
+ */
+
+import { decode, encode } from "@msgpack/msgpack";
+import { attempt } from "../../base/attempt.ts";
+import { checkMessagePack } from "../../base/message-pack.ts";
+import { boxesMax } from "../../keeper/limits.ts";
+import type { BoxReport } from "../../keeper/report.ts";
+import { boxReportBytesMax } from "./limits.ts";
+import { reportSchema } from "./schema.ts";
+
+const packLimits = { depthMax: 16, elementsMax: boxReportBytesMax / 4, allowsMaps: true };
+/** Fractions are encoded as doubles, in whose place the real times fit. */
+const blankClock = { wallMs: 0.5, siteMs: 0.5 };
+const clockPattern = /^\xa5clock\x82\xa6wallMs\xcb.{8}\xa6siteMs\xcb.{8}$/s;
+/** Counted from the end of a report. */
+const [CLOCK_AT, WALL_AT, SITE_AT] = [39, 24, 8];
+
+interface Received {
+  readonly length: number;
+  /** Its bytes before the clock. */
+  readonly head: Buffer;
+  readonly report: BoxReport;
+}
+
+export class ReportCodec {
+  private sent: { readonly text: string; readonly bytes: Buffer } | undefined;
+  /** The last report of each box. */
+  private received: Received[] = [];
+
+  /** The bytes are valid until the next call. */
+  encode(report: BoxReport): Uint8Array {
+    const { clock, ...rest } = report;
+    if (clock?.siteMs === undefined) return encode(report, { ignoreUndefined: true });
+    const text = JSON.stringify(rest);
+    if (text !== this.sent?.text) {
+      const blank = encode({ ...rest, clock: blankClock }, { ignoreUndefined: true });
+      this.sent = { text, bytes: Buffer.from(blank) };
+    }
+    const { bytes } = this.sent;
+    bytes.writeDoubleBE(clock.wallMs, bytes.length - WALL_AT);
+    bytes.writeDoubleBE(clock.siteMs, bytes.length - SITE_AT);
+    return bytes;
+  }
+
+  /** Returns undefined if the record is no report. */
+  decode(record: Uint8Array): BoxReport | undefined {
+    const bytes = Buffer.from(record.buffer, record.byteOffset, record.length);
+    const clock = clockAtEnd(bytes);
+    const head = clock === undefined ? bytes : bytes.subarray(0, -CLOCK_AT);
+    const known = this.received.find(
+      (each) => each.length === bytes.length && each.head.equals(head),
+    );
+    if (known !== undefined) return clock === undefined ? known.report : { ...known.report, clock };
+    const report = attempt(() => readReport(bytes));
+    if (report === undefined) return undefined;
+    const others = this.received.filter((each) => each.report.id !== report.id);
+    const entry = { length: bytes.length, head: Buffer.from(head), report };
+    this.received = [entry, ...others].slice(0, boxesMax);
+    return report;
+  }
+}
+
+function clockAtEnd(bytes: Buffer): BoxReport["clock"] {
+  const { length } = bytes;
+  if (!clockPattern.test(bytes.toString("latin1", length - CLOCK_AT))) return undefined;
+  const wallMs = bytes.readDoubleBE(length - WALL_AT);
+  const siteMs = bytes.readDoubleBE(length - SITE_AT);
+  return Number.isFinite(wallMs + siteMs) ? { wallMs, siteMs } : undefined;
+}
+
+function readReport(bytes: Uint8Array): BoxReport | undefined {
+  if (checkMessagePack(bytes, packLimits) !== undefined) return undefined;
+  return reportSchema.safeParse(decode(bytes)).data;
+}
