@@ -38,6 +38,7 @@ import {
   type Answer,
   type BoxReport,
   type BoxSettings,
+  calmed,
   type Look,
   type NodeReport,
   reportOf,
@@ -165,9 +166,12 @@ export class Keeper {
 
   look(look: Look): void {
     this.seen = look;
-    this.nodes = look.nodes.map(reportOf).sort((left, right) => left.port - right.port);
+    // A report that followed the order of the nodes' replies would seem to change.
+    const nodes = look.nodes.toSorted((left, right) => left.port - right.port);
+    const isCalm = this.outlook.state === "healthy";
+    this.nodes = nodes.map((node) => reportOf(isCalm ? calmed(node, this.nodes) : node));
     this.clock.setWall(look.wallOffsetMs);
-    const lines = look.nodes.flatMap(({ view }) => view);
+    const lines = nodes.flatMap(({ view }) => view);
     const idsOf = (some: typeof lines): string[] => [...new Set(some.map(({ id }) => id))];
     const owners = lines.filter(({ slots }) => slots.length > 0);
     const failing = lines.filter(isFailing);

@@ -50,6 +50,9 @@ export const moveBytesMax = 256 * 2 ** 20;
 /** In percent of a primary's share. */
 export const slotTolerance = 1;
 
+/** A healthy site reports no smaller change of a node's memory. `atoll status` shows tenths of a megabyte. */
+export const usedBytesTolerance = 48 * 1024;
+
 /** A box takes data only if it has this factor of their size free, and the reserve. */
 export const memoryFactor = 1.2;
 export const memoryReserveBytes = 32 * 2 ** 20;

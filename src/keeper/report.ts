@@ -8,6 +8,7 @@ import type { DurableFacts } from "../resp/durable-info.ts";
 import type { Health } from "../resp/keeper-info.ts";
 import { type NodeLine, type SlotRange, slotSignature } from "../resp/node-lines.ts";
 import type { SiteFacts } from "../resp/site-terms.ts";
+import { usedBytesTolerance } from "./limits.ts";
 import { without } from "./ranges.ts";
 import type { SharedReport } from "./shared-state.ts";
 import type { Shape, Site } from "./site.ts";
@@ -65,7 +66,7 @@ export interface NodeFigures {
   readonly evicts: boolean;
   /** `cluster-keeper-paused`. */
   readonly isPaused: boolean;
-  /** Its replication offset. */
+  /** Its replication offset, unless the site is healthy. */
   readonly offset?: number | undefined;
   /** It receives the whole data of its primary. */
   readonly isTransferring?: boolean | undefined;
@@ -188,7 +189,7 @@ export interface BoxReport {
   /** Clauses that follow its name. */
   readonly diskTrouble?: string | undefined;
   readonly clockTrouble?: string | undefined;
-  /** Only in an answer: its machine's time and the site's, and that the other fields are old. */
+  /** They count only in an answer: its machine's time and the site's, and that the other fields are old. */
   readonly clock?: { readonly wallMs: number; readonly siteMs?: number | undefined } | undefined;
   readonly isStale?: boolean | undefined;
   /** Its verdict. A change makes the others look at once. */
@@ -226,6 +227,16 @@ export type Answer =
       /** Follows the name in a sentence: "refuses the connection", "has another secret". */
       readonly silence: string;
     };
+
+/**
+ * Leaves out what each write changes, because the others must read a changed report again. Offsets matter only when a
+ * primary is lost. `before` are the last reports.
+ */
+export function calmed(node: OwnNode, before: readonly NodeReport[]): OwnNode {
+  const { usedBytes } = before.find(({ port }) => port === node.port) ?? node;
+  const isNear = Math.abs(node.usedBytes - usedBytes) < usedBytesTolerance;
+  return { ...node, offset: undefined, usedBytes: isNear ? usedBytes : node.usedBytes };
+}
 
 export function reportOf({ view, ...figures }: OwnNode): NodeReport {
   const own = view.find(({ flags }) => flags.includes("myself"));

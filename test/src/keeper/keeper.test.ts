@@ -427,3 +427,38 @@ test("a durable site hides from a new box of an earlier release", () => {
   const shown = (more) => keeper.onCall(emptyReport("d", more), "10.0.0.4", 0).site?.id;
   expect([shown({}), shown({ wantsDurable: false })]).toEqual([undefined, "site"]);
 });
+
+test("writes change the report of a healthy site only by much memory", () => {
+  const bench = new Bench(usual);
+  const { usedBytes } = bench.keeper.report().nodes[0];
+  const after = (added, others = {}) => {
+    const nodes = { "a:7000": { usedBytes: usedBytes + added, offset: added }, ...others };
+    bench.details = { nodes };
+    bench.round();
+    const [node] = bench.keeper.report().nodes;
+    return [node.usedBytes - usedBytes, node.offset];
+  };
+  expect([after(30_000), after(60_000), after(70_000)]).toEqual([
+    [0, undefined],
+    [60_000, undefined],
+    [60_000, undefined],
+  ]);
+  const trouble = { "b:7001": { isBarred: true } };
+  after(70_000, trouble);
+  expect(after(70_001, trouble)).toEqual([70_001, 70_001]);
+});
+
+test("a report does not depend on the order in which the nodes have replied", () => {
+  const { keeper } = new Bench(usual);
+  const reports = reportsOf(usual);
+  const [first, second] = reports[0]!.nodes.map((node) => ({
+    ...node,
+    view: viewOf(reports, node.id),
+  }));
+  second.view.reverse();
+  const after = (...nodes) => {
+    keeper.look({ nodes, absent: [], freeBytes: 0 });
+    return keeper.report();
+  };
+  expect(after(second, first)).toEqual(after(first, second));
+});
