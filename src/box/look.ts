@@ -110,12 +110,14 @@ export class NodeLink {
   async look(): Promise<OwnNode | "loading" | "silent"> {
     try {
       const client = await this.open();
-      const [info, clusterInfo, nodes, jobs] = await Promise.all([
-        client.text("INFO", ...SECTIONS),
-        client.text("CLUSTER", "INFO"),
-        client.text("CLUSTER", "NODES"),
-        client.call("CLUSTER", "GETSLOTMIGRATIONS"),
-      ]);
+      const [info, clusterInfo, nodes, jobs] = await client.together(() =>
+        Promise.all([
+          client.text("INFO", ...SECTIONS),
+          client.text("CLUSTER", "INFO"),
+          client.text("CLUSTER", "NODES"),
+          client.call("CLUSTER", "GETSLOTMIGRATIONS"),
+        ]),
+      );
       if (infoNumber(info, "loading") === 1) return "loading";
       const isSyncing = (infoNumber(info, "aof_pending_bio_fsync") ?? 0) > 0;
       this.isSyncSlow = isSyncing && this.wasSyncing;
@@ -138,10 +140,12 @@ export class NodeLink {
     const atMs = performance.now();
     if (digest === undefined) return undefined;
     if (digested !== undefined && atMs < digested.atMs + DIGESTS_EVERY_MS) return digested.digests;
-    const [users, settings] = await Promise.all([
-      client.call("ACL", "LIST"),
-      client.call("CONFIG", "GET", ...COMPARED_DIRECTIVES),
-    ]);
+    const [users, settings] = await client.together(() =>
+      Promise.all([
+        client.call("ACL", "LIST"),
+        client.call("CONFIG", "GET", ...COMPARED_DIRECTIVES),
+      ]),
+    );
     const textsIn = ({ items }: Reply): string[] => items.map(({ text }) => text);
     this.digested = { digests: digest(textsIn(users), textsIn(settings)), atMs };
     return this.digested.digests;

@@ -85,6 +85,11 @@ export class RespClient {
     return this.textIn(await this.send(args), ...args);
   }
 
+  /** Sends the commands that `ask` begins in one write. */
+  together<Result>(ask: () => Result): Result {
+    return this.link.together(ask);
+  }
+
   /** Returns `reply` as a text. Throws when it is an error reply or not a text. */
   textIn(reply: Reply, ...args: string[]): string {
     const { type } = this.answer(reply, args);

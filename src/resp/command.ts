@@ -4,7 +4,7 @@ import { concat, latin1 } from "../base/bytes.ts";
 import type { Text } from "../base/reply.ts";
 
 /** Commands of texts up to this length are joined as a text, which takes a fraction of the calls. */
-const joinedLengthMax = 256;
+const joinedLengthMax = 1024;
 
 export function encodeCommand(words: readonly Text[]): Uint8Array {
   const start = `*${words.length}\r\n`;

@@ -1,5 +1,6 @@
 /** A connection to another server, as its client. It is given its clock, its timer and its socket. */
 
+import { concat } from "../base/bytes.ts";
 import { linkRequestsMax, linkUnsentBytesMax } from "../base/limits.ts";
 import type { Text } from "../base/reply.ts";
 import { encodeCommand } from "./command.ts";
@@ -78,6 +79,7 @@ export class Link {
   /** In RESP2, where messages are arrays like other replies. */
   private isSubscribed = false;
   private onBytes: ((bytes: Uint8Array) => void) | undefined;
+  private gathered: Uint8Array[] | undefined;
   private readonly createdMs: number;
   private activeMs: number;
   /** When the next timer runs. */
@@ -120,6 +122,18 @@ export class Link {
     this.send(words, { done, dueMs: this.modules.clock.monotonicMs() + replyMsMax });
   }
 
+  /** The commands of `ask` leave in one write, so the server wakes once for all. */
+  together<Result>(ask: () => Result): Result {
+    const gathered: Uint8Array[] = [];
+    this.gathered = gathered;
+    try {
+      return ask();
+    } finally {
+      this.gathered = undefined;
+      this.write(concat(gathered));
+    }
+  }
+
   /** Subscribes until the link ends. `done` gets the confirmation, which in RESP3 is a push, or the refusal. */
   subscribe(
     command: "subscribe" | "psubscribe" | "ssubscribe",
@@ -154,7 +168,9 @@ export class Link {
     else if (this.requests.push(request) > requestsMax) {
       this.end("overflow", `more than ${requestsMax} requests wait for replies`);
     } else {
-      this.write(encodeCommand(words));
+      const bytes = encodeCommand(words);
+      if (this.gathered === undefined) this.write(bytes);
+      else this.gathered.push(bytes);
       this.watch();
     }
   }

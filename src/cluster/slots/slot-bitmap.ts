@@ -1,5 +1,6 @@
 /** Slot bitmaps, in the format of message headers: slot `s` is bit `s & 7` of byte `s >> 3`. */
 
+import { latin1Text } from "../../base/bytes.ts";
 import { SLOT_COUNT } from "../../base/hash-slot.ts";
 import { SLOT_BITMAP_BYTES } from "../bus/message.ts";
 
@@ -62,14 +63,22 @@ export function slotNumbers(slots: Uint8Array): number[] {
   return numbers;
 }
 
+// biome-ignore lint/suspicious/noControlCharactersInRegex: the text is a bitmap.
+const emptyBytes = /\x00+/y;
+const fullBytes = /\xff+/y;
+
 /** Returns the first and last slot of each range, in ascending order. */
 export function slotRanges(slots: Uint8Array): [first: number, last: number][] {
   const ranges: [number, number][] = [];
+  const text = latin1Text(slots);
   let first = -1;
   for (let slot = 0; slot < SLOT_COUNT; slot++) {
-    // Skips eight slots at once where no range starts or ends.
     if ((slot & 7) === 0 && slots[slot >> 3] === (first < 0 ? 0 : 0xff)) {
-      slot += 7;
+      // A box asks for CLUSTER NODES each second, and a loop over all bytes would be most of that work.
+      const run = first < 0 ? emptyBytes : fullBytes;
+      run.lastIndex = slot >> 3;
+      run.test(text);
+      slot = run.lastIndex * 8 - 1;
     } else if (hasSlot(slots, slot)) {
       if (first < 0) first = slot;
     } else if (first >= 0) {

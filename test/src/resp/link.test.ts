@@ -1,4 +1,4 @@
-import { describe, expect, test } from "bun:test";
+import { describe, expect, spyOn, test } from "bun:test";
 import fc from "fast-check";
 import { latin1, latin1Text } from "../../../src/base/bytes.ts";
 import { type Done, Link, type LinkOptions, type SocketEvents } from "../../../src/resp/link.ts";
@@ -57,6 +57,17 @@ test("requests are sent at once, also before the socket is open", () => {
   ask("B");
   expect(socket.sent).toBe("*1\r\n$1\r\nA\r\n*1\r\n$1\r\nB\r\n");
   expect(timers).toEqual([]);
+});
+
+test("requests that are made together leave in one write, and later ones at once", () => {
+  const { link, ask, socket, receive, seen } = setUp();
+  const write = spyOn(socket, "write");
+  link.together(() => [ask("A"), ask("B")]);
+  ask("C");
+  const written = write.mock.calls.map(([bytes]) => latin1Text(bytes).match(/[A-C]/g).join(""));
+  expect(written).toEqual(["AB", "C"]);
+  receive(":1\r\n:2\r\n:3\r\n");
+  expect(seen).toEqual(["A 1", "B 2", "C 3"]);
 });
 
 test("each request gets its reply or the loss, once and in order, wherever the input breaks off", () => {
