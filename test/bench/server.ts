@@ -44,6 +44,13 @@ export function cpuMsOf(pid: number): number {
   }
   return Number(time[0]) * 1000 + Number(time[1]) / 1e6;
 }
+
+/** Returns the memory that belongs to the process alone and to no file. */
+export function ownBytesOf(pid: number): number {
+  const rollup = readFileSync(`/proc/${pid}/smaps_rollup`, "utf8");
+  return Number(/^Pss_Anon:\s+(\d+) kB/m.exec(rollup)?.[1] ?? 0) * 1024;
+}
+
 const READY_WITHIN_MS = 20_000;
 const CLUSTER_OK_WITHIN_MS = 20_000;
 
@@ -121,10 +128,8 @@ export class BenchServer {
     return Number(/^VmRSS:\s+(\d+) kB/m.exec(status)?.[1] ?? 0) * 1024;
   }
 
-  /** Memory that belongs to this process alone and to no file. */
   get ownBytes(): number {
-    const rollup = readFileSync(`/proc/${this.#child.pid}/smaps_rollup`, "utf8");
-    return Number(/^Pss_Anon:\s+(\d+) kB/m.exec(rollup)?.[1] ?? 0) * 1024;
+    return ownBytesOf(this.pid);
   }
 
   async usedMemoryBytes(): Promise<number> {

@@ -16,14 +16,18 @@ export function commandOf(name: Contender, programs: Programs): readonly string[
   return name === "atoll" || name === "release" ? (programs[name] ?? []) : [laterProgram(name)];
 }
 
-/** The field has the last release only if one is given. */
+/** The last release takes part only if one is given. */
+export function namesOf(programs: Programs): readonly Contender[] {
+  return programs.release ? [...CONTENDERS, "release"] : CONTENDERS;
+}
+
 export async function withField(
   programs: Programs,
   arrangement: Arrangement,
   use: (field: Field, names: readonly Contender[]) => Promise<void>,
+  names = namesOf(programs),
 ): Promise<void> {
   const authority = new TestAuthority();
-  const names = programs.release ? [...CONTENDERS, "release" as const] : CONTENDERS;
   const all = names.map(
     (name) => new Deployment(name, commandOf(name, programs), arrangement, authority),
   );

@@ -1,11 +1,26 @@
 /** The load of a small site: few requests, evenly spaced, from a cold start. */
 import { join } from "node:path";
+import { connect } from "../../support/confirmed-writes.ts";
+import { freePort, freePorts } from "../../support/ports.ts";
 import { RespClient } from "../../support/resp-client.ts";
+import { until } from "../../support/server.ts";
+import { ownersOf, TestSite } from "../../support/site.ts";
 import { elapse, pace } from "../../support/time.ts";
 import { type Programs, progress, say } from "../pair.ts";
 import { table, times } from "../report.ts";
+import { cpuMsOf, ownBytesOf } from "../server.ts";
+import { type Application, hasSidekiq, openBullMq, openSidekiq } from "./applications.ts";
 import type { Choice } from "./cost.ts";
-import { type Contender, FIGURES_HEADER, figureCells, withField } from "./field.ts";
+import type { Arrangement, Deployment } from "./deployment.ts";
+import {
+  type Contender,
+  commandOf,
+  FIGURES_HEADER,
+  type Field,
+  figureCells,
+  namesOf,
+  withField,
+} from "./field.ts";
 
 const SCRIPT = "local n = redis.call('INCR', KEYS[1]) redis.call('EXPIRE', KEYS[1], 60) return n";
 const MIX: readonly ((at: number) => (string | number)[])[] = [
@@ -19,24 +34,116 @@ const MIX: readonly ((at: number) => (string | number)[])[] = [
   (at) => ["EVAL", SCRIPT, 1, `limit:${at % 100}`],
   () => ["PING"],
 ];
+const WRITES = ["SET", "HSET", "XADD", "ZADD", "EVAL"];
 
 interface Load {
   readonly name: string;
   readonly perSecond: number;
-  readonly goal: number;
+  /** Default: `GOAL`. */
+  readonly goal?: number;
+  readonly on?: Arrangement;
   /** Each request has a connection of its own. */
   readonly isLikePhp?: boolean;
+  /** Atoll is a site of three boxes with one shard, and all their processes count. */
+  readonly site?: "usual" | "plain" | "durable";
+  /** Its workers wait for jobs. */
+  readonly application?: (port: number) => Promise<Application>;
+  /** How each server is asked every 15 seconds. For "metrics" the peers need their exporter, which counts. */
+  readonly watch?: "info" | "metrics";
+}
+
+const EXPORTER = Bun.which("prometheus-redis-exporter");
+const AS_SITE: Arrangement = { replicas: 2, tls: "nodes" };
+
+function atRates(name: string, site: Load["site"], on: Arrangement): Load[] {
+  return [0, 10, 100].map((perSecond) => {
+    const rate = perSecond === 0 ? "idle" : `${perSecond} a second`;
+    return { name: `${name}, ${rate}`, perSecond, site, on };
+  });
 }
 
 const LOADS: readonly Load[] = [
   { name: "idle", perSecond: 0, goal: 0.8 },
-  { name: "10 a second", perSecond: 10, goal: 1.3 },
+  { name: "10 a second", perSecond: 10 },
   { name: "100 a second", perSecond: 100, goal: 1.2 },
   { name: "1000 a second", perSecond: 1000, goal: 1 },
-  { name: "a connection each, 10 a second", perSecond: 10, goal: 1.3, isLikePhp: true },
+  { name: "a connection each, 10 a second", perSecond: 10, isLikePhp: true },
+  { name: "BullMQ waits", perSecond: 0, application: openBullMq },
+  ...(hasSidekiq
+    ? [{ name: "Sidekiq waits", perSecond: 0, application: openSidekiq, on: { isSingle: true } }]
+    : []),
+  { name: "INFO ALL every 15 s", perSecond: 0, watch: "info" },
+  ...(EXPORTER ? [{ name: "Prometheus every 15 s", perSecond: 0, watch: "metrics" as const }] : []),
+  ...atRates("site", "usual", AS_SITE),
+  ...atRates("plain port of a replica", "plain", AS_SITE),
+  ...atRates("durable", "durable", { ...AS_SITE, directives: "--appendfsync always" }),
 ];
+const GOAL = 1.3;
 const SECONDS_PER_ROUND = 12;
+const WATCH_SECONDS = 15;
 const OWN_MEGABYTES_MAX = 22;
+
+/** What a contender's clients reach, and the processes that serve them. */
+interface Target {
+  readonly address: { readonly host: string; readonly port: number; clientsPassword?: string };
+  readonly pids: readonly number[];
+  /** Follows each write. */
+  readonly confirmation?: (string | number)[];
+  /** One for each server. */
+  readonly looks?: readonly (() => Promise<unknown>)[];
+}
+
+const isAtoll = (name: string): boolean => name === "atoll" || name === "release";
+
+async function siteTarget(
+  load: Load,
+  executable: string,
+  stack: AsyncDisposableStack,
+): Promise<Target> {
+  const plainPort = freePorts(10);
+  const args = load.site === "durable" ? ["--durable"] : ["--shards", "1"];
+  if (load.site === "plain") args.push("--plain-port", `${plainPort}`);
+  const site = stack.use(await TestSite.create({ executable, args, nodeTimeoutMs: "default" }));
+  await site.found();
+  const [{ node }] = ownersOf(await site.look());
+  const { host, clientsPassword } =
+    load.site === "plain" ? site.members.find((each) => each !== node)! : node;
+  const nodePids = await Promise.all(site.members.map((each) => each.pid()));
+  return {
+    address: { host, port: load.site === "plain" ? plainPort : node.port, clientsPassword },
+    pids: [...nodePids, ...site.boxes.map(({ pid }) => pid)],
+  };
+}
+
+async function serversTarget(
+  load: Load,
+  { name, port, servers }: Deployment,
+  stack: AsyncDisposableStack,
+): Promise<Target> {
+  const pids = servers.map(({ pid }) => pid);
+  const looks: (() => Promise<unknown>)[] = [];
+  for (const server of load.watch ? servers : []) {
+    const client = stack.adopt(await server.connect(), (it) => it.close());
+    const httpPort = freePort();
+    const get = async (path: string) =>
+      (await fetch(`http://127.0.0.1:${httpPort}/${path}`)).text();
+    looks.push(load.watch === "info" ? () => client.call("INFO", "ALL") : () => get("metrics"));
+    if (load.watch === "info") continue;
+    if (isAtoll(name)) await client.call("CONFIG", "SET", "http-port", `${httpPort}`);
+    else {
+      const words = [
+        `-redis.addr=127.0.0.1:${server.port}`,
+        `-web.listen-address=127.0.0.1:${httpPort}`,
+      ];
+      pids.push(stack.use(Bun.spawn([EXPORTER!, ...words], { stderr: "ignore" })).pid);
+      await until(() => get("health").then(Boolean, () => false));
+    }
+  }
+  if (load.application) stack.adopt(await load.application(port), (it) => it.close());
+  // With `appendfsync always` a replica syncs before it acknowledges. WAITAOF is too slow for these rates.
+  const confirmation = load.site === "durable" ? ["WAIT", 1, 0] : undefined;
+  return { address: { host: "127.0.0.1", port }, pids, looks, confirmation };
+}
 
 async function likePhp(port: number, words: (string | number)[]): Promise<void> {
   const client = await RespClient.connect({ port });
@@ -45,55 +152,90 @@ async function likePhp(port: number, words: (string | number)[]): Promise<void> 
 }
 
 /** `phase` keeps the contenders from waking at the same moment. */
-async function send(port: number, load: Load, seconds: number, phase: number): Promise<void> {
-  if (load.perSecond === 0) return elapse(seconds * 1000);
-  const client = await RespClient.connect({ port });
+async function send(target: Target, load: Load, seconds: number, phase: number): Promise<void> {
+  const { address, looks = [], confirmation } = target;
+  const perSecond = load.watch ? 1 / WATCH_SECONDS : load.perSecond;
+  if (perSecond === 0) return;
+  const client = await connect(address);
   const startedMs = performance.now();
-  for (let at = 0; at < seconds * load.perSecond; at++) {
-    const earlyMs = startedMs + ((at + phase) * 1000) / load.perSecond - performance.now();
+  for (let at = 0; at < Math.round(seconds * perSecond); at++) {
+    const earlyMs = startedMs + ((at + phase) * 1000) / perSecond - performance.now();
     if (earlyMs > 0) await pace(earlyMs);
     const words = MIX[at % MIX.length](at);
-    await (load.isLikePhp ? likePhp(port, words) : client.must(...words));
+    if (load.watch) for (const look of looks) await look();
+    else if (load.isLikePhp) await likePhp(address.port, words);
+    else if (confirmation === undefined || !WRITES.includes(`${words[0]}`))
+      await client.must(...words);
+    else await Promise.all([client.must(...words), client.must(...confirmation)]);
   }
   client.close();
 }
 
-export async function measureLight(choice: Choice, programs: Programs): Promise<void> {
+async function rowOf(
+  load: Load,
+  targets: Map<Contender, Target>,
+  choice: Choice,
+): Promise<string[]> {
   const seconds = choice.rounds * SECONDS_PER_ROUND;
+  const file = join(choice.profile ?? "", `${load.name.replace(/\W+/g, "-")}.data`);
+  const pids = targets.get("atoll")!.pids.join();
+  const profiler =
+    choice.profile &&
+    Bun.spawn(["perf", "record", "-q", "-e", "cpu-clock", "-p", pids, "-o", file]);
+  const used = await Promise.all(
+    [...targets].map(async ([name, target], at) => {
+      const cpuMs = () => target.pids.reduce((sum, pid) => sum + cpuMsOf(pid), 0);
+      const beforeMs = cpuMs();
+      await Promise.all([send(target, load, seconds, at / targets.size), elapse(seconds * 1000)]);
+      return [name, (cpuMs() - beforeMs) / seconds / 10];
+    }),
+  );
+  if (profiler) profiler.kill("SIGINT");
+  await profiler?.exited;
+  const percent = Object.fromEntries(used);
+  const megabytes = (name: Contender) =>
+    Math.max(...targets.get(name)!.pids.map(ownBytesOf)) / 2 ** 20;
+  const own = megabytes("atoll");
+  return [
+    load.name,
+    ...figureCells(percent, load.goal ?? GOAL),
+    `${own.toFixed(1)}${own > OWN_MEGABYTES_MAX ? ` (> ${OWN_MEGABYTES_MAX})` : ""}`,
+    Math.min(megabytes("redis8"), megabytes("valkey9")).toFixed(1),
+    targets.has("release") ? times(percent.atoll / percent.release) : "",
+  ];
+}
+
+export async function measureLight(choice: Choice, programs: Programs): Promise<void> {
   const rows = [
     ["load", ...FIGURES_HEADER, "own MB", "peers", programs.release ? "to release" : ""],
   ];
+  const names = namesOf(programs);
   for (const load of LOADS.filter(({ name }) => choice.only.test(name))) {
     progress(load.name);
-    await withField(programs, {}, async (field, names) => {
-      const file = join(choice.profile ?? "", `${load.name.replace(/\W+/g, "-")}.data`);
-      const pids = field.atoll.servers.map(({ pid }) => pid).join();
-      const profiler =
-        choice.profile &&
-        Bun.spawn(["perf", "record", "-q", "-e", "cpu-clock", "-p", pids, "-o", file]);
-      const used = await Promise.all(
-        names.map(async (name, at) => {
-          const beforeMs = field[name].cpuMs;
-          await send(field[name].port, load, seconds, at / names.length);
-          return [name, (field[name].cpuMs - beforeMs) / seconds / 10];
-        }),
-      );
-      if (profiler) profiler.kill("SIGINT");
-      await profiler?.exited;
-      const percent = Object.fromEntries(used);
-      const megabytes = (name: Contender) =>
-        Math.max(...field[name].servers.map(({ ownBytes }) => ownBytes / 2 ** 20));
-      const own = megabytes("atoll");
-      rows.push([
-        load.name,
-        ...figureCells(percent, load.goal),
-        `${own.toFixed(1)}${own > OWN_MEGABYTES_MAX ? ` (> ${OWN_MEGABYTES_MAX})` : ""}`,
-        Math.min(megabytes("redis8"), megabytes("valkey9")).toFixed(1),
-        programs.release ? times(percent.atoll / percent.release) : "",
-      ]);
-    });
+    const isSite = (name: Contender) => load.site !== undefined && isAtoll(name);
+    const measure = async (field: Field): Promise<void> => {
+      await using stack = new AsyncDisposableStack();
+      const targets = new Map<Contender, Target>();
+      for (const name of names.toReversed()) {
+        const target = isSite(name)
+          ? siteTarget(load, commandOf(name, programs)[0], stack)
+          : serversTarget(load, field[name], stack);
+        targets.set(name, await target);
+      }
+      rows.push(await rowOf(load, targets, choice));
+    };
+    await withField(
+      programs,
+      load.on ?? {},
+      measure,
+      names.filter((name) => !isSite(name)),
+    );
   }
   progress("");
-  say(`\nPercent of a core for a primary and its replica, in their first ${seconds} seconds.\n`);
+  const seconds = choice.rounds * SECONDS_PER_ROUND;
+  say(
+    `\nPercent of a core for a primary and its replica, in their first ${seconds} seconds. A site has three boxes,\n`,
+  );
+  say("and its peers two replicas and TLS. The memory is that of the largest process.\n");
   say(table(rows));
 }

@@ -1,16 +1,16 @@
 /** A site of boxes with the default settings: its founding, a fourth box, a box that returns, and the cost of a box. */
 
-import { readFileSync } from "node:fs";
 import { Prng } from "../../../src/base/prng.ts";
 import { countOf } from "../../../src/keeper/ranges.ts";
 import { underLoad, withReplicasWatched } from "../../servers/site/scenarios.ts";
 import { connect } from "../../support/confirmed-writes.ts";
 import { hashSlot } from "../../support/hash-slot.ts";
 import { ownersOf, TestSite } from "../../support/site.ts";
-import { type NodeState, statusOf } from "../../support/site-box.ts";
+import type { NodeState } from "../../support/site-box.ts";
 import { elapse } from "../../support/time.ts";
 import { progress, say } from "../pair.ts";
 import { table, verdict } from "../report.ts";
+import { cpuMsOf, ownBytesOf } from "../server.ts";
 import { foundingTable } from "./founding.ts";
 import { restartsTable } from "./restarts.ts";
 
@@ -27,9 +27,9 @@ const VALUE = Buffer.from(new Prng(1).hex(1500), "hex").toString("base64");
 const BATCH = 3000;
 const JOIN_MS_MAX = 60_000;
 const RETURN_MS_MAX = 30_000;
-const IDLE_MS = 30_000;
-const OWN_MEGABYTES_MAX = 45;
-const TICK_MS = 10;
+const IDLE_MS = 60_000;
+const IDLE_PERCENT_MAX = 2;
+const OWN_MEGABYTES_MAX = 50;
 
 const seconds = (milliseconds: number): string => (milliseconds / 1000).toFixed(1);
 
@@ -133,37 +133,34 @@ async function returnTable(): Promise<string> {
   return table(rows);
 }
 
+/** From the moment when the site is healthy. Each figure is the mean of the three boxes. */
 async function idleTable(lengthMs: number): Promise<string> {
   await using site = await TestSite.create({ nodeTimeoutMs: "default" });
   await site.found();
-  const box = site.box(0);
-  const pids = [box.pid, ...(await Promise.all(box.nodes.map((node) => node.pid())))];
-  const usedMs = (pid: number): number =>
-    (Number(statusOf(pid)[11]) + Number(statusOf(pid)[12])) * TICK_MS;
-  const megabytes = (pid: number, field: string): number => {
-    const rollup = readFileSync(`/proc/${pid}/smaps_rollup`, "utf8");
-    return Number(new RegExp(`^${field}:\\s+(\\d+)`, "m").exec(rollup)?.[1]) / 1024;
+  const states = await site.look();
+  const pidsOf = (some: NodeState[]) => Promise.all(some.map(({ node }) => node.pid()));
+  const parts = {
+    "atoll up": site.boxes.map(({ pid }) => pid),
+    "its primary": await pidsOf(ownersOf(states)),
+    "its replica": await pidsOf(states.filter(({ primaryId }) => primaryId)),
   };
-  // Compilers are busy at first.
+  const all = Object.values(parts).flat();
+  const before = new Map(all.map((pid) => [pid, cpuMsOf(pid)]));
   await elapse(lengthMs);
-  const before = pids.map(usedMs);
-  await elapse(lengthMs);
-  const rows = pids.map((pid, index) => [
-    index === 0 ? "atoll up" : "a node",
-    `${((100 * (usedMs(pid) - before[index]!)) / lengthMs).toFixed(2)} %`,
-    megabytes(pid, "Rss").toFixed(0),
-    megabytes(pid, "Pss_Anon").toFixed(1),
-    "",
-  ]);
-  const own = pids.reduce((sum, pid) => sum + megabytes(pid, "Pss_Anon"), 0);
-  rows.push([
-    "the box",
-    "",
-    "",
-    own.toFixed(1),
-    verdict(own <= OWN_MEGABYTES_MAX, `<= ${OWN_MEGABYTES_MAX}`),
-  ]);
-  return table([["", "of one core", "resident MB", "own MB", "bar"], ...rows]);
+  const rows = Object.entries({ ...parts, "the box": all }).map(([name, pids]) => {
+    const mean = (of: (pid: number) => number) =>
+      pids.reduce((sum, pid) => sum + of(pid), 0) / site.boxes.length;
+    const percent = (100 * mean((pid) => cpuMsOf(pid) - before.get(pid)!)) / lengthMs;
+    const megabytes = mean(ownBytesOf) / 2 ** 20;
+    const bar = (figure: number, most: number) =>
+      pids === all ? verdict(figure <= most, `<= ${most}`) : "";
+    return [
+      name,
+      ...[percent.toFixed(2), bar(percent, IDLE_PERCENT_MAX)],
+      ...[megabytes.toFixed(1), bar(megabytes, OWN_MEGABYTES_MAX)],
+    ];
+  });
+  return table([["", "% of a core", "bar", "own MB", "bar"], ...rows]);
 }
 
 export async function measureSite({ rounds, scale, only, boxes }: Plan): Promise<void> {
@@ -192,7 +189,11 @@ export async function measureSite({ rounds, scale, only, boxes }: Plan): Promise
       `Nodes of a usual site return, with ${megabytes} MB of values`,
       () => restartsTable([], (site) => fill(site, megabytes)),
     ],
-    ["idle", "An idle box", () => idleTable(IDLE_MS * scale)],
+    [
+      "idle",
+      `An idle box, in its first ${seconds(IDLE_MS * scale)} s`,
+      () => idleTable(IDLE_MS * scale),
+    ],
   ];
   for (const [name, title, measure] of parts.filter(([name]) => only.test(name))) {
     progress(`site: ${name}`);
