@@ -41,13 +41,18 @@ export async function measureCost(choice: Choice, programs: Programs): Promise<v
     ["work", ...FIGURES_HEADER, "noise", "speed", "p99", programs.release ? "to release" : ""],
   ];
   const chosen = WORKS.filter(({ name }) => choice.only.test(name));
-  for (const works of Map.groupBy(chosen, (work) => JSON.stringify(work.on)).values()) {
+  const warm = chosen.filter(({ coldRuns }) => coldRuns === undefined);
+  for (const works of Map.groupBy(warm, (work) => JSON.stringify(work.on)).values()) {
     await withField(programs, works[0].on ?? {}, async (field) => {
       for (const work of works) {
         progress(work.name);
         rows.push(rowOf(work, await resultsOf(work, field, choice, programs.benchmark)));
       }
     });
+  }
+  for (const work of chosen.filter((each) => !warm.includes(each))) {
+    progress(work.name);
+    rows.push(...(await coldRowsOf(work, choice, programs)));
   }
   progress("");
   say(
@@ -56,6 +61,23 @@ export async function measureCost(choice: Choice, programs: Programs): Promise<v
   say("the noise is their range without the outer quarters.\n");
   say(table(rows));
   if (choice.only.test("cli ping")) await measureProbe(choice.rounds, programs);
+}
+
+async function coldRowsOf(work: Work, choice: Choice, programs: Programs): Promise<string[][]> {
+  const all: Each<Measured[]>[] = [];
+  for (let round = 0; round < choice.rounds; round++) {
+    await withField(programs, work.on ?? {}, async (field) => {
+      all.push(await resultsOf(work, field, choice, programs.benchmark));
+    });
+  }
+  return all[0].atoll.map((_, run, { length }) => {
+    const pairs = Object.keys(all[0]).map((name) => [
+      name,
+      all.flatMap((found) => found[name][run] ?? []),
+    ]);
+    const name = length === 1 ? work.name : `${work.name}, run ${run + 1}`;
+    return rowOf({ ...work, name }, Object.fromEntries(pairs));
+  });
 }
 
 function rowOf(work: Work, found: Each<Measured[]>): string[] {
@@ -134,6 +156,7 @@ async function resultsOf(
         await runOnce({ ...work, load: work.filledBy.split(" ") }, servers, benchmark);
       if (typeof work.load === "function") applications.set(name, await work.load(servers.port));
       if (work.company) sockets.push(...(await connectCompany(servers.port, work.company)));
+      if (work.coldRuns !== undefined) continue;
       await (name === "atoll" || name === "release"
         ? warmUp(servers, () => measure(name))
         : measure(name));
@@ -143,7 +166,7 @@ async function resultsOf(
       const pids = field.atoll.servers.map(({ pid }) => pid).join();
       profiler = Bun.spawn(["perf", "record", "-q", "-e", "cpu-clock", "-p", pids, "-o", file]);
     }
-    return await takeTurns(choice.rounds * RUNS_PER_ROUND, measure, names);
+    return await takeTurns(work.coldRuns ?? choice.rounds * RUNS_PER_ROUND, measure, names);
   } finally {
     profiler?.kill("SIGINT");
     await profiler?.exited;

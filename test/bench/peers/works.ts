@@ -10,7 +10,7 @@ export interface Work {
   /** Arguments for redis-benchmark, which win over the general ones, or other clients. */
   readonly load: readonly string[] | Clients;
   readonly pipeline: number;
-  /** For about a tenth of a second. */
+  /** For about a tenth of a second; for a few seconds with `coldRuns`. */
   readonly requests: number;
   /** The highest ratio to the better peer. */
   readonly goal: number;
@@ -19,6 +19,8 @@ export interface Work {
   readonly filledBy?: string;
   readonly prepare?: readonly string[];
   readonly company?: Company;
+  /** Each round has new servers, and measures this many runs from their start. Each run is a row. */
+  readonly coldRuns?: number;
 }
 
 type Sizes = readonly [pipeline: number, requests: number, goal?: number];
@@ -76,7 +78,7 @@ const beside = (count: number, sends: string, repeats = false) => ({
 });
 const subscriber = beside(1, "SUBSCRIBE bench");
 
-export const WORKS: readonly Work[] = [
+const WARM: readonly Work[] = [
   work("GET", "-t get", [16, 100_000, 0.71], filled),
   work("SET", "-t set", [16, 60_000, 0.49], filled),
   work("GET", "-t get", [1, 10_000, 1], filled),
@@ -187,7 +189,7 @@ export const WORKS: readonly Work[] = [
   work("HELLO", "HELLO 2", [16, 40_000]),
   work("AUTH", "AUTH bench secret", [16, 40_000], user),
   work("CLUSTER SLOTS", "CLUSTER SLOTS", [16, 16_000]),
-  work("connect, GET, close", "-k 0 -t get", [1, 1500]),
+  work("connect, PING, close", "-k 0 PING", [1, 1500, 1]),
   work("BITCOUNT of 1 MB", "-c 4 BITCOUNT bits", [1, 1000], {
     prepare: ["SET", "bits", "bits".repeat(256 * 1024)],
   }),
@@ -197,4 +199,24 @@ export const WORKS: readonly Work[] = [
   loop("numbers from text", "local n = tonumber('1234') + tonumber('12.5')"),
   loop("errors in pcall", "pcall(error, 'no')"),
   loop("refused calls in pcall", "pcall(redis.call, 'INCRBY', KEYS[1], 'x')"),
+];
+
+/** Returns the work of this name without anything that makes the runtime compile its code beforehand. */
+function cold(name: string, requests: number, goal: number, coldRuns = 1): Work {
+  const warm = WARM.find((each) => each.name === name) as Work;
+  return { ...warm, name: `cold: ${name}`, requests, goal, coldRuns, filledBy: undefined };
+}
+
+export const WORKS: readonly Work[] = [
+  ...WARM,
+  cold("PUBLISH x16", 100_000, 1.2, 5),
+  cold("SET", 150_000, 1),
+  cold("SET, one client", 40_000, 1),
+  cold("SET, appendfsync always", 80_000, 1),
+  // The memory is full after about a quarter of them.
+  cold("SET with eviction x16", 600_000, 0.8),
+  cold("TLS: SET of 64 KB", 800, 1.1),
+  cold("TLS: connect, PING, close", 1500, 1),
+  cold("connect, PING, close", 20_000, 1),
+  cold("CLIENT SETNAME x16", 2_000_000, 1.2),
 ];
