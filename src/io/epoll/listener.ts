@@ -23,6 +23,8 @@ interface ListenerModules {
 export class PolledListener implements Listening, Polled {
   activeIn = 0;
   private stopped = false;
+  /** The last turn of the loop in which a connection was waiting. */
+  private readyInTurn = Number.NEGATIVE_INFINITY;
 
   private constructor(
     private readonly loop: PolledLoop,
@@ -47,7 +49,11 @@ export class PolledListener implements Listening, Polled {
   onReady(): number {
     const { loop, listening, modules } = this;
     const { system } = loop;
-    for (let count = 0; count < acceptsPerTurn; count++) {
+    const { turns } = loop.counts;
+    // A call that finds no connection costs the system a socket, too. If more are waiting, the next turn reports that.
+    let left = turns - this.readyInTurn > 1 ? 1 : acceptsPerTurn;
+    this.readyInTurn = turns;
+    while (left-- > 0) {
       const fd = system.accept(listening.fd);
       if (fd < 0) {
         const { errno } = system;
