@@ -10,8 +10,10 @@ export interface Address {
 export const HOST_NAME_LENGTH_MAX = 255;
 
 /** Returns `host:port`, with brackets around an IPv6 address (Redis's anetFormatAddr). */
-export function addressText(...address: [Address] | [host: string, port: number]): string {
-  const [host, port] = address.length === 1 ? [address[0].host, address[0].port] : address;
+export function addressText(address: Address): string;
+export function addressText(host: string, port: number): string;
+export function addressText(host: Address | string, port?: number): string {
+  if (typeof host !== "string") return addressText(host.host, host.port);
   return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
 }
 

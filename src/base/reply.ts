@@ -8,6 +8,7 @@
  */
 import { assert, unreachable } from "./assert.ts";
 import { ByteSink } from "./byte-sink.ts";
+import { latin1 } from "./bytes.ts";
 
 /** The RESP version of a connection: 2 until HELLO changes it to 3. */
 export type Protocol = 2 | 3;
@@ -116,6 +117,7 @@ export class ReplyEncoder {
   private sink = new ReplySink();
 
   encode(value: ReplyValue, protocol: Protocol): Encoded {
+    if (value === ok) return encodedOk;
     if (value.kind === "encoded") return { buffer: value.bytes, length: value.bytes.length };
     if (value.kind === "kept") {
       const buffer = value.bytes(protocol);
@@ -137,6 +139,9 @@ export class ReplyEncoder {
     return encoded.length > bytesMax ? undefined : encoded;
   }
 }
+
+/** The reply to most commands that set a connection up. */
+const encodedOk: Encoded = { buffer: latin1("+OK\r\n"), length: 5 };
 
 /** Longer texts are copied faster by the runtime. */
 const shortBulkMax = 32;

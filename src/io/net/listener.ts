@@ -199,11 +199,11 @@ export class Listener<Client> {
 
   private either(connection: Connection<Client>, ends: ConnectionAddresses): ClientSocketEvents {
     const { configuration, openEither } = this.modules;
-    const isOn = (): boolean => configuration.get("cluster-secret-tls") !== "no";
-    if (openEither === undefined || !isOn()) return connection;
+    if (openEither === undefined || configuration.get("cluster-secret-tls") === "no")
+      return connection;
     const { socket } = connection;
     return new FirstByte(socket, connection, (isTls) => {
-      if (isTls && isOn()) {
+      if (isTls && configuration.get("cluster-secret-tls") !== "no") {
         const tls = this.secure(socket, ends, openEither(ends.local.address), () => {
           if (connection.pendingBytes > 0) connection.onDrain();
         });
@@ -260,9 +260,9 @@ export class Listener<Client> {
         ? "-ERR max number of clients reached\r\n"
         : "-ERR max number of clients + cluster connections reached\r\n";
     }
+    if (kind === "unix" || isLoopback(remote.address)) return undefined;
     const isProtected = modules.configuration.get("protected-mode") && host.isOpenToAll();
-    if (!isProtected || kind === "unix" || isLoopback(remote.address)) return undefined;
-    return protectedModeText;
+    return isProtected ? protectedModeText : undefined;
   }
 }
 

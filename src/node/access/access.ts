@@ -57,8 +57,10 @@ export class AccessControl {
   secretUsers: SecretUsers | undefined;
   /** The garbage that work on users has left so far, in units of what a closed connection leaves. */
   garbage = 0;
+  /** `default` as logins see it. A field, because each new connection needs it. */
+  defaultUser = defaultUser("");
   private accounts = new Map<string, Account>([
-    ["default", { user: defaultUser(""), permissions: unrestricted }],
+    ["default", { user: this.defaultUser, permissions: unrestricted }],
   ]);
   private hasKeyPermits = false;
 
@@ -71,12 +73,8 @@ export class AccessControl {
 
   /** Returns the user as logins see it. */
   user(name: string): User | undefined {
-    const { secretUsers } = this;
-    if (secretUsers === undefined) return this.storedUser(name);
-    if (name === nodesUser) return secretUsers.nodesUser;
-    const user = this.storedUser(name);
-    const isOpenDefault = name === "default" && user?.passwords === "nopass";
-    return isOpenDefault ? { ...user, ...secretUsers.clients.fields } : user;
+    if (name === "default") return this.defaultUser;
+    return this.isNodesUser(name) ? this.secretUsers?.nodesUser : this.storedUser(name);
   }
 
   /** Returns the user as its own rules define it, without what follows from the secret. */
@@ -87,8 +85,10 @@ export class AccessControl {
     return account.user;
   }
 
-  get defaultUser(): User {
-    return this.user("default") as User;
+  private updateDefaultUser(): void {
+    const user = this.storedUser("default") as User;
+    const fields = user.passwords === "nopass" ? this.secretUsers?.clients.fields : undefined;
+    this.defaultUser = { ...user, ...fields };
   }
 
   /** Returns the names of all users, sorted. */
@@ -176,6 +176,7 @@ export class AccessControl {
     }
     const old = this.accounts;
     this.accounts = accounts;
+    this.updateDefaultUser();
     const keepsClients = reportsAtLeast(this.node.configuration, Redis.V7_4);
     for (const client of this.node.clients) {
       const { user } = client;
@@ -252,6 +253,7 @@ export class AccessControl {
   }
 
   private updateClients(name: string): void {
+    if (name === "default") this.updateDefaultUser();
     for (const client of this.node.clients)
       if (client.user === name) this.updateClient(client, name);
     this.changed.notify();

@@ -14,21 +14,22 @@ import type { Node } from "../node.ts";
 
 /** One call of a host command: the client and its arguments. */
 export class HostCall<Parts extends BareNode = Node> implements HostCommand {
+  readonly client: Client;
+  readonly row: CommandRow;
+  /** The number of arguments, with the command's name. */
+  readonly count: number;
+
   constructor(
     readonly node: Parts,
     private readonly command: HostCommand,
-  ) {}
-
-  get client(): Client {
-    return this.command.client;
+  ) {
+    this.client = command.client;
+    this.row = command.row;
+    this.count = (command.texts ?? command.argv).length;
   }
 
   get id(): Command {
     return this.command.id;
-  }
-
-  get row(): CommandRow {
-    return this.command.row;
   }
 
   get insideExec(): boolean {
@@ -41,10 +42,6 @@ export class HostCall<Parts extends BareNode = Node> implements HostCommand {
 
   get argv(): readonly Uint8Array[] {
     return this.command.argv;
-  }
-
-  get count(): number {
-    return (this.command.texts ?? this.argv).length;
   }
 
   /** Returns argument `index` as Latin-1 text, one code unit per byte; empty if there is none. */

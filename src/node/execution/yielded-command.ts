@@ -6,8 +6,8 @@ import type { Engine } from "../../engine/engine.ts";
 import type { Client } from "../clients/client.ts";
 import type { HostCommand } from "../host-command.ts";
 
-/** Commands whose arguments have more bytes are copied as bytes. */
-const textBytesMax = 2048;
+/** Commands that may have more bytes are copied as bytes. */
+const textBytesMax = 4096;
 /** RESP adds at most this many bytes to an argument. */
 const framingBytesMax = 16;
 
@@ -36,7 +36,7 @@ export class YieldedCommand implements HostCommand {
     this.id = engine.frameWord(Frame.CommandId);
     this.insideExec = engine.frameWord(Frame.InsideExec) === 1;
     this.requestBytesMax = requestBytesMax(engine);
-    if (engine.arguments.totalBytes > textBytesMax) this.bytes = engine.arguments.copies();
+    if (this.requestBytesMax > textBytesMax) this.bytes = engine.arguments.copies();
     else this.texts = engine.arguments.texts();
   }
 
