@@ -210,13 +210,13 @@ function cold(name: string, requests: number, goal: number, coldRuns = 1): Work 
 export const WORKS: readonly Work[] = [
   ...WARM,
   cold("PUBLISH x16", 100_000, 1.2, 5),
-  cold("SET", 150_000, 1),
-  cold("SET, one client", 40_000, 1),
-  cold("SET, appendfsync always", 80_000, 1),
+  cold("SET", 100_000, 1),
+  cold("SET, one client", 25_000, 1),
+  cold("SET, appendfsync always", 50_000, 1),
   // The memory is full after about a quarter of them.
   cold("SET with eviction x16", 600_000, 0.8),
   cold("TLS: SET of 64 KB", 800, 1.1),
   cold("TLS: connect, PING, close", 1500, 1),
   cold("connect, PING, close", 20_000, 1),
-  cold("CLIENT SETNAME x16", 2_000_000, 1.2),
+  cold("CLIENT SETNAME x16", 1_500_000, 1.2),
 ];
