@@ -174,12 +174,17 @@ export class Cron {
     const share = Math.min((nowMs - this.lastClientsMs) / 1000, 1);
     this.lastClientsMs = nowMs;
     let left = Math.min(Math.max(clientsCronMin, Math.ceil(clients.size * share)), clients.size);
-    while (left-- > 0) {
-      // The array is reused: a new one per round would be most of what an idle server allocates.
-      if (this.clientQueue.length === 0) for (const each of clients) this.clientQueue.push(each);
-      const client = this.clientQueue.pop();
+    const queue = this.clientQueue;
+    for (let isRefilled = false; left > 0; ) {
+      if (queue.length === 0 && !isRefilled) {
+        // The array is reused: a new one per round would be most of what an idle server allocates.
+        for (const each of clients) queue.push(each);
+        isRefilled = true;
+      }
+      const client = queue.pop();
       if (client === undefined) return;
       if (client.closed) continue;
+      left--;
       const { engine } = this.node;
       const { stats } = this.node.diagnostics;
       stats.inputPeak.note(engine.clientWord(client.handle, Field.QueryCapacity), nowMs);

@@ -1,4 +1,4 @@
-import { expect, spyOn, test } from "bun:test";
+import { expect, mock, spyOn, test } from "bun:test";
 import { ClusterRuntime } from "../../../src/node/cluster/cluster.ts";
 import { CronTimer } from "../../../src/server/cron-timer.ts";
 import { linkClient, wholeNode } from "../../support/bare-node.ts";
@@ -196,6 +196,20 @@ test("a round that is a second late checks every client once", () => {
     node.cron.tick();
   }
   expect(checks).toEqual(checks.map(() => 1));
+});
+
+test("clients that have left do not delay the check of the others", () => {
+  const node = wholeNode();
+  const stays = linkClient(node).client;
+  const others = Array.from({ length: 200 }, () => linkClient(node).client);
+  for (const nowMs of [1000, 1100]) {
+    node.clock.steadyMs = () => nowMs;
+    node.cron.tick();
+  }
+  for (const each of others) node.lifecycle.close(each);
+  stays.link.noteLasting = mock();
+  node.cron.tick();
+  expect(stays.link.noteLasting).toHaveBeenCalledTimes(1);
 });
 
 /** The cluster side of a node whose core does nothing, and allows each tick to be 300 ms late. */
