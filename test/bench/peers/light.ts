@@ -42,6 +42,8 @@ interface Load {
   /** Default: `GOAL`. */
   readonly goal?: number;
   readonly on?: Arrangement;
+  /** Six periods of ten minutes, instead of two short ones. It runs only if `--only` names the hour. */
+  readonly lastsAnHour?: boolean;
   /** Each request has a connection of its own. */
   readonly isLikePhp?: boolean;
   /** Atoll is a site of three boxes with one shard, and all their processes count. */
@@ -66,6 +68,7 @@ const LOADS: readonly Load[] = [
   { name: "idle", perSecond: 0, goal: 0.8 },
   { name: "10 a second", perSecond: 10 },
   { name: "100 a second", perSecond: 100, goal: 1.2 },
+  { name: "an hour at 100 a second", perSecond: 100, goal: 1.2, lastsAnHour: true },
   { name: "1000 a second", perSecond: 1000, goal: 1 },
   { name: "a connection each, 10 a second", perSecond: 10, isLikePhp: true },
   { name: "BullMQ waits", perSecond: 0, application: openBullMq },
@@ -175,8 +178,9 @@ async function rowOf(
   load: Load,
   targets: Map<Contender, Target>,
   choice: Choice,
+  period: number,
 ): Promise<string[]> {
-  const seconds = choice.rounds * SECONDS_PER_ROUND;
+  const seconds = load.lastsAnHour ? 600 : choice.rounds * SECONDS_PER_ROUND;
   const file = join(choice.profile ?? "", `${load.name.replace(/\W+/g, "-")}.data`);
   const pids = targets.get("atoll")!.pids.join();
   const profiler =
@@ -198,6 +202,7 @@ async function rowOf(
   const own = megabytes("atoll");
   return [
     load.name,
+    `${period * seconds}-${(period + 1) * seconds}`,
     ...figureCells(percent, load.goal ?? GOAL),
     `${own.toFixed(1)}${own > OWN_MEGABYTES_MAX ? ` (> ${OWN_MEGABYTES_MAX})` : ""}`,
     Math.min(megabytes("redis8"), megabytes("valkey9")).toFixed(1),
@@ -207,10 +212,11 @@ async function rowOf(
 
 export async function measureLight(choice: Choice, programs: Programs): Promise<void> {
   const rows = [
-    ["load", ...FIGURES_HEADER, "own MB", "peers", programs.release ? "to release" : ""],
+    ["load", "seconds", ...FIGURES_HEADER, "own MB", "peers", programs.release ? "to release" : ""],
   ];
   const names = namesOf(programs);
   for (const load of LOADS.filter(({ name }) => choice.only.test(name))) {
+    if (load.lastsAnHour && !choice.only.source.includes("hour")) continue;
     progress(load.name);
     const isSite = (name: Contender) => load.site !== undefined && isAtoll(name);
     const measure = async (field: Field): Promise<void> => {
@@ -222,7 +228,8 @@ export async function measureLight(choice: Choice, programs: Programs): Promise<
           : serversTarget(load, field[name], stack);
         targets.set(name, await target);
       }
-      rows.push(await rowOf(load, targets, choice));
+      for (let period = 0; period < (load.lastsAnHour ? 6 : 2); period++)
+        rows.push(await rowOf(load, targets, choice, period));
     };
     await withField(
       programs,
@@ -232,9 +239,8 @@ export async function measureLight(choice: Choice, programs: Programs): Promise<
     );
   }
   progress("");
-  const seconds = choice.rounds * SECONDS_PER_ROUND;
   say(
-    `\nPercent of a core for a primary and its replica, in their first ${seconds} seconds. A site has three boxes,\n`,
+    "\nPercent of a core for a primary and its replica, from their start. A site has three boxes,\n",
   );
   say("and its peers two replicas and TLS. The memory is that of the largest process.\n");
   say(table(rows));
