@@ -189,7 +189,7 @@ export interface BoxReport {
   /** Clauses that follow its name. */
   readonly diskTrouble?: string | undefined;
   readonly clockTrouble?: string | undefined;
-  /** They count only in an answer: its machine's time and the site's, and that the other fields are old. */
+  /** Its machine's time and the site's, and that the other fields are old. Both are used only from an answer. */
   readonly clock?: { readonly wallMs: number; readonly siteMs?: number | undefined } | undefined;
   readonly isStale?: boolean | undefined;
   /** Its verdict. A change makes the others look at once. */
@@ -229,8 +229,8 @@ export type Answer =
     };
 
 /**
- * Leaves out what each write changes, because the others must read a changed report again. Offsets matter only when a
- * primary is lost. `before` are the last reports.
+ * Leaves out what each write changes, because the others must read a changed report again. Offsets only order the advice
+ * when a primary is lost, and are back a round after that. `before` are the last reports.
  */
 export function calmed(node: OwnNode, before: readonly NodeReport[]): OwnNode {
   const { usedBytes } = before.find(({ port }) => port === node.port) ?? node;

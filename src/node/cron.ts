@@ -99,11 +99,13 @@ export class Cron {
 
   /** Sets a timer if keys are due well before the next round. It comes no more often than rounds that are on time. */
   private planLook(): void {
+    const { clock, engine, system, journal, configuration } = this.node;
+    const wallMs = engine.counters.stat(Stat.DueMs);
+    this.execution.knownDueMs = wallMs;
     if (this.lateUntilMs <= this.lookedMs) return;
-    const { clock, engine, system } = this.node;
+    if (journal.stream.isReplica && configuration.get("replica-read-only")) return;
     const nowMs = clock.monotonicMs();
-    const dueMs = nowMs + engine.counters.stat(Stat.DueMs) + 1 - clock.wallMs(nowMs);
-    if (dueMs >= Math.min(this.lateUntilMs, this.lookAtMs)) return;
+    const dueMs = nowMs + wallMs + 1 - clock.wallMs(nowMs);
     const atMs = Math.max(dueMs, this.lookedMs + this.intervalMs);
     if (atMs >= Math.min(this.lateUntilMs, this.lookAtMs)) return;
     this.lookAtMs = atMs;

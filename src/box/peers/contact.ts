@@ -54,6 +54,7 @@ export class Contact {
     // Not at the proof already: a box whose answers are useless would be dialled without a pause.
     this.pauseMs = redialMs;
     const receivedMs = performance.now();
+    // A link without TLS must go on calling, so that it is refused once the site needs TLS.
     if (link.usesTls && report.id === own.id && report.runId === own.runId)
       this.loop = { link, untilMs: receivedMs + resolveMs };
     // If this process has stood still, the answer has waited in its socket, and its clock seems to be behind.

@@ -11,6 +11,8 @@ import { electingCore } from "../durable/candidates.ts";
 import { lagMsMax, offsetSamplePeriodMs } from "../limits.ts";
 import type { ClusterNode } from "../state.ts";
 
+const earlyMsMax = 20;
+
 /**
  * Notes the offset that a node shows now. It may be our own. `isOk` is its state: a primary that has restarted shows 0
  * while it loads its files, and these may still have the newest data.
@@ -29,7 +31,8 @@ export function noteOffset(
   // A primary that has restarted may continue from further back.
   for (const sample of samples) sample.offset = Math.min(sample.offset, offset);
   const last = samples.at(-1);
-  if (last === undefined || nowMs - last.atMs >= offsetSamplePeriodMs) {
+  // A tick that is timed for the period may come a little early.
+  if (last === undefined || nowMs - last.atMs >= offsetSamplePeriodMs - earlyMsMax) {
     samples.push({ atMs: nowMs, offset });
   }
   while (nowMs - (samples[1]?.atMs ?? nowMs) >= lagMsMax) samples.shift();

@@ -11,7 +11,7 @@ import { WaitPolicy } from "./wait-policy.ts";
 /** The runtime's loop runs after so many milliseconds of work, and with the first turn after `lightTurnMs`. */
 const busyTurnMs = 10;
 const lightTurnMs = 250;
-/** The loop is busy if that work has taken no longer than this. */
+/** The loop is busy if it has had `busyTurnMs` of work within this time. */
 const busySpanMs = 50;
 /** No wait is longer than this, in milliseconds. */
 const idleTurnMs = 1000;

@@ -31,9 +31,9 @@ export class Execution {
   readonly pausedInput = new Observers<{ client: Client; chunk: Uint8Array }>();
   /** Called when others are served in the middle of a script, for work that otherwise waits for the next turn. */
   readonly duringScript = new Set<() => void>();
-  /** `Stat.DueMs` has changed. */
+  /** A turn has ended with another `Stat.DueMs` than `knownDueMs`, which the cron keeps. */
   readonly dueChanged = new Observers();
-  private dueMs = 0;
+  knownDueMs = 0;
   /** Undefined without cluster mode. */
   private router: Router | undefined;
   private readonly engine: Engine;
@@ -247,11 +247,7 @@ export class Execution {
     if (client !== undefined) node.limits.checkMemory(client);
     if (node.clients.blocked.hasReady && !turnEnd.performing) this.blocking.serveReady();
     if (this.engine.memory.stats[Stat.LazyfreePending] !== 0) node.lazyFree.begin();
-    const dueMs = this.engine.memory.stats[Stat.DueMs]!;
-    if (dueMs !== this.dueMs) {
-      this.dueMs = dueMs;
-      this.dueChanged.notify();
-    }
+    if (this.engine.memory.stats[Stat.DueMs] !== this.knownDueMs) this.dueChanged.notify();
     if (turnEnd.isDue) turnEnd.run();
   }
 

@@ -1,5 +1,6 @@
 import { expect, mock, spyOn, test } from "bun:test";
 import { ClusterRuntime } from "../../../src/node/cluster/cluster.ts";
+import { applyRole } from "../../../src/node/replication/role.ts";
 import { CronTimer } from "../../../src/server/cron-timer.ts";
 import { linkClient, wholeNode } from "../../support/bare-node.ts";
 
@@ -88,15 +89,37 @@ test("keys that expire all the time wake the node no more often than `hz` says",
 
 test("an eviction that a command has left goes on before the next round", () => {
   const { node, run, say } = timed();
-  for (let at = 0; at < 1500; at++) say(`SET key:${at} ${"v".repeat(1000)} EX 999`);
+  for (let at = 0; at < 2500; at++) say(`SET key:${at} ${"v".repeat(1000)} EX 999`);
   say(`CONFIG SET maxmemory-policy volatile-random maxmemory ${node.engine.usedMemory + 9999}`);
   run();
   while (run("", 10, 10)[0] === 0);
-  say("SETRANGE large 999999 x");
-  say("SET a 1");
-  const keys = node.engine.keyCount(0);
-  expect(run("", 10, 500)[0]).toBe(0);
-  expect(node.engine.keyCount(0)).toBeLessThan(keys - 100);
+  for (const name of ["first", "second"]) {
+    say(`SETRANGE ${name} 999999 x\r\nSET a 1`);
+    const keys = node.engine.keyCount(0);
+    expect(run("", 10, 400)[0]).toBe(0);
+    expect(node.engine.keyCount(0)).toBeLessThan(keys - 50);
+  }
+});
+
+test("expiry that has used up its slice goes on before the next round", () => {
+  const { node, run, say } = timed();
+  // So many stay that the slice does not go on by itself.
+  for (let at = 0; at < 300; at++) say(`SET {slot}${at} 1 PX ${at % 30 === 0 ? 50 : 99_000}`);
+  expect(run("", 10, 880)[0]).toBe(0);
+  expect(node.engine.keyCount(0)).toBeLessThan(294);
+});
+
+test("a replica wakes only for keys that its own clients have written", () => {
+  const { node, run, say } = timed();
+  say("CONFIG SET replica-read-only no");
+  node.replication["perform"] = () => undefined;
+  node.replication.startReplicating({ host: "127.0.0.1", port: 1 });
+  applyRole(node, node.replication.core);
+  run();
+  say("SET a 1 PX 5000");
+  expect(run("", 100, 4000)[1]).toBeGreaterThan(10);
+  say("CONFIG SET replica-read-only yes");
+  expect(run()[1]).toBe(0);
 });
 
 /** Gives the node an append-only file. Each sync waits until the test ends it. */
