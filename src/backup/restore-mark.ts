@@ -3,7 +3,7 @@ import { keyHashSlot } from "../base/hash-slot.ts";
 import type { ManagedNode } from "../remote/managed-node.ts";
 import { encodeCommand } from "../resp/command.ts";
 import { infoDatabases } from "../resp/info-fields.ts";
-import { UNFINISHED_KEY } from "../resp/site-terms.ts";
+import { UNFINISHED_KEY } from "../resp/site-orders.ts";
 import { ask, nextReply, refusalOf, type Shard } from "./shards.ts";
 import type { BackupTool } from "./tool.ts";
 

@@ -1,6 +1,6 @@
 /**
  * Who votes, and how many votes decide. The cores of the cluster and of Sentinel act on these rules; the dashboard and the
- * tools predict with them. `src/cluster/failover/voters.ts` gives the reasons.
+ * tools predict with them. `src/cluster/electorate/` gives the reasons.
  */
 
 /** With fewer voters, no majority remains when one fails. */
@@ -8,6 +8,10 @@ export const VOTERS_MIN = 3;
 
 export function majorityOf(voters: number): number {
   return Math.floor(voters / 2) + 1;
+}
+
+export function isMajority(ids: readonly string[], counts: (id: string) => boolean): boolean {
+  return ids.filter(counts).length >= majorityOf(ids.length);
 }
 
 /** `sentinels` counts all that the group has ever had, running or not, and the one that asks. */

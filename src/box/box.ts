@@ -18,7 +18,7 @@ import { ownUsersBytesMax } from "../keeper/limits.ts";
 import type { Look } from "../keeper/report.ts";
 import type { BoxRecord } from "../keeper/site.ts";
 import type { Health } from "../resp/keeper-info.ts";
-import type { ShareRequest } from "../resp/site-terms.ts";
+import type { ShareRequest } from "../resp/site-orders.ts";
 import { guessableText, hex, randomBytes } from "../secret/secret.ts";
 import { readSecrets, type SecretWatcher } from "../secret/secret-file.ts";
 import { addressLines, servedPorts } from "../supervisor/dashboard.ts";
@@ -257,10 +257,10 @@ export class Box {
     const isKnown = offsetMs !== undefined && upMs !== undefined;
     const bootMs = isKnown ? Math.round(performance.now() + offsetMs - upMs) : undefined;
     const { nodes, freeBytes } = keeper.report();
-    const { ip, ...terms } = keeper.terms(nowMs);
+    const { ip, ...orders } = keeper.orders(nowMs);
     // The address at which the others have just called may be gone, as after a new lease from DHCP.
     const own = { health: this.health, bootMs, ip: ip && isOwnAddress(ip) ? ip : undefined };
-    const all = { ...terms, ...own, machineBytes: this.memory.totalBytes };
+    const all = { ...orders, ...own, machineBytes: this.memory.totalBytes };
     this.nodes.tell(this.outlook, all, nodes, freeBytes);
   }
 

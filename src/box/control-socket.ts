@@ -20,7 +20,7 @@ import {
 import { codeOf } from "../io/system-error.ts";
 import type { BoxLine, Outlook, Wish } from "../keeper/effects.ts";
 import type { Health } from "../resp/keeper-info.ts";
-import type { ShareReply, ShareRequest } from "../resp/site-terms.ts";
+import type { ShareReply, ShareRequest } from "../resp/site-orders.ts";
 import { deniedText } from "./paths.ts";
 
 export interface BoxState {

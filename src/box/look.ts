@@ -9,7 +9,7 @@ import { infoKeyCount, infoNumber, infoText } from "../resp/info-fields.ts";
 import { isRunningJob, parseClusterNodes } from "../resp/node-lines.ts";
 import type { Reply } from "../resp/reply.ts";
 import { recordsIn } from "../resp/reply.ts";
-import { readSiteFacts, UNFINISHED_KEY } from "../resp/site-terms.ts";
+import { readSiteFacts, UNFINISHED_KEY } from "../resp/site-orders.ts";
 import { nodesPassword, nodesUser } from "../secret/derived.ts";
 import type { Secrets } from "../secret/secret.ts";
 import type { Login, NodePlace } from "../supervisor/node.ts";

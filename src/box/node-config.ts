@@ -12,7 +12,7 @@ import { findDirective } from "../config/directives.ts";
 import { quote, splitArguments } from "../config/quoting.ts";
 import { runNow, syncName } from "../io/files/disk-steps.ts";
 import type { Site } from "../keeper/site.ts";
-import { type NodeShare, SHARE_FILE } from "../resp/site-terms.ts";
+import { type NodeShare, SHARE_FILE } from "../resp/site-orders.ts";
 import {
   directoryLine,
   readConfig,

@@ -8,8 +8,8 @@ import { attempt } from "../base/attempt.ts";
 import type { Outlook } from "../keeper/effects.ts";
 import type { AbsentNode, Look, NodeReport, OwnNode } from "../keeper/report.ts";
 import type { BoxRecord, Site } from "../keeper/site.ts";
-import type { NodeShare } from "../resp/site-terms.ts";
-import { BOX_HOSTS_VARIABLE, BOX_VARIABLE, type SiteTerms } from "../resp/site-terms.ts";
+import type { NodeShare } from "../resp/site-orders.ts";
+import { BOX_HOSTS_VARIABLE, BOX_VARIABLE, type SiteOrders } from "../resp/site-orders.ts";
 import type { Secrets } from "../secret/secret.ts";
 import { readSecrets } from "../secret/secret-file.ts";
 import { UpDashboard } from "../supervisor/dashboard.ts";
@@ -30,7 +30,7 @@ import { defaultLines, storedUserNames, writeNodeConfig } from "./node-config.ts
 import type { BoxOptions } from "./options.ts";
 import { argumentsOf, type OwnSettings, ownSettings, siteConfigLines } from "./settings.ts";
 import { nodeShareOf } from "./share/node-share.ts";
-import { memoryTerms, Teller, usualNodeCount } from "./tell.ts";
+import { memoryOrders, Teller, usualNodeCount } from "./tell.ts";
 
 export interface NodesModules {
   readonly serverCommand: () => readonly string[];
@@ -227,10 +227,10 @@ export class BoxNodes {
     return trouble ?? (failing && `cannot write the files of node ${failing.port}`);
   }
 
-  /** Passes the outlook and the terms to the nodes that answer. `seen` are their reports. */
-  tell(outlook: Outlook, terms: SiteTerms, seen: readonly NodeReport[], freeBytes: number): void {
+  /** Passes the outlook and the orders to the nodes that answer. `seen` are their reports. */
+  tell(outlook: Outlook, orders: SiteOrders, seen: readonly NodeReport[], freeBytes: number): void {
     if (this.record === undefined) return;
-    const all = { ...terms, ...memoryTerms(seen, this.usualCount, freeBytes) };
+    const all = { ...orders, ...memoryOrders(seen, this.usualCount, freeBytes) };
     for (const [port, { link, answers }] of this.kept) {
       const node = seen.find((each) => each.port === port);
       if (answers) this.teller.tell(link, node, outlook, all, this.share);

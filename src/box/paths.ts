@@ -3,7 +3,7 @@
 import { existsSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { codeOf } from "../io/system-error.ts";
-import { BOX_SOCKET } from "../resp/site-terms.ts";
+import { BOX_SOCKET } from "../resp/site-orders.ts";
 
 export const BOX_FILE = "atoll-box.json";
 /** The output of a box that runs in the background. */

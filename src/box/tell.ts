@@ -1,4 +1,4 @@
-/** What a box tells its nodes with CLUSTER KEEPER: the outlook, and the terms on which they belong to the site. */
+/** What a box tells its nodes with CLUSTER KEEPER: the outlook, and its orders. */
 
 import { sharesFor } from "../io/process/machine-memory.ts";
 import type { Outlook } from "../keeper/effects.ts";
@@ -6,8 +6,8 @@ import { memoryFactor, memoryReserveBytes } from "../keeper/limits.ts";
 import type { NodeReport } from "../keeper/report.ts";
 import { sizeOf } from "../keeper/shape.ts";
 import type { Site } from "../keeper/site.ts";
-import type { NodeShare } from "../resp/site-terms.ts";
-import { type SiteTerms, wordsOfTerms } from "../resp/site-terms.ts";
+import type { NodeShare } from "../resp/site-orders.ts";
+import { type SiteOrders, wordsOfOrders } from "../resp/site-orders.ts";
 import type { NodeLink } from "./look.ts";
 
 /** Just below the pause between two rounds, so that each of these repeats it. */
@@ -23,11 +23,11 @@ export function usualNodeCount({ shape, members, seats, wasWhole }: Site): numbe
  * Each node has the share that it would have with the usual number of nodes, so a stand-in takes nothing from the others.
  * While there is one, the shares add up to more than the machine has. The primaries then divide what is really free.
  */
-export function memoryTerms(
+export function memoryOrders(
   nodes: readonly NodeReport[],
   usual: number,
   freeBytes: number,
-): Pick<SiteTerms, "shares" | "roomBytes"> {
+): Pick<SiteOrders, "shares" | "roomBytes"> {
   const shares = sharesFor(usual);
   const holders = nodes.filter(({ slots, primaryId }) => slots.length > 0 || primaryId);
   if (holders.length <= usual) return { shares };
@@ -43,20 +43,20 @@ export class Teller {
     link: NodeLink,
     seen: NodeReport | undefined,
     outlook: Outlook,
-    terms: SiteTerms,
+    orders: SiteOrders,
     share?: NodeShare,
   ): void {
     const nowMs = performance.now();
-    const { bootMs, roomBytes } = terms;
+    const { bootMs, roomBytes } = orders;
     // These numbers differ a little in each round.
     const text = JSON.stringify([
       outlook,
       share?.version,
       {
-        ...terms,
+        ...orders,
         bootMs: bootMs === undefined,
         roomBytes: 0,
-        backup: { ...terms.backup, ageSeconds: 0 },
+        backup: { ...orders.backup, ageSeconds: 0 },
       },
     ]);
     const last = this.told.get(link);
@@ -67,11 +67,11 @@ export class Teller {
     const state = isOld && outlook.state === "idle" ? "waiting" : outlook.state;
     const lacksShare = share !== undefined && seen?.site?.configVersion !== share.version;
     const own = {
-      ...terms,
+      ...orders,
       share: lacksShare ? JSON.stringify(share) : undefined,
       roomBytes: seen?.slots.length ? roomBytes : undefined,
     };
-    const words = isOld ? [] : wordsOfTerms(own);
+    const words = isOld ? [] : wordsOfOrders(own);
     link.call("CLUSTER", "KEEPER", state, outlook.text, ...words).catch(() => undefined);
   }
 }

@@ -12,6 +12,7 @@ import type { BusMessage, MessageBody, MessageTypeName } from "./bus/message.ts"
 import { frameCount } from "./bus/message.ts";
 import { voterListText } from "./bus/voter-list.ts";
 import type { ClusterEffect, LinkId, LogLevel, SaveNeed } from "./effects.ts";
+import type { Electorate } from "./electorate/electorate.ts";
 import type { ReplicationFacts } from "./events.ts";
 import { reachableVoters } from "./failover/voters.ts";
 import { toConfig } from "./file/saved-state.ts";
@@ -190,6 +191,8 @@ export class ClusterContext {
   private nextLinkId: LinkId = 1;
   private savesLast = false;
   readonly myself: ClusterNode;
+  /** Set by `chooseElectorate`, for the first time by the core. */
+  electorate!: Electorate;
   private localEffects: ClusterEffect[] = [];
   private outgoingEffects: ClusterEffect[] = [];
 
@@ -223,7 +226,7 @@ export class ClusterContext {
   get hasMissedNothing(): boolean {
     const { state } = this;
     // Nodes of Redis would not tell us that we have missed writes.
-    return state.fileFollows && reachableVoters(state).every(({ stance }) => stance !== undefined);
+    return state.fileFollows && reachableVoters(this).every(({ stance }) => stance !== undefined);
   }
 
   /** True if this replica has not synchronized since its start, and may be elected with the data of its file. */

@@ -10,13 +10,14 @@ import { onAdmin } from "./commands/admin.ts";
 import { ClusterQueries } from "./commands/queries.ts";
 import { ClusterContext, noStats } from "./context.ts";
 import { keepDurable } from "./durable/mode.ts";
-import { newLedger } from "./durable/standing.ts";
 import { Durable } from "./durable/state.ts";
+import { newHardState } from "./durable/status.ts";
 import type { ClusterEffect, LinkId } from "./effects.ts";
+import { chooseElectorate } from "./electorate/choose.ts";
 import type { ClusterEvent } from "./events.ts";
 import { advanceElection } from "./failover/election.ts";
 import { onReplicaAhead } from "./failover/hand-over.ts";
-import { countVoters, onStalled, updateHealth } from "./failover/health.ts";
+import { onStalled, updateHealth } from "./failover/health.ts";
 import { noteLoadedSlots, noteSynchronized } from "./failover/held-data.ts";
 import { keepLease } from "./failover/lease.ts";
 import { advanceManualFailover } from "./failover/manual-failover.ts";
@@ -65,6 +66,7 @@ export class ClusterCore {
     const state = config === null ? newState(makeNodeId(), nowMs) : fromConfig(config, nowMs);
     this.context = new ClusterContext(directives, prng, makeNodeId, state);
     this.context.nowMs = nowMs;
+    chooseElectorate(this.context);
     this.queries = new ClusterQueries(this.context);
   }
 
@@ -144,7 +146,7 @@ export class ClusterCore {
         context.site = { isUnfit: event.isUnfit };
         context.state.boxVoterIds = event.voterIds;
         // The lease and an election need the new count, also while `updateHealth` waits after the start.
-        countVoters(context);
+        chooseElectorate(context);
         context.due.updateHealth = true;
         return;
       case "configured":
@@ -211,7 +213,7 @@ export class ClusterCore {
     this.turnDurable();
     context.handOver.isPossible = context.myself.slotCount > 0;
     // The quorum must be known before any decision. Its initial value would be too small.
-    countVoters(context);
+    chooseElectorate(context);
     context.addLocalEffect({ kind: "stateChanged", state: context.state.state });
     // This comes before the data is loaded: a replica then keeps all of it, and reports its role correctly from the
     // start.
@@ -231,7 +233,7 @@ export class ClusterCore {
   private turnDurable(): void {
     const { state, options, due } = this.context;
     if (!options.isDurable || state.durable !== null) return;
-    state.durable = new Durable(state.myself.id, newLedger);
+    state.durable = new Durable(state.myself.id, newHardState);
     due.save = due.durable = true;
   }
 

@@ -103,7 +103,7 @@ export type ClusterEffect =
   | { readonly kind: "resumeWrites" }
   /** Commands that write wait while the lease is lacking (`failover/lease.ts`). */
   | { readonly kind: "leaseChanged"; readonly isLacking: boolean }
-  /** The ledger, the mandate or the service of the durable mode has changed. */
+  /** The hard state, the leader or the service of the durable mode has changed. */
   | { readonly kind: "durableChanged" }
   /** Delete the keys of slots that we lost. Some of the slots may have no keys. */
   | { readonly kind: "deleteSlotKeys"; readonly slots: readonly number[] }

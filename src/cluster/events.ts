@@ -118,7 +118,7 @@ export type ClusterEvent =
   | { readonly kind: "replication"; readonly facts: ReplicationFacts }
   /** Our primary has told us the ID of our shard. */
   | { readonly kind: "shardId"; readonly shardId: string }
-  /** This node belongs to a site. `voterIds`: see `failover/voters.ts`. `isUnfit`: its box should get no primary. */
+  /** This node belongs to a site. `voterIds`: see `electorate/choose.ts`. `isUnfit`: its box should get no primary. */
   | {
       readonly kind: "site";
       readonly voterIds: readonly string[] | null;

@@ -16,7 +16,6 @@ import {
   type PingExtensions,
 } from "./bus/message.ts";
 import type { ClusterContext } from "./context.ts";
-import { electingCore } from "./durable/candidates.ts";
 import type { LinkId } from "./effects.ts";
 import { onVoteRequest } from "./failover/ballot.ts";
 import { onVote, repeatVoteRequest } from "./failover/election.ts";
@@ -159,7 +158,7 @@ function onPing(
   const showsAddress = body.type === "ping" || link.byName;
   if (showsAddress && !sender.inHandshake) updateAddress(context, sender, link, message);
   if (target !== null && body.type === "pong") onNodeReachable(context, target);
-  noteStanding(context, link, sender, body.extensions);
+  noteStatus(context, link, sender, body.extensions);
   if (remindOfLaterFile(context, link, sender, message)) return;
   noteRole(context, sender, message);
   noteSlots(context, link, sender, message);
@@ -175,24 +174,24 @@ function onPing(
 }
 
 /** A primary may lack the durable mode because it is an old image, or was forced. It would confirm writes by itself. */
-function noteStanding(
+function noteStatus(
   context: ClusterContext,
   link: Link,
   sender: ClusterNode,
-  { standing }: PingExtensions,
+  { status }: PingExtensions,
 ): void {
   const { state, myself } = context;
   const { durable } = state;
   if (durable === null) return;
-  if (standing !== undefined) {
-    durable.core.peers.set(sender.id, standing);
-    sender.standingMs = context.nowMs;
+  if (status !== undefined) {
+    durable.core.peers.set(sender.id, status);
+    sender.statusMs = context.nowMs;
     return;
   }
   // The mode ends only with the process. On an older link, this is a late message from before the switch.
-  if (link.createdMs <= sender.standingMs) return;
+  if (link.createdMs <= sender.statusMs) return;
   durable.core.peers.delete(sender.id);
-  if (sender !== myself.primary || electingCore(state) === null) return;
+  if (sender !== myself.primary || !context.electorate.isDurable) return;
   if (sender.slotCount === 0) return;
   if (!sender.isFailed)
     context.log("warning", "The master lacks the durable mode, so it counts as failed.");

@@ -5,7 +5,6 @@
 
 import { assert } from "../base/assert.ts";
 import { SLOT_COUNT } from "../base/hash-slot.ts";
-import { majorityOf } from "../base/votes.ts";
 import { NodeFlag, SLOT_BITMAP_BYTES, type Stance } from "./bus/message.ts";
 import type { VoterList } from "./bus/voter-list.ts";
 import type { Durable } from "./durable/state.ts";
@@ -105,7 +104,7 @@ export class ClusterNode {
   /** That list is its own and not empty, and the node accepts no writes. */
   lacksListedMajority = false;
   /** When it last showed that it has the durable mode. */
-  standingMs = 0;
+  statusMs = 0;
   /** When we put this node on our list. */
   listedMs = 0;
   link: Link | null = null;
@@ -229,12 +228,8 @@ export class ClusterState {
   state: "ok" | "fail" = "fail";
   /** Primaries with at least one slot, counted when the cluster's health was last checked. */
   size = 1;
-  /** The number of nodes that vote, and whether replicas are among them (`voters.ts`). */
-  voters = 1;
-  replicasVote = false;
-  /** The last list of voters that we have made or accepted, and the same list while it decides who votes. */
+  /** The last list of voters that we have made or accepted. */
   voterList: VoterList | null = null;
-  listInForce: VoterList | null = null;
   /** Null without the durable mode. Its members take the place of that list. */
   durable: Durable | null = null;
   /** In a site of several shards: the one node of each box that votes. */
@@ -443,11 +438,6 @@ export class ClusterState {
     let max = this.currentEpoch;
     for (const node of this.nodes.values()) max = Math.max(max, node.configEpoch);
     return max;
-  }
-
-  /** The number of votes that decide an election or a FAIL. */
-  get quorum(): number {
-    return majorityOf(this.voters);
   }
 
   private anyPrimaryHasReplicas(): boolean {

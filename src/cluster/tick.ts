@@ -78,7 +78,10 @@ export function tickSlackMs(context: ClusterContext): number {
   const { state, manual, options, nowMs } = context;
   if (state.state !== "ok" || manual.endMs !== 0) return 0;
   const { durable } = state;
-  if (durable?.service === "waiting" || (durable?.service === "confirming" && durable.isAhead))
+  if (
+    durable?.service === "waiting" ||
+    (durable?.service === "confirming" && durable.hasUncommitted)
+  )
     return 0;
   for (const node of state.nodes.values()) {
     if (node.is(NodeFlag.myself | NodeFlag.noAddress)) continue;

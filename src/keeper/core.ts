@@ -11,7 +11,7 @@
 
 import { assert } from "../base/assert.ts";
 import type { Health } from "../resp/keeper-info.ts";
-import type { SiteTerms } from "../resp/site-terms.ts";
+import type { SiteOrders } from "../resp/site-orders.ts";
 import { BackupSchedule } from "./backups.ts";
 import { farewells, firstSlots, isFailing, isReached, meetings } from "./chores.ts";
 import { SiteClock } from "./clock.ts";
@@ -45,7 +45,7 @@ import {
 } from "./report.ts";
 import {
   compareVersions,
-  isAhead,
+  isNewerText,
   noText,
   type SharedReport,
   type SharedText,
@@ -259,7 +259,7 @@ export class Keeper {
   isNews({ runId, level, shared }: BoxReport): boolean {
     const known = this.survey?.boxes.find(({ report }) => report.runId === runId)?.report;
     if (known === undefined || runId === this.runId) return false;
-    return known.level !== level || (shared !== undefined && isAhead(shared, this.shared));
+    return known.level !== level || (shared !== undefined && isNewerText(shared, this.shared));
   }
 
   /** "Healthy" holds only for as long as the rounds go on. */
@@ -271,7 +271,7 @@ export class Keeper {
   }
 
   /** Returns the keeper's part of what the box tells its nodes. */
-  terms(nowMs: number): SiteTerms {
+  orders(nowMs: number): SiteOrders {
     const { survey, seen, calledIp } = this;
     return {
       health: this.healthAt(nowMs),

@@ -5,7 +5,7 @@
 
 import { majorityOf, votesByRole } from "../base/votes.ts";
 import type { Health } from "../resp/keeper-info.ts";
-import type { Refusal } from "../resp/site-terms.ts";
+import type { Refusal } from "../resp/site-orders.ts";
 import type { BackupSchedule } from "./backups.ts";
 import { lossText } from "./cover.ts";
 import { isNeeded, stalledOwner, troubleText } from "./durable.ts";

@@ -4,7 +4,7 @@ import { assert } from "../base/assert.ts";
 import { stalledOwner } from "./durable.ts";
 import type { Answer } from "./report.ts";
 import { shapeProblem } from "./shape.ts";
-import { isAhead, learned, noText, type SharedText } from "./shared-state.ts";
+import { isNewerText, learned, noText, type SharedText } from "./shared-state.ts";
 import { type BoxRecord, type Member, mergeSites, type Site, withMember } from "./site.ts";
 import type { SilentBox, Survey } from "./survey.ts";
 
@@ -33,7 +33,7 @@ export class Membership {
   }
 
   setShared(shared: SharedText): void {
-    assert(!isAhead(this.shared, shared), "no text and no promise is taken back");
+    assert(!isNewerText(this.shared, shared), "no text and no promise is taken back");
     if (shared !== this.shared) this.record = { ...this.record, shared };
   }
 

@@ -31,7 +31,7 @@ export interface Placed extends Shard {
   readonly passedOver?: Box;
 }
 
-export interface Terms {
+export interface Constraints {
   readonly survey: Survey;
   readonly hosts: readonly Box[];
   readonly leaving: readonly Box[];
@@ -73,8 +73,8 @@ const unevenCost = 1e7;
 const forbiddenCost = 1e11;
 
 /** Spreads the primaries first, because they are the votes, and then all nodes. It changes as little as possible. */
-export function place(shards: readonly Shard[], terms: Terms): Placed[] {
-  const { survey, hosts, leaving, replicas, movesCopies } = terms;
+export function place(shards: readonly Shard[], constraints: Constraints): Placed[] {
+  const { survey, hosts, leaving, replicas, movesCopies } = constraints;
   const takes = (box: Box, shard: Shard): boolean => {
     const { primary } = shard;
     // A second node beside one that does not count would fare no better.
@@ -124,12 +124,12 @@ export function place(shards: readonly Shard[], terms: Terms): Placed[] {
     },
   });
   return [...others].map(([shard, boxes]) =>
-    withFitHome({ ...shard, wanted: [shard.home, ...boxes] }, terms),
+    withFitHome({ ...shard, wanted: [shard.home, ...boxes] }, constraints),
   );
 }
 
 /** Fitness changes only which copy is the primary. So no data moves for a wrong clock. */
-function withFitHome(shard: Placed, { survey, leaving }: Terms): Placed {
+function withFitHome(shard: Placed, { survey, leaving }: Constraints): Placed {
   const { primary, wanted, home: planned } = shard;
   if (primary === undefined || primary.slots.length === 0) return shard;
   const handicap = (box: Box): number => handicapOf(survey, box, box === primary.box);

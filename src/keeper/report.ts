@@ -7,7 +7,7 @@ import { SLOT_COUNT } from "../base/hash-slot.ts";
 import type { DurableFacts } from "../resp/durable-info.ts";
 import type { Health } from "../resp/keeper-info.ts";
 import { type NodeLine, type SlotRange, slotSignature } from "../resp/node-lines.ts";
-import type { SiteFacts } from "../resp/site-terms.ts";
+import type { SiteFacts } from "../resp/site-orders.ts";
 import { usedBytesTolerance } from "./limits.ts";
 import { without } from "./ranges.ts";
 import type { SharedReport } from "./shared-state.ts";

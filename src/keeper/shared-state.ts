@@ -45,7 +45,7 @@ export function versionName({ number, runId }: TextVersion): string {
   return number === 0 ? "0" : `${number}.${runId.slice(0, 8)}`;
 }
 
-export function isAhead(one: SharedReport, other: SharedReport): boolean {
+export function isNewerText(one: SharedReport, other: SharedReport): boolean {
   return (
     compareVersions(one.promised, other.promised) > 0 ||
     compareVersions(one.version, other.version) > 0

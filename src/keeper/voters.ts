@@ -1,5 +1,5 @@
 /**
- * In a site of several shards, the first node of each box votes (`src/cluster/failover/voters.ts`). Each box notes that
+ * In a site of several shards, the first node of each box votes (`src/cluster/electorate/choose.ts`). Each box notes that
  * node in its own entry of the site's record, so all know the voters also while a box is silent.
  *
  * A box joins, leaves or gets another first node by a change of one entry. So the majorities before and after share a box.

@@ -23,7 +23,7 @@ export interface ReadableFile {
 }
 
 /** The files before one incremental file. A new base replaces them all. */
-export interface Front {
+export interface EarlierFiles {
   readonly baseSequence: number;
   readonly bytes: number;
 }
@@ -43,7 +43,7 @@ export class AofMarks {
   private end = 0;
   private readonly frontLine: string;
 
-  constructor(front?: Front) {
+  constructor(front?: EarlierFiles) {
     this.frontLine = front === undefined ? "" : `#FRONT:${front.baseSequence}:${front.bytes}\r\n`;
   }
 
@@ -76,7 +76,7 @@ export class AofMarks {
 /** Returns the point that the end of a file has reached, and what was before the file; undefined if it has no mark. */
 export function reachedPoint(
   file: ReadableFile,
-): (StreamPoint & { readonly front: Front | undefined }) | undefined {
+): (StreamPoint & { readonly front: EarlierFiles | undefined }) | undefined {
   const last = lastMark(file, markPattern);
   if (last === undefined) return undefined;
   const [line, replid = "", offset, position] = last;
@@ -111,7 +111,7 @@ export function matchBefore(
   return pattern.exec(latin1Text(file.read(start, position - start)));
 }
 
-function frontBefore(file: ReadableFile, position: number): Front | undefined {
+function frontBefore(file: ReadableFile, position: number): EarlierFiles | undefined {
   const found = matchBefore(file, frontPattern, position);
   return found === null ? undefined : { baseSequence: Number(found[1]), bytes: Number(found[2]) };
 }

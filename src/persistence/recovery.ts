@@ -49,7 +49,7 @@ export type WorthKind =
   | "restoredLog"
   /** The same at an earlier start, and nothing was written since. */
   | "stillRestored"
-  /** nodes.conf has lost promises. The node must not start under its ID. */
+  /** nodes.conf has lost votes. The node must not start under its ID. */
   | "forgetful";
 
 /** A point from which a node may continue has its lineage. */
@@ -95,7 +95,7 @@ const isWrittenAgain = (print: DataPrint | undefined, stop: Stop | undefined): b
 
 const cases: readonly Case[] = [
   {
-    // A node saves its promise before it stores data of that term. In a changed file, only that there was one is certain.
+    // A node saves a term before it stores data of that term. In a changed file, only that there was one is certain.
     kind: "forgetful",
     applies: ({ mark, copy, log }) =>
       mark !== undefined && mark.term > (copy?.term ?? 0) && (!log?.hasChangedMarks || !copy?.term),

@@ -1,13 +1,13 @@
 import { latin1 } from "../base/bytes.ts";
 import type { Prng } from "../base/prng.ts";
-import type { LogLevel, ReplicationEffect, ReplicationOptions, Terms } from "./events.ts";
+import type { LogLevel, ReplicationEffect, ReplicationOptions, TermState } from "./events.ts";
 import type { StreamHistory } from "./history.ts";
 import { noLog, type StreamLog } from "./stream-log.ts";
 
 /** What both sides of the replication core share during one event: the time, the options and the effects. */
 export class ReplicationContext {
   nowMs = 0;
-  terms: Terms | null = null;
+  termState: TermState | null = null;
   private effects: ReplicationEffect[] = [];
 
   constructor(

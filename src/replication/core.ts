@@ -11,7 +11,7 @@ import type {
   ReplicationEvent,
   ReplicationHistory,
   ReplicationOptions,
-  Terms,
+  TermState,
 } from "./events.ts";
 import { Failover } from "./failover.ts";
 import { StreamHistory } from "./history.ts";
@@ -232,7 +232,7 @@ export class ReplicationCore {
   /** The event for the core that takes the place of this one. */
   get copyNeed(): ReplicationEvent {
     const { failures, retryAtMs } = this.replicaSide.shortfall;
-    return { kind: "copyNeeded", failures, retryAtMs, terms: this.context.terms };
+    return { kind: "copyNeeded", failures, retryAtMs, termState: this.context.termState };
   }
 
   /** See `ReplicationFacts`. */
@@ -440,7 +440,7 @@ export class ReplicationCore {
         replica.shortfall.failures = event.failures;
         replica.shortfall.retryAtMs = event.retryAtMs;
         // Only another term ends that wait.
-        this.context.terms = event.terms;
+        this.context.termState = event.termState;
         return;
       case "end":
         replica.end();
@@ -473,8 +473,8 @@ export class ReplicationCore {
       case "fsynced":
         replica.onFsynced(event.offset);
         return;
-      case "terms":
-        this.onTerms(event.terms);
+      case "termState":
+        this.onTermState(event.termState);
         return;
       case "held":
         replica.onHeld(event.offset);
@@ -502,10 +502,10 @@ export class ReplicationCore {
     this.cronLoops += 1;
   }
 
-  private onTerms(terms: Terms | null): void {
-    const before = this.context.terms;
-    this.context.terms = terms;
-    if (before?.term === terms?.term) return;
+  private onTermState(termState: TermState | null): void {
+    const before = this.context.termState;
+    this.context.termState = termState;
+    if (before?.term === termState?.term) return;
     this.primarySide.dropAll();
     this.replicaSide.renewLink();
   }

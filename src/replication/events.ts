@@ -86,7 +86,7 @@ export interface PrimaryChoice {
 }
 
 /** In the durable mode, each link belongs to one term of one leader. */
-export interface Terms {
+export interface TermState {
   /** Our own. */
   readonly nodeId: string;
   /** The term that we lead or follow. 0: there is none, and no data may pass. */
@@ -177,7 +177,7 @@ export type ReplicationEvent =
       readonly kind: "copyNeeded";
       readonly failures: number;
       readonly retryAtMs: number;
-      readonly terms: Terms | null;
+      readonly termState: TermState | null;
     }
   /** Close all links, for good. */
   | { readonly kind: "end" }
@@ -190,7 +190,7 @@ export type ReplicationEvent =
   | { readonly kind: "fsynced"; readonly offset: number | null }
 
   /** Null: the links are as in Redis. */
-  | { readonly kind: "terms"; readonly terms: Terms | null }
+  | { readonly kind: "termState"; readonly termState: TermState | null }
   /** Takes the place of `fsynced` on the link of a term. */
   | { readonly kind: "held"; readonly offset: number }
   // --- the link to our primary ---

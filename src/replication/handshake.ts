@@ -157,14 +157,14 @@ export class Handshake {
       return failed;
     }
     this.context.log("notice", "Master replied to PING, replication can continue...");
-    const { options, terms, streamLog } = this.context;
+    const { options, termState, streamLog } = this.context;
     if (options.primaryAuth !== null) {
       const user = options.primaryUser === null ? [] : [options.primaryUser];
       this.request("auth", ["AUTH", ...user, options.primaryAuth]);
     }
     if (this.nodeId !== null) this.request("node-id", ["CLUSTER", "MYID"]);
-    if (terms !== null)
-      this.request("term", ["REPLCONF", "durable", `${terms.nodeId}:${terms.term}`]);
+    if (termState !== null)
+      this.request("term", ["REPLCONF", "durable", `${termState.nodeId}:${termState.term}`]);
     const port = options.announcePort > 0 ? options.announcePort : options.port;
     this.request("listening-port", ["REPLCONF", "listening-port", String(port)]);
     if (options.announceIp !== null) {
@@ -242,7 +242,7 @@ export class Handshake {
     );
     if (this.handsOver) return refused;
     // After SYNC there are no offsets, and so no position.
-    if (this.context.terms !== null) return failed;
+    if (this.context.termState !== null) return failed;
     this.context.log("notice", "Retrying with SYNC...");
     this.send(["SYNC"]);
     return { kind: "fullSync", history: null };

@@ -324,10 +324,10 @@ export class PrimarySide implements SnapshotReplicas {
 
   /** Only a leader's data may replace that of a replica. A tool may fetch any. */
   private isOfOurTerm({ traits, beforePsync }: ReplicaLink): boolean {
-    const { terms } = this.context;
-    const leads = terms?.isLeader === true && !this.upstream.isReplica();
-    if (traits.member !== undefined) return leads && traits.member.term === terms.term;
-    return terms === null || leads || beforePsync || traits.listeningPort === 0;
+    const { termState } = this.context;
+    const leads = termState?.isLeader === true && !this.upstream.isReplica();
+    if (traits.member !== undefined) return leads && traits.member.term === termState.term;
+    return termState === null || leads || beforePsync || traits.listeningPort === 0;
   }
 
   private newLink(event: SyncEvent): ReplicaLink {

@@ -418,7 +418,7 @@ export class ReplicaSide {
 
   sendAck(): void {
     if (this.state !== "connected" || !this.offsetsKnown) return;
-    const fsyncedOffset = this.context.terms === null ? this.fsyncedOffset : this.heldOffset;
+    const fsyncedOffset = this.context.termState === null ? this.fsyncedOffset : this.heldOffset;
     const synced = fsyncedOffset === null ? [] : ["FACK", String(fsyncedOffset)];
     this.sendCommand(["REPLCONF", "ACK", String(this.context.history.offset), ...synced]);
   }
@@ -580,8 +580,8 @@ export class ReplicaSide {
   private connectIfKnown(): void {
     if (this.state !== "connect" || this.primary?.host === "" || this.hasEnded) return;
     if (this.context.nowMs < this.shortfall.retryAtMs) return;
-    const { terms } = this.context;
-    if (terms?.term === 0 || terms?.isLeader) return;
+    const { termState } = this.context;
+    if (termState?.term === 0 || termState?.isLeader) return;
     this.context.log("notice", `Connecting to MASTER ${this.primaryText()}`);
     this.connect();
   }

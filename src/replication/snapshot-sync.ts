@@ -88,7 +88,7 @@ export class SnapshotSync {
    * their snapshot has started.
    */
   private serveMembers(): boolean {
-    if (this.context.terms?.isStalled !== true) return false;
+    if (this.context.termState?.isStalled !== true) return false;
     const members = this.waiting().filter(isMember);
     if (members.length === 0) return false;
     if (this.blocked) {

@@ -68,7 +68,7 @@ const stepBytes = {
   offer: TAG_BYTES * (1 + secretsMax),
   answer: 1 + TAG_BYTES,
 };
-const Verdict = { accepted: 0, wrongSecret: 1, otherSite: 2 } as const;
+const HandshakeResult = { accepted: 0, wrongSecret: 1, otherSite: 2 } as const;
 const heldBytesKept = 16 * 1024;
 
 /** Returns true if a stream that starts with these bytes may be a sealed one. One byte tells it from the open bus. */
@@ -221,11 +221,16 @@ export class SealedLink {
     const secret = this.provenBy(proofs, "connecting");
     if (secret === undefined) {
       // A stranger gets nothing to test guesses with.
-      received.reply = concat([Uint8Array.of(Verdict.wrongSecret), new Uint8Array(TAG_BYTES)]);
+      received.reply = concat([
+        Uint8Array.of(HandshakeResult.wrongSecret),
+        new Uint8Array(TAG_BYTES),
+      ]);
       return "wrong-secret";
     }
     const isSameSite = crypto.timingSafeEqual(site, this.siteDigest());
-    const verdict = Uint8Array.of(isSameSite ? Verdict.accepted : Verdict.otherSite);
+    const verdict = Uint8Array.of(
+      isSameSite ? HandshakeResult.accepted : HandshakeResult.otherSite,
+    );
     this.note(...proofs, verdict);
     const proof = this.proof(secret, "listening");
     received.reply = concat([verdict, proof]);
@@ -237,7 +242,7 @@ export class SealedLink {
     this.note(answer.subarray(0, 1));
     const secret = this.provenBy([proof], "listening");
     if (secret === undefined) return "wrong-secret";
-    return answer[0] === Verdict.accepted ? this.establish(secret, proof) : "other-site";
+    return answer[0] === HandshakeResult.accepted ? this.establish(secret, proof) : "other-site";
   }
 
   private onRecord(record: Uint8Array, received: Received): SealFault | undefined {

@@ -8,7 +8,7 @@ import { TcpClusterBus } from "../io/net/cluster-bus.ts";
 import type { ServerTls } from "../io/net/server-tls.ts";
 import { ClusterRuntime } from "../node/cluster/cluster.ts";
 import { clusterOptions, durableObstacle, tlsProblem } from "../node/cluster/options.ts";
-import { BOX_VARIABLE, SHARE_FILE } from "../resp/site-terms.ts";
+import { BOX_VARIABLE, SHARE_FILE } from "../resp/site-orders.ts";
 import { ClusterSecret } from "./cluster-secret.ts";
 import { reportFault } from "./damage.ts";
 import type { DataServices } from "./data-services.ts";
@@ -50,7 +50,7 @@ export function openCluster(
     );
     return undefined;
   }
-  const isDurable = configuration.get("cluster-durable") || opened.config?.ledger !== undefined;
+  const isDurable = configuration.get("cluster-durable") || opened.config?.hardState !== undefined;
   const obstacle = isDurable ? durableObstacle(configuration, opened.config) : undefined;
   if (obstacle !== undefined) {
     log.warning(`This node has cluster-durable, but ${obstacle}: exiting.`);

@@ -206,8 +206,8 @@ export class Dataset implements Host {
     });
     this.core.beginLoading();
     for (const [slot, write] of file?.values ?? []) this.values.set(slot, write);
-    const ledger = owner.core.durable?.core.ledger;
-    const copy = ledger && { ...ledger, owner: ownerOf(owner.id) };
+    const hardState = owner.core.durable?.core.hardState;
+    const copy = hardState && { ...hardState, owner: ownerOf(owner.id) };
     this.durable ??= this.openDurable();
     const reached = this.log?.start({ record: {}, copy }, this.durable?.copy);
     this.startedEmpty = file === null && reached === undefined;

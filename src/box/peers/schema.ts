@@ -21,7 +21,7 @@ import type { SharedReport, SharedText, TextVersion } from "../../keeper/shared-
 import type { Member, Seat, Shape, Site } from "../../keeper/site.ts";
 import { durableStates } from "../../resp/durable-info.ts";
 import { healthLevels } from "../../resp/keeper-info.ts";
-import { refusals, type SiteFacts } from "../../resp/site-terms.ts";
+import { refusals, type SiteFacts } from "../../resp/site-orders.ts";
 import { boxListLengthMax, boxTextLengthMax } from "./limits.ts";
 
 /** Also demands the optional fields, which would otherwise be dropped without a word from the compiler. */

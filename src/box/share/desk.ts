@@ -3,7 +3,7 @@
 import type { Keeper } from "../../keeper/core.ts";
 import { versionName } from "../../keeper/shared-state.ts";
 import type { EditEnd, TextChange } from "../../keeper/shared-text.ts";
-import type { ShareReply, ShareRequest } from "../../resp/site-terms.ts";
+import type { ShareReply, ShareRequest } from "../../resp/site-orders.ts";
 import { countBackups } from "../backups.ts";
 import type { OwnSettings } from "../settings.ts";
 import { answerShare } from "./requests.ts";

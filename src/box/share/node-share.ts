@@ -3,7 +3,7 @@
 import { findDirective } from "../../config/directives.ts";
 import { backupSettings } from "../../keeper/backup-plan.ts";
 import { type SharedText, versionName } from "../../keeper/shared-state.ts";
-import type { NodeShare } from "../../resp/site-terms.ts";
+import type { NodeShare } from "../../resp/site-orders.ts";
 import { parseText } from "./text.ts";
 
 /** `defaults` are the lines that the box gives each node. `own` has the values of the box's own settings, which win. */

@@ -7,7 +7,7 @@ import { findDirective } from "../../config/directives.ts";
 import { asArgument } from "../../config/quoting.ts";
 import { sharedTextBytesMax } from "../../keeper/limits.ts";
 import type { TextChange } from "../../keeper/shared-text.ts";
-import type { ShareReply, ShareRequest } from "../../resp/site-terms.ts";
+import type { ShareReply, ShareRequest } from "../../resp/site-orders.ts";
 import { SITE_CONFIG } from "../paths.ts";
 import { checkText } from "./check.ts";
 import { changesRotation, dangersOf, type RunningNode } from "./dangers.ts";

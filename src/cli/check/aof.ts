@@ -46,7 +46,7 @@ interface AofPart {
 }
 
 /** The result for one file. After a failure, no other file is checked. */
-interface Verdict {
+interface CheckResult {
   readonly ok: boolean;
   readonly text: string;
 }
@@ -59,8 +59,8 @@ The exit code is 0 if they are valid or were made valid, otherwise 1.
   --truncate-to-timestamp <seconds>  cut off what was written after this Unix time; needs a file
                                      that was written with aof-timestamp-enabled yes`;
 
-const passed = (text: string): Verdict => ({ ok: true, text });
-const failed = (text: string): Verdict => ({ ok: false, text });
+const passed = (text: string): CheckResult => ({ ok: true, text });
+const failed = (text: string): CheckResult => ({ ok: false, text });
 
 /** Returns the exit code: 0 if the files are valid, or were made valid. */
 export async function checkAof(words: readonly string[], program: string): Promise<number> {
@@ -79,9 +79,9 @@ export async function checkAof(words: readonly string[], program: string): Promi
     return 1;
   }
   compileHostCode();
-  const verdict = await checkPath(request);
-  printLine(verdict.text);
-  return verdict.ok ? 0 : 1;
+  const result = await checkPath(request);
+  printLine(result.text);
+  return result.ok ? 0 : 1;
 }
 
 /** Returns undefined if the arguments are not understood. An invalid timestamp becomes NaN. */
@@ -94,7 +94,7 @@ function parseRequest(words: readonly string[]): Request | undefined {
   return { path, fix: false, secondsMax: /^\d+$/.test(value) ? Number(value) : Number.NaN };
 }
 
-async function checkPath(request: Request): Promise<Verdict> {
+async function checkPath(request: Request): Promise<CheckResult> {
   const { path } = request;
   const file = CheckedFile.open(path);
   if (typeof file === "string") return failed(`Cannot open file ${path}: ${file}`);
@@ -103,16 +103,16 @@ async function checkPath(request: Request): Promise<Verdict> {
   file.close();
   if (isManifest) return checkManifest(request);
   printLine("Start checking Old-Style AOF");
-  const verdict = await checkPart(
+  const result = await checkPart(
     { name: path, path, title: "AOF", isLast: true, siblings: [] },
     request,
   );
   const manifest = { ...emptyManifest, increments: [{ name: basename(path), sequence: 1 }] };
-  return (verdict.ok && !hasRdb && checkSums(request, { manifest, manifestText: "" })) || verdict;
+  return (result.ok && !hasRdb && checkSums(request, { manifest, manifestText: "" })) || result;
 }
 
 /** Returns a failure if a node would find that the files are not as it wrote them. */
-function checkSums({ path }: Request, files: Omit<LogFolder, "open">): Verdict | undefined {
+function checkSums({ path }: Request, files: Omit<LogFolder, "open">): CheckResult | undefined {
   const open: LogFolder["open"] = ({ name }) => {
     const file = CheckedFile.open(join(dirname(path), name));
     return typeof file === "string" ? undefined : file;
@@ -124,7 +124,7 @@ function checkSums({ path }: Request, files: Omit<LogFolder, "open">): Verdict |
   return kind === "changed" ? failed(`${reason}. That cannot be fixed here.`) : undefined;
 }
 
-async function checkManifest(request: Request): Promise<Verdict> {
+async function checkManifest(request: Request): Promise<CheckResult> {
   printLine("Start checking Multi Part AOF");
   const text = readText(request.path);
   if (!text.ok) return failed(`Cannot open file ${request.path}: ${text.error}`);
@@ -134,7 +134,7 @@ async function checkManifest(request: Request): Promise<Verdict> {
   const files = base === undefined ? increments : [base, ...increments];
   for (const [index, file] of files.entries()) {
     if (file === increments[0]) printLine("Start to check INCR files.");
-    const verdict = await checkPart(
+    const result = await checkPart(
       {
         name: file.name,
         path: join(dirname(request.path), file.name),
@@ -144,8 +144,8 @@ async function checkManifest(request: Request): Promise<Verdict> {
       },
       request,
     );
-    if (!verdict.ok) return verdict;
-    printLine(verdict.text);
+    if (!result.ok) return result;
+    printLine(result.text);
   }
   // Whoever goes back in time has been told to edit the manifest.
   const manifestText = request.secondsMax === undefined ? text.value : "";
@@ -154,7 +154,7 @@ async function checkManifest(request: Request): Promise<Verdict> {
   );
 }
 
-function manifestOf(text: string): AofManifest | Verdict {
+function manifestOf(text: string): AofManifest | CheckResult {
   const manifest = parseManifest(text);
   if (!("reason" in manifest)) return manifest;
   const { line, text: found, reason } = manifest;
@@ -162,7 +162,7 @@ function manifestOf(text: string): AofManifest | Verdict {
   return failed(`\n*** FATAL AOF MANIFEST FILE ERROR ***\n${place}${reason}`);
 }
 
-async function checkPart(part: AofPart, request: Request): Promise<Verdict> {
+async function checkPart(part: AofPart, request: Request): Promise<CheckResult> {
   const { name, path, title } = part;
   const file = CheckedFile.open(path, name);
   if (typeof file === "string") return failed(`Cannot open file ${path}: ${file}, aborting...`);
@@ -189,7 +189,7 @@ function cutAtTimestamp(
   { validEnd }: AofScanner,
   { name, path, isLast, siblings }: AofPart,
   { secondsMax }: Request,
-): Verdict {
+): CheckResult {
   if (validEnd === 0) {
     return failed(`AOF ${name} has nothing before timestamp ${secondsMax}, aborting...`);
   }
@@ -215,7 +215,7 @@ function judge(
   scanner: AofScanner,
   { name, title, isLast, siblings }: AofPart,
   { fix, secondsMax }: Request,
-): Verdict {
+): CheckResult {
   const { length } = file;
   const { line, validEnd } = scanner;
   const fault = scanner.faultAtEnd();

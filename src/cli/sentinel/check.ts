@@ -13,7 +13,7 @@ import { Access, type AccessOptions } from "./access.ts";
 import { askNames, askSentinels } from "./ask-sentinels.ts";
 import { askServers } from "./ask-servers.ts";
 import { isMissing, listed } from "./facts.ts";
-import { describeVerdict, judge, oneLine, type Verdict } from "./verdict.ts";
+import { describeVerdict, type FailoverOutlook, judge, oneLine } from "./verdict.ts";
 
 const TOOL = "sentinel check";
 const TIMEOUT_MS_MAX = 600_000;
@@ -69,7 +69,7 @@ export async function checkSentinel(words: readonly string[]): Promise<number> {
     reportError(TOOL, oneLine(`${addressText(first)} monitors ${known}`));
     return exitCodes.no;
   }
-  const answers: Verdict["answer"][] = [];
+  const answers: FailoverOutlook["answer"][] = [];
   for (const name of wanted === undefined ? names : [wanted]) {
     const found = await askSentinels(access, first, name);
     if (found.sentinels.length === 0) return cannotAsk(found.unaskedSentinels[0]!.text);

@@ -7,7 +7,7 @@ import { chooseReplica } from "./judge-replicas.ts";
 import { electable, judgeSentinels } from "./judge-sentinels.ts";
 import { judgeServers } from "./judge-servers.ts";
 
-export interface Verdict {
+export interface FailoverOutlook {
   /** Whether a failover would succeed. It is never `yes` while something is unchecked. */
   readonly answer: "yes" | "no" | "unknown";
   readonly candidates: readonly Place[];
@@ -18,7 +18,7 @@ export interface Verdict {
 const headings = { problem: "Problem", warning: "Warning", unchecked: "Not checked" } as const;
 
 /** `facts` has at least one sentinel. */
-export function judge(facts: Facts): Verdict {
+export function judge(facts: Facts): FailoverOutlook {
   const leaders = electable(facts);
   // Without a leader, the user still wants to know what else is wrong.
   const { candidates, findings } = chooseReplica(
@@ -39,7 +39,10 @@ export function judge(facts: Facts): Verdict {
   };
 }
 
-export function describeVerdict(facts: Facts, { answer, candidates, findings }: Verdict): string {
+export function describeVerdict(
+  facts: Facts,
+  { answer, candidates, findings }: FailoverOutlook,
+): string {
   const { name, sentinels, unaskedSentinels } = facts;
   const { primary, quorum } = sentinels[0]!;
   const replicaCount = distinct(sentinels.flatMap(({ replicas }) => replicas)).length;

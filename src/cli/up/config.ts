@@ -7,7 +7,7 @@ import { fromByteText } from "../../base/bytes.ts";
 import { holdsBox, SERVICE_DIRECTORY } from "../../box/paths.ts";
 import { askForShare } from "../../io/net/box-socket.ts";
 import { sharedTextBytesMax } from "../../keeper/limits.ts";
-import type { ShareReply, ShareRequest } from "../../resp/site-terms.ts";
+import type { ShareReply, ShareRequest } from "../../resp/site-orders.ts";
 import { DIRECTORY } from "../../supervisor/directory.ts";
 import { writeText } from "../../terminal/visible.ts";
 import { readLine } from "../client/input.ts";

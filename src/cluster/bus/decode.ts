@@ -11,12 +11,12 @@ import { isAddressText, isAnnouncedName } from "../../base/address.ts";
 import { unreachable } from "../../base/assert.ts";
 import { latin1Part, untilZero } from "../../base/bytes.ts";
 import { isNodeId } from "../../base/identifiers.ts";
-import { parseStanding } from "../durable/standing.ts";
+import { parseStatus } from "../durable/status.ts";
 import {
   EXTENSION_ALIGNMENT,
   EXTENSION_FORGOTTEN,
   EXTENSION_HEADER_BYTES,
-  EXTENSION_STANDING,
+  EXTENSION_STATUS,
   EXTENSION_VOTERS,
   Extension,
   extensionPort,
@@ -197,9 +197,9 @@ function readOwnExtension(
     if (voters === undefined) return "a malformed list of voters";
     extensions.voters = voters;
   } else {
-    const standing = parseStanding(text);
-    if (standing === undefined) return "a malformed standing";
-    extensions.standing = standing;
+    const status = parseStatus(text);
+    if (status === undefined) return "a malformed status";
+    extensions.status = status;
   }
   return undefined;
 }
@@ -242,7 +242,7 @@ function readExtensions(wire: Reader, start: number): PingExtensions | undefined
       const start = at + EXTENSION_HEADER_BYTES;
       const nodeId = wire.nodeId(start, Forgotten.nodeId);
       forgotten.push({ nodeId, seconds: wire.uint64(start, Forgotten.seconds) });
-    } else if (type === EXTENSION_VOTERS || type === EXTENSION_STANDING) {
+    } else if (type === EXTENSION_VOTERS || type === EXTENSION_STATUS) {
       const fault = readOwnExtension(extensions, type, payload);
       if (fault !== undefined) return wire.refuse(fault);
     } else {

@@ -7,12 +7,12 @@ import { isAnnouncedName } from "../../base/address.ts";
 import { assert, unreachable } from "../../base/assert.ts";
 import { copyBytes, writeLatin1, writeUint32 } from "../../base/bytes.ts";
 import { isNodeId } from "../../base/identifiers.ts";
-import { standingText } from "../durable/standing.ts";
+import { statusText } from "../durable/status.ts";
 import {
   EXTENSION_ALIGNMENT,
   EXTENSION_FORGOTTEN,
   EXTENSION_HEADER_BYTES,
-  EXTENSION_STANDING,
+  EXTENSION_STATUS,
   EXTENSION_VOTERS,
   Extension,
   extensionPort,
@@ -234,9 +234,9 @@ function textsOf(extensions: PingExtensions): [type: number, text: string][] {
     const text = extensions[name] ?? "";
     if (text !== "") texts.push([type, text]);
   }
-  const { voters, standing } = extensions;
+  const { voters, status } = extensions;
   if (voters !== undefined) texts.push([EXTENSION_VOTERS, voterListText(voters)]);
-  if (standing !== undefined) texts.push([EXTENSION_STANDING, standingText(standing)]);
+  if (status !== undefined) texts.push([EXTENSION_STATUS, statusText(status)]);
   return texts;
 }
 

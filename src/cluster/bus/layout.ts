@@ -96,8 +96,8 @@ export const Forgotten = layout(FORGOTTEN_BYTES, {
 
 /** Atoll's own extension, far from the numbers of Redis and Valkey: a list of voters as text, and a closing NUL. */
 export const EXTENSION_VOTERS = 0xa701;
-/** Likewise, the standing of a node in the durable mode. */
-export const EXTENSION_STANDING = 0xa702;
+/** Likewise, the status of a node in the durable mode. */
+export const EXTENSION_STATUS = 0xa702;
 
 /** Where the header has the sender's stance, and its values. Others would use the low bits of this byte first. */
 export const STANCE_OFFSET = Header.messageFlags.offset + 2;

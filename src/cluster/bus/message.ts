@@ -5,7 +5,7 @@
  */
 
 import { SLOT_COUNT } from "../../base/hash-slot.ts";
-import type { Standing } from "../durable/standing.ts";
+import type { Status } from "../durable/status.ts";
 import type { VoterList } from "./voter-list.ts";
 
 /** Size of a slot bitmap: slot `s` is bit `s & 7` of byte `s >> 3`. */
@@ -116,7 +116,7 @@ export interface PingExtensions {
   /** Atoll's own, and only for nodes that have a stance: the last list that the sender has saved. */
   voters?: VoterList;
   /** Atoll's own, in each ping of a node in the durable mode. */
-  standing?: Standing;
+  status?: Status;
   /** Extensions of later versions. They are sent last. */
   unknown?: readonly UnknownExtension[];
 }
@@ -214,4 +214,9 @@ export function isPublish(body: MessageBody): body is PublishBody {
 /** Returns how many messages on the wire this is. */
 export function frameCount(body: MessageBody): number {
   return isPublish(body) ? body.count : 1;
+}
+
+/** Returns true for the request for votes of a manual failover, whose primary need not have failed. */
+export function isForced({ messageFlags }: BusMessage): boolean {
+  return (messageFlags & MessageFlag.forceAck) !== 0;
 }

@@ -29,8 +29,8 @@ export function parseVoterList(text: string): VoterList | undefined {
 
 const isCount = (text: string): boolean => /^\d+$/.test(text) && Number.isSafeInteger(Number(text));
 
-/** Returns true when `other` is not `list` or a later one of the same primary. */
-export function isAhead(list: VoterList, other: VoterList | null): boolean {
+/** Returns false only if `other` is the same list, or a later one of the same primary. */
+export function isNewerList(list: VoterList, other: VoterList | null): boolean {
   if (other === null || other.primaryId !== list.primaryId) return true;
   if (list.epoch !== other.epoch) return list.epoch > other.epoch;
   if (list.version !== other.version) return list.version > other.version;

@@ -4,11 +4,11 @@ import { unreachable } from "../../base/assert.ts";
 import { parseInteger } from "../../base/integer.ts";
 import { NodeFlag } from "../bus/message.ts";
 import { type ClusterContext, noElection } from "../context.ts";
-import { electingCore } from "../durable/candidates.ts";
-import { newLedger } from "../durable/standing.ts";
 import { Durable } from "../durable/state.ts";
+import { newHardState } from "../durable/status.ts";
 import { betterCopy } from "../durable/trouble.ts";
 import type { AdminReply, RequestId } from "../effects.ts";
+import { chooseElectorate } from "../electorate/choose.ts";
 import type { AdminCommand } from "../events.ts";
 import { replacePrimary } from "../failover/election.ts";
 import { dropList } from "../failover/listing.ts";
@@ -46,7 +46,7 @@ export function onAdmin(
 
 function run(context: ClusterContext, command: AdminCommand): AdminReply {
   const dropsSlots = ["delSlots", "delSlotsRange", "flushSlots"].includes(command.kind);
-  if (dropsSlots && electingCore(context.state) !== null) return refuse(hasOneShard);
+  if (dropsSlots && context.electorate.isDurable) return refuse(hasOneShard);
   switch (command.kind) {
     case "meet":
       return meet(context, command);
@@ -143,7 +143,7 @@ function replicateNode(context: ClusterContext, nodeId: string, dbEmpty: boolean
 function replicateNoOne(context: ClusterContext): AdminReply {
   if (context.myself.isPrimary) return okReply;
   const { durable } = context.state;
-  if (durable?.core.ids.includes(context.myself.id)) {
+  if (durable?.core.memberIds.includes(context.myself.id)) {
     durable.leavesUntilMs = context.nowMs + durableLeaveMs;
     const text =
       "TRYAGAIN This replica has a durable copy. It can leave when three other nodes have one";
@@ -209,7 +209,8 @@ const reloadText = "This node has its data only in its files. Stop and start it 
 function acceptLoss(context: ClusterContext): AdminReply {
   const { state, myself } = context;
   const { durable } = state;
-  if (!durable?.core.ids.length) return refuse("LOSE-DATA is for a shard with durable writes");
+  if (!durable?.core.memberIds.length)
+    return refuse("LOSE-DATA is for a shard with durable writes");
   if ((myself.primary ?? myself).slotCount === 0) return refuse("This node belongs to no shard");
   if (durable.core.hasWholeMajority)
     return refuse("The majority of the copies answers with its data, so none need be lost");
@@ -239,7 +240,7 @@ function reset(context: ClusterContext, hard: boolean, dbEmpty: boolean): AdminR
     state.unassignAll(node);
     if (node !== myself) deleteNode(context, node);
   }
-  // In the durable mode, a node that forgets its promises must be another one.
+  // In the durable mode, a node that forgets its votes must be another one.
   if (hard || state.durable !== null) {
     state.currentEpoch = 0;
     myself.configEpoch = 0;
@@ -250,8 +251,9 @@ function reset(context: ClusterContext, hard: boolean, dbEmpty: boolean): AdminR
     context.log("warning", `Node hard reset, now I'm ${myself.id}`);
   }
   if (state.durable !== null) {
-    state.durable = new Durable(myself.id, newLedger);
+    state.durable = new Durable(myself.id, newHardState);
     state.durable.core.onEmptied();
+    chooseElectorate(context);
     context.addLocalEffect({ kind: "durableChanged" });
   }
   context.due.save = true;

@@ -1,7 +1,7 @@
 /** The data for the CLUSTER subcommands that only read state, in the order of Redis 7.0's replies. */
 
 import { SLOT_COUNT } from "../../base/hash-slot.ts";
-import type { SiteFacts } from "../../resp/site-terms.ts";
+import type { SiteFacts } from "../../resp/site-orders.ts";
 import {
   MESSAGE_TYPE_LABELS,
   MessageType,
@@ -14,7 +14,7 @@ import type { AdminReply, LinkId, SlotState } from "../effects.ts";
 import { failReportCount } from "../failover/failure.ts";
 import { isHandingOver } from "../failover/hand-over.ts";
 import { currentReplicas, missesWrites } from "../failover/lag.ts";
-import { canFailOver, hasVote, reachableVoters } from "../failover/voters.ts";
+import { canFailOver, reachableVoters } from "../failover/voters.ts";
 import { nodeLine } from "../file/node-line.ts";
 import type { ClusterConfig } from "../file/nodes-conf.ts";
 import { toConfig, toRecord } from "../file/saved-state.ts";
@@ -106,9 +106,13 @@ export class ClusterQueries {
   }
 
   get siteFacts(): SiteFacts {
-    const { state, myself } = this.context;
+    const { electorate, myself } = this.context;
     const currentIds = currentReplicas(this.context).map(({ id }) => id);
-    return { hasVote: hasVote(state, myself), voterCount: state.voters, currentIds };
+    return {
+      hasVote: electorate.hasVote(myself),
+      voterCount: electorate.voterCount,
+      currentIds,
+    };
   }
 
   get durableTrouble(): string {
@@ -295,13 +299,14 @@ export class ClusterQueries {
     }
     lines.push(["total_cluster_links_buffer_limit_exceeded", stats.sendBuffersExceeded]);
     const isAsked =
-      state.listInForce !== null || state.nodeList.some((node) => node.stance === "asks");
+      this.context.electorate.listedIds !== null ||
+      state.nodeList.some((node) => node.stance === "asks");
     if (state.size === 1 && isAsked) {
       lines.push(
-        ["cluster_replicas_vote", Number(state.replicasVote)],
-        ["cluster_voters", state.voters],
-        ["cluster_voters_reachable", reachableVoters(state).length],
-        ["cluster_automatic_failover", Number(canFailOver(state))],
+        ["cluster_replicas_vote", Number(this.context.electorate.replicasVote)],
+        ["cluster_voters", this.context.electorate.voterCount],
+        ["cluster_voters_reachable", reachableVoters(this.context).length],
+        ["cluster_automatic_failover", Number(canFailOver(this.context))],
       );
     }
     const witnesses = state.nodeList.filter((node) => node.is(NodeFlag.witness));

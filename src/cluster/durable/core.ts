@@ -1,22 +1,40 @@
 /**
- * One node in the durable mode, by the rules of `rules.ts`. Nodes exchange only their standings, which may be lost, late
- * or repeated. The caller saves `ledger` after `step`, before it shows `standing` or uses `acknowledged`.
+ * One node of the durable mode: Raft's election and commitment, by the rules of `rules.ts`.
+ *
+ * It differs from Raft in three ways.
+ * - It has no timers. The cluster detects failures and chooses a primary. That primary campaigns, and its replicas vote.
+ * - It has no requests. Each node repeats its `Status` in the cluster's pings, which may be lost, late or repeated. A
+ *   candidate's status is its request for votes, a follower's status is its vote, and a leader's status is its heartbeat.
+ * - The candidate compares the data, not the voter. A voter shows its position, and its vote counts only if the candidate
+ *   is up to date.
+ *
+ * An election:
+ *   1. The primary is a *pre-candidate* until a majority of the members follows it and could vote for it.
+ *   2. As a *candidate* it takes a new term, and votes for itself.
+ *   3. Each *follower* that sees this term saves its vote, and stops acknowledging the old leader's stream.
+ *   4. With a majority of the votes the candidate becomes the *leader*. Its term begins at its present offset.
+ *   5. The followers see that offset, copy the stream, and acknowledge it. The commit offset follows their majority.
+ *
+ * The caller saves `hardState` after `step`, before it shows `status` or uses `acknowledged`.
  */
 
 import { assert } from "../../base/assert.ts";
-import { majorityOf } from "../../base/votes.ts";
+import { isMajority, majorityOf } from "../../base/votes.ts";
+import { changeMembers, without } from "../electorate/member-change.ts";
 import { listedVotersMax, listedVotersMin } from "../limits.ts";
-import { isMajority, type Mandate, rules } from "./rules.ts";
+import { type LeaderStream, rules } from "./rules.ts";
 import {
   compareMembers,
+  type HardState,
   isStarting,
-  type Ledger,
   noPosition,
   type Position,
-  type Standing,
-} from "./standing.ts";
+  type Status,
+} from "./status.ts";
 
-/** What the cluster knows. Only progress depends on it. */
+export type Role = "follower" | "preCandidate" | "candidate" | "leader";
+
+/** What the cluster knows. A wrong view can stop an election, but cannot lose a write. */
 export interface View {
   /** This node is the primary of the only shard. */
   readonly isPrimary: boolean;
@@ -26,67 +44,73 @@ export interface View {
   readonly offset: number;
   readonly isLoading: boolean;
   readonly wantsToLeave: boolean;
-  /** It has just started. It may have lost more than a disk should, so it waits for all members that may answer. */
+  /** It has just started, and its disk may have lost synced data. So it wants the votes of all members that are up. */
   readonly isPatient: boolean;
   isDown(id: string): boolean;
 }
 
+type Peers = readonly (readonly [id: string, Status])[];
+
 export class DurableCore {
-  /** The last standing of each other node since our start. */
-  readonly peers = new Map<string, Standing>();
-  /** The stream that we lead or may follow. */
-  mandate: Mandate | null = null;
-  isLeader = false;
-  /** The offset up to which a leader's stream is confirmed; -1: nothing is. */
-  confirmed = -1;
-  /** An operator has decided that our data counts, whatever it lacks. That ends when no loss is needed any more. */
+  role: Role = "follower";
+  /** The last status of each other node since our start. */
+  readonly peers = new Map<string, Status>();
+  /** The stream of the current term's leader, which may be this node. Null while no leader is known. */
+  stream: LeaderStream | null = null;
+  /** On a leader: the offset up to which its stream is committed; -1: nothing is. */
+  commitOffset = -1;
+  /** An operator has decided that our data counts, whatever it lacks. It ends when a majority has its data again. */
   acceptsLoss = false;
   /** That of our data; null until the files are loaded. */
   position: Position | null = null;
   /** False when the data of that position is only in the files. */
   hasData = true;
   private synced = noPosition;
-  /** The term for which this process asks, or in which it leads. */
-  private claimedTerm = 0;
-  /** What the followers have acknowledged in our term, and those of them that are still connected. */
-  private readonly offsets = new Map<string, number>();
+  /** On a leader: what each follower has acknowledged in this term, and which of them are still connected. */
+  private readonly matchOffsets = new Map<string, number>();
   private readonly linked = new Set<string>();
   private view: View | undefined;
-  private readonly offsetOf = (id: string): number =>
-    id === this.id ? this.acknowledged(this.claimedTerm) : (this.offsets.get(id) ?? -1);
+  private readonly matchOffset = (id: string): number =>
+    id === this.id ? this.acknowledged(this.hardState.term) : (this.matchOffsets.get(id) ?? -1);
 
   constructor(
     readonly id: string,
-    public ledger: Ledger,
+    public hardState: HardState,
   ) {}
 
-  get ids(): readonly string[] {
-    return this.ledger.members.ids;
+  get isLeader(): boolean {
+    return this.role === "leader";
   }
 
-  get standing(): Standing {
-    const { ledger, position, view } = this;
-    // Otherwise it may have acknowledged more than it has. It supports nobody until a leader has given it the data.
-    const isWhole = position !== null && position.term >= ledger.heldTerm;
+  /** Empty until the first leader has made a list. */
+  get memberIds(): readonly string[] {
+    return this.hardState.members.ids;
+  }
+
+  get status(): Status {
+    const { hardState, position, view } = this;
+    // Files that are behind `heldTerm` have lost writes that this node may have acknowledged. It then shows no position, so
+    // its vote does not count until a leader has given it the data.
+    const isWhole = position !== null && position.term >= hardState.heldTerm;
     return {
-      ...ledger,
+      ...hardState,
       position: isWhole ? position : null,
       hasData: (this.hasData || !isWhole) && view?.isLoading === false,
       primaryId: view?.primaryId ?? "",
-      start: this.isLeader ? (this.mandate?.start ?? null) : null,
+      start: this.isLeader ? (this.stream?.start ?? null) : null,
       wantsToLeave: view?.wantsToLeave === true,
     };
   }
 
   /** A broken transfer has emptied its memory. As a primary it would replace its good files by empty ones. */
   get needsReload(): boolean {
-    return !this.hasData && this.standing.position !== null;
+    return !this.hasData && this.status.position !== null;
   }
 
-  // The data. These calls are frequent, and change nothing that must be saved.
+  // The data. These calls are frequent, and do not change the hard state.
 
   onLoaded(position: Position): void {
-    assert(position.term <= this.ledger.term, "a term is promised before its data is stored");
+    assert(position.term <= this.hardState.term, "a term is saved before its data is stored");
     this.position = position;
     this.hasData = true;
   }
@@ -96,28 +120,29 @@ export class DurableCore {
   }
 
   /** The data has this stream up to this offset. */
-  reach(stream: Mandate, offset: number): void {
+  reach(stream: LeaderStream, offset: number): void {
     if (this.position !== null) this.position = rules.reached(this.position, stream, offset);
   }
 
-  /** Returns true if `step` must follow before that can be acknowledged. */
+  /** Returns true if `step` must save a new `heldTerm` before this position can be acknowledged. */
   onSynced(position: Position): boolean {
     this.synced = position;
-    this.count();
-    return position.term > this.ledger.heldTerm;
+    this.advanceCommit();
+    return position.term > this.hardState.heldTerm;
   }
 
   /** Returns the offset to acknowledge to the leader of this term; -1: none. */
   acknowledged(streamTerm: number): number {
-    const { synced, ledger } = this;
-    return synced.term > ledger.heldTerm ? -1 : rules.acknowledged(synced, ledger.term, streamTerm);
+    const { synced, hardState } = this;
+    if (synced.term > hardState.heldTerm) return -1;
+    return rules.acknowledged(synced, hardState.term, streamTerm);
   }
 
   onAcknowledged(id: string, term: number, offset: number): void {
-    if (!this.isLeader || term !== this.claimedTerm || offset < 0) return;
-    this.offsets.set(id, offset);
+    if (!this.isLeader || term !== this.hardState.term || offset < 0) return;
+    this.matchOffsets.set(id, offset);
     this.linked.add(id);
-    this.count();
+    this.advanceCommit();
   }
 
   onUnlinked(id: string): void {
@@ -127,167 +152,199 @@ export class DurableCore {
   /** Returns the members that are connected to this leader, and have its stream on disk up to this offset. */
   holders(offset: number): string[] {
     if (!this.isLeader) return [];
-    return this.ids.filter(
-      (id) => (id === this.id || this.linked.has(id)) && this.offsetOf(id) >= offset,
+    return this.memberIds.filter(
+      (id) => (id === this.id || this.linked.has(id)) && this.matchOffset(id) >= offset,
     );
   }
 
   get hasMajority(): boolean {
-    return this.holders(0).length >= majorityOf(this.ids.length);
+    return this.holders(0).length >= majorityOf(this.memberIds.length);
   }
 
-  /** True if the majority of the members answers with its data. One of them has all confirmed writes. */
+  /** True if a majority of the members answers and has kept its data. One of them has all committed writes. */
   get hasWholeMajority(): boolean {
-    const standingOf = (id: string): Standing | undefined =>
-      id === this.id ? this.standing : this.view?.isDown(id) ? undefined : this.peers.get(id);
-    return isMajority(this.ids, (id) => standingOf(id)?.position != null);
+    const statusOf = (id: string): Status | undefined =>
+      id === this.id ? this.status : this.view?.isDown(id) ? undefined : this.peers.get(id);
+    return isMajority(this.memberIds, (id) => statusOf(id)?.position != null);
   }
 
-  private count(): void {
+  private advanceCommit(): void {
     if (!this.isLeader) return;
-    this.confirmed = Math.max(this.confirmed, rules.confirmed(this.ids, this.offsetOf));
+    const offset = rules.commitOffset(this.memberIds, this.matchOffset);
+    this.commitOffset = Math.max(this.commitOffset, offset);
   }
 
-  // Terms and members.
+  // Elections.
 
+  /** Does all that the view and the statuses of the peers allow. One step may pass through several roles. */
   step(view: View): void {
-    const before = this.ledger;
+    const before = this.hardState;
     this.view = view;
     if (this.synced.term > before.heldTerm) this.save({ heldTerm: this.synced.term });
-    // Whoever has a later list has it from a leader. So no candidate counts its promises by an older one than a promiser's.
+    // Only leaders create member lists, so adopt any newer one. A candidate then counts votes against a list that is at
+    // least as new as each voter's.
     for (const { members } of this.peers.values()) {
-      if (compareMembers(members, this.ledger.members) > 0) this.save({ members });
+      if (compareMembers(members, this.hardState.members) > 0) this.save({ members });
     }
-    if (view.isPrimary) this.lead(view);
-    else {
-      this.resign();
-      this.acceptsLoss = false;
-      this.follow(view);
-    }
-    this.count();
-    const { term, leaderId, members } = this.ledger;
-    const isKept = term === before.term && leaderId === before.leaderId;
-    assert(term > before.term || isKept, "a term is promised once");
+    if (view.isPrimary) this.stepPrimary(view);
+    else this.stepFollower(view);
+    this.advanceCommit();
+    const { term, votedFor, members } = this.hardState;
+    const isKept = term === before.term && votedFor === before.votedFor;
+    assert(term > before.term || isKept, "a node votes once in a term");
     assert(compareMembers(members, before.members) >= 0, "no list is taken back");
-    assert((this.mandate?.term ?? term) === term, "only the promised term has a stream");
+    assert((this.stream?.term ?? term) === term, "only the current term has a stream");
     assert(!this.isLeader || members.term === term, "a leader counts by a list of its own");
   }
 
-  private save(change: Partial<Ledger>): void {
-    this.ledger = { ...this.ledger, ...change };
+  private save(change: Partial<HardState>): void {
+    this.hardState = { ...this.hardState, ...change };
   }
 
-  private resign(): void {
-    if (this.isLeader) this.mandate = null;
-    this.isLeader = false;
-    this.claimedTerm = 0;
-    this.confirmed = -1;
-    this.offsets.clear();
+  /** Ends a campaign or a leadership. */
+  private stepDown(role: "follower" | "preCandidate"): void {
+    if (this.isLeader) this.stream = null;
+    this.role = role;
+    this.commitOffset = -1;
+    this.matchOffsets.clear();
     this.linked.clear();
   }
 
-  /** A promise ends the stream, so it waits for the end of a load. */
-  private follow({ primaryId, isLoading }: View): void {
+  /** A follower votes only for its primary, and only when that has voted for itself. */
+  private stepFollower({ primaryId, isLoading }: View): void {
+    this.stepDown("follower");
+    this.acceptsLoss = false;
     const primary = this.peers.get(primaryId);
-    if (primary?.leaderId !== primaryId || isLoading) return;
+    // A vote ends the old stream, which would also end a load from it. So the vote waits.
+    if (primary?.votedFor !== primaryId || isLoading) return;
     const { term, start } = primary;
-    if (term > this.ledger.term) {
-      this.save({ term, leaderId: primaryId });
-      this.mandate = null;
+    if (term > this.hardState.term) {
+      this.save({ term, votedFor: primaryId });
+      this.stream = null;
     }
-    // We may have promised this term to another node, which has not won it.
-    if (term === this.ledger.term && start !== null) this.mandate ??= { term, start };
+    // Follow the winner of the term, even if our vote went to another candidate.
+    if (term === this.hardState.term && start !== null) this.stream ??= { term, start };
   }
 
-  private lead(view: View): void {
-    if (this.isLeader && this.mandate !== null) this.reach(this.mandate, view.offset);
+  private stepPrimary(view: View): void {
+    if (this.isLeader && this.stream !== null) this.reach(this.stream, view.offset);
     if (this.acceptsLoss && this.hasWholeMajority) this.acceptsLoss = false;
     const followers = [...this.peers].filter(([, { primaryId }]) => primaryId === this.id);
-    const { members } = this.ledger;
-    const highest = Math.max(members.term, ...followers.map(([, { term }]) => term));
-    const isTaken =
-      !this.isLeader &&
-      (members.term === this.claimedTerm ||
-        followers.some(([, peer]) => peer.term === this.claimedTerm && peer.leaderId !== this.id));
-    if (highest > this.claimedTerm || isTaken || (this.acceptsLoss && this.isLeader)) this.resign();
-    if (this.isLeader) {
-      this.reviseMembers(view);
-      return;
-    }
+    const { members } = this.hardState;
+    const seenTerm = Math.max(members.term, ...followers.map(([, { term }]) => term));
+    if (this.needsNewTerm(followers, seenTerm)) this.stepDown("preCandidate");
+    if (this.isLeader) this.reviseMembers(view);
     if (view.isLoading || this.position === null) return;
-    const willing = followers.filter(([id]) => !view.isDown(id));
-    // A primary that was replaced would only disturb the leader with a new term.
-    if (this.claimedTerm === 0 && this.electorate(new Map(willing), view) !== null) {
-      this.claimedTerm = Math.max(highest, this.ledger.term) + 1;
-      this.save({ term: this.claimedTerm, leaderId: this.id });
-      this.mandate = null;
-    }
-    const promisers = followers.filter(
-      ([, { term, leaderId }]) => term === this.claimedTerm && leaderId === this.id,
-    );
-    const ids = this.claimedTerm === 0 ? null : this.electorate(new Map(promisers), view);
-    if (ids !== null) this.beginTerm(ids, view.offset);
+    if (this.role === "preCandidate") this.stepPreCandidate(view, followers, seenTerm);
+    if (this.role === "candidate") this.stepCandidate(view, followers);
   }
 
-  /** Returns the members if these nodes can make us the leader; else null. */
-  private electorate(voters: ReadonlyMap<string, Standing>, view: View): readonly string[] | null {
-    const { ids, id: ownId } = this;
-    if (ids.length === 0 || this.acceptsLoss) {
-      // A member that still loads its files may make the loss needless.
-      const members = [...this.peers].filter(([id]) => ids.includes(id) && !view.isDown(id));
-      if (members.some(([, peer]) => isStarting(peer))) return null;
-      if (isMajority(ids, (id) => id === ownId || voters.has(id))) return ids;
-      const first = [ownId, ...voters.keys()].slice(0, listedVotersMin);
-      return first.length === listedVotersMin ? first : null;
+  /** `seenTerm` is the highest term of our followers and of the member list. */
+  private needsNewTerm(followers: Peers, seenTerm: number): boolean {
+    const { term, members } = this.hardState;
+    switch (this.role) {
+      case "follower":
+      case "preCandidate":
+        return true;
+      case "candidate": {
+        // Another node has won this term, or has got the vote of one of our followers in it.
+        const isSplit = followers.some(([, it]) => it.term === term && it.votedFor !== this.id);
+        return seenTerm > term || members.term === term || isSplit;
+      }
+      case "leader":
+        // To drop members without their majority, a leader needs a new term with a new list.
+        return seenTerm > term || this.acceptsLoss;
     }
-    const { position, hasData } = this.standing;
+  }
+
+  /** Raft's pre-vote: a primary that was replaced, and cannot win, must not disturb the leader with a higher term. */
+  private stepPreCandidate(view: View, followers: Peers, seenTerm: number): void {
+    const willing = followers.filter(([id]) => !view.isDown(id));
+    if (this.tally(new Map(willing), view) === null) return;
+    this.role = "candidate";
+    this.save({ term: Math.max(seenTerm, this.hardState.term) + 1, votedFor: this.id });
+    this.stream = null;
+  }
+
+  private stepCandidate(view: View, followers: Peers): void {
+    const { term } = this.hardState;
+    const votes = followers.filter(([, it]) => it.term === term && it.votedFor === this.id);
+    const ids = this.tally(new Map(votes), view);
+    if (ids === null) return;
+    this.role = "leader";
+    this.stream = { term, start: view.offset };
+    this.position = { term, offset: view.offset };
+    this.hasData = true;
+    this.acceptsLoss = false;
+    // With the new term, this list is newer than any that an earlier leader has shown to only a minority.
+    this.setMembers(ids);
+  }
+
+  /** Counts the votes of these nodes and our own. Returns the members of our term if they elect us; else null. */
+  private tally(votes: ReadonlyMap<string, Status>, view: View): readonly string[] | null {
+    const { memberIds: ids } = this;
+    if (ids.length === 0 || this.acceptsLoss) return this.tallyWithoutData(votes, view);
+    const { position, hasData } = this.status;
     if (position === null || !hasData) return null;
     const isFor = (id: string): boolean => {
-      const other = voters.get(id)?.position;
-      return id === ownId || (other != null && rules.supports(other, position));
+      const voter = votes.get(id)?.position;
+      return id === this.id || (voter != null && rules.isUpToDate(voter, position));
     };
     if (view.isPatient && !ids.every((id) => isFor(id) || view.isDown(id))) return null;
     return isMajority(ids, isFor) ? ids : null;
   }
 
-  private beginTerm(ids: readonly string[], start: number): void {
-    const term = this.claimedTerm;
-    this.mandate = { term, start };
-    this.position = { term, offset: start };
-    this.isLeader = this.hasData = true;
-    this.acceptsLoss = false;
-    // Under its new term, this list beats any that an earlier leader has shown to only a few.
-    this.setMembers(ids);
+  /**
+   * The first election, and one after LOSE-DATA, compare no data. The members stay if their majority votes. Otherwise the
+   * first nodes that vote become the members.
+   */
+  private tallyWithoutData(
+    votes: ReadonlyMap<string, Status>,
+    view: View,
+  ): readonly string[] | null {
+    const { memberIds: ids } = this;
+    // A member that still loads its files may make the loss needless.
+    const members = [...this.peers].filter(([id]) => ids.includes(id) && !view.isDown(id));
+    if (members.some(([, peer]) => isStarting(peer))) return null;
+    if (isMajority(ids, (id) => id === this.id || votes.has(id))) return ids;
+    const first = [this.id, ...votes.keys()].slice(0, listedVotersMin);
+    return first.length === listedVotersMin ? first : null;
   }
+
+  // Members.
 
   private setMembers(ids: readonly string[]): void {
     assert(ids.length >= listedVotersMin, "a majority survives the loss of any one member");
-    const version = this.ledger.members.version + 1;
-    this.save({ members: { term: this.claimedTerm, version, ids } });
+    const { term, members } = this.hardState;
+    this.save({ members: { term, version: members.version + 1, ids } });
   }
 
   private reviseMembers(view: View): void {
-    const { ids, peers, confirmed, ledger } = this;
-    const hasList = (id: string): boolean => {
-      const other = id === this.id ? ledger : peers.get(id);
-      return other?.term === ledger.term && compareMembers(other.members, ledger.members) === 0;
+    const { memberIds: ids, commitOffset, hardState } = this;
+    const hasCommitted = (id: string): boolean =>
+      commitOffset >= 0 && this.matchOffset(id) >= commitOffset;
+    if (!rules.mayChangeMembers(isMajority(ids, hasCommitted))) return;
+    const hasSaved = (id: string): boolean => {
+      const it = id === this.id ? hardState : this.peers.get(id);
+      return it?.term === hardState.term && compareMembers(it.members, hardState.members) === 0;
     };
-    const hasAll = (id: string): boolean => confirmed >= 0 && this.offsetOf(id) >= confirmed;
-    if (!rules.mayChange(isMajority(ids, hasList), isMajority(ids, hasAll))) return;
+    const next = changeMembers(ids, hasSaved, () => this.proposeMembers(view));
+    if (next !== null) this.setMembers(next);
+  }
+
+  /** Adds a connected follower. If there is none, removes a member that is down or has left. */
+  private proposeMembers(view: View): readonly string[] | null {
+    const { memberIds: ids } = this;
     const stays = (id: string): boolean => {
-      const peer = peers.get(id);
+      const peer = this.peers.get(id);
       const hasLeft = peer !== undefined && (peer.wantsToLeave || peer.primaryId === "");
       return id === this.id || !(view.isDown(id) || hasLeft);
     };
     const newcomer = [this.id, ...this.linked].find((id) => !ids.includes(id) && stays(id));
-    // One more member would only raise the majority that is missing.
+    // While the majority is missing, one more member would only make it larger.
     const mayGrow = ids.length < listedVotersMax && this.hasMajority;
-    if (newcomer !== undefined && mayGrow) {
-      this.setMembers([...ids, newcomer]);
-      return;
-    }
+    if (newcomer !== undefined && mayGrow) return [...ids, newcomer];
     const leaver = ids.find((id) => view.isDown(id) && !stays(id)) ?? ids.find((id) => !stays(id));
-    if (leaver !== undefined && ids.length > listedVotersMin)
-      this.setMembers(ids.filter((id) => id !== leaver));
+    return leaver !== undefined && ids.length > listedVotersMin ? without(ids, leaver) : null;
   }
 }

@@ -3,11 +3,11 @@
  * become the leader. It also decides how long clients wait. A mistake here stops writes, but loses none.
  */
 
-import { majorityOf } from "../../base/votes.ts";
+import { isMajority, majorityOf } from "../../base/votes.ts";
 import { NodeFlag } from "../bus/message.ts";
 import type { ClusterContext } from "../context.ts";
+import { chooseElectorate } from "../electorate/choose.ts";
 import { awaitsReplicas, isHandingOver } from "../failover/hand-over.ts";
-import { countVoters } from "../failover/health.ts";
 import {
   durableBytesPerMs,
   durableLagMsMax,
@@ -16,27 +16,29 @@ import {
   tickMs,
 } from "../limits.ts";
 import { broadcastPong } from "../membership/gossip.ts";
-import { canLead, isAhead } from "./candidates.ts";
 import type { View } from "./core.ts";
-import { isMajority } from "./rules.ts";
-import { standingText } from "./standing.ts";
+import { hasMoreData } from "./rules.ts";
 import type { Durable, Service } from "./state.ts";
+import { canLead, statusText } from "./status.ts";
 
 /** Called at the end of each event. */
 export function keepDurable(context: ClusterContext, durable: Durable): void {
   const { core } = durable;
-  const { ledger, mandate, isLeader } = core;
+  const { hardState, stream, isLeader } = core;
   for (const id of core.peers.keys()) if (context.state.find(id) === null) core.peers.delete(id);
   const view = viewOf(context, durable);
   core.step(view);
-  if (core.ledger !== ledger) context.due.save = context.due.durable = true;
-  if (String(core.ids) !== String(ledger.members.ids)) {
-    context.log("notice", `Durable writes need ${majorityOf(core.ids.length)} of ${core.ids}.`);
-    countVoters(context);
+  if (core.hardState !== hardState) context.due.save = context.due.durable = true;
+  if (String(core.memberIds) !== String(hardState.members.ids)) {
+    context.log(
+      "notice",
+      `Durable writes need ${majorityOf(core.memberIds.length)} of ${core.memberIds}.`,
+    );
+    chooseElectorate(context);
     context.due.updateHealth = true;
   }
-  if (core.isLeader && !isLeader) context.log("notice", `Leading term ${core.ledger.term}.`);
-  durable.isNew &&= core.mandate === null;
+  if (core.isLeader && !isLeader) context.log("notice", `Leading term ${core.hardState.term}.`);
+  durable.isNew &&= core.stream === null;
   const stepsAside = view.isPrimary && shouldStepAside(context, durable);
   if (stepsAside && !durable.stepsAside)
     context.log(
@@ -48,7 +50,7 @@ export function keepDurable(context: ClusterContext, durable: Durable): void {
   durable.stepsAside = stepsAside;
   durable.service = service;
   if (isChanged) context.due.updateHealth = true;
-  if (isChanged || core.ledger !== ledger || core.mandate !== mandate)
+  if (isChanged || core.hardState !== hardState || core.stream !== stream)
     context.addLocalEffect({ kind: "durableChanged" });
   announce(context, durable);
 }
@@ -56,7 +58,8 @@ export function keepDurable(context: ClusterContext, durable: Durable): void {
 function viewOf(context: ClusterContext, { core, isNew, leavesUntilMs }: Durable): View {
   const { state, myself, facts, health, nowMs } = context;
   // Before the first list, a primary that has restarted learns in the usual way whether a replica has more.
-  const isInDoubt = core.ids.length === 0 && (awaitsReplicas(context) || isHandingOver(context));
+  const isInDoubt =
+    core.memberIds.length === 0 && (awaitsReplicas(context) || isHandingOver(context));
   const isAlone = state.nodeList.every((node) => node === myself || node.slotCount === 0);
   return {
     isPrimary: myself.slotCount > 0 && isAlone && !isInDoubt,
@@ -71,18 +74,19 @@ function viewOf(context: ClusterContext, { core, isNew, leavesUntilMs }: Durable
 
 /** The primary then reports itself as failed (`hand-over.ts`). */
 function shouldStepAside({ myself, facts }: ClusterContext, { core }: Durable): boolean {
-  if (core.isLeader || core.acceptsLoss || core.ids.length === 0) return false;
-  const own = core.standing;
+  if (core.isLeader || core.acceptsLoss || core.memberIds.length === 0) return false;
+  const own = core.status;
   const ready = myself.replicas.filter(
     (node) => !node.is(NodeFlag.fail | NodeFlag.pfail) && canLead(core.peers.get(node.id)),
   );
   // After a load, which may take long, the replicas would have to copy all data. They need neither if they are the majority.
   const isLoading = facts.loading || core.position === null;
-  if (isLoading && !isMajority(core.ids, (id) => ready.some((node) => node.id === id)))
+  if (isLoading && !isMajority(core.memberIds, (id) => ready.some((node) => node.id === id)))
     return false;
   return ready.some(
     (node) =>
-      !node.is(NodeFlag.noFailover) && (!canLead(own) || isAhead(core.peers.get(node.id)!, own)),
+      !node.is(NodeFlag.noFailover) &&
+      (!canLead(own) || hasMoreData(core.peers.get(node.id)!, own)),
   );
 }
 
@@ -94,23 +98,25 @@ function serviceOf(context: ClusterContext, durable: Durable): Service {
   // While this process stands still, acknowledgements wait in its sockets.
   durable.waitedMs += Math.min(nowMs - (durable.lookedMs || nowMs), 2 * tickMs);
   durable.lookedMs = nowMs;
-  if (myself.slotCount === 0 || (hasMajority && core.confirmed >= durable.awaitedOffset)) {
+  if (myself.slotCount === 0 || (hasMajority && core.commitOffset >= durable.awaitedOffset)) {
     durable.waitedMs = 0;
     durable.awaitedOffset = myself.slotCount === 0 ? 0 : durable.writtenOffset;
   }
   if (myself.slotCount === 0) return "none";
-  const transferMs = hasMajority ? (durable.writtenOffset - core.confirmed) / durableBytesPerMs : 0;
+  const transferMs = hasMajority
+    ? (durable.writtenOffset - core.commitOffset) / durableBytesPerMs
+    : 0;
   const isOverdue = durable.waitedMs > options.nodeTimeoutMs + Math.max(0, transferMs);
   if (hasMajority && durable.waitedMs <= durableLagMsMax && !isOverdue) return "confirming";
-  const isHopeless = core.ids.length === 0 && myself.replicas.length + 1 < listedVotersMin;
+  const isHopeless = core.memberIds.length === 0 && myself.replicas.length + 1 < listedVotersMin;
   return isOverdue || isHopeless || state.state === "fail" ? "refusing" : "waiting";
 }
 
 /** Others wait for each change but that of the offset. */
 function announce(context: ClusterContext, durable: Durable): void {
-  const { standing } = durable.core;
-  const position = standing.position && { term: standing.position.term, offset: 0 };
-  const text = standingText({ ...standing, position });
+  const { status } = durable.core;
+  const position = status.position && { term: status.position.term, offset: 0 };
+  const text = statusText({ ...status, position });
   if (text !== durable.announced) broadcastPong(context, "all");
   durable.announced = text;
 }

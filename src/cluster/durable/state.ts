@@ -1,6 +1,6 @@
 /** What the cluster keeps in the durable mode. `mode.ts` changes it. */
 import { DurableCore } from "./core.ts";
-import type { Ledger } from "./standing.ts";
+import type { HardState } from "./status.ts";
 
 /** What a primary does with writes. "none": this node has no slots. */
 export type Service = "none" | "confirming" | "waiting" | "refusing";
@@ -20,12 +20,12 @@ export class Durable {
   leavesUntilMs = 0;
   announced = "";
 
-  constructor(id: string, ledger: Ledger) {
-    this.core = new DurableCore(id, ledger);
+  constructor(id: string, hardState: HardState) {
+    this.core = new DurableCore(id, hardState);
   }
 
   /** True if a reply could show a write that may still be lost. */
-  get isAhead(): boolean {
-    return this.core.confirmed < this.writtenOffset;
+  get hasUncommitted(): boolean {
+    return this.core.commitOffset < this.writtenOffset;
   }
 }

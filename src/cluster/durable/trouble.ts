@@ -5,9 +5,9 @@ import { majorityOf } from "../../base/votes.ts";
 import { NodeFlag } from "../bus/message.ts";
 import { isReachable } from "../failover/voters.ts";
 import type { ClusterNode, ClusterState } from "../state.ts";
-import { canLead, isAhead } from "./candidates.ts";
 import type { DurableCore } from "./core.ts";
-import { isStarting, type Standing } from "./standing.ts";
+import { hasMoreData } from "./rules.ts";
+import { canLead, isStarting, type Status } from "./status.ts";
 
 /** Returns "" if this node knows of no obstacle. */
 export function troubleOf(state: ClusterState): string {
@@ -17,55 +17,49 @@ export function troubleOf(state: ClusterState): string {
   const isOrphan = myself.primary !== null && !isReachable(state, myself.primary);
   if (service === "confirming" || (service === "none" && !isOrphan)) return "";
   if (state.size > 1) return "the cluster has several shards";
-  if (core.ids.length === 0 || core.acceptsLoss)
+  if (core.memberIds.length === 0 || core.acceptsLoss)
     return "it waits for two replicas in the durable mode";
   const copies = copiesOf(state, core);
-  const needed = majorityOf(core.ids.length);
+  const needed = majorityOf(core.memberIds.length);
   if (core.isLeader && copies.length >= needed) {
-    const holders = core.holders(core.confirmed + 1);
+    const holders = core.holders(core.commitOffset + 1);
     const late = copies.filter(({ node }) => node !== myself && !holders.includes(node.id));
     const names = late.map(({ node }) => nameOf(node)).join(" and ") || "this node";
     return `the last writes are not on enough disks; check the disk and the replication of ${names}`;
   }
-  const whole = copies.filter(({ standing }) => standing.position !== null);
-  if (copies.some(({ standing }) => isStarting(standing)))
-    return "a copy has not loaded its data yet";
-  const best = whole.filter(
-    (one) => !whole.some(({ standing }) => isAhead(standing, one.standing)),
-  );
+  const whole = copies.filter(({ status }) => status.position !== null);
+  if (copies.some(({ status }) => isStarting(status))) return "a copy has not loaded its data yet";
+  const best = whole.filter((one) => !whole.some(({ status }) => hasMoreData(status, one.status)));
   const name = best[0] === undefined ? "the node with the best data" : nameOf(best[0].node);
   if (whole.length < needed)
     return (
-      `${whole.length} of ${core.ids.length} copies answer with their data, and ${needed} are needed. If the others are ` +
+      `${whole.length} of ${core.memberIds.length} copies answer with their data, and ${needed} are needed. If the others are ` +
       `lost for good, CLUSTER FAILOVER LOSE-DATA on ${name} goes on with two new ones, and may lose confirmed writes`
     );
   if (best.every(({ node }) => node.isReplica && node.is(NodeFlag.noFailover)))
     return `${name} has the last writes, but cluster-replica-no-failover; send it CLUSTER FAILOVER FORCE`;
-  if (!best.some(({ standing }) => canLead(standing)))
+  if (!best.some(({ status }) => canLead(status)))
     return `${name} has the best files, but cannot lead now; stop and start it, or wait for the other copies`;
-  if (isOrphan && best[0]?.standing.position?.term === 0)
+  if (isOrphan && best[0]?.status.position?.term === 0)
     return `the primary has failed before its first durable write; if no replica takes over, send CLUSTER FAILOVER FORCE to ${name}`;
   return "the copies are choosing the one with the last writes";
 }
 
 /** Returns the address of a member that answers, and has writes that this node may lack. */
 export function betterCopy(state: ClusterState, core: DurableCore): string | undefined {
-  const own = core.standing;
-  const better = copiesOf(state, core).find(({ standing }) =>
-    own.position === null ? Boolean(standing.position?.term) : isAhead(standing, own),
+  const own = core.status;
+  const better = copiesOf(state, core).find(({ status }) =>
+    own.position === null ? Boolean(status.position?.term) : hasMoreData(status, own),
   );
   return better && nameOf(better.node);
 }
 
 /** Returns the members that answer. */
-function copiesOf(
-  state: ClusterState,
-  core: DurableCore,
-): { node: ClusterNode; standing: Standing }[] {
+function copiesOf(state: ClusterState, core: DurableCore): { node: ClusterNode; status: Status }[] {
   return state.nodeList.flatMap((node) => {
-    const standing = node === state.myself ? core.standing : core.peers.get(node.id);
-    const counts = standing && core.ids.includes(node.id) && isReachable(state, node);
-    return counts ? { node, standing } : [];
+    const status = node === state.myself ? core.status : core.peers.get(node.id);
+    const counts = status && core.memberIds.includes(node.id) && isReachable(state, node);
+    return counts ? { node, status } : [];
   });
 }
 

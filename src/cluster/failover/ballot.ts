@@ -4,19 +4,15 @@
  */
 
 import { SLOT_COUNT } from "../../base/hash-slot.ts";
-import { type BusMessage, MessageFlag } from "../bus/message.ts";
-import { isAhead } from "../bus/voter-list.ts";
+import { type BusMessage, isForced } from "../bus/message.ts";
 import type { ClusterContext } from "../context.ts";
-import { electingCore, refusalByPosition } from "../durable/candidates.ts";
 import { listedVotePauseMs, votePauseNodeTimeouts } from "../limits.ts";
 import { isBlacklisted } from "../membership/forgotten.ts";
 import { correctStaleClaim } from "../slots/claims.ts";
 import { hasSlot } from "../slots/slot-bitmap.ts";
 import type { ClusterNode, Link } from "../state.ts";
-import { isCandidate, postponeElection } from "./election.ts";
+import { postponeElection } from "./election.ts";
 import { isHandingOver } from "./hand-over.ts";
-import { isTooFarBehind } from "./lag.ts";
-import { hasVote } from "./voters.ts";
 
 /** Handles a replica's request for our vote. Votes if all rules allow it, else logs the first rule that does not. */
 export function onVoteRequest(
@@ -29,7 +25,7 @@ export function onVoteRequest(
   if (sender.primary === myself) context.candidate = { node: sender, requestedMs: nowMs };
   const competes = election.requested && request.currentEpoch >= election.epoch;
   if (competes && sender.primary !== myself.primary) election.rivals.add(sender.id);
-  if (!hasVote(state, myself)) return;
+  if (!context.electorate.hasVote(myself)) return;
   const refusal = voteRefusal(context, sender, request);
   if (refusal !== null) {
     context.log("warning", `Failover auth denied to ${sender.id}: ${refusal}`);
@@ -42,7 +38,7 @@ export function onVoteRequest(
     sender.primary.votedMs = nowMs;
     sender.primary.votedFor = sender.id;
   }
-  if (state.listInForce !== null) postponeElection(context);
+  if (context.electorate.listedIds !== null) postponeElection(context);
   // Effects put the save before the send. A vote that is not saved could be forgotten and given twice.
   context.due.save = true;
   // Our own link to the replica may be missing or broken, and there is no second vote in this epoch.
@@ -63,7 +59,7 @@ function voteRefusal(
   if (state.lastVoteEpoch === currentEpoch) return `already voted for epoch ${currentEpoch}`;
   if (!sender.isReplica) return "it is a master node";
   const refusal =
-    refusalForPrimary(context, sender, request) ?? refusalByList(context, sender, request);
+    refusalForPrimary(context, sender, request) ?? context.electorate.refusal(sender, request);
   if (refusal !== null) return refusal;
   for (let slot = 0; slot < SLOT_COUNT; slot++) {
     if (!hasSlot(request.slots, slot)) continue;
@@ -86,42 +82,21 @@ function refusalForPrimary(
     // Tools forget a primary as soon as it has failed. Its slots still need an owner.
     return isBlacklisted(context, request.primaryId) ? null : "I don't know its master";
   }
-  const forced = (request.messageFlags & MessageFlag.forceAck) !== 0;
+  const forced = isForced(request);
   const hasFailed = primary.isFailed || (primary === myself && isHandingOver(context));
   if (!hasFailed && !forced) return "its master is up";
-  if (!forced && isTooFarBehind(context, primary, request.replicationOffset)) {
+  if (!forced && context.electorate.isTooFarBehind(primary, request.replicationOffset)) {
     return "it lacks more than the last writes of its master";
   }
   // The pause spreads the attempts of several replicas. It does not apply to a manual failover, which an operator may
   // repeat, nor to the replica that got our last vote: it asks again because it has not won.
   const isExempt = forced || primary.votedFor === sender.id;
   const usualMs = options.nodeTimeoutMs * votePauseNodeTimeouts;
-  const fullMs = context.state.listInForce === null ? usualMs : listedVotePauseMs;
+  const fullMs = context.electorate.listedIds === null ? usualMs : listedVotePauseMs;
   const pauseMs = isExempt ? 0 : fullMs;
   const sinceVoteMs = nowMs - primary.votedMs;
   if (sinceVoteMs < pauseMs) {
     return `can't vote about this master before ${pauseMs - sinceVoteMs} milliseconds`;
   }
   return null;
-}
-
-/** Returns why a listed voter refuses the sender, or null. */
-function refusalByList(
-  context: ClusterContext,
-  sender: ClusterNode,
-  request: BusMessage,
-): string | null {
-  const list = context.state.listInForce;
-  if (list === null) return null;
-  const core = electingCore(context.state);
-  const forced = (request.messageFlags & MessageFlag.forceAck) !== 0;
-  if (core !== null) return refusalByPosition(core, sender, forced);
-  if (sender.stance === undefined) {
-    // As a primary it would not stop in a minority. An operator may choose it, unless the others may have elected one.
-    return forced && context.state.state === "ok" ? null : "it does not count votes of replicas";
-  }
-  if (isAhead(list, sender.shownList)) return "its list of voters is old";
-  if (forced || !isCandidate(context) || context.comparableOffset <= request.replicationOffset)
-    return null;
-  return `its offset (${request.replicationOffset}) < my offset (${context.comparableOffset})`;
 }

@@ -1,14 +1,14 @@
 /**
  * How a replica replaces its failed primary. It waits for a short delay, which is longer when other replicas have more
- * data. It takes a new epoch and asks all primaries for their votes. With a majority of votes it claims the slots under
- * that epoch. A primary votes once per epoch and saves its vote before it sends it, so at most one replica wins an
+ * data. It takes a new epoch and asks all voters for their votes. With a majority of votes it claims the slots under
+ * that epoch. A node votes once per epoch and saves its vote before it sends it, so at most one replica wins an
  * epoch, even after a crash. `ballot.ts` is the voter's side.
  * Source: Redis Cluster Specification, "Replica election and promotion".
  */
 
 import { type BusMessage, MessageFlag, NodeFlag } from "../bus/message.ts";
 import { type CannotFailover, type ClusterContext, noElection } from "../context.ts";
-import { electingCore, rankByPosition } from "../durable/candidates.ts";
+import { mayReplacePrimary } from "../electorate/by-role.ts";
 import {
   cannotFailoverQuietMs,
   cannotFailoverRelogMs,
@@ -29,11 +29,8 @@ import { becomePrimary } from "../membership/roles.ts";
 import { nextEpoch, outbidUnheardClaim } from "../slots/epochs.ts";
 import type { ClusterNode, Link } from "../state.ts";
 import { mayBeOutdated } from "./health.ts";
-import { lacksData } from "./held-data.ts";
-import { isTooFarBehind } from "./lag.ts";
 import { continueList } from "./listing.ts";
 import { resetManualFailover } from "./manual-failover.ts";
-import { hasVote } from "./voters.ts";
 
 /**
  * Advances the election on the replica by one step: schedules it, requests votes, completes it, or logs why it cannot
@@ -48,16 +45,9 @@ export function advanceElection(context: ClusterContext): void {
     if (election.startMs !== 0 || election.cannotReason !== "none") context.election = noElection();
     return;
   }
-  if (!manualReady && lacksData(context)) {
-    logCannotFailover(context, "noData");
-    return;
-  }
-  if (!manualReady && isBehind(context)) {
-    logCannotFailover(context, "lag");
-    return;
-  }
-  if (!manualReady && dataTooOld(context)) {
-    logCannotFailover(context, "dataAge");
+  const obstacle = manualReady ? null : context.electorate.obstacle();
+  if (obstacle !== null) {
+    logCannotFailover(context, obstacle);
     return;
   }
   const timeoutMs = electionTimeoutMs(context);
@@ -76,9 +66,11 @@ export function advanceElection(context: ClusterContext): void {
 }
 
 /** The voters may have changed since they voted. */
-function hasMajority({ election, state }: ClusterContext): boolean {
+function hasMajority({ election, state, electorate }: ClusterContext): boolean {
   const voters = [...election.votes].map((id) => state.find(id));
-  return voters.filter((node) => node !== null && hasVote(state, node)).length >= state.quorum;
+  return (
+    voters.filter((node) => node !== null && electorate.hasVote(node)).length >= electorate.quorum
+  );
 }
 
 /**
@@ -87,9 +79,9 @@ function hasMajority({ election, state }: ClusterContext): boolean {
  * Listed voters compete with each other, and each votes for itself. They repeat in the order of their ranks.
  */
 function splitVoteRetryMs(context: ClusterContext): number {
-  const { election, myself, state } = context;
-  if (state.listInForce !== null) {
-    return (rankAmongSiblings(context) + 1) * listedElectionDelayMs * 2 ** election.retries;
+  const { election, myself } = context;
+  if (context.electorate.listedIds !== null) {
+    return (context.electorate.rank() + 1) * listedElectionDelayMs * 2 ** election.retries;
   }
   if (election.rivals.size === 0) return Number.POSITIVE_INFINITY;
   const earlier = [...election.rivals].filter((id) => id < myself.id).length;
@@ -111,45 +103,12 @@ export function postponeElection(context: ClusterContext): void {
   const { election, nowMs } = context;
   if (election.startMs === 0) return;
   election.requested = false;
-  election.rank = rankAmongSiblings(context);
+  election.rank = context.electorate.rank();
   election.startMs = nowMs + listedVotePauseMs + election.rank * listedElectionDelayMs;
-}
-
-/** Returns true when this replica asks for votes itself, now or after its delay. */
-export function isCandidate(context: ClusterContext): boolean {
-  if (!mayReplacePrimary(context, false)) return false;
-  return !lacksData(context) && !isBehind(context) && !dataTooOld(context);
-}
-
-/** A replica that is a voter must not give itself the vote that it would refuse to another. */
-function isBehind(context: ClusterContext): boolean {
-  return isTooFarBehind(context, context.myself.primary, context.comparableOffset);
 }
 
 function electionTimeoutMs({ options }: ClusterContext): number {
   return Math.max(options.nodeTimeoutMs * electionTimeoutNodeTimeouts, electionTimeoutMinMs);
-}
-
-function mayReplacePrimary(context: ClusterContext, manualReady: boolean): boolean {
-  const { myself, options, facts } = context;
-  const { primary } = myself;
-  // Data that is still being loaded from disk cannot be served.
-  if (facts.loading) return false;
-  if (!myself.isReplica || primary === null || primary.slotCount === 0) return false;
-  return manualReady || (primary.isFailed && !options.replicaNoFailover);
-}
-
-/**
- * Returns true when our data is older than the validity factor allows. One node timeout, the time needed to detect the
- * failure, is not counted.
- */
-function dataTooOld(context: ClusterContext): boolean {
-  const { nodeTimeoutMs, replicaValidityFactor, replicaPingPeriodMs } = context.options;
-  if (electingCore(context.state) !== null) return false;
-  if (replicaValidityFactor === 0 || context.hasMissedNothing) return false;
-  let ageMs = context.nowMs - Math.max(context.facts.lastContactMs, context.dataCurrentMs);
-  if (ageMs > nodeTimeoutMs) ageMs -= nodeTimeoutMs;
-  return ageMs > replicaPingPeriodMs + nodeTimeoutMs * replicaValidityFactor;
 }
 
 function scheduleElection(context: ClusterContext): void {
@@ -161,7 +120,7 @@ function scheduleElection(context: ClusterContext): void {
     election.startMs = nowMs;
     context.due.failover = true;
   } else {
-    election.rank = rankAmongSiblings(context);
+    election.rank = context.electorate.rank();
     election.startMs = nowMs + electionDelay(context) + election.rank * delayPerRankMs(context);
   }
   context.log(
@@ -179,33 +138,12 @@ function electionDelay(context: ClusterContext): number {
   const candidates = context.myself.primary?.replicas.filter((replica) => !replica.is(unfit)) ?? [];
   if (candidates.length <= 1) return singleCandidateDelayMs;
   const lastMs = context.site?.isUnfit ? unfitElectionDelayMs : 0;
-  if (context.state.listInForce !== null) return lastMs + singleCandidateDelayMs;
+  if (context.electorate.listedIds !== null) return lastMs + singleCandidateDelayMs;
   return lastMs + electionDelayMs + context.prng.below(electionDelayRandomMs);
 }
 
-function delayPerRankMs({ state }: ClusterContext): number {
-  return state.listInForce === null ? electionDelayPerRankMs : listedElectionDelayMs;
-}
-
-/**
- * Returns how many replicas of our primary should start their election before us: those with more data, and of those
- * with the same offset the ones with smaller IDs. (In Redis, replicas with the same offset have the same rank, and may
- * split the votes again and again.)
- */
-function rankAmongSiblings(context: ClusterContext): number {
-  const { myself } = context;
-  const core = electingCore(context.state);
-  if (core !== null) return rankByPosition(core, myself);
-  const offset = context.comparableOffset;
-  let rank = 0;
-  for (const replica of myself.primary?.replicas ?? []) {
-    if (replica === myself || replica.is(NodeFlag.noFailover)) continue;
-    if (context.state.listInForce !== null && replica.stance === undefined) continue;
-    const isFirst = replica.replicationOffset === offset && replica.id < myself.id;
-    const isUp = !replica.is(NodeFlag.fail | NodeFlag.pfail);
-    if (replica.replicationOffset > offset || (isFirst && isUp)) rank++;
-  }
-  return rank;
+function delayPerRankMs({ electorate }: ClusterContext): number {
+  return electorate.listedIds === null ? electionDelayPerRankMs : listedElectionDelayMs;
 }
 
 /**
@@ -215,7 +153,7 @@ function rankAmongSiblings(context: ClusterContext): number {
 function updateRank(context: ClusterContext): void {
   const { election, manual } = context;
   if (election.requested || manual.canStart) return;
-  const rank = rankAmongSiblings(context);
+  const rank = context.electorate.rank();
   if (rank <= election.rank) return;
   const addedMs = (rank - election.rank) * delayPerRankMs(context);
   election.startMs += addedMs;
@@ -235,9 +173,9 @@ function requestVotes(context: ClusterContext): void {
   election.rivals.clear();
   context.log("warning", `Starting a failover election for epoch ${election.epoch}.`);
   // The voters need to know our list.
-  if (state.listInForce !== null) broadcastPong(context, "all");
+  if (context.electorate.listedIds !== null) broadcastPong(context, "all");
   for (const message of voteRequest(context)) context.broadcast(message);
-  if (hasVote(state, myself)) {
+  if (context.electorate.hasVote(myself)) {
     // This replica is a voter itself. Its vote for this epoch is its own.
     state.lastVoteEpoch = election.epoch;
     election.votes.add(myself.id);
@@ -252,7 +190,7 @@ export function repeatVoteRequest(context: ClusterContext, voter: ClusterNode, l
   if (!election.requested || nowMs - election.startMs > electionTimeoutMs(context)) return;
   // The header would ask for a vote in the later epoch, and take it from another replica.
   if (election.epoch !== state.currentEpoch) return;
-  if (!hasVote(state, voter) || election.votes.has(voter.id)) return;
+  if (!context.electorate.hasVote(voter) || election.votes.has(voter.id)) return;
   for (const message of voteRequest(context)) context.send(link, message);
 }
 
@@ -274,7 +212,7 @@ function winElection(context: ClusterContext): void {
     myself.configEpoch = election.epoch;
     context.log("warning", `configEpoch set to ${election.epoch} after successful failover`);
   }
-  replacePrimary(context, context.state.listInForce?.ids ?? []);
+  replacePrimary(context, context.electorate.listedIds ?? []);
 }
 
 /**
@@ -299,10 +237,10 @@ export function replacePrimary(context: ClusterContext, listed: readonly string[
   resetManualFailover(context);
 }
 
-/** Counts a vote if it comes from a primary with slots and belongs to the epoch of our election. */
+/** Counts a vote if it comes from a voter and belongs to the epoch of our election. */
 export function onVote(context: ClusterContext, sender: ClusterNode, message: BusMessage): void {
   const { election } = context;
-  if (!hasVote(context.state, sender)) return;
+  if (!context.electorate.hasVote(sender)) return;
   if (!election.requested || message.currentEpoch !== election.epoch) return;
   election.votes.add(sender.id);
   context.due.failover = true;

@@ -15,7 +15,6 @@ import type { ClusterNode } from "../state.ts";
 import { hasSuccessor } from "./hand-over.ts";
 import { distrustRole } from "./health.ts";
 import { onLeftBehind } from "./own-file.ts";
-import { hasVote } from "./voters.ts";
 
 /** Adds or renews a report. Returns true when this reporter had none. */
 export function addFailReport(
@@ -58,13 +57,13 @@ function dropOldReports(context: ClusterContext, node: ClusterNode): void {
  */
 export function markFailingIfAgreed(context: ClusterContext, node: ClusterNode): void {
   if (!node.isSuspected || node.isFailed) return;
-  const { state } = context;
+  const { electorate } = context;
   // In a large cluster hundreds of reports arrive before they can be enough.
-  if (node.failReports.size + 1 < state.quorum) return;
+  if (node.failReports.size + 1 < electorate.quorum) return;
   dropOldReports(context, node);
-  let agreed = hasVote(state, context.myself) ? 1 : 0;
-  for (const reporter of node.failReports.keys()) if (hasVote(state, reporter)) agreed++;
-  if (agreed < state.quorum) return;
+  let agreed = electorate.hasVote(context.myself) ? 1 : 0;
+  for (const reporter of node.failReports.keys()) if (electorate.hasVote(reporter)) agreed++;
+  if (agreed < electorate.quorum) return;
   context.log("notice", `Marking node ${node.id} as failing (quorum reached).`);
   declareFailed(context, node);
 }
@@ -100,7 +99,7 @@ export function onFail(
 function onOwnFailure(context: ClusterContext, senderId: string): void {
   const { myself, state } = context;
   if (myself.isReplica) onLeftBehind(context);
-  if (myself.isReplica || state.voters < 2 || !hasSuccessor(context)) return;
+  if (myself.isReplica || context.electorate.voterCount < 2 || !hasSuccessor(context)) return;
   if (state.state === "ok") {
     context.log("warning", `Node ${senderId} reports that this node has failed.`);
   }

@@ -14,7 +14,6 @@
 
 import { NodeFlag } from "../bus/message.ts";
 import type { ClusterContext } from "../context.ts";
-import { electingCore } from "../durable/candidates.ts";
 import {
   handOverNodeTimeouts,
   handOverRepeatMs,
@@ -25,7 +24,7 @@ import {
 /** Called when a replica asks to continue from a point that our data has not reached. */
 export function onReplicaAhead(context: ClusterContext): void {
   const { handOver, nowMs } = context;
-  if (electingCore(context.state) !== null) return;
+  if (context.electorate.isDurable) return;
   if (!handOver.isPossible || handOver.startMs !== 0 || !hasSuccessor(context)) return;
   context.log("warning", "A replica has writes that this master has lost: it should take over.");
   handOver.startMs = nowMs;
@@ -35,13 +34,14 @@ export function onReplicaAhead(context: ClusterContext): void {
 
 /** Returns true after a restart, while a replica that may have more data than we has not asked to synchronize yet. */
 export function awaitsReplicas({
+  electorate,
   handOver,
   health,
   myself,
   state,
   nowMs,
 }: ClusterContext): boolean {
-  if (electingCore(state) !== null) return false;
+  if (electorate.isDurable) return false;
   if (!handOver.isPossible || myself.isReplica || state.sharedHistory === "") return false;
   // A known or suspected loss is worth the whole wait: the replica's box may only be slower to start.
   const excluded = NodeFlag.noFailover | (handOver.hasLostData ? 0 : NodeFlag.fail);

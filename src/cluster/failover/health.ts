@@ -1,14 +1,15 @@
 /**
- * `cluster_state`. It is ok when all slots are served (if required) and we can reach the majority of the primaries.
+ * `cluster_state`. It is ok when all slots are served (if required) and we can reach the majority of the voters.
  * After a start, and after a time in the minority, a primary changes to ok only after a delay. So it learns that it was
  * replaced before it accepts writes that would be lost.
  */
 
 import { SLOT_COUNT } from "../../base/hash-slot.ts";
 import type { ClusterContext } from "../context.ts";
+import { chooseElectorate } from "../electorate/choose.ts";
 import { rejoinDelayMaxMs, rejoinDelayMinMs, writableDelayMs } from "../limits.ts";
 import { awaitsReplicas, isHandingOver } from "./hand-over.ts";
-import { mayBeOutvoted, reachableVoters, updateVoters } from "./voters.ts";
+import { mayBeOutvoted, reachableVoters } from "./voters.ts";
 
 export function updateHealth(context: ClusterContext): void {
   context.due.updateHealth = false;
@@ -17,7 +18,9 @@ export function updateHealth(context: ClusterContext): void {
   if (health.firstLookMs === 0 || (myself.isPrimary && facts.loading)) health.firstLookMs = nowMs;
   if (myself.isPrimary && state.state === "fail" && isStarting(context)) return;
 
-  const inMajority = countVoters(context);
+  chooseElectorate(context);
+  const inMajority =
+    reachableVoters(context).length >= context.electorate.quorum && !mayBeOutvoted(context);
   // While no slot has an owner, there is no majority that could replace anyone.
   if (!inMajority && state.size > 0) health.minorityMs = nowMs;
   const covered = !context.options.requireFullCoverage || allSlotsServed(context);
@@ -55,7 +58,7 @@ export function mayBeOutdated(context: ClusterContext): boolean {
  */
 export function onStalled(context: ClusterContext): void {
   const { state, myself } = context;
-  if (!myself.isPrimary || myself.slotCount === 0 || state.voters < 2) return;
+  if (!myself.isPrimary || myself.slotCount === 0 || context.electorate.voterCount < 2) return;
   if (state.state === "ok") {
     context.log("warning", "The process was stopped for longer than the node timeout.");
   }
@@ -70,13 +73,6 @@ export function distrustRole(context: ClusterContext): void {
   context.log("warning", "Cluster state changed: fail");
   state.state = "fail";
   context.addLocalEffect({ kind: "stateChanged", state: "fail" });
-}
-
-/** Counts the voters. Returns true when we can reach the majority of them. */
-export function countVoters(context: ClusterContext): boolean {
-  const { state } = context;
-  updateVoters(state);
-  return reachableVoters(state).length >= state.quorum && !mayBeOutvoted(state);
 }
 
 function allSlotsServed(context: ClusterContext): boolean {

@@ -8,7 +8,6 @@
  */
 
 import type { ClusterContext } from "../context.ts";
-import { canLead, electingCore } from "../durable/candidates.ts";
 import type { HeldData } from "../file/nodes-conf.ts";
 import type { ClusterNode } from "../state.ts";
 import { setFileFollows } from "./own-file.ts";
@@ -70,10 +69,6 @@ export function setHeldData(context: ClusterContext, heldData: HeldData): void {
 /** Returns true when this replica has got the data of its shard neither by synchronization nor from a file. */
 export function lacksData(context: ClusterContext): boolean {
   const { state, facts } = context;
-  const core = electingCore(state);
-  if (core !== null && !canLead(core.standing)) return true;
-  // One that has followed no leader may be empty.
-  if (core?.position?.term) return false;
   if (state.heldData === "foreign") return true;
   return facts.offset === 0 && facts.lastContactMs === 0 && !context.standsWithFile;
 }

@@ -7,7 +7,6 @@
  */
 
 import type { ClusterContext } from "../context.ts";
-import { electingCore } from "../durable/candidates.ts";
 import { lagMsMax, offsetSamplePeriodMs } from "../limits.ts";
 import type { ClusterNode } from "../state.ts";
 
@@ -47,11 +46,10 @@ function offsetDue({ offsetSamples }: ClusterNode): number {
 
 /** `cluster-replica-validity-factor 0` says that old data is better than none. */
 export function isTooFarBehind(
-  { options, state }: ClusterContext,
+  { options }: ClusterContext,
   primary: ClusterNode | null,
   offset: number,
 ): boolean {
-  if (electingCore(state) !== null) return false;
   return options.replicaValidityFactor !== 0 && primary !== null && offset < offsetDue(primary);
 }
 

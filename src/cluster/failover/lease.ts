@@ -9,7 +9,6 @@ import type { ClusterContext } from "../context.ts";
 import { leaseMs, leasePingPeriodMs } from "../limits.ts";
 import { sendPing } from "../membership/gossip.ts";
 import type { ClusterNode } from "../state.ts";
-import { hasVote } from "./voters.ts";
 
 export function needsLease({ site, myself, state }: ClusterContext): boolean {
   return site !== null && myself.isPrimary && myself.slotCount > 0 && state.state === "ok";
@@ -26,15 +25,16 @@ export function keepLease(context: ClusterContext): void {
 }
 
 function pingIfDue(context: ClusterContext, node: ClusterNode): void {
-  const { state, myself, nowMs } = context;
+  const { myself, nowMs } = context;
   if (node.link?.open !== true || node.pingSentMs !== 0) return;
   if (nowMs - node.answeredMs < leasePingPeriodMs) return;
-  if (hasVote(state, node) || node.primary === myself) sendPing(context, node.link, "ping");
+  if (context.electorate.hasVote(node) || node.primary === myself)
+    sendPing(context, node.link, "ping");
 }
 
-function hasLease({ state, myself, nowMs }: ClusterContext): boolean {
+function hasLease({ state, electorate, myself, nowMs }: ClusterContext): boolean {
   const isRecent = (node: ClusterNode): boolean =>
     node === myself || (node.answeredMs !== 0 && nowMs - node.answeredMs < leaseMs);
-  const backers = state.nodeList.filter((node) => hasVote(state, node) && isRecent(node));
-  return backers.length >= state.quorum;
+  const backers = state.nodeList.filter((node) => electorate.hasVote(node) && isRecent(node));
+  return backers.length >= electorate.quorum;
 }

@@ -4,24 +4,24 @@
  * primary makes a list, and all save it and pass it on with their pings.
  *
  * - The first list has the primary and two replicas. It is made when a node of the shard asks for it.
- * - Each later list has one node more or less, and is made only when the majority of the current one has saved that. So
- *   the majorities of two lists in use always share a node, and it refuses its vote to a replica with the older list.
+ * - Later lists follow `electorate/member-change.ts`. A voter refuses a candidate whose list is older than its own.
  * - The list becomes empty when no majority is possible without the primary. Then the primary serves alone again.
  * - An elected replica continues the list, so its former primary has a vote as soon as it returns.
  *
  * Redis, Valkey and older versions of Atoll announce no stance. They get no lists, and are on none.
- * Source: Ongaro, "Consensus: Bridging Theory and Practice", 4.1 (changes of one server at a time).
  */
 import { majorityOf } from "../../base/votes.ts";
 import { type BusMessage, NodeFlag } from "../bus/message.ts";
-import { isAhead, type VoterList } from "../bus/voter-list.ts";
+import { isNewerList, type VoterList } from "../bus/voter-list.ts";
 import type { ClusterContext } from "../context.ts";
+import { chooseElectorate } from "../electorate/choose.ts";
+import { changeMembers, without } from "../electorate/member-change.ts";
 import { listedVotersMax, listedVotersMin } from "../limits.ts";
 import { broadcastPong } from "../membership/gossip.ts";
 import { nextEpoch } from "../slots/epochs.ts";
 import type { ClusterNode, ClusterState } from "../state.ts";
 import { onNodeReachable } from "./failure.ts";
-import { isReachable, shardList, updateVoters } from "./voters.ts";
+import { isReachable, shardList } from "./voters.ts";
 
 /** Stores whether the sender takes part. A primary that does not would not stop in a minority. */
 export function noteStance(
@@ -56,7 +56,7 @@ export function noteList(
     onNodeReachable(context, sender);
   }
   const isTrusted = state.voterList !== null || primary === sender || primary === myself;
-  if (isForUs && isTrusted && isAhead(list, state.voterList)) {
+  if (isForUs && isTrusted && isNewerList(list, state.voterList)) {
     setList(context, list);
     broadcastPong(context, "all");
   }
@@ -94,17 +94,30 @@ function firstVoters(state: ClusterState): readonly string[] | null {
 function nextVoters(context: ClusterContext, list: VoterList): readonly string[] | null {
   const { state, myself } = context;
   const { ids } = list;
-  const others = ids.filter((id) => id !== myself.id).map((id) => ({ id, node: state.find(id) }));
-  const gone = others.filter(({ node }) => node !== null && hasLeft(context, node));
-  const behind = others.filter(
-    (other) => !gone.includes(other) && isAhead(list, other.node?.shownList ?? null),
-  );
-  if (ids.length - behind.length < majorityOf(ids.length)) return null;
+  const goneIds = without(ids, myself.id).filter((id) => {
+    const node = state.find(id);
+    return node !== null && hasLeft(context, node);
+  });
+  // A node that has left votes for nobody, so it need not have the list.
+  const hasSaved = (id: string): boolean =>
+    id === myself.id ||
+    goneIds.includes(id) ||
+    !isNewerList(list, state.find(id)?.shownList ?? null);
+  return changeMembers(ids, hasSaved, () => proposeVoters(state, ids, goneIds));
+}
+
+function proposeVoters(
+  state: ClusterState,
+  ids: readonly string[],
+  goneIds: readonly string[],
+): readonly string[] | null {
+  const { myself } = state;
+  const others = without(ids, myself.id).map((id) => ({ id, node: state.find(id) }));
   if (!ids.includes(myself.id)) {
     return ids.length < listedVotersMax ? [...ids, myself.id] : ids.slice(1);
   }
-  if (ids.length - gone.length < listedVotersMin) return [];
-  if (gone[0] !== undefined) return without(ids, gone[0].id);
+  if (ids.length - goneIds.length < listedVotersMin) return [];
+  if (goneIds.length > 0) return without(ids, goneIds[0]);
   const down = others.find(({ node }) => node === null || !isReachable(state, node));
   if (!isWanted(state, ids)) return without(ids, (down ?? others[0])?.id);
   const [newcomer] = newcomers(state, ids);
@@ -148,10 +161,6 @@ function hasLeft({ myself, options }: ClusterContext, node: ClusterNode): boolea
   return primary.slotCount > 0 || node.shownSlots?.some((bits) => bits !== 0) === false;
 }
 
-function without(ids: readonly string[], unwanted: string | undefined): string[] {
-  return ids.filter((id) => id !== unwanted);
-}
-
 function makeList(context: ClusterContext, ids: readonly string[]): void {
   const { myself, state } = context;
   const last = state.voterList;
@@ -173,7 +182,7 @@ function setList(context: ClusterContext, list: VoterList | null): void {
   const { state } = context;
   const [before, count] = [state.voterList?.ids.length ?? 0, list?.ids.length ?? 0];
   state.voterList = list;
-  updateVoters(state);
+  chooseElectorate(context);
   context.due.save = true;
   context.due.updateHealth = true;
   if (count === before) return;

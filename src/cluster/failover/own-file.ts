@@ -27,13 +27,13 @@ export function watchOwnFile(context: ClusterContext): void {
 
 /** Returns true if we hear our primary although the link is down, or a voter does not miss it. */
 function goesOnWithoutUs(context: ClusterContext): boolean {
-  const { myself, facts, health, options, state, nowMs } = context;
+  const { myself, facts, health, options, nowMs } = context;
   const { primary } = myself;
   const lostMs = Math.max(facts.lastContactMs, health.firstLookMs);
   if (primary === null || primary.dataReceivedMs - lostMs > options.nodeTimeoutMs) return true;
   const missesIt = (voter: ClusterNode): boolean =>
     voter === myself || voter === primary || primary.failReports.has(voter);
-  if (primary.isFailed || reachableVoters(state).every(missesIt)) context.primaryIdleMs = nowMs;
+  if (primary.isFailed || reachableVoters(context).every(missesIt)) context.primaryIdleMs = nowMs;
   const sinceMs = Math.max(lostMs, context.primaryIdleMs);
   return nowMs - sinceMs > options.nodeTimeoutMs * failureAgreedNodeTimeouts;
 }

@@ -19,11 +19,11 @@ export type Finding =
 /** `wantsDurable` is the directive: a damaged file may have lost its own record of the mode. */
 export function checkClusterConfig(
   text: string,
-  { ledger }: ClusterConfig,
+  { hardState }: ClusterConfig,
   { wantsDurable, isInSite }: { readonly wantsDurable: boolean; readonly isInSite: boolean },
 ): Finding {
   const damaged = (reason: string): Finding => ({ kind: "damaged", reason });
-  const isDurable = wantsDurable || ledger !== undefined;
+  const isDurable = wantsDurable || hardState !== undefined;
   // Outside of a site, only the durable mode writes a checksum.
   const mayBeEdited = isInSite && !isDurable;
   switch (wholenessOf(text, prefix)) {
@@ -38,8 +38,8 @@ export function checkClusterConfig(
       return damaged(`it does not match its checksum${isDurable ? "" : editingAdvice}`);
     case "unproven":
       if (isDurable && !/\nvars [^\n]*\n\s*$/.test(text)) return damaged("it has lost its end");
-      // A node promises a term before it stores data of it.
-      if (ledger !== undefined && ledger.heldTerm > ledger.term)
+      // A node saves a term before it stores data of that term.
+      if (hardState !== undefined && hardState.heldTerm > hardState.term)
         return damaged("its terms contradict each other");
       return { kind: "good" };
   }

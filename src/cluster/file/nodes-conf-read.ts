@@ -19,7 +19,7 @@ import { withSlip } from "../../base/typing-slips.ts";
 import { splitArguments } from "../../config/quoting.ts";
 import { NodeFlag } from "../bus/message.ts";
 import { parseVoterList, type VoterList } from "../bus/voter-list.ts";
-import { type Ledger, parseLedger } from "../durable/standing.ts";
+import { type HardState, parseHardState } from "../durable/status.ts";
 import { busPortIncrement } from "../limits.ts";
 import { addSlot, emptySlots, hasSlot } from "../slots/slot-bitmap.ts";
 import { flagOfName, type NodeRecord, type SlotMove } from "./node-line.ts";
@@ -66,7 +66,7 @@ class ConfigParser {
   private copiedSlots: (readonly [number, number])[] = [];
   private witnesses: readonly string[] = [];
   private voterList: VoterList | undefined;
-  private ledger: Ledger | undefined;
+  private hardState: HardState | undefined;
   private fileVariables: ClusterConfig["fileVariables"];
 
   take(line: string): string {
@@ -105,7 +105,7 @@ class ConfigParser {
     if (this.wonEpoch !== 0) config.wonEpoch = this.wonEpoch;
     if (this.voterList !== undefined) config.voterList = this.voterList;
     if (this.copiedSlots.length > 0) config.copiedSlots = this.copiedSlots;
-    if (this.ledger !== undefined) config.ledger = this.ledger;
+    if (this.hardState !== undefined) config.hardState = this.hardState;
     if (this.fileVariables !== undefined) config.fileVariables = this.fileVariables;
     return config;
   }
@@ -199,8 +199,8 @@ class ConfigParser {
         this.fileVariables = { ...this.fileVariables, [written]: text };
       if (name === "witnesses") this.witnesses = text.split(",");
       if (name === "durable") {
-        this.ledger = parseLedger(text);
-        if (this.ledger === undefined) return "a malformed record of the durable mode";
+        this.hardState = parseHardState(text);
+        if (this.hardState === undefined) return "a malformed record of the durable mode";
       }
       if (name === "voters") {
         this.voterList = parseVoterList(text);

@@ -7,7 +7,7 @@
 import { latin1 } from "../../base/bytes.ts";
 import { NodeFlag } from "../bus/message.ts";
 import { type VoterList, voterListText } from "../bus/voter-list.ts";
-import { type Ledger, ledgerText } from "../durable/standing.ts";
+import { type HardState, hardStateText } from "../durable/status.ts";
 import { type NodeRecord, nodeLine } from "./node-line.ts";
 
 /**
@@ -41,7 +41,7 @@ export interface ClusterConfig {
   /** Who votes in a cluster of one shard (`listing.ts`). */
   voterList?: VoterList;
   /** Only in the durable mode. */
-  ledger?: Ledger;
+  hardState?: HardState;
   /** First and last of the slots whose keys are copies that a migration has left. The core does not use them. */
   copiedSlots?: readonly (readonly [number, number])[];
   /** What the node notes about its data files. The core does not use it (`src/persistence/file-record.ts`). */
@@ -65,7 +65,7 @@ export function serializeClusterConfig(config: ClusterConfig): Uint8Array {
   if (config.sharedOffset) text += ` sharedOffset ${config.sharedOffset}`;
   if (config.wonEpoch) text += ` wonEpoch ${config.wonEpoch}`;
   if (config.voterList) text += ` voters ${voterListText(config.voterList)}`;
-  if (config.ledger) text += ` durable ${ledgerText(config.ledger)}`;
+  if (config.hardState) text += ` durable ${hardStateText(config.hardState)}`;
   if (config.copiedSlots?.length) {
     text += ` copiedSlots ${config.copiedSlots.map((range) => range.join("-")).join(",")}`;
   }

@@ -32,7 +32,7 @@ export function toConfig(source: Source): ClusterConfig {
   if (state.sharedOffset > 0) config.sharedOffset = state.sharedOffset;
   if (state.fileFollows) config.fileFollows = true;
   if (state.voterList !== null) config.voterList = state.voterList;
-  if (state.durable !== null) config.ledger = state.durable.core.ledger;
+  if (state.durable !== null) config.hardState = state.durable.core.hardState;
   return config;
 }
 
@@ -82,7 +82,7 @@ export function fromConfig(config: ClusterConfig, nowMs: number): ClusterState {
   state.sharedOffset = config.sharedOffset ?? 0;
   state.sharedHistory = config.sharedHistory ?? "";
   state.voterList = config.voterList ?? null;
-  if (config.ledger !== undefined) state.durable = new Durable(own.id, config.ledger);
+  if (config.hardState !== undefined) state.durable = new Durable(own.id, config.hardState);
   // Until they tell us otherwise, the listed nodes want to stay so.
   const { primaryId = "", ids = [] } = config.voterList ?? {};
   for (const node of state.nodeList) {

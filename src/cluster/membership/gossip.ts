@@ -20,7 +20,6 @@ import {
   markFailingIfAgreed,
   removeFailReport,
 } from "../failover/failure.ts";
-import { hasVote } from "../failover/voters.ts";
 import {
   gossipClockToleranceMs,
   gossipEntriesMin,
@@ -52,12 +51,12 @@ export function sendPing(
   if (clientTlsPort !== 0) extensions.clientTlsPort = clientTlsPort;
   const { voterList, durable } = context.state;
   if (voterList !== null && link.node?.stance !== undefined) extensions.voters = voterList;
-  if (durable !== null) extensions.standing = durable.core.standing;
+  if (durable !== null) extensions.status = durable.core.status;
   const gossip = pickGossip(context).map((node) => gossipEntry(context, node));
   // Any replica that waits for this flag would take over, so only the one that we have paused for gets it.
   const isPausedFor = link.node !== null && link.node === context.manual.replica;
   // In the durable mode it waits until the last clients have their replies. They would be closed without them.
-  const holdsReplies = durable?.service === "confirming" && durable.isAhead;
+  const holdsReplies = durable?.service === "confirming" && durable.hasUncommitted;
   const flags = MessageFlag.extensions | (isPausedFor && !holdsReplies ? MessageFlag.paused : 0);
   context.send(link, context.message({ type, gossip, extensions }, flags));
 }
@@ -166,7 +165,7 @@ function learnKnownNode(
   node: ClusterNode,
 ): void {
   const reportedDown = (entry.flags & (NodeFlag.fail | NodeFlag.pfail)) !== 0;
-  const mayReport = sender !== null && (sender.isPrimary || hasVote(context.state, sender));
+  const mayReport = sender !== null && (sender.isPrimary || context.electorate.hasVote(sender));
   if (mayReport && node !== context.myself) {
     if (reportedDown) {
       if (addFailReport(context, node, sender)) {

@@ -41,7 +41,7 @@ export function setNodeAsReplica(
   if (primary !== null && primary !== node && node.primary !== primary) {
     state.attachReplica(primary, node);
     context.due.save = true;
-    if (state.replicasVote) context.due.updateHealth = true;
+    if (context.electorate.replicasVote) context.due.updateHealth = true;
   }
 }
 

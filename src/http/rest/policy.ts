@@ -4,7 +4,7 @@ import type { CommandTable } from "../../commands/table.ts";
 import { looksLikeHttp, mayBlock, rowOf } from "../command-rows.ts";
 import type { Words } from "./words.ts";
 
-export interface Verdict {
+export interface Permission {
   /** The error that takes the place of the reply, if the command must not run. */
   readonly error?: string;
   /** The command may change its client, which must then serve no other request. */
@@ -43,7 +43,7 @@ const tooMighty: ReadonlySet<string> = new Set([
   ...["eval_ro", "lolwut"],
 ]);
 
-export function judge(commands: CommandTable, words: Words, isReadOnly: boolean): Verdict {
+export function judge(commands: CommandTable, words: Words, isReadOnly: boolean): Permission {
   const row = rowOf(commands, words);
   if (row === undefined && looksLikeHttp(words))
     return { error: `ERR unknown command '${words[0]}'` };

@@ -13,7 +13,7 @@ import { isTypedScan, runWithTypedScans } from "./typed-scan.ts";
 import type { Words } from "./words.ts";
 
 /** How the commands of one request run. */
-export interface Terms {
+export interface RunOptions {
   readonly caller: Caller;
   readonly peer: HttpPeer;
   /** They run in a transaction or not at all. */
@@ -35,30 +35,32 @@ export class Runner {
   }
 
   /** Returns one reply for each command. */
-  run(commands: readonly Words[], terms: Terms): Answer | Promise<Answer> {
-    if (!commands.some(isTypedScan)) return this.judgeAndSend(commands, terms);
-    if (terms.isAtomic) return badRequest("SCAN with WITHTYPE cannot be part of a transaction");
-    return runWithTypedScans(commands, (some) => this.judgeAndSend(some, terms));
+  run(commands: readonly Words[], options: RunOptions): Answer | Promise<Answer> {
+    if (!commands.some(isTypedScan)) return this.judgeAndSend(commands, options);
+    if (options.isAtomic) return badRequest("SCAN with WITHTYPE cannot be part of a transaction");
+    return runWithTypedScans(commands, (some) => this.judgeAndSend(some, options));
   }
 
   private judgeAndSend(
     commands: readonly Words[],
-    terms: Terms,
+    options: RunOptions,
     resendCount = 0,
   ): Answer | Promise<Answer> {
-    const { caller, peer, isAtomic } = terms;
-    const verdicts = commands.map((words) => judge(this.node.commands, words, caller.isReadOnly));
-    const error = verdicts.find((verdict) => verdict.error !== undefined)?.error;
+    const { caller, peer, isAtomic } = options;
+    const permissions = commands.map((words) =>
+      judge(this.node.commands, words, caller.isReadOnly),
+    );
+    const error = permissions.find((permission) => permission.error !== undefined)?.error;
     if (isAtomic && error !== undefined) return new Refusal(400, error);
-    const admitted = commands.filter((_, at) => verdicts[at]?.error === undefined);
+    const admitted = commands.filter((_, at) => permissions[at]?.error === undefined);
     const complete = (replies: RawReply[]): Answer | Promise<Answer> => {
       if (replies.length === commands.length) return replies;
       let next = 0;
       const done: RawReply[] = [];
-      for (const verdict of verdicts) {
-        const reply = verdict.error ? errorReply(verdict.error) : replies[next++];
+      for (const permission of permissions) {
+        const reply = permission.error ? errorReply(permission.error) : replies[next++];
         if (reply === undefined)
-          return verdict.mayWait ? lost : this.resend(commands, done, terms, resendCount);
+          return permission.mayWait ? lost : this.resend(commands, done, options, resendCount);
         done.push(reply);
       }
       return done;
@@ -66,10 +68,10 @@ export class Runner {
     if (admitted.length === 0) return complete([]);
     const link = this.pool.take(caller, peer);
     if (link instanceof Refusal) return link;
-    link.allowance = terms.allowance;
+    link.allowance = options.allowance;
     const finish = (answer: Answer): Answer | Promise<Answer> => {
       const hasFailed = answer instanceof Refusal;
-      this.pool.release(link, caller, !hasFailed && !verdicts.some((it) => it.mayLeaveState));
+      this.pool.release(link, caller, !hasFailed && !permissions.some((it) => it.mayLeaveState));
       return hasFailed ? answer : complete(answer);
     };
     const answer = isAtomic ? transact(link, admitted) : link.run(admitted);
@@ -80,14 +82,14 @@ export class Runner {
   private async resend(
     commands: readonly Words[],
     done: readonly RawReply[],
-    terms: Terms,
+    options: RunOptions,
     count: number,
   ): Promise<Answer> {
     await new Promise<void>((resolve) => this.node.system.after(restResendMs, resolve));
     let answer: Answer = dismissed;
-    if (!terms.caller.holds()) answer = revoked;
+    if (!options.caller.holds()) answer = revoked;
     else if (count < restResendsMax)
-      answer = await this.judgeAndSend(commands.slice(done.length), terms, count + 1);
+      answer = await this.judgeAndSend(commands.slice(done.length), options, count + 1);
     return answer instanceof Refusal
       ? afterRefusal(done, answer, commands.length)
       : [...done, ...answer];

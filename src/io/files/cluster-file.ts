@@ -198,7 +198,7 @@ export class ClusterFile {
    */
   save(config: ClusterConfig, durable: boolean): string | undefined {
     const plain = serializeClusterConfig(config);
-    const hasChecksum = this.isInSite || config.ledger !== undefined;
+    const hasChecksum = this.isInSite || config.hardState !== undefined;
     const content = hasChecksum ? latin1(withClusterChecksum(latin1Text(plain))) : plain;
     const same = Buffer.compare(content, this.lastContent) === 0;
     if (same && (this.synced || !durable)) return undefined;

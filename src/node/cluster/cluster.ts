@@ -9,7 +9,7 @@ import type { ClusterConfig } from "../../cluster/file/nodes-conf.ts";
 import { offsetSamplePeriodMs, tickMs } from "../../cluster/limits.ts";
 import { isLoss } from "../../persistence/recovery.ts";
 import type { Connect } from "../../resp/link.ts";
-import type { ShareReply, ShareRequest } from "../../resp/site-terms.ts";
+import type { ShareReply, ShareRequest } from "../../resp/site-orders.ts";
 import type { DataNode } from "../data-node.ts";
 import { DurableWrites } from "../durable/durable.ts";
 import { SlotDeletions } from "../migration/slot-deletions.ts";
@@ -90,7 +90,7 @@ export class ClusterRuntime implements BusEvents {
     this.migrations = new SlotMigrations(this, modules);
     const seed = Number.parseInt(system.randomHex(8), 16);
     // A directive that was lost must not make writes asynchronous again.
-    if (config?.ledger !== undefined) node.configuration.overwrite("cluster-durable", true);
+    if (config?.hardState !== undefined) node.configuration.overwrite("cluster-durable", true);
     const directives = clusterOptions(node.configuration);
     this.historyBeforeStart = config?.sharedHistory ?? "";
     this.core = new ClusterCore(

@@ -66,7 +66,7 @@ export function durableObstacle(
 ): string | undefined {
   if (!configuration.get("appendonly")) return "the durable mode needs 'appendonly yes'";
   // A node that has it already must start, whoever has joined since.
-  const nodes = config === null || config.ledger !== undefined ? [] : config.nodes;
+  const nodes = config === null || config.hardState !== undefined ? [] : config.nodes;
   if (configuration.get("cluster-witness") || nodes.some(({ flags }) => flags & NodeFlag.witness))
     return "the durable mode needs three copies, and no witness";
   const shards = nodes.filter(({ slots }) => slots.some(Boolean)).length;

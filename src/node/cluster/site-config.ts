@@ -8,7 +8,7 @@ import { fromByteText } from "../../base/bytes.ts";
 import { hasChangedJson } from "../../base/checksums.ts";
 import { findDirective } from "../../config/directives.ts";
 import { setFailureText } from "../../config/errors.ts";
-import type { NodeShare } from "../../resp/site-terms.ts";
+import type { NodeShare } from "../../resp/site-orders.ts";
 import type { BareNode } from "../bare-node.ts";
 
 export class SiteConfig {

@@ -1,4 +1,4 @@
-/** A node of a site: it follows the terms that its box tells it, and keeps the last ones while the box is silent. */
+/** A node of a site: it follows the orders of its box, and keeps the last ones while the box is silent. */
 
 import { Gate, Setting } from "../../../assembly/settings.ts";
 import {
@@ -12,7 +12,7 @@ import { printable } from "../../base/printable.ts";
 import type { ClusterCore } from "../../cluster/core.ts";
 import type { ClusterEvent } from "../../cluster/events.ts";
 import type { BackupStanding, Health } from "../../resp/keeper-info.ts";
-import type { Refusal, SiteFacts, SiteTerms } from "../../resp/site-terms.ts";
+import type { Refusal, SiteFacts, SiteOrders } from "../../resp/site-orders.ts";
 import type { DataNode } from "../data-node.ts";
 import { clusterOptions } from "./options.ts";
 import { SiteConfig } from "./site-config.ts";
@@ -26,7 +26,7 @@ interface SiteModules {
 
 export class SiteMember {
   readonly config: SiteConfig;
-  private terms: SiteTerms | undefined;
+  private orders: SiteOrders | undefined;
   private toldMs = 0;
   private loggedErrorMs = 0;
   private state: "ok" | "fail" = "fail";
@@ -46,7 +46,7 @@ export class SiteMember {
     if (!modules.isStartedByBox) return;
     // This must come before the listener that turns the mode on, which cannot be undone.
     node.configuration.onChange(["cluster-durable"], () =>
-      node.configuration.get("cluster-durable") && core.durable === null && !this.terms?.isDurable
+      node.configuration.get("cluster-durable") && core.durable === null && !this.orders?.isDurable
         ? "in a site, atoll durable sets it"
         : undefined,
     );
@@ -58,30 +58,30 @@ export class SiteMember {
     this.setAwaitsTime(true);
     const { configuration } = this.node;
     configuration.onChange(["cluster-secret-tls"], () =>
-      configuration.get("cluster-secret-tls") === "yes" && this.terms?.isEncrypted
+      configuration.get("cluster-secret-tls") === "yes" && this.orders?.isEncrypted
         ? undefined
         : "in a site, the boxes set it",
     );
   }
 
-  tell(terms: SiteTerms): void {
-    const { node, terms: before } = this;
-    const { voterIds, isUnfit, bootMs } = terms;
-    this.terms = terms;
+  tell(orders: SiteOrders): void {
+    const { node, orders: before } = this;
+    const { voterIds, isUnfit, bootMs } = orders;
+    this.orders = orders;
     this.toldMs = node.clock.steadyMs();
     if (before?.isUnfit !== isUnfit || String(before.voterIds) !== String(voterIds)) {
       this.modules.dispatch({ kind: "site", voterIds: voterIds ?? null, isUnfit });
     }
-    if (terms.isEncrypted && node.configuration.get("cluster-secret-tls") !== "yes")
+    if (orders.isEncrypted && node.configuration.get("cluster-secret-tls") !== "yes")
       node.configuration.set(["cluster-secret-tls", "yes"]);
-    // That fails while data is being loaded. The box repeats its terms.
-    if (terms.isDurable && !node.configuration.get("cluster-durable"))
+    // That fails while data is being loaded. The box repeats its orders.
+    if (orders.isDurable && !node.configuration.get("cluster-durable"))
       node.configuration.set(["cluster-durable", "yes"]);
     // This comes before the time, without which the node serves no key.
-    if (terms.share !== undefined) this.config.follow(terms.share);
-    if (before?.ip !== terms.ip) this.configure();
+    if (orders.share !== undefined) this.config.follow(orders.share);
+    if (before?.ip !== orders.ip) this.configure();
     if (!node.gates.has(Gate.Loading)) {
-      node.diagnostics.memoryWatch.share(terms, !this.core.queries.isPrimary);
+      node.diagnostics.memoryWatch.share(orders, !this.core.queries.isPrimary);
     }
     if (bootMs === undefined) return;
     const errorMs = node.clock.follow(bootMs);
@@ -95,7 +95,7 @@ export class SiteMember {
   configure(): void {
     const options = clusterOptions(this.node.configuration);
     const { busPort } = this.core.queries;
-    const announceIp = options.announceIp || (this.terms?.ip ?? "");
+    const announceIp = options.announceIp || (this.orders?.ip ?? "");
     this.modules.dispatch({ kind: "configured", options: { ...options, busPort, announceIp } });
   }
 
@@ -106,8 +106,8 @@ export class SiteMember {
 
   cron(nowMs: number): void {
     if (this.awaitsTime) this.limitWaitForTime(nowMs);
-    if (this.terms !== undefined || this.core.durable !== null) this.leaveBadDisk(nowMs);
-    if (this.terms === undefined) return;
+    if (this.orders !== undefined || this.core.durable !== null) this.leaveBadDisk(nowMs);
+    if (this.orders === undefined) return;
     // A connection that a cut or a new address has broken would otherwise last for `repl-timeout`.
     if (this.core.queries.missesWrites) this.node.replication.onWritesMissed(siteLinkSilenceMsMax);
   }
@@ -152,11 +152,11 @@ export class SiteMember {
 
   /** Returns undefined for a node that belongs to no box. */
   describe(): (SiteFacts & { readonly health: Health; readonly doBoxesVote: boolean }) | undefined {
-    if (this.terms === undefined && !this.modules.isStartedByBox) return undefined;
+    if (this.orders === undefined && !this.modules.isStartedByBox) return undefined;
     const { configuration } = this.node;
     const isGuarded = configuration.get("min-replicas-max-lag") > 0;
     const replicasMin = isGuarded ? configuration.get("min-replicas-to-write") : 0;
-    const doBoxesVote = this.terms?.voterIds !== undefined;
+    const doBoxesVote = this.orders?.voterIds !== undefined;
     return {
       ...this.core.queries.siteFacts,
       replicasMin,
@@ -170,7 +170,7 @@ export class SiteMember {
 
   /** The age grows on while the box is silent. Nobody knows then whether the backups go on. */
   get backup(): BackupStanding | undefined {
-    const told = this.terms?.backup;
+    const told = this.orders?.backup;
     if (told === undefined) return undefined;
     const sinceMs = this.node.clock.steadyMs() - this.toldMs;
     const ageSeconds =
@@ -182,7 +182,7 @@ export class SiteMember {
 
   /** "Healthy" is a claim about now, so it does not outlast the box that has made it. */
   private get health(): Health {
-    const told = this.terms?.health;
+    const told = this.orders?.health;
     const isOld = this.node.clock.steadyMs() - this.toldMs > siteHealthMsMax;
     if (told === undefined || (isOld && told.level === "healthy")) {
       return { level: "at-risk", reason: "the box of this node is silent" };

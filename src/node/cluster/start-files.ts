@@ -88,8 +88,8 @@ export class StartFiles {
 
   /** Called with the facts of the loaded files, before they grow. */
   judge(log: FileFacts["log"]): Worth {
-    const { ledger } = this.modules.queries.config();
-    const copy = ledger && { ...ledger, owner: ownerOf(this.modules.queries.myId) };
+    const { hardState } = this.modules.queries.config();
+    const copy = hardState && { ...hardState, owner: ownerOf(this.modules.queries.myId) };
     this.worth = judgeFiles({ ...this.facts, log, copy });
     // A copy that continues its own files must not let a crash compare them with the record of the stop.
     const { position, kind } = this.worth;

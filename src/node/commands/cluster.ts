@@ -25,7 +25,7 @@ import type {
 import type { AdminReply } from "../../cluster/effects.ts";
 import type { AdminCommand } from "../../cluster/events.ts";
 import { toldStates } from "../../resp/keeper-info.ts";
-import { termsOfWords } from "../../resp/site-terms.ts";
+import { ordersOfWords } from "../../resp/site-orders.ts";
 import { nodesUser } from "../../secret/derived.ts";
 import type { ClusterRuntime } from "../cluster/cluster.ts";
 import { originOf } from "../cluster/origin.ts";
@@ -160,9 +160,9 @@ function keeper({ site }: ClusterRuntime, call: HostCall): ReplyValue {
     // Whoever sets the time or the voters can destroy data, which the right to this command alone does not allow.
     const isBox = call.client.user === nodesUser && call.node.access.secretUsers !== undefined;
     if (!isBox) return error("ERR only the box of this node may send more than a state and a text");
-    const terms = termsOfWords(call.textsFrom(4));
-    if (terms === undefined) return syntaxError;
-    site.tell(terms);
+    const orders = ordersOfWords(call.textsFrom(4));
+    if (orders === undefined) return syntaxError;
+    site.tell(orders);
   }
   call.node.history.keeper.tell(state, call.text(3));
   return simple("OK");

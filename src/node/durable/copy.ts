@@ -1,7 +1,7 @@
 import type { DurableCore } from "../../cluster/durable/core.ts";
-import type { Mandate } from "../../cluster/durable/rules.ts";
-import { noPosition } from "../../cluster/durable/standing.ts";
+import type { LeaderStream } from "../../cluster/durable/rules.ts";
 import type { Service } from "../../cluster/durable/state.ts";
+import { noPosition } from "../../cluster/durable/status.ts";
 import { ownerOf, type PositionMark } from "../../persistence/position-marks.ts";
 import type { ReplicationCore } from "../../replication/core.ts";
 import type { ReplicationEffect, ReplicationEvent } from "../../replication/events.ts";
@@ -23,22 +23,22 @@ export interface CopyHost {
 /** This node's copy of the data: connects the durable core with replication and with the append-only file. */
 export class DurableCopy implements PositionOwner {
   /** The stream that replication has been told of. During a script the core may be further. */
-  private stream: Mandate | null = null;
+  private stream: LeaderStream | null = null;
   private leads = false;
   private acknowledged = -1;
 
   constructor(private readonly host: CopyHost) {}
 
-  /** Called when the core's ledger or mandate may have changed, and the ledger is saved. */
+  /** Called when the core's hard state or leader may have changed, and the hard state is saved. */
   follow(service: Service): void {
     const { host } = this;
-    const { mandate, isLeader, ledger, id } = host.core;
-    this.stream = mandate;
+    const { stream, isLeader, hardState, id } = host.core;
+    this.stream = stream;
     this.leads = isLeader;
-    const term = mandate?.term ?? 0;
+    const term = stream?.term ?? 0;
     const isStalled = service !== "confirming";
-    const terms = ledger.term === 0 ? null : { nodeId: id, term, isLeader, isStalled };
-    host.replicate({ kind: "terms", terms });
+    const termState = hardState.term === 0 ? null : { nodeId: id, term, isLeader, isStalled };
+    host.replicate({ kind: "termState", termState });
     this.acknowledged = -1;
     this.acknowledge();
     host.syncSoon();

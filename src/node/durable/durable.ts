@@ -16,7 +16,7 @@ export interface DurableModules {
 /** The figures of one moment, for those of the last seconds. */
 interface Sample {
   readonly atMs: number;
-  readonly confirmed: number;
+  readonly commitOffset: number;
   readonly waits: number;
   readonly waitedMs: number;
 }
@@ -108,7 +108,7 @@ export class DurableWrites {
     if (service === "none") state.writtenOffset = held.writtenOffset = 0;
     held.isHolding = service === "confirming" || service === "waiting";
     node.gates.set(Gate.NoMajority, service === "refusing");
-    node.gates.set(Gate.Unconfirmed, service === "refusing" && state.isAhead);
+    node.gates.set(Gate.Unconfirmed, service === "refusing" && state.hasUncommitted);
     if (service === this.service) return;
     if (service === "refusing" && this.service !== "none")
       node.log.warning(`Refusing writes: ${this.trouble}.`);
@@ -135,22 +135,22 @@ export class DurableWrites {
     if (count > refusals.count) refusals.untilMs = node.clock.steadyMs() + lagMsMax;
     refusals.count = count;
     // Offsets of different terms cannot be compared.
-    if (held.confirmedOffset < 0) samples.length = 0;
-    samples.push({ atMs: nowMs, confirmed: held.confirmedOffset, ...held.stats });
+    if (held.commitOffset < 0) samples.length = 0;
+    samples.push({ atMs: nowMs, commitOffset: held.commitOffset, ...held.stats });
     while (nowMs - (samples[1]?.atMs ?? nowMs) >= lagMsMax) samples.shift();
   }
 
   describe(): DurableFacts {
     const { core, service } = this.modules.state();
     const { stats, clientCount, bytes } = this.held;
-    const [then = { ...stats, confirmed: 0 }] = this.samples;
+    const [then = { ...stats, commitOffset: 0 }] = this.samples;
     const recentMs = (stats.waitedMs - then.waitedMs) / Math.max(1, stats.waits - then.waits);
     const hasBadDisk = service !== "none" && this.node.gates.has(Gate.DiskError | Gate.AofError);
     return {
       state: hasBadDisk ? "refusing" : service,
-      term: core.ledger.term,
-      memberIds: core.acceptsLoss ? [] : core.ids,
-      currentIds: core.holders(Math.max(0, then.confirmed)),
+      term: core.hardState.term,
+      memberIds: core.acceptsLoss ? [] : core.memberIds,
+      currentIds: core.holders(Math.max(0, then.commitOffset)),
       trouble: hasBadDisk ? "the primary cannot write its files" : this.trouble,
       waitUs: Math.round(recentMs * 1000),
       waits: stats.waits,
@@ -185,7 +185,7 @@ export class DurableWrites {
   };
 
   private release(): void {
-    this.held.confirmedOffset = this.modules.state().core.confirmed;
+    this.held.commitOffset = this.modules.state().core.commitOffset;
     // Clients that continue must not write in the middle of it.
     this.node.execution.asTurn(() => this.held.release());
   }

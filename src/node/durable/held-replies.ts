@@ -19,7 +19,7 @@ export class HeldReplies implements Holder {
   /** False on a replica, and while commands on data are refused. */
   isHolding = false;
   /** Offsets of the stream. Nothing waits while the first is not behind the second. */
-  confirmedOffset = -1;
+  commitOffset = -1;
   writtenOffset = 0;
   bytes = 0;
   readonly stats = { waits: 0, waitedMs: 0, closedClients: 0 };
@@ -49,7 +49,7 @@ export class HeldReplies implements Holder {
     const { engine, journal } = this.node;
     const untaken = engine.journal.wholeLength;
     const offset = untaken > 0 ? journal.stream.streamOffset + untaken : this.writtenOffset;
-    return heldBytes > 0 || (offset > this.confirmedOffset && this.seesData(client)) ? offset : -1;
+    return heldBytes > 0 || (offset > this.commitOffset && this.seesData(client)) ? offset : -1;
   }
 
   /** Replicas that connect, and those who only watch the node, must get their replies also when nothing is confirmed. */
@@ -97,8 +97,8 @@ export class HeldReplies implements Holder {
     if (this.queues.size === 0) return;
     const { engine, clock } = this.node;
     // After `redis.set_repl` the stream is shorter than the journal was.
-    const isAll = this.confirmedOffset >= this.writtenOffset && engine.journal.wholeLength === 0;
-    const limit = isAll ? Number.POSITIVE_INFINITY : this.confirmedOffset;
+    const isAll = this.commitOffset >= this.writtenOffset && engine.journal.wholeLength === 0;
+    const limit = isAll ? Number.POSITIVE_INFINITY : this.commitOffset;
     const nowMs = clock.monotonicMs();
     for (const [link, queue] of this.queues) {
       const kept = queue.findIndex(({ offset }) => offset > limit);

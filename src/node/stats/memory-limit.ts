@@ -2,7 +2,7 @@
 
 import { Stat } from "../../../assembly/abi.ts";
 import { engineBytesMin, hostBytesKept } from "../../base/limits.ts";
-import type { SiteTerms } from "../../resp/site-terms.ts";
+import type { SiteOrders } from "../../resp/site-orders.ts";
 import type { NodeModules } from "../modules.ts";
 import { humanBytes } from "./format.ts";
 
@@ -68,13 +68,16 @@ export class MemoryWatch {
    * Follows the box of a site, whose nodes come and go. The ceiling never falls below data that has fitted: what a file
    * or a primary has brought, or what the last ceiling has allowed.
    */
-  share(terms: Pick<SiteTerms, "machineBytes" | "shares" | "roomBytes">, isReplica: boolean): void {
+  share(
+    orders: Pick<SiteOrders, "machineBytes" | "shares" | "roomBytes">,
+    isReplica: boolean,
+  ): void {
     if (this.machine === undefined) return;
     const {
       machineBytes: bytes = this.machine.bytes,
       shares = this.machine.shares,
       roomBytes,
-    } = terms;
+    } = orders;
     const { usedMemory } = this.node.engine;
     const isAllowed = this.range === undefined || isReplica;
     const fitted = isAllowed ? usedMemory : Math.min(usedMemory, this.machineCeiling.bytes);

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { wordsOfTerms } from "../../../src/resp/site-terms.ts";
+import { wordsOfOrders } from "../../../src/resp/site-orders.ts";
 import { nodesPassword, nodesUser } from "../../../src/secret/derived.ts";
 import { Secret } from "../../../src/secret/secret.ts";
 import { HttpNode } from "../../src/http/support.ts";
@@ -72,8 +72,8 @@ async function startBoxed() {
 }
 
 function tell(node: HttpNode, level, backup?) {
-  const terms = wordsOfTerms({ health: { level, reason: "a reason" }, isUnfit: false, backup });
-  return node.client.must("CLUSTER", "KEEPER", "idle", "nothing to do", ...terms);
+  const orders = wordsOfOrders({ health: { level, reason: "a reason" }, isUnfit: false, backup });
+  return node.client.must("CLUSTER", "KEEPER", "idle", "nothing to do", ...orders);
 }
 
 /** A write, a hit, a miss and an error. */

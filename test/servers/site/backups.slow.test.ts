@@ -13,7 +13,7 @@ import {
 import { basename, join } from "node:path";
 import { Cluster } from "ioredis";
 import { Prng } from "../../../src/base/prng.ts";
-import { UNFINISHED_KEY } from "../../../src/resp/site-terms.ts";
+import { UNFINISHED_KEY } from "../../../src/resp/site-orders.ts";
 import { createIdentity } from "../../../src/tls/certificates.ts";
 import { BackupRig, FAR_MS, KEYS, missingMinio } from "../../support/backups.ts";
 import { orSoak } from "../../support/effort.ts";

@@ -169,8 +169,8 @@ scenario("a member is emptied only when three others remain", options, (simulati
   expect(leave()).toStartWith("TRYAGAIN");
   const d = addReplica(simulation, a);
   simulation.until("B leaves", 10_000, () => leave() === "OK");
-  expect(a.core.durable?.core.ids).toContain(d.id);
-  expect(a.core.durable?.core.ids).not.toContain(b.id);
+  expect(a.core.durable?.core.memberIds).toContain(d.id);
+  expect(a.core.durable?.core.memberIds).not.toContain(b.id);
 });
 
 scenario(
@@ -182,7 +182,7 @@ scenario(
     const b = addReplica(simulation, a);
     simulation.run(5000);
     const c = addReplica(simulation, a);
-    while ([b, c].some(({ core }) => core.durable?.core.ids.length === 0)) simulation.step();
+    while ([b, c].some(({ core }) => core.durable?.core.memberIds.length === 0)) simulation.step();
     a.crash();
     // Nothing is written yet, so the two are equal.
     expect(awaitConfirmed(simulation, 15_000).name).toBeOneOf([b.name, c.name]);

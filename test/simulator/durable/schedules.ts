@@ -44,13 +44,13 @@ export function awaitWhole(simulation: Simulation): SimNode {
     if (primary === undefined) {
       // A spare copy may leave at the moment in which it becomes a member. Beside a lost disk, writes wait for its return.
       const owner = nodes.find((node) => node.up && node.owns(100));
-      const members = owner?.core.durable?.core.ids ?? [];
+      const members = owner?.core.durable?.core.memberIds ?? [];
       for (const node of nodes) if (members.includes(node.id)) join(node, owner!);
       return false;
     }
     for (const node of nodes) join(node, primary);
     const { core } = primary.core.durable!;
-    return core.ids.length === nodes.length && core.holders(0).length === nodes.length;
+    return core.memberIds.length === nodes.length && core.holders(0).length === nodes.length;
   });
   return awaitConfirmed(simulation, 30_000);
 }

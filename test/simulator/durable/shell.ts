@@ -47,15 +47,15 @@ export class DurableShell {
 
   /** A client has written this value, or reads it. */
   reply(value: Write | null): void {
-    const { service, isAhead, writtenOffset } = this.state;
-    if (service === "none" || (service === "refusing" && isAhead)) return;
+    const { service, hasUncommitted, writtenOffset } = this.state;
+    if (service === "none" || (service === "refusing" && hasUncommitted)) return;
     this.held.push({ value, offset: writtenOffset });
     this.release();
   }
 
   private release(): void {
-    const { confirmed, ledger } = this.state.core;
-    while (this.held[0] !== undefined && this.held[0].offset <= confirmed)
-      this.writes.see(this.held.shift()!.value, ledger.term);
+    const { commitOffset, hardState } = this.state.core;
+    while (this.held[0] !== undefined && this.held[0].offset <= commitOffset)
+      this.writes.see(this.held.shift()!.value, hardState.term);
   }
 }

@@ -1,11 +1,11 @@
 /**
  * The durable core against a cluster that does its worst: any node may take itself for the primary, and any other may
- * believe it. Standings and acknowledgements come late, twice or never. There is no time, so a seed has many terms.
+ * believe it. Statuss and acknowledgements come late, twice or never. There is no time, so a seed has many terms.
  */
 import { Prng } from "../../../src/base/prng.ts";
 import { DurableCore } from "../../../src/cluster/durable/core.ts";
-import { type Mandate, rules } from "../../../src/cluster/durable/rules.ts";
-import { newLedger, noPosition, type Position } from "../../../src/cluster/durable/standing.ts";
+import { type LeaderStream, rules } from "../../../src/cluster/durable/rules.ts";
+import { newHardState, noPosition, type Position } from "../../../src/cluster/durable/status.ts";
 import { BrokenInvariant } from "../checks.ts";
 import type { SeedResult } from "../random.ts";
 
@@ -17,16 +17,16 @@ interface Shortcut {
 }
 
 export const shortcuts: Readonly<Record<string, Shortcut>> = {
-  "a voter that does not compare": { rules: { supports: () => true } },
+  "a voter that does not compare": { rules: { isUpToDate: () => true } },
   "offsets without terms": { rules: { compare: (left, right) => left.offset - right.offset } },
   "offset 0 after a change of primary": { forgetsOffset: true },
-  "acknowledging after a promise": {
+  "acknowledging after a vote": {
     rules: { acknowledged: ({ term, offset }, _, stream) => (term === stream ? offset : -1) },
   },
   "taking the term early": { rules: { reached: (_, { term }, offset) => ({ term, offset }) } },
   "no sync": { skipsSync: true },
   "serving before the majority has the data": { servesEarly: true },
-  "changing members without the data": { rules: { mayChange: (isListSaved) => isListSaved } },
+  "changing members without the data": { rules: { mayChangeMembers: () => true } },
 };
 
 /** An offset counts writes here. */
@@ -43,8 +43,8 @@ class Copy {
   files = noFiles;
   /** Itself, if it takes itself for the primary. */
   primary: Copy | undefined;
-  /** It outlives the mandate for a while, as during a script. */
-  link: { leader: DurableCore; mandate: Mandate; stream: readonly number[] } | undefined;
+  /** It outlives the stream for a while, as during a script. */
+  link: { leader: DurableCore; stream: LeaderStream; writes: readonly number[] } | undefined;
   keepsLink = false;
   /** How many writes it gets in a round. */
   pace = 99;
@@ -52,7 +52,7 @@ class Copy {
   missed: readonly Copy[] = [];
 
   constructor(id: string) {
-    this.core = new DurableCore(id, newLedger);
+    this.core = new DurableCore(id, newHardState);
     this.core.onLoaded(noPosition);
   }
 
@@ -69,8 +69,8 @@ class Copy {
     });
   }
 
-  restart(id = this.core.id, ledger = this.core.ledger): void {
-    this.core = new DurableCore(id, ledger);
+  restart(id = this.core.id, hardState = this.core.hardState): void {
+    this.core = new DurableCore(id, hardState);
     this.core.onLoaded(this.files.position);
     this.writes = [...this.files.writes];
     this.link = undefined;
@@ -122,7 +122,7 @@ class World {
     }
     // With more, the shard may rightly stay down.
     if (this.lostDisks > 1) return;
-    const positionOf = ({ core }: Copy): Position => core.standing.position ?? noPosition;
+    const positionOf = ({ core }: Copy): Position => core.status.position ?? noPosition;
     for (const copy of copies) {
       copy.step();
       // The rest of an old stream could make another node the best one.
@@ -135,7 +135,7 @@ class World {
 
   private note(): void {
     const states = this.copies.map(({ core, writes, primary }) => {
-      const { term, members, position } = core.standing;
+      const { term, members, position } = core.status;
       const place = `${position?.term}:${position?.offset}`;
       return `${core.id}>${primary?.core.id} term ${term} at ${place} [${members.ids}] has ${writes.at(-1)}`;
     });
@@ -171,10 +171,10 @@ class World {
   private round(side: readonly Copy[], fed: readonly Copy[]): void {
     const { prng, late } = this;
     for (const copy of side) {
-      const { id, standing } = copy.core;
+      const { id, status } = copy.core;
       for (const other of side) {
         const { core } = other;
-        if (other !== copy) this.send(() => core.peers.set(id, standing));
+        if (other !== copy) this.send(() => core.peers.set(id, status));
       }
     }
     for (const copy of side) copy.step();
@@ -192,12 +192,12 @@ class World {
 
   private serve(copy: Copy): void {
     const { core, writes } = copy;
-    const { term, start } = core.mandate!;
+    const { term, start } = core.stream!;
     copy.isResumable = true;
     if (this.prng.chance(this.writeShare)) writes.push(++this.lastWrite);
     core.reach({ term, start }, writes.length);
     this.sync(copy);
-    const count = Math.max(core.confirmed, this.shortcut.servesEarly ? start : -1);
+    const count = Math.max(core.commitOffset, this.shortcut.servesEarly ? start : -1);
     if (count < 0) return;
     const { seen } = this;
     // A primary that was replaced may show old data, but no other.
@@ -213,22 +213,22 @@ class World {
 
   private follow(copy: Copy, side: readonly Copy[]): void {
     const { core, primary } = copy;
-    const { mandate } = core;
-    if (copy.link?.mandate !== mandate && !copy.keepsLink) copy.link = undefined;
-    const leads = primary?.core.isLeader && primary.core.mandate?.term === mandate?.term;
-    if (copy.link === undefined && mandate !== null && leads && side.includes(primary)) {
+    const { stream } = core;
+    if (copy.link?.stream !== stream && !copy.keepsLink) copy.link = undefined;
+    const leads = primary?.core.isLeader && primary.core.stream?.term === stream?.term;
+    if (copy.link === undefined && stream !== null && leads && side.includes(primary)) {
       const isPrefix = copy.writes.at(-1) === primary.writes[copy.writes.length - 1];
       if (!isPrefix || !copy.isResumable) copy.writes = [...primary.writes];
       copy.isResumable = true;
-      copy.link = { leader: primary.core, mandate, stream: primary.writes };
+      copy.link = { leader: primary.core, stream, writes: primary.writes };
     }
     const { link, writes } = copy;
     if (link === undefined) return;
-    writes.push(...link.stream.slice(writes.length, writes.length + copy.pace));
-    core.reach(link.mandate, writes.length);
+    writes.push(...link.writes.slice(writes.length, writes.length + copy.pace));
+    core.reach(link.stream, writes.length);
     this.sync(copy);
-    const offset = core.acknowledged(link.mandate.term);
-    this.send(() => link.leader.onAcknowledged(core.id, link.mandate.term, offset));
+    const offset = core.acknowledged(link.stream.term);
+    this.send(() => link.leader.onAcknowledged(core.id, link.stream.term, offset));
   }
 
   private sync(copy: Copy): void {
@@ -248,9 +248,9 @@ class World {
       copy.files = noFiles;
       this.lostDisks++;
     }
-    const { id, ledger } = copy.core;
+    const { id, hardState } = copy.core;
     // A new node learns some list as soon as it knows the cluster.
-    if (kind === "disk") copy.restart(`${id}'`, { ...newLedger, members: ledger.members });
+    if (kind === "disk") copy.restart(`${id}'`, { ...newHardState, members: hardState.members });
     else for (const each of kind === "all" ? copies : [copy]) each.restart();
     if (kind === "disk") for (const { core } of copies) core.peers.delete(id);
   }

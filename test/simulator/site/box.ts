@@ -216,8 +216,8 @@ export class SimBox implements Box {
   }
 
   private tell(keeper: Keeper): void {
-    const terms = keeper.terms(this.clockMs);
-    for (const port of this.ports) this.nodeAt(port)?.tell(terms);
+    const orders = keeper.orders(this.clockMs);
+    for (const port of this.ports) this.nodeAt(port)?.tell(orders);
     const { offsetMs } = keeper.clock;
     if (!this.world.checksTime || offsetMs === undefined) return;
     const errorMs = offsetMs + this.clockOffsetMs - trueTimeMs;

@@ -10,7 +10,7 @@ import type { Step } from "../../../src/keeper/effects.ts";
 import type { Answer, BoxSettings, OwnNode } from "../../../src/keeper/report.ts";
 import type { BoxRecord } from "../../../src/keeper/site.ts";
 import { type NodeLine, parseClusterNodes, type SlotRange } from "../../../src/resp/node-lines.ts";
-import type { SiteTerms } from "../../../src/resp/site-terms.ts";
+import type { SiteOrders } from "../../../src/resp/site-orders.ts";
 import type { Machine } from "../network.ts";
 import { firstPort, SimNode, type World } from "../sim-node.ts";
 
@@ -127,7 +127,7 @@ export class BoxNode extends SimNode {
     return this.box.diskTrouble === undefined && super.serves(slot);
   }
 
-  tell({ voterIds, isUnfit }: SiteTerms): void {
+  tell({ voterIds, isUnfit }: SiteOrders): void {
     const told = `${voterIds} ${isUnfit}`;
     if (told === this.told) return;
     this.told = told;

@@ -181,8 +181,8 @@ const sabotages: readonly (readonly [string, story: string, breach: RegExp, Sabo
     "weather",
     /all slots take writes|all boxes say healthy/,
     (keeper) => {
-      const terms = keeper.terms.bind(keeper);
-      keeper.terms = (nowMs) => ({ ...terms(nowMs), voterIds: undefined });
+      const orders = keeper.orders.bind(keeper);
+      keeper.orders = (nowMs) => ({ ...orders(nowMs), voterIds: undefined });
       const healthAt = keeper.healthAt.bind(keeper);
       keeper.healthAt = (nowMs) =>
         healthAt(nowMs).reason.includes("votes")

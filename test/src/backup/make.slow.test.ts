@@ -3,7 +3,7 @@
 import { expect, test } from "bun:test";
 import { cpSync, mkdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
-import { UNFINISHED_KEY } from "../../../src/resp/site-terms.ts";
+import { UNFINISHED_KEY } from "../../../src/resp/site-orders.ts";
 import { BackupRig, testWithMinio } from "../../support/backups.ts";
 import { unless } from "../../support/needs.ts";
 import { freePort } from "../../support/ports.ts";

@@ -2,7 +2,7 @@
 import { expect, test } from "bun:test";
 import { Prng } from "../../../src/base/prng.ts";
 import { infoNumber } from "../../../src/resp/info-fields.ts";
-import { UNFINISHED_KEY } from "../../../src/resp/site-terms.ts";
+import { UNFINISHED_KEY } from "../../../src/resp/site-orders.ts";
 import { BackupRig, LIBRARY } from "../../support/backups.ts";
 import { TestDisk } from "../../support/disk.ts";
 import { orSoak } from "../../support/effort.ts";

@@ -1,13 +1,13 @@
 import { expect, test } from "bun:test";
-import { memoryTerms, Teller, usualNodeCount } from "../../../src/box/tell.ts";
+import { memoryOrders, Teller, usualNodeCount } from "../../../src/box/tell.ts";
 import { boxRecord } from "../../support/box-folder.ts";
 import { megabyte, reportsOf, usual } from "../keeper/sites.ts";
 
 const nodesOf = (text) => reportsOf({ ...usual, a: text })[0].nodes;
 
 test("a stand-in lowers no share, but limits the primaries to what is free", () => {
-  expect(memoryTerms(nodesOf("X z -"), 2, 0)).toEqual({ shares: 2 });
-  expect(memoryTerms(nodesOf("X z y"), 2, 392 * megabyte)).toEqual({
+  expect(memoryOrders(nodesOf("X z -"), 2, 0)).toEqual({ shares: 2 });
+  expect(memoryOrders(nodesOf("X z y"), 2, 392 * megabyte)).toEqual({
     shares: 2,
     roomBytes: 100 * megabyte,
   });
@@ -17,10 +17,10 @@ test("a node is told each change at once, and one of the first release only what
   const calls = [];
   const link = { call: async (...words) => calls.push(words.slice(2).join(" ")) };
   const [old] = nodesOf("X z");
-  const terms = { health: { level: "at-risk", reason: "x" }, isUnfit: false };
+  const orders = { health: { level: "at-risk", reason: "x" }, isUnfit: false };
   const teller = new Teller();
-  for (const text of ["one", "one", "two"]) teller.tell(link, old, { state: "idle", text }, terms);
-  teller.tell(link, { ...old, site: {} }, { state: "idle", text: "three" }, terms);
+  for (const text of ["one", "one", "two"]) teller.tell(link, old, { state: "idle", text }, orders);
+  teller.tell(link, { ...old, site: {} }, { state: "idle", text: "three" }, orders);
   expect(calls).toEqual([
     "waiting one",
     "waiting two",

@@ -373,7 +373,7 @@ test("the nodes announce the address that the other boxes call, if calls leave f
   const announced = (ownIp, afterMs) => {
     bench.keeper.onCall(reportsOf(usual)[1], "10.0.0.2", bench.nowMs + afterMs, ownIp);
     bench.round(afterMs);
-    return bench.keeper.terms(bench.nowMs).ip;
+    return bench.keeper.orders(bench.nowMs).ip;
   };
   expect([announced("10.0.0.1", 0), announced("10.0.0.77", 0)]).toEqual([undefined, "10.0.0.77"]);
   expect(announced("10.0.0.1", 11_000)).toBeUndefined();
@@ -406,7 +406,7 @@ describe("encryption and the shared text", () => {
     ["a box is silent", { ...usual, c: "Z y silent" }, { boxes, nodes }, undefined],
   ])("the switch when %s", (_, layout, details, isEncrypted) => {
     const { keeper } = new Bench(layout, details);
-    expect(keeper.terms(0).isEncrypted).toBe(isEncrypted);
+    expect(keeper.orders(0).isEncrypted).toBe(isEncrypted);
     expect("id" in keeper.edit(() => "", 0)).toBe(isEncrypted === true);
   });
 

@@ -211,10 +211,10 @@ describe("restart", () => {
 
   test("the wait after failures goes on in the core that follows a reload, until another term", () => {
     const node = new Transcript({ primary });
-    const terms = { nodeId: "n", term: 3, isLeader: false, isStalled: false };
-    node.do({ kind: "copyNeeded", failures: 5, retryAtMs: Number.MAX_SAFE_INTEGER, terms });
-    expect(node.do({ kind: "terms", terms })).toEqual([]);
-    expect(node.do({ kind: "terms", terms: { ...terms, term: 4 } })).toHaveLength(1);
+    const termState = { nodeId: "n", term: 3, isLeader: false, isStalled: false };
+    node.do({ kind: "copyNeeded", failures: 5, retryAtMs: Number.MAX_SAFE_INTEGER, termState });
+    expect(node.do({ kind: "termState", termState })).toEqual([]);
+    expect(node.do({ kind: "termState", termState: { ...termState, term: 4 } })).toHaveLength(1);
   });
 
   test("a primary with a saved history accepts partial synchronizations", () => {

@@ -6,7 +6,7 @@ import type { NodeFacts } from "../../../dashboard/fleet.ts";
 import { readDurableFacts } from "../../../resp/durable-info.ts";
 import { infoDatabases, infoNumber, infoText } from "../../../resp/info-fields.ts";
 import { type KeeperInfo, readKeeperInfo } from "../../../resp/keeper-info.ts";
-import { readSiteFacts } from "../../../resp/site-terms.ts";
+import { readSiteFacts } from "../../../resp/site-orders.ts";
 import type { Answer } from "./readings.ts";
 
 function numberIn(info: string, field: string): number {

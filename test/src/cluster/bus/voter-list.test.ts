@@ -1,7 +1,11 @@
 import { expect, test } from "bun:test";
 import { decodeMessage } from "../../../../src/cluster/bus/decode.ts";
 import { encodeMessage } from "../../../../src/cluster/bus/encode.ts";
-import { isAhead, parseVoterList, voterListText } from "../../../../src/cluster/bus/voter-list.ts";
+import {
+  isNewerList,
+  parseVoterList,
+  voterListText,
+} from "../../../../src/cluster/bus/voter-list.ts";
 import { serializeClusterConfig } from "../../../../src/cluster/file/nodes-conf.ts";
 import { parseClusterConfig } from "../../../../src/cluster/file/nodes-conf-read.ts";
 import { a, b, me, ping, Teller, threePrimaries } from "../../../support/cluster/core.ts";
@@ -30,12 +34,12 @@ test.each([
 });
 
 test("lists of one primary are ordered by epoch, then by version", () => {
-  expect(isAhead(list, list)).toBe(false);
-  expect(isAhead(list, { ...list, version: 2 })).toBe(true);
-  expect(isAhead(list, { ...list, epoch: 8, version: 1 })).toBe(false);
-  expect(isAhead(list, { ...list, epoch: 8, primaryId: b })).toBe(true);
+  expect(isNewerList(list, list)).toBe(false);
+  expect(isNewerList(list, { ...list, version: 2 })).toBe(true);
+  expect(isNewerList(list, { ...list, epoch: 8, version: 1 })).toBe(false);
+  expect(isNewerList(list, { ...list, epoch: 8, primaryId: b })).toBe(true);
   const twin = { ...list, ids: [a, b] };
-  expect(isAhead(list, twin)).not.toBe(isAhead(twin, list));
+  expect(isNewerList(list, twin)).not.toBe(isNewerList(twin, list));
 });
 
 test("nodes.conf keeps the list, and a damaged one is refused", () => {

@@ -4,23 +4,23 @@ import { expect, test } from "bun:test";
 import { refusalByPosition } from "../../../../src/cluster/durable/candidates.ts";
 import { DurableCore, type View } from "../../../../src/cluster/durable/core.ts";
 import {
-  ledgerText,
-  newLedger,
-  parseLedger,
-  parseStanding,
-  type Standing,
-  standingText,
-} from "../../../../src/cluster/durable/standing.ts";
+  hardStateText,
+  newHardState,
+  parseHardState,
+  parseStatus,
+  type Status,
+  statusText,
+} from "../../../../src/cluster/durable/status.ts";
 
 const [a, b, c] = [..."abc"].map((letter) => letter.repeat(40)) as [string, string, string];
-const ledger = {
+const hardState = {
   term: 7,
-  leaderId: a,
+  votedFor: a,
   heldTerm: 6,
   members: { term: 7, version: 9, ids: [a, b, c] },
 };
-const standing: Standing = {
-  ...ledger,
+const status: Status = {
+  ...hardState,
   position: { term: 7, offset: 100 },
   hasData: true,
   primaryId: a,
@@ -39,25 +39,25 @@ const view: View = {
 
 test("the texts of nodes.conf and of the bus stay as released", () => {
   const text = `7,${a},6,7,9,${a}:${b}:${c}`;
-  expect(ledgerText(ledger)).toBe(text);
-  expect(parseLedger(text)).toEqual(ledger);
-  expect(parseLedger("0,,0,0,0,")).toEqual(newLedger);
-  expect(parseStanding(`${text};7,100,1,${a},,0;later`)).toEqual(standing);
-  const other = { ...standing, position: null, primaryId: "", start: 0, wantsToLeave: true };
-  expect(parseStanding(standingText(other))).toEqual(other);
+  expect(hardStateText(hardState)).toBe(text);
+  expect(parseHardState(text)).toEqual(hardState);
+  expect(parseHardState("0,,0,0,0,")).toEqual(newHardState);
+  expect(parseStatus(`${text};7,100,1,${a},,0;later`)).toEqual(status);
+  const other = { ...status, position: null, primaryId: "", start: 0, wantsToLeave: true };
+  expect(parseStatus(statusText(other))).toEqual(other);
 });
 
 test("a cut or malformed text is none", () => {
   for (const list of [`${a}:${b}`, `${a}:${b}:${b}`, `${a}:${b}:cc`])
-    expect(parseLedger(`7,${a},6,7,9,${list}`)).toBeUndefined();
-  expect(parseStanding(ledgerText(ledger))).toBeUndefined();
+    expect(parseHardState(`7,${a},6,7,9,${list}`)).toBeUndefined();
+  expect(parseStatus(hardStateText(hardState))).toBeUndefined();
 });
 
-test("files that are behind the ledger have no position, and none may be ahead", () => {
+test("files that are behind the hard state have no position, and none may be ahead", () => {
   const shown = (term: number) => {
-    const core = new DurableCore(a, ledger);
+    const core = new DurableCore(a, hardState);
     core.onLoaded({ term, offset: 1 });
-    return core.standing.position?.term;
+    return core.status.position?.term;
   };
   expect([5, 6, 7].map(shown)).toEqual([undefined, 6, 7]);
   // Such a node does not start: `forgetful` in recovery.ts.
@@ -65,37 +65,37 @@ test("files that are behind the ledger have no position, and none may be ahead",
 });
 
 test("a primary that has just started waits for each member that may answer", () => {
-  const core = new DurableCore(a, ledger);
+  const core = new DurableCore(a, hardState);
   core.onLoaded({ term: 7, offset: 100 });
-  core.peers.set(b, standing);
+  core.peers.set(b, status);
   core.step({ ...view, isPatient: true });
-  expect(core.ledger.term).toBe(7);
+  expect(core.hardState.term).toBe(7);
   core.step({ ...view, isPatient: true, isDown: (id) => id === c });
-  expect(core.ledger.term).toBe(8);
+  expect(core.hardState.term).toBe(8);
 });
 
 test("LOSE-DATA waits for a member that loads, also if that follows another", () => {
   const termWith = (isLoading: boolean) => {
-    const core = new DurableCore(a, ledger);
+    const core = new DurableCore(a, hardState);
     for (const id of [b, c]) {
-      const other = new DurableCore(id, ledger);
+      const other = new DurableCore(id, hardState);
       other.onEmptied();
       other.hasData = false;
       other.step({ ...view, isPrimary: false, ...(id === b ? { primaryId: a } : { isLoading }) });
-      core.peers.set(id, other.standing);
+      core.peers.set(id, other.status);
     }
     core.onLoaded({ term: 7, offset: 100 });
     core.acceptsLoss = true;
     core.step(view);
-    return core.ledger.term;
+    return core.hardState.term;
   };
   expect([true, false].map(termWith)).toEqual([7, 8]);
 });
 
 test("only a forced candidate passes a replica with more data", () => {
-  const core = new DurableCore(a, ledger);
+  const core = new DurableCore(a, hardState);
   core.onLoaded({ term: 7, offset: 50 });
-  core.peers.set(b, standing).set(c, { ...standing, position: { term: 7, offset: 200 } });
+  core.peers.set(b, status).set(c, { ...status, position: { term: 7, offset: 200 } });
   const node = { id: b, primary: { replicas: [{ id: c, is: () => false }] } } as never;
   expect(refusalByPosition(core, node, false)).toBe("another replica has more data");
   expect(refusalByPosition(core, node, true)).toBeNull();

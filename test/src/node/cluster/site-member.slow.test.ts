@@ -3,7 +3,7 @@ import { expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { uptimeMs } from "../../../../src/io/process/uptime.ts";
-import { wordsOfTerms } from "../../../../src/resp/site-terms.ts";
+import { wordsOfOrders } from "../../../../src/resp/site-orders.ts";
 import { clientsPassword, nodesPassword, nodesUser } from "../../../../src/secret/derived.ts";
 import { newSecretText } from "../../../../src/secret/secret.ts";
 import { readSecrets } from "../../../../src/secret/secret-file.ts";
@@ -24,14 +24,14 @@ async function startNode(directory, ...more) {
   const [box, client] = [await server.connect(), await server.connect()];
   await box.must("AUTH", nodesUser, nodesPassword(secrets, ""));
   await client.must("AUTH", clientsPassword(secrets[0]));
-  const words = (terms) => {
+  const words = (orders) => {
     const bootMs = Math.round(Date.now() - uptimeMs());
-    const all = { health: { level: "healthy", reason: "" }, isUnfit: false, bootMs, ...terms };
-    return ["CLUSTER", "KEEPER", "healthy", "nothing to do", ...wordsOfTerms(all)];
+    const all = { health: { level: "healthy", reason: "" }, isUnfit: false, bootMs, ...orders };
+    return ["CLUSTER", "KEEPER", "healthy", "nothing to do", ...wordsOfOrders(all)];
   };
   const untilInfo = (text, ...command) =>
     until(async () => String(await box.call(...command)).includes(text), 20_000);
-  return { server, client, words, untilInfo, tell: (terms) => box.must(...words(terms)) };
+  return { server, client, words, untilInfo, tell: (orders) => box.must(...words(orders)) };
 }
 
 test("no key expires by the machine's clock: not when that jumps, and not at a start", async () => {

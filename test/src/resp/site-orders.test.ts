@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { readSiteFacts, termsOfWords, wordsOfTerms } from "../../../src/resp/site-terms.ts";
+import { ordersOfWords, readSiteFacts, wordsOfOrders } from "../../../src/resp/site-orders.ts";
 
 const least = { health: { level: "healthy", reason: "" }, isUnfit: false };
 
@@ -17,14 +17,14 @@ test.each([
       roomBytes: 0,
     },
   },
-])("terms arrive as they were sent, also beside later ones", (terms) => {
-  expect(termsOfWords([...wordsOfTerms(terms), "later", "1"])).toEqual(terms);
+])("orders arrive as they were sent, also beside later ones", (orders) => {
+  expect(ordersOfWords([...wordsOfOrders(orders), "later", "1"])).toEqual(orders);
 });
 
 test.each(["level fine", "bootMs soon", "shares 0", "roomBytes -1", "ip"])(
   "%s is refused",
   (text) => {
-    expect(termsOfWords([...wordsOfTerms(least), ...text.split(" ")])).toBeUndefined();
+    expect(ordersOfWords([...wordsOfOrders(least), ...text.split(" ")])).toBeUndefined();
   },
 );
 

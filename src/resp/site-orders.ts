@@ -12,7 +12,7 @@ export const BOX_SOCKET = "atoll-box.sock";
 /** The hosts of `--join`, for the node's certificate. */
 export const BOX_HOSTS_VARIABLE = "ATOLL_BOX_HOSTS";
 
-export interface SiteTerms {
+export interface SiteOrders {
   readonly health: Health;
   /** One node of each box. Undefined: the nodes vote as in any cluster. */
   readonly voterIds?: readonly string[] | undefined;
@@ -34,7 +34,13 @@ export interface SiteTerms {
   readonly share?: string | undefined;
 }
 
-export function wordsOfTerms({ health, voterIds, isUnfit, backup, ...rest }: SiteTerms): string[] {
+export function wordsOfOrders({
+  health,
+  voterIds,
+  isUnfit,
+  backup,
+  ...rest
+}: SiteOrders): string[] {
   const values = {
     ...health,
     voterIds: voterIds?.join(),
@@ -50,8 +56,8 @@ export function wordsOfTerms({ health, voterIds, isUnfit, backup, ...rest }: Sit
   );
 }
 
-/** Ignores names that it does not know. Returns undefined if the words are no terms. */
-export function termsOfWords(words: readonly string[]): SiteTerms | undefined {
+/** Ignores names that it does not know. Returns undefined if the words are no orders. */
+export function ordersOfWords(words: readonly string[]): SiteOrders | undefined {
   const values = new Map<string | undefined, string | undefined>();
   for (let at = 0; at < words.length; at += 2) values.set(words[at], words[at + 1]);
   const numbers = ["bootMs", "machineBytes", "shares", "roomBytes"].map((name) =>

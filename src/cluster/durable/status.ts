@@ -15,16 +15,17 @@ export interface Members {
 }
 
 /** What must be on disk before any other node learns of it. */
-export interface Ledger {
-  /** The highest term that the node has promised, and to whom. */
+export interface HardState {
+  /** The highest term in which the node has voted, and for whom. */
   readonly term: number;
-  readonly leaderId: string;
+  readonly votedFor: string;
   /** The highest term that its files have had. Files that show a lower one have lost data. */
   readonly heldTerm: number;
   readonly members: Members;
 }
 
-export interface Standing extends Ledger {
+/** What a node repeats in its pings. */
+export interface Status extends HardState {
   /** Null while it loads its files, and when they have lost data. */
   readonly position: Position | null;
   /** It loads nothing, and has the data of its position, if any, in memory. */
@@ -37,56 +38,61 @@ export interface Standing extends Ledger {
 }
 
 export const noPosition: Position = { term: 0, offset: 0 };
-export const newLedger: Ledger = {
+export const newHardState: HardState = {
   term: 0,
-  leaderId: "",
+  votedFor: "",
   heldTerm: 0,
   members: { term: 0, version: 0, ids: [] },
 };
 
-export function isStarting({ position, hasData }: Standing): boolean {
+export function isStarting({ position, hasData }: Status): boolean {
   return position === null && !hasData;
+}
+
+export function canLead(status: Status | undefined): status is Status {
+  return status?.hasData === true && status.position !== null;
 }
 
 export function compareMembers(left: Members, right: Members): number {
   return left.term - right.term || left.version - right.version;
 }
 
-/** `term,leader,heldTerm,term of the members,their version,id:id:...` */
-export function ledgerText({ term, leaderId, heldTerm, members }: Ledger): string {
-  return [term, leaderId, heldTerm, members.term, members.version, members.ids.join(":")].join();
+/** `term,votedFor,heldTerm,term of the members,their version,id:id:...` */
+export function hardStateText({ term, votedFor, heldTerm, members }: HardState): string {
+  return [term, votedFor, heldTerm, members.term, members.version, members.ids.join(":")].join();
 }
 
-/** The ledger, and then `;term,offset,hasData,primary,start,wantsToLeave`. Later releases may add parts after a `;`. */
-export function standingText(standing: Standing): string {
-  const { position, hasData, primaryId, start, wantsToLeave } = standing;
+/** The hard state, and then `;term,offset,hasData,primary,start,wantsToLeave`. Later releases may add parts after a `;`. */
+export function statusText(status: Status): string {
+  const { position, hasData, primaryId, start, wantsToLeave } = status;
   const rest = [position?.term, position?.offset, +hasData, primaryId, start, +wantsToLeave];
-  return `${ledgerText(standing)};${rest.join()}`;
+  return `${hardStateText(status)};${rest.join()}`;
 }
 
 const [count, id] = ["\\d{1,15}", "[0-9a-z]{40}"];
 const idList = `${id}(?::${id}){2,${listedVotersMax - 1}}`;
-const ledgerPattern = new RegExp(
+const hardStatePattern = new RegExp(
   `^(${count}),(${id})?,(${count}),(${count}),(${count}),(${idList})?$`,
 );
 const restPattern = new RegExp(`^(?:(${count}),(${count})|,),([01]),(${id})?,(${count})?,([01])$`);
 
 /** Returns undefined if the text is none. */
-export function parseLedger(text: string): Ledger | undefined {
-  const [, term, leaderId = "", heldTerm, listTerm, version, list] = ledgerPattern.exec(text) ?? [];
+export function parseHardState(text: string): HardState | undefined {
+  const [, term, votedFor = "", heldTerm, listTerm, version, list] =
+    hardStatePattern.exec(text) ?? [];
   const ids = list?.split(":") ?? [];
   if (term === undefined || new Set(ids).size < ids.length) return undefined;
   const members = { term: Number(listTerm), version: Number(version), ids };
-  return { term: Number(term), leaderId, heldTerm: Number(heldTerm), members };
+  return { term: Number(term), votedFor, heldTerm: Number(heldTerm), members };
 }
 
-export function parseStanding(text: string): Standing | undefined {
+export function parseStatus(text: string): Status | undefined {
   const [first = "", second = ""] = text.split(";");
-  const ledger = parseLedger(first);
+  const hardState = parseHardState(first);
   const [, term, offset, hasData, primaryId = "", start, leaves] = restPattern.exec(second) ?? [];
-  if (ledger === undefined || hasData === undefined) return undefined;
+  if (hardState === undefined || hasData === undefined) return undefined;
   return {
-    ...ledger,
+    ...hardState,
     position: term === undefined ? null : { term: Number(term), offset: Number(offset) },
     hasData: hasData === "1",
     primaryId,

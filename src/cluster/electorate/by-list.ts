@@ -1,0 +1,37 @@
+/** Elections in a single shard whose primary has made a list of voters (`failover/listing.ts`). */
+import { type BusMessage, isForced } from "../bus/message.ts";
+import { isNewerList, type VoterList } from "../bus/voter-list.ts";
+import type { ClusterContext } from "../context.ts";
+import type { ClusterNode } from "../state.ts";
+import { mayReplacePrimary, RoleElectorate, type Voters } from "./by-role.ts";
+
+export class ListElectorate extends RoleElectorate {
+  override readonly listedIds: readonly string[];
+
+  constructor(
+    context: ClusterContext,
+    voters: Voters,
+    private readonly list: VoterList,
+  ) {
+    super(context, voters);
+    this.listedIds = list.ids;
+  }
+
+  override refusal(candidate: ClusterNode, request: BusMessage): string | null {
+    const { context } = this;
+    if (candidate.stance === undefined) {
+      // As a primary it would not stop in a minority. An operator may choose it, unless the others may have elected one.
+      const isChosen = isForced(request) && context.state.state === "ok";
+      return isChosen ? null : "it does not count votes of replicas";
+    }
+    if (isNewerList(this.list, candidate.shownList)) return "its list of voters is old";
+    const isRival = mayReplacePrimary(context, false) && this.obstacle() === null;
+    if (isForced(request) || !isRival || context.comparableOffset <= request.replicationOffset)
+      return null;
+    return `its offset (${request.replicationOffset}) < my offset (${context.comparableOffset})`;
+  }
+
+  protected override mayWin(replica: ClusterNode): boolean {
+    return replica.stance !== undefined && super.mayWin(replica);
+  }
+}

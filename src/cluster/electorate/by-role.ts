@@ -1,0 +1,104 @@
+/**
+ * Elections as in Redis: the primaries with slots vote, and the replica with the highest offset stands first.
+ *
+ * Witnesses (`cluster-witness`) vote, too: nodes without data, for sites with two large machines and a third small one.
+ * While a witness is known and one primary has all slots, its replicas also vote. A primary, a replica and a witness are
+ * then three voters, and any one of them may fail. With only two voters the loss of either would stop the cluster.
+ */
+import { majorityOf, votesByRole } from "../../base/votes.ts";
+import { type BusMessage, NodeFlag } from "../bus/message.ts";
+import type { ClusterContext } from "../context.ts";
+import { lacksData } from "../failover/held-data.ts";
+import { isTooFarBehind } from "../failover/lag.ts";
+import type { ClusterNode } from "../state.ts";
+import type { Electorate, Obstacle } from "./electorate.ts";
+
+export interface Voters {
+  /** Undefined: the roles decide. A node counts even if we do not know it. */
+  readonly ids: readonly string[] | undefined;
+  readonly replicasVote: boolean;
+}
+
+export class RoleElectorate implements Electorate {
+  readonly voterCount: number;
+  readonly quorum: number;
+  readonly replicasVote: boolean;
+  readonly listedIds: readonly string[] | null = null;
+  readonly isDurable: boolean = false;
+  private readonly ids: readonly string[] | undefined;
+
+  constructor(
+    protected readonly context: ClusterContext,
+    { ids, replicasVote }: Voters,
+  ) {
+    this.ids = ids;
+    this.replicasVote = replicasVote;
+    this.voterCount = (ids ?? context.state.nodeList.filter((node) => this.hasVote(node))).length;
+    this.quorum = majorityOf(this.voterCount);
+  }
+
+  hasVote(node: ClusterNode): boolean {
+    if (this.ids !== undefined) return this.ids.includes(node.id);
+    const role = node.is(NodeFlag.witness) ? "witness" : node.isPrimary ? "primary" : "replica";
+    const primary = node.isPrimary ? node : node.isReplica ? node.primary : null;
+    return votesByRole(role, primary !== null && primary.slotCount > 0, this.replicasVote);
+  }
+
+  obstacle(): Obstacle | null {
+    const { context } = this;
+    if (lacksData(context)) return "noData";
+    // A replica that is a voter must not give itself the vote that it would refuse to another.
+    if (this.isTooFarBehind(context.myself.primary, context.comparableOffset)) return "lag";
+    return isDataTooOld(context) ? "dataAge" : null;
+  }
+
+  isTooFarBehind(primary: ClusterNode | null, offset: number): boolean {
+    return isTooFarBehind(this.context, primary, offset);
+  }
+
+  refusal(_candidate: ClusterNode, _request: BusMessage): string | null {
+    return null;
+  }
+
+  /**
+   * Replicas with more data come first, and of those with the same offset the ones with smaller IDs. (In Redis, replicas
+   * with the same offset have the same rank, and may split the votes again and again.)
+   */
+  rank(): number {
+    const { myself, comparableOffset: offset } = this.context;
+    const comesFirst = (replica: ClusterNode): boolean => {
+      const isUp = !replica.is(NodeFlag.fail | NodeFlag.pfail);
+      const winsTie = replica.replicationOffset === offset && replica.id < myself.id && isUp;
+      return replica.replicationOffset > offset || winsTie;
+    };
+    const replicas = myself.primary?.replicas ?? [];
+    return replicas.filter((each) => each !== myself && this.mayWin(each) && comesFirst(each))
+      .length;
+  }
+
+  protected mayWin(replica: ClusterNode): boolean {
+    return !replica.is(NodeFlag.noFailover);
+  }
+}
+
+/** Returns true if this node is a replica whose primary has failed, or is to be replaced by a manual failover. */
+export function mayReplacePrimary(context: ClusterContext, manualReady: boolean): boolean {
+  const { myself, options, facts } = context;
+  const { primary } = myself;
+  // Data that is still being loaded from disk cannot be served.
+  if (facts.loading) return false;
+  if (!myself.isReplica || primary === null || primary.slotCount === 0) return false;
+  return manualReady || (primary.isFailed && !options.replicaNoFailover);
+}
+
+/**
+ * Returns true when our data is older than the validity factor allows. One node timeout, the time needed to detect the
+ * failure, is not counted.
+ */
+function isDataTooOld(context: ClusterContext): boolean {
+  const { nodeTimeoutMs, replicaValidityFactor, replicaPingPeriodMs } = context.options;
+  if (replicaValidityFactor === 0 || context.hasMissedNothing) return false;
+  let ageMs = context.nowMs - Math.max(context.facts.lastContactMs, context.dataCurrentMs);
+  if (ageMs > nodeTimeoutMs) ageMs -= nodeTimeoutMs;
+  return ageMs > replicaPingPeriodMs + nodeTimeoutMs * replicaValidityFactor;
+}
