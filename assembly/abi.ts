@@ -211,7 +211,7 @@ export enum ClientFlag {
   Caching = 67108864,
   /** A link with the commands of plain clients, who take this shard for the whole server. */
   Forwarded = 536870912,
-  /** In the durable mode: it has sent a command with that flag, so its replies wait for the writes before them. */
+  /** In the durable mode: it has run a command with that flag. The host resets this when it sees the next reply. */
   UsesData = 1073741824,
 }
 

@@ -138,10 +138,14 @@ export enum Gate {
   BusyFunction = 16384,
   /** A client is in MONITOR mode: commands are recorded as key events. */
   Monitored = 32768,
-  /** The durable mode: clients get the flag `UsesData`. The next two need it. */
+  /** The durable mode: clients get the flag `UsesData`. The others need it. */
   Durable = 65536,
-  /** No write could be confirmed, so none runs. */
+  /** No write and no fresh read could be confirmed, so none runs. */
   NoMajority = 131072,
   /** The data has writes that may be lost, so no command may show it. */
   Unconfirmed = 262144,
+  /** Reads must be fresh, unless their client has sent READONLY. */
+  FreshReads = 524288,
+  /** With `PauseWrites`: this node may soon not lead any more, so fresh reads wait, too. */
+  PauseFreshReads = 1048576,
 }

@@ -149,11 +149,17 @@ function checkConditions(row: CommandRow): Verdict {
   } else if ((gates & (Gate.PauseAll | Gate.PauseWrites)) != 0 && isPausable()) {
     const writes = (flags & (CommandFlag.Write | CommandFlag.MayReplicate)) != 0;
     if ((gates & Gate.PauseAll) != 0 || writes) return Verdict.Paused;
+    if ((gates & Gate.PauseFreshReads) != 0 && needsFreshData(row)) return Verdict.Paused;
   }
   const internal = (clientFlags & ClientFlag.Internal) != 0;
   const mayWait = (gates & (Gate.Saving | Gate.Moving)) != 0 && !internal;
   if (mayWait && mustWait(row)) return Verdict.Paused;
   return Verdict.Run;
+}
+
+function needsFreshData(row: CommandRow): bool {
+  if ((gates & Gate.FreshReads) == 0 || (row.flags & CommandFlag.UsesData) == 0) return false;
+  return (clientFlags & ClientFlag.ReadOnly) == 0;
 }
 
 function isScriptBusy(): bool {
@@ -170,9 +176,11 @@ function checkNode(row: CommandRow, flags: u32, inMulti: bool): Verdict {
   const isWrite = (flags & CommandFlag.Write) != 0;
   const isBusy = isScriptBusy();
   if ((gates & Gate.Durable) != 0 && (row.flags & CommandFlag.UsesData) != 0) {
-    if ((clientFlags & ClientFlag.UsesData) == 0) changeFlags(0, ClientFlag.UsesData);
+    const isQueued = inMulti && row.id != Command.Exec;
+    const showsData = !isQueued && row.id != Command.Publish && row.id != Command.SPublish;
+    if (showsData && (clientFlags & ClientFlag.UsesData) == 0) changeFlags(0, ClientFlag.UsesData);
     const mayWrite = (flags & (CommandFlag.Write | CommandFlag.MayReplicate)) != 0;
-    if ((gates & (mayWrite ? Gate.NoMajority : Gate.Unconfirmed)) != 0) {
+    if ((gates & (mayWrite || needsFreshData(row) ? Gate.NoMajority : Gate.Unconfirmed)) != 0) {
       return reject(row, "CLUSTERDOWN The majority of the durable copies is missing");
     }
   }

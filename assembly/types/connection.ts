@@ -3,7 +3,7 @@
  * Redis 7.0 server.c, cluster.c.
  */
 import { ClientFlag } from "../abi";
-import { Arg, argc, changeFlags, clientFlags, resp3, showsCluster } from "../base/frame";
+import { Arg, argc, changeFlags, clientFlags, gates, resp3, showsCluster } from "../base/frame";
 import {
   replyArray,
   replyBulk,
@@ -12,6 +12,7 @@ import {
   replyOk,
   replySimple,
 } from "../protocol/reply";
+import { Gate } from "../settings";
 
 export function ping(): void {
   if (argc > 2) {
@@ -43,7 +44,9 @@ export function asking(): void {
 }
 
 export function readOnly(on: bool): void {
-  if (!showsCluster() && (clientFlags & ClientFlag.Redirects) == 0) {
+  // In the durable mode it allows stale reads, also on the plain port.
+  const hasUse = (clientFlags & ClientFlag.Redirects) != 0 || (gates & Gate.Durable) != 0;
+  if (!showsCluster() && !hasUse) {
     replyError("ERR This instance has cluster support disabled");
     return;
   }

@@ -9,6 +9,7 @@ export const ownDirectives: ReadonlySet<string> = new Set([
   "cluster-internal-networks",
   "cluster-keeper-paused",
   "cluster-durable",
+  "cluster-durable-stale-reads",
   "cluster-plain-port",
   "cluster-plain-tls-port",
   "cluster-replicas-vote",

@@ -78,10 +78,8 @@ export function tickSlackMs(context: ClusterContext): number {
   const { state, manual, options, nowMs } = context;
   if (state.state !== "ok" || manual.endMs !== 0) return 0;
   const { durable } = state;
-  if (
-    durable?.service === "waiting" ||
-    (durable?.service === "confirming" && durable.hasUncommitted)
-  )
+  if (durable?.service === "waiting") return 0;
+  if (durable?.service === "confirming" && durable.core.commitOffset < durable.neededOffset)
     return 0;
   for (const node of state.nodes.values()) {
     if (node.is(NodeFlag.myself | NodeFlag.noAddress)) continue;

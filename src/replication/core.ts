@@ -180,6 +180,11 @@ export class ReplicationCore {
     if (this.replicaSide.linkUp) this.context.history.append(bytes);
   }
 
+  /** Appends a PING to a primary's stream. Returns false if the offset must not change now. */
+  ping(): boolean {
+    return this.primarySide.ping();
+  }
+
   /** Replaces the event `primaryData` when the link is up and the shell passes the bytes to the engine directly. */
   streamReceived(byteCount: number, nowMs: number): void {
     this.context.nowMs = nowMs;

@@ -274,14 +274,19 @@ export class PrimarySide implements SnapshotReplicas {
     link.stalledSinceMs = stalled ? (link.stalledSinceMs ?? this.context.nowMs) : null;
   }
 
+  /** Appends a PING to the stream. Returns false if the offset must not change now. */
+  ping(): boolean {
+    if (this.upstream.isReplica() || this.pingsPaused) return false;
+    this.context.history.append(pingBytes);
+    return true;
+  }
+
   // --- once a second ---
 
   cron(loop: number): void {
     const { options, nowMs } = this.context;
     const pingDue = loop % Math.max(1, options.pingPeriodSeconds) === 0;
-    if (pingDue && this.links.size > 0 && !this.upstream.isReplica() && !this.pingsPaused) {
-      this.context.history.append(pingBytes);
-    }
+    if (pingDue && this.links.size > 0) this.ping();
     this.snapshots.keepAlive();
     for (const link of [...this.links.values()]) this.dropIfTimedOut(link);
     for (const link of this.links.values()) this.warnIfItLacksData(link);
@@ -418,7 +423,7 @@ export class PrimarySide implements SnapshotReplicas {
         `${history.offset - position} bytes of ${source} starting from offset ${position + 1}.`,
     );
     // Blanks stand for the pings that the file lacks, and count only when a command follows.
-    if (isInFile && !this.pingsPaused) history.append(pingBytes);
+    if (isInFile) this.ping();
     this.refreshGoodReplicas();
   }
 

@@ -61,7 +61,7 @@ const HELP = `usage: npm run bench -- [options]
   --only PATTERN     for light, cost, items, commands, replies and growth: the rows whose names match this regular expression;
                      for dashboard such names as "open: overview", "nodes: slots" and "keys: node";
                      for site: "founding", "founding, kill", "fourth", "return", "restarts" and "idle";
-                     for durable: "writes", "ratios" and "pauses"
+                     for durable: "writes", "reads", "ratios" and "pauses"
   --keys N           keys for memory, items, saving and migration; members of the set for turns (default 5000000);
                      keys for dashboard (default 10000000)
   --nodes N          nodes for dashboard (default 100)

@@ -46,7 +46,7 @@ export interface DataWorld {
   readonly appendOnly: boolean;
   /** Counts how replicas have got their data. */
   readonly catchUps: { copies: number; continued: number; fromFile: number; rewinds: number };
-  readonly sabotage: { readonly ignoresDivergence?: boolean };
+  readonly sabotage: { readonly ignoresDivergence?: boolean; readonly skipsReadBarrier?: boolean };
   note(line: string): void;
   after(delayMs: number, run: () => void): void;
 }
@@ -264,6 +264,13 @@ export class Dataset implements Host {
       replicate: (event) => this.handle(event),
       step: () => owner.onReplicationChanged(true),
       sync: () => this.log?.syncPosition(),
+      ping: () => {
+        if (world.sabotage.skipsReadBarrier) return owner.core.durable!.writtenOffset;
+        if (this.core?.ping() !== true) return undefined;
+        const { offset } = this.core;
+        this.pump();
+        return offset;
+      },
     });
     return this.durable;
   }

@@ -35,6 +35,8 @@ export interface Sabotage {
   readonly state?: (state: ClusterState) => void;
   /** A primary takes the data of any replica for its own, up to the offset that it names. */
   readonly ignoresDivergence?: boolean;
+  /** A leader answers reads without asking whether it still leads. */
+  readonly skipsReadBarrier?: boolean;
 }
 
 export interface World extends DataWorld {
@@ -44,6 +46,8 @@ export interface World extends DataWorld {
   readonly sabotage: Sabotage;
   /** True: a machine that crashes loses the data written since its last `fsync`. */
   readonly losesUnsynced: boolean;
+  /** In the durable mode. False: all reads are those of clients that have sent READONLY. */
+  readonly readsFresh: boolean;
   /** True: wall clocks are set while the machines run. */
   readonly clocksJump: boolean;
   /** True: messages are not encoded, and no table of slots is made for an engine. The same happens, in less time. */
@@ -535,8 +539,12 @@ export class SimNode implements Host, Owner {
   private write(): void {
     const { world, data } = this;
     if (data.durable !== undefined) {
-      if (this.serves(100)) data.write(100, world.nowMs);
-      data.durable.reply(data.values.get(100) ?? null);
+      // A write would hold the reads behind it. So the clients of each node only read for some seconds, at other times.
+      const isReading = world.readsFresh && Math.floor(world.nowMs / 3000 + this.port) % 2 === 0;
+      if (this.serves(100) && !isReading) data.write(100, world.nowMs);
+      const value = data.values.get(100) ?? null;
+      if (isReading) data.durable.readFresh(value);
+      else data.durable.reply(value);
       return;
     }
     for (const slot of watchedSlots) {

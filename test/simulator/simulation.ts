@@ -13,6 +13,7 @@ export interface SimulationOptions {
   readonly losesUnsynced?: boolean;
   readonly appendOnly?: boolean;
   readonly clocksJump?: boolean;
+  readonly readsFresh?: boolean;
   readonly isQuick?: boolean;
   readonly sabotage?: Sabotage;
   readonly directives?: Partial<ClusterOptions>;
@@ -48,6 +49,7 @@ export class Simulation extends Timeline implements World {
   readonly losesUnsynced: boolean;
   readonly appendOnly: boolean;
   readonly clocksJump: boolean;
+  readonly readsFresh: boolean;
   readonly isQuick: boolean;
   readonly catchUps = { copies: 0, continued: 0, fromFile: 0, rewinds: 0 };
   crashBetweenEffects = 0;
@@ -62,6 +64,7 @@ export class Simulation extends Timeline implements World {
     this.losesUnsynced = options.losesUnsynced ?? false;
     this.appendOnly = options.appendOnly ?? false;
     this.clocksJump = options.clocksJump ?? false;
+    this.readsFresh = options.readsFresh ?? false;
     this.isQuick = options.isQuick ?? false;
     this.writes = new Writes(
       writeBounds({ ...defaultDirectives, ...options.directives }),

@@ -75,8 +75,11 @@ export class Writes {
     this.holders.set(write, holders);
   }
 
-  /** The leader of this term shows a value to a client. One that was replaced may show old data, but no other. */
-  see(value: Write | null, term: number): void {
+  /** The leader of this term shows a value to a client. One that was replaced may show old data, but none before `floor`. */
+  see(value: Write | null, term: number, floor: Write | null): void {
+    for (let write = value; floor !== null && write !== floor; write = write.previous) {
+      if (write === null) throw new BrokenInvariant(`a stale read: it lacks write ${floor.id}`);
+    }
     const isLatest = term >= this.seenTerm;
     const [later, earlier] = isLatest ? [value, this.lastSeen] : [this.lastSeen, value];
     for (let write = later; write !== earlier; write = write.previous) {

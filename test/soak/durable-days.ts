@@ -1,4 +1,4 @@
-/** The bad days of a durable site: all faults and rules of `BadDays`, some more faults, and no loss at all. */
+/** The bad days of a durable site: all faults and rules of `BadDays`, some more faults, no loss at all, and a linearizable history. */
 import { execFileSync } from "node:child_process";
 import { copyFileSync, readdirSync, readlinkSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
@@ -43,6 +43,16 @@ const moreFaults: Record<string, (days: BadDays, victim: Machine) => Promise<voi
   "empty-disk": async (_, victim) => {
     await cutPower([victim]);
     emptyDisk(victim);
+  },
+  // The old primary does not learn of it. Its own clients go on reading.
+  "forced-failover": async (days) => {
+    const states = await days.site.untilServed();
+    const [{ node }] = ownersOf(states);
+    const machine = days.machines[days.site.boxes.indexOf(node.box)];
+    const replica = states.find(({ node: { box } }) => box !== node.box)!.node;
+    machine.cutOff();
+    await replica.call("CLUSTER", "FAILOVER", "FORCE");
+    await days.untilServed([machine]);
   },
   "power-all-one-empty": async ({ machines }, victim) => {
     await cutPower(machines);
@@ -129,7 +139,11 @@ export async function soakDurableSite(options: DurableOptions): Promise<number> 
     await using days = await BadDays.create(random.uint32(), { ...options.site, args });
     const { site } = days;
     await days.found();
-    await using ledger = new Ledger(site, Number(options.site.nodeTimeoutMs ?? 1000) + 2000);
+    await using ledger = new Ledger(
+      site,
+      Number(options.site.nodeTimeoutMs ?? 1000) + 2000,
+      hasMode,
+    );
     await ledger.untilAllWork(site.waitMs);
     await whenRepaired(site, hasMode, () => {});
     let name = "";
@@ -188,7 +202,8 @@ export async function upgradeDurableSite(
     install(box, options.executable);
   }
   await days.found();
-  await using ledger = new Ledger(site, Number(options.nodeTimeoutMs ?? 1000) + 2000);
+  // A primary of an earlier release may show old data.
+  await using ledger = new Ledger(site, Number(options.nodeTimeoutMs ?? 1000) + 2000, false);
   const check = async (step: string, { lost }: Pick<Outcome, "lost">): Promise<void> => {
     await auditAll(site, ledger, true, lost);
     print(`${step}: nothing is lost`);

@@ -1,9 +1,11 @@
 /**
  * Clients that append unique values to a list, and others that read its end: on the usual port, the plain port and REST
- * of each box. No value is sent twice. The ledger remembers what they were told.
+ * of each box. No value is sent twice. They also use a register with compare-and-set. The ledger remembers what they were
+ * told, and when.
  */
 
 import { connect } from "./confirmed-writes.ts";
+import { contradictions, type Operation } from "./linearizable.ts";
 import { type Argument, ReplyError, type RespClient } from "./resp-client.ts";
 import { until } from "./server.ts";
 import type { TestSite } from "./site.ts";
@@ -20,6 +22,10 @@ export const LEDGER_ARGS = [
 ];
 
 const LIST = "ledger";
+/** Its value is its version, a colon, and a number that no other write has. */
+const REGISTER = "register";
+const COMPARE_AND_SET = `if (redis.call('GET', KEYS[1]) or '0') == ARGV[1] then redis.call('SET', KEYS[1], ARGV[2]) end
+  return redis.call('GET', KEYS[1]) or '0'`;
 const PAUSE_MS = 40;
 const READ_VALUES = 20;
 const PAGE = 2000;
@@ -81,11 +87,18 @@ export class Ledger {
   private readonly promised = new Map<string, Entry>();
   private readonly refused = new Map<string, Entry>();
   private readonly loops: Promise<void>[] = [];
+  private readonly histories: Record<"list" | "register", Operation[]> = { list: [], register: [] };
+  /** The last value that any client has seen. */
+  private register = "0";
   private sent = 0;
   private isStopping = false;
 
   /** `patienceMs` must exceed the node timeout, so that the clients see what becomes of held replies. */
-  constructor(site: TestSite, patienceMs: number) {
+  constructor(
+    site: TestSite,
+    patienceMs: number,
+    private readonly expectsFreshReads = true,
+  ) {
     for (const box of site.boxes) {
       // A read behind a write would wait for that write in any case. So readers have their own connections.
       for (const writes of [true, false]) {
@@ -122,7 +135,13 @@ export class Ledger {
     this.promise(found, { fate: "read", where: "an audit", atMs: Date.now() });
     const lost = due.filter((value) => !found.has(value));
     const risen = [...this.refused.keys()].filter((value) => this.promised.has(value));
+    const histories = this.expectsFreshReads ? Object.entries(this.histories) : [];
     return [
+      ...histories.flatMap(([name, history]) =>
+        contradictions(history)
+          .slice(0, 3)
+          .map((text) => `the ${name} is not linearizable: ${text}`),
+      ),
       ...breach("lost", lost, this.promised),
       ...breach("doubled", doubled, this.promised),
       ...breach("there although refused", risen, this.refused),
@@ -144,10 +163,20 @@ export class Ledger {
       this.counts[way][fate]++;
       return { fate, where, atMs: Date.now(), error };
     };
-    for (; !this.isStopping; await pace(PAUSE_MS)) {
+    for (let round = 0; !this.isStopping; round++, await pace(PAUSE_MS)) {
       const value = String(this.sent++);
-      const command = writes ? ["RPUSH", LIST, value] : ["LRANGE", LIST, -READ_VALUES, -1];
-      const reply = await line.call(...command).catch(() => line.close?.());
+      if (round % 3 === 2) {
+        await this.useRegister(line, where, writes && value);
+        continue;
+      }
+      const read = round % 3 === 0 ? ["LRANGE", LIST, -READ_VALUES, -1] : ["LLEN", LIST];
+      const beganMs = performance.now();
+      const reply = await line
+        .call(...(writes ? ["RPUSH", LIST, value] : read))
+        .catch(() => line.close?.());
+      const endedMs = performance.now();
+      if (typeof reply === "number")
+        this.histories.list.push({ who: where, beganMs, endedMs, version: reply, writes });
       if (Array.isArray(reply)) this.promise(reply, note("read"));
       if (!writes) continue;
       if (typeof reply === "number") this.promised.set(value, note("confirmed"));
@@ -155,6 +184,29 @@ export class Ledger {
       else note("unknown");
     }
     line.close?.();
+  }
+
+  /** Reads the register, or tries to replace its last known value. */
+  private async useRegister(line: Line, who: string, unique: string | false): Promise<void> {
+    const wanted = `${Number.parseInt(this.register, 10) + 1}:${unique}`;
+    const change = ["EVAL", COMPARE_AND_SET, 1, REGISTER, this.register, wanted];
+    const beganMs = performance.now();
+    const reply = await line
+      .call(...(unique ? change : ["GET", REGISTER]))
+      .catch(() => line.close?.());
+    if (reply instanceof ReplyError || (reply === undefined && !unique)) return;
+    const value = reply === undefined ? wanted : String(reply ?? "0");
+    const endedMs = reply === undefined ? Infinity : performance.now();
+    const version = Number.parseInt(value, 10);
+    this.histories.register.push({
+      who,
+      beganMs,
+      endedMs,
+      version,
+      writes: value === wanted,
+      value,
+    });
+    if (reply !== undefined) this.register = value;
   }
 }
 

@@ -90,7 +90,7 @@ function shouldStepAside({ myself, facts }: ClusterContext, { core }: Durable): 
   );
 }
 
-/** Writes wait while the majority is missing or far behind, so that a failover or a short cut causes no error. */
+/** Writes and fresh reads wait while the majority is missing or far behind, so that a failover or a short cut causes no error. */
 function serviceOf(context: ClusterContext, durable: Durable): Service {
   const { myself, state, options, nowMs } = context;
   const { core } = durable;
@@ -100,7 +100,7 @@ function serviceOf(context: ClusterContext, durable: Durable): Service {
   durable.lookedMs = nowMs;
   if (myself.slotCount === 0 || (hasMajority && core.commitOffset >= durable.awaitedOffset)) {
     durable.waitedMs = 0;
-    durable.awaitedOffset = myself.slotCount === 0 ? 0 : durable.writtenOffset;
+    durable.awaitedOffset = myself.slotCount === 0 ? 0 : durable.neededOffset;
   }
   if (myself.slotCount === 0) return "none";
   const transferMs = hasMajority

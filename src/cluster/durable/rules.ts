@@ -7,9 +7,13 @@
  * That node has acknowledged the write before it voted (3), so its position covers the write (2, 4), and so does the
  * leader's (1).
  *
+ * Why reads are fresh (Raft's ReadIndex): a reply that has used data waits until an offset is committed that no follower had
+ * been sent when its request came. So a majority was still in the leader's term after that moment (3), and no later leader
+ * can have committed a write before it. A PING in the stream makes such an offset, and needs no sync.
+ *
  * A term belongs to one process, because a primary that restarts may have lost the end of its stream.
  *
- * Sources: Ongaro, "Consensus: Bridging Theory and Practice", 3.6; for the members, arXiv 2102.11960.
+ * Sources: Ongaro, "Consensus: Bridging Theory and Practice", 3.6 and 6.4; for the members, arXiv 2102.11960.
  */
 import { majorityOf } from "../../base/votes.ts";
 import type { Position, Status } from "./status.ts";

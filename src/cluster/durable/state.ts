@@ -10,7 +10,9 @@ export class Durable {
   service: Service = "none";
   /** Set by the shell of a primary: the offset after its last write. Pings follow in the stream. */
   writtenOffset = 0;
-  /** An earlier value of it, and for how long that has not been confirmed. */
+  /** Set likewise: the offset that the last fresh read waits for. */
+  readOffset = 0;
+  /** An earlier value of the higher one, and for how long that has not been committed. */
   awaitedOffset = 0;
   waitedMs = 0;
   lookedMs = 0;
@@ -22,6 +24,11 @@ export class Durable {
 
   constructor(id: string, hardState: HardState) {
     this.core = new DurableCore(id, hardState);
+  }
+
+  /** The highest offset that a reply may wait for. */
+  get neededOffset(): number {
+    return Math.max(this.writtenOffset, this.readOffset);
   }
 
   /** True if a reply could show a write that may still be lost. */

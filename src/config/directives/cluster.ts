@@ -43,6 +43,7 @@ export const clusterDirectives = {
   "cluster-witness": yesOrNo(false, { immutable: true }),
   "cluster-keeper-paused": yesOrNo(false),
   "cluster-durable": yesOrNo(false),
+  "cluster-durable-stale-reads": yesOrNo(false),
   "cluster-replicas-vote": enumeration("auto", ["auto", "yes", "no"]),
   "cluster-failover-on-shutdown": yesOrNo(false),
   "cluster-replica-no-failover": yesOrNo(false, { alias: "cluster-slave-no-failover" }),

@@ -16,6 +16,9 @@ export type PausePurpose =
   | "durable";
 export type PauseMode = "write" | "all";
 
+/** After these, another node may be the primary. */
+const handOvers: readonly PausePurpose[] = ["shutdown", "failover", "lease", "durable"];
+
 interface Pause {
   readonly mode: PauseMode;
   readonly untilMs: number;
@@ -61,6 +64,10 @@ export class Pauses {
     const mode = this.current(clock.steadyMs());
     this.gates.set(Gate.PauseAll, mode === "all");
     this.gates.set(Gate.PauseWrites, mode === "write");
+    this.gates.set(
+      Gate.PauseFreshReads,
+      handOvers.some((purpose) => this.has(purpose)),
+    );
     engine.setSetting(Setting.PausesPrimary, this.has("client") || this.has("room") ? 1 : 0);
     if (mode !== "all") this.release();
   }

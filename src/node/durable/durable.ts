@@ -38,7 +38,7 @@ export class DurableWrites {
     private readonly modules: DurableModules,
   ) {
     const { replication, journal, system } = node;
-    this.held = new HeldReplies(node);
+    this.held = new HeldReplies(node, () => this.confirmLead());
     this.copy = new DurableCopy({
       get core() {
         return modules.state().core;
@@ -78,6 +78,12 @@ export class DurableWrites {
       if (this.service === "refusing") node.gates.set(Gate.Unconfirmed, true);
       this.syncSoon();
     };
+    const applyReads = (): undefined => {
+      node.gates.set(Gate.FreshReads, !node.configuration.get("cluster-durable-stale-reads"));
+      node.pauses.apply();
+    };
+    node.configuration.onChange(["cluster-durable-stale-reads"], applyReads);
+    applyReads();
     node.gates.set(Gate.Durable, true);
     node.appendOnly.keepPositions(this.copy);
   }
@@ -87,7 +93,7 @@ export class DurableWrites {
     const state = this.modules.state();
     if (state.core.position === null) this.copy.onLoaded(undefined);
     this.node.journal.take();
-    state.writtenOffset = this.held.writtenOffset = 0;
+    this.forgetOffsets();
     this.hasBegun = true;
     this.apply();
   }
@@ -105,7 +111,7 @@ export class DurableWrites {
     this.release();
     if (service === "none" || service === "refusing") held.closeClients();
     if (service === "refusing" && held.isHolding) held.closeRunning();
-    if (service === "none") state.writtenOffset = held.writtenOffset = 0;
+    if (service === "none") this.forgetOffsets();
     held.isHolding = service === "confirming" || service === "waiting";
     node.gates.set(Gate.NoMajority, service === "refusing");
     node.gates.set(Gate.Unconfirmed, service === "refusing" && state.hasUncommitted);
@@ -116,6 +122,22 @@ export class DurableWrites {
     // The pause also stops expiry and eviction. Each call lets the paused commands meet the gates again.
     if (service === "none" || service === "confirming") node.pauses.end("durable");
     else node.pauses.begin("durable", "write", Number.MAX_SAFE_INTEGER);
+  }
+
+  private forgetOffsets(): void {
+    const [state, held] = [this.modules.state(), this.held];
+    state.writtenOffset = state.readOffset = held.writtenOffset = held.readOffset = 0;
+  }
+
+  private confirmLead(): number {
+    const { replication } = this.node;
+    const offset = replication.unsentOffset();
+    // Writes that are still in the journal have their own offset, and their own sync.
+    if (this.node.engine.journal.wholeLength === 0) {
+      this.modules.state().readOffset = this.held.readOffset = offset;
+      this.syncSoon();
+    }
+    return offset;
   }
 
   private get trouble(): string {

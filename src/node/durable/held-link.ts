@@ -19,6 +19,10 @@ export class HeldLink implements ClientLink {
   heldBytes = 0;
   /** The link closes after the last held byte. */
   isEnding = false;
+  /** Its client has run a command on data, at any time. */
+  hasUsedData = false;
+  /** The offset that makes the next output fresh; -1 if it needs none. */
+  readOffset = -1;
   private isDestroyed = false;
   readonly fileDescriptor: number;
   readonly unixSocket: boolean;

@@ -1,4 +1,5 @@
 import { ClientFlag } from "../../../assembly/abi.ts";
+import { Gate } from "../../../assembly/settings.ts";
 import { modestClientBytes } from "../../base/limits.ts";
 import type { BareNode } from "../bare-node.ts";
 import { type Client, ClientState } from "../clients/client.ts";
@@ -14,13 +15,17 @@ interface Piece {
 /** What a piece needs beside its bytes. */
 const pieceOverheadBytes = 128;
 
-/** Output that could show a write which is not confirmed yet. It leaves as it is, or the client is closed. */
+/**
+ * Output that could show a write which is not committed yet, or data that another leader has changed since
+ * (`src/cluster/durable/rules.ts`). It leaves as it is, or the client is closed.
+ */
 export class HeldReplies implements Holder {
   /** False on a replica, and while commands on data are refused. */
   isHolding = false;
-  /** Offsets of the stream. Nothing waits while the first is not behind the second. */
+  /** Offsets of the stream: see `Durable`. */
   commitOffset = -1;
   writtenOffset = 0;
+  readOffset = 0;
   bytes = 0;
   readonly stats = { waits: 0, waitedMs: 0, closedClients: 0 };
   private readonly queues = new Map<HeldLink, Piece[]>();
@@ -28,7 +33,11 @@ export class HeldReplies implements Holder {
   private readonly ending = new Set<HeldLink>();
   private endingBytes = 0;
 
-  constructor(private readonly node: BareNode) {
+  /** `confirmLead` returns an offset whose commitment shows that this node still leads now. */
+  constructor(
+    private readonly node: BareNode,
+    private readonly confirmLead: () => number,
+  ) {
     const guard = (client: Client): void => {
       client.link = new HeldLink(client, client.link, this);
     };
@@ -44,28 +53,46 @@ export class HeldReplies implements Holder {
   }
 
   /** In the middle of a transaction this is an offset within it. No node acknowledges a part of one. */
-  awaitedOffset({ client, heldBytes }: HeldLink): number {
+  awaitedOffset(link: HeldLink): number {
     if (!this.isHolding) return -1;
     const { engine, journal } = this.node;
     const untaken = engine.journal.wholeLength;
-    const offset = untaken > 0 ? journal.stream.streamOffset + untaken : this.writtenOffset;
-    return heldBytes > 0 || (offset > this.commitOffset && this.seesData(client)) ? offset : -1;
+    const written = untaken > 0 ? journal.stream.streamOffset + untaken : this.writtenOffset;
+    if (!this.seesData(link)) return link.heldBytes > 0 ? written : -1;
+    const offset = Math.max(written, link.readOffset);
+    return link.heldBytes > 0 || offset > this.commitOffset ? offset : -1;
+  }
+
+  /** Notes whether the client has run a command on data since its last output. If so, that output must be fresh. */
+  private noteCommands(link: HeldLink): void {
+    const { engine, gates } = this.node;
+    const { client } = link;
+    // The engine's record of a closed client may be gone.
+    const flags = client.closed ? ClientFlag.UsesData : engine.clientFlags(client.handle);
+    if ((flags & ClientFlag.UsesData) === 0) return;
+    if (!client.closed) engine.setClientFlag(client.handle, ClientFlag.UsesData, false);
+    link.hasUsedData = true;
+    if (gates.has(Gate.FreshReads) && (flags & ClientFlag.ReadOnly) === 0)
+      link.readOffset = this.confirmLead();
   }
 
   /** Replicas that connect, and those who only watch the node, must get their replies also when nothing is confirmed. */
-  private seesData(client: Client): boolean {
-    const { engine, clients } = this.node;
-    if (client.kind !== "normal") return client.kind === "pubsub";
+  private seesData(link: HeldLink): boolean {
+    const { client } = link;
+    if (client.kind !== "normal" && client.kind !== "pubsub") return false;
     // Messages may still be on their way to one that has just ended its subscriptions.
-    if (client.pushedBytes > 0 || client.tracking !== undefined) return true;
+    const getsPushes =
+      client.kind === "pubsub" || client.pushedBytes > 0 || client.tracking !== undefined;
     // During a long script, all others get -BUSY.
-    const { suspended, client: served } = clients.call;
-    if (suspended !== undefined && client !== suspended && client === served) return false;
-    return client.closed || (engine.clientFlags(client.handle) & ClientFlag.UsesData) !== 0;
+    const { suspended, client: served } = this.node.clients.call;
+    if (suspended !== undefined && client !== suspended && client === served) return getsPushes;
+    this.noteCommands(link);
+    return getsPushes || link.hasUsedData;
   }
 
   hold(link: HeldLink, offset: number, bytes: Uint8Array): void {
     const piece = { offset, bytes: new Uint8Array(bytes), sinceMs: this.node.clock.monotonicMs() };
+    link.readOffset = -1;
     const queue = this.queues.get(link);
     if (queue === undefined) this.queues.set(link, [piece]);
     else queue.push(piece);
@@ -97,7 +124,9 @@ export class HeldReplies implements Holder {
     if (this.queues.size === 0) return;
     const { engine, clock } = this.node;
     // After `redis.set_repl` the stream is shorter than the journal was.
-    const isAll = this.commitOffset >= this.writtenOffset && engine.journal.wholeLength === 0;
+    const isAll =
+      this.commitOffset >= Math.max(this.writtenOffset, this.readOffset) &&
+      engine.journal.wholeLength === 0;
     const limit = isAll ? Number.POSITIVE_INFINITY : this.commitOffset;
     const nowMs = clock.monotonicMs();
     for (const [link, queue] of this.queues) {
@@ -138,7 +167,7 @@ export class HeldReplies implements Holder {
     const awaitKeys = new Set([...clients.blocked].map(({ client }) => client));
     for (const client of [...clients]) {
       const isRunning = client.state === ClientState.Blocked && !awaitKeys.has(client);
-      if (isRunning && this.seesData(client)) clients.drop(client);
+      if (isRunning && this.seesData(client.link as HeldLink)) clients.drop(client);
     }
   }
 

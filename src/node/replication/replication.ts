@@ -84,6 +84,8 @@ export class NodeReplication implements ReplicationStream {
   private readonly otherSnapshots = new Set<SnapshotPurpose>();
   private flushPending = false;
   private ackRequestDue = false;
+  /** The PING of `unsentOffset`. It is "owed" while pings are paused. */
+  private ping: "none" | "unsent" | "owed" = "none";
   private goodReplicas = 0;
   private readonly checkWaits = (): void =>
     this.node.clients.waits.check(this.node.clock.steadyMs());
@@ -202,6 +204,20 @@ export class NodeReplication implements ReplicationStream {
   /** During a manual failover writes are paused, and the offset that the replica must reach must not change. */
   pausePings(paused: boolean): void {
     this.handle({ kind: "pingsPaused", paused });
+    if (!paused && this.ping === "owed") this.unsentOffset();
+  }
+
+  /**
+   * On a primary: returns an offset that no replica has been sent yet, so whoever acknowledges it does so after this moment.
+   * If no write waits to be sent, a PING makes that offset. All callers of a turn share it.
+   */
+  unsentOffset(): number {
+    const { history } = this.core;
+    const untaken = this.node.engine.journal.wholeLength;
+    if (untaken > 0) return history.offset + untaken;
+    if (this.ping !== "unsent") this.ping = this.core.ping() ? "unsent" : "owed";
+    this.onJournalWaiting();
+    return this.ping === "owed" ? history.offset + 1 : history.offset;
   }
 
   /**
@@ -496,6 +512,7 @@ export class NodeReplication implements ReplicationStream {
       this.ackRequestDue = false;
       this.core.handle({ kind: "requestAcks" }, this.node.clock.steadyMs());
     }
+    if (this.ping === "unsent") this.ping = "none";
     this.outputs.flush(this.core);
   }
 }

@@ -26,7 +26,7 @@ const REPLICA_PAUSE_MS_MAX = 100;
 const PRIMARY_PAUSE_MS_MAX = 3000;
 
 export async function measureDurable(plan: Plan, programs: Programs): Promise<void> {
-  for (const [name, measure] of Object.entries({ writes, ratios, pauses })) {
+  for (const [name, measure] of Object.entries({ writes, reads, ratios, pauses })) {
     if (!plan.only.test(name)) continue;
     progress(`durable: ${name}`);
     const text = await measure(plan, programs);
@@ -76,6 +76,21 @@ async function writeFor(store: Store, clients: number, lengthMs: number): Promis
   return [perSecond, percentile(waitsUs, 50), percentile(waitsUs, 99), ...each];
 }
 
+/** Compares the first store with the others. */
+async function rowsOf(stores: readonly Store[], clients: number, rounds: number, scale: number) {
+  const found = await alternate(stores, rounds, (each) =>
+    writeFor(each, clients, WRITE_MS * scale),
+  );
+  const figures = found.map((all) =>
+    WRITE_COLUMNS.map((_, at) => median(all.map((one) => one[at]))),
+  );
+  return figures.map((own, index) => {
+    const ratio = figures[0][0] / own[0];
+    const bar = index === 0 ? [] : [times(ratio), verdict(ratio > 1, "> 1")];
+    return [stores[index].name, `${clients}`, ...own.map((each) => each.toFixed(0)), ...bar];
+  });
+}
+
 async function writes({ rounds, scale }: Plan, programs: Programs): Promise<string> {
   await using stack = new AsyncDisposableStack();
   const stores = [
@@ -86,19 +101,7 @@ async function writes({ rounds, scale }: Plan, programs: Programs): Promise<stri
   ];
   for (const store of stores) await writeFor(store, CLIENTS, 2 * WRITE_MS * scale);
   const rows = [["", "clients", ...WRITE_COLUMNS, "durable is", "bar"]];
-  for (const clients of [1, CLIENTS]) {
-    const found = await alternate(stores, rounds, (each) =>
-      writeFor(each, clients, WRITE_MS * scale),
-    );
-    const figures = found.map((all) =>
-      WRITE_COLUMNS.map((_, at) => median(all.map((one) => one[at]))),
-    );
-    for (const [index, own] of figures.entries()) {
-      const ratio = figures[0][0] / own[0];
-      const bar = index === 0 ? [] : [times(ratio), verdict(ratio > 1, "> 1")];
-      rows.push([stores[index].name, `${clients}`, ...own.map((each) => each.toFixed(0)), ...bar]);
-    }
-  }
+  for (const clients of [1, CLIENTS]) rows.push(...(await rowsOf(stores, clients, rounds, scale)));
   // Work that follows the last write must not count as idle.
   await elapse(WRITE_MS);
   const before = stores.map(writtenBytes);
@@ -112,12 +115,26 @@ async function writes({ rounds, scale }: Plan, programs: Programs): Promise<stri
   );
 }
 
+async function reads({ rounds, scale }: Plan, programs: Programs): Promise<string> {
+  await using stack = new AsyncDisposableStack();
+  const stores = [
+    await startShard(stack, "durable", programs.atoll),
+    await startEtcd(stack, CLIENTS),
+  ];
+  for (const store of stores) await writeFor(store, CLIENTS, 2 * WRITE_MS * scale);
+  const readers = stores.map((store) => ({ ...store, puts: store.gets }));
+  await alternate(readers, WARM_ROUNDS, (each) => writeFor(each, CLIENTS, WRITE_MS * scale));
+  const rows = [["", "clients", ...WRITE_COLUMNS, "durable is", "bar"]];
+  for (const clients of [1, CLIENTS]) rows.push(...(await rowsOf(readers, clients, rounds, scale)));
+  return `Linearizable reads, three copies\n\n${table(rows)}`;
+}
+
 async function ratios({ rounds, scale }: Plan, programs: Programs): Promise<string> {
   await using stack = new AsyncDisposableStack();
   const rows = [
     ["", "clients", "per second", "against", "by processor time", "range", "ratio", "bar"],
   ];
-  const start = async (name: "durable" | "mode off" | "release", command: readonly string[]) => {
+  const start = async (name: Parameters<typeof startShard>[1], command: readonly string[]) => {
     const shard = await startShard(stack, name, command);
     await fill(shard.servers[0], KEYSPACE);
     return shard;
@@ -147,10 +164,15 @@ async function ratios({ rounds, scale }: Plan, programs: Programs): Promise<stri
   };
   // Both sides of a pair are new, so that the runtime's compilers have seen the same.
   const off = () => start("mode off", programs.atoll);
-  await compare([await start("durable", programs.atoll), await off()], "GET", 0.95);
+  await compare([await start("stale reads", programs.atoll), await off()], "GET", 0.95);
   if (programs.release !== undefined) {
     const pair = [await off(), await start("release", programs.release)];
     for (const command of ["GET", "SET"]) await compare(pair, command, 0.98);
+    const durables = [
+      await start("durable", programs.atoll),
+      await start("durable release", programs.release),
+    ];
+    await compare(durables, "SET", 0.95);
   }
   return `With redis-benchmark; the median of ${2 * rounds} pairs of runs\n\n${table(rows)}`;
 }

@@ -1,4 +1,4 @@
-/** Three members of etcd with its default settings, and a gRPC client for `Put`. */
+/** Three members of etcd with its default settings, and a gRPC client for `Put` and `Range`, which is linearizable by default. */
 import { once } from "node:events";
 import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { connect } from "node:net";
@@ -40,8 +40,12 @@ export async function startEtcd(stack: AsyncDisposableStack, clients: number): P
   };
   await until(hasLeader, 30_000, () => "the leader of etcd");
   // As with etcd's own library, all callers share a connection.
-  return { name: "etcd", pids, puts: Array(clients).fill(await connectGrpc(stack, leader)) };
+  const callers = async (method: Method) =>
+    Array(clients).fill(await connectGrpc(stack, leader, method));
+  return { name: "etcd", pids, puts: await callers("Put"), gets: await callers("Range") };
 }
+
+type Method = "Put" | "Range";
 
 const Frame = { data: 0, headers: 1, reset: 3, settings: 4, ping: 6, window: 8 };
 const Flag = { endStream: 1, ack: 1, endHeaders: 4 };
@@ -56,11 +60,16 @@ function frame(type: number, flags: number, stream: number, body: string): strin
 }
 
 /** HPACK: POST, http, and three fields that enter the table. Later requests name their places in it. */
-const FIRST_HEADERS = `\x83\x86\x44${counted("/etcdserverpb.KV/Put")}\x41${counted("etcd")}\x5f${counted("application/grpc")}`;
+const firstHeaders = (method: Method): string =>
+  `\x83\x86\x44${counted(`/etcdserverpb.KV/${method}`)}\x41${counted("etcd")}\x5f${counted("application/grpc")}`;
 const LATER_HEADERS = "\x83\x86\xc0\xbf\xbe";
 
 /** Writes the frames of HTTP/2 itself, so that the client takes as little processor time from etcd as that for RESP does. */
-async function connectGrpc(stack: AsyncDisposableStack, port: number): Promise<Put> {
+async function connectGrpc(
+  stack: AsyncDisposableStack,
+  port: number,
+  method: Method,
+): Promise<Put> {
   const socket = connect({ host: "127.0.0.1", port, noDelay: true }).setDefaultEncoding("latin1");
   stack.defer(() => void socket.destroy());
   await once(socket, "connect");
@@ -79,7 +88,7 @@ async function connectGrpc(stack: AsyncDisposableStack, port: number): Promise<P
         socket.write(frame(type, Flag.ack, 0, rest.toString("latin1", HEAD_BYTES, end)));
       // A call that fails ends without a message.
       const isEnd = type === Frame.reset || (type === Frame.headers && flags & Flag.endStream);
-      if (isEnd) calls.get(stream)?.reject(new Error("etcd refused a write"));
+      if (isEnd) calls.get(stream)?.reject(new Error("etcd refused a call"));
       if (type === Frame.data) {
         calls.get(stream)?.resolve();
         calls.delete(stream);
@@ -95,10 +104,14 @@ async function connectGrpc(stack: AsyncDisposableStack, port: number): Promise<P
     stream += 2;
     const call = Promise.withResolvers<void>();
     calls.set(stream, call);
-    const request = `\x0a${counted(key)}\x12${counted(value)}`;
+    const request = `\x0a${counted(key)}${method === "Put" ? `\x12${counted(value)}` : ""}`;
     socket.write(
-      frame(Frame.headers, Flag.endHeaders, stream, stream === 1 ? FIRST_HEADERS : LATER_HEADERS) +
-        frame(Frame.data, Flag.endStream, stream, `\0\0\0\0${counted(request)}`),
+      frame(
+        Frame.headers,
+        Flag.endHeaders,
+        stream,
+        stream === 1 ? firstHeaders(method) : LATER_HEADERS,
+      ) + frame(Frame.data, Flag.endStream, stream, `\0\0\0\0${counted(request)}`),
     );
     return call.promise;
   };

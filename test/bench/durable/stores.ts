@@ -13,6 +13,8 @@ export interface Store {
   readonly pids: readonly number[];
   /** One for each client. */
   readonly puts: readonly Put[];
+  /** Likewise. They take only the key, and resolve with a linearizable read. */
+  readonly gets: readonly Put[];
 }
 
 export interface Shard extends Store {
@@ -24,16 +26,25 @@ export interface Shard extends Store {
 
 export async function startShard(
   stack: AsyncDisposableStack,
-  name: "durable" | "mode off" | "release" | "redis" | "redis, pipelined",
+  name:
+    | "durable"
+    | "stale reads"
+    | "durable release"
+    | "mode off"
+    | "release"
+    | "redis"
+    | "redis, pipelined",
   command: readonly string[],
   nodeTimeoutMs = 5000,
 ): Promise<Shard> {
   // Waiting for the disk would hide the difference between two releases.
   const policy = name === "mode off" || name === "release" ? "everysec" : "always";
+  const isDurable = /durable|stale/.test(name);
   const directives = [
     ...["--appendonly", "yes", "--appendfsync", policy, "--auto-aof-rewrite-percentage", "0"],
     ...["--cluster-node-timeout", String(nodeTimeoutMs)],
-    ...(name === "durable" ? ["--cluster-durable", "yes"] : []),
+    ...(isDurable ? ["--cluster-durable", "yes"] : []),
+    ...(name === "stale reads" ? ["--cluster-durable-stale-reads", "yes"] : []),
   ];
   const open = async ({ port }: BenchServer) =>
     stack.adopt(await RespClient.connect({ port }), (client) => client.close());
@@ -53,7 +64,7 @@ export async function startShard(
   }
   const isReady = async (): Promise<boolean> => {
     const facts = readDurableFacts(String(await primary.must("INFO", "cluster")));
-    if (name === "durable" && facts?.currentIds.length !== 3) return false;
+    if (isDurable && facts?.currentIds.length !== 3) return false;
     if ((await primary.call("SET", "ready", 1)) !== "OK") return false;
     return String(await primary.call("WAITAOF", 1, 2, 2000)) === "1,2";
   };
@@ -72,5 +83,10 @@ export async function startShard(
       if (!/^OK,1,[12]$/.test(String(replies))) throw new Error(`redis: ${replies}`);
     };
   });
-  return { name, servers, clients, puts, pids: servers.map(({ pid }) => pid) };
+  const gets = writers.map(
+    (client): Put =>
+      (key) =>
+        client.must("GET", key),
+  );
+  return { name, servers, clients, puts, gets, pids: servers.map(({ pid }) => pid) };
 }

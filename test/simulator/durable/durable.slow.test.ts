@@ -63,6 +63,11 @@ test("a replica that continues from a log which has diverged is caught", () => {
   );
 });
 
+test("a leader that answers reads without a round trip is caught", () => {
+  const errorOf = (seed) => String(runDurableSeed(5 * seed, { skipsReadBarrier: true }).error);
+  expect(seeds(300).some((seed) => /a stale read/.test(errorOf(seed)))).toBe(true);
+});
+
 test("the best replica is elected although it has missed its primary's last config epoch", () => {
   expect([20_821, 25_778, 38_361].filter((seed) => runDurableSeed(seed).error)).toEqual([]);
 });

@@ -17,7 +17,8 @@ export const durableOptions = {
 
 export function runDurableSeed(seed: number, sabotage: Sabotage = {}): SeedResult {
   const isQuick = seed % 31 !== 0;
-  const simulation = new Simulation({ ...durableOptions, seed, isQuick, sabotage });
+  const readsFresh = [0, 4].includes(seed % 5);
+  const simulation = new Simulation({ ...durableOptions, seed, isQuick, sabotage, readsFresh });
   return attempt(simulation, () => runSchedule(simulation));
 }
 

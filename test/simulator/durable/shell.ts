@@ -9,11 +9,13 @@ interface Machine extends Pick<CopyHost, "replicate" | "step"> {
   /** Runs the action in the next turn of this process. */
   soon(action: () => void): void;
   sync(): void;
+  /** Sends a PING, and returns the offset after it. Undefined while pings are paused. */
+  ping(): number | undefined;
 }
 
 export class DurableShell {
   readonly copy: DurableCopy;
-  private held: { readonly value: Write | null; readonly offset: number }[] = [];
+  private held: { value: Write | null; offset: number; floor: Write | null }[] = [];
 
   constructor(
     private readonly state: Durable,
@@ -36,7 +38,7 @@ export class DurableShell {
   apply(): void {
     const { state } = this;
     if (this.machine.replication() !== null) this.copy.follow(state.service);
-    if (state.service === "none") state.writtenOffset = 0;
+    if (state.service === "none") state.writtenOffset = state.readOffset = 0;
     if (state.service === "none" || state.service === "refusing") this.held = [];
   }
 
@@ -49,13 +51,26 @@ export class DurableShell {
   reply(value: Write | null): void {
     const { service, hasUncommitted, writtenOffset } = this.state;
     if (service === "none" || (service === "refusing" && hasUncommitted)) return;
-    this.held.push({ value, offset: writtenOffset });
+    this.held.push({ value, offset: writtenOffset, floor: null });
+    this.release();
+  }
+
+  /** A client reads this value, and must see all that any client has seen so far. */
+  readFresh(value: Write | null): void {
+    const { state, machine } = this;
+    const offset = state.service === "confirming" ? machine.ping() : undefined;
+    if (offset === undefined) return;
+    state.readOffset = offset;
+    machine.soon(machine.sync);
+    this.held.push({ value, offset, floor: this.writes.lastSeen });
     this.release();
   }
 
   private release(): void {
     const { commitOffset, hardState } = this.state.core;
-    while (this.held[0] !== undefined && this.held[0].offset <= commitOffset)
-      this.writes.see(this.held.shift()!.value, hardState.term);
+    while (this.held[0] !== undefined && this.held[0].offset <= commitOffset) {
+      const { value, floor } = this.held.shift()!;
+      this.writes.see(value, hardState.term, floor);
+    }
   }
 }

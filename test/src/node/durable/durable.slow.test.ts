@@ -81,6 +81,44 @@ describe("output that could show a write waits for it", () => {
     });
   });
 
+  test("reads wait for the majority also when all writes are committed", async () => {
+    await (await open()).must("SET", "fresh", "x");
+    const headers = { authorization: "Bearer t" };
+    const results = await held(
+      call(0, "GET", "fresh"),
+      call(3, "GET", "fresh"),
+      call(0, "KEYS", "fre*"),
+      call(0, "SETNX", "fresh", "y"),
+      call(0, "BLPOP", "empty", "0.01"),
+      () => sendAndEnd(shard.member(0).port, "MULTI\r\nGET fresh\r\nEXEC\r\n"),
+      async () => (await fetch(`http://127.0.0.1:${httpPort}/get/fresh`, { headers })).text(),
+    );
+    const value = "$1\r\nx\r\n";
+    expect(results).toEqual([
+      ...[value, value, "*1\r\n$5\r\nfresh\r\n", ":0\r\n", "*-1\r\n"],
+      ...[`+OK\r\n+QUEUED\r\n*1\r\n${value}`, '{"result":"x"}'],
+    ]);
+  });
+
+  test("READONLY, the directive, and commands without data need no round trip", async () => {
+    const primary = await untilWhole(shard.cluster);
+    const [client, carried] = [await open(), await open(3)];
+    await client.must("SET", "stale", "x");
+    for (const index of [1, 2]) shard.member(index).pause();
+    try {
+      expect(await client.pipeline([["PING"], ["PUBLISH", "c", 1]])).toEqual(["PONG", 0]);
+      await primary.must("CONFIG", "SET", "cluster-durable-stale-reads", "yes");
+      expect(await client.must("GET", "stale")).toBe("x");
+      await primary.must("CONFIG", "SET", "cluster-durable-stale-reads", "no");
+      for (const each of [client, carried]) {
+        await each.must("READONLY");
+        expect(await each.must("GET", "stale")).toBe("x");
+      }
+    } finally {
+      for (const index of [1, 2]) shard.member(index).resume();
+    }
+  });
+
   test("a client that half-closes, resets or quits still gets its replies", async () => {
     const ports = [shard.member(0).port, shard.plainPort(0), shard.plainPort(3)];
     for (const port of ports) {
@@ -229,6 +267,19 @@ describe("a shard that was switched while it ran", () => {
     }
   });
 
+  test("a planned failover answers every read, or redirects it", async () => {
+    for (let round = 0; round < 3; round++) {
+      const primary = await untilWhole(shard.cluster);
+      const readers = [1, 2, 3].map(async () => {
+        const client = await primary.running.connect();
+        while (!/MOVED/.test(String(await client.call("GET", "count"))));
+      });
+      await others(primary)[0].must("CLUSTER", "FAILOVER");
+      await Promise.all(readers);
+      expect((await factsOf(primary)).closedClients).toBe(0);
+    }
+  });
+
   test("without a majority, a client that waits is closed, and later commands do not run", async () => {
     const primary = await untilWhole(shard.cluster);
     await primary.must("CONFIG", "SET", "cluster-allow-reads-when-down", "yes");
@@ -249,13 +300,42 @@ describe("a shard that was switched while it ran", () => {
     expect(await (await untilWhole(shard.cluster)).call("GET", "late")).toBeNull();
   });
 
-  test("pings cause no write to the disk", async () => {
+  test("a primary that is cut off refuses reads, also without keys, unless they may be stale", async () => {
+    const primary = await untilWhole(shard.cluster);
+    await primary.must("SET", "cut", 1);
+    const client = await primary.running.connect();
+    for (const member of others(primary)) member.pause();
+    try {
+      client.send("KEYS cut\r\n");
+      await client.untilClosed(20_000);
+      expect(client.leftover).toBe("");
+      const other = await primary.running.connect();
+      expect(String(await other.call("KEYS", "cut"))).toContain("CLUSTERDOWN");
+      await other.must("READONLY");
+      expect(await other.call("KEYS", "cut")).toEqual(["cut"]);
+    } finally {
+      for (const member of others(primary)) member.resume();
+    }
+  });
+
+  test("the reads of a turn share one PING", async () => {
+    const primary = await untilWhole(shard.cluster);
+    const offset = async () => Number((await primary.must("ROLE"))[1]);
+    const before = await offset();
+    const client = await primary.running.connect();
+    await client.pipeline(Array(50).fill(["GET", "count"]));
+    // One more may be that of the period.
+    expect([14, 28]).toContain((await offset()) - before);
+  });
+
+  test("pings and reads cause no write to the disk", async () => {
     const primary = await untilWhole(shard.cluster);
     await primary.must("CONFIG", "SET", "repl-ping-replica-period", 1);
     await primary.must("SET", "idle", 1);
     await primary.must("WAITAOF", 1, 2, 0);
     const sizes = () => shard.cluster.members.map((member) => statSync(logOf(member)).size);
     const before = sizes();
+    for (let read = 0; read < 200; read++) await primary.must("GET", "idle");
     await elapse(2200);
     expect(sizes()).toEqual(before);
   });
