@@ -10,10 +10,12 @@ import { LEDGER_ARGS, Ledger } from "../support/ledger.ts";
 import { until } from "../support/server.ts";
 import { ownersOf, type TestSite, type TestSiteOptions } from "../support/site.ts";
 import type { BoxNode, TestBox } from "../support/site-box.ts";
-import { randomMoment } from "../support/time.ts";
+import { elapse, randomMoment } from "../support/time.ts";
 import type { Machine } from "../support/weather.ts";
 
 const BOOT_MS_MAX = 700;
+/** For the writes that are under way. */
+const SETTLE_MS = 150;
 
 /** Their nodes stop at the same moment, so that none has time to sync what another has sent. */
 export async function stopNodes(machines: readonly Machine[]): Promise<void> {
@@ -44,15 +46,18 @@ const moreFaults: Record<string, (days: BadDays, victim: Machine) => Promise<voi
     await cutPower([victim]);
     emptyDisk(victim);
   },
-  // The old primary does not learn of it. Its own clients go on reading.
+  // The old primary does not learn of it. Its clients only read, because a write would hold the reads behind it.
   "forced-failover": async (days) => {
     const states = await days.site.untilServed();
     const [{ node }] = ownersOf(states);
     const machine = days.machines[days.site.boxes.indexOf(node.box)];
     const replica = states.find(({ node: { box } }) => box !== node.box)!.node;
+    days.clients.sparedBox = node.box;
+    await elapse(SETTLE_MS);
     machine.cutOff();
-    await replica.call("CLUSTER", "FAILOVER", "FORCE");
+    await replica.must("CLUSTER", "FAILOVER", "FORCE");
     await days.untilServed([machine]);
+    days.clients.sparedBox = undefined;
   },
   "power-all-one-empty": async ({ machines }, victim) => {
     await cutPower(machines);
@@ -144,6 +149,7 @@ export async function soakDurableSite(options: DurableOptions): Promise<number> 
       Number(options.site.nodeTimeoutMs ?? 1000) + 2000,
       hasMode,
     );
+    ledger.isSpared = (box) => box === days.clients.sparedBox;
     await ledger.untilAllWork(site.waitMs);
     await whenRepaired(site, hasMode, () => {});
     let name = "";

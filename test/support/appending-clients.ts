@@ -39,6 +39,8 @@ export interface Audit {
 export class AppendingClients {
   /** The last error of each node, except for redirections. */
   readonly errors = new Map<BoxNode, string>();
+  /** Its nodes get no writes. */
+  sparedBox: TestBox | undefined;
   private readonly writes = new Map(LISTS.map((list) => [list, [] as Write[]]));
   private readonly lost = new Set<Write>();
   private readonly loops: NodeLoops;
@@ -111,6 +113,7 @@ export class AppendingClients {
   }
 
   private async write(node: BoxNode, connections: Connections): Promise<void> {
+    if (node.box === this.sparedBox) return;
     const number = this.counts.get(node) ?? 0;
     this.counts.set(node, number + 1);
     const value = `${node.box.name}:${node.port}:${number}`;

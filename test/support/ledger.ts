@@ -84,6 +84,8 @@ const noCounts = (): Record<Fate, number> => ({ confirmed: 0, read: 0, refused: 
 export class Ledger {
   /** Of commands. */
   readonly counts = { usual: noCounts(), plain: noCounts(), REST: noCounts() };
+  /** Returns true for a box that must get only reads now. */
+  isSpared = (_: TestBox): boolean => false;
   private readonly promised = new Map<string, Entry>();
   private readonly refused = new Map<string, Entry>();
   private readonly loops: Promise<void>[] = [];
@@ -164,6 +166,7 @@ export class Ledger {
       return { fate, where, atMs: Date.now(), error };
     };
     for (let round = 0; !this.isStopping; round++, await pace(PAUSE_MS)) {
+      if (writes && this.isSpared(box)) continue;
       const value = String(this.sent++);
       if (round % 3 === 2) {
         await this.useRegister(line, where, writes && value);

@@ -13,9 +13,11 @@ async function soak(hasMode: boolean, names: string[], count = names.length): Pr
 }
 
 testWithWeather(
-  "a durable site loses nothing that was confirmed or read",
+  "a durable site loses nothing that was confirmed or read, and shows nothing stale",
   async () => {
-    expect(await soak(true, ["cut-off", "power-all", "empty-disk"])).toEndWith("; 0 breaches");
+    expect(await soak(true, ["cut-off", "forced-failover", "power-all", "empty-disk"])).toEndWith(
+      "; 0 breaches",
+    );
   },
   SITE_TIMEOUT_MS,
 );
