@@ -209,9 +209,11 @@ export enum ClientFlag {
   TracksReads = 33554432,
   /** Set by CLIENT CACHING, for the next command or transaction: reverses `TracksReads`. */
   Caching = 67108864,
+  /** In the durable mode: it has run a command whose reply must be fresh. The host resets this. */
+  NeedsFresh = 134217728,
   /** A link with the commands of plain clients, who take this shard for the whole server. */
   Forwarded = 536870912,
-  /** In the durable mode: it has run a command with that flag. The host resets this when it sees the next reply. */
+  /** In the durable mode: it has sent a command with that flag, so its replies wait for the writes before them. */
   UsesData = 1073741824,
 }
 

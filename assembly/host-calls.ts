@@ -88,6 +88,7 @@ export function clientReset(ptr: usize): void {
     ClientFlag.Plain |
     ClientFlag.AnySlots |
     ClientFlag.UsesData |
+    ClientFlag.NeedsFresh |
     ClientFlag.Dismissed;
   state.flags &= kept;
   state.database = 0;

@@ -154,6 +154,10 @@ function checkConditions(row: CommandRow): Verdict {
   const internal = (clientFlags & ClientFlag.Internal) != 0;
   const mayWait = (gates & (Gate.Saving | Gate.Moving)) != 0 && !internal;
   if (mayWait && mustWait(row)) return Verdict.Paused;
+  if (needsFreshData(row) && (!inMulti || row.id == Command.Exec)) {
+    const isMessage = row.id == Command.Publish || row.id == Command.SPublish;
+    if (!isMessage) changeFlags(0, ClientFlag.NeedsFresh);
+  }
   return Verdict.Run;
 }
 
@@ -176,9 +180,7 @@ function checkNode(row: CommandRow, flags: u32, inMulti: bool): Verdict {
   const isWrite = (flags & CommandFlag.Write) != 0;
   const isBusy = isScriptBusy();
   if ((gates & Gate.Durable) != 0 && (row.flags & CommandFlag.UsesData) != 0) {
-    const isQueued = inMulti && row.id != Command.Exec;
-    const showsData = !isQueued && row.id != Command.Publish && row.id != Command.SPublish;
-    if (showsData && (clientFlags & ClientFlag.UsesData) == 0) changeFlags(0, ClientFlag.UsesData);
+    if ((clientFlags & ClientFlag.UsesData) == 0) changeFlags(0, ClientFlag.UsesData);
     const mayWrite = (flags & (CommandFlag.Write | CommandFlag.MayReplicate)) != 0;
     if ((gates & (mayWrite || needsFreshData(row) ? Gate.NoMajority : Gate.Unconfirmed)) != 0) {
       return reject(row, "CLUSTERDOWN The majority of the durable copies is missing");

@@ -50,7 +50,7 @@ export class DiskWatch {
       call.isLate = nowMs - call.sinceMs >= CALL_WITHIN_MS;
       if (call.isLate) this.finding = SILENT;
     }
-    // No probe could end this verdict.
+    // A full disk is judged by its free space alone, so it needs no probe.
     if (this.isFull) return FULL;
     const everyMs = isSuspect || this.finding ? SUSPECT_PROBE_EVERY_MS : PROBE_EVERY_MS;
     if (call === undefined && nowMs - this.probedMs >= everyMs) {
@@ -76,7 +76,7 @@ export class DiskWatch {
     const timed = <Result>(running: Promise<Result>): Promise<Result> => {
       const call: Call = { hasThread: false };
       this.call = call;
-      // When a later call has had a thread, this one has had one, too.
+      // The thread pool starts calls in order. So once a later call has returned, this one has a thread.
       const onThread = (): void => {
         call.hasThread = true;
       };

@@ -98,7 +98,7 @@ function rangeWords(slots: readonly SlotRange[]): string[] {
 }
 
 async function failOver(node: NodeReport, link: StepModules["link"]): Promise<string | undefined> {
-  // It would pause its primary's writes for seconds, and then give up.
+  // A replica that is not in sync would pause its primary's writes for seconds, and then time out.
   if (!node.isSynchronized) return "the replica is not in sync with its primary";
   await link.call("CLUSTER", "FAILOVER");
   const isPrimary = async (): Promise<boolean> => {

@@ -29,9 +29,17 @@ interface Tail extends QuietLineage {
 /** One SELECT may stand before the first mark of a file. It is not part of the stream. */
 const selectBytesMax = 32;
 
+/**
+ * The files lack the pings between two writes, so a replica gets blanks for them, and holds these until the next command.
+ * Each fresh read of the durable mode may add a ping. A replica that would get more blanks in a row gets all data instead.
+ */
+const blanksMax = 16 * 1024 * 1024;
+
 export class StreamIndex {
   /** The first mark of each file, and one for each `markDistanceBytes`. */
   private places: Place[] = [];
+  /** Before this offset, more than `blanksMax` in a row would follow. */
+  private shortGapsFrom = 0;
   /** Undefined while the files are no record of the stream. */
   tail: Tail | undefined;
 
@@ -49,6 +57,14 @@ export class StreamIndex {
     return places.slice(first).filter(({ name }, at, rest) => name !== rest[at - 1]?.name);
   }
 
+  /** Returns true if a replica at this offset can be served from the files. The stream ends at `end`. */
+  canServe(offset: number, end: number): boolean {
+    const lastGap = end - Math.max(offset, this.tail?.offset ?? end);
+    return (
+      offset >= this.shortGapsFrom && lastGap <= blanksMax && this.placesFrom(offset).length > 0
+    );
+  }
+
   firstIn(name: string): Place | undefined {
     return this.places.find((place) => place.name === name);
   }
@@ -60,6 +76,7 @@ export class StreamIndex {
 
   end(): void {
     this.places = [];
+    this.shortGapsFrom = 0;
     this.tail = undefined;
   }
 
@@ -83,6 +100,10 @@ export class StreamIndex {
     if (spanCrc === undefined || !isIntact) this.end();
     const known = history ? { ...history, quietFrom: history.offset } : this.tail;
     if (known === undefined) return isIntact;
+    // Pings may have been taken back.
+    this.shortGapsFrom = Math.min(this.shortGapsFrom, offset);
+    if (offset - (this.tail?.offset ?? known.quietFrom) > blanksMax)
+      this.shortGapsFrom = offset - blanksMax;
     this.tail = { ...known, offset, crc: 0, spanBytes: 0 };
     const last = this.places.at(-1);
     if (last?.name !== name || position - last.position >= markDistanceBytes)

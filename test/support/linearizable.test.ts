@@ -18,7 +18,8 @@ test.each([
   ["a read that goes back", "w1 0-9, r1 1-2, r0 3-4", 1],
   ["a read from the future", "r1 0-1, w1 2-3", 1],
   ["two winners of one compare-and-set", "w1:a 0-5, w1:b 0-5", 2],
-  ["a value that is replaced without a write", "r1:a 0-1, r1:b 2-3", 1],
+  ["a value that is replaced without a write", "w1:a 0-1, r1:b 2-3", 1],
+  ["a value that nobody has written", "r1:a 0-1", 1],
 ])("%s", (_, text, count) => {
   expect(contradictions(historyOf(text))).toHaveLength(count);
 });

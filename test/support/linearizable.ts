@@ -29,6 +29,8 @@ export function contradictions(history: readonly Operation[]): string[] {
   for (const same of Map.groupBy(effective, ({ version }) => version).values()) {
     const [write, second] = same.filter(({ writes }) => writes);
     if (second) contradict(write, second);
+    const unwritten = same.find(({ value, version }) => value !== undefined && version > 0);
+    if (unwritten && !write) found.push(`${describe(unwritten)}, which nobody has written`);
     const valued = same.filter(({ value }) => value !== undefined);
     const other = valued.find(({ value }) => value !== valued[0].value);
     if (other) contradict(valued[0], other);

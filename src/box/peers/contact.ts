@@ -51,7 +51,7 @@ export class Contact {
       return { contact, report: own, ip, ownIp };
     const report = await link.call(own, deadlineMs - performance.now());
     if (typeof report === "string") return { contact, silence: report };
-    // Not at the proof already: a box whose answers are useless would be dialled without a pause.
+    // Only a valid report resets the pause, not the handshake. Otherwise a box with useless answers would be dialled without one.
     this.pauseMs = redialMs;
     const receivedMs = performance.now();
     // A link without TLS must go on calling, so that it is refused once the site needs TLS.

@@ -198,7 +198,7 @@ function readOwnExtension(
     extensions.voters = voters;
   } else {
     const status = parseStatus(text);
-    if (status === undefined) return "a malformed status";
+    if (status === undefined) return "a malformed standing";
     extensions.status = status;
   }
   return undefined;

@@ -2,11 +2,14 @@
  * One node of the durable mode: Raft's election and commitment, by the rules of `rules.ts`.
  *
  * It differs from Raft in three ways.
- * - It has no timers. The cluster detects failures and chooses a primary. That primary campaigns, and its replicas vote.
+ * - It has no timers. The cluster detects failures and chooses a primary. Only that primary campaigns, and a follower votes
+ *   only for its own primary.
  * - It has no requests. Each node repeats its `Status` in the cluster's pings, which may be lost, late or repeated. A
  *   candidate's status is its request for votes, a follower's status is its vote, and a leader's status is its heartbeat.
  * - The candidate compares the data, not the voter. A voter shows its position, and its vote counts only if the candidate
  *   is up to date.
+ *
+ * `heldTerm` and `isPatient` add protection against disks that lose synced data, and `acceptsLoss` an operator's way out.
  *
  * An election:
  *   1. The primary is a *pre-candidate* until a majority of the members follows it and could vote for it.
@@ -59,9 +62,9 @@ export class DurableCore {
   stream: LeaderStream | null = null;
   /** On a leader: the offset up to which its stream is committed; -1: nothing is. */
   commitOffset = -1;
-  /** An operator has decided that our data counts, whatever it lacks. It ends when a majority has its data again. */
+  /** Set by LOSE-DATA: this node may be elected without comparing data, until it wins or a majority has its data again. */
   acceptsLoss = false;
-  /** That of our data; null until the files are loaded. */
+  /** The term and offset that our data has reached; null until the files are loaded. */
   position: Position | null = null;
   /** False when the data of that position is only in the files. */
   hasData = true;

@@ -112,7 +112,7 @@ function serviceOf(context: ClusterContext, durable: Durable): Service {
   return isOverdue || isHopeless || state.state === "fail" ? "refusing" : "waiting";
 }
 
-/** Others wait for each change but that of the offset. */
+/** Broadcasts our status when it changes, because elections wait for that. A new offset alone is not broadcast. */
 function announce(context: ClusterContext, durable: Durable): void {
   const { status } = durable.core;
   const position = status.position && { term: status.position.term, offset: 0 };

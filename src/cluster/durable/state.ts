@@ -12,7 +12,7 @@ export class Durable {
   writtenOffset = 0;
   /** Set likewise: the offset that the last fresh read waits for. */
   readOffset = 0;
-  /** An earlier value of the higher one, and for how long that has not been committed. */
+  /** A sample of `neededOffset`, renewed once it is committed, and for how long it has been uncommitted. */
   awaitedOffset = 0;
   waitedMs = 0;
   lookedMs = 0;

@@ -29,7 +29,7 @@ export function onVoteRequest(
   const refusal = voteRefusal(context, sender, request);
   if (refusal !== null) {
     context.log("warning", `Failover auth denied to ${sender.id}: ${refusal}`);
-    // If it has missed its dead primary's last epoch, no other message tells it, and it could never win.
+    // The candidate may have missed its dead primary's last config epoch. Tell it now, or all its requests are refused.
     correctStaleClaim(context, sender, request);
     return;
   }

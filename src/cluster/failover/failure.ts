@@ -1,6 +1,6 @@
 /**
  * Failure detection. A peer that does not reply within the node timeout is suspected (PFAIL), which is our own opinion
- * only. It becomes FAIL when the majority of the primaries with slots has reported the same within two node timeouts.
+ * only. It becomes FAIL when the majority of the voters has reported the same within two node timeouts.
  * We then notify all nodes, and every node that receives the message agrees. The agreement is weak, since the opinions
  * are from different moments. But a FAIL without a real majority leads to no promotion, and is cleared when the node is
  * reachable again.

@@ -23,7 +23,7 @@ import type { ClusterNode, ClusterState } from "../state.ts";
 import { onNodeReachable } from "./failure.ts";
 import { isReachable, shardList } from "./voters.ts";
 
-/** Stores whether the sender takes part. A primary that does not would not stop in a minority. */
+/** Notes whether the sender supports lists. If the author of ours no longer does, drops it: that primary would write on in a minority. */
 export function noteStance(
   context: ClusterContext,
   sender: ClusterNode,
@@ -145,7 +145,7 @@ function newcomers(state: ClusterState, ids: readonly string[]): string[] {
     state.myself.replicas
       .filter((node) => node.stance !== undefined && isReachable(state, node))
       .map(({ id }) => id)
-      // Only replicas without the durable mode still use this list. They must not elect one of them.
+      // In the durable mode, list only durable replicas. Otherwise the others could elect one of themselves by this list.
       .filter((id) => state.durable?.core.peers.has(id) ?? true)
       .filter((id) => !ids.includes(id))
   );

@@ -37,6 +37,8 @@ export interface ClientLink {
   sendParts?(memory: Uint8Array, parts: readonly number[]): void;
   /** Sends what the transport accepts now and returns the number of bytes. Keeps nothing. */
   offer(memory: Uint8Array, offset: number, length: number): number;
+  /** Its client has begun to wait for a key. */
+  onBlocked?(): void;
   /** The cron calls this about once a second, so most short connections never get the call. */
   noteLasting?(): void;
   pauseReading(): void;

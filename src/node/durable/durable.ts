@@ -71,7 +71,7 @@ export class DurableWrites {
       () => "the files of a durable copy must stay with its nodes.conf",
     );
     journal.onTaken = () => {
-      // Only rounds notice that a write is not confirmed.
+      // Only the cluster's tick notices a write that stays uncommitted.
       this.node.system.hurryCron();
       if (replication.isReplica) return;
       modules.state().writtenOffset = this.held.writtenOffset = replication.streamOffset;

@@ -3,6 +3,8 @@ import type { Client, ClientLink } from "../clients/client.ts";
 export interface Holder {
   /** Returns the offset for which output of this client must wait now; -1 if it may leave. */
   awaitedOffset(link: HeldLink): number;
+  /** Begins the round trip for the commands that the client has run, if they need one. */
+  noteCommands(link: HeldLink): void;
   /** Keeps a copy of the bytes, and adds them to `heldBytes`. */
   hold(link: HeldLink, offset: number, bytes: Uint8Array): void;
   /** Sets `isEnding`. */
@@ -19,8 +21,6 @@ export class HeldLink implements ClientLink {
   heldBytes = 0;
   /** The link closes after the last held byte. */
   isEnding = false;
-  /** Its client has run a command on data, at any time. */
-  hasUsedData = false;
   /** The offset that makes the next output fresh; -1 if it needs none. */
   readOffset = -1;
   private isDestroyed = false;
@@ -48,6 +48,11 @@ export class HeldLink implements ClientLink {
     if (inner.sendParts && !this.isDestroyed && this.holder.awaitedOffset(this) < 0)
       inner.sendParts(memory, parts);
     else for (let at = 0; at < parts.length; at += 2) this.send(memory, parts[at]!, parts[at + 1]!);
+  }
+
+  /** So the reply that ends the wait needs no round trip, when there may be no majority for one. */
+  onBlocked(): void {
+    this.holder.noteCommands(this);
   }
 
   /** An orderly end tells the peer that no further command has run, so it must not overtake a reply. */

@@ -52,42 +52,44 @@ export class HeldReplies implements Holder {
     return this.queues.size;
   }
 
-  /** In the middle of a transaction this is an offset within it. No node acknowledges a part of one. */
+  /**
+   * Returns the offset that must be committed before this output leaves, or -1. It may lie inside a transaction, which is
+   * safe: followers acknowledge only whole ones.
+   */
   awaitedOffset(link: HeldLink): number {
+    this.noteCommands(link);
     if (!this.isHolding) return -1;
     const { engine, journal } = this.node;
     const untaken = engine.journal.wholeLength;
     const written = untaken > 0 ? journal.stream.streamOffset + untaken : this.writtenOffset;
-    if (!this.seesData(link)) return link.heldBytes > 0 ? written : -1;
     const offset = Math.max(written, link.readOffset);
-    return link.heldBytes > 0 || offset > this.commitOffset ? offset : -1;
+    const mustWait = offset > this.commitOffset && this.seesData(link.client);
+    return mustWait || link.heldBytes > 0 ? offset : -1;
   }
 
-  /** Notes whether the client has run a command on data since its last output. If so, that output must be fresh. */
-  private noteCommands(link: HeldLink): void {
+  noteCommands(link: HeldLink): void {
     const { engine, gates } = this.node;
     const { client } = link;
     // The engine's record of a closed client may be gone.
-    const flags = client.closed ? ClientFlag.UsesData : engine.clientFlags(client.handle);
-    if ((flags & ClientFlag.UsesData) === 0) return;
-    if (!client.closed) engine.setClientFlag(client.handle, ClientFlag.UsesData, false);
-    link.hasUsedData = true;
-    if (gates.has(Gate.FreshReads) && (flags & ClientFlag.ReadOnly) === 0)
-      link.readOffset = this.confirmLead();
+    const needsFresh = client.closed
+      ? gates.has(Gate.FreshReads)
+      : (engine.clientFlags(client.handle) & ClientFlag.NeedsFresh) !== 0;
+    if (needsFresh && !client.closed)
+      engine.setClientFlag(client.handle, ClientFlag.NeedsFresh, false);
+    if (!this.isHolding) link.readOffset = -1;
+    else if (needsFresh) link.readOffset = this.confirmLead();
   }
 
   /** Replicas that connect, and those who only watch the node, must get their replies also when nothing is confirmed. */
-  private seesData(link: HeldLink): boolean {
-    const { client } = link;
-    if (client.kind !== "normal" && client.kind !== "pubsub") return false;
+  private seesData(client: Client): boolean {
+    const { engine, clients } = this.node;
+    if (client.kind !== "normal") return client.kind === "pubsub";
     // Messages may still be on their way to one that has just ended its subscriptions.
-    const getsPushes =
-      client.kind === "pubsub" || client.pushedBytes > 0 || client.tracking !== undefined;
+    if (client.pushedBytes > 0 || client.tracking !== undefined) return true;
     // During a long script, all others get -BUSY.
-    const { suspended, client: served } = this.node.clients.call;
-    if (suspended !== undefined && client !== suspended && client === served) return getsPushes;
-    this.noteCommands(link);
-    return getsPushes || link.hasUsedData;
+    const { suspended, client: served } = clients.call;
+    if (suspended !== undefined && client !== suspended && client === served) return false;
+    return client.closed || (engine.clientFlags(client.handle) & ClientFlag.UsesData) !== 0;
   }
 
   hold(link: HeldLink, offset: number, bytes: Uint8Array): void {
@@ -99,7 +101,10 @@ export class HeldReplies implements Holder {
     this.count(link, bytes.length + pieceOverheadBytes);
   }
 
-  /** A client that gives up looks like one that has only ended its input. The limits on clients no longer see either. */
+  /**
+   * Keeps the held replies of a client that has ended its input, since it may still read. The limits on clients no longer
+   * cover it, so the oldest such links are dropped when they are too many or too large.
+   */
   endLater(link: HeldLink): void {
     if (link.isEnding) return;
     link.isEnding = true;
@@ -151,7 +156,7 @@ export class HeldReplies implements Holder {
       this.node.lifecycle.onDrained(client);
   }
 
-  /** The writes may survive or not. An error would say that they have not run. */
+  /** Closes clients with held replies. Their writes may survive or not, and an error would claim that they have not run. */
   closeClients(): void {
     const { log, clients } = this.node;
     const links = [...this.queues.keys()];
@@ -167,7 +172,7 @@ export class HeldReplies implements Holder {
     const awaitKeys = new Set([...clients.blocked].map(({ client }) => client));
     for (const client of [...clients]) {
       const isRunning = client.state === ClientState.Blocked && !awaitKeys.has(client);
-      if (isRunning && this.seesData(client.link as HeldLink)) clients.drop(client);
+      if (isRunning && this.seesData(client)) clients.drop(client);
     }
   }
 

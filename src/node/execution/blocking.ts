@@ -39,6 +39,7 @@ export class Blocking {
     parking.parkAs(client, ClientState.Blocked);
     if (client.closed) return;
     client.hostCommand = "";
+    client.link.onBlocked?.();
     this.scheduleDeadline();
   }
 

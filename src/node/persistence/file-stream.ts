@@ -41,7 +41,8 @@ export class FileStream implements StreamLog {
   }
 
   has(offset: number): boolean {
-    return this.tail !== undefined && this.modules.marks.index.placesFrom(offset).length > 0;
+    const { marks, journal } = this.modules;
+    return this.tail !== undefined && marks.index.canServe(offset, journal.stream.streamOffset);
   }
 
   open(offset: number, until: number): StreamLogReader {

@@ -125,3 +125,18 @@ test.each([
   const { index, isIntact } = reread({ ...files, [name]: (files[name] ?? "") + text });
   expect([isIntact, index.tail, index.placesFrom(0)]).toEqual([true, undefined, []]);
 });
+
+test("a replica that would get megabytes of blanks in a row is not served from the files", () => {
+  const [index, gap] = [new StreamIndex(), 20_000_000];
+  const write = (offset: number) => {
+    const point = { replid: "a".repeat(40), ancestors: [], offset, quietFrom: offset };
+    index.addMark("file", 0, index.markFor("file", point, true));
+    index.addCommands(new Uint8Array(100));
+  };
+  write(0);
+  write(1000);
+  const served = (end: number) => [0, 1100, gap - 1000].map((at) => index.canServe(at, end));
+  expect([index.canServe(0, 9000), ...served(gap)]).toEqual([true, false, false, true]);
+  write(gap);
+  expect(served(gap + 100)).toEqual([false, false, true]);
+});

@@ -34,6 +34,8 @@ async function showKeys(manager: ClusterManager): Promise<void> {
   const { primaries, output } = manager;
   let keys = 0;
   for (const node of primaries) {
+    // Without it, a durable shard that lacks its majority would not answer.
+    await manager.call(node, "READONLY");
     const reply = await manager.call(node, "DBSIZE");
     if (reply === undefined) return;
     node.keyCount = Number(reply.text);

@@ -88,6 +88,7 @@ describe("output that could show a write waits for it", () => {
       call(0, "GET", "fresh"),
       call(3, "GET", "fresh"),
       call(0, "KEYS", "fre*"),
+      () => sendAndEnd(shard.member(0).port, "GET fresh\r\nREADONLY\r\nRESET\r\n"),
       call(0, "SETNX", "fresh", "y"),
       call(0, "BLPOP", "empty", "0.01"),
       () => sendAndEnd(shard.member(0).port, "MULTI\r\nGET fresh\r\nEXEC\r\n"),
@@ -95,7 +96,7 @@ describe("output that could show a write waits for it", () => {
     );
     const value = "$1\r\nx\r\n";
     expect(results).toEqual([
-      ...[value, value, "*1\r\n$5\r\nfresh\r\n", ":0\r\n", "*-1\r\n"],
+      ...[value, value, "*1\r\n$5\r\nfresh\r\n", `${value}+OK\r\n+RESET\r\n`, ":0\r\n", "*-1\r\n"],
       ...[`+OK\r\n+QUEUED\r\n*1\r\n${value}`, '{"result":"x"}'],
     ]);
   });
@@ -270,10 +271,12 @@ describe("a shard that was switched while it ran", () => {
   test("a planned failover answers every read, or redirects it", async () => {
     for (let round = 0; round < 3; round++) {
       const primary = await untilWhole(shard.cluster);
-      const readers = [1, 2, 3].map(async () => {
-        const client = await primary.running.connect();
-        while (!/MOVED/.test(String(await client.call("GET", "count"))));
-      });
+      const readers = [["PING"], ["WATCH", "count"], ["BLPOP", "none", "0.001"]].map(
+        async (first) => {
+          const client = await primary.running.connect();
+          while (!/MOVED/.test(String(await client.pipeline([first, ["GET", "count"]]))));
+        },
+      );
       await others(primary)[0].must("CLUSTER", "FAILOVER");
       await Promise.all(readers);
       expect((await factsOf(primary)).closedClients).toBe(0);
@@ -303,12 +306,16 @@ describe("a shard that was switched while it ran", () => {
   test("a primary that is cut off refuses reads, also without keys, unless they may be stale", async () => {
     const primary = await untilWhole(shard.cluster);
     await primary.must("SET", "cut", 1);
-    const client = await primary.running.connect();
+    const [client, blocked] = [await primary.running.connect(), await primary.running.connect()];
+    const popped = blocked.call("BLPOP", "none", 0);
+    await until(async () => /blocked_clients:1/.test(String(await primary.call("INFO"))));
+    await client.must("GET", "cut");
     for (const member of others(primary)) member.pause();
     try {
       client.send("KEYS cut\r\n");
       await client.untilClosed(20_000);
       expect(client.leftover).toBe("");
+      expect(String(await popped)).toContain("CLUSTERDOWN");
       const other = await primary.running.connect();
       expect(String(await other.call("KEYS", "cut"))).toContain("CLUSTERDOWN");
       await other.must("READONLY");
