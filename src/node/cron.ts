@@ -45,6 +45,7 @@ export class Cron {
   private lastClientsMs = 0;
   private lastMetricMs = 0;
   private lastPurgeMs = 0;
+  private isPurging = false;
   private sliceScheduled = false;
   private evictionScheduled = false;
   /** True while large hash tables are being resized. */
@@ -79,6 +80,7 @@ export class Cron {
     const { pauses, clients, lazyFree } = this.node;
     const isWorking =
       this.isResizingTables ||
+      this.isPurging ||
       this.sliceScheduled ||
       this.evictionScheduled ||
       lazyFree.isScheduled ||
@@ -151,9 +153,11 @@ export class Cron {
     const { clock, system, engine } = this.node;
     const { releaseMemory } = system;
     const started = clock.monotonicMs();
+    this.isPurging = true;
     while (releaseMemory !== undefined && engine.purge(1, releaseMemory) > 0) {
       if (clock.monotonicMs() - started > purgeSliceMs) return;
     }
+    this.isPurging = false;
     this.lastPurgeMs = nowMs;
   }
 

@@ -155,7 +155,6 @@ export class AppendLog {
       clock: { nowMs, steadyMs: nowMs, monotonicMs: nowMs },
       // The machine's cron is never late, so the file needs no timer of its own.
       system: { pid: 0, soon: (action: () => void) => this.later(action), after: ignore },
-      cron: { intervalMs: 100 },
       engine: {
         usedMemory: 1,
         memoryBesideReplies: 1,

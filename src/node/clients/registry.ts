@@ -80,7 +80,11 @@ export class ClientRegistry {
   }
 
   setState(client: Client, state: ClientState): void {
-    if (isBlocked(client)) this.blockedCount--;
+    if (isBlocked(client)) {
+      this.blockedCount--;
+      // The time of the wait does not count for `timeout`.
+      client.lastActiveMs = this.modules.clock.monotonicMs();
+    }
     client.state = state;
     client.closed = state === ClientState.Closed;
     if (isBlocked(client)) this.blockedCount++;

@@ -15,6 +15,9 @@ import { PositionLog, type PositionOwner } from "./position-log.ts";
 import type { Snapshots } from "./snapshots.ts";
 import { StreamMarks } from "./stream-marks.ts";
 
+/** Writes that come within this time after a quiet one share its sync. */
+const syncDelayMs = 100;
+
 /** An offset of the stream, or the last mark of a durable copy. */
 export type CutPoint = number | "lastPosition";
 
@@ -189,7 +192,7 @@ export class AppendOnly implements StartedLog {
     const { cron, system, clock, configuration } = this.node;
     const syncs = configuration.get("appendfsync") !== "no";
     this.isSyncPlanned = true;
-    system.after(syncs ? Math.max(writer.syncInMs + 1, cron.intervalMs) : cronSlackMs, () => {
+    system.after(syncs ? Math.max(writer.syncInMs + 1, syncDelayMs) : cronSlackMs, () => {
       if (!cron.paused) this.cron(clock.steadyMs());
       this.isSyncPlanned = false;
       if (syncs && this.writer?.isDirty === true) this.planSync(this.writer);

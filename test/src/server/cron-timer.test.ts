@@ -122,6 +122,33 @@ test("a replica wakes only for keys that its own clients have written", () => {
   expect(run()[1]).toBe(0);
 });
 
+test("rounds come on time while there is free memory to return", () => {
+  const { node, run } = timed();
+  let runs = 20;
+  node.engine.purge = () => Math.max(runs--, 0);
+  const { monotonicMs } = node.clock;
+  // Each run takes a whole slice.
+  node.clock.monotonicMs = () => monotonicMs() + 10 * (20 - Math.max(runs, 0));
+  run("", 100, 4000);
+  expect(runs).toBeLessThanOrEqual(0);
+});
+
+test.each([
+  ["BLPOP queue 0", "RPUSH queue job"],
+  ["CLIENT PAUSE 99000 WRITE\r\nSET a 1", "CLIENT UNPAUSE"],
+])("the time that a client waits in %p is not idle time", (waits, ends) => {
+  const { node, run, say } = timed();
+  say("CONFIG SET timeout 3");
+  const worker = linkClient(node);
+  worker.say(waits);
+  run("PING", 100, 5000);
+  say(ends);
+  run("PING", 100, 2500);
+  expect(worker.client.closed).toBe(false);
+  run("PING", 100, 2000);
+  expect(worker.client.closed).toBe(true);
+});
+
 /** Gives the node an append-only file. Each sync waits until the test ends it. */
 function withFile({ node, say }, policy = "everysec") {
   say(`CONFIG SET appendfsync ${policy}`);
