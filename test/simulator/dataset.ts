@@ -165,6 +165,10 @@ export class Dataset implements Host {
     return this.owner.asleepUntilMs;
   }
 
+  get isReplica(): boolean {
+    return this.core?.isReplica ?? false;
+  }
+
   get linkUp(): boolean {
     return this.core?.linkUp ?? false;
   }

@@ -561,7 +561,8 @@ export class SimNode implements Host, Owner {
 
   /** Returns true when a client that writes to this slot on this node gets OK. */
   serves(slot: number): boolean {
-    if (!this.data.up) return false;
+    // The core may have won an election whose effects still wait for the disk.
+    if (!this.data.up || this.data.isReplica) return false;
     if (this.isAsleep || this.paused || this.lacksLease || this.leaving.has(slot)) return false;
     if ((this.core.durable?.service ?? "confirming") !== "confirming") return false;
     return this.owns(slot) && this.core.queries.state === "ok";
