@@ -1,7 +1,7 @@
 /** `test/simulator/durable` has the tests of the protocol as a whole. */
 
 import { expect, test } from "bun:test";
-import { refusalByPosition } from "../../../../src/cluster/durable/candidates.ts";
+import { MessageFlag } from "../../../../src/cluster/bus/message.ts";
 import { DurableCore, type View } from "../../../../src/cluster/durable/core.ts";
 import {
   hardStateText,
@@ -11,6 +11,7 @@ import {
   type Status,
   statusText,
 } from "../../../../src/cluster/durable/status.ts";
+import { MemberElectorate } from "../../../../src/cluster/electorate/by-members.ts";
 
 const [a, b, c] = [..."abc"].map((letter) => letter.repeat(40)) as [string, string, string];
 const hardState = {
@@ -97,6 +98,7 @@ test("only a forced candidate passes a replica with more data", () => {
   core.onLoaded({ term: 7, offset: 50 });
   core.peers.set(b, status).set(c, { ...status, position: { term: 7, offset: 200 } });
   const node = { id: b, primary: { replicas: [{ id: c, is: () => false }] } } as never;
-  expect(refusalByPosition(core, node, false)).toBe("another replica has more data");
-  expect(refusalByPosition(core, node, true)).toBeNull();
+  const electorate = new MemberElectorate({}, { ids: core.memberIds }, core);
+  expect(electorate.refusal(node, { messageFlags: 0 })).toBe("another replica has more data");
+  expect(electorate.refusal(node, { messageFlags: MessageFlag.forceAck })).toBeNull();
 });

@@ -7,8 +7,8 @@ test("a blocked client claims an entry that becomes idle, but not during a pause
   const server = await startServer();
   try {
     const [control, waiter] = [await server.connect(), await server.connect()];
-    const wait = () =>
-      waiter.must(..."XREADGROUP GROUP g b BLOCK 0 CLAIM 40 STREAMS s >".split(" "));
+    const wait = (idleMs = 40) =>
+      waiter.must(...`XREADGROUP GROUP g b BLOCK 0 CLAIM ${idleMs} STREAMS s >`.split(" "));
     const idleOf = (reply: unknown) => (reply as number[][][][])[0]![1]![0]![2]!;
     await control.must("XADD", "s", "1", "f", "v");
     await control.must("XGROUP", "CREATE", "s", "g", "$");
@@ -21,15 +21,16 @@ test("a blocked client claims an entry that becomes idle, but not during a pause
     expect(idleOf(await wait())).toBeGreaterThanOrEqual(40);
 
     await control.must("XACK", "s", "g", "1");
-    const paused = wait();
+    // It runs once right after EXEC, which on a busy machine may be tens of milliseconds later.
+    const paused = wait(400);
     await untilBlocked(control, 1);
     await control.pipeline([
       ["MULTI"],
       ["XCLAIM", "s", "g", "a", "0", "1", "FORCE"],
-      ["CLIENT", "PAUSE", "300", "WRITE"],
+      ["CLIENT", "PAUSE", "800", "WRITE"],
       ["EXEC"],
     ]);
-    expect(idleOf(await paused)).toBeGreaterThanOrEqual(250);
+    expect(idleOf(await paused)).toBeGreaterThanOrEqual(750);
   } finally {
     await server.stop();
   }
