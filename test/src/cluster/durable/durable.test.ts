@@ -62,7 +62,7 @@ test("files that are behind the hard state have no position, and none may be ahe
   };
   expect([5, 6, 7].map(shown)).toEqual([undefined, 6, 7]);
   // Such a node does not start: `forgetful` in recovery.ts.
-  expect(() => shown(8)).toThrow("a term is promised before its data is stored");
+  expect(() => shown(8)).toThrow("a term is saved before its data is stored");
 });
 
 test("a primary that has just started waits for each member that may answer", () => {
