@@ -182,8 +182,14 @@ function checkNode(row: CommandRow, flags: u32, inMulti: bool): Verdict {
   if ((gates & Gate.Durable) != 0 && (row.flags & CommandFlag.UsesData) != 0) {
     if ((clientFlags & ClientFlag.UsesData) == 0) changeFlags(0, ClientFlag.UsesData);
     const mayWrite = (flags & (CommandFlag.Write | CommandFlag.MayReplicate)) != 0;
-    if ((gates & (mayWrite || needsFreshData(row) ? Gate.NoMajority : Gate.Unconfirmed)) != 0) {
+    if ((gates & (mayWrite ? Gate.NoMajority : Gate.Unconfirmed)) != 0) {
       return reject(row, "CLUSTERDOWN The majority of the durable copies is missing");
+    }
+    if ((gates & Gate.NoMajority) != 0 && needsFreshData(row)) {
+      return reject(
+        row,
+        "CLUSTERDOWN The majority of the durable copies is missing. cluster-allow-reads-when-down allows stale reads",
+      );
     }
   }
   // No key is evicted in the middle of a script.

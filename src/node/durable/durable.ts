@@ -78,12 +78,15 @@ export class DurableWrites {
       if (this.service === "refusing") node.gates.set(Gate.Unconfirmed, true);
       this.syncSoon();
     };
-    const applyReads = (): undefined => {
-      node.gates.set(Gate.FreshReads, !node.configuration.get("cluster-durable-stale-reads"));
-      node.pauses.apply();
-    };
-    node.configuration.onChange(["cluster-durable-stale-reads"], applyReads);
-    applyReads();
+    node.configuration.onChange(
+      ["cluster-durable-stale-reads", "cluster-allow-reads-when-down"],
+      () => {
+        this.applyReads(this.service);
+        node.pauses.apply();
+        return undefined;
+      },
+    );
+    this.applyReads(this.service);
     node.gates.set(Gate.Durable, true);
     node.appendOnly.keepPositions(this.copy);
   }
@@ -115,6 +118,7 @@ export class DurableWrites {
     held.isHolding = service === "confirming" || service === "waiting";
     node.gates.set(Gate.NoMajority, service === "refusing");
     node.gates.set(Gate.Unconfirmed, service === "refusing" && state.hasUncommitted);
+    this.applyReads(service);
     if (service === this.service) return;
     if (service === "refusing" && this.service !== "none")
       node.log.warning(`Refusing writes: ${this.trouble}.`);
@@ -122,6 +126,14 @@ export class DurableWrites {
     // The pause also stops expiry and eviction. Each call lets the paused commands meet the gates again.
     if (service === "none" || service === "confirming") node.pauses.end("durable");
     else node.pauses.begin("durable", "write", Number.MAX_SAFE_INTEGER);
+  }
+
+  private applyReads(service: Service): void {
+    const { gates, configuration } = this.node;
+    const mayBeStale =
+      configuration.get("cluster-durable-stale-reads") ||
+      (service === "refusing" && configuration.get("cluster-allow-reads-when-down"));
+    gates.set(Gate.FreshReads, !mayBeStale);
   }
 
   private forgetOffsets(): void {

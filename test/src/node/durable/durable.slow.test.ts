@@ -306,6 +306,7 @@ describe("a shard that was switched while it ran", () => {
   test("a primary that is cut off refuses reads, also without keys, unless they may be stale", async () => {
     const primary = await untilWhole(shard.cluster);
     await primary.must("SET", "cut", 1);
+    await primary.must("CONFIG", "SET", "cluster-allow-reads-when-down", "no");
     const [client, blocked] = [await primary.running.connect(), await primary.running.connect()];
     const popped = blocked.call("BLPOP", "none", 0);
     await until(async () => /blocked_clients:1/.test(String(await primary.call("INFO"))));
@@ -318,8 +319,13 @@ describe("a shard that was switched while it ran", () => {
       expect(String(await popped)).toContain("CLUSTERDOWN");
       const other = await primary.running.connect();
       expect(String(await other.call("KEYS", "cut"))).toContain("CLUSTERDOWN");
-      await other.must("READONLY");
-      expect(await other.call("KEYS", "cut")).toEqual(["cut"]);
+      expect(await other.pipeline([["READONLY"], ["KEYS", "cut"], ["READWRITE"]])).toEqual([
+        "OK",
+        ["cut"],
+        "OK",
+      ]);
+      await primary.must("CONFIG", "SET", "cluster-allow-reads-when-down", "yes");
+      expect(await other.call("GET", "cut")).toBe("1");
     } finally {
       for (const member of others(primary)) member.resume();
     }
