@@ -59,7 +59,7 @@ export class StreamIndex {
 
   /** Returns true if a replica at this offset can be served from the files. The stream ends at `end`. */
   canServe(offset: number, end: number): boolean {
-    const lastGap = end - Math.max(offset, this.tail?.offset ?? end);
+    const lastGap = end - Math.max(offset, this.tail?.quietFrom ?? end);
     return (
       offset >= this.shortGapsFrom && lastGap <= blanksMax && this.placesFrom(offset).length > 0
     );
@@ -102,8 +102,7 @@ export class StreamIndex {
     if (known === undefined) return isIntact;
     // Pings may have been taken back.
     this.shortGapsFrom = Math.min(this.shortGapsFrom, offset);
-    if (offset - (this.tail?.offset ?? known.quietFrom) > blanksMax)
-      this.shortGapsFrom = offset - blanksMax;
+    if (offset - known.quietFrom > blanksMax) this.shortGapsFrom = offset - blanksMax;
     this.tail = { ...known, offset, crc: 0, spanBytes: 0 };
     const last = this.places.at(-1);
     if (last?.name !== name || position - last.position >= markDistanceBytes)

@@ -166,13 +166,17 @@ export class HeldReplies implements Holder {
     for (const { client } of links) clients.drop(client);
   }
 
-  /** Closes the clients in commands such as FLUSHSLOT and MIGRATE, whose replies would come when nothing is held. */
+  /**
+   * Closes the clients in commands such as FLUSHSLOT and MIGRATE, whose replies would come when nothing is held.
+   * Likewise those that wait for a key, if their round trip has not ended: a timeout would claim that the key is empty.
+   */
   closeRunning(): void {
     const { clients } = this.node;
     const awaitKeys = new Set([...clients.blocked].map(({ client }) => client));
     for (const client of [...clients]) {
-      const isRunning = client.state === ClientState.Blocked && !awaitKeys.has(client);
-      if (isRunning && this.seesData(client)) clients.drop(client);
+      if (client.state !== ClientState.Blocked || !this.seesData(client)) continue;
+      const isFresh = (client.link as HeldLink).readOffset <= this.commitOffset;
+      if (!awaitKeys.has(client) || !isFresh) clients.drop(client);
     }
   }
 

@@ -15,7 +15,7 @@ import { PositionLog, type PositionOwner } from "./position-log.ts";
 import type { Snapshots } from "./snapshots.ts";
 import { StreamMarks } from "./stream-marks.ts";
 
-/** Writes that come within this time after a quiet one share its sync. */
+/** The first write after a quiet time waits this long for its sync, so that the next ones share it. */
 const syncDelayMs = 100;
 
 /** An offset of the stream, or the last mark of a durable copy. */

@@ -128,13 +128,15 @@ test.each([
 
 test("a replica that would get megabytes of blanks in a row is not served from the files", () => {
   const [index, gap] = [new StreamIndex(), 20_000_000];
-  const write = (offset: number) => {
+  const write = (offset: number, bytes = 100) => {
     const point = { replid: "a".repeat(40), ancestors: [], offset, quietFrom: offset };
     index.addMark("file", 0, index.markFor("file", point, true));
-    index.addCommands(new Uint8Array(100));
+    if (bytes > 0) index.addCommands(new Uint8Array(bytes));
   };
   write(0);
   write(1000);
+  // A mark alone does not end the blanks.
+  write(gap / 2, 0);
   const served = (end: number) => [0, 1100, gap - 1000].map((at) => index.canServe(at, end));
   expect([index.canServe(0, 9000), ...served(gap)]).toEqual([true, false, false, true]);
   write(gap);

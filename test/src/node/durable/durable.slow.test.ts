@@ -313,7 +313,10 @@ describe("a shard that was switched while it ran", () => {
     await client.must("GET", "cut");
     for (const member of others(primary)) member.pause();
     try {
+      const late = await primary.running.connect();
+      late.send("BLPOP none 0\r\n");
       client.send("KEYS cut\r\n");
+      await late.untilClosed(20_000);
       await client.untilClosed(20_000);
       expect(client.leftover).toBe("");
       expect(String(await popped)).toContain("CLUSTERDOWN");
