@@ -31,6 +31,8 @@ export async function startEngines(databases = 16, seed = 1): Promise<Instance[]
 export function startEngine(build: Build, databases = 16, seed = 1): Instance {
   const exports = { ...build.exports, memory: build.memory };
   const wasm = exports as unknown as EngineExports;
+  // A test may have wrapped the exports.
+  build.views["wasm"] = wasm;
   const instance = { wasm, memory: build.views, guard: new ReplyGuard() };
   const engine = new Engine({ databases, seed: [seed, seed * 7 + 1] }, instance);
   engine.setCommands(table.engineRows());
