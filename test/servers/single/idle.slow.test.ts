@@ -42,9 +42,13 @@ test("an idle server wakes up once a second, and on time when there is work", as
   const server = await startServer({ args: ["--save", ""] });
   try {
     await untilAtRest(server.pid, 1.8);
-    // A key with an expiry time is checked ten times a second.
     const client = await server.connect();
-    await client.call("SET", "key", "value", "EX", "100");
+    await client.call("SET", "key", "value", "EX", "1000");
+    await untilAtRest(server.pid, 1.8);
+    // Keys that are due all the time are deleted ten times a second.
+    await client.pipeline(
+      Array.from({ length: 1000 }, (_, at) => ["SET", at, 1, "PX", 50 * (at + 1)]),
+    );
     await until(async () => (await sleepsPerSecond(server.pid)) > 5, 20_000);
     client.close();
   } finally {
