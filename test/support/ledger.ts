@@ -191,25 +191,31 @@ export class Ledger {
 
   /** Reads the register, or tries to replace its last known value. */
   private async useRegister(line: Line, who: string, unique: string | false): Promise<void> {
-    const wanted = `${Number.parseInt(this.register, 10) + 1}:${unique}`;
-    const change = ["EVAL", COMPARE_AND_SET, 1, REGISTER, this.register, wanted];
+    const history = this.histories.register;
+    const version = Number.parseInt(this.register, 10) + 1;
+    const wanted = `${version}:${unique}`;
+    const command = unique
+      ? ["EVAL", COMPARE_AND_SET, 1, REGISTER, this.register, wanted]
+      : ["GET", REGISTER];
     const beganMs = performance.now();
-    const reply = await line
-      .call(...(unique ? change : ["GET", REGISTER]))
-      .catch(() => line.close?.());
-    if (reply instanceof ReplyError || (reply === undefined && !unique)) return;
-    const value = reply === undefined ? wanted : String(reply ?? "0");
-    const endedMs = reply === undefined ? Infinity : performance.now();
-    const version = Number.parseInt(value, 10);
-    this.histories.register.push({
+    // Another client may see the value before this one has its reply, and an audit may come in between.
+    const open = { who, beganMs, endedMs: Infinity, version, writes: true, value: wanted };
+    if (unique) history.push(open);
+    const reply = await line.call(...command).catch(() => line.close?.());
+    if (reply === undefined) return;
+    if (unique) history.splice(history.lastIndexOf(open), 1);
+    if (reply instanceof ReplyError) return;
+    const value = String(reply ?? "0");
+    const endedMs = performance.now();
+    history.push({
       who,
       beganMs,
       endedMs,
-      version,
+      version: Number.parseInt(value, 10),
       writes: value === wanted,
       value,
     });
-    if (reply !== undefined) this.register = value;
+    this.register = value;
   }
 }
 
