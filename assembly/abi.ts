@@ -211,6 +211,8 @@ export enum ClientFlag {
   Caching = 67108864,
   /** In the durable mode: it has run a command whose reply must be fresh. The host resets this. */
   NeedsFresh = 134217728,
+  /** In the durable mode: it has had fresh reads here, and has not been told that this node is a replica now. */
+  ExpectsFresh = 268435456,
   /** A link with the commands of plain clients, who take this shard for the whole server. */
   Forwarded = 536870912,
   /** In the durable mode: it has sent a command with that flag, so its replies wait for the writes before them. */

@@ -89,6 +89,7 @@ export function clientReset(ptr: usize): void {
     ClientFlag.AnySlots |
     ClientFlag.UsesData |
     ClientFlag.NeedsFresh |
+    ClientFlag.ExpectsFresh |
     ClientFlag.Dismissed;
   state.flags &= kept;
   state.database = 0;

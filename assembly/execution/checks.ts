@@ -154,9 +154,15 @@ function checkConditions(row: CommandRow): Verdict {
   const internal = (clientFlags & ClientFlag.Internal) != 0;
   const mayWait = (gates & (Gate.Saving | Gate.Moving)) != 0 && !internal;
   if (mayWait && mustWait(row)) return Verdict.Paused;
-  if (needsFreshData(row) && (!inMulti || row.id == Command.Exec)) {
-    const isMessage = row.id == Command.Publish || row.id == Command.SPublish;
-    if (!isMessage) changeFlags(0, ClientFlag.NeedsFresh);
+  const isMessage = row.id == Command.Publish || row.id == Command.SPublish;
+  if (!needsFreshData(row) || isMessage) return Verdict.Run;
+  if (!isReplica) {
+    const runs = !inMulti || row.id == Command.Exec;
+    changeFlags(0, ClientFlag.ExpectsFresh | (runs ? ClientFlag.NeedsFresh : 0));
+  } else if ((clientFlags & ClientFlag.ExpectsFresh) != 0) {
+    // A replica answers commands without keys, such as KEYS. A client that takes it for the primary must be told first.
+    firstSlot = 0;
+    return redirect(row, RedirectKind.Moved);
   }
   return Verdict.Run;
 }
@@ -475,6 +481,7 @@ function refuseSlot(row: CommandRow, text: string): Verdict {
 
 function redirect(row: CommandRow, kind: RedirectKind): Verdict {
   countRefusal(row);
+  changeFlags(ClientFlag.ExpectsFresh, 0);
   setFrame(Frame.RedirectSlot, firstSlot);
   setFrame(Frame.RedirectKind, kind);
   return Verdict.Redirect;
