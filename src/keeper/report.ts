@@ -46,7 +46,7 @@ export interface FormerBox {
 
 export type DurableReport = Pick<
   DurableFacts,
-  "state" | "memberIds" | "currentIds" | "trouble" | "waitUs"
+  "state" | "memberIds" | "currentIds" | "trouble" | "waitUs" | "hasFreshReads"
 >;
 
 /** What a node's INFO says. */

@@ -9,6 +9,8 @@ export interface DurableFacts {
   /** What a primary does with writes. "none": the node has no slots. */
   readonly state: (typeof durableStates)[number];
   readonly term: number;
+  /** Whether reads must be fresh by its settings. Undefined for release 0.2.0, whose reads may be stale. */
+  readonly hasFreshReads?: boolean | undefined;
   /** The nodes whose majority counts. On the primary: those of them whose disks have all but the last two seconds. */
   readonly memberIds: readonly string[];
   readonly currentIds: readonly string[];
@@ -35,6 +37,7 @@ export function readDurableFacts(info: string): DurableFacts | undefined {
   return {
     state,
     term: number("term"),
+    hasFreshReads: text("reads") === "" ? undefined : text("reads") === "fresh",
     memberIds: text("members").match(/\w+/g) ?? [],
     currentIds: text("current").match(/\w+/g) ?? [],
     trouble: unescaped(text("trouble")),

@@ -114,6 +114,7 @@ const durable = fields<DurableReport>({
   currentIds: listOf(word),
   trouble: sentence,
   waitUs: z.number(),
+  hasFreshReads: z.optional(flag),
 });
 
 const node = fields<NodeReport>({

@@ -10,7 +10,10 @@ export function durableText(nodes: readonly (DurableReport | undefined)[]): stri
     return "not in force yet: the primary and two replicas must have the mode";
   if (leader === undefined)
     return `not confirming: ${all.find(({ trouble }) => trouble)?.trouble ?? "no primary with the mode answers"}`;
-  const { currentIds, memberIds, waitUs } = leader;
+  const { currentIds, memberIds, waitUs, hasFreshReads } = leader;
   const wait = waitUs > 0 ? `, a write waits ${(waitUs / 1000).toFixed(1)} ms` : "";
-  return `confirming, ${currentIds.length} of ${memberIds.length} copies are current${wait}`;
+  const cause =
+    hasFreshReads === false ? "cluster-durable-stale-reads is on" : "upgrade the primary";
+  const reads = hasFreshReads ? "" : `; reads may be stale: ${cause}`;
+  return `confirming, ${currentIds.length} of ${memberIds.length} copies are current${wait}${reads}`;
 }

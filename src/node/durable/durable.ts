@@ -183,6 +183,7 @@ export class DurableWrites {
     return {
       state: hasBadDisk ? "refusing" : service,
       term: core.hardState.term,
+      hasFreshReads: this.node.gates.has(Gate.FreshReads),
       memberIds: core.acceptsLoss ? [] : core.memberIds,
       currentIds: core.holders(Math.max(0, then.commitOffset)),
       trouble: hasBadDisk ? "the primary cannot write its files" : this.trouble,

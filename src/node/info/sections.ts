@@ -240,6 +240,7 @@ function durable(node: Node): string {
   return fields`
     cluster_durable_state:${facts.state}
     cluster_durable_term:${facts.term}
+    cluster_durable_reads:${facts.hasFreshReads ? "fresh" : "stale"}
     cluster_durable_members:${facts.memberIds.join(" ")}
     cluster_durable_current:${facts.currentIds.join(" ")}
     cluster_durable_trouble:${escapeSeparators(facts.trouble)}
