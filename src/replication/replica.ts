@@ -46,8 +46,6 @@ interface PrimaryAddress {
  */
 export class ReplicaSide {
   primary: PrimaryAddress | null = null;
-  /** There is a `primary`. */
-  isReplica = false;
   state: ReplicaState = "none";
   /** Our data is a prefix of the history in `context.history`, so PSYNC may ask to continue from it. */
   resumable = false;
@@ -123,7 +121,6 @@ export class ReplicaSide {
     this.wasTransferCut = false;
     this.shortfall.endWait();
     this.primary = { host, port, nodeId };
-    this.isReplica = true;
     if (wasPrimary) {
       this.resumable = true;
       this.context.history.restoreFileHistory();
@@ -163,7 +160,6 @@ export class ReplicaSide {
   /** Sets the configured primary at the start. The first cron connects to it. */
   startAsReplicaOf(host: string, port: number, nodeId: string | null = null): void {
     this.primary = { host, port, nodeId };
-    this.isReplica = true;
     this.state = "connect";
   }
 
@@ -172,6 +168,10 @@ export class ReplicaSide {
     this.context.history.adopt(replid, offset);
     this.resumable = true;
     this.readOffset = offset;
+  }
+
+  get isReplica(): boolean {
+    return this.primary !== null;
   }
 
   followsPrimary(host: string, port: number): boolean {
@@ -188,7 +188,6 @@ export class ReplicaSide {
       this.context.log("warning", `Becoming a master that lacks data: ${reason}`);
     this.shortfall.clear();
     this.primary = null;
-    this.isReplica = false;
     this.state = "none";
     if (this.resumable) this.context.log("notice", "Discarding previously cached master state.");
     const { history } = this.context;
