@@ -5,7 +5,9 @@
  * report. The offset may change with every write, so in practice it reports them each time. Offsets are part of every
  * message header and decide elections.
  */
+
 import type { BusMessage, PublishBody } from "./bus/message.ts";
+import type { Position } from "./durable/status.ts";
 import type { LinkId, RequestId } from "./effects.ts";
 import type { ClusterOptions } from "./options.ts";
 
@@ -31,6 +33,8 @@ export interface ReplicationFacts {
   readonly loadedOffset?: number | undefined;
   /** The offset at which a replica that has only its file would go on as a primary. */
   readonly fileOffset?: number | undefined;
+  /** In the durable mode: see `View`. */
+  readonly lastMark?: Position | undefined;
 }
 
 /** The CLUSTER subcommands that change state. Texts are the client's arguments, unchanged. */
@@ -166,6 +170,7 @@ export function areSameFacts(left: ReplicationFacts, right: ReplicationFacts): b
     left.hasCurrentFile === right.hasCurrentFile &&
     left.loadedOffset === right.loadedOffset &&
     left.fileOffset === right.fileOffset &&
+    left.lastMark === right.lastMark &&
     left.shortfall === right.shortfall
   );
 }

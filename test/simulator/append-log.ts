@@ -116,6 +116,10 @@ export class AppendLog {
     this.log?.restart();
   }
 
+  get endMark() {
+    return this.log?.positions?.endMark;
+  }
+
   syncPosition(): void {
     this.log?.positions?.sync();
   }

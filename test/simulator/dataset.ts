@@ -186,6 +186,7 @@ export class Dataset implements Host {
       loading: false,
       shortfall,
       fileOffset,
+      lastMark: this.log?.endMark,
       ...this.log?.facts,
     };
   }

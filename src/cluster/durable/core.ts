@@ -25,8 +25,9 @@ import { assert } from "../../base/assert.ts";
 import { isMajority, majorityOf } from "../../base/votes.ts";
 import { changeMembers, without } from "../electorate/member-change.ts";
 import { listedVotersMax, listedVotersMin } from "../limits.ts";
-import { type LeaderStream, rules } from "./rules.ts";
+import { hasMoreData, type LeaderStream, rules } from "./rules.ts";
 import {
+  canLead,
   compareMembers,
   type HardState,
   isStarting,
@@ -37,7 +38,7 @@ import {
 
 export type Role = "follower" | "preCandidate" | "candidate" | "leader";
 
-/** What the cluster knows. A wrong view can stop an election, but cannot lose a write. */
+/** What the cluster and the node know. A wrong view of the cluster can stop an election, but cannot lose a write. */
 export interface View {
   /** This node is the primary of the only shard. */
   readonly isPrimary: boolean;
@@ -45,6 +46,8 @@ export interface View {
   readonly primaryId: string;
   /** Of its own stream. */
   readonly offset: number;
+  /** The position at which its file ends, if no write has come since. A restart would show that one, so a vote may, too. */
+  readonly lastMark?: Position | undefined;
   readonly isLoading: boolean;
   readonly wantsToLeave: boolean;
   /** It has just started, and its disk may have lost synced data. So it wants the votes of all members that are up. */
@@ -95,9 +98,12 @@ export class DurableCore {
     // Files that are behind `heldTerm` have lost writes that this node may have acknowledged. It then shows no position, so
     // its vote does not count until a leader has given it the data.
     const isWhole = position !== null && position.term >= hardState.heldTerm;
+    const mark = view?.lastMark;
+    const isQuiet = isWhole && mark?.term === position.term && mark.offset < position.offset;
     return {
       ...hardState,
       position: isWhole ? position : null,
+      quietFrom: isQuiet ? mark.offset : undefined,
       hasData: (this.hasData || !isWhole) && view?.isLoading === false,
       primaryId: view?.primaryId ?? "",
       start: this.isLeader ? (this.stream?.start ?? null) : null,
@@ -287,11 +293,11 @@ export class DurableCore {
   private tally(votes: ReadonlyMap<string, Status>, view: View): readonly string[] | null {
     const { memberIds: ids } = this;
     if (ids.length === 0 || this.acceptsLoss) return this.tallyWithoutData(votes, view);
-    const { position, hasData } = this.status;
-    if (position === null || !hasData) return null;
+    const own = this.status;
+    if (!canLead(own)) return null;
     const isFor = (id: string): boolean => {
-      const voter = votes.get(id)?.position;
-      return id === this.id || (voter != null && rules.isUpToDate(voter, position));
+      const voter = votes.get(id);
+      return id === this.id || (voter?.position != null && !hasMoreData(voter, own));
     };
     if (view.isPatient && !ids.every((id) => isFor(id) || view.isDown(id))) return null;
     return isMajority(ids, isFor) ? ids : null;

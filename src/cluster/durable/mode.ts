@@ -65,6 +65,7 @@ function viewOf(context: ClusterContext, { core, isNew, leavesUntilMs }: Durable
     isPrimary: myself.slotCount > 0 && isAlone && !isInDoubt,
     primaryId: myself.primary?.id ?? "",
     offset: facts.fileOffset ?? facts.offset,
+    lastMark: facts.lastMark,
     isLoading: facts.loading || core.position === null,
     wantsToLeave: nowMs < leavesUntilMs,
     isPatient: isNew && nowMs - (health.firstLookMs || nowMs) < replicaWaitMsMax,
@@ -116,7 +117,7 @@ function serviceOf(context: ClusterContext, durable: Durable): Service {
 function announce(context: ClusterContext, durable: Durable): void {
   const { status } = durable.core;
   const position = status.position && { term: status.position.term, offset: 0 };
-  const text = statusText({ ...status, position });
+  const text = statusText({ ...status, position, quietFrom: undefined });
   if (text !== durable.announced) broadcastPong(context, "all");
   durable.announced = text;
 }

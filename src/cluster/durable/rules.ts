@@ -26,9 +26,12 @@ export interface LeaderStream {
 
 /** An object, so that the simulator can show that no rule may be left out. */
 export const rules = {
-  /** 1. A vote counts only for a candidate that has all of the voter's data. No setting and no command is an exception. */
-  isUpToDate(voter: Position, candidate: Position): boolean {
-    return this.compare(voter, candidate) <= 0;
+  /**
+   * 1. A vote counts only for a candidate that has all of the voter's writes. No setting and no command is an exception.
+   * Pings after the last write do not count, or each read of a live leader would put the voter ahead of the candidate.
+   */
+  isUpToDate(voter: Position, candidate: Position, quietFrom = voter.offset): boolean {
+    return this.compare({ term: voter.term, offset: quietFrom }, candidate) <= 0;
   },
 
   /** 2. The term decides first. A long stream of an old leader may lack what a later leader has committed. */
@@ -75,6 +78,6 @@ export const rules = {
 };
 
 /** Returns true if the first node would not vote for the second, by rule 1. */
-export function hasMoreData({ position: one }: Status, { position: other }: Status): boolean {
-  return one !== null && other !== null && !rules.isUpToDate(one, other);
+export function hasMoreData({ position, quietFrom }: Status, { position: other }: Status): boolean {
+  return position !== null && other !== null && !rules.isUpToDate(position, other, quietFrom);
 }

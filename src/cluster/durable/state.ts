@@ -31,6 +31,15 @@ export class Durable {
     return Math.max(this.writtenOffset, this.readOffset);
   }
 
+  /**
+   * True if replies wait for a commit that will come although the stream is paused at this offset. A read whose PING the
+   * pause has prevented does not count.
+   */
+  willRelease(pausedOffset: number): boolean {
+    const awaited = Math.max(this.writtenOffset, Math.min(this.readOffset, pausedOffset));
+    return this.service === "confirming" && this.core.commitOffset < awaited;
+  }
+
   /** True if a reply could show a write that may still be lost. */
   get hasUncommitted(): boolean {
     return this.core.commitOffset < this.writtenOffset;

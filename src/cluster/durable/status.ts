@@ -28,6 +28,8 @@ export interface HardState {
 export interface Status extends HardState {
   /** Null while it loads its files, and when they have lost data. */
   readonly position: Position | null;
+  /** From this offset up to that of its position, the stream has only pings. Undefined: it may end with a write. */
+  readonly quietFrom?: number | undefined;
   /** It loads nothing, and has the data of its position, if any, in memory. */
   readonly hasData: boolean;
   /** Its primary in the cluster; "": none. */
@@ -62,11 +64,14 @@ export function hardStateText({ term, votedFor, heldTerm, members }: HardState):
   return [term, votedFor, heldTerm, members.term, members.version, members.ids.join(":")].join();
 }
 
-/** The hard state, and then `;term,offset,hasData,primary,start,wantsToLeave`. Later releases may add parts after a `;`. */
+/**
+ * The hard state, then `;term,offset,hasData,primary,start,wantsToLeave`, then `;quietFrom` if there is one.
+ * A reader ignores parts that it does not know.
+ */
 export function statusText(status: Status): string {
-  const { position, hasData, primaryId, start, wantsToLeave } = status;
+  const { position, hasData, primaryId, start, wantsToLeave, quietFrom } = status;
   const rest = [position?.term, position?.offset, +hasData, primaryId, start, +wantsToLeave];
-  return `${hardStateText(status)};${rest.join()}`;
+  return `${hardStateText(status)};${rest.join()}${quietFrom === undefined ? "" : `;${quietFrom}`}`;
 }
 
 const [count, id] = ["\\d{1,15}", "[0-9a-z]{40}"];
@@ -75,6 +80,7 @@ const hardStatePattern = new RegExp(
   `^(${count}),(${id})?,(${count}),(${count}),(${count}),(${idList})?$`,
 );
 const restPattern = new RegExp(`^(?:(${count}),(${count})|,),([01]),(${id})?,(${count})?,([01])$`);
+const countPattern = new RegExp(`^${count}$`);
 
 /** Returns undefined if the text is none. */
 export function parseHardState(text: string): HardState | undefined {
@@ -87,13 +93,14 @@ export function parseHardState(text: string): HardState | undefined {
 }
 
 export function parseStatus(text: string): Status | undefined {
-  const [first = "", second = ""] = text.split(";");
+  const [first = "", second = "", third = ""] = text.split(";");
   const hardState = parseHardState(first);
   const [, term, offset, hasData, primaryId = "", start, leaves] = restPattern.exec(second) ?? [];
   if (hardState === undefined || hasData === undefined) return undefined;
   return {
     ...hardState,
     position: term === undefined ? null : { term: Number(term), offset: Number(offset) },
+    quietFrom: countPattern.test(third) ? Number(third) : undefined,
     hasData: hasData === "1",
     primaryId,
     start: start === undefined ? null : Number(start),

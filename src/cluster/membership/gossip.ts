@@ -56,11 +56,7 @@ export function sendPing(
   // Any replica that waits for this flag would take over, so only the one that we have paused for gets it.
   const isPausedFor = link.node !== null && link.node === context.manual.replica;
   // In the durable mode it waits until the last clients have their replies. They would be closed without them.
-  // A read whose PING the pause has prevented does not count, because that one is never committed.
-  const holdsReplies =
-    durable?.service === "confirming" &&
-    (durable.hasUncommitted ||
-      durable.core.commitOffset < Math.min(durable.readOffset, context.facts.offset));
+  const holdsReplies = durable?.willRelease(context.facts.offset) === true;
   const flags = MessageFlag.extensions | (isPausedFor && !holdsReplies ? MessageFlag.paused : 0);
   context.send(link, context.message({ type, gossip, extensions }, flags));
 }

@@ -61,6 +61,7 @@ export class ReplicationReport {
       hasCurrentFile: appendOnly.isCurrent,
       loadedOffset: appendOnly.marks.loadedPoint?.offset,
       fileOffset: core.fileOffset,
+      lastMark: appendOnly.positions?.endMark,
     };
   }
 

@@ -66,6 +66,11 @@ export class PositionLog {
     return writer.syncNow();
   }
 
+  /** The last mark, if no write follows it. The journal must have been taken. */
+  get endMark(): PositionMark | undefined {
+    return this.last?.end === this.log.writer?.endBytes ? this.last : undefined;
+  }
+
   /** Where the last mark of the current file ends. */
   get markedBytes(): number | undefined {
     return this.last?.end;
@@ -84,9 +89,7 @@ export class PositionLog {
   /** Pings change only the offset. They get no mark, so an idle node writes nothing. */
   private mark(writer: AofWriter): PositionMark {
     const position = this.owner.takePosition();
-    const { last } = this;
-    const isImplied = last?.end === writer.endBytes && last.term === position.term;
-    if (isImplied) return position;
+    if (this.endMark?.term === position.term) return position;
     // The mode may have been turned on after the file was opened.
     writer.sum ??= new RunningSum(writer.endBytes);
     this.log.annotate(writer.sum.line(position));

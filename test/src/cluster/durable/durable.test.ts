@@ -3,6 +3,8 @@
 import { expect, test } from "bun:test";
 import { MessageFlag } from "../../../../src/cluster/bus/message.ts";
 import { DurableCore, type View } from "../../../../src/cluster/durable/core.ts";
+import { hasMoreData } from "../../../../src/cluster/durable/rules.ts";
+import { Durable } from "../../../../src/cluster/durable/state.ts";
 import {
   hardStateText,
   newHardState,
@@ -46,6 +48,34 @@ test("the texts of nodes.conf and of the bus stay as released", () => {
   expect(parseStatus(`${text};7,100,1,${a},,0;later`)).toEqual(status);
   const other = { ...status, position: null, primaryId: "", start: 0, wantsToLeave: true };
   expect(parseStatus(statusText(other))).toEqual(other);
+});
+
+test("pings after a voter's last write do not count against a candidate", () => {
+  const voter = new DurableCore(a, hardState);
+  voter.onLoaded({ term: 7, offset: 128 });
+  voter.step({ ...view, isPrimary: false, lastMark: { term: 7, offset: 100 } });
+  const refuses = (offset: number) =>
+    hasMoreData(parseStatus(statusText(voter.status))!, {
+      ...status,
+      position: { term: 7, offset },
+    });
+  expect([99, 100].map(refuses)).toEqual([true, false]);
+  for (const lastMark of [undefined, { term: 6, offset: 100 }]) {
+    voter.step({ ...view, isPrimary: false, lastMark });
+    expect([127, 128].map(refuses)).toEqual([true, false]);
+  }
+});
+
+test("a hand-over waits for held writes, and for reads whose PING has left", () => {
+  const waits = (writtenOffset: number, readOffset: number) => {
+    const durable = Object.assign(new Durable(a, hardState), { writtenOffset, readOffset });
+    durable.service = "confirming";
+    durable.core.commitOffset = 100;
+    return [100, 114].map((pausedOffset) => durable.willRelease(pausedOffset));
+  };
+  expect(waits(100, 100)).toEqual([false, false]);
+  expect(waits(114, 0)).toEqual([true, true]);
+  expect(waits(100, 114)).toEqual([false, true]);
 });
 
 test("a cut or malformed text is none", () => {

@@ -110,7 +110,9 @@ describe("output that could show a write waits for it", () => {
       expect(await client.pipeline([["PING"], ["PUBLISH", "c", 1]])).toEqual(["PONG", 0]);
       await primary.must("CONFIG", "SET", "cluster-durable-stale-reads", "yes");
       expect(await client.must("GET", "stale")).toBe("x");
+      expect((await factsOf(primary)).hasFreshReads).toBe(false);
       await primary.must("CONFIG", "SET", "cluster-durable-stale-reads", "no");
+      expect((await factsOf(primary)).hasFreshReads).toBe(true);
       for (const each of [client, carried]) {
         await each.must("READONLY");
         expect(await each.must("GET", "stale")).toBe("x");
@@ -283,6 +285,20 @@ describe("a shard that was switched while it ran", () => {
     }
   });
 
+  test("a client of a former primary is redirected once, also without keys", async () => {
+    const primary = await untilWhole(shard.cluster);
+    const [fresh, stale] = [await primary.running.connect(), await primary.running.connect()];
+    await stale.must("READONLY");
+    for (const client of [fresh, stale]) await client.must("KEYS", "count");
+    const [heir] = others(primary);
+    await heir.must("CLUSTER", "FAILOVER");
+    await until(async () => (await primary.must("ROLE"))[0] === "slave");
+    expect(await fresh.call("PING")).toBe("PONG");
+    expect(String(await fresh.call("KEYS", "count"))).toEndWith(`MOVED 0 127.0.0.1:${heir.port}`);
+    for (const client of [fresh, stale, await primary.running.connect()])
+      expect(await client.call("KEYS", "count")).toEqual(["count"]);
+  });
+
   test("without a majority, a client that waits is closed, and later commands do not run", async () => {
     const primary = await untilWhole(shard.cluster);
     await primary.must("CONFIG", "SET", "cluster-allow-reads-when-down", "yes");
@@ -331,6 +347,24 @@ describe("a shard that was switched while it ran", () => {
       expect(await other.call("GET", "cut")).toBe("1");
     } finally {
       for (const member of others(primary)) member.resume();
+    }
+  });
+
+  test.each(["FORCE", "TAKEOVER"])("%s succeeds while the primary serves reads", async (how) => {
+    for (let round = 0; round < 3; round++) {
+      const primary = await untilWhole(shard.cluster);
+      const readers = Array.from({ length: 4 }, async () => {
+        const client = await primary.running.connect();
+        while (
+          !/MOVED|closed/.test(String(await client.call("GET", "count").catch(() => "closed")))
+        );
+      });
+      const [heir] = others(primary);
+      const { term } = await factsOf(primary);
+      await heir.must("CLUSTER", "FAILOVER", how);
+      await until(async () => (await factsOf(heir)).state === "confirming", scaled(4000));
+      await Promise.all(readers);
+      expect((await factsOf(heir)).term).toBe(term + 1);
     }
   });
 
