@@ -34,6 +34,8 @@ export interface TestSiteOptions {
   readonly waitMs?: number;
   /** Default: that of `ATOLL_BINARY`, or a new one. */
   readonly executable?: string;
+  /** Also where the boxes could have networks of their own. */
+  readonly isOnLoopback?: boolean;
 }
 
 let hasNetworks: boolean | undefined;
@@ -93,7 +95,8 @@ export class TestSite implements WrittenCluster {
   static async create(options: TestSiteOptions = {}): Promise<TestSite> {
     const executable = options.executable ?? (await useExecutable());
     hasNetworks ??= process.env["ATOLL_LOOPBACK"] !== "1" && missingNetwork() === undefined;
-    const network = hasNetworks ? TestNetwork.create(options.boxes ?? 3) : undefined;
+    const network =
+      hasNetworks && !options.isOnLoopback ? TestNetwork.create(options.boxes ?? 3) : undefined;
     return new TestSite(executable, network, options);
   }
 

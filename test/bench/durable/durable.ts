@@ -16,6 +16,9 @@ interface Plan {
   readonly nodeTimeoutsMs: readonly number[];
 }
 
+type Kind = "puts" | "gets";
+
+const READ_KEYS = 1000;
 const WRITE_MS = 1200;
 const IDLE_MS = 10_000;
 const LOAD_SECONDS = 0.4;
@@ -57,15 +60,18 @@ function writtenBytes({ pids }: Store): number {
 
 const WRITE_COLUMNS = ["per second", "p50 µs", "p99 µs", "bytes per copy", "client's µs"];
 
-/** Each client sends a write when its last one is confirmed. Returns the figures of `WRITE_COLUMNS`. */
-async function writeFor(store: Store, clients: number, lengthMs: number): Promise<number[]> {
+const digitsOf = (number: number): string => String(number).padStart(12, "0");
+
+/** Each client sends a request when its last one is answered. Returns the figures of `WRITE_COLUMNS`. */
+async function callFor(store: Store, clients: number, lengthMs: number, kind: Kind = "puts") {
+  const keys = kind === "puts" ? KEYSPACE : READ_KEYS;
   const waitsUs: number[] = [];
   const [bytes, cpuMs, startedMs] = [writtenBytes(store), cpuMsOf(process.pid), performance.now()];
-  const loops = store.puts.slice(0, clients).map(async (put) => {
+  const loops = store[kind].slice(0, clients).map(async (call) => {
     while (performance.now() < startedMs + lengthMs) {
-      const digits = String(Math.floor(Math.random() * KEYSPACE)).padStart(12, "0");
+      const digits = digitsOf(Math.floor(Math.random() * keys));
       const sentMs = performance.now();
-      await put(`key:${digits}`, `val:${digits}`);
+      await call(`key:${digits}`, `val:${digits}`);
       waitsUs.push(1000 * (performance.now() - sentMs));
     }
   });
@@ -77,9 +83,14 @@ async function writeFor(store: Store, clients: number, lengthMs: number): Promis
 }
 
 /** Compares the first store with the others. */
-async function rowsOf(stores: readonly Store[], clients: number, rounds: number, scale: number) {
+async function rowsOf(
+  stores: readonly Store[],
+  clients: number,
+  { rounds, scale }: Plan,
+  kind?: Kind,
+) {
   const found = await alternate(stores, rounds, (each) =>
-    writeFor(each, clients, WRITE_MS * scale),
+    callFor(each, clients, WRITE_MS * scale, kind),
   );
   const figures = found.map((all) =>
     WRITE_COLUMNS.map((_, at) => median(all.map((one) => one[at]))),
@@ -91,7 +102,8 @@ async function rowsOf(stores: readonly Store[], clients: number, rounds: number,
   });
 }
 
-async function writes({ rounds, scale }: Plan, programs: Programs): Promise<string> {
+async function writes(plan: Plan, programs: Programs): Promise<string> {
+  const { scale } = plan;
   await using stack = new AsyncDisposableStack();
   const stores = [
     await startShard(stack, "durable", programs.atoll),
@@ -99,9 +111,9 @@ async function writes({ rounds, scale }: Plan, programs: Programs): Promise<stri
     await startShard(stack, "redis, pipelined", programs.redis),
     await startEtcd(stack, CLIENTS),
   ];
-  for (const store of stores) await writeFor(store, CLIENTS, 2 * WRITE_MS * scale);
+  for (const store of stores) await callFor(store, CLIENTS, 2 * WRITE_MS * scale);
   const rows = [["", "clients", ...WRITE_COLUMNS, "durable is", "bar"]];
-  for (const clients of [1, CLIENTS]) rows.push(...(await rowsOf(stores, clients, rounds, scale)));
+  for (const clients of [1, CLIENTS]) rows.push(...(await rowsOf(stores, clients, plan)));
   // Work that follows the last write must not count as idle.
   await elapse(WRITE_MS);
   const before = stores.map(writtenBytes);
@@ -115,17 +127,20 @@ async function writes({ rounds, scale }: Plan, programs: Programs): Promise<stri
   );
 }
 
-async function reads({ rounds, scale }: Plan, programs: Programs): Promise<string> {
+async function reads(plan: Plan, programs: Programs): Promise<string> {
   await using stack = new AsyncDisposableStack();
   const stores = [
     await startShard(stack, "durable", programs.atoll),
     await startEtcd(stack, CLIENTS),
   ];
-  for (const store of stores) await writeFor(store, CLIENTS, 2 * WRITE_MS * scale);
-  const readers = stores.map((store) => ({ ...store, puts: store.gets }));
-  await alternate(readers, WARM_ROUNDS, (each) => writeFor(each, CLIENTS, WRITE_MS * scale));
+  for (const { puts } of stores)
+    for (let at = 0; at < READ_KEYS; at++)
+      await puts[0](`key:${digitsOf(at)}`, `val:${digitsOf(at)}`);
+  await alternate(stores, WARM_ROUNDS, (each) =>
+    callFor(each, CLIENTS, WRITE_MS * plan.scale, "gets"),
+  );
   const rows = [["", "clients", ...WRITE_COLUMNS, "durable is", "bar"]];
-  for (const clients of [1, CLIENTS]) rows.push(...(await rowsOf(readers, clients, rounds, scale)));
+  for (const clients of [1, CLIENTS]) rows.push(...(await rowsOf(stores, clients, plan, "gets")));
   return `Linearizable reads, three copies\n\n${table(rows)}`;
 }
 
@@ -181,7 +196,7 @@ async function ratios({ rounds, scale }: Plan, programs: Programs): Promise<stri
 async function pauseMs(programs: Programs, nodeTimeoutMs: number, victim: number): Promise<number> {
   await using stack = new AsyncDisposableStack();
   const shard = await startShard(stack, "durable", programs.atoll, nodeTimeoutMs);
-  await writeFor(shard, 1, 500);
+  await callFor(shard, 1, 500);
   let at = 0;
   const isConfirmed = async (): Promise<boolean> => {
     const reply = await shard.clients[at % 3].call("SET", "key", "value").catch(String);

@@ -146,7 +146,6 @@ async function resultsOf(
   const measure = (name: Contender) =>
     runOnce(work, field[name], benchmark, applications.get(name));
   const sockets: Bun.Socket[] = [];
-  let profiler: Bun.Subprocess | undefined;
   try {
     for (const name of names) {
       const servers = field[name];
@@ -161,18 +160,36 @@ async function resultsOf(
         ? warmUp(servers, () => measure(name))
         : measure(name));
     }
-    if (choice.profile !== undefined) {
-      const file = join(choice.profile, `${work.name.replace(/\W+/g, "-")}.data`);
-      const pids = field.atoll.servers.map(({ pid }) => pid).join();
-      profiler = Bun.spawn(["perf", "record", "-q", "-e", "cpu-clock", "-p", pids, "-o", file]);
-    }
+    const pids = field.atoll.servers.map(({ pid }) => pid);
+    await using _ = profile(choice, work.name, pids);
     return await takeTurns(work.coldRuns ?? choice.rounds * RUNS_PER_ROUND, measure, names);
   } finally {
-    profiler?.kill("SIGINT");
-    await profiler?.exited;
     for (const application of applications.values()) await application.close();
     for (const socket of sockets) socket.terminate();
   }
+}
+
+/** With `--profile`, records these processes until it is disposed of. */
+export function profile(choice: Choice, name: string, pids: readonly number[]) {
+  if (choice.profile === undefined) return undefined;
+  const file = join(choice.profile, `${name.replace(/\W+/g, "-")}.data`);
+  const perf = Bun.spawn([
+    "perf",
+    "record",
+    "-q",
+    "-e",
+    "cpu-clock",
+    "-p",
+    pids.join(),
+    "-o",
+    file,
+  ]);
+  return {
+    async [Symbol.asyncDispose]() {
+      perf.kill("SIGINT");
+      await perf.exited;
+    },
+  };
 }
 
 async function measureProbe(rounds: number, programs: Programs): Promise<void> {

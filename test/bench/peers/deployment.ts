@@ -29,6 +29,11 @@ const IDLE_LOOK_MS = 10;
 const IDLE_LOOKS_MAX = 300;
 const READY_WITHIN_MS = 30_000;
 
+/** Returns the words before a command that make it use the OpenSSL that the peers bring. */
+export function withPeersOpenSsl(): string[] {
+  return ["env", `LD_LIBRARY_PATH=${join(dirname(laterProgram("valkey9")), "..", "lib")}`];
+}
+
 export class Deployment {
   /** The primary is the first. */
   readonly servers: BenchServer[] = [];
@@ -117,9 +122,8 @@ export class Deployment {
     directives.push(...(this.arrangement.directives?.split(" ") ?? []));
     const mode = isSingle ? "standalone" : "cluster";
     const isJoining = this.servers.length > 0;
-    const libraries = join(dirname(laterProgram("valkey9")), "..", "lib");
     const borrows = tls !== undefined && !hasSystemOpenSsl && command.includes("server");
-    const prefix = borrows ? ["env", `LD_LIBRARY_PATH=${libraries}`] : [];
+    const prefix = borrows ? withPeersOpenSsl() : [];
     const server = await BenchServer.start({
       name,
       command: [...prefix, ...command],

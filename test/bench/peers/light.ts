@@ -1,5 +1,4 @@
 /** The load of a small site: few requests, evenly spaced, from a cold start. */
-import { join } from "node:path";
 import { connect } from "../../support/confirmed-writes.ts";
 import { freePort, freePorts } from "../../support/ports.ts";
 import { RespClient } from "../../support/resp-client.ts";
@@ -10,8 +9,8 @@ import { type Programs, progress, say } from "../pair.ts";
 import { table, times } from "../report.ts";
 import { cpuMsOf, ownBytesOf } from "../server.ts";
 import { type Application, hasSidekiq, openBullMq, openSidekiq } from "./applications.ts";
-import type { Choice } from "./cost.ts";
-import type { Arrangement, Deployment } from "./deployment.ts";
+import { type Choice, profile } from "./cost.ts";
+import { type Arrangement, type Deployment, withPeersOpenSsl } from "./deployment.ts";
 import {
   type Contender,
   commandOf,
@@ -23,8 +22,9 @@ import {
 } from "./field.ts";
 
 const SCRIPT = "local n = redis.call('INCR', KEYS[1]) redis.call('EXPIRE', KEYS[1], 60) return n";
+/** GET reads the key that SET has written last. */
 const MIX: readonly ((at: number) => (string | number)[])[] = [
-  (at) => ["GET", `state:${at % 1000}`],
+  (at) => ["GET", `state:${(at + 992) % 1000}`],
   (at) => ["SET", `state:${at % 1000}`, `value ${at}`, "EX", 300],
   (at) => ["HSET", `device:${at % 100}`, `field${at % 7}`, at],
   (at) => ["HGETALL", `device:${at % 100}`],
@@ -50,15 +50,17 @@ interface Load {
   readonly site?: "usual" | "plain" | "durable";
   /** Its workers wait for jobs. */
   readonly application?: (port: number) => Promise<Application>;
-  /** How each server is asked every 15 seconds. For "metrics" the peers need their exporter, which counts. */
-  readonly watch?: "info" | "metrics";
+  /** Each server is asked for its metrics every 15 seconds. The peers need their exporter, whose time counts. */
+  readonly isWatched?: boolean;
 }
 
 const EXPORTER = Bun.which("prometheus-redis-exporter");
-const AS_SITE: Arrangement = { replicas: 2, tls: "nodes" };
+/** A site's default. It decides how often nodes ping each other. */
+const SITE_TIMEOUT = "--cluster-node-timeout 5000";
+const AS_SITE: Arrangement = { replicas: 2, tls: "nodes", directives: SITE_TIMEOUT };
 
-function atRates(name: string, site: Load["site"], on: Arrangement): Load[] {
-  return [0, 10, 100].map((perSecond) => {
+function atRates(name: string, site: Load["site"], on: Arrangement, rates: number[]): Load[] {
+  return rates.map((perSecond) => {
     const rate = perSecond === 0 ? "idle" : `${perSecond} a second`;
     return { name: `${name}, ${rate}`, perSecond, site, on };
   });
@@ -75,11 +77,15 @@ const LOADS: readonly Load[] = [
   ...(hasSidekiq
     ? [{ name: "Sidekiq waits", perSecond: 0, application: openSidekiq, on: { isSingle: true } }]
     : []),
-  { name: "INFO ALL every 15 s", perSecond: 0, watch: "info" },
-  ...(EXPORTER ? [{ name: "Prometheus every 15 s", perSecond: 0, watch: "metrics" as const }] : []),
-  ...atRates("site", "usual", AS_SITE),
-  ...atRates("plain port of a replica", "plain", AS_SITE),
-  ...atRates("durable", "durable", { ...AS_SITE, directives: "--appendfsync always" }),
+  ...(EXPORTER ? [{ name: "Prometheus every 15 s", perSecond: 0, isWatched: true }] : []),
+  ...atRates("site", "usual", AS_SITE, [0, 10, 100]),
+  ...atRates("plain port of a replica", "plain", AS_SITE, [10]),
+  ...atRates(
+    "durable",
+    "durable",
+    { ...AS_SITE, directives: `${SITE_TIMEOUT} --appendfsync always` },
+    [10, 100],
+  ),
 ];
 const GOAL = 1.3;
 const SECONDS_PER_ROUND = 12;
@@ -90,6 +96,8 @@ const OWN_MEGABYTES_MAX = 22;
 interface Target {
   readonly address: { readonly host: string; readonly port: number; clientsPassword?: string };
   readonly pids: readonly number[];
+  /** Those of them that hold data. */
+  readonly nodePids: readonly number[];
   /** Follows each write. */
   readonly confirmation?: (string | number)[];
   /** One for each server. */
@@ -106,7 +114,10 @@ async function siteTarget(
   const plainPort = freePorts(10);
   const args = load.site === "durable" ? ["--durable"] : ["--shards", "1"];
   if (load.site === "plain") args.push("--plain-port", `${plainPort}`);
-  const site = stack.use(await TestSite.create({ executable, args, nodeTimeoutMs: "default" }));
+  const site = stack.use(
+    await TestSite.create({ executable, args, nodeTimeoutMs: "default", isOnLoopback: true }),
+  );
+  for (const box of site.boxes) box.wrapper = withPeersOpenSsl();
   await site.found();
   const [{ node }] = ownersOf(await site.look());
   const { host, clientsPassword } =
@@ -115,6 +126,7 @@ async function siteTarget(
   return {
     address: { host, port: load.site === "plain" ? plainPort : node.port, clientsPassword },
     pids: [...nodePids, ...site.boxes.map(({ pid }) => pid)],
+    nodePids,
   };
 }
 
@@ -123,15 +135,18 @@ async function serversTarget(
   { name, port, servers }: Deployment,
   stack: AsyncDisposableStack,
 ): Promise<Target> {
-  const pids = servers.map(({ pid }) => pid);
+  const nodePids = servers.map(({ pid }) => pid);
+  const pids = [...nodePids];
   const looks: (() => Promise<unknown>)[] = [];
-  for (const server of load.watch ? servers : []) {
+  for (const server of load.isWatched ? servers : []) {
     const client = stack.adopt(await server.connect(), (it) => it.close());
     const httpPort = freePort();
     const get = async (path: string) =>
       (await fetch(`http://127.0.0.1:${httpPort}/${path}`)).text();
-    looks.push(load.watch === "info" ? () => client.call("INFO", "ALL") : () => get("metrics"));
-    if (load.watch === "info") continue;
+    looks.push(async () => {
+      if (!/_connected_clients\b/.test(await get("metrics")))
+        throw new Error(`${name}: no metrics`);
+    });
     if (isAtoll(name)) await client.call("CONFIG", "SET", "http-port", `${httpPort}`);
     else {
       const words = [
@@ -142,10 +157,10 @@ async function serversTarget(
       await until(() => get("health").then(Boolean, () => false));
     }
   }
-  if (load.application) stack.adopt(await load.application(port), (it) => it.close());
+  if (load.application) await stack.adopt(await load.application(port), (it) => it.close()).run(1);
   // With `appendfsync always` a replica syncs before it acknowledges. WAITAOF is too slow for these rates.
   const confirmation = load.site === "durable" ? ["WAIT", 1, 0] : undefined;
-  return { address: { host: "127.0.0.1", port }, pids, looks, confirmation };
+  return { address: { host: "127.0.0.1", port }, pids, nodePids, looks, confirmation };
 }
 
 async function likePhp(port: number, words: (string | number)[]): Promise<void> {
@@ -157,7 +172,7 @@ async function likePhp(port: number, words: (string | number)[]): Promise<void> 
 /** `phase` keeps the contenders from waking at the same moment. */
 async function send(target: Target, load: Load, seconds: number, phase: number): Promise<void> {
   const { address, looks = [], confirmation } = target;
-  const perSecond = load.watch ? 1 / WATCH_SECONDS : load.perSecond;
+  const perSecond = load.isWatched ? 1 / WATCH_SECONDS : load.perSecond;
   if (perSecond === 0) return;
   const client = await connect(address);
   const startedMs = performance.now();
@@ -165,13 +180,15 @@ async function send(target: Target, load: Load, seconds: number, phase: number):
     const earlyMs = startedMs + ((at + phase) * 1000) / perSecond - performance.now();
     if (earlyMs > 0) await pace(earlyMs);
     const words = MIX[at % MIX.length](at);
-    if (load.watch) for (const look of looks) await look();
+    if (load.isWatched) for (const look of looks) await look();
     else if (load.isLikePhp) await likePhp(address.port, words);
     else if (confirmation === undefined || !WRITES.includes(`${words[0]}`))
       await client.must(...words);
     else await Promise.all([client.must(...words), client.must(...confirmation)]);
   }
   client.close();
+  const tookSeconds = (performance.now() - startedMs) / 1000;
+  if (tookSeconds > seconds * 1.02) throw new Error(`${load.name}: the load took ${tookSeconds} s`);
 }
 
 async function rowOf(
@@ -181,11 +198,7 @@ async function rowOf(
   period: number,
 ): Promise<string[]> {
   const seconds = load.lastsAnHour ? 600 : choice.rounds * SECONDS_PER_ROUND;
-  const file = join(choice.profile ?? "", `${load.name.replace(/\W+/g, "-")}.data`);
-  const pids = targets.get("atoll")!.pids.join();
-  const profiler =
-    choice.profile &&
-    Bun.spawn(["perf", "record", "-q", "-e", "cpu-clock", "-p", pids, "-o", file]);
+  await using _ = profile(choice, load.name, targets.get("atoll")!.pids);
   const used = await Promise.all(
     [...targets].map(async ([name, target], at) => {
       const cpuMs = () => target.pids.reduce((sum, pid) => sum + cpuMsOf(pid), 0);
@@ -194,11 +207,9 @@ async function rowOf(
       return [name, (cpuMs() - beforeMs) / seconds / 10];
     }),
   );
-  if (profiler) profiler.kill("SIGINT");
-  await profiler?.exited;
   const percent = Object.fromEntries(used);
   const megabytes = (name: Contender) =>
-    Math.max(...targets.get(name)!.pids.map(ownBytesOf)) / 2 ** 20;
+    Math.max(...targets.get(name)!.nodePids.map(ownBytesOf)) / 2 ** 20;
   const own = megabytes("atoll");
   return [
     load.name,
@@ -242,6 +253,6 @@ export async function measureLight(choice: Choice, programs: Programs): Promise<
   say(
     "\nPercent of a core for a primary and its replica, from their start. A site has three boxes,\n",
   );
-  say("and its peers two replicas and TLS. The memory is that of the largest process.\n");
+  say("and its peers two replicas and TLS. The memory is that of the largest node.\n");
   say(table(rows));
 }
