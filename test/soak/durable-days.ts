@@ -46,18 +46,19 @@ const moreFaults: Record<string, (days: BadDays, victim: Machine) => Promise<voi
     await cutPower([victim]);
     emptyDisk(victim);
   },
-  // The old primary does not learn of it. Its clients only read, because a write would hold the reads behind it.
+  // The old primary does not learn of it. Until it is cut off, all clients only read, because a write would hold the reads behind it.
   "forced-failover": async (days) => {
     const states = await days.site.untilServed();
     const [{ node }] = ownersOf(states);
     const machine = days.machines[days.site.boxes.indexOf(node.box)];
     const replica = states.find(({ node: { box } }) => box !== node.box)!.node;
-    days.clients.sparedBox = node.box;
+    days.clients.isSpared = () => true;
     await elapse(SETTLE_MS);
     machine.cutOff();
+    days.clients.isSpared = (box) => box === node.box;
     await replica.must("CLUSTER", "FAILOVER", "FORCE");
     await days.untilServed([machine]);
-    days.clients.sparedBox = undefined;
+    days.clients.isSpared = () => false;
   },
   "power-all-one-empty": async ({ machines }, victim) => {
     await cutPower(machines);
@@ -149,7 +150,7 @@ export async function soakDurableSite(options: DurableOptions): Promise<number> 
       Number(options.site.nodeTimeoutMs ?? 1000) + 2000,
       hasMode,
     );
-    ledger.isSpared = (box) => box === days.clients.sparedBox;
+    ledger.isSpared = (box) => days.clients.isSpared(box);
     await ledger.untilAllWork(site.waitMs);
     await whenRepaired(site, hasMode, () => {});
     let name = "";

@@ -40,7 +40,7 @@ export class AppendingClients {
   /** The last error of each node, except for redirections. */
   readonly errors = new Map<BoxNode, string>();
   /** Its nodes get no writes. */
-  sparedBox: TestBox | undefined;
+  isSpared = (_: TestBox): boolean => false;
   private readonly writes = new Map(LISTS.map((list) => [list, [] as Write[]]));
   private readonly lost = new Set<Write>();
   private readonly loops: NodeLoops;
@@ -113,7 +113,7 @@ export class AppendingClients {
   }
 
   private async write(node: BoxNode, connections: Connections): Promise<void> {
-    if (node.box === this.sparedBox) return;
+    if (this.isSpared(node.box)) return;
     const number = this.counts.get(node) ?? 0;
     this.counts.set(node, number + 1);
     const value = `${node.box.name}:${node.port}:${number}`;

@@ -5,7 +5,12 @@
  */
 
 import { connect } from "./confirmed-writes.ts";
-import { contradictions, type Operation } from "./linearizable.ts";
+import {
+  contradictions,
+  type ListCall,
+  listContradictions,
+  type Operation,
+} from "./linearizable.ts";
 import { type Argument, ReplyError, type RespClient } from "./resp-client.ts";
 import { until } from "./server.ts";
 import type { TestSite } from "./site.ts";
@@ -22,10 +27,14 @@ export const LEDGER_ARGS = [
 ];
 
 const LIST = "ledger";
-/** Its value is its version, a colon, and a number that no other write has. */
+/** Its value is its version, a colon, and a number that no other write has. The name of a second key repeats it, for KEYS. */
 const REGISTER = "register";
-const COMPARE_AND_SET = `if (redis.call('GET', KEYS[1]) or '0') == ARGV[1] then redis.call('SET', KEYS[1], ARGV[2]) end
-  return redis.call('GET', KEYS[1]) or '0'`;
+const NAMED = `{${REGISTER}}`;
+const COMPARE_AND_SET = `local old = redis.call('GET', KEYS[1]) or '0'
+  if old ~= ARGV[1] then return old end
+  redis.call('MSET', KEYS[1], ARGV[2], '${NAMED}' .. ARGV[2], 1)
+  redis.call('DEL', '${NAMED}' .. old)
+  return ARGV[2]`;
 const PAUSE_MS = 40;
 const READ_VALUES = 20;
 const PAGE = 2000;
@@ -70,7 +79,7 @@ function restLine(box: TestBox, patienceMs: number): Line {
 }
 
 type Way = "usual" | "plain" | "REST";
-type Fate = "confirmed" | "read" | "refused" | "unknown";
+type Fate = "confirmed" | "read" | "compared" | "refused" | "unknown";
 
 interface Entry {
   readonly fate: Fate;
@@ -79,7 +88,13 @@ interface Entry {
   readonly error?: string;
 }
 
-const noCounts = (): Record<Fate, number> => ({ confirmed: 0, read: 0, refused: 0, unknown: 0 });
+const noCounts = (): Record<Fate, number> => ({
+  confirmed: 0,
+  read: 0,
+  compared: 0,
+  refused: 0,
+  unknown: 0,
+});
 
 export class Ledger {
   /** Of commands. */
@@ -89,7 +104,8 @@ export class Ledger {
   private readonly promised = new Map<string, Entry>();
   private readonly refused = new Map<string, Entry>();
   private readonly loops: Promise<void>[] = [];
-  private readonly histories: Record<"list" | "register", Operation[]> = { list: [], register: [] };
+  private readonly listCalls: ListCall[] = [];
+  private readonly registerHistory: Operation[] = [];
   /** The last value that any client has seen. */
   private register = "0";
   private sent = 0;
@@ -113,10 +129,14 @@ export class Ledger {
     }
   }
 
-  /** Waits for one more confirmed write and read on each kind of port. */
+  /** Waits for one more confirmed write, read and compare-and-set on each kind of port. */
   untilAllWork(timeoutMs: number): Promise<void> {
     const counts = () =>
-      Object.values(this.counts).flatMap(({ confirmed, read }) => [confirmed, read]);
+      Object.values(this.counts).flatMap(({ confirmed, read, compared }) => [
+        confirmed,
+        read,
+        compared,
+      ]);
     const before = counts();
     const haveGrown = () => counts().every((count, at) => count > before[at]);
     return until(haveGrown, timeoutMs, () => `all ports: ${JSON.stringify(this.counts)}`);
@@ -125,6 +145,8 @@ export class Ledger {
   /** Compares the whole list with all that clients were told, and returns the breaches. Throws if the primary changes. */
   async audit(primary: BoxNode): Promise<string[]> {
     const due = [...this.promised.keys()];
+    const calls = [...this.listCalls];
+    const list: string[] = [];
     const found = new Set<string>();
     const doubled: string[] = [];
     const length = Number(await primary.must("LLEN", LIST));
@@ -132,17 +154,19 @@ export class Ledger {
       for (const value of (await primary.must("LRANGE", LIST, at, at + PAGE - 1)) as string[]) {
         if (found.has(value)) doubled.push(value);
         found.add(value);
+        list.push(value);
       }
     }
     this.promise(found, { fate: "read", where: "an audit", atMs: Date.now() });
     const lost = due.filter((value) => !found.has(value));
     const risen = [...this.refused.keys()].filter((value) => this.promised.has(value));
-    const histories = this.expectsFreshReads ? Object.entries(this.histories) : [];
+    const checks = {
+      list: listContradictions(calls, list),
+      register: contradictions(this.registerHistory),
+    };
     return [
-      ...histories.flatMap(([name, history]) =>
-        contradictions(history)
-          .slice(0, 3)
-          .map((text) => `the ${name} is not linearizable: ${text}`),
+      ...Object.entries(this.expectsFreshReads ? checks : {}).flatMap(([name, texts]) =>
+        texts.slice(0, 3).map((text) => `the ${name} is not linearizable: ${text}`),
       ),
       ...breach("lost", lost, this.promised),
       ...breach("doubled", doubled, this.promised),
@@ -165,11 +189,15 @@ export class Ledger {
       this.counts[way][fate]++;
       return { fate, where, atMs: Date.now(), error };
     };
+    let wasServed = false;
     for (let round = 0; !this.isStopping; round++, await pace(PAUSE_MS)) {
       if (writes && this.isSpared(box)) continue;
       const value = String(this.sent++);
       if (round % 3 === 2) {
-        await this.useRegister(line, where, writes && value);
+        // The usual port of a replica answers KEYS with old data, but not to a client that it has just served as the primary.
+        const isKeyless = round % 2 === 0 && wasServed;
+        const isAnswered = await this.useRegister(line, where, writes && value, isKeyless);
+        if (writes && isAnswered) note("compared");
         continue;
       }
       const read = round % 3 === 0 ? ["LRANGE", LIST, -READ_VALUES, -1] : ["LLEN", LIST];
@@ -178,8 +206,9 @@ export class Ledger {
         .call(...(writes ? ["RPUSH", LIST, value] : read))
         .catch(() => line.close?.());
       const endedMs = performance.now();
-      if (typeof reply === "number")
-        this.histories.list.push({ who: where, beganMs, endedMs, version: reply, writes });
+      wasServed = typeof reply === "number" || Array.isArray(reply);
+      if (wasServed)
+        this.listCalls.push({ who: where, beganMs, endedMs, reply, pushed: writes && value });
       if (Array.isArray(reply)) this.promise(reply, note("read"));
       if (!writes) continue;
       if (typeof reply === "number") this.promised.set(value, note("confirmed"));
@@ -189,23 +218,25 @@ export class Ledger {
     line.close?.();
   }
 
-  /** Reads the register, or tries to replace its last known value. */
-  private async useRegister(line: Line, who: string, unique: string | false): Promise<void> {
-    const history = this.histories.register;
+  /** Reads the register, or tries to replace its last known value. Returns true if that was answered. */
+  private async useRegister(line: Line, who: string, unique: string | false, isKeyless: boolean) {
+    const history = this.registerHistory;
     const version = Number.parseInt(this.register, 10) + 1;
     const wanted = `${version}:${unique}`;
     const command = unique
       ? ["EVAL", COMPARE_AND_SET, 1, REGISTER, this.register, wanted]
-      : ["GET", REGISTER];
+      : isKeyless
+        ? ["KEYS", `${NAMED}*`]
+        : ["GET", REGISTER];
     const beganMs = performance.now();
     // Another client may see the value before this one has its reply, and an audit may come in between.
     const open = { who, beganMs, endedMs: Infinity, version, writes: true, value: wanted };
     if (unique) history.push(open);
     const reply = await line.call(...command).catch(() => line.close?.());
-    if (reply === undefined) return;
+    if (reply === undefined) return false;
     if (unique) history.splice(history.lastIndexOf(open), 1);
-    if (reply instanceof ReplyError) return;
-    const value = String(reply ?? "0");
+    if (reply instanceof ReplyError) return false;
+    const value = String(reply ?? "").replace(NAMED, "") || "0";
     const endedMs = performance.now();
     history.push({
       who,
@@ -216,6 +247,7 @@ export class Ledger {
       value,
     });
     this.register = value;
+    return true;
   }
 }
 

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { contradictions } from "./linearizable.ts";
+import { contradictions, listContradictions } from "./linearizable.ts";
 
 /** `w1:a 0-5` has made version 1 with the value a. An end of `?` is that of no reply. */
 function historyOf(text: string) {
@@ -22,4 +22,17 @@ test.each([
   ["a value that nobody has written", "r1:a 0-1", 1],
 ])("%s", (_, text, count) => {
   expect(contradictions(historyOf(text))).toHaveLength(count);
+});
+
+test.each([
+  ["its end", ["a", "b"], false, 0],
+  ["a stale end", ["a"], false, 1],
+  ["another order", ["b", "a", "c"], false, 1],
+  ["a length that it never had", 4, false, 1],
+  ["a push at its place", 3, "c", 0],
+  ["a push at the place of another", 3, "d", 1],
+])("after the second push to a list: %s", (_, reply, pushed, count) => {
+  const push = { who: "", beganMs: 0, endedMs: 1, reply: 2, pushed: "b" };
+  const next = { who: "", beganMs: 2, endedMs: 3, reply, pushed };
+  expect(listContradictions([push, next], ["a", "b", "c"])).toHaveLength(count);
 });

@@ -44,3 +44,26 @@ export function contradictions(history: readonly Operation[]): string[] {
   }
   return found;
 }
+
+/** An answered RPUSH of `pushed`, LLEN, or LRANGE of the list's end. */
+export interface ListCall extends Pick<Operation, "who" | "beganMs" | "endedMs"> {
+  readonly reply: number | readonly string[];
+  readonly pushed: string | false;
+}
+
+/** `list` was read after all these calls. Its values are unique, so each reply names one of its prefixes. */
+export function listContradictions(calls: readonly ListCall[], list: readonly string[]): string[] {
+  const ends = new Map(list.map((value, at) => [value, at + 1]));
+  const found: string[] = [];
+  const history = calls.map(({ reply, pushed, ...call }) => {
+    const isLength = typeof reply === "number";
+    const version = isLength ? reply : (ends.get(reply.at(-1)) ?? 0);
+    const shown = isLength ? (pushed ? [pushed] : []) : reply;
+    const fits = String(list.slice(Math.max(0, version - shown.length), version)) === String(shown);
+    const operation = { ...call, version, writes: pushed !== false };
+    if (!fits || version > list.length)
+      found.push(`${describe(operation)}, which the list never was`);
+    return operation;
+  });
+  return [...found, ...contradictions(history)];
+}
