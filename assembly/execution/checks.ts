@@ -155,7 +155,7 @@ function checkConditions(row: CommandRow): Verdict {
   const mayWait = (gates & (Gate.Saving | Gate.Moving)) != 0 && !internal;
   if (mayWait && mustWait(row)) return Verdict.Paused;
   const isMessage = row.id == Command.Publish || row.id == Command.SPublish;
-  if (!needsFreshData(row) || isMessage) return Verdict.Run;
+  if (obey || isMessage || !needsFreshData(row)) return Verdict.Run;
   if (!isReplica) {
     const runs = !inMulti || row.id == Command.Exec;
     changeFlags(0, ClientFlag.ExpectsFresh | (runs ? ClientFlag.NeedsFresh : 0));

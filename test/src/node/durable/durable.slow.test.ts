@@ -520,6 +520,9 @@ test("writes do not wait for a primary that loads its files", async () => {
     expect(await look.call("INFO", "persistence")).toContain("\nloading:1");
     await started;
     expect(await (await untilWhole(shard.cluster)).call("GET", "n")).toBe("4000");
+    // It has become a replica in the middle of its file, and none of those commands was redirected.
+    expect(primary.log).toMatch(/Reconfiguring myself as a replica.*DB loaded from incr file/s);
+    expect(primary.log).not.toContain("commands of the append only file");
   } finally {
     await shard.stop();
   }
