@@ -3,6 +3,12 @@ const heavyPerMs = 0.5;
 /** At this one it halves the processor time, for about 8 MB. That is worth it only if the load lasts. */
 const lightPerMs = 0.05;
 const lightLastsMs = 10_000;
+/**
+ * After so much light load in all, its usual way is compiled. Going on would compile rare code for hours, and each piece
+ * takes memory. From then on only a heavy load counts, or other work that takes this share of a core.
+ */
+const lightMsMax = 240_000;
+const heavyShareMin = 0.2;
 /** Checks may come more often, but rates are not counted for a shorter time. */
 const spanMsMin = 100;
 /**
@@ -30,6 +36,7 @@ const reluctant = 1000;
 export class CompilerPolicy {
   private commandsBefore = 0;
   private lightSinceMs = 0;
+  private lightMs = 0;
   private processorMsBefore = 0;
   private checkedMs: number | undefined;
   private busyChecks = 0;
@@ -49,14 +56,18 @@ export class CompilerPolicy {
     const nowMs = this.nowMs();
     const count = this.commandCount();
     const usedMs = this.processorMs();
-    const spanMs = Math.max(nowMs - (this.checkedMs ?? nowMs), spanMsMin);
+    const passedMs = nowMs - (this.checkedMs ?? nowMs);
+    const spanMs = Math.max(passedMs, spanMsMin);
     const perMs = (count - this.commandsBefore) / spanMs;
-    const isBusy = usedMs - this.processorMsBefore >= Math.max(busyMsMin, spanMs * busyShareMin);
+    if (this.compiles && perMs < heavyPerMs) this.lightMs += passedMs;
+    const isSettled = this.lightMs >= lightMsMax;
+    const shareMin = isSettled ? heavyShareMin : busyShareMin;
+    const isBusy = usedMs - this.processorMsBefore >= Math.max(busyMsMin, spanMs * shareMin);
     this.busyChecks = isBusy ? this.busyChecks + 1 : 0;
     this.commandsBefore = count;
     this.processorMsBefore = usedMs;
     this.checkedMs = nowMs;
-    if (perMs < lightPerMs) this.lightSinceMs = nowMs;
+    if (perMs < lightPerMs || isSettled) this.lightSinceMs = nowMs;
     const checksMin = ++this.checks <= startChecks ? busyChecksAtStartMin : busyChecksMin;
     const isLoaded =
       perMs >= heavyPerMs ||

@@ -62,3 +62,32 @@ test("at the start, work without commands must last longer to count as load", ()
   };
   expect([0, 1000].map(checksUntilLoad)).toEqual([12, 1]);
 });
+
+test("a light load is compiled for some minutes in all, and a heavy one always", () => {
+  using setPolicy = spyOn(Bun.unsafe, "setJITPolicy").mockImplementation(() => undefined);
+  const now = { commands: 0, usedMs: 0, ms: 0 };
+  const policy = new CompilerPolicy(
+    () => now.commands,
+    () => now.usedMs,
+    () => now.ms,
+  );
+  const run = (seconds: number, perSecond: number, usedMs = 20) => {
+    setPolicy.mockClear();
+    for (let left = seconds; left > 0; left--, policy.check()) {
+      now.commands += perSecond;
+      now.usedMs += usedMs;
+      now.ms += 1000;
+    }
+    return setPolicy.mock.calls.flat();
+  };
+  expect(run(1000, 1000)).toEqual([1]);
+  expect([run(200, 100), run(1000, 0), run(30, 100), run(30, 100)]).toEqual([
+    [],
+    [1000],
+    [1],
+    [1000],
+  ]);
+  // A slow core is busy at a light load.
+  expect(run(1000, 100, 100)).toEqual([]);
+  expect([run(9, 1000), run(9, 100), run(9, 0, 500)]).toEqual([[1], [1000], [1]]);
+});
