@@ -1,6 +1,8 @@
 /** Configuration errors as data, and their texts, which are those of Redis 7.0.15. */
+
 import { untilZero } from "../base/bytes.ts";
 import { hideSecrets } from "../base/secret-text.ts";
+import { atollVersion } from "../base/version.ts";
 
 export type ConfigError =
   | { readonly code: PlainCode }
@@ -136,7 +138,7 @@ export type LoadFailure = (
 
 /**
  * Returns what the server prints before it exits with status 1. For an unreadable file that is a log line of level
- * warning (`log`), for everything else a block on standard error. About files, it begins as that of Redis 7.0.15.
+ * warning (`log`), for everything else a block on standard error. Its headline is that of Redis, with our release.
  */
 export function loadFailureText(failure: LoadFailure): {
   readonly sink: "stderr" | "log";
@@ -150,7 +152,7 @@ export function loadFailureText(failure: LoadFailure): {
   const isOption = failure.code === "line" && failure.origin === "options";
   const lines = [
     "",
-    `*** FATAL ${isOption ? "COMMAND LINE" : "CONFIG FILE"} ERROR (Redis 7.0.15) ***`,
+    `*** FATAL ${isOption ? "COMMAND LINE" : "CONFIG FILE"} ERROR (Atoll ${atollVersion}) ***`,
   ];
   if (failure.code === "line") {
     const source = failure.origin === "file" ? "the configuration file" : "standard input";

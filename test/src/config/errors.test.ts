@@ -1,5 +1,6 @@
 /** The texts of errors in a configuration. */
 import { describe, expect, test } from "bun:test";
+import { atollVersion } from "../../../src/base/version.ts";
 import { loadConfiguration } from "../../../src/config/load.ts";
 import { validInLaterVersions, withLaterValues } from "./directives/later-versions.ts";
 import { newConfiguration, redisFailureText } from "./fake-environment.ts";
@@ -9,7 +10,7 @@ const refused: { config: string; fatal: string }[] = await Bun.file(
   new URL("redis-7.0.15-fatal.json", import.meta.url),
 ).json();
 
-const headline = "\n*** FATAL CONFIG FILE ERROR (Redis 7.0.15) ***\n";
+const headline = `\n*** FATAL CONFIG FILE ERROR (Atoll ${atollVersion}) ***\n`;
 
 describe("fatal errors have Redis's exact text", () => {
   for (const { config, fatal } of refused) {

@@ -227,7 +227,7 @@ describe("configuration errors", () => {
     await server.process.exited;
     await server.untilLogged("Bad directive");
     expect(server.process.exitCode).toBe(1);
-    await server.untilLogged("*** FATAL CONFIG FILE ERROR (Redis 7.0.15) ***");
+    await server.untilLogged("*** FATAL CONFIG FILE ERROR (Atoll ");
     await server.untilLogged("Reading the configuration file, at line 3");
     await server.untilLogged(">>> 'no-such-thing 1'");
     await server.untilLogged("Bad directive or wrong number of arguments");
