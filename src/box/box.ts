@@ -163,6 +163,13 @@ export class Box {
     }
   }
 
+  /** Why the box is not ready. */
+  get unreadiness(): string | undefined {
+    if (this.ending !== undefined) return "the box is stopping";
+    if (this.obstacle !== undefined) return "the box cannot go on; its log says why";
+    return this.keeper.readiness.problem;
+  }
+
   private async startNodes(): Promise<void> {
     const { keeper } = this;
     const answers = await hearMajority(this.peers!, keeper, () => this.ending !== undefined);

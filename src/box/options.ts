@@ -14,6 +14,7 @@ export interface BoxOptions extends BoxSettings {
   readonly plainPort: number | undefined;
   /** 0: the dashboard is off. */
   readonly dashboardPort: number | undefined;
+  readonly probePort?: number | undefined;
   readonly directory: string;
   readonly detach: boolean;
   readonly serverArguments: readonly string[];

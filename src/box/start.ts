@@ -20,6 +20,7 @@ import { readTraces } from "./former.ts";
 import { ensureSiteConfig } from "./node-config.ts";
 import { listenProblem, placesOf, portsOf } from "./nodes.ts";
 import { BOX_PORT_DISTANCE, type BoxOptions } from "./options.ts";
+import { serveProbes } from "./probes.ts";
 import { settingsProblem } from "./settings.ts";
 
 /** Returns the exit code: 0 after the user has stopped the box or it has left its site, 1 after an error. */
@@ -56,7 +57,14 @@ export async function startBox(given: BoxOptions, modules: UpModules): Promise<n
   compileHotCode();
   const secrets = new SecretWatcher(secretFile, read.secrets);
   const box = new Box({ options, directory, record, secrets }, withLateLog(directory, modules));
-  const outcome = await box.run().finally(lock.release);
+  const { bind, probePort } = options;
+  const closeProbes =
+    probePort === undefined ? undefined : serveProbes(bind, probePort, () => box.unreadiness);
+  if (typeof closeProbes === "string") {
+    lock.release();
+    return fail(modules, closeProbes);
+  }
+  const outcome = await box.run().finally(lock.release).finally(closeProbes);
   return typeof outcome === "number" ? outcome : fail(modules, outcome.runAgain());
 }
 

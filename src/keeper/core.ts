@@ -33,6 +33,7 @@ import {
   urgentPauseMs,
 } from "./limits.ts";
 import { canEncrypt, dismissal, Membership, removalProblem } from "./membership.ts";
+import { Readiness } from "./readiness.ts";
 import {
   type AbsentNode,
   type Answer,
@@ -91,6 +92,7 @@ export class Keeper {
   private opinions: Pick<BoxReport, "ownerIds" | "reachedIds" | "suspectedIds"> = {};
   private failedPrimaryIds: readonly string[] = [];
   private survey: Survey | undefined;
+  readonly readiness = new Readiness();
   private name: string | undefined;
   private wantsRestart = false;
   /** The step for which this box asks for the turn. */
@@ -431,6 +433,7 @@ export class Keeper {
     this.survey = new Survey(site, this.report(), answers, watch.overdue);
     clock.compare(this.survey, nowMs);
     watch.observe(this.survey, this.failedPrimaryIds, nowMs);
+    this.readiness.observe(this.survey);
     return this.survey;
   }
 

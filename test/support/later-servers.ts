@@ -20,7 +20,7 @@ const folder =
 
 export const minioProgram = join(folder, "minio", "bin", "minio");
 
-/** Only a benchmark needs it. */
+export const apiServerProgram = join(folder, "kubernetes", "bin", "kube-apiserver");
 export const etcdProgram = join(folder, "etcd", "bin", "etcd");
 
 /** Returns the path of one of the server's programs, installed or not. */

@@ -34,6 +34,8 @@ export interface TestSiteOptions {
   readonly waitMs?: number;
   /** Default: that of `ATOLL_BINARY`, or a new one. */
   readonly executable?: string;
+  /** For boxes with networks of their own. Default: `box0`, and so on. */
+  readonly nameOf?: (index: number) => string;
   /** Also where the boxes could have networks of their own. */
   readonly isOnLoopback?: boolean;
 }
@@ -54,7 +56,13 @@ export class TestSite implements WrittenCluster {
   private constructor(
     executable: string,
     readonly network: TestNetwork | undefined,
-    { boxes = 3, args = [], nodeTimeoutMs = scaled(1000), waitMs = 60_000 }: TestSiteOptions,
+    {
+      boxes = 3,
+      args = [],
+      nodeTimeoutMs = scaled(1000),
+      waitMs = 60_000,
+      nameOf = (index) => `box${index}`,
+    }: TestSiteOptions,
   ) {
     this.waitMs = waitMs;
     symlinkSync(executable, this.program);
@@ -62,7 +70,7 @@ export class TestSite implements WrittenCluster {
     this.port = network === undefined ? freePorts(20) + 1 : 7000;
     this.secret = this.newSecret();
     this.boxes = Array.from({ length: boxes }, (_, index) => {
-      const name = network === undefined ? this.placeOf(index).host : `box${index}`;
+      const name = network === undefined ? this.placeOf(index).host : nameOf(index);
       return new TestBox(name, {
         home: join(this.directory, name),
         program: this.program,

@@ -50,6 +50,7 @@ export function boxOptionsOf(values: OptionValues, serverArguments: readonly str
     requiresTls: values["require-tls"],
     bind: bind && (normalIp(bind) ?? bind),
     plainPort: plainPort || undefined,
+    probePort: parseCount("--probe-port", values["probe-port"], 1, PORT_MAX),
     serverArguments,
   };
 }

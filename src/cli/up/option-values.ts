@@ -18,6 +18,7 @@ export const OPTIONS = {
   port: { type: "string" },
   "plain-port": { type: "string" },
   "dashboard-port": { type: "string" },
+  "probe-port": { type: "string" },
   host: { type: "string" },
   tls: { type: "boolean" },
   dir: { type: "string" },

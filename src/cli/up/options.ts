@@ -98,6 +98,7 @@ box that comes later.
   --secret-file FILE   the same file on each box; atoll secret > FILE creates one
   --bind ADDRESS       use only this address of the machine (default: all)
   --require-tls        refuse clients of other machines that connect without TLS
+  --probe-port P       answer /healthz and /readyz for this box, as Kubernetes asks them
   --durable            found a site of one shard that loses no confirmed write with any one box
   --witness            this box holds no data and only votes, as the third beside two others
   --shards N           number of primaries (default: one for each box)
@@ -150,7 +151,7 @@ export function parseUpArguments(argv: readonly string[]): UpArguments {
 
 function localOptionsOf(values: OptionValues, serverArguments: readonly string[]): UpArguments {
   const { sentinel } = values;
-  const forBox = (["secret-file", "bind", "witness", "require-tls"] as const).find(
+  const forBox = (["secret-file", "bind", "witness", "require-tls", "probe-port"] as const).find(
     (name) => name in values,
   );
   if (forBox !== undefined) {

@@ -10,7 +10,7 @@ import { until } from "../../support/server.ts";
 import type { Put, Store } from "./stores.ts";
 
 export async function startEtcd(stack: AsyncDisposableStack, clients: number): Promise<Store> {
-  if (!existsSync(etcdProgram)) throw new Error("no etcd here; .ci/later-servers etcd installs it");
+  if (!existsSync(etcdProgram)) throw new Error("no etcd here; .ci/later-servers installs it");
   const cwd = mkdtempSync(join(tmpdir(), "atoll-bench-"));
   stack.defer(() => rmSync(cwd, { recursive: true }));
   const ports = [freePort(), freePort(), freePort()];

@@ -1,0 +1,73 @@
+/** `--probe-port`: the box's own `/healthz` and `/readyz`. Unlike those of its nodes, they answer from its start. */
+import type { Socket } from "bun";
+import { listenOnAll } from "../io/net/listen.ts";
+import { throwIfBug } from "../io/net/socket.ts";
+
+/** Beyond this number the oldest connection is closed, so idle ones cannot keep a probe out. */
+const linksMax = 16;
+const requestBytesMax = 8192;
+const requestSecondsMax = 8;
+
+/** `problem` returns why the box is not ready. Returns the function that closes the port, or why it cannot be opened. */
+export function serveProbes(
+  bind: string | undefined,
+  port: number,
+  problem: () => string | undefined,
+): (() => void) | string {
+  const requests = new Map<Socket, string>();
+  const drop = (socket: Socket): void => {
+    requests.delete(socket);
+    socket.terminate();
+  };
+  const open = (socket: Socket): void => {
+    const [oldest] = requests.keys();
+    if (oldest !== undefined && requests.size >= linksMax) drop(oldest);
+    requests.set(socket, "");
+    socket.timeout(requestSecondsMax);
+  };
+  const data = (socket: Socket, chunk: Buffer): void => {
+    const before = requests.get(socket);
+    if (before === undefined || before.length + chunk.length > requestBytesMax) drop(socket);
+    else {
+      const request = before + chunk.toString("latin1");
+      requests.set(socket, request);
+      if (/\n\r?\n/.test(request)) socket.end(responseTo(request, problem));
+    }
+  };
+  let failure = "";
+  const listeners = listenOnAll(
+    bind === undefined ? ["*", "-::*"] : [bind],
+    port,
+    (options) =>
+      Bun.listen({
+        ...options,
+        exclusive: true,
+        socket: {
+          ...{ open, data, timeout: drop },
+          close: (socket) => void requests.delete(socket),
+          error: (_, reason) => throwIfBug(reason),
+        },
+      }),
+    (address, reason) => {
+      failure = `cannot listen on ${address} (--probe-port): ${reason}`;
+    },
+  );
+  if (!listeners?.length) return failure;
+  return () => {
+    for (const listener of listeners) listener.stop();
+    for (const socket of requests.keys()) drop(socket);
+  };
+}
+
+function responseTo(request: string, problem: () => string | undefined): string {
+  const [, method, route] = /^(GET|HEAD) \/(healthz|readyz)\/?[? ]/.exec(request) ?? [];
+  const reason = route === "readyz" ? problem() : undefined;
+  const [status, text] =
+    route === undefined
+      ? ["404 Not Found", "Not found. Use GET with /healthz or /readyz.\n"]
+      : reason === undefined
+        ? ["200 OK", "ok\n"]
+        : ["503 Service Unavailable", `${reason}\n`];
+  const head = `HTTP/1.1 ${status}\r\nContent-Type: text/plain\r\nContent-Length: ${text.length}\r\nConnection: close`;
+  return `${head}\r\n\r\n${method === "HEAD" ? "" : text}`;
+}

@@ -1,0 +1,69 @@
+/**
+ * Whether this box's own copies are current, so that a rolling update may go on to the next box.
+ *
+ * A load balancer uses the same answer, so the failure of another box must not change it. Therefore, once the box was ready,
+ * two kinds of replicas do not count: one whose primary does not serve, and one that the keeper has made since, until that
+ * is current for the first time.
+ */
+import { common } from "./ranges.ts";
+import { sizeOf } from "./shape.ts";
+import type { BoxNode, Survey } from "./survey.ts";
+
+export class Readiness {
+  /** Undefined: the box is ready. */
+  problem: string | undefined = "the box has not joined its site yet";
+  private wasReady = false;
+  /** The nodes that have held a current copy in this run. */
+  private readonly countedPorts = new Set<number>();
+
+  observe(survey: Survey): void {
+    const own = survey.nodes.filter(({ box }) => box.report === survey.own);
+    for (const node of own) {
+      if (node.isSynchronized || node.slots.length > 0) this.countedPorts.add(node.port);
+      else if (node.primaryId === undefined) this.countedPorts.delete(node.port);
+    }
+    const counts = ({ port }: { port: number }): boolean =>
+      !this.wasReady || this.countedPorts.has(port);
+    const [problem] = [
+      // It cannot tell whether the others have failed, or go on without it.
+      survey.isMajority() ? [] : "the box does not reach the majority of the boxes",
+      survey.own.absent.filter(counts).map(({ port, reason }) => `node ${port} is ${reason}`),
+      own.filter(counts).flatMap((node) => this.problemOf(node, survey) ?? []),
+    ].flat();
+    this.problem = problem;
+    this.wasReady ||= problem === undefined;
+  }
+
+  private problemOf(node: BoxNode, survey: Survey): string | undefined {
+    const { port, slots, primaryId } = node;
+    if (primaryId !== undefined) {
+      const hasPrimary = survey.owners.some((owner) => owner.id === primaryId && serves(owner));
+      const isExcused = this.wasReady && !hasPrimary;
+      return node.isSynchronized || isExcused ? undefined : `replica ${port} is not current`;
+    }
+    if (this.wasReady) return undefined;
+    if (slots.length === 0)
+      return isOwedCopy(node, survey) ? `node ${port} has no copy yet` : undefined;
+    // A primary that has just started may have been replaced meanwhile.
+    const hasRival = survey.owners.some(
+      (other) => other !== node && common(other.slots, slots).length > 0,
+    );
+    return serves(node) && !hasRival ? undefined : `primary ${port} does not serve yet`;
+  }
+}
+
+function serves({ isOk, durable }: BoxNode): boolean {
+  return isOk && (durable === undefined || durable.state === "confirming");
+}
+
+/** Returns true if a shard lacks a copy that the box of this empty node could hold. */
+function isOwedCopy({ box }: BoxNode, survey: Survey): boolean {
+  if (box.member.isWitness) return false;
+  const members = [...survey.boxes, ...survey.awaited].map(({ member }) => member);
+  const { replicas } = sizeOf(survey.site.shape, members);
+  const lacksCopy = (owner: BoxNode): boolean => {
+    const copies = [owner, ...survey.followersOf(owner.id)];
+    return copies.length <= replicas && copies.every((copy) => copy.box !== box);
+  };
+  return survey.unserved.length > 0 || survey.owners.some(lacksCopy);
+}
