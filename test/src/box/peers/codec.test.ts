@@ -55,3 +55,51 @@ test("only the reports of as many boxes as a site has are kept", () => {
   expect(read(1)).toBe(nodes[1]);
   expect(read(0)).not.toBe(nodes[0]);
 });
+
+test("a box that changes its report often does not push out the reports of others", () => {
+  const codec = new ReportCodec();
+  const read = (changes) => codec.decode(clockLast(at(1.5, changes))).nodes;
+  const nodes = read({ id: "calm" });
+  for (let freeBytes = 0; freeBytes <= boxesMax; freeBytes++) read({ id: "busy", freeBytes });
+  expect(read({ id: "calm" })).toBe(nodes);
+});
+
+test("a report is kept as a copy, because the link uses its buffer again", () => {
+  const codec = new ReportCodec();
+  const buffer = clockLast(at(1.5, { freeBytes: 1 }));
+  codec.decode(buffer);
+  buffer.set(clockLast(at(1.5, { freeBytes: 2 })));
+  expect(codec.decode(buffer).freeBytes).toBe(2);
+});
+
+test("a report of an earlier release, with its clock elsewhere or none, is checked only once", () => {
+  const codec = new ReportCodec();
+  const { clock, ...rest } = at(1.5);
+  for (const report of [rest, { clock, ...rest }])
+    expect(codec.decode(pack(report))).toBe(codec.decode(pack(report)));
+});
+
+test("a known report is refused with a bad time in only one of its clocks", () => {
+  const codec = new ReportCodec();
+  codec.decode(clockLast(at(1.5)));
+  for (const bad of [{ wallMs: Infinity }, { siteMs: Number.NaN }]) {
+    const clock = { wallMs: 1.5, siteMs: 1.5, ...bad };
+    expect(codec.decode(clockLast(at(1.5, { clock })))).toBeUndefined();
+  }
+});
+
+test("a time whose bytes include a line feed is still recognized as the clock", () => {
+  const codec = new ReportCodec();
+  const { nodes } = codec.decode(clockLast(at(1.5)));
+  const wallMs = Buffer.from("3ff80a0a0a0a0a0a", "hex").readDoubleBE();
+  const report = codec.decode(clockLast(at(wallMs)));
+  expect(report.clock.wallMs).toBe(wallMs);
+  expect(report.nodes).toBe(nodes);
+});
+
+test("other bytes in the place of the clock are not taken for one", () => {
+  const codec = new ReportCodec();
+  const { clock, ...rest } = at(1.5);
+  codec.decode(pack({ ...rest, clock }));
+  expect(codec.decode(pack({ ...rest, later: clock }))).toEqual(rest);
+});

@@ -397,3 +397,51 @@ test("an encrypted site sends no report to a box without TLS", async () => {
     expect(await box.ask(mock.name)).toContain("a release without TLS");
   expect([count, await early.ask(late.name)]).toEqual([1, "b"]);
 });
+
+describe("the link of a box to itself", () => {
+  test("is not confused with one to a copy of its folder, or to a box with the same run ID", async () => {
+    const a = openBox("a", { times: { resolveMs: never } });
+    const [twin, other] = [openBox("a"), openBox("b")];
+    twin.report = { ...twin.report, runId: "another" };
+    for (let round = 0; round < 2; round++)
+      expect(await a.call(twin.name, other.name)).toMatchObject([
+        { report: twin.report },
+        { report: other.report },
+      ]);
+    expect([twin.calls.length, other.calls.length]).toEqual([2, 2]);
+  });
+
+  test("gives its addresses also when no call is made", async () => {
+    const a = openBox("a", { times: { resolveMs: never } });
+    await a.call(a.name);
+    expect(await a.call(a.name)).toEqual([
+      { contact: a.name, report: a.report, ip: "127.0.0.1", ownIp: "127.0.0.1" },
+    ]);
+  });
+
+  test("is not trusted once it is replaced, because the name may now lead to another box", async () => {
+    const a = openBox("a", { times: { resolveMs: never, redialMs: 1 } });
+    const first = openBox("a");
+    expect(await a.ask(first.name)).toBe("a");
+    first.close();
+    openBox("b", { port: first.port });
+    await until(async () => (await a.ask(first.name)) === "b");
+  });
+
+  test("is called each time if it has no TLS", async () => {
+    let count = 0;
+    const mock = openSealedMock((answer, bytes) => {
+      count++;
+      answer(bytes);
+    });
+    const a = openBox("a", { times: { resolveMs: never } });
+    expect([await a.ask(mock.name), await a.ask(mock.name), count]).toEqual(["a", "a", 2]);
+  });
+});
+
+test("all links of a box share the reports that it has decoded", async () => {
+  const [a, b] = [openBox("a"), openBox("b")];
+  const [first, second] = await a.call(b.name, `[::ffff:127.0.0.1]:${b.port}`);
+  expect(first.report.nodes).toEqual(b.report.nodes);
+  expect(second.report.nodes).toBe(first.report.nodes);
+});
