@@ -17,7 +17,7 @@ import type { BoxOptions } from "./options.ts";
 import { parseText } from "./share/text.ts";
 
 const WORK_FOLDER = "backup-work";
-/** More than the three silent tries of the longest request. */
+/** A run without progress for this long is killed. That exceeds three timeouts of the longest request. */
 const STALL_MS = 20 * 60_000;
 const COUNT_MS_MAX = 5000;
 const LINE_BYTES_MAX = 16_384;
@@ -63,7 +63,7 @@ function startBackup(
   });
 }
 
-/** Returns how many backups of the site the target of these settings has; undefined if it does not tell soon. */
+/** Returns how many backups of the site are in the target that these settings name. Undefined if it does not answer in time. */
 export async function countBackups(
   settings: ReadonlyMap<string, string>,
   siteId: string,
@@ -83,10 +83,13 @@ export async function countBackups(
 export class BoxBackups {
   private plan: BackupPlan | undefined;
   private run: Run | undefined;
-  /** The fewest so far. A target that drops pieces must not count as progress. */
+  /**
+   * The fewest pieces left to upload so far. Only a new minimum is progress, because a target may lose pieces that it has
+   * accepted.
+   */
   private piecesLeft = Infinity;
   private loggedError: string | undefined;
-  /** The backup that was the last when the work folder was used. */
+  /** The number of the newest backup at the time when the work folder was last used. */
   private workedAfter: { readonly number: number | undefined } | undefined;
 
   constructor(
@@ -103,7 +106,7 @@ export class BoxBackups {
     return [`Backups          to ${this.plan.target}; ${backupText(standing)}`];
   }
 
-  /** `text` is that of the site. */
+  /** `text` is the site's shared configuration. */
   follow(text: string): void {
     const plan = planOf(parseText(text).settings);
     if (JSON.stringify(plan) === JSON.stringify(this.plan)) return;
@@ -113,7 +116,7 @@ export class BoxBackups {
     this.schedule.follow(plan);
   }
 
-  /** Frees the disk of a cut upload when a later backup exists. */
+  /** Deletes the files of an interrupted upload once a newer backup exists. */
   tidy(): void {
     const { number } = this.schedule.report ?? {};
     if (this.run?.isCheck === false || number === undefined) return;
@@ -126,7 +129,7 @@ export class BoxBackups {
   /** `port` is that of a node of this box. */
   begin(port: number): void {
     const { options, plan } = this;
-    // The same round may have brought another plan.
+    // The plan may have changed later in the round that asked for this backup.
     if (plan === undefined || this.schedule.report?.doing === undefined) return;
     this.start(plan, false, [
       ...[addressText(options.bind ?? "127.0.0.1", port), plan.target, ...plan.words],
@@ -166,7 +169,7 @@ export class BoxBackups {
     }
   }
 
-  /** The next run continues an upload. */
+  /** Kills the running tool. The work folder stays, so that the next run can resume an upload. */
   stop(): void {
     clearTimeout(this.run?.watchdog);
     this.run?.tool?.signal("SIGKILL");

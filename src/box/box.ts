@@ -1,6 +1,6 @@
 /**
- * The process of a box: the shell around its keeper. In each round it looks at its nodes, exchanges reports with the
- * other boxes, and performs what the keeper asks for.
+ * The process of a box, which does the I/O for its keeper. In each round it reads the state of its nodes, exchanges reports
+ * with the other boxes, and performs the effects that the keeper returns.
  */
 
 import { join } from "node:path";
@@ -52,7 +52,7 @@ export interface BoxStart {
 const RELEASE = `${atollVersion}, commit ${atollCommit}`;
 const IDLE_MEMORY_EVERY_MS = 30_000;
 const RETRY_MS = 1_000;
-/** News begins the next round early, but not sooner than this. */
+/** An event can start the next round early, but rounds are at least this far apart. */
 const PAUSE_MS_MIN = 10;
 
 export class Box {
@@ -65,16 +65,16 @@ export class Box {
   private readonly executable: Executable;
   private readonly logs = new LogTrimmer();
   private readonly store: RecordStore;
-  /** Undefined while the box must not answer. */
+  /** Undefined while the box must not answer other boxes, as when it cannot save its record. */
   private peers: Peers | undefined;
-  /** Effects that wait behind a record which cannot be saved. */
+  /** Effects that are not performed yet, because a record before them could not be saved. */
   private readonly effects: KeeperEffect[] = [];
   /** Why the keeper cannot continue. */
   private obstacle: string | undefined;
   private ended: Look["ended"];
   private ending: "stop" | "restart" | "gone" | undefined;
   private hasLooked = false;
-  /** Of the last round. */
+  /** Why contacts did not answer in the last round, one reason for each. */
   private silences: readonly string[] | undefined;
   private restartProblem: string | undefined;
   private memory: { freeBytes: number; totalBytes?: number; atMs: number } = {
@@ -82,7 +82,7 @@ export class Box {
     atMs: 0,
   };
   private news = Promise.withResolvers<void>();
-  /** Settles when a round that has not begun yet has ended, or the box ends. */
+  /** Resolves when the next round to start has ended, or when the box stops. */
   private nextRound = Promise.withResolvers<void>();
 
   constructor(
@@ -177,7 +177,10 @@ export class Box {
     this.follow(keeper.record!);
   }
 
-  /** Each change of the shared text begins with a new record, so the others then get a fresh list of this box's users. */
+  /**
+   * Applies a new record to the nodes and the backups. It also rereads this box's own users: each change of the shared text
+   * first changes the record, so the box that makes the change sees a current list.
+   */
   private follow(record: BoxRecord): void {
     this.nodes.follow(record);
     this.backups.follow(record.shared?.text ?? "");
@@ -265,7 +268,7 @@ export class Box {
     const bootMs = isKnown ? Math.round(performance.now() + offsetMs - upMs) : undefined;
     const { nodes, freeBytes } = keeper.report();
     const { ip, ...orders } = keeper.orders(nowMs);
-    // The address at which the others have just called may be gone, as after a new lease from DHCP.
+    // The box may have lost the address at which the others last called it, as after a new DHCP lease.
     const own = { health: this.health, bootMs, ip: ip && isOwnAddress(ip) ? ip : undefined };
     const all = { ...orders, ...own, machineBytes: this.memory.totalBytes };
     this.nodes.tell(this.outlook, all, nodes, freeBytes);
@@ -277,14 +280,15 @@ export class Box {
     const seen = await this.nodes.look();
     const wallOffsetMs = Date.now() - performance.now();
     keeper.look({ ...seen, freeBytes: this.freeBytes(), wallOffsetMs, ended });
-    // With the clock, a call has the bytes of an answer, so each end reads only one of them.
+    // Answers include the clock. If calls do too, both have the same layout, and one entry of the receiver's cache serves
+    // both.
     const report = { ...keeper.report(), clock: keeper.clock.reading(performance.now()) };
     const answers = (await this.peers?.call(keeper.contacts(), report)) ?? [];
     this.silences = answers.flatMap((answer) => ("silence" in answer ? answer.silence : []));
     if (this.ending === undefined) this.perform(keeper.round(answers, performance.now()));
   }
 
-  /** It takes a dozen files to find out, and matters only when there is something to do. */
+  /** Finding the free memory reads a dozen files, and only a step needs a current figure. So an idle box caches it. */
   private freeBytes(): number {
     const nowMs = performance.now();
     const isAtRest = ["healthy", "idle"].includes(this.keeper.outlook.state);
@@ -314,7 +318,10 @@ export class Box {
     }
   }
 
-  /** The nodes continue if it fails. But no other box may hear of what this one could forget. */
+  /**
+   * Returns false if the record cannot be saved. The nodes then keep running, but the box closes its links: other boxes must
+   * not learn of a change that a crash would undo.
+   */
   private save(record: BoxRecord): boolean {
     const { directory } = this.start;
     try {
@@ -380,7 +387,7 @@ export class Box {
     return takeStep(step, { link, remove: () => this.nodes.remove(step.port) });
   }
 
-  /** Returns why the box would not come back. */
+  /** Returns why the box would fail to start again after a restart. */
   private async restartObstacle(): Promise<string | undefined> {
     const { directory, options, secrets } = this.start;
     const read = readSecrets(secrets.path);
@@ -410,7 +417,7 @@ export class Box {
     return { level: "at-risk", reason: `this box ${obstacle}` };
   }
 
-  /** Without rounds, what the keeper knows is stale. */
+  /** Empty while an obstacle stops the rounds, because the keeper's view is then stale. */
   private get boxes(): BoxLine[] {
     return this.obstacle === undefined ? this.keeper.lines() : [];
   }

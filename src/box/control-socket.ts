@@ -34,13 +34,13 @@ export interface BoxState {
   /** Undefined for a box of release 0.1.0. */
   readonly health?: Health | undefined;
   readonly boxes: readonly BoxLine[];
-  /** All boxes that it has called in the last round have answered. */
+  /** True if all boxes that were called in the last round have answered. */
   readonly isAnswered?: boolean | undefined;
-  /** A box has neither answered nor refused in the last round. */
+  /** True if some box has neither answered nor refused the connection in the last round. */
   readonly hasLateAnswer?: boolean | undefined;
-  /** For so long, a refusal to give up a box may end by itself. */
+  /** How much longer a failover may still be running. Until then, a refused `atoll leave --box` is worth another try. */
   readonly settlesInMs?: number | undefined;
-  /** What the record of the site says. Undefined for a release without the mode. */
+  /** Whether the site is durable. Undefined for a release without the durable mode. */
   readonly isDurable?: boolean | undefined;
   readonly wantsRestart: boolean;
   /** Why the last restart did not take place. */
@@ -95,7 +95,7 @@ const requestSchema = z.object({
   ),
 });
 
-/** Before a restart, the box tries its executable. */
+/** This is long, because the box test-runs its executable before it accepts a restart. */
 const WISH_WITHIN_MS = 30_000;
 const STATE_WITHIN_MS = 5_000;
 
@@ -125,7 +125,7 @@ async function serveAt(path: string, answer: Answerer): Promise<() => void> {
   server.maxConnections = boxControlLinksMax;
   rmSync(path, { force: true });
   await new Promise<void>((resolve, reject) => {
-    // Only the owner may connect, from the first moment on.
+    // The umask makes the socket private from its creation, before `chmod` can run.
     const mask = process.umask(0o177);
     server.on("error", reject).listen(path, resolve);
     process.umask(mask);

@@ -8,14 +8,14 @@ import { commandLine } from "../supervisor/texts.ts";
 export interface Damage {
   /** Such as "the append-only file is damaged". */
   readonly reason: string;
-  /** Repairs or inspects the file, or serves what can be read. */
+  /** The command that repairs or inspects the file, or serves the data that is still readable. */
   readonly command: string;
 }
 
-/** For a single server beside the box. Port 6379 may be its plain port. */
+/** The port of the server that the suggested command starts. The default, 6379, may be the box's plain port. */
 const RESCUE_PORT = "6390";
 
-/** Returns undefined also while the node tries to start again. */
+/** Returns undefined if the node has noted no damage, and while it tries to start again. */
 export function damageOf({ directory }: NodePlace): Damage | undefined {
   const note = noteIn(directory);
   return note && { reason: note.reason, command: commandLine(...remedyOf(directory, note)) };

@@ -13,13 +13,13 @@ import { BOX_LOG } from "./paths.ts";
 import { boxLinkTimes } from "./peers/limits.ts";
 
 const POLL_MS = 50;
-/** Boxes that answer and have no site by then disagree about their options. */
+/** If all boxes answer but have founded no site after this time, their options differ. */
 const FOUNDED_WITHIN_MS = 15_000;
 const SERVED_WITHIN_MS = 30_000;
-/** Set for a box whose log could not be opened for it. */
+/** This variable is set for a background box if its log could not be opened at the start. */
 const LATE_LOG = "ATOLL_LATE_LOG";
 
-/** Lets such a box open its log for each line, so that it has one when the disk works again. */
+/** With `LATE_LOG`, the box opens its log for each line, so that logging resumes when the disk works again. */
 export function withLateLog(directory: string, modules: UpModules): UpModules {
   if (process.env[LATE_LOG] === undefined) return modules;
   const path = join(directory, BOX_LOG);
@@ -27,8 +27,8 @@ export function withLateLog(directory: string, modules: UpModules): UpModules {
 }
 
 /**
- * Returns true if the cluster is not served yet, but nothing is known to prevent that. `lateMs`: for so long a box has
- * neither answered nor refused. A slow one needs more than a round for its handshakes.
+ * Returns true if the cluster is not served yet, but nothing is known to prevent that. `lateMs` is how long some box has
+ * neither answered nor refused. A slow box needs more than one round for its handshakes.
  */
 export function isWorthWaiting(
   { outlook, boxes, isAnswered }: Pick<BoxState, "outlook" | "boxes" | "isAnswered">,
@@ -39,7 +39,7 @@ export function isWorthWaiting(
   if (mayAnswer && outlook.state === "forming") return true;
   if (boxes.length === 0) return isAnswered === true && waitedMs < FOUNDED_WITHIN_MS;
   const isForming = outlook.state === "forming";
-  // Later, the list may still name a box that has left.
+  // After the founding, only members count as missing, because --join may still name a box that has left.
   const isMissing = isForming ? !isAnswered : boxes.some(({ silence }) => silence !== undefined);
   const isDown = boxes.some(({ absent }) => absent.some(({ reason }) => reason === "down"));
   return !isMissing && !isDown && (isForming || !isWell(boxes)) && waitedMs < SERVED_WITHIN_MS;
@@ -54,7 +54,7 @@ export async function detach(given: string, modules: UpModules): Promise<number>
   const directory = resolve(given);
   const path = join(directory, BOX_LOG);
   let child: Bun.Subprocess;
-  // A member must return also with a read-only disk.
+  // A member must start even with a read-only disk, so a log that cannot be opened is no error.
   const log = attempt(() => openSync(path, "a"));
   const offset = attempt(() => statSync(path).size);
   try {

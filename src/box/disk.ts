@@ -10,18 +10,21 @@ const READ_ONLY = "has a read-only disk";
 const SILENT = "has a disk that does not respond";
 
 export const PROBE_FILE = ".atoll-probe";
-/** A disk with less room is full. It stays so until it has twice as much, so that the verdict does not flap. */
+/** A disk with less room counts as full, until it has twice as much. The gap keeps the verdict from flapping. */
 export const ROOM_BYTES_MIN = 4 * 1024 * 1024;
-/** Each probe wears a memory card. */
+/** Probes are rare, because each write wears a memory card. */
 const PROBE_EVERY_MS = 60_000;
 const SUSPECT_PROBE_EVERY_MS = 2_000;
 const CALL_WITHIN_MS = 2_000;
-/** These say nothing about the disk. */
+/** These errors mean that descriptors or memory are short, not that the disk is bad. */
 const SHORTAGES = ["EMFILE", "ENFILE", "ENOMEM"];
 
 /** One system call of a probe. */
 interface Call {
-  /** False while it may still wait for one of the runtime's threads, which a silent name server can fill. */
+  /**
+   * False while the call may still be queued in the thread pool, which hanging DNS lookups can fill. That time is not the
+   * disk's.
+   */
   hasThread: boolean;
   sinceMs?: number;
   isLate?: boolean;
@@ -69,7 +72,7 @@ export class DiskWatch {
     }
   }
 
-  /** All its calls run in other threads: on a disk that hangs, even `open` does not return. */
+  /** Writes, syncs and deletes a small file. All calls are asynchronous, because on a hanging disk even `open` blocks. */
   private async probe(): Promise<void> {
     const path = join(this.directory, PROBE_FILE);
     let wasLate = false;

@@ -7,11 +7,11 @@ import { execAgain, ownCommand, RUNNING_PROGRAM } from "../io/process/own-progra
 import { isSameFile } from "../supervisor/processes.ts";
 
 const CHECK_WITHIN_MS = 20_000;
-/** From this release on, each can run any box. */
+/** This release and all later ones have TLS and the durable mode, so they can run any box. */
 const FIRST_FULL_RELEASE = "0.2.0";
 
 export class Executable {
-  /** As the user has called it, so that a link is followed anew. */
+  /** The path by which the user started the program. Links are not resolved, so a restart follows a changed link. */
   readonly path: string;
 
   constructor(private readonly serverCommand: readonly string[] = []) {
@@ -20,7 +20,10 @@ export class Executable {
     this.path = called !== null && isSameFile(called, RUNNING_PROGRAM) ? called : execPath;
   }
 
-  /** Nodes have the version of their box until that restarts, and never run a file that is half written. */
+  /**
+   * If the file was replaced, nodes start from the running program instead. So they have the box's version until it
+   * restarts, and never run a half-written file.
+   */
   get nodeCommand(): readonly string[] {
     const [program = "", ...words] = this.serverCommand;
     const isReplaced = program === process.execPath && !isSameFile(program, RUNNING_PROGRAM);
@@ -38,7 +41,7 @@ export class Executable {
       const release = releaseIn(await this.outputOf("--version"));
       if (release !== undefined && versionNumber(release) >= versionNumber(FIRST_FULL_RELEASE))
         return undefined;
-      // All earlier builds call themselves 0.1.0. Only their help, which cannot change any more, tells what they have.
+      // All earlier builds report version 0.1.0, so their help text is the only way to tell which features they have.
       const help = await this.outputOf("up", "--help");
       if (isEncrypted && !help.includes("--require-tls"))
         return `${this.path} is a release without TLS, and this site is encrypted`;

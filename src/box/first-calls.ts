@@ -10,8 +10,8 @@ const MAJORITY_WITHIN_MS = 10_000;
 const POLL_MS = 25;
 
 /**
- * Gives the first dials time to end, so that the first round does not miss a box that runs. Returns the address of a box
- * that runs with a copy of this one's folder. Nodes of both would have the same IDs, and each get some of the writes.
+ * Returns the address of a box that runs with a copy of this box's folder. The nodes of both would have the same IDs, and
+ * each would get some of the writes. This waits for the first dials, so that the first round also finds all running boxes.
  */
 export async function findTwin(
   peers: Pick<Peers, "call">,
@@ -31,8 +31,9 @@ export async function findTwin(
 }
 
 /**
- * Returns answers of enough members to include each confirmed change of the shared text. Without them, the box's nodes would let
- * a deleted user in. So slow boxes get time; those that are known to be off get none.
+ * Waits for answers from at least half of the members, so that one of them has each confirmed change of the shared text.
+ * With an outdated text, the nodes could let a deleted user log in. It waits for slow boxes, but not for those that are
+ * known to be off.
  */
 export async function hearMajority(
   peers: Pick<Peers, "call">,

@@ -19,7 +19,10 @@ import type { BoxOptions } from "./options.ts";
 import { BOX_FILE } from "./paths.ts";
 import { sharedSchema, siteSchema } from "./peers/schema.ts";
 
-/** Raised only by a change that earlier versions must not read. A site that is not durable has 2, or 1 without encryption. */
+/**
+ * The format of a durable site; an encrypted one writes 2, and others 1. Raise it only for a change that earlier versions
+ * must not read.
+ */
 const FORMAT = 3;
 
 const fileSchema = z.object({
@@ -33,7 +36,7 @@ const fileSchema = z.object({
   }),
   port: z.int().check(z.gte(1), z.lte(PORT_MAX)),
   isWitness: z.boolean(),
-  // The rest is from the last start. It serves the commands that run while the box does not.
+  // The remaining fields are the options of the last start, for commands that run while the box is stopped.
   bind: z.optional(z.string()),
   secretFile: z.string(),
   /** Without the servers' options, which may contain passwords. */
@@ -55,7 +58,8 @@ export function readBoxFile(directory: string): BoxFile | string | undefined {
     return isMissing ? undefined : `cannot read ${path}: ${messageOf(error)}`;
   }
   const value = attempt(() => JSON.parse(text));
-  // First, because a changed bit may have raised the format. So later formats must keep this checksum.
+  // The checksum is checked before the format, because damage may have raised that number. So later formats must keep this
+  // checksum.
   if (hasChangedJson(value)) return damageText(directory);
   if (value?.format > FORMAT) return `${path} is from a later version of Atoll; use that version`;
   const { data } = z.safeParse(fileSchema, value);
@@ -71,7 +75,10 @@ export function isDamaged(directory: string): boolean {
   return readBoxFile(directory) === damageText(directory);
 }
 
-/** The damaged file stays until a new one replaces it: without one, the nodes' data would be refused. */
+/**
+ * Copies the damaged file, and returns a line for the log. The original stays until it is replaced, because a directory with
+ * data but no box file is refused.
+ */
 export function keepDamaged(directory: string): string {
   const path = join(directory, BOX_FILE);
   const copy = `${path}.damaged`;
@@ -95,7 +102,7 @@ export function writeBoxFile(directory: string, options: BoxOptions, record: Box
   };
   const path = join(directory, BOX_FILE);
   const text = toByteText(`${JSON.stringify(withJsonChecksum(file), null, 2)}\n`);
-  // The shared text has hashes of passwords. A new file gets the permissions of the old one.
+  // The shared text has password hashes, so the file must be private. Its replacement inherits the old file's permissions.
   if (record.shared !== undefined) attempt(() => chmodSync(path, 0o600));
   const mask = process.umask(record.shared === undefined ? process.umask() : 0o077);
   try {
@@ -116,8 +123,8 @@ export class RecordStore {
   ) {}
 
   /**
-   * Throws if a change of the box itself cannot be written. News of other boxes may wait for the disk: after a crash the
-   * box learns them again, like one that was off.
+   * Throws if the write fails and the record changes this box's own state. Changes that came from other boxes are retried
+   * later: after a crash, the box would learn them again from those boxes.
    */
   save(record: BoxRecord): void {
     this.unsaved = undefined;
@@ -126,7 +133,7 @@ export class RecordStore {
       this.saved = record;
     } catch (error) {
       const { saved } = this;
-      // A node that was removed would only start again, empty.
+      // A lower node count may be lost safely: the removed node would only start again, empty.
       const isOwn = saved === undefined || record.nodeCount > saved.nodeCount;
       if (isOwn || ownPart(record) !== ownPart(saved)) throw error;
       this.unsaved = record;
@@ -246,7 +253,7 @@ function foreignData(directory: string, what = "no"): string | undefined {
   );
 }
 
-/** Returns what a box says that has left its site, or was replaced. */
+/** Returns the message of a box that has left its site, or was replaced. */
 export function endedText(directory: string): string {
   return `This box is no longer a member of its cluster. ${rejoinText(directory)}`;
 }

@@ -1,4 +1,4 @@
-/** What the directories of a box's nodes tell about the box, for one whose `atoll-box.json` is damaged. */
+/** Recovers a box's site, port and node count from its nodes' directories, for when `atoll-box.json` is damaged. */
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../base/attempt.ts";
@@ -22,7 +22,7 @@ export function readTraces(directory: string): NodeTraces | undefined {
   });
   const valuesOf = (directive: string): string[] =>
     settings.flatMap(([name, value = ""]) => (name === directive ? value : []));
-  // A redis.conf may end in the middle of that line.
+  // Only complete IDs count, because a damaged redis.conf may end in the middle of this line.
   const sites = new Set(valuesOf("cluster-bus-site").filter((id) => /^[0-9a-f]{32}$/.test(id)));
   const [siteId] = sites;
   const port = Math.min(...ports);

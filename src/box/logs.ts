@@ -1,4 +1,4 @@
-/** Bounds the logs of a box and its nodes, on a machine that nobody looks after. */
+/** Limits the size of the logs of a box and its nodes, so that they cannot fill the disk. */
 import { copyFileSync, statSync, truncateSync } from "node:fs";
 import { attempt } from "../base/attempt.ts";
 import { boxLogBytesMax } from "../base/limits.ts";

@@ -21,7 +21,7 @@ export function loginOf(secrets: Secrets, site: Site): Login {
 }
 
 const TIMEOUT_MS = 2_000;
-/** A node with thousands of users has much to do for ACL LIST. */
+/** The digests are not computed in each round, because ACL LIST is slow on a node with thousands of users. */
 const DIGESTS_EVERY_MS = 2_500;
 const SECTIONS = ["clients", "memory", "persistence", "replication", "cluster", "keyspace"];
 
@@ -92,10 +92,10 @@ function certificateWarning(info: string): string | undefined {
 export class NodeLink {
   /** Why the last look has failed. */
   failure: CallFailure | undefined;
-  /** Two looks in a row have found it waiting for its disk. */
+  /** True if an fsync of the node was pending in two looks in a row. */
   isSyncSlow = false;
   private configVersion: string | undefined;
-  /** Asked once for each connection. */
+  /** Whether the node's release has the durable mode. The box asks once for each connection. */
   private mayBeDurable: boolean | undefined;
   private wasSyncing = false;
   private digested: { readonly digests: OwnNode["digests"]; readonly atMs: number } | undefined;

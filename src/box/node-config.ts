@@ -29,10 +29,13 @@ const INCLUDE = `include ../${SITE_CONFIG}`;
 const OWN_MARK = "# atoll up writes the following lines anew before each start.";
 const GIVEN_MARK = "# Set for the whole box:";
 
-/** Otherwise a replica with a full disk crashes. The keeper notices the disk, and the copy in memory is still of use. */
+/**
+ * Without this, a replica with a full disk exits. Its copy in memory is still useful, and the keeper notices the disk
+ * anyway.
+ */
 const KEEPS_REPLICA = "replica-ignore-disk-write-errors yes";
 
-/** The last directive that the box writes. A file without it has lost its end. */
+/** The last directive that the box writes. A file without it is truncated. */
 const LAST_DIRECTIVE = "cluster-secret-users";
 const DAMAGED_COPY = "redis.conf.damaged";
 
@@ -81,7 +84,8 @@ export function writeNodeConfig(
   // A later release may have shared a directive that this one lacks. The node reports it as differing.
   const settings = Object.entries(share?.settings ?? {}).filter(([name]) => findDirective(name));
   const shared = [...siteDefaults(site), ...linesOf(settings)];
-  // A running node may still have earlier values, and store them.
+  // A running node may still have values that were given earlier, and CONFIG REWRITE would store them. So their directives
+  // stay listed.
   const earlier = isRunning ? givenIn(old ?? []) : [];
   const given = [
     ...new Set([
@@ -91,7 +95,7 @@ export function writeNodeConfig(
     ]),
   ];
   const kept = keptLines(isDamaged ? mended(old) : (old ?? DEFAULTS), shared.map(directiveOf));
-  // It stands among the kept lines, so that it stays when an earlier release runs the box.
+  // This goes among the kept lines, so that an earlier release keeps it when it rewrites the file.
   if (site.databases !== undefined && !kept.map(directiveOf).includes("cluster-databases"))
     kept.push(`cluster-databases ${site.databases}`);
   const lines = [
@@ -132,7 +136,8 @@ export function writeNodeConfig(
   if (isDamaged)
     return `${path} was damaged, and is written again. Settings that you had added may be missing; see ${copy}`;
   if ([...given, ...lines.map(directiveOf)].includes("appendonly")) return undefined;
-  // The line is not added: the node may have run without it, and would then load an outdated append-only file.
+  // The box only warns, and does not add the line. The node may have run without it, and would then load an outdated
+  // append-only file.
   return `${path} has lost "appendonly yes". Send CONFIG SET appendonly yes and CONFIG REWRITE to that node`;
 }
 
@@ -160,7 +165,7 @@ function hasZeros(line: string): boolean {
   return line.includes("\0");
 }
 
-/** Returns the whole lines of a damaged file, after the defaults that it has lost. */
+/** Returns the intact lines of a damaged file, preceded by the defaults that it has lost. */
 function mended(old: readonly string[]): string[] {
   // A file that has lost its end may stop in the middle of a line.
   const whole = (hasEnd(old) ? old : old.slice(0, -1)).filter((line) => !hasZeros(line));

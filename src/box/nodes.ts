@@ -43,17 +43,17 @@ export interface NodesModules {
 interface KeptNode {
   readonly link: NodeLink;
   restarter: NodeRestarter;
-  /** It has not answered yet, and has not died. */
+  /** The node has neither answered nor died since it was started. */
   isNew: boolean;
-  /** It has answered the last look, if only that it loads its data. */
+  /** The node has answered the last look, even if only to say that it is loading. */
   answers: boolean;
-  /** Its present silence is in the log. */
+  /** The log already says that the node does not answer. */
   isReported: boolean;
 }
 
 const READY_WITHIN_MS = 60_000;
 const STOPPED_WITHIN_MS = 60_000;
-/** A node's directory gets this name before it is deleted, so that no half of one remains. */
+/** A node's directory is renamed to this before it is deleted, so that a crash leaves no partial directory under its port. */
 const REMOVED = "removed-node";
 
 interface Ports {
@@ -71,7 +71,7 @@ export function placesOf(directory: string, ports: Ports, count: number): NodePl
   }));
 }
 
-/** Returns why these nodes cannot listen. A member cannot change its --port. */
+/** Returns why these nodes cannot listen. A member of a site cannot change its --port, so it gets other advice. */
 export function listenProblem(
   places: readonly NodePlace[],
   isMember: boolean,
@@ -111,7 +111,7 @@ export class BoxNodes {
   readonly processes = new Map<number, NodeProcess>();
   private readonly kept = new Map<number, KeptNode>();
   private record: BoxRecord | undefined;
-  /** As they were when they could last be read. */
+  /** The box's own settings, from the last time that they were valid. */
   private own: OwnSettings = { values: {}, userNames: [] };
   private share: NodeShare | undefined;
   private readonly teller = new Teller();
@@ -143,7 +143,7 @@ export class BoxNodes {
     return this.kept.get(port)?.link;
   }
 
-  /** Starts the nodes that the record adds. It must be on disk. */
+  /** Starts the nodes that the record adds. The record must be saved first. */
   follow(record: BoxRecord): void {
     const before = this.record?.nodeCount ?? 0;
     if (this.record === undefined) this.deleteRemoved();
@@ -172,7 +172,7 @@ export class BoxNodes {
       node.isNew = this.processes.has(place.port);
     }
     if (!isChanged) return;
-    // Each start writes the files, too. But the disk may be full by then.
+    // Write the nodes' configuration now. Each start of a node writes it too, but the disk may be full by then.
     for (const { place } of this.running)
       attempt(() => writeNodeConfig(place, this.options, this.site, this.share, true));
   }
@@ -241,7 +241,7 @@ export class BoxNodes {
     return this.options.isWitness ? 1 : usualNodeCount(this.site);
   }
 
-  /** Lets a node that cannot load its files start as a new one. Throws if that fails. */
+  /** Moves a node's damaged files away, so that it starts empty. Throws if that fails. */
   setAside(port: number): void {
     const { link, restarter } = this.kept.get(port)!;
     if (this.running.some(({ place }) => place.port === port))
@@ -250,7 +250,10 @@ export class BoxNodes {
     restarter.hurry();
   }
 
-  /** The start and the end of a process are reported elsewhere. */
+  /**
+   * Logs once that a running node does not answer. A lost or failed connection is skipped: it means that the process
+   * starts or has ended, which is logged elsewhere.
+   */
   private explainSilence(node: KeptNode, process: NodeProcess): void {
     const { failure } = node.link;
     if (node.isReported || failure === undefined) return;
@@ -269,7 +272,7 @@ export class BoxNodes {
     node.restarter.stop();
     try {
       const running = this.running.filter((each) => each.place.port === port);
-      // A node that hangs on its disk would hold up the steps of all boxes.
+      // The wait is limited, because no box can take a step until this one ends, and the node may hang on its disk.
       const stopped = new NodeStop(running, () => undefined, this.login).run();
       if (!(await Promise.race([stopped, setTimeout(STOPPED_WITHIN_MS, false, { ref: false })]))) {
         throw new Error("the node does not stop; see its log");
@@ -349,7 +352,7 @@ export class BoxNodes {
     };
     const command = this.modules.serverCommand();
     const words = argumentsOf(this.directory, options, place.port);
-    // Not in the file, which an earlier release must still be able to use.
+    // This is passed as an argument, because an earlier release could not start with it in redis.conf.
     if (!site.isEncrypted) words.push("--cluster-secret-tls", "accept");
     return NodeProcess.start(place, command, words, this.usualCount, variables);
   }

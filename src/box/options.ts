@@ -2,7 +2,7 @@
 import { busPortIncrement } from "../cluster/limits.ts";
 import type { BoxSettings } from "../keeper/report.ts";
 
-/** From the first client port to the port on which the boxes talk: the one below the first bus port. */
+/** The distance from the first client port to the port on which boxes talk, which is just below the first bus port. */
 export const BOX_PORT_DISTANCE = busPortIncrement - 1;
 /** The length of each range of ports that a box should have to itself. */
 export const PORTS_PER_BOX = 10;

@@ -51,7 +51,7 @@ export function adviceOf(
   boxes: readonly BoxLine[],
 ): string[] {
   const { port, plainPort, bind, isWitness, secretFile } = options;
-  // A box runs more nodes while it stands in for another one.
+  // The ranges leave room for the extra nodes that a box runs while another box is missing.
   const count = isWitness
     ? 1
     : PORTS_PER_BOX * Math.ceil((2 * (record?.nodeCount ?? 1)) / PORTS_PER_BOX);
@@ -152,7 +152,7 @@ export class BoxOutput {
     this.log(`${start} in ${this.directory}. It listens on ${where}, and looks for ${names}.`);
   }
 
-  /** Logs each change of the verdict. While the cluster has never been served, the outlook says it all. */
+  /** Logs each change of the verdict, once the cluster has been served. Before that, the outlook already says what is wrong. */
   showHealth(health: Health): void {
     const [verdict = ""] = healthLines(health);
     if (!this.hasAdvised || verdict === this.verdict) return;

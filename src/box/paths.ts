@@ -13,7 +13,7 @@ export const SITE_CONFIG = "site.conf";
 /** The directory of the box that the Debian package runs. */
 export const SERVICE_DIRECTORY = "/var/lib/atoll/site";
 
-/** A box that still waits for the others has only its socket. */
+/** A box that has not joined a site yet has no box file, so its socket counts, too. */
 export function holdsBox(directory: string): boolean {
   return [BOX_FILE, BOX_SOCKET].some((name) => existsSync(join(directory, name)));
 }

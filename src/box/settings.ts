@@ -1,6 +1,7 @@
 /**
- * The operator's settings for the nodes of a box: `site.conf`, and the options after "--". They are checked early, because
- * a new box starts its nodes only when all boxes are there, and a restart must not stop nodes that cannot return.
+ * The operator's settings for the nodes of a box: `site.conf`, and the options after "--". The box checks them itself,
+ * because a new box starts its nodes only when all boxes are there, and a restart must not stop nodes that could not start
+ * again.
  */
 
 import { existsSync, readFileSync } from "node:fs";
@@ -32,7 +33,7 @@ const FROM_SECRET = "it follows from --secret-file";
 const SAME_FOR_ALL = "all nodes of the box would get the same port";
 const OWN_TLS =
   "a site has TLS on its usual ports, with certificates that follow from --secret-file";
-/** These would protect nothing, except on the HTTP port. */
+/** Directives that verify peers' certificates. In a site they have no effect, except on the HTTP port. */
 const PEER_CHECKS = /^tls-(?:auth-clients|ca-cert|client-|expected-peer)/;
 const NO_PEER_CHECKS =
   "the clients of a site log in by password, and its nodes trust only --secret-file";
@@ -92,7 +93,7 @@ export function siteConfigLines(directory: string): string[] {
 
 interface Settings {
   readonly settings: Configuration;
-  /** The directives that they name. */
+  /** The directives that the operator has set. */
   readonly names: readonly string[];
 }
 
@@ -158,7 +159,7 @@ function storageProblem(settings: Configuration, names: readonly string[]): stri
   return undefined;
 }
 
-/** Adds what the box sets, and returns why a node would refuse the whole. */
+/** Adds the directives that the box sets, and returns why a node would refuse to start with the result. */
 export function problemAsNode(settings: Configuration): string | undefined {
   const options =
     "cluster-enabled yes\ncluster-bus-secret-file secret\ncluster-bus-site site\ncluster-secret-tls yes";
@@ -274,7 +275,7 @@ function userText(settings: Configuration): string {
 }
 
 export interface OwnSettings {
-  /** By the first name of each directive. */
+  /** The keys are the directives' main names, not their aliases. */
   readonly values: Readonly<Record<string, string>>;
   readonly userNames: readonly string[];
 }

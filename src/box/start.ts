@@ -26,7 +26,7 @@ import { settingsProblem } from "./settings.ts";
 /** Returns the exit code: 0 after the user has stopped the box or it has left its site, 1 after an error. */
 export async function startBox(given: BoxOptions, modules: UpModules): Promise<number> {
   const directory = resolve(given.directory);
-  // This comes before the lock, which would leave a file in a directory that is refused.
+  // Check the directory before locking it, so that a refused directory gets no lock file.
   const early = matchFolder(directory, given);
   if (typeof early === "string") return fail(modules, early);
   if (early?.hasEnded) return await endAgain(directory, given, early, modules);
@@ -36,7 +36,7 @@ export async function startBox(given: BoxOptions, modules: UpModules): Promise<n
   const hasDamage = isDamaged(directory);
   const options = { ...given, former: hasDamage ? readTraces(directory) : undefined };
   const isMember = (early ?? options.former) !== undefined;
-  // A member must return also with a full disk: its nodes may still run, or serve reads.
+  // A member skips the disk probe. It must start even with a full disk, because its nodes may still run or serve reads.
   const problem =
     settingsProblem(directory, options, early?.site) ??
     (isMember ? undefined : probeDisk(directory));
@@ -75,7 +75,7 @@ function prepare(directory: string, options: BoxOptions): BoxRecord | string | u
   try {
     const problem = portsProblem(directory, options, record);
     if (problem !== undefined) return problem;
-    // A member's nodes create it when they can start.
+    // Only a new box creates site.conf here. A member does so when it starts a node, because its disk may be full now.
     if ((record ?? options.former) === undefined) ensureSiteConfig(directory);
   } catch (error) {
     return `cannot write to ${directory}: ${messageOf(error)}`;
@@ -112,7 +112,7 @@ function portsProblem(
   );
 }
 
-/** The box may have been killed before it had stopped its nodes. */
+/** For a box that has left its site: stops nodes that still run, because the box may have been killed before it stopped them. */
 async function endAgain(
   directory: string,
   options: BoxOptions,

@@ -1,4 +1,7 @@
-/** Performs the keeper's steps on a node of this box. The keeper has decided on an earlier look, so each looks again. */
+/**
+ * Performs the keeper's steps on a node of this box. The node may have changed since the keeper decided, so each step reads
+ * its state again.
+ */
 
 import { messageOf } from "../base/attempt.ts";
 import { manualFailoverTimeoutMs } from "../cluster/limits.ts";
@@ -26,7 +29,7 @@ const RELEASED_WITHIN_MS = 5000;
 const POLLS_PER_LOOK = 20;
 /** Enough for the 256 MB of one step at 1 Mbit/s. */
 const MOVED_WITHIN_MS = 3_600_000;
-/** The node gives up by itself; an election that has begun by then may still be won. */
+/** The node abandons a manual failover after its timeout, but may still win an election that began just before. */
 const PROMOTED_WITHIN_MS = manualFailoverTimeoutMs + 3000;
 
 /** Resolves when the step has ended, with the reason if it has failed. */
@@ -41,7 +44,10 @@ export async function takeStep(step: NodeStep, modules: StepModules): Promise<st
   }
 }
 
-/** A new node needs a moment to learn of the other node of a step. If the step failed for that, the keeper would wait long. */
+/**
+ * Reads the node's state, and waits until it knows the other node of the step. A new node needs a moment for that, and a
+ * failed step is retried only after a long pause.
+ */
 async function lookFor(step: NodeStep, link: StepModules["link"]): ReturnType<NodeLink["look"]> {
   const otherId =
     step.kind === "replicate" ? step.primaryId : step.kind === "move" ? step.targetId : undefined;
@@ -82,7 +88,7 @@ async function perform(
   }
 }
 
-/** A member of a durable shard refuses at first, and asks its primary to take it off the list. */
+/** Detaches a replica. In a durable shard it replies TRYAGAIN until its primary has removed it from the member list. */
 async function release(link: StepModules["link"]): Promise<string | undefined> {
   let problem: string | undefined;
   const hasEnded = async (): Promise<boolean> => {
@@ -130,7 +136,8 @@ async function move(
     if (job === undefined) return "the node has restarted";
     if (job.get("state") === "success") return undefined;
     if (!isRunningJob(job)) return job.get("message") || job.get("state");
-    // A job ends when the majority misses its target, but not when only the link between the two is broken.
+    // A job ends by itself when its target is marked as failed. If only the link to the target is broken, the box must
+    // cancel it.
     const node = polls % POLLS_PER_LOOK === 0 ? await link.look() : "silent";
     const isCut =
       typeof node === "object" && node.view.some((line) => line.id === targetId && isFailing(line));

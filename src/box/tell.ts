@@ -10,18 +10,25 @@ import type { NodeShare } from "../resp/site-orders.ts";
 import { type SiteOrders, wordsOfOrders } from "../resp/site-orders.ts";
 import type { NodeLink } from "./look.ts";
 
-/** Just below the pause between two rounds, so that each of these repeats it. */
+/**
+ * Unchanged orders are repeated after this time. It is just below the pause between idle rounds, so each of them repeats the
+ * orders.
+ */
 const TELL_EVERY_MS = 900;
 
-/** A new box gets its nodes one by one, and the first must leave memory for the others. */
+/**
+ * Returns how many nodes a box runs when no box is missing. Memory is divided by this number, because a new box gets its
+ * nodes one by one, and the first must leave room for the others.
+ */
 export function usualNodeCount({ shape, members, seats, wasWhole }: Site): number {
   const boxes = members.filter(({ state }) => state !== "gone");
   return sizeOf(shape, wasWhole || boxes.length > seats.length ? boxes : seats).nodesPerHost;
 }
 
 /**
- * Each node has the share that it would have with the usual number of nodes, so a stand-in takes nothing from the others.
- * While there is one, the shares add up to more than the machine has. The primaries then divide what is really free.
+ * Each node gets the share of memory that it would have with the usual number of nodes, so an extra copy for a missing box
+ * does not shrink the others. With extra copies, the shares add up to more than the machine has. So `roomBytes` then limits
+ * each primary's growth to its part of the free memory.
  */
 export function memoryOrders(
   nodes: readonly NodeReport[],
@@ -48,7 +55,7 @@ export class Teller {
   ): void {
     const nowMs = performance.now();
     const { bootMs, roomBytes } = orders;
-    // These numbers differ a little in each round.
+    // Numbers that drift in each round are left out, so that they do not count as a change.
     const text = JSON.stringify([
       outlook,
       share?.version,
@@ -62,7 +69,7 @@ export class Teller {
     const last = this.told.get(link);
     if (text === last?.text && nowMs < last.atMs + TELL_EVERY_MS) return;
     this.told.set(link, { text, atMs: nowMs });
-    // A box that has crashed and was upgraded takes over nodes of release 0.1.0.
+    // After a crash and an upgrade, a box may take over running nodes of release 0.1.0. They know neither orders nor "idle".
     const isOld = seen !== undefined && seen.site === undefined;
     const state = isOld && outlook.state === "idle" ? "waiting" : outlook.state;
     const lacksShare = share !== undefined && seen?.site?.configVersion !== share.version;

@@ -16,8 +16,9 @@ export async function addressesFor(
   if (normalIp(host) !== null) return [plainIp(host)];
   const found = (await own.resolve(host).catch(() => [])).map(plainIp);
   const { bind } = own;
-  // Debian gives the machine's own name the address 127.0.1.1, where a box with `--bind` does not listen. But boxes
-  // that share a machine through addresses of the loopback network may have names, too.
+  // Debian resolves the machine's own name to 127.0.1.1, where a box with `--bind` does not listen, so use the bound
+  // address. If that is a loopback address too, the name may be another box's on this machine. Then only the machine's own
+  // name is replaced.
   if (bind !== undefined && port === own.port && found.some(isLoopback)) {
     if (!isLoopback(bind) || (found.includes("127.0.1.1") && isMachineName(host))) return [bind];
   }
@@ -38,7 +39,7 @@ export function plainIp(address: string): string {
   return (normalIp(address) ?? address).replace(/^::ffff:(?=\d+\.)/, "");
 }
 
-/** Returns true also if the system does not list its addresses, as in some sandboxes. */
+/** Returns true if the machine has this address, or if its addresses cannot be listed, as in some sandboxes. */
 export function isOwnAddress(ip: string): boolean {
   const interfaces = attempt(networkInterfaces);
   if (interfaces === undefined) return true;

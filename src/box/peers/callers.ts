@@ -16,19 +16,19 @@ interface Caller {
   readonly ip: string;
   readonly channel: Channel;
   readonly unsent: SendQueue;
-  /** Ends the link if the proof, or the next call, does not come. */
+  /** Closes the link if the handshake, or the next call, does not come in time. */
   timer: Timer | undefined;
   hasCalled: boolean;
 }
 
 export class Callers {
   private listeners: readonly Listening[] = [];
-  /** In both, the one that has been silent longest comes first. */
+  /** Both sets are ordered by last activity, oldest first. */
   private readonly unproven = new Set<Caller>();
   private readonly proven = new Set<Caller>();
   private readonly refusals: RefusalLog;
 
-  /** `onArrival` follows the first call on each link. */
+  /** `onArrival` is called after the first call on each link. */
   constructor(
     private readonly settings: LinkSettings,
     private readonly onArrival: () => void,
@@ -106,7 +106,7 @@ export class Callers {
     if (this.proven.size > boxCallersMax) this.drop(first!);
   }
 
-  /** Puts the caller last in `group`. */
+  /** Moves the caller to the end of `group`, and restarts its timeout. */
   private keep(caller: Caller, group: Set<Caller>, forMs: number): void {
     this.forget(caller);
     group.add(caller);
@@ -126,7 +126,7 @@ export class Callers {
     this.forget(caller);
     channel.end();
     unsent.clear();
-    // Not a reset, which could overtake the verdict of the handshake.
+    // Close gracefully. A TCP reset could discard the reply that tells the caller why its handshake failed.
     socket.close();
   }
 

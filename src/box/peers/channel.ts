@@ -98,7 +98,8 @@ export class Channel {
     const wasProven = seal.secret !== undefined;
     const { reply, records, fault } = seal.receive(chunk);
     if (reply !== undefined) owner.write(reply);
-    // The other box may have the new secret as well. The next handshake shows that.
+    // The link's secret was removed from the file. That is not reported as a wrong secret, because the other box may have
+    // the new one too. The next handshake decides.
     if (this.hasRemovedSecret) owner.onFault(silences.mute);
     else if (!wasProven && seal.secret !== undefined) this.onSecretProven();
     for (const record of records) {
@@ -110,7 +111,7 @@ export class Channel {
     if (fault !== undefined && !this.isEnded) owner.onFault(faultSilences[fault]);
   }
 
-  /** No more events follow, also for the rest of the current chunk. */
+  /** After this, the owner gets no more events, not even for the rest of the current chunk. */
   end(): void {
     if (this.isEnded) return;
     this.isEnded = true;

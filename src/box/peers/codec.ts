@@ -1,6 +1,6 @@
 /**
- * Reports as MessagePack. To encode and check one takes a millisecond, and each passes several links, mostly with nothing
- * new but its clock. So the clock comes last, and what is before it is encoded and checked only when it has changed.
+ * Encodes and decodes reports as MessagePack. Encoding and validating one takes a millisecond, and usually only its clock
+ * differs from the last one. So the clock is the last field, and the bytes before it are cached.
  */
 
 import { decode, encode } from "@msgpack/msgpack";
@@ -12,15 +12,15 @@ import { boxReportBytesMax } from "./limits.ts";
 import { reportSchema } from "./schema.ts";
 
 const packLimits = { depthMax: 16, elementsMax: boxReportBytesMax / 4, allowsMaps: true };
-/** Fractions are encoded as doubles, in whose place the real times fit. */
+/** A placeholder. MessagePack encodes fractions as 8-byte doubles, so the real times can be written over them. */
 const blankClock = { wallMs: 0.5, siteMs: 0.5 };
 const clockPattern = /^\xa5clock\x82\xa6wallMs\xcb.{8}\xa6siteMs\xcb.{8}$/s;
-/** Counted from the end of a report. */
+/** Offsets of the clock field and of its two numbers, counted back from the end of a report. */
 const [CLOCK_AT, WALL_AT, SITE_AT] = [39, 24, 8];
 
 interface Received {
   readonly length: number;
-  /** Its bytes before the clock. */
+  /** The report's bytes before the clock field. */
   readonly head: Buffer;
   readonly report: BoxReport;
 }

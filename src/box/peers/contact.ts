@@ -7,13 +7,13 @@ import { addressesFor } from "./addresses.ts";
 import { OutgoingLink } from "./outgoing.ts";
 import { type LinkSettings, type Silence, silences } from "./settings.ts";
 
-/** When the addresses of a name fail in different ways, the first of these says the most. */
+/** If the addresses of a name fail for different reasons, the reason that comes first in this list is reported. */
 const byWeight: readonly Silence[] = Object.values(silences);
 
 export class Contact {
   private link: OutgoingLink | undefined;
   private silence: Silence = silences.mute;
-  /** The links of the running dial, one for each address. A new array ends that dial. */
+  /** The links of the running dial, one for each address. A dial stops when it finds this array replaced. */
   private attempts: OutgoingLink[] = [];
   private timer: Timer | undefined;
   private pauseMs: number;
@@ -22,7 +22,7 @@ export class Contact {
   /** Settles when the first dial has ended, or has taken too long. */
   private readonly firstDial = Promise.withResolvers<void>();
   private isAwaited = true;
-  /** The link has led to this process itself, and is trusted to do so until then. */
+  /** Set if the link leads back to this process. Until `untilMs`, calls on it are answered without the network. */
   private loop: { readonly link: OutgoingLink; readonly untilMs: number } | undefined;
 
   constructor(
@@ -51,18 +51,20 @@ export class Contact {
       return { contact, report: own, ip, ownIp };
     const report = await link.call(own, deadlineMs - performance.now());
     if (typeof report === "string") return { contact, silence: report };
-    // Only a valid report resets the pause, not the handshake. Otherwise a box with useless answers would be dialled without one.
+    // The backoff is reset by a valid report, not by the handshake. Otherwise a box that sends invalid reports would be
+    // redialled in a tight loop.
     this.pauseMs = redialMs;
     const receivedMs = performance.now();
-    // A link without TLS must go on calling, so that it is refused once the site needs TLS.
+    // Calls on a link without TLS are never skipped, because sending is what closes it once the site requires TLS.
     if (link.usesTls && report.id === own.id && report.runId === own.runId)
       this.loop = { link, untilMs: receivedMs + resolveMs };
-    // If this process has stood still, the answer has waited in its socket, and its clock seems to be behind.
+    // If this process was suspended, the answer has waited in the socket. Its clock would seem to be behind, so it is
+    // dropped.
     const timely = receivedMs > deadlineMs ? { ...report, clock: undefined } : report;
     return { contact, report: timely, ip, ownIp, receivedMs };
   }
 
-  /** Dials now, unless the link is open. A running dial may be waiting for a packet that was lost. */
+  /** Dials again now, unless the link is open. That also replaces a running dial, which may be waiting for a lost packet. */
   hurry(): void {
     if (this.link !== undefined) return;
     this.pauseMs = this.settings.times.redialMs;
@@ -115,7 +117,7 @@ export class Contact {
     this.pauseMs = Math.min(2 * this.pauseMs, this.settings.times.redialMsMax);
   }
 
-  /** Never two lookups at once: each occupies one of the runtime's few threads while the name server is silent. */
+  /** Runs at most one lookup at a time. While the name server does not answer, each blocks one of the runtime's few threads. */
   private resolve(): Promise<string[]> {
     this.lookup ??= addressesFor(this.name, this.settings).finally(() => {
       this.lookup = undefined;
@@ -124,7 +126,7 @@ export class Contact {
     return this.lookup;
   }
 
-  /** Ends a link to an address that the name no longer has. A failure of the name server ends none. */
+  /** Closes the link if the name no longer resolves to its address. If the lookup fails, the link stays open. */
   private async checkAddress(link: OutgoingLink): Promise<void> {
     if (performance.now() - this.resolvedAtMs < this.settings.times.resolveMs) return;
     const addresses = await this.resolve();

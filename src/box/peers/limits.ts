@@ -1,20 +1,26 @@
 /** The sizes and times of the links between boxes. */
 
-/** Entries of one list in a report, such as the members that a site has ever had; and the characters of one text. */
+/**
+ * The most entries of one list in a report, such as all members that a site has ever had, and the most characters of one
+ * text.
+ */
 export const boxListLengthMax = 4096;
 export const boxTextLengthMax = 500;
-/** One report. A link ends when twice as much is unsent. */
+/** The largest report. A link is closed when its unsent bytes exceed twice this size. */
 export const boxReportBytesMax = 4 * 1024 * 1024;
-/** Links from other boxes that have proved the secret. The one that has been silent longest gives way. */
+/** The most incoming links that have proved the secret. Above that, the one that has been idle longest is closed. */
 export const boxCallersMax = 1024;
-/** Addresses of one name that are dialled. */
+/** The most addresses that are dialled for one name. */
 export const boxAddressesMax = 8;
 export const boxLinkTimes = {
-  /** From the dial to the end of the handshakes, four round trips. The system needs three seconds to find that a neighbour is switched off. */
+  /**
+   * The timeout for connecting and the handshakes, which take four round trips. It exceeds the three seconds that the kernel
+   * needs to find that a host on the same network is off.
+   */
   proofMs: 5000,
-  /** The head start of one address of a name before the next. */
+  /** The delay before the next address of a name is dialled, too. */
   headStartMs: 100,
-  /** For the answer to a call. The first call to a contact spends up to `firstWaitMs` of it on the dial. */
+  /** The timeout of a call. The first call to a contact spends up to `firstWaitMs` of it waiting for the dial. */
   answerMs: 1000,
   firstWaitMs: 250,
   /** The pause after a failed dial, which doubles up to the maximum. */
@@ -22,6 +28,6 @@ export const boxLinkTimes = {
   redialMsMax: 2000,
   /** How often the name of an open link is resolved again, and a box calls itself. */
   resolveMs: 3000,
-  /** A caller that has been silent this long may have lost its power. */
+  /** An incoming link that is idle for this long is closed, because the caller may have lost power. */
   idleMs: 60_000,
 };

@@ -1,4 +1,4 @@
-/** A link that this box has dialled, to one address. It uses `node:net`, because `Bun.connect` cannot be called off. */
+/** A link that this box has dialled, to one address. It uses `node:net`, because `Bun.connect` cannot be cancelled. */
 import { Socket } from "node:net";
 import { codeOf } from "../../io/system-error.ts";
 import type { BoxReport } from "../../keeper/report.ts";
@@ -6,7 +6,7 @@ import { plainIp } from "./addresses.ts";
 import { Channel } from "./channel.ts";
 import { type LinkSettings, type Silence, silences } from "./settings.ts";
 
-/** A refusal takes one round trip. The search for a neighbour that is switched off takes longer. */
+/** A real refusal arrives within one round trip. A later error means that the host was not found on the network. */
 const refusalMsMax = 900;
 
 export class OutgoingLink {
@@ -48,7 +48,7 @@ export class OutgoingLink {
     socket.on("end", () => this.close());
     socket.on("error", async (error) => {
       if (this.channel !== undefined || codeOf(error) === "ECONNRESET") return this.close();
-      // The runtime reports most failures as a refusal.
+      // The runtime reports most failures as ECONNREFUSED, so the elapsed time and the route must confirm it.
       const mayBeRefusal =
         codeOf(error) === "ECONNREFUSED" && performance.now() - startMs < refusalMsMax;
       const isRefusal = mayBeRefusal && (await hasRoute(ip, port));
@@ -57,7 +57,7 @@ export class OutgoingLink {
     try {
       socket.connect({ host: ip, port, ...(localAddress && { localAddress }) });
     } catch {
-      // The port does not exist.
+      // The port number is out of range.
       this.close(silences.unreachable);
     }
   }
@@ -70,7 +70,10 @@ export class OutgoingLink {
     return this.channel?.usesTls ?? false;
   }
 
-  /** Only for a proven link. It ends when the answer is late, so no later call can get that answer. */
+  /**
+   * The handshake must be complete. A timeout closes the link, so that a late answer is never taken for that of a later
+   * call.
+   */
   call(report: BoxReport, withinMs: number): Promise<BoxReport | Silence> {
     if (this.silence !== undefined) return Promise.resolve(this.silence);
     return new Promise((resolve) => {
@@ -99,7 +102,7 @@ export class OutgoingLink {
   }
 }
 
-/** Connecting a datagram socket asks the table of routes, and sends nothing. */
+/** Connecting a UDP socket looks up the route, and sends no packet. */
 async function hasRoute(ip: string, port: number): Promise<boolean> {
   try {
     const hostname = ip.includes(":") ? "::" : "0.0.0.0";

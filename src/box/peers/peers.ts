@@ -40,7 +40,7 @@ export class Peers {
 
   private constructor(private readonly settings: LinkSettings) {
     this.callers = new Callers(settings, () => {
-      // The caller may have just started. Which of the names is its own is not known.
+      // The caller may have just started. We do not know which name is the caller's, so all closed links are redialled.
       for (const contact of this.contacts.values()) contact.hurry();
       settings.onNews();
     });

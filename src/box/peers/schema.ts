@@ -24,7 +24,7 @@ import { healthLevels } from "../../resp/keeper-info.ts";
 import { refusals, type SiteFacts } from "../../resp/site-orders.ts";
 import { boxListLengthMax, boxTextLengthMax } from "./limits.ts";
 
-/** Also demands the optional fields, which would otherwise be dropped without a word from the compiler. */
+/** The shape must list the optional fields, too. Otherwise a forgotten one would compile, and parsing would drop it. */
 function fields<Type>(
   shape: { [Key in keyof Required<Type>]: z.ZodMiniType<Type[Key]> },
 ): z.ZodMiniType<Type> {
@@ -41,9 +41,9 @@ const slot = count.check(z.lt(SLOT_COUNT));
 const bytes = z.custom<number>((value) => typeof value === "number" && !Number.isNaN(value));
 const flag = z.boolean();
 
-/** Names and IDs are compared, so a bad one cannot be repaired. */
+/** Names and IDs are compared between boxes, so an invalid one is refused instead of being cleaned up. */
 const word = z.string().check(z.maxLength(boxTextLengthMax), z.regex(/^[^\p{C}\p{Z}]*$/u));
-/** A sentence is only shown. It may quote any error, which is no reason to refuse the report. */
+/** A sentence is only displayed, and may quote any error. So it is shortened and made printable instead of being refused. */
 const sentence = z.pipe(
   z.string(),
   z.transform((text) => printableUnicode(toByteText(text.slice(0, boxTextLengthMax)))),

@@ -26,7 +26,7 @@ export interface LinkSettings {
   readonly times: typeof boxLinkTimes;
 }
 
-/** Each follows the name of a box in a sentence. The earlier ones say more. */
+/** Why a box gives no answer, as clauses that follow its name. They are ordered from the most to the least informative. */
 export const silences = {
   otherSecret: faultTexts["wrong-secret"],
   unreadable: "sends a report that this version of Atoll cannot read",

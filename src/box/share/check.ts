@@ -18,11 +18,14 @@ import { SITE_CONFIG } from "../paths.ts";
 import { problemAsNode, reservation } from "../settings.ts";
 import { DELETED_USER, rulesOf, type SiteText } from "./text.ts";
 
-/** What names files, ports or addresses, or decides whether the stored data can be found and loaded. */
+/** Directives that cannot be shared: they name files, ports or addresses, or decide whether a node finds and loads its data. */
 const OF_ONE_BOX =
   /^(?:include|loadmodule|(?:log|acl)file|(?:db|append)filename|append(?:dirname|only)|unixsocket.*|tls-.*|(?:cluster|replica)-announce-.*|http-(?:port|bind|tls.*)|(?:cluster-)?databases|cluster-preferred-endpoint-type)$/;
 
-/** The boxes and nodes are clients, too. The share and the list of users must pass. */
+/**
+ * Lower bounds for the limits on clients. Boxes and nodes connect as clients too, and exchange the shared text and the list
+ * of users.
+ */
 const clientsMin = 200;
 const smallMemoryBytes = 100 * 1024 * 1024;
 const clientBytesMin = 4 * 1024 * 1024;
@@ -102,7 +105,7 @@ function load(text: string): Configuration | string {
     readFile: () => ({ ok: true, value: text }) as const,
   };
   const configuration = new Configuration({ directory: "/" }, { environment });
-  // Each box may have an HTTP port, so the settings for it deserve no warning.
+  // A box may set its own HTTP port. Pretend that there is one, so that HTTP settings cause no warning.
   const failure = loadConfiguration(configuration, { path: "the file", options: "http-port 1" });
   if (failure === undefined) return configuration;
   if (failure.code === "unreadable") return failure.reason;
@@ -113,7 +116,7 @@ function load(text: string): Configuration | string {
 function lockOut(configuration: Configuration): string | undefined {
   const isSmall = (bytes: number): boolean => bytes > 0 && bytes < clientBytesMin;
   const all = configuration.get("maxmemory-clients");
-  // Without maxmemory in the text, a percentage applies to that of each box, which may be small.
+  // If the text has no maxmemory, a percentage applies to each box's own limit, so assume a small one.
   const memoryBytes = configuration.get("maxmemory") || smallMemoryBytes;
   const outputs = [
     ...configuration.text("client-output-buffer-limit").matchAll(/(?:normal|slave) (\d+) (\d+)/g),

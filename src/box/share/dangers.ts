@@ -9,7 +9,7 @@ export type RunningNode = Pick<
   "id" | "primaryId" | "usedBytes" | "limitBytes" | "evicts" | "slots"
 >;
 
-/** A smaller number without a unit is surely meant as hours or minutes. */
+/** A backup interval below this, without a unit, was probably meant as hours or minutes. */
 const secondsMin = 300;
 
 function keptBy(settings: Settings): number {
@@ -23,7 +23,7 @@ export function changesRotation(before: Settings, after: Settings): boolean {
   return target !== before.get("backup-target") || keptBy(after) < keptBy(before);
 }
 
-/** Returns clauses. What does not change is no danger, so a text that is stored stays valid. */
+/** Returns one clause for each danger. Only changed settings count, so the stored text can always be applied again. */
 export function dangersOf(
   before: Settings,
   after: Settings,

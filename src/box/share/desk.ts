@@ -1,4 +1,7 @@
-/** Takes the requests about the site's text at a box, and keeps each one until the keeper has ended it. */
+/**
+ * Answers requests to show or change the site's shared text. The reply to a change waits until the keeper has confirmed or
+ * refused it.
+ */
 
 import type { Keeper } from "../../keeper/core.ts";
 import { versionName } from "../../keeper/shared-state.ts";
@@ -52,7 +55,7 @@ export class ShareDesk {
     return new Promise((resolve) => this.waiting.set(begun.id, resolve));
   }
 
-  /** Names the boxes for which the reply may not hold. */
+  /** Returns a warning for each box whose configuration may differ from what the reply says. */
   private gaps(isEdit: boolean): string[] {
     const version = versionName(this.keeper.shared.version);
     return this.keeper.lines().flatMap(({ name, silence, nodes }) => {

@@ -18,10 +18,10 @@ export interface ShareHost {
   readonly text: string;
   /** Returns the users in the own files of each box; undefined where they are not known. */
   usersOfBoxes(): readonly (readonly string[] | undefined)[];
-  /** Those of this box's own files. */
+  /** The directives that this box's own files set. */
   readonly ownDirectives: readonly string[];
   readonly nodes: readonly RunningNode[];
-  /** Returns how many backups of the site the target of these settings has, if it tells. */
+  /** Returns how many backups of the site are in the target that these settings name. Undefined if it does not answer. */
   countBackups(settings: SiteText["settings"]): Promise<number | undefined>;
   /** Returns why the change is not confirmed. */
   edit(change: TextChange): Promise<string | undefined>;
@@ -41,7 +41,10 @@ interface Edit {
 
 const SHARES_USERS = "cluster-shared-users";
 
-/** The first line of `show`. With it, a file cannot undo what others have changed since. */
+/**
+ * Starts the first line of `show`, which has a hash of the text. `apply` compares it, so that an old file cannot undo newer
+ * changes.
+ */
 const BASE_MARK = "# based on ";
 
 function baseLine(text: string): string {
@@ -94,7 +97,10 @@ function refusalOf(result: ReturnType<TextChange>): string | undefined {
   return typeof result === "string" ? undefined : result.refusal;
 }
 
-/** A deleted user stays in the text for as long as the files of some box may have it. It would return with the next start there. */
+/**
+ * Keeps a tombstone for each deleted user that the own files of some box may define. Without it, the user would return at
+ * that box's next start.
+ */
 function keepDeleted(before: SiteText, after: SiteText, host: ShareHost, isFile: boolean): void {
   const own = new Set(host.usersOfBoxes().flat());
   for (const name of before.users.keys()) {
@@ -140,7 +146,7 @@ function settingUser(
     const after = user.ok ? withRules(user.value, rules, channelDefault) : user;
     if (!after.ok) return ruleFaultText(after.error);
     const words = rulesOf(name, after.value);
-    // A node could not start with it.
+    // Rules that cannot be parsed again would keep the nodes from starting.
     if (!parseUserLine([name, ...words], "resetchannels").ok)
       return "these rules cannot be written as a line of redis.conf";
     text.users.set(name, words);

@@ -2,7 +2,7 @@
 import { describeUser, type User } from "../../acl/user.ts";
 import { asArgument, quote, splitArguments } from "../../config/quoting.ts";
 
-/** This line keeps a user deleted that the files of a box still have. */
+/** The directive of a tombstone: it deletes a user that the own files of a box still define. */
 export const DELETED_USER = "deleted-user";
 
 export interface SiteText {
@@ -39,7 +39,10 @@ export function formatText({ settings, users }: SiteText): string {
   return [...linesOf(settings), ...linesOf(rows)].join("\n");
 }
 
-/** Returns rules that stay the same when they are read again. The line of `default` implies `reset`, which sets a flag. */
+/**
+ * Returns rules that parse to the same user again. Parsing the line of `default` implies `reset`, which sets
+ * `sanitize-payload`, so that flag is added here.
+ */
 export function rulesOf(name: string, user: User): string[] {
   return describeUser(
     name === "default" ? { payloadFlag: "sanitize-payload", ...user } : user,
