@@ -3,6 +3,7 @@
 import { join } from "node:path";
 import { addressText, splitAddress } from "../base/address.ts";
 import { busPortIncrement } from "../cluster/limits.ts";
+import { cgroupWarning } from "../io/process/machine-memory.ts";
 import type { BoxLine, Outlook } from "../keeper/effects.ts";
 import type { BoxRecord } from "../keeper/site.ts";
 import type { Health } from "../resp/keeper-info.ts";
@@ -150,6 +151,8 @@ export class BoxOutput {
     const names = list.join(", ");
     const start = record === undefined ? `A new ${what} starts` : `The ${what} starts again`;
     this.log(`${start} in ${this.directory}. It listens on ${where}, and looks for ${names}.`);
+    const warning = cgroupWarning();
+    if (warning !== undefined) this.log(warning);
   }
 
   /** Logs each change of the verdict, once the cluster has been served. Before that, the outlook already says what is wrong. */

@@ -55,7 +55,12 @@ function takeAddresses(memory: WebAssembly.Memory, addressBytes: number): number
   const reserve = Math.min(Math.max(addressBytes / 16, reserveBytes.usual), reserveBytes.most);
   const pages =
     growBeside(memory, addressBytes, reserve, reserveBytes.usual) ??
-    growBeside(memory, reserveBytes.usual, reserveBytes.least, engineBytesMin);
+    growBeside(
+      memory,
+      Math.min(addressBytes, reserveBytes.usual),
+      reserveBytes.least,
+      engineBytesMin,
+    );
   if (pages === undefined) throw new RangeError("Out of memory");
   return pages;
 }

@@ -8,6 +8,7 @@ import { join, resolve } from "node:path";
 import { attempt, messageOf } from "../../base/attempt.ts";
 import { BOX_FILE } from "../../box/paths.ts";
 import { ownCommand } from "../../io/process/own-program.ts";
+import { reserveFewerAddresses } from "../../io/process/reservations.ts";
 import { lockDirectory, lockedText } from "../../supervisor/lock.ts";
 import { fail, type UpModules } from "../../supervisor/modules.ts";
 import { NodeProcess } from "../../supervisor/node.ts";
@@ -35,6 +36,7 @@ import { UpRun } from "./run.ts";
  * cluster was running.
  */
 export async function up(argv: readonly string[], given?: UpModules): Promise<number> {
+  if (given === undefined) reserveFewerAddresses(argv);
   const parsed = parseUpArguments(argv);
   const modules = given ?? processModules("options" in parsed && parsed.options.detach);
   if (parsed.kind === "help") {

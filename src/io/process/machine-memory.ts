@@ -1,4 +1,4 @@
-/** How much memory the system gives this process: the machine, its cgroups, and `ulimit`. */
+/** How much memory the system gives this process: the machine, its cgroups, `ulimit`, and strict overcommit. */
 import { readFileSync } from "node:fs";
 import { totalmem } from "node:os";
 import { dirname } from "node:path";
@@ -28,6 +28,8 @@ export function machineMemory(
       `${sharesVariable} is ignored: it must be the number of servers that share the memory.`,
     );
   }
+  const warning = cgroupWarning(read);
+  if (warning !== undefined) log.warning(warning);
   return { ...memoryBound(read, kernelBytes), shares: shares ?? 1 };
 }
 
@@ -58,14 +60,40 @@ export function sharingMemory(count: number): Record<string, string | undefined>
   return { ...process.env, [sharesVariable]: String(sharesFor(count)) };
 }
 
-/** Returns the lower of `ulimit -d` and `ulimit -v`; undefined if there is neither. */
+/** Returns the lowest limit on addresses, whether they are used or not; undefined if there is none. */
 export function addressLimit(read = readText): MemoryBound | undefined {
   const limits = read("/proc/self/limits");
-  const data = numberAfter("Max data size", limits);
-  const all = numberAfter("Max address space", limits);
-  const bytes = Math.min(data, all);
-  if (bytes === Number.POSITIVE_INFINITY) return undefined;
-  return { source: data < all ? "ulimit-d" : "ulimit-v", bytes, shares: 1 };
+  const bounds: MemoryBound[] = [
+    { source: "ulimit-v", bytes: numberAfter("Max address space", limits), shares: 1 },
+    { source: "ulimit-d", bytes: numberAfter("Max data size", limits), shares: 1 },
+  ];
+  if (isCommitStrict(read)) {
+    const bytes = numberAfter("CommitLimit:", read("/proc/meminfo")) * 1024;
+    bounds.push({ source: "overcommit", bytes, shares: shareCount() ?? 1 });
+  }
+  return bounds
+    .filter(({ bytes }) => Number.isFinite(bytes))
+    .sort((left, right) => left.bytes / left.shares - right.bytes / right.shares)[0];
+}
+
+/** Returns true if the kernel counts each writable address as used memory (proc_sys_vm(5)). */
+export function isCommitStrict(read = readText): boolean {
+  return read("/proc/sys/vm/overcommit_memory").trim() === "2";
+}
+
+/** Returns a warning if there are cgroups, but none that could limit memory. */
+export function cgroupWarning(read = readText): string | undefined {
+  const [first, second] = cgroupVersions;
+  const mount = read("/proc/self/mountinfo")
+    .split("\n")
+    .find((line) => second.mount.test(line));
+  if (mount === undefined || first.member.test(read("/proc/self/cgroup"))) return undefined;
+  const controllers = read(`${unescaped(mount.split(" ")[4] ?? "")}/cgroup.controllers`);
+  if (controllers === "" || /\bmemory\b/.test(controllers)) return undefined;
+  return (
+    "There is no memory cgroup here, so docker run --memory and systemd's MemoryMax have no effect; maxmemory has. " +
+    "On Raspberry Pi OS, add cgroup_enable=memory to /boot/firmware/cmdline.txt, and reboot."
+  );
 }
 
 /** Returns the number that follows `name` in a line. Infinity if there is none, as in "max" and "unlimited". */

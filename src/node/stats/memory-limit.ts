@@ -20,7 +20,7 @@ const dataShare = 0.8;
 
 /** A limit that the system sets. */
 export interface MemoryBound {
-  readonly source: "machine" | "cgroup" | "ulimit-d" | "ulimit-v";
+  readonly source: "machine" | "cgroup" | "ulimit-d" | "ulimit-v" | "overcommit";
   readonly bytes: number;
   /** How many servers share it. */
   readonly shares: number;
@@ -39,6 +39,7 @@ export function describeBound({ source, bytes, shares }: MemoryBound): string {
     cgroup: "the cgroup allows",
     "ulimit-d": "ulimit -d (LimitDATA in systemd) allows",
     "ulimit-v": "ulimit -v (LimitAS in systemd) allows",
+    overcommit: "vm.overcommit_memory=2 allows all programs together",
   }[source];
   return `${subject} ${humanBytes(bytes)}${shares > 1 ? ` for ${shares} servers` : ""}`;
 }

@@ -110,3 +110,33 @@ test("a container whose limit is only in /proc/meminfo", () => {
     path === "/proc/meminfo" ? "MemTotal:         524288 kB\nMemFree: 9 kB\n" : "";
   expect(machineMemory(log, read, 2 ** 34)).toMatchObject({ source: "machine", bytes: 2 ** 29 });
 });
+
+test("strict overcommit limits the addresses to CommitLimit", () => {
+  const limitOf = (mode: string, limits = "") => {
+    const files = {
+      "/proc/sys/vm/overcommit_memory": `${mode}\n`,
+      "/proc/meminfo": "CommitLimit:    8 kB\n",
+      "/proc/self/limits": limits,
+    };
+    return addressLimit((path) => files[path]);
+  };
+  expect([limitOf("0"), limitOf("1")]).toEqual([undefined, undefined]);
+  expect(limitOf("2")).toMatchObject({ source: "overcommit", bytes: 8192 });
+  expect(limitOf("2", "Max data size  500  500  bytes\n")?.source).toBe("ulimit-d");
+});
+
+test.each([
+  ["v2 without it", "0::/\n", v2, "cpu io pids\n", 1],
+  ["v2 with it", "0::/\n", v2, "cpu memory pids\n", 0],
+  ["v1 with it, beside v2", "4:memory:/\n0::/\n", v2 + v1("/"), "hugetlb\n", 0],
+  ["no cgroups in sight", "0::/\n", "", "", 0],
+])("the warning about the memory cgroup: %s", (_, cgroup, mountinfo, controllers, count) => {
+  const files = {
+    "/proc/self/cgroup": cgroup,
+    "/proc/self/mountinfo": mountinfo,
+    "/sys/fs/cgroup/cgroup.controllers": controllers,
+  };
+  const warnings = [];
+  machineMemory({ warning: (text) => warnings.push(text) }, (path) => files[path] ?? "", total);
+  expect(warnings).toEqual(Array(count).fill(expect.stringContaining("cgroup_enable=memory")));
+});

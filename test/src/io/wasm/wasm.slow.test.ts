@@ -5,7 +5,9 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { machineMemory } from "../../../../src/io/process/machine-memory.ts";
+import { useExecutable } from "../../../support/cluster/cluster.ts";
 import { firstOf } from "../../../support/effort.ts";
+import { missingNeed, unless } from "../../../support/needs.ts";
 import { MIB, machineOf, peakBytes } from "../../../support/peak-memory.ts";
 import { freePorts } from "../../../support/ports.ts";
 import { RespClient } from "../../../support/resp-client.ts";
@@ -210,3 +212,40 @@ test("without memory for Lua, scripts and functions get an error", async () => {
     expect(String(await client.call(...command))).toContain("not enough memory to start Lua");
   }
 });
+
+const privately = ["unshare", "--mount", "sh", "-ec"];
+const testWithMounts = unless(
+  missingNeed({
+    probe: {
+      command: [...privately, "mount --bind /dev/null /proc/meminfo"],
+      what: "mounts of its own",
+    },
+  }),
+  test.each([232, 480]),
+);
+
+// `ulimit -d` counts the same addresses as the kernel does in that mode.
+testWithMounts(
+  "with vm.overcommit_memory=2 and a CommitLimit of %d MiB, a full server still works",
+  async (limit) => {
+    // The sources need more than the executable.
+    await useExecutable();
+    const folder = mkdtempSync(join(tmpdir(), "atoll-commit-"));
+    cleanUps.push(() => rmSync(folder, { recursive: true }));
+    const script = `echo 2 > ${folder}/mode; mount --bind ${folder}/mode /proc/sys/vm/overcommit_memory
+    sed 's/^CommitLimit:.*/CommitLimit: ${limit * 1024} kB/' /proc/meminfo > ${folder}/info; mount --bind ${folder}/info /proc/meminfo
+    ulimit -d ${limit * 1024 + 4}; exec "$@"`;
+    const { server, client } = await start({ wrapper: [...privately, script, "sh"] });
+    await server.untilLogged(
+      `because vm.overcommit_memory=2 allows all programs together ${limit}.00M`,
+    );
+    expect(/WARNING: vm.overcommit_memory=2 .* no room to compile/.test(server.log)).toBe(
+      limit < 400,
+    );
+    expect(server.log).not.toContain("MemoryDenyWriteExecute");
+    expect(await info(client, "maxmemory_source")).toBe("overcommit");
+    expect(Number(await info(client, "maxmemory"))).toBeLessThan((limit / 2) * MIB);
+    expect(await fill(client, 1000)).toContain("OOM");
+    expect(await client.pipeline([["EVAL", "return 1", 0], ["SAVE"]])).toEqual([1, "OK"]);
+  },
+);
