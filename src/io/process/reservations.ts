@@ -6,9 +6,8 @@ import { execAgain } from "./own-program.ts";
 
 /** Above this limit, the runtime has room for its compiler on x64, which reserves 1 GiB. */
 export const compilerLimitBytes = 3 * 2 ** 30;
-const compilerCommitBytes = 400 * 2 ** 20;
 /** What a server commits beside its engine, with a script and a snapshot. */
-const hostCommitBytes = 200 * 2 ** 20;
+const hostCommitBytes = 220 * 2 ** 20;
 
 /** Returns how many addresses the engine may take. It takes them at once, so it leaves half of the machine's to other programs. */
 export function engineAddresses({ source, bytes, shares }: MemoryBound): number {
@@ -23,18 +22,17 @@ export function engineAddresses({ source, bytes, shares }: MemoryBound): number 
  */
 export function reserveFewerAddresses(words: readonly string[]): void {
   const limit = addressLimit();
-  const isStrict = isCommitStrict();
   const wanted = {
     // glibc reserves 64 MiB for a thread that allocates (mallopt(3)). That may leave none for the stack of the next thread.
     ...(limit?.source === "ulimit-v" &&
       limit.bytes < compilerLimitBytes && { MALLOC_ARENA_MAX: "1" }),
-    // The runtime would take 1 GiB for its heap, and up to 4 GiB for the shapes of objects. It aborts with less for those.
-    ...(isStrict && { MIMALLOC_ARENA_RESERVE: "0", BUN_JSC_structureHeapSizeInKB: `${64 << 10}` }),
-    // It wants 1 GiB for compiled code, and interprets without that. Under a very low limit, the data needs the room more.
-    ...(isStrict &&
-      (limit?.bytes ?? 0) >= compilerCommitBytes && {
-        BUN_JSC_jitMemoryReservationSize: `${32 << 20}`,
-      }),
+    // The runtime would take 1 GiB for its heap, as much for compiled code, and up to 4 GiB for the shapes of objects.
+    ...(isCommitStrict() && {
+      MIMALLOC_ARENA_RESERVE: "0",
+      BUN_JSC_jitMemoryReservationSize: `${24 << 20}`,
+      // It aborts with less.
+      BUN_JSC_structureHeapSizeInKB: `${64 << 10}`,
+    }),
   };
   const isSet = Object.keys(wanted).every((name) => name in process.env);
   // Arguments that are no UTF-8 would not arrive as they were.

@@ -239,13 +239,13 @@ testWithMounts(
     await server.untilLogged(
       `because vm.overcommit_memory=2 allows all programs together ${limit}.00M`,
     );
-    expect(/WARNING: vm.overcommit_memory=2 .* no room to compile/.test(server.log)).toBe(
-      limit < 400,
-    );
-    expect(server.log).not.toContain("MemoryDenyWriteExecute");
+    expect(server.log).not.toContain("compile code");
     expect(await info(client, "maxmemory_source")).toBe("overcommit");
     expect(Number(await info(client, "maxmemory"))).toBeLessThan((limit / 2) * MIB);
     expect(await fill(client, 1000)).toContain("OOM");
-    expect(await client.pipeline([["EVAL", "return 1", 0], ["SAVE"]])).toEqual([1, "OK"]);
+    // The writer is closed if its last command could not even be received.
+    const other = await server.connect();
+    cleanUps.push(() => other.close());
+    expect([await other.call("EVAL", "return 1", 0), await other.call("SAVE")]).toEqual([1, "OK"]);
   },
 );
