@@ -76,6 +76,8 @@ export enum RedirectKind {
   Ask = 2,
   /** To our primary, outside of a cluster. */
   Primary = 3,
+  /** Like `Moved`, but the connection then ends. */
+  MovedForGood = 4,
 }
 
 /**
@@ -211,7 +213,7 @@ export enum ClientFlag {
   Caching = 67108864,
   /** In the durable mode: it has run a command whose reply must be fresh. The host resets this. */
   NeedsFresh = 134217728,
-  /** In the durable mode: it has had fresh reads here, and has not been told that this node is a replica now. */
+  /** In the durable mode: it has had fresh reads here, so it gets no stale ones when this node becomes a replica. */
   ExpectsFresh = 268435456,
   /** A link with the commands of plain clients, who take this shard for the whole server. */
   Forwarded = 536870912,

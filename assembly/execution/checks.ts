@@ -160,9 +160,10 @@ function checkConditions(row: CommandRow): Verdict {
     const runs = !inMulti || row.id == Command.Exec;
     changeFlags(0, ClientFlag.ExpectsFresh | (runs ? ClientFlag.NeedsFresh : 0));
   } else if ((clientFlags & ClientFlag.ExpectsFresh) != 0) {
-    // A replica answers commands without keys, such as KEYS. A client that takes it for the primary must be told first.
+    // A replica answers commands without keys, such as KEYS. This client may take it for the primary, also in the
+    // commands that it has already sent. A program that really wants the replica connects again.
     firstSlot = 0;
-    return redirect(row, RedirectKind.Moved);
+    return redirect(row, RedirectKind.MovedForGood);
   }
   return Verdict.Run;
 }
@@ -481,7 +482,6 @@ function refuseSlot(row: CommandRow, text: string): Verdict {
 
 function redirect(row: CommandRow, kind: RedirectKind): Verdict {
   countRefusal(row);
-  changeFlags(ClientFlag.ExpectsFresh, 0);
   setFrame(Frame.RedirectSlot, firstSlot);
   setFrame(Frame.RedirectKind, kind);
   return Verdict.Redirect;

@@ -187,7 +187,10 @@ export class Execution {
           if (this.node.diagnostics.slotUsage.isEnabled) this.replies.takeEvents();
           break;
         case Yield.Redirect:
-          this.hostCommands.redirect(client, this.router);
+          if (!this.hostCommands.redirect(client, this.router)) {
+            parking.closeForEngine(client);
+            return;
+          }
           measuredCommands = 1;
           break;
         case Yield.Close:

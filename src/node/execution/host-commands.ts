@@ -107,7 +107,8 @@ export class HostCommands {
     });
   }
 
-  redirect(client: Client, router: Router | undefined): void {
+  /** Returns false if the connection must end. */
+  redirect(client: Client, router: Router | undefined): boolean {
     const { engine } = this;
     const kind = engine.frameWord(Frame.RedirectKind);
     const slot = engine.frameWord(Frame.RedirectSlot);
@@ -118,5 +119,6 @@ export class HostCommands {
     assert(text !== undefined, "a redirect without a cluster");
     this.node.diagnostics.stats.countError(text.slice(0, text.indexOf(" ")));
     engine.replies.append(latin1(`-${text}\r\n`));
+    return kind !== RedirectKind.MovedForGood;
   }
 }

@@ -10,6 +10,7 @@ import {
   untilWhole,
   withFile,
 } from "../../../support/cluster/durable.ts";
+import { hashSlot } from "../../../support/hash-slot.ts";
 import { scaled } from "../../../support/machine-speed.ts";
 import { PlainCluster, sendAndEnd } from "../../../support/plain.ts";
 import { freePort } from "../../../support/ports.ts";
@@ -285,7 +286,7 @@ describe("a shard that was switched while it ran", () => {
     }
   });
 
-  test("a client of a former primary is redirected once, also without keys", async () => {
+  test("a client of a former primary gets no stale reply, also in a pipeline without keys", async () => {
     const primary = await untilWhole(shard.cluster);
     const [fresh, stale] = [await primary.running.connect(), await primary.running.connect()];
     await stale.must("READONLY");
@@ -293,9 +294,11 @@ describe("a shard that was switched while it ran", () => {
     const [heir] = others(primary);
     await heir.must("CLUSTER", "FAILOVER");
     await until(async () => (await primary.must("ROLE"))[0] === "slave");
-    expect(await fresh.call("PING")).toBe("PONG");
-    expect(String(await fresh.call("KEYS", "count"))).toEndWith(`MOVED 0 127.0.0.1:${heir.port}`);
-    for (const client of [fresh, stale, await primary.running.connect()])
+    fresh.send("PING\r\nGET count\r\nKEYS count\r\nDBSIZE\r\n");
+    await fresh.untilClosed();
+    const moved = (slot) => `-MOVED ${slot} 127.0.0.1:${heir.port}\r\n`;
+    expect(fresh.leftover).toBe(`+PONG\r\n${moved(hashSlot("count"))}${moved(0)}`);
+    for (const client of [stale, await primary.running.connect()])
       expect(await client.call("KEYS", "count")).toEqual(["count"]);
   });
 
