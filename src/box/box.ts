@@ -167,7 +167,7 @@ export class Box {
   get unreadiness(): string | undefined {
     if (this.ending !== undefined) return "the box is stopping";
     if (this.obstacle !== undefined) return "the box cannot go on; its log says why";
-    return this.keeper.readiness.problem;
+    return this.keeper.readiness.problemAt(performance.now());
   }
 
   private async startNodes(): Promise<void> {

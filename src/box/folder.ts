@@ -164,6 +164,7 @@ function wordsOf(options: BoxOptions): string[] {
     port: port === 7000 ? undefined : port,
     "plain-port": options.plainPort,
     "dashboard-port": options.dashboardPort,
+    "probe-port": options.probePort,
     bind: options.bind,
     "node-timeout": nodeTimeoutMs === 5000 ? undefined : nodeTimeoutMs,
   };

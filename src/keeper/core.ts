@@ -433,7 +433,7 @@ export class Keeper {
     this.survey = new Survey(site, this.report(), answers, watch.overdue);
     clock.compare(this.survey, nowMs);
     watch.observe(this.survey, this.failedPrimaryIds, nowMs);
-    this.readiness.observe(this.survey);
+    this.readiness.observe(this.survey, nowMs);
     return this.survey;
   }
 

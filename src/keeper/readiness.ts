@@ -1,22 +1,34 @@
 /**
  * Whether this box's own copies are current, so that a rolling update may go on to the next box.
  *
- * A load balancer uses the same answer, so the failure of another box must not change it. Therefore, once the box was ready,
- * two kinds of replicas do not count: one whose primary does not serve, and one that the keeper has made since, until that
- * is current for the first time.
+ * A load balancer uses the same answer, so the failure of another box must not change it, and one cause must not make all boxes
+ * unready. Therefore, once the box was ready, these replicas do not count:
+ * - one whose primary does not serve;
+ * - one that the keeper has made since, until it is current for the first time;
+ * - one that only lags, if the box serves a primary. With several shards, a heavy load makes all replicas lag.
  */
 import { common } from "./ranges.ts";
 import { sizeOf } from "./shape.ts";
 import type { BoxNode, Survey } from "./survey.ts";
 
+/** Longer than a round that waits for a silent node and a silent box. */
+const verdictMsMax = 10_000;
+
 export class Readiness {
-  /** Undefined: the box is ready. */
-  problem: string | undefined = "the box has not joined its site yet";
+  private observedMs = Number.POSITIVE_INFINITY;
+  private problem: string | undefined = "the box has not joined its site yet";
   private wasReady = false;
   /** The nodes that have held a current copy in this run. */
   private readonly countedPorts = new Set<number>();
 
-  observe(survey: Survey): void {
+  /** Returns undefined if the box is ready. */
+  problemAt(nowMs: number): string | undefined {
+    const isOld = nowMs - this.observedMs > verdictMsMax;
+    return isOld ? "the box has not looked at its nodes for some time" : this.problem;
+  }
+
+  observe(survey: Survey, nowMs: number): void {
+    this.observedMs = nowMs;
     const own = survey.nodes.filter(({ box }) => box.report === survey.own);
     for (const node of own) {
       if (node.isSynchronized || node.slots.length > 0) this.countedPorts.add(node.port);
@@ -38,7 +50,10 @@ export class Readiness {
     const { port, slots, primaryId } = node;
     if (primaryId !== undefined) {
       const hasPrimary = survey.owners.some((owner) => owner.id === primaryId && serves(owner));
-      const isExcused = this.wasReady && !hasPrimary;
+      // The box's own report knows only the link. The survey adds the lag that the primary has seen.
+      const onlyLags = survey.own.nodes.some((own) => own.port === port && own.isSynchronized);
+      const isNeeded = survey.owners.some((owner) => owner.box === node.box && serves(owner));
+      const isExcused = this.wasReady && (!hasPrimary || (onlyLags && isNeeded));
       return node.isSynchronized || isExcused ? undefined : `replica ${port} is not current`;
     }
     if (this.wasReady) return undefined;

@@ -139,11 +139,20 @@ unless(missingRoot, test)("root does not start the box of another user", () => {
 });
 
 test("atoll up without --join names the box's command, but not its password", async () => {
-  const directory = member(boxRecord(), "--plain-port", "6379", "--", "--requirepass", "hidden");
+  const directory = member(
+    boxRecord(),
+    "--plain-port",
+    "6379",
+    "--probe-port",
+    "80",
+    "--",
+    "--requirepass",
+    "hidden",
+  );
   const { code, text } = await run("--dir", directory);
   expect(code, text).toBe(1);
   expect(text).toEndWith(
-    `atoll up --join a,b,c --secret-file /site.key --plain-port 6379 --dir ${directory} -- <your server options>\n`,
+    `atoll up --join a,b,c --secret-file /site.key --plain-port 6379 --probe-port 80 --dir ${directory} -- <your server options>\n`,
   );
   expect(readFileSync(join(directory, "atoll-box.json"), "utf8")).not.toContain("hidden");
 });

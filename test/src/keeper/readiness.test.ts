@@ -5,8 +5,8 @@ import { type Boxes, type Details, surveyOf, usual } from "./sites.ts";
 function problemAfter(...rounds: (Boxes | [Boxes, Details])[]) {
   const readiness = new Readiness();
   for (const round of rounds)
-    readiness.observe(surveyOf(...(Array.isArray(round) ? round : [round])));
-  return readiness.problem;
+    readiness.observe(surveyOf(...(Array.isArray(round) ? round : [round])), 0);
+  return readiness.problemAt(0);
 }
 
 const oneShard = { site: { shape: { shards: 1 } } };
@@ -39,6 +39,21 @@ test.each([
 test("a replica is current only when its primary says so", () => {
   const nodes = { "c:7000": { site: { currentIds: [] } } };
   expect(problemAfter([usual, { nodes }])).toBe("replica 7001 is not current");
+});
+
+test("lag takes no box out of service that has a primary", () => {
+  const nodes = { all: { site: { currentIds: [] } } };
+  expect(problemAfter(usual, [usual, { nodes }])).toBeUndefined();
+  const single = { a: "x", b: "X", c: "x" };
+  expect(problemAfter(single, [single, { nodes }])).toBe("replica 7000 is not current");
+});
+
+test("a verdict that is no longer renewed lapses", () => {
+  const readiness = new Readiness();
+  expect(readiness.problemAt(60_000)).toBe("the box has not joined its site yet");
+  readiness.observe(surveyOf(usual), 1000);
+  expect(readiness.problemAt(5000)).toBeUndefined();
+  expect(readiness.problemAt(60_000)).toBe("the box has not looked at its nodes for some time");
 });
 
 test.each([
