@@ -91,6 +91,7 @@ export class ServerProcess {
       engineModule,
       { databases: databaseCount(configuration), seed: [random[0] as number, random[1] as number] },
       () => clock.wallMs(clock.monotonicMs()),
+      configuration.mode !== "sentinel",
     );
     if (typeof started === "string") {
       this.log.warning(started);
@@ -192,7 +193,7 @@ export class ServerProcess {
     );
     const idleGarbage = new IdleGarbage({ youngEveryMs: 4000, workMin: 500 });
     this.timer.start(node, () => {
-      this.compiler.check();
+      this.compiler.check(node.journal.stream.isReplica);
       garbage.check();
       // A reply such as that to INFO leaves as much garbage as many small commands.
       const work =

@@ -4,7 +4,7 @@ const heavyPerMs = 0.5;
 const lightPerMs = 0.05;
 const lightLastsMs = 10_000;
 /**
- * After so much light load in all, its usual way is compiled. Going on would compile rare code for hours, and each piece
+ * After so much light load in one role, its usual way is compiled. Going on would compile rare code for hours, and each piece
  * takes memory. From then on only a heavy load counts, or other work that takes this share of a core.
  */
 const lightMsMax = 240_000;
@@ -37,6 +37,7 @@ export class CompilerPolicy {
   private commandsBefore = 0;
   private lightSinceMs = 0;
   private lightMs = 0;
+  private wasReplica = false;
   private processorMsBefore = 0;
   private checkedMs: number | undefined;
   private busyChecks = 0;
@@ -52,17 +53,21 @@ export class CompilerPolicy {
   ) {}
 
   /** Call this regularly. */
-  check(): void {
+  check(isReplica = false): void {
     const nowMs = this.nowMs();
     const count = this.commandCount();
     const usedMs = this.processorMs();
     const passedMs = nowMs - (this.checkedMs ?? nowMs);
     const spanMs = Math.max(passedMs, spanMsMin);
     const perMs = (count - this.commandsBefore) / spanMs;
-    if (this.compiles && perMs < heavyPerMs) this.lightMs += passedMs;
+    const busyMs = usedMs - this.processorMsBefore;
+    const isHeavy = perMs >= heavyPerMs || busyMs >= spanMs * heavyShareMin;
+    if (isReplica !== this.wasReplica) this.lightMs = 0;
+    else if (this.compiles && !isHeavy) this.lightMs += passedMs;
+    this.wasReplica = isReplica;
     const isSettled = this.lightMs >= lightMsMax;
     const shareMin = isSettled ? heavyShareMin : busyShareMin;
-    const isBusy = usedMs - this.processorMsBefore >= Math.max(busyMsMin, spanMs * shareMin);
+    const isBusy = busyMs >= Math.max(busyMsMin, spanMs * shareMin);
     this.busyChecks = isBusy ? this.busyChecks + 1 : 0;
     this.commandsBefore = count;
     this.processorMsBefore = usedMs;

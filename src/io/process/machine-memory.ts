@@ -81,6 +81,11 @@ export function isCommitStrict(read = readText): boolean {
   return read("/proc/sys/vm/overcommit_memory").trim() === "2";
 }
 
+/** Returns how much of its `CommitLimit` the kernel has given away. */
+export function committedBytes(): number {
+  return numberAfter("Committed_AS:", readText("/proc/meminfo")) * 1024;
+}
+
 /** Returns a warning if there are cgroups, but none that could limit memory. */
 export function cgroupWarning(read = readText): string | undefined {
   const [first, second] = cgroupVersions;

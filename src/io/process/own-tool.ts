@@ -6,7 +6,8 @@ import { latin1, latin1Text } from "../../base/bytes.ts";
 import { ownCommand, RUNNING_PROGRAM } from "./own-program.ts";
 
 /** What the loader, TLS and the runtime need to work as they do in this process. */
-const keptVariables = /^(?:LD_LIBRARY_PATH|SSL_CERT_(?:FILE|DIR)|OPENSSL_\w+|BUN_JSC_\w+)$/;
+const keptVariables =
+  /^(?:LD_LIBRARY_PATH|SSL_CERT_(?:FILE|DIR)|OPENSSL_\w+|BUN_JSC_\w+|MIMALLOC_ARENA_RESERVE)$/;
 
 export interface ToolStart {
   readonly words: readonly string[];

@@ -1,19 +1,27 @@
 /** The addresses that the runtime and the C library reserve at the start of a process. */
-import { engineBytesMin } from "../../base/limits.ts";
 import type { MemoryBound } from "../../node/stats/memory-limit.ts";
-import { addressLimit, isCommitStrict } from "./machine-memory.ts";
+import { addressLimit, committedBytes, isCommitStrict } from "./machine-memory.ts";
 import { execAgain } from "./own-program.ts";
 
 /** Above this limit, the runtime has room for its compiler on x64, which reserves 1 GiB. */
-export const compilerLimitBytes = 3 * 2 ** 30;
-/** What a server commits beside its engine, with a script and a snapshot. */
-const hostCommitBytes = 220 * 2 ** 20;
+const compilerLimitBytes = 3 * 2 ** 30;
+/** What a server commits after its start, for a script and a snapshot; and the least in which its engine can save. */
+const laterCommitBytes = 40 * 2 ** 20;
+const engineCommitBytesMin = 32 * 2 ** 20;
 
-/** Returns how many addresses the engine may take. It takes them at once, so it leaves half of the machine's to other programs. */
-export function engineAddresses({ source, bytes, shares }: MemoryBound): number {
+/** Returns how many addresses the engine may take. It takes them at once, so it leaves as many to other programs. */
+export function engineAddresses(
+  { source, bytes, shares }: MemoryBound,
+  holdsData: boolean,
+): number {
   if (source !== "overcommit") return bytes;
-  const share = bytes / shares;
-  return Math.max(engineBytesMin, Math.min(share / 2, share - hostCommitBytes));
+  const freeBytes = holdsData ? bytes - committedBytes() - laterCommitBytes : 0;
+  return Math.max(engineCommitBytesMin, Math.min(bytes / shares, freeBytes) / 2);
+}
+
+/** Returns true if this limit explains why the runtime cannot compile. */
+export function preventsCompiling({ bytes }: MemoryBound): boolean {
+  return bytes < compilerLimitBytes && !("BUN_JSC_jitMemoryReservationSize" in process.env);
 }
 
 /**
@@ -29,7 +37,7 @@ export function reserveFewerAddresses(words: readonly string[]): void {
     // The runtime would take 1 GiB for its heap, as much for compiled code, and up to 4 GiB for the shapes of objects.
     ...(isCommitStrict() && {
       MIMALLOC_ARENA_RESERVE: "0",
-      BUN_JSC_jitMemoryReservationSize: `${24 << 20}`,
+      BUN_JSC_jitMemoryReservationSize: `${16 << 20}`,
       // It aborts with less.
       BUN_JSC_structureHeapSizeInKB: `${64 << 10}`,
     }),

@@ -4,7 +4,7 @@ import { Engine } from "../../engine/engine.ts";
 import { instantiate } from "../../engine/instantiate.ts";
 import { describeBound, type MemoryBound } from "../../node/stats/memory-limit.ts";
 import { addressLimit } from "../process/machine-memory.ts";
-import { compilerLimitBytes, engineAddresses } from "../process/reservations.ts";
+import { engineAddresses, preventsCompiling } from "../process/reservations.ts";
 
 function adviceFor({ source }: MemoryBound): string {
   const remedy = source === "overcommit" ? "Set vm.overcommit_memory=0" : "Remove that limit";
@@ -19,9 +19,10 @@ export function startEngine(
   module: WebAssembly.Module,
   options: ConstructorParameters<typeof Engine>[0],
   wallMs?: () => number,
+  holdsData = true,
 ): { readonly engine: Engine; readonly addresses: MemoryBound | undefined } | string {
   const addresses = addressLimit();
-  const addressBytes = addresses && engineAddresses(addresses);
+  const addressBytes = addresses && engineAddresses(addresses, holdsData);
   try {
     const instance = instantiate(module, { addressBytes, wallMs });
     return { engine: new Engine(options, instance), addresses };
@@ -44,7 +45,7 @@ export function shortageNote(reason: unknown): string | undefined {
 export function compilerWarning(): string {
   const addresses = addressLimit();
   const effect = "so each command takes about ten times the processor time.";
-  return addresses !== undefined && addresses.bytes < compilerLimitBytes
+  return addresses !== undefined && preventsCompiling(addresses)
     ? `WARNING: ${describeBound(addresses)}, which leaves no room to compile code, ${effect} ${adviceFor(addresses)}`
     : `WARNING: The system forbids this process to compile code, ${effect} ` +
         "In a systemd unit, set MemoryDenyWriteExecute=no.";

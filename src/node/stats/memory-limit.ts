@@ -54,6 +54,8 @@ export class MemoryWatch {
   private warned = false;
   private machine: MemoryBound | undefined;
   private addresses: MemoryBound | undefined;
+  /** With strict overcommit: the part of the engine's fixed memory that data may use, so that a full node can still save. */
+  private commitBytes: number | undefined;
   /** The range to which the box of a site confines the machine's ceiling. */
   private range: { readonly leastBytes: number; readonly mostBytes: number } | undefined;
 
@@ -63,6 +65,8 @@ export class MemoryWatch {
   setBounds(machine: MemoryBound, addresses: MemoryBound | undefined): void {
     this.machine = machine;
     this.addresses = addresses;
+    const { bytes, bound } = this.engineCeiling;
+    if (bound?.source === "overcommit") this.commitBytes = Math.floor(bytes * dataShare);
   }
 
   /**
@@ -146,7 +150,8 @@ export class MemoryWatch {
   private get engineCeiling(): Ceiling {
     const { engine } = this.node;
     const bound = engine.hasAllAddresses ? undefined : this.addresses;
-    return { bytes: engine.counters.stat(Stat.MemoryMax), bound };
+    const most = engine.counters.stat(Stat.MemoryMax);
+    return { bytes: Math.min(most, this.commitBytes ?? most), bound };
   }
 
   private get machineCeiling(): Ceiling {
@@ -161,7 +166,7 @@ export class MemoryWatch {
   private apply(): void {
     const { engine } = this.node;
     const { bytes, bound } = this.ceiling;
-    if (!this.isMachine(bound)) engine.setCeiling(0, 0);
+    if (!this.isMachine(bound)) engine.setCeiling(this.commitBytes ?? 0, 0);
     else engine.setCeiling(bytes, this.budgetBytes);
   }
 

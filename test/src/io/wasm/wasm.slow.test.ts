@@ -233,7 +233,7 @@ testWithMounts(
     const folder = mkdtempSync(join(tmpdir(), "atoll-commit-"));
     cleanUps.push(() => rmSync(folder, { recursive: true }));
     const script = `echo 2 > ${folder}/mode; mount --bind ${folder}/mode /proc/sys/vm/overcommit_memory
-    sed 's/^CommitLimit:.*/CommitLimit: ${limit * 1024} kB/' /proc/meminfo > ${folder}/info; mount --bind ${folder}/info /proc/meminfo
+    sed 's/^CommitLimit:.*/CommitLimit: ${limit * 1024} kB/; s/^Committed_AS:.*/Committed_AS: 150000 kB/' /proc/meminfo > ${folder}/info; mount --bind ${folder}/info /proc/meminfo
     ulimit -d ${limit * 1024 + 4}; exec "$@"`;
     const { server, client } = await start({ wrapper: [...privately, script, "sh"] });
     await server.untilLogged(
@@ -241,7 +241,7 @@ testWithMounts(
     );
     expect(server.log).not.toContain("compile code");
     expect(await info(client, "maxmemory_source")).toBe("overcommit");
-    expect(Number(await info(client, "maxmemory"))).toBeLessThan((limit / 2) * MIB);
+    expect(Number(await info(client, "maxmemory"))).toBeLessThan((limit / 3) * MIB);
     expect(await fill(client, 1000)).toContain("OOM");
     // The writer is closed if its last command could not even be received.
     const other = await server.connect();
