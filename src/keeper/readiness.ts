@@ -5,7 +5,7 @@
  * unready. Therefore, once the box was ready, these replicas do not count:
  * - one whose primary does not serve;
  * - one that the keeper has made since, until it is current for the first time;
- * - one that only lags, if the box serves a primary. With several shards, a heavy load makes all replicas lag.
+ * - one that only lags or has a bad disk, if the box serves a primary. With several shards, that can happen to all at once.
  */
 import { common } from "./ranges.ts";
 import { sizeOf } from "./shape.ts";
@@ -37,8 +37,10 @@ export class Readiness {
     const counts = ({ port }: { port: number }): boolean =>
       !this.wasReady || this.countedPorts.has(port);
     const [problem] = [
-      // It cannot tell whether the others have failed, or go on without it.
-      survey.isMajority() ? [] : "the box does not reach the majority of the boxes",
+      // Unless it sees all slots served, it cannot tell whether the others have failed, or go on without it.
+      survey.isMajority() || (survey.isServed && survey.owners.every(serves))
+        ? []
+        : "the box does not reach the majority of the boxes",
       survey.own.absent.filter(counts).map(({ port, reason }) => `node ${port} is ${reason}`),
       own.filter(counts).flatMap((node) => this.problemOf(node, survey) ?? []),
     ].flat();
@@ -54,7 +56,9 @@ export class Readiness {
       const onlyLags = survey.own.nodes.some((own) => own.port === port && own.isSynchronized);
       const isNeeded = survey.owners.some((owner) => owner.box === node.box && serves(owner));
       const isExcused = this.wasReady && (!hasPrimary || (onlyLags && isNeeded));
-      return node.isSynchronized || isExcused ? undefined : `replica ${port} is not current`;
+      if (isExcused) return undefined;
+      if (survey.own.diskTrouble !== undefined) return `replica ${port} cannot write its files`;
+      return node.isSynchronized ? undefined : `replica ${port} is not current`;
     }
     if (this.wasReady) return undefined;
     if (slots.length === 0)

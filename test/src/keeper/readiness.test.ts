@@ -48,6 +48,17 @@ test("lag takes no box out of service that has a primary", () => {
   expect(problemAfter(single, [single, { nodes }])).toBe("replica 7000 is not current");
 });
 
+test("a replica with a bad disk is no current copy", () => {
+  const full = [{ a: "x", b: "X", c: "x" }, { boxes: { a: { diskTrouble: "has a full disk" } } }];
+  expect(problemAfter(full[0], full)).toBe("replica 7000 cannot write its files");
+});
+
+test("a box that sees all slots served needs no majority of the boxes", () => {
+  const boxes = { a: "x", b: "X", c: "silent x", d: "silent -" };
+  expect(problemAfter(boxes)).toBeUndefined();
+  expect(problemAfter([boxes, { nodes: { all: { isOk: false } } }])).toContain("majority");
+});
+
 test("a verdict that is no longer renewed lapses", () => {
   const readiness = new Readiness();
   expect(readiness.problemAt(60_000)).toBe("the box has not joined its site yet");
