@@ -58,3 +58,8 @@ export function isAnnouncedName(text: string): boolean {
 export function isAddressText(text: string): boolean {
   return /^[0-9A-Za-z.:%_-]{0,45}$/.test(text);
 }
+
+/** Returns a host name without its domain, in lower case. */
+export function firstLabel(name: string): string {
+  return name.toLowerCase().replace(/\..*/, "");
+}

@@ -3,6 +3,7 @@
  * with the other boxes, and performs the effects that the keeper returns.
  */
 
+import { hostname } from "node:os";
 import { join } from "node:path";
 import { unreachable } from "../base/assert.ts";
 import { messageOf } from "../base/attempt.ts";
@@ -96,6 +97,7 @@ export class Box {
         databases: options.plainPort === undefined ? 1 : plainDatabases,
         hasOwnPassword: hasOwnPassword(options),
         lacksLog: ownSettings(directory, options)?.values["appendonly"] === "no" || undefined,
+        machineName: hostname(),
         release: RELEASE,
       },
       this.runId,

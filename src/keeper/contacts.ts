@@ -1,8 +1,8 @@
 /** Whom a box calls, and by which name the others should call it. */
 
-import { addressText } from "../base/address.ts";
+import { addressText, firstLabel, splitAddress } from "../base/address.ts";
 import { isLoopback } from "../base/ip.ts";
-import { boxesMax, callBackMs, calledMs } from "./limits.ts";
+import { boxesMax, callBackMs, calledMs, staleNamesMs } from "./limits.ts";
 import type { Answer, BoxReport, BoxSettings } from "./report.ts";
 import type { Member } from "./site.ts";
 
@@ -13,6 +13,8 @@ export class Contacts {
   private readonly calledAt = new Map<string, number>();
   private named: readonly string[] = [];
   private answeringByName = new Set<string>();
+  private firstMs: number | undefined;
+  private isYoung = true;
 
   constructor(private readonly settings: BoxSettings) {}
 
@@ -45,6 +47,8 @@ export class Contacts {
   }
 
   onAnswers(answers: readonly Answer[], nowMs: number): void {
+    this.firstMs ??= nowMs;
+    this.isYoung = nowMs - this.firstMs < staleNamesMs;
     for (const [ip, atMs] of this.calledAt) if (nowMs - atMs > calledMs) this.calledAt.delete(ip);
     this.answeringByName = new Set(
       answers.flatMap((answer) =>
@@ -60,14 +64,24 @@ export class Contacts {
   ownName({ runId, name }: BoxReport, answers: readonly Answer[]): string | undefined {
     const { list, port } = this.settings;
     const reached = answers.flatMap((answer) => ("report" in answer ? answer : []));
+    // A new pod may have the last address of another, whose name still leads there. Its host name then says who it is.
+    const expected = this.isYoung ? list.find((entry) => this.isMachineName(entry)) : undefined;
     const entries = reached
       .filter(({ contact, report }) => report.runId === runId && list.includes(contact))
-      .map(({ contact }) => contact);
-    const isUnresolved =
-      name !== undefined && list.includes(name) && !reached.some(({ contact }) => contact === name);
-    if (entries.length === 0 && isUnresolved) return name;
+      .map(({ contact }) => contact)
+      .filter((entry) => expected === undefined || entry === expected || entry === name);
+    const mayKeep = name === expected || !reached.some(({ contact }) => contact === name);
+    if (entries.length === 0 && name !== undefined && list.includes(name) && mayKeep) return name;
     const names =
       entries.length > 0 ? entries : reached.map(({ ownIp }) => addressText(ownIp, port));
     return name !== undefined && names.includes(name) ? name : (names[0] ?? name);
+  }
+
+  private isMachineName(entry: string): boolean {
+    const { host, port } = splitAddress(entry);
+    const { machineName, port: ownPort } = this.settings;
+    return (
+      port === ownPort && machineName !== undefined && firstLabel(host) === firstLabel(machineName)
+    );
   }
 }

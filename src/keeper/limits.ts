@@ -82,3 +82,6 @@ export const backupRetryMsMax = 1_800_000;
 export const backupCheckMsMax = 300_000;
 /** One that can, so often. */
 export const backupProofMs = 3_600_000;
+
+/** For so long after a box's start, name servers may still give old addresses. That of Kubernetes keeps them for 30 seconds. */
+export const staleNamesMs = 60_000;

@@ -18,6 +18,8 @@ export interface BoxSettings {
   readonly former?: FormerBox | undefined;
   /** The names of `--join`, as `addressText` makes them, in lower case. */
   readonly list: readonly string[];
+  /** The host name of the machine. */
+  readonly machineName?: string | undefined;
   /** The first client port. */
   readonly port: number;
   readonly isWitness: boolean;

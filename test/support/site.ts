@@ -241,7 +241,7 @@ export class TestSite implements WrittenCluster {
     return { host: place.host, wrapper: [...place.wrapper!, ...names] };
   }
 
-  private hostsFile(index: number): string {
+  hostsFile(index: number): string {
     return join(this.directory, `hosts-${index}`);
   }
 }

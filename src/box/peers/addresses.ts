@@ -1,7 +1,7 @@
 /** Finds the addresses at which the box of a name is dialled. */
 
 import { hostname, networkInterfaces } from "node:os";
-import { splitAddress } from "../../base/address.ts";
+import { firstLabel, splitAddress } from "../../base/address.ts";
 import { attempt } from "../../base/attempt.ts";
 import { isLoopback, normalIp } from "../../base/ip.ts";
 import { boxAddressesMax } from "./limits.ts";
@@ -30,7 +30,6 @@ export async function addressesFor(
 }
 
 function isMachineName(host: string): boolean {
-  const firstLabel = (name: string): string => name.toLowerCase().replace(/\..*/, "");
   return firstLabel(host) === firstLabel(hostname());
 }
 

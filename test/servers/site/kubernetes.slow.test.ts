@@ -18,6 +18,7 @@ const documents = text.split(/^---\n/m);
 const objects = documents.map((each) => Bun.YAML.parse(each));
 const set = objects.find(({ kind }) => kind === "StatefulSet");
 const [container] = set.spec.template.spec.containers;
+const nameOf = (index: number) => `${set.metadata.name}-${index}.${set.spec.serviceName}`;
 
 const isInstalled = [apiServerProgram, etcdProgram].every((path) => existsSync(path));
 const testWithApi = unless(
@@ -121,7 +122,6 @@ function probe({ host }, { httpGet: { path, port } }): Promise<number> {
 unless(missingNetwork(), test.each([1, 3]))(
   "a rolling update that follows the probes loses no write, with %d shards",
   async (shards) => {
-    const nameOf = (index: number) => `${set.metadata.name}-${index}.${set.spec.serviceName}`;
     await using site = await TestSite.create({ nameOf });
     const { boxes } = site;
     const own = ["--secret-file=site.key", `--shards=${shards}`, "--node-timeout=2000"];
@@ -178,6 +178,38 @@ unless(missingNetwork(), test.each([1, 3]))(
       }
     }
     await site.untilServed();
+  },
+  SITE_TIMEOUT_MS,
+);
+
+unless(missingNetwork(), test)(
+  "two pods that swap addresses keep their places, although the names still lead to the old ones",
+  async () => {
+    await using site = await TestSite.create({ nameOf, args: ["--shards", "1"] });
+    const { boxes } = site;
+    const asPod = ["unshare", "--uts", "sh", "-c", 'hostname "$0" && exec "$@"'];
+    for (const box of boxes) box.wrapper = [...asPod, box.name.split(".")[0]];
+    await site.found();
+    const stale = boxes.map(({ host, name }) => `${host} ${name}\n`).join("");
+    const moved = boxes.slice(1);
+    for (const box of moved) await box.must("down");
+    moved[0].emptyDisk();
+    site.move(
+      new Map([
+        [boxes[1], 2],
+        [boxes[2], 1],
+      ]),
+    );
+    for (const index of boxes.keys()) writeFileSync(site.hostsFile(index), stale);
+    for (const box of moved) box.start();
+    await until(
+      () => moved[0].nodes.length > 0,
+      60_000,
+      () => site.history,
+    );
+    site.writeHosts();
+    await site.untilHealthy();
+    expect(await boxes[0].must("status", "--strict")).not.toContain("another box");
   },
   SITE_TIMEOUT_MS,
 );

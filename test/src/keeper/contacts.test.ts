@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { Contacts } from "../../../src/keeper/contacts.ts";
-import { boxesMax, callBackMs } from "../../../src/keeper/limits.ts";
+import { boxesMax, callBackMs, staleNamesMs } from "../../../src/keeper/limits.ts";
 import { answer, emptyReport, member } from "./sites.ts";
 
 const list = ["a:7000", "b:7000"];
@@ -45,4 +45,18 @@ test.each([
   ["its old address, while it reaches nobody", "10.0.0.8:7000", [], "10.0.0.8:7000"],
 ])("a box's name is %s", (_, name, answers, expected) => {
   expect(newContacts().ownName({ ...a, name }, answers)).toBe(expected);
+});
+
+test.each([
+  ["a new box does not take another's name", undefined, [answer(a, "b:7000")], "10.0.0.1:7000"],
+  ["a member keeps its own", "a:7000", [answer(a, "b:7000"), answer(b, "a:7000")], "a:7000"],
+])("while old addresses may be cached, %s", (_, name, answers, expected) => {
+  const contacts = new Contacts({ list, port: 7000, machineName: "A.example" });
+  const own = { ...a, name };
+  contacts.onAnswers(answers, 5);
+  expect(contacts.ownName(own, answers)).toBe(expected);
+  expect(contacts.ownName({ ...a, name: expected }, [answer(a)])).toBe("a:7000");
+  // A clone of a machine has a wrong host name for ever.
+  contacts.onAnswers(answers, 5 + staleNamesMs);
+  expect(contacts.ownName(own, answers)).toBe("b:7000");
 });
