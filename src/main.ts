@@ -160,7 +160,6 @@ function subcommandNamed(word: string): Subcommand | undefined {
 }
 
 async function main(): Promise<void> {
-  if (process.pid === 1) (await import("./io/process/orphans.ts")).reapOrphans();
   const name = calledAs();
   const words = process.argv.slice(2);
   const program = redisName(name);

@@ -20,6 +20,7 @@ import { configureLog } from "../io/process/log-settings.ts";
 import { loadLogSystem } from "../io/process/log-system.ts";
 import { machineMemory } from "../io/process/machine-memory.ts";
 import { limitMaxClients } from "../io/process/open-files.ts";
+import { Orphans } from "../io/process/orphans.ts";
 import { handleSignals, nodeSystem } from "../io/process/process.ts";
 import { findSupervisor, Supervision } from "../io/process/supervision.ts";
 import { mayCompile } from "../io/system-library.ts";
@@ -192,7 +193,9 @@ export class ServerProcess {
       () => listener.acceptedCount + (openedCount?.() ?? 0) + http.garbage + node.access.garbage,
     );
     const idleGarbage = new IdleGarbage({ youngEveryMs: 4000, workMin: 500 });
+    const orphans = Orphans.ofThisProcess();
     this.timer.start(node, () => {
+      orphans?.check(performance.now());
       this.compiler.check(node.journal.stream.isReplica);
       garbage.check();
       // A reply such as that to INFO leaves as much garbage as many small commands.

@@ -7,6 +7,7 @@ import { existsSync, fstatSync, readFileSync, writeSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { attempt, messageOf } from "../../base/attempt.ts";
 import { BOX_FILE } from "../../box/paths.ts";
+import { Orphans } from "../../io/process/orphans.ts";
 import { ownCommand } from "../../io/process/own-program.ts";
 import { reserveFewerAddresses } from "../../io/process/reservations.ts";
 import { lockDirectory, lockedText } from "../../supervisor/lock.ts";
@@ -37,6 +38,8 @@ import { UpRun } from "./run.ts";
  */
 export async function up(argv: readonly string[], given?: UpModules): Promise<number> {
   if (given === undefined) reserveFewerAddresses(argv);
+  const orphans = Orphans.ofThisProcess();
+  if (orphans !== undefined) setInterval(() => orphans.check(performance.now()), 1000).unref();
   const parsed = parseUpArguments(argv);
   const modules = given ?? processModules("options" in parsed && parsed.options.detach);
   if (parsed.kind === "help") {

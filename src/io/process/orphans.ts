@@ -15,13 +15,23 @@ const library = systemFunctionsOnDemand({
  * Reaps zombies that two looks in a row have seen. The runtime reaps our own children in the next turn, and must get their
  * exit codes, so `waitpid(-1)` would not do.
  */
-export function reapOrphans(): void {
-  let before: readonly number[] = [];
-  setInterval(() => {
-    const now = zombies();
-    for (const pid of now) if (before.includes(pid)) library()?.waitpid(pid, null, WNOHANG);
-    before = now;
-  }, lookEveryMs).unref();
+export class Orphans {
+  private before: readonly number[] = [];
+  private nextLookMs = 0;
+
+  /** Returns undefined unless this is process 1. */
+  static ofThisProcess(): Orphans | undefined {
+    return process.pid === 1 ? new Orphans() : undefined;
+  }
+
+  /** Must be called regularly. */
+  check(nowMs: number): void {
+    if (nowMs < this.nextLookMs) return;
+    this.nextLookMs = nowMs + lookEveryMs;
+    const found = zombies();
+    for (const pid of found) if (this.before.includes(pid)) library()?.waitpid(pid, null, WNOHANG);
+    this.before = found;
+  }
 }
 
 function zombies(): number[] {

@@ -1,7 +1,9 @@
 import { expect, test } from "bun:test";
-import { readFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { missingNeed, unless } from "../../../support/needs.ts";
-import { freePort } from "../../../support/ports.ts";
+import { freePorts } from "../../../support/ports.ts";
 import { atollCommand, until } from "../../../support/server.ts";
 import { statusOf } from "../../../support/site-box.ts";
 
@@ -10,23 +12,27 @@ const probe = { command: [...inContainer, "true"], what: "PID namespaces" };
 const childrenOf = (pid) =>
   readFileSync(`/proc/${pid}/task/${pid}/children`, "latin1").match(/\d+/g) ?? [];
 
-unless(missingNeed({ programs: ["nsenter"], probe }), test)(
-  "as process 1, a server reaps orphans",
-  async () => {
-    const words = ["server", "--port", `${freePort()}`, "--save", ""];
-    const container = Bun.spawn([...inContainer, ...atollCommand(), ...words], { cwd: "/" });
-    try {
-      await container.stdout.getReader().read();
-      const [server] = childrenOf(container.pid);
-      const shell = ["sh", "-c", "(sleep 0.3; exit 3) & sleep 0.3 &"];
-      await Bun.spawn(["nsenter", "--target", server, "--pid", ...shell], { stdout: "ignore" })
-        .exited;
-      await until(() => childrenOf(server).some((pid) => statusOf(+pid)[0] === "Z"));
-      await until(() => childrenOf(server).length === 0, 10_000);
-      expect(container.exitCode).toBeNull();
-    } finally {
-      container.kill("SIGKILL");
-      await container.exited;
-    }
-  },
-);
+const testEach = unless(missingNeed({ programs: ["nsenter"], probe }), test.each(["server", "up"]));
+
+testEach("as process 1, atoll %s reaps orphans", async (subcommand) => {
+  const cwd = mkdtempSync(join(tmpdir(), "atoll-orphans-"));
+  writeFileSync(join(cwd, "key"), crypto.randomUUID());
+  const port = freePorts(20) + 1;
+  const list = [0, 3, 6].map((distance) => `127.0.0.1:${port + distance}`).join();
+  const forBox = ["--join", list, "--secret-file", "key", "--bind", "127.0.0.1"];
+  const words = [subcommand, "--port", `${port}`, ...(subcommand === "up" ? forBox : [])];
+  const container = Bun.spawn([...inContainer, ...atollCommand(), ...words], { cwd });
+  try {
+    await container.stdout.getReader().read();
+    const [first] = childrenOf(container.pid);
+    const shell = ["sh", "-c", "(sleep 0.3; exit 3) & sleep 0.3 &"];
+    await Bun.spawn(["nsenter", "--target", first, "--pid", ...shell], { stdout: "ignore" }).exited;
+    await until(() => childrenOf(first).some((pid) => statusOf(+pid)[0] === "Z"));
+    await until(() => childrenOf(first).length === 0, 15_000);
+    expect(container.exitCode).toBeNull();
+  } finally {
+    container.kill("SIGKILL");
+    await container.exited;
+    rmSync(cwd, { recursive: true });
+  }
+});
