@@ -28,6 +28,8 @@ const calmMsMax = 1000;
 const normal = 1;
 const selective = 200;
 const reluctant = 1000;
+/** A steady load reaches even the reluctant thresholds, one function after the other. */
+const never = 1_000_000;
 
 /**
  * Decides when the runtime compiles the host's code: while the server is under load. Code of the start runs only once, and
@@ -42,7 +44,7 @@ export class CompilerPolicy {
   private checkedMs: number | undefined;
   private busyChecks = 0;
   private checks = 0;
-  private compiles = false;
+  private scale = reluctant;
   private loadedMs = 0;
 
   /** `commandCount` returns the number of all commands so far. */
@@ -63,7 +65,7 @@ export class CompilerPolicy {
     const busyMs = usedMs - this.processorMsBefore;
     const isHeavy = perMs >= heavyPerMs || busyMs >= spanMs * heavyShareMin;
     if (isReplica !== this.wasReplica) this.lightMs = 0;
-    else if (this.compiles && !isHeavy) this.lightMs += passedMs;
+    else if (this.scale === normal && !isHeavy) this.lightMs += passedMs;
     this.wasReplica = isReplica;
     const isSettled = this.lightMs >= lightMsMax;
     const shareMin = isSettled ? heavyShareMin : busyShareMin;
@@ -79,19 +81,19 @@ export class CompilerPolicy {
       nowMs - this.lightSinceMs >= lightLastsMs ||
       this.busyChecks >= checksMin;
     if (isLoaded) this.expectLoad();
-    else if (nowMs - this.loadedMs >= calmMsMax) this.setCompiling(false);
+    else if (nowMs - this.loadedMs >= calmMsMax) this.setScale(isSettled ? never : reluctant);
   }
 
   /** Starts to compile without waiting for the next check. */
   expectLoad(): void {
     this.loadedMs = this.nowMs();
-    this.setCompiling(true);
+    this.setScale(normal);
   }
 
-  private setCompiling(compiles: boolean): void {
-    if (compiles === this.compiles) return;
-    this.compiles = compiles;
-    Bun.unsafe.setJITPolicy(compiles ? normal : reluctant);
+  private setScale(scale: number): void {
+    if (scale === this.scale) return;
+    this.scale = scale;
+    Bun.unsafe.setJITPolicy(scale);
   }
 }
 

@@ -81,15 +81,16 @@ test("a light load is compiled for some minutes in all, and a heavy one always",
     return setPolicy.mock.calls.flat();
   };
   expect([run(1000, 0, 500), run(1000, 1000)]).toEqual([[1], []]);
+  const never = 1_000_000;
   expect([run(200, 100), run(1000, 0), run(30, 100), run(30, 100)]).toEqual([
     [],
     [1000],
     [1],
-    [1000],
+    [never],
   ]);
   // A slow core is busy at a light load.
   expect(run(1000, 100, 100)).toEqual([]);
-  expect([run(9, 1000), run(9, 100), run(9, 0, 500)]).toEqual([[1], [1000], [1]]);
+  expect([run(9, 1000), run(9, 100), run(9, 0, 500)]).toEqual([[1], [never], [1]]);
   // The other role runs other code.
-  expect(run(300, 100, 20, true)).toEqual([1000, 1, 1000]);
+  expect(run(300, 100, 20, true)).toEqual([1000, 1, never]);
 });
