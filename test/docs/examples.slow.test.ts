@@ -19,7 +19,7 @@ function inTurn<T>(work: () => Promise<T>): Promise<T> {
   return result;
 }
 
-for (const { path, text } of readPages("README.md", "docs/*.md")) {
+for (const { path, text } of readPages("README.md", "docs/{start,run,use,reference}/*.md")) {
   const examples = examplesOf(text);
   if (examples.length === 0) continue;
   describeWith(needsOf(examples), path, () => {
