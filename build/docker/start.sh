@@ -1,6 +1,6 @@
 #!/bin/sh
 # Starts every program of Atoll in the image. If it runs as root, it chooses the user that fits
-# /data, and continues as that user: see docs/docker.md.
+# /data, and continues as that user: see docs/reference/packages.md.
 set -eu
 
 programs=/usr/local/lib/atoll

@@ -1,4 +1,4 @@
-/** The names, pieces and manifest of a backup. docs/backup-format.md describes them; all later releases must read them. */
+/** The names, pieces and manifest of a backup. docs/reference/backup-format.md describes them; all later releases must read them. */
 import { createCipheriv, createDecipheriv, createHmac } from "node:crypto";
 import { zstdDecompressSync } from "node:zlib";
 import * as z from "zod/mini";

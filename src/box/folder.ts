@@ -233,8 +233,8 @@ function mismatch(
   for (const name of ["shards", "replicas"] as const) {
     const [was, wanted] = [shape[name], options.shape[name]];
     if (wanted === undefined || wanted === was) continue;
-    const founded = was === undefined ? `without --${name}` : `with --${name} ${was}`;
-    return `${contains} of a cluster that was founded ${founded}, which cannot change; omit --${name} ${wanted}`;
+    const created = was === undefined ? `without --${name}` : `with --${name} ${was}`;
+    return `${contains} of a cluster that was created ${created}, which cannot change; omit --${name} ${wanted}`;
   }
   return undefined;
 }

@@ -88,7 +88,7 @@ export function protectionLines(
   if (record === undefined) return [];
   const clients = requiresTls
     ? "clients of other machines need TLS at this box"
-    : "clients choose TLS or clear";
+    : "clients may connect with or without TLS";
   const state = record.site.isEncrypted
     ? `on between the boxes; ${clients}`
     : "off, until all boxes and nodes answer with a release that has TLS";

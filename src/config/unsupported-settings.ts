@@ -1,6 +1,6 @@
 /**
  * Settings that Atoll cannot follow. Those that protect data or access stop the start, and CONFIG SET refuses them. All
- * others cause a warning. docs/configuration.md lists both.
+ * others cause a warning. docs/reference/configuration.md lists both.
  */
 
 import { isIpAddress, isWellFormedName } from "../base/address.ts";
@@ -194,7 +194,10 @@ const jsonLibrary = /(?:^|\/)(?:lib)?(?:re|redis)?json\.so$/;
 export function startProblems(configuration: Configuration): readonly string[] {
   const modules = configuration.fileOnly.modules
     .filter(([path = ""]) => !jsonLibrary.test(path))
-    .map(([path]) => `'loadmodule ${path}': modules are not available yet.`);
+    .map(
+      ([path]) =>
+        `'loadmodule ${path}': Atoll loads no modules, and has only JSON built in. Remove this line.`,
+    );
   return [...modules, ...textsOf(refusals, configuration)];
 }
 

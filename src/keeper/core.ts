@@ -367,7 +367,7 @@ export class Keeper {
     membership.setVoter(firstVoterId(record.site, membership.own));
     membership.learnText(answers);
     this.stage = membership;
-    return [{ kind: "log", text: `${isNew ? "Founded" : "Joined"} the site ${record.site.id}.` }];
+    return [{ kind: "log", text: `${isNew ? "Created" : "Joined"} the site ${record.site.id}.` }];
   }
 
   private keep(membership: Membership, answers: readonly Answer[], nowMs: number): KeeperEffect[] {

@@ -110,7 +110,7 @@ function foundSite(own: BoxReport, answers: readonly Answer[]): Search {
   if (found.length < own.list.length) return { kind: "wait", text: [count, ...silent].join("; ") };
   // The others do not call this box, so they would never propose a site that includes it.
   if (!found.some(({ id }) => id === own.id)) {
-    const text = "this box is not in the list, and waits until those in it have founded the site";
+    const text = "this box is not in the list, and waits until those in it have created the site";
     return { kind: "wait", text };
   }
 
@@ -204,7 +204,7 @@ function joinProblem({ shape, name }: BoxReport, site: Site): string | undefined
     (option) => shape[option] !== undefined && shape[option] !== site.shape[option],
   );
   if (differs) {
-    return `the site was founded with ${shapeText(site.shape)}, but this box has ${shapeText(shape)}`;
+    return `the site was created with ${shapeText(site.shape)}, but this box has ${shapeText(shape)}`;
   }
   const others = site.members.filter((each) => each.state !== "gone" && each.name !== name);
   if (others.length >= boxesMax) return `the site has ${boxesMax} boxes, and takes no more`;

@@ -61,7 +61,7 @@ function outageOf(survey: Survey): string | undefined {
   const areAllOk = nodes.length > 0 && nodes.every(({ isOk }) => isOk);
   // The slots may be served by nodes of a silent box. And during a failover, reports are from different moments.
   const isLost = unserved.length > 0 && !(areAllOk && lostOwnerIds.length === unattendedIds.length);
-  if (isLost && !survey.site.wasWhole) return "the site is being founded";
+  if (isLost && !survey.site.wasWhole) return "the site is being created";
   const stopped = owners.find(({ isOk }) => !isOk);
   if (!survey.isMajority() && (isLost || stopped !== undefined)) {
     return "this box takes no writes without the majority; start the other boxes, or repair the network. A box that is lost for good needs a new one under its name";
@@ -98,7 +98,7 @@ function unfitness(survey: Survey): string[] {
 function weaknesses(survey: Survey): string[] {
   if (!survey.isServed) return ["some slots change their primary"];
   const { replicas } = sizeOf(survey.site.shape, staying(survey));
-  if (replicas === 0) return ["the site was founded with --replicas 0"];
+  if (replicas === 0) return ["the site was created with --replicas 0"];
   const ofShards = survey.owners.flatMap((owner) => shardWeakness(survey, owner, replicas) ?? []);
   const ofCopies = ofShards.length > 0 ? ofShards : memberWeakness(survey);
   return [...ofCopies, ...busWeakness(survey), ...voteWeakness(survey)];

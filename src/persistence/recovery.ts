@@ -88,7 +88,7 @@ interface Case {
 const noPoint: StreamPoint = { replid: "", offset: 0 };
 
 const lossText = (part: string): string =>
-  `The append-only file has lost its ${part} since the last shutdown. This is no restore: a node with more data wins`;
+  `The append-only file has lost its ${part} since the last shutdown. This is no restore: a node with more data wins. If you have shortened it on purpose, stop the node and touch the file's folder`;
 
 const isWrittenAgain = (print: DataPrint | undefined, stop: Stop | undefined): boolean =>
   print !== undefined && stop !== undefined && print.modifiedMs > stop.timeMs;

@@ -1,4 +1,4 @@
-/** The fields of INFO CLUSTER about the durable mode. docs/durable.md explains each. */
+/** The fields of INFO CLUSTER about the durable mode. docs/reference/durable.md explains each. */
 
 import { infoNumber, infoText } from "./info-fields.ts";
 import { unescaped } from "./keeper-info.ts";

@@ -115,7 +115,7 @@ describe("the variables of the runtime", () => {
     });
   });
 
-  test("BUN_BE_BUN runs Bun instead, as docs/security.md says", async () => {
+  test("BUN_BE_BUN runs Bun instead, as docs/reference/security.md says", async () => {
     expect(await outputOf([atoll, "--version"], { env: { BUN_BE_BUN: "1" } })).toBe(Bun.version);
   });
 });

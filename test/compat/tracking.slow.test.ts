@@ -33,7 +33,7 @@ const options = [
   ...["BCAST PREFIX a", "BCAST PREFIX {t}", "PREFIX {", "PREFIX ", "REDIRECT 0", "REDIRECT x", "x"],
 ];
 
-/** Commands that wait, have a random result, or differ on purpose (docs/differences.md). */
+/** Commands that wait, have a random result, or differ on purpose (docs/reference/differences.md). */
 const leftOut = /^(b[lrz].*pop.*|blmove|block|spop|swapdb|storedist|fail)$/i;
 
 function dataCommand(source: Source): string[] {

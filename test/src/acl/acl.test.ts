@@ -17,7 +17,7 @@ import { Shared } from "../../support/shared-server.ts";
 
 const seed = Number(process.env["ATOLL_SEED"] ?? 1);
 
-/** Returns false where Redis checks other keys than the command would use: see docs/differences.md. */
+/** Returns false where Redis checks other keys than the command would use: see docs/reference/differences.md. */
 function hasSameKeys(args: readonly string[]): boolean {
   const line = args.map((word) => (/^\w+$/.test(word) ? word.toLowerCase() : "x")).join(" ");
   if (line.startsWith("georadius")) return !line.includes(" store");

@@ -51,7 +51,7 @@ test("the majority is not enough", () => {
 test("a box that is not in the list founds nothing", () => {
   expect(search({}, "e")).toEqual({
     kind: "wait",
-    text: "this box is not in the list, and waits until those in it have founded the site",
+    text: "this box is not in the list, and waits until those in it have created the site",
   });
 });
 
@@ -107,7 +107,7 @@ test("a box that joins may leave out the site's options, but not contradict them
   expect(search({ c })).toHaveProperty("site");
   expect(search({ a: { shape: { shards: 3 } }, c })).toEqual({
     kind: "wait",
-    text: "the site was founded with --shards 1, but this box has --shards 3",
+    text: "the site was created with --shards 1, but this box has --shards 3",
   });
 });
 

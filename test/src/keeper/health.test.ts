@@ -68,7 +68,7 @@ test.each([
   ["without b, too few votes would be left", crowded, {}],
   ["without a, too few votes would be left", usual, { nodes: { ...boxVotes, "c:7000": site() } }],
   [
-    "the site was founded with --replicas 0",
+    "the site was created with --replicas 0",
     { a: "X", b: "Y", c: "Z" },
     { site: { shape: { replicas: 0 } } },
   ],
@@ -94,7 +94,7 @@ test.each([
     {},
   ],
   [
-    "the site is being founded",
+    "the site is being created",
     { a: "- -", b: "- -", c: "- -" },
     { site: { wasWhole: false }, nodes: { all: { isOk: false } } },
   ],

@@ -97,7 +97,7 @@ describe("a box without a site", () => {
     for (const effects of round()) {
       expect(effects).toMatchObject([
         { kind: "save", record: { site: { id: "7".repeat(32) }, nodeCount: 2 } },
-        { kind: "log", text: `Founded the site ${"7".repeat(32)}.` },
+        { kind: "log", text: `Created the site ${"7".repeat(32)}.` },
       ]);
     }
   });
