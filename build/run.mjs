@@ -67,7 +67,7 @@ const tasks = {
     run: (args) => bun("test/simulator/main.ts", ...args),
   },
   reference: {
-    what: "write docs/commands.md and docs/directives.md",
+    what: "write docs/reference/commands.md and docs/reference/directives.md",
     run: () => bun("build/reference/reference.ts"),
   },
   check: {

@@ -1,4 +1,5 @@
 /** The page of directives, from the directives' table. */
+import { basename, relative } from "node:path";
 import type { AnyDirective, ParseContext } from "../../src/config/directive.ts";
 import { clusterDirectives } from "../../src/config/directives/cluster.ts";
 import { generalDirectives, observationDirectives } from "../../src/config/directives/general.ts";
@@ -19,7 +20,7 @@ import { alwaysOn, withoutEffect } from "../../src/config/unsupported-settings.t
 import { addedDirectives, ownDirectives } from "./directive-origins.ts";
 import { code, generatedNote, sections, table } from "./markdown.ts";
 
-/** The text of the manual's other pages, by file name. */
+/** The text of the manual's other pages, by their paths below `docs`. */
 export type Pages = ReadonlyMap<string, string>;
 
 const groups: Readonly<Record<string, object>> = {
@@ -91,9 +92,12 @@ function lineOf(name: DirectiveName, pages: Pages): string[] {
   const { alias, immutable, protected: isProtected } = directive.flags;
   const initial = directive.format(directive.initial);
   const isNew = addedDirectives.has(name);
-  const links = [...pages]
-    .filter(([, text]) => isNew && new RegExp(`\`${name}[\` ]`).test(text))
-    .map(([page]) => `[${page.replace(".md", "")}](${page})`);
+  const naming = [...pages].filter(([, text]) => isNew && new RegExp(`\`${name}[\` ]`).test(text));
+  // Of a guide and its reference page, the latter gets the link.
+  const byName = new Map(naming.reverse().map(([path]) => [basename(path, ".md"), path]));
+  const links = [...byName]
+    .sort()
+    .map(([page, path]) => `[${page}](${relative("reference", path)})`);
   const notes = [
     isNew && (ownDirectives.has(name) ? "**Atoll's own**" : "later"),
     immutable && "start only",

@@ -1,22 +1,23 @@
 /** `npm run reference`: writes the pages of the manual that are made from the tables in the source. */
-import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { root } from "../tools.ts";
 import { commandsPage } from "./commands.ts";
 import { directivesPage } from "./directives.ts";
 
 /** These name many directives without explaining them. */
-const lists = ["commands.md", "differences.md", "directives.md", "upgrading.md"];
+const lists = /\b(?:commands|differences|directives|upgrading|limits|performance)\.md$/;
 
 /** Returns the text that each page should have, by its path. */
 export function referencePages(): Record<string, string> {
-  const names = readdirSync(join(root, "docs")).filter(
-    (name) => name.endsWith(".md") && !lists.includes(name),
-  );
-  const pages = new Map(
-    names.sort().map((name) => [name, readFileSync(join(root, "docs", name), "utf8")]),
-  );
-  return { "docs/commands.md": commandsPage(), "docs/directives.md": directivesPage(pages) };
+  const docs = join(root, "docs");
+  const paths = [...new Bun.Glob("{start,run,use,reference}/*.md").scanSync(docs)];
+  const explaining = paths.filter((path) => !lists.test(path)).sort();
+  const pages = new Map(explaining.map((path) => [path, readFileSync(join(docs, path), "utf8")]));
+  return {
+    "docs/reference/commands.md": commandsPage(),
+    "docs/reference/directives.md": directivesPage(pages),
+  };
 }
 
 if (import.meta.main) {

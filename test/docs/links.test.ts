@@ -37,6 +37,14 @@ test("the pages that sources name exist", () => {
   expect(broken).toEqual([]);
 });
 
+test("the guides stay short", () => {
+  const words = ({ text }) => text.match(/\S+/g).length;
+  const guides = readPages("docs/{start,run,use}/*.md");
+  expect(guides.filter((page) => words(page) > 1800).map(({ path }) => path)).toEqual([]);
+  expect(guides.reduce((sum, page) => sum + words(page), 0)).toBeWithin(1, 25_001);
+  expect(words(readPages("README.md")[0])).toBeLessThanOrEqual(1200);
+});
+
 test("the table at the end of the README has every page", () => {
   const table = /(?:^\|.*\n)+(?![\s\S])/m.exec(texts.get("README.md") ?? "")?.[0] ?? "";
   const listed = ["README.md", ...linksOf(table)];

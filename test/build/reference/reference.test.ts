@@ -10,7 +10,7 @@ import { directiveEntries } from "../../../src/config/directives.ts";
 
 const pages = referencePages();
 const lineWith = (page: string, start: string) =>
-  pages[`docs/${page}.md`]!.split("\n").find((line) => line.startsWith(`| \`${start}`));
+  pages[`docs/reference/${page}.md`]!.split("\n").find((line) => line.startsWith(`| \`${start}`));
 
 test.each(Object.keys(pages))("%s is current; if not: npm run reference", (path) => {
   expect(readFileSync(join(root, path), "utf8")).toBe(pages[path]!);
@@ -20,14 +20,16 @@ test("every command and every name of a directive is there", () => {
   const commands = originalRows().map((row) => row.fullName.replace("|", " ").toUpperCase());
   expect(
     commands.filter(
-      (name) => !new RegExp(`^\\| \`${name}[ \`]`, "m").test(pages["docs/commands.md"]!),
+      (name) => !new RegExp(`^\\| \`${name}[ \`]`, "m").test(pages["docs/reference/commands.md"]!),
     ),
   ).toEqual([]);
   const names = [...directiveEntries.keys()];
   expect(
     names.filter(
       (name) =>
-        !new RegExp(`^\\| (\`\\S+\`, )?\`${name}\``, "m").test(pages["docs/directives.md"]!),
+        !new RegExp(`^\\| (\`\\S+\`, )?\`${name}\``, "m").test(
+          pages["docs/reference/directives.md"]!,
+        ),
     ),
   ).toEqual([]);
 });
