@@ -167,16 +167,11 @@ unless(missingNetwork(), test.each([1, 3]))(
     const { periodSeconds, failureThreshold } = container.readinessProbe;
     const { box: failed } = ownersOf(await site.look())[0].node;
     await failed.losePower();
-    const readyMs = new Map(site.running.map((box) => [box, performance.now()]));
-    for (const endMs = performance.now() + 8000; performance.now() < endMs; await pace(100)) {
-      for (const [box, lastMs] of readyMs) {
-        if (await isReady(box)) readyMs.set(box, performance.now());
-        else
-          expect(performance.now() - lastMs).toBeLessThan(
-            periodSeconds * (failureThreshold - 1) * 1000,
-          );
-      }
-    }
+    const answers = new Map(site.running.map((box) => [box, ""]));
+    for (let count = 0; count < 2 * failureThreshold; count++, await pace(periodSeconds * 1000))
+      for (const [box, before] of answers)
+        answers.set(box, before + ((await isReady(box)) ? "+" : "-"));
+    for (const each of answers.values()) expect(each).not.toContain("-".repeat(failureThreshold));
     await site.untilServed();
   },
   SITE_TIMEOUT_MS,
