@@ -203,7 +203,10 @@ export class BoxNodes {
         const cause =
           process === undefined
             ? { problem: node.restarter.lastReason, damage: damageOf(node.link.place) }
-            : node.isReported && { problem: silenceOf(node.link, process) };
+            : node.isReported && {
+                problem: silenceOf(node.link, process),
+                isBusy: node.link.failure?.detail.startsWith("BUSY ") || undefined,
+              };
         absent.push({ port, reason: node.isNew ? "starting" : "down", ...cause });
       } else if (seen === "loading") absent.push({ port, reason: "loading" });
       else {

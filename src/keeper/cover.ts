@@ -78,6 +78,15 @@ export function lossText(survey: Survey): string {
   if (lostOwnerIds.length > 0 && survey.unattendedIds.length === lostOwnerIds.length) {
     return `${slots} seem to be served still, by nodes whose box is silent`;
   }
+  const [stuck] = boxes.flatMap(({ member, report }) =>
+    report.absent
+      .filter(({ isBusy }) => isBusy)
+      .map(({ port }) => ({ ...splitAddress(member.name), port })),
+  );
+  if (stuck !== undefined) {
+    const command = `atoll cli -h ${stuck.host} -p ${stuck.port} SCRIPT KILL`;
+    return `a node is stuck in a script; end that with ${command}. If it has written, send SHUTDOWN NOSAVE instead: the box restarts the node`;
+  }
   const isMissing = survey.absences().length > 0;
   const best = heir ?? (isMissing ? candidates[0] : undefined);
   if (best !== undefined && !survey.isElectionOverdue) {

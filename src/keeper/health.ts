@@ -49,10 +49,11 @@ function summary(reasons: readonly string[]): string {
 
 const refusalTexts: Readonly<Record<Refusal, string>> = {
   disk: "cannot write its files, and refuses writes; free some space there, or repair the disk",
-  memory: "is full, and refuses writes; delete keys, raise maxmemory, or add a box",
+  memory: "is full, and refuses writes; delete keys, or raise maxmemory",
   replicas: "has fewer replicas than min-replicas-to-write, and refuses writes",
   majority: "holds writes back, because it does not hear the majority; check its network",
   time: "waits for the boxes to compare their clocks",
+  pause: "holds writes back for a CLIENT PAUSE; CLIENT UNPAUSE ends that",
 };
 
 /** Returns why some slot takes no writes. */
@@ -71,7 +72,7 @@ function outageOf(survey: Survey): string | undefined {
   if (stalled !== undefined)
     return `${stalled.shown} confirms no writes: ${troubleText(survey, stalled)}`;
   if (stopped !== undefined)
-    return `${stopped.shown} takes no writes until the cluster is ok for it`;
+    return `${stopped.shown} takes no writes until the cluster is ok for it; if that lasts, open the bus ports (client port + 10000) between the boxes`;
   const [refused] = owners.flatMap(({ shown, site }) =>
     site?.refusal === undefined ? [] : `${shown} ${refusalTexts[site.refusal]}`,
   );

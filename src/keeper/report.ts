@@ -111,6 +111,8 @@ export interface AbsentNode {
   readonly reason: "starting" | "loading" | "down";
   /** Why it does not answer: "cannot be started: ...". */
   readonly problem?: string | undefined;
+  /** It runs a script that does not end. */
+  readonly isBusy?: boolean | undefined;
   /** It cannot load its files. The command lets an operator repair them. */
   readonly damage?: { readonly reason: string; readonly command: string } | undefined;
 }

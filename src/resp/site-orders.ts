@@ -82,7 +82,7 @@ export function ordersOfWords(words: readonly string[]): SiteOrders | undefined 
 }
 
 /** Why a primary takes no writes although the cluster is ok. */
-export const refusals = ["disk", "memory", "replicas", "majority", "time"] as const;
+export const refusals = ["disk", "memory", "replicas", "majority", "time", "pause"] as const;
 export type Refusal = (typeof refusals)[number];
 
 /** What a node knows about its part in the site. */

@@ -148,6 +148,7 @@ const absentNode = fields<AbsentNode>({
   port,
   reason: z.catch(z.enum(["starting", "loading", "down"]), "down"),
   problem: z.optional(sentence),
+  isBusy: z.optional(flag),
   damage: z.optional(z.object({ reason: sentence, command: sentence })),
 });
 

@@ -48,7 +48,10 @@ export async function boxStatus(directory: string, isStrict: boolean): Promise<n
   // The command that ends an outage may need it.
   const password = health?.level === "down" && verdict.length > 0 ? advice.slice(0, 1) : [];
   const lines = boxLines(boxes, `process ${pid}, Atoll ${release}`);
-  const durable = durableText(boxes.flatMap(({ nodes }) => nodes.map((node) => node.durable)));
+  const durable = durableText(
+    boxes.flatMap(({ nodes }) => nodes.map((node) => node.durable)),
+    health?.level === "down",
+  );
   const mode = durable === undefined ? [] : [`Durable writes   ${durable}`];
   print([...lines, ...dashboard, ...protection, ...mode, ...password, ...verdict, last]);
   // A box of release 0.1.0 gives no verdict.

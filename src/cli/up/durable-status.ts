@@ -1,8 +1,11 @@
 /** What `atoll status` says about the durable mode. */
 import type { DurableReport } from "../../keeper/report.ts";
 
-/** Takes the facts of all nodes. Returns undefined if none has the mode. */
-export function durableText(nodes: readonly (DurableReport | undefined)[]): string | undefined {
+/** Takes the facts of all nodes. Returns undefined if none has the mode. `isDown`: the site's verdict says so. */
+export function durableText(
+  nodes: readonly (DurableReport | undefined)[],
+  isDown = false,
+): string | undefined {
   const all = nodes.filter((facts) => facts !== undefined);
   if (all.length === 0) return undefined;
   const leader = all.find(({ state }) => state === "confirming");
@@ -10,6 +13,8 @@ export function durableText(nodes: readonly (DurableReport | undefined)[]): stri
     return "not in force yet: the primary and two replicas must have the mode";
   if (leader === undefined)
     return `not confirming: ${all.find(({ trouble }) => trouble)?.trouble ?? "no primary with the mode answers"}`;
+  // The copies can be current while the primary refuses all clients, as without its bus.
+  if (isDown) return "not confirming, because the site is down";
   const { currentIds, memberIds, waitUs, hasFreshReads } = leader;
   const wait = waitUs > 0 ? `, a write waits ${(waitUs / 1000).toFixed(1)} ms` : "";
   const cause =

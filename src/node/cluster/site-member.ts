@@ -197,6 +197,7 @@ export class SiteMember {
     if (diagnostics.memoryWatch.isFull(clients.memory.bytes, isReplica)) return "memory";
     if (gates.has(Gate.NoReplicas)) return "replicas";
     if (this.awaitsTime) return "time";
+    if (pauses.has("client")) return "pause";
     return pauses.has("lease") ? "majority" : undefined;
   }
 }

@@ -86,6 +86,15 @@ test.each([
   ["b:7000 cannot write its files", usual, { nodes: { "b:7000": site({ refusal: "disk" }) } }],
   ["b:7000 is full", usual, { nodes: { "b:7000": site({ refusal: "memory" }) } }],
   ["b:7000 holds writes back", usual, { nodes: { "b:7000": site({ refusal: "majority" }) } }],
+  ["CLIENT UNPAUSE ends that", usual, { nodes: { "b:7000": site({ refusal: "pause" }) } }],
+  [
+    "stuck in a script; end that with atoll cli -h c -p 7000 SCRIPT KILL",
+    { ...usual, c: "Z y" },
+    {
+      boxes: { c: { nodes: [], absent: [{ port: 7000, reason: "down", isBusy: true }] } },
+      overdue: ["election"],
+    },
+  ],
   ["b:7000 takes no writes until", usual, { nodes: { "b:7000": { isOk: false } } }],
   ["the slots [10923-16383] have no primary", { ...usual, c: "silent Z y" }, {}],
   [

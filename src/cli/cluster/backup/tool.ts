@@ -31,7 +31,8 @@ export function backupToolOf(manager: ClusterManager): BackupTool {
       return manager.primaries;
     },
     async checkCluster() {
-      await warnOfKeeper(manager, "interrupt the restore by moving slots");
+      if (manager.primaries.length > 1)
+        await warnOfKeeper(manager, "interrupt the restore by moving slots");
       return checkCluster(manager, { isQuiet: true });
     },
     tryCall: (node, ...words) => manager.tryCall(node, ...words),

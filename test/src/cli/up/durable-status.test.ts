@@ -13,3 +13,8 @@ test.each([
     `confirming, 2 of 3 copies are current${note}`,
   );
 });
+
+test("a site that is down confirms nothing, whatever its copies say", () => {
+  const facts = readDurableFacts("cluster_durable_state:confirming\r\n");
+  expect(durableText([facts], true)).toStartWith("not confirming");
+});

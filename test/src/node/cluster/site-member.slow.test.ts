@@ -71,6 +71,9 @@ test("a node that is never told the time serves in the end, and only its box may
     expect(String(await node.client.must("CLUSTER", "NODES"))).toContain(" 192.0.2.7:");
     await node.client.must("CONFIG", "SET", "cluster-announce-ip", "192.0.2.8");
     expect(String(await node.client.must("CLUSTER", "NODES"))).toContain(" 192.0.2.8:");
+    await node.client.must("CLIENT", "PAUSE", "60000", "WRITE");
+    await node.untilInfo("cluster_site_refusal:pause", "INFO", "cluster");
+    await node.client.must("CLIENT", "UNPAUSE");
     await node.client.must("CONFIG", "SET", "maxmemory", "1");
     await node.untilInfo("cluster_site_refusal:memory", "INFO", "cluster");
   } finally {
