@@ -62,6 +62,13 @@ const tasks = {
     what: "a site of real boxes with random faults; --help lists the options",
     run: (args) => bun("test/soak/bad-days.ts", ...args),
   },
+  guests: {
+    what: "the packages on real kernels, with systemd and Docker, in QEMU",
+    run: (args) => {
+      process.env.ATOLL_BINARY = executable();
+      return bun("test/guests/guests.ts", ...args);
+    },
+  },
   simulate: {
     what: "clusters with random faults in one process; see test/simulator/main.ts",
     run: (args) => bun("test/simulator/main.ts", ...args),

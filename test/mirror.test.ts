@@ -5,7 +5,17 @@ import { basename, dirname, join } from "node:path";
 import { root } from "../build/tools.ts";
 
 const mirrored = ["assembly", "build", "src"];
-const others = ["bench", "compat", "docs", "install", "servers", "simulator", "soak", "support"];
+const others = [
+  "bench",
+  "compat",
+  "docs",
+  "guests",
+  "install",
+  "servers",
+  "simulator",
+  "soak",
+  "support",
+];
 
 const filesIn = (pattern: string) => [...new Bun.Glob(pattern).scanSync(root)].sort();
 const tests = mirrored.flatMap((top) => filesIn(`test/${top}/**/*.test.ts`));

@@ -8,7 +8,7 @@ import { missingProgram, unless } from "../support/needs.ts";
 import { runProgram } from "../support/programs.ts";
 
 unless(missingProgram("shellcheck"), test)("shellcheck finds nothing", async () => {
-  const scripts = [".ci/*", "build/docker/**", "build/release/**"]
+  const scripts = [".ci/*", "build/docker/**", "build/release/**", "test/guests/*"]
     .flatMap((pattern) => [...new Bun.Glob(pattern).scanSync({ cwd: root, dot: true })])
     .filter(
       (path) => path.endsWith(".bash") || /^#!.*sh\b/.test(readFileSync(join(root, path), "utf8")),
