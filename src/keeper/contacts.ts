@@ -65,7 +65,8 @@ export class Contacts {
     const { list, port } = this.settings;
     const reached = answers.flatMap((answer) => ("report" in answer ? answer : []));
     // A new pod may have the last address of another, whose name still leads there. Its host name then says who it is.
-    const expected = this.isYoung ? list.find((entry) => this.isMachineName(entry)) : undefined;
+    const matches = list.filter((entry) => this.isMachineName(entry));
+    const expected = this.isYoung && matches.length === 1 ? matches[0] : undefined;
     const entries = reached
       .filter(({ contact, report }) => report.runId === runId && list.includes(contact))
       .map(({ contact }) => contact)

@@ -36,7 +36,8 @@ for run in $(seq 40); do
 done | cli >/dev/null
 fill 500
 kept() { seq 40 | sed 's/^/get kept:/' | cli | md5sum; }
-before=$(kept) full=$(resident)
+before=$(for run in $(seq 40); do yes "kept:$run" | head -n 20000 | tr -d '\n' && echo; done | md5sum)
+full=$(resident)
 says OK cli -n 1 flushdb
 has_returned() { [ "$(resident)" -lt $((full - 90 * 1048576)) ]; }
 soon has_returned

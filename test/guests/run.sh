@@ -35,7 +35,7 @@ fill() {
     redis-benchmark -p "${port:-6379}" ${REDISCLI_AUTH:+-a "$REDISCLI_AUTH"} \
       -q -c 1 -P 16 -r 1000000000 -n "$1" -x set key:__rand_int__ >/dev/null
 }
-fill_up() { fill 1000000 2>&1 | grep OOM; }
+fill_up() { fill 1000000 2>&1 | grep OOM && [ "$(field used_memory)" -gt $((50 * 1048576)) ]; }
 nothing_killed() { grep -x 'oom_kill 0' /proc/vmstat; }
 
 (

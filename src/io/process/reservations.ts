@@ -5,18 +5,19 @@ import { execAgain } from "./own-program.ts";
 
 /** Above this limit, the runtime has room for its compiler on x64, which reserves 1 GiB. */
 const compilerLimitBytes = 3 * 2 ** 30;
-/** What a server commits after its start, for a script and a snapshot; and the least in which its engine can save. */
-const laterCommitBytes = 40 * 2 ** 20;
+/** What must stay free: 40 MiB for a server's scripts and snapshots, and 150 for a tool. */
+const keptCommitBytes = 190 * 2 ** 20;
+/** The least in which a full engine can save. */
 const engineCommitBytesMin = 32 * 2 ** 20;
 
-/** Returns how many addresses the engine may take. It takes them at once, so it leaves as many to other programs. */
+/** Returns how many addresses the engine may take. It takes them at once, so it leaves half of the machine's to other programs. */
 export function engineAddresses(
   { source, bytes, shares }: MemoryBound,
   holdsData: boolean,
 ): number {
   if (source !== "overcommit") return bytes;
-  const freeBytes = holdsData ? bytes - committedBytes() - laterCommitBytes : 0;
-  return Math.max(engineCommitBytesMin, Math.min(bytes / shares, freeBytes) / 2);
+  const freeBytes = holdsData ? bytes - committedBytes() - keptCommitBytes : 0;
+  return Math.max(engineCommitBytesMin, Math.min(bytes / shares / 2, freeBytes));
 }
 
 /** Returns true if this limit explains why the runtime cannot compile. */

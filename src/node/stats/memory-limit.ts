@@ -133,9 +133,10 @@ export class MemoryWatch {
    * machine may need less than their part, and a large `maxmemory` says that there is swap space.
    */
   get capacityBytes(): number {
-    const { machine, configured, engineCeiling } = this;
-    if (machine === undefined) return engineCeiling.bytes;
-    return Math.min(engineCeiling.bytes, Math.max(configured, budgetOf({ ...machine, shares: 1 })));
+    const { machine, configured } = this;
+    const most = this.node.engine.counters.stat(Stat.MemoryMax);
+    if (machine === undefined) return most;
+    return Math.min(most, Math.max(configured, budgetOf({ ...machine, shares: 1 })));
   }
 
   private get configured(): number {

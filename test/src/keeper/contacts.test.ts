@@ -60,3 +60,9 @@ test.each([
   contacts.onAnswers(answers, 5 + staleNamesMs);
   expect(contacts.ownName(own, answers)).toBe("b:7000");
 });
+
+test("a host name that several entries have says nothing", () => {
+  const list = ["atoll.a.example:7000", "atoll.b.example:7000"];
+  const contacts = new Contacts({ list, port: 7000, machineName: "atoll" });
+  expect(contacts.ownName({ ...a, name: undefined }, [answer(a, list[1])])).toBe(list[1]);
+});

@@ -95,6 +95,11 @@ test.each([
       overdue: ["election"],
     },
   ],
+  [
+    "have no primary",
+    { a: "X z", b: "Y x", c: "Z y", d: "silent W", e: "w" },
+    { boxes: { c: { nodes: [], absent: [{ port: 7000, reason: "down", isBusy: true }] } } },
+  ],
   ["b:7000 takes no writes until", usual, { nodes: { "b:7000": { isOk: false } } }],
   ["the slots [10923-16383] have no primary", { ...usual, c: "silent Z y" }, {}],
   [
