@@ -89,6 +89,14 @@ export abstract class Member {
 
   /** Sends a command over a connection that is kept. Connects again after a failure. */
   async call(...args: Argument[]): Promise<Reply> {
+    const reply = await this.callOnce(args);
+    // A durable node that is no primary any more ends such a connection. The test means this node in any role.
+    if (!(reply instanceof ReplyError && reply.message.startsWith("MOVED 0 "))) return reply;
+    this.dropConnection();
+    return this.callOnce(args);
+  }
+
+  private async callOnce(args: readonly Argument[]): Promise<Reply> {
     const { host, port } = this;
     if (this.client?.closed !== false) {
       this.client = await RespClient.connect({ host, port, tls: this.place.tls });

@@ -8,6 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { addedDirectives } from "../../../build/reference/directive-origins.ts";
 import { Prng } from "../../../src/base/prng.ts";
+import { atollVersion } from "../../../src/base/version.ts";
 import { CommandTable } from "../../../src/commands/table.ts";
 import { Configuration } from "../../../src/config/configuration.ts";
 import { directiveEntries, findDirective } from "../../../src/config/directives.ts";
@@ -140,7 +141,11 @@ function redisVerdict(file: string): string {
     { cwd: directory, timeout: 10_000 },
   );
   const errors = child.stderr.toString("latin1");
-  if (errors !== "") return withLaterValues(errors);
+  if (errors !== "")
+    return withLaterValues(errors).replace(
+      /ERROR \(Redis [\d.]+\)/,
+      `ERROR (Atoll ${atollVersion})`,
+    );
   const log = /# (Fatal error, .*\n)/.exec(child.stdout.toString("latin1"))?.[1];
   return log === undefined ? "accepted" : `log: ${log}`;
 }
