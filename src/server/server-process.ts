@@ -192,7 +192,8 @@ export class ServerProcess {
     const garbage = new GarbageWatch(
       () => listener.acceptedCount + (openedCount?.() ?? 0) + http.garbage + node.access.garbage,
     );
-    const idleGarbage = new IdleGarbage({ youngEveryMs: 4000, workMin: 500 });
+    // Without the full collections, memory grows by some megabytes an hour.
+    const idleGarbage = new IdleGarbage({ youngEveryMs: 4000, allEveryMs: 60_000, workMin: 500 });
     const orphans = Orphans.ofThisProcess();
     this.timer.start(node, () => {
       orphans?.check(performance.now());
