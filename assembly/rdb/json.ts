@@ -5,10 +5,8 @@
  *   version 3   the text                                                 Redis up to 8.6, valkey-json, and Atoll
  *   version 4   CBOR                                                     Redis 8.8
  */
-import { Encoding, LoadStatus } from "../abi";
-import { Settings } from "../base/frame";
+import { Encoding } from "../abi";
 import { alloc, canAllocate, free } from "../base/memory";
-import { Setting } from "../settings";
 import { Build } from "../structures/json/build";
 import { parseCbor } from "../structures/json/cbor";
 import { jsonCopy } from "../structures/json/document";
@@ -17,19 +15,16 @@ import { Fault, resetScratch } from "../structures/json/scratch";
 import { Text } from "../structures/json/text";
 import { PART_BYTES, writeTextPart } from "../structures/json/text-parts";
 import { Json } from "../structures/json/value";
-import { RdbType } from "./format";
-import { LoadFault } from "./load-report";
 import { Loading } from "./read-value-state";
 import { RdbReader, RdbString } from "./reader";
 import { SaveCursor, StepLimits } from "./save-cursor";
-import { beginSkipped, ModuleItem } from "./skip";
+import { ModuleItem } from "./skip";
 import { RdbWriter } from "./writer";
 
-const JSON_MODULE: u64 = 0x45e25238df912c00;
-const VERSION_BITS: u64 = 1023;
-const OLDEST_VERSION: u64 = 2;
-const TEXT_VERSION: u64 = 3;
-const CBOR_VERSION: u64 = 4;
+export const JSON_MODULE: u64 = 0x45e25238df912c00;
+const OLDEST_VERSION: u32 = 2;
+const TEXT_VERSION: u32 = 3;
+const CBOR_VERSION: u32 = 4;
 /** A larger document is written in parts, and so without compression. */
 const COMPRESSED_BYTES_MAX: u32 = 256 << 10;
 const PARTS_PER_STEP: u32 = 8;
@@ -82,21 +77,9 @@ export function saveTextParts(cursor: SaveCursor, begin: (length: u32) => void):
   return false;
 }
 
-/** Begins the value of any module. `continueSkipped` reads the rest. `Loading.ptr` stays 0 for a value that is left out. */
-export function beginModuleValue(): bool {
-  if (!beginSkipped(RdbType.Module2)) return false;
-  const identity = RdbReader.value;
-  const version = identity & VERSION_BITS;
-  const isJson = identity - version == JSON_MODULE;
-  if (isJson && version >= OLDEST_VERSION && version <= CBOR_VERSION && !readDocument(version))
-    return false;
-  if (Loading.ptr != 0 || Settings.isOn(Setting.RdbLoadUnknown)) return true;
-  LoadFault.detail = identity;
-  return RdbReader.refuse(isJson ? LoadStatus.BadDocument : LoadStatus.ModuleData);
-}
-
-/** Returns true also if the first item is no valid document. */
-function readDocument(version: u64): bool {
+/** Returns true also if the version is unknown, or the first item is no valid document. `continueSkipped` reads the rest. */
+export function beginDocument(version: u32): bool {
+  if (version < OLDEST_VERSION || version > CBOR_VERSION) return true;
   if (!RdbReader.hasBytes(1)) return false;
   if (<i32>load<u8>(RdbReader.at) != ModuleItem.String) return true;
   if (!RdbReader.skip(1) || !RdbReader.string(1)) return false;

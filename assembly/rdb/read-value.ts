@@ -7,8 +7,8 @@
 import { LoadStatus, ValueType } from "../abi";
 import { freeSomeOf, valueCount } from "../keyspace/value";
 import { RdbType } from "./format";
-import { beginModuleValue } from "./json";
 import { beginList, continueList } from "./list";
+import { beginModuleValue } from "./module-value";
 import { beginHash, continueHash } from "./read-hash";
 import { beginStream, continueStream } from "./read-stream";
 import { Loading } from "./read-value-state";
