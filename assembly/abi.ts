@@ -372,6 +372,7 @@ export enum ValueType {
   Hash = 4,
   Json = 5,
   Stream = 6,
+  Series = 7,
 }
 
 /** Memory layouts of values. */
@@ -399,6 +400,7 @@ export enum Encoding {
   HashTableEx = 11,
   /** OBJECT ENCODING replies raw, as for all values of modules. */
   Json = 12,
+  Series = 13,
 }
 
 /**
@@ -540,6 +542,16 @@ export enum Family {
   Redis = 0,
   /** What Valkey 9 reads. */
   Valkey = 1,
+}
+
+/** A rule of `ts-compaction-policy`: one f64 for each of these, from `defaultRulesPtr()` on. */
+export enum DefaultRule {
+  Aggregator = 0,
+  Length = 1,
+  Retention = 2,
+  Alignment = 3,
+  Size = 4,
+  CountMax = 32,
 }
 
 /** Takes the place of a reply that has exceeded a limit of the host. */

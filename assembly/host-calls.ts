@@ -45,6 +45,8 @@ import { unwatchAll } from "./keyspace/watch";
 import { forgetReplicaKeys } from "./keyspace/writable-replica-keys";
 import { Restoring } from "./rdb/restoring";
 import { expireMessages } from "./structures/stream/producers";
+import { dropJob } from "./types/series/job";
+import { sweepSeries } from "./types/series/sweep";
 
 /** Prepares the instance. Returns 0 when its memory is too small. */
 export function init(seedLow: u32, seedHigh: u32, databaseCount: u32): i32 {
@@ -71,6 +73,7 @@ export function clientFree(ptr: usize): void {
   unwatchAll(ptr);
   releaseWaits(state);
   if (Restoring.client == ptr) Restoring.drop();
+  dropJob(state);
   freeHeldInput(state);
   free(ptr);
 }
@@ -232,11 +235,12 @@ export function expireCycle(nowMs: f64, budget: u32): u32 {
   const fields = expireFields(countDatabases(), databaseExists, budget);
   // A value must not change while it is written in steps.
   const messages = SnapshotMarks.mark != 0 || MovingKeys.any ? 0 : expireMessages(budget);
+  const series = isReplica ? 0 : sweepSeries(budget);
   Stats.add(Stat.ExpireCycles, 1);
   refreshStats();
   publishFrame();
-  expireExamined = expiringExamined + fields + messages;
-  return deleted + fields + messages;
+  expireExamined = expiringExamined + fields + messages + series;
+  return deleted + fields + messages + series;
 }
 
 let expireExamined: u32 = 0;

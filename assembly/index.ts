@@ -95,3 +95,5 @@ export {
 } from "./snapshot/snapshot";
 export { inspect } from "./types/keys/inspect";
 export { populate } from "./types/keys/populate";
+export { defaultRulesPtr } from "./types/series/default-rules";
+export { adoptParts } from "./types/series/job";

@@ -83,7 +83,18 @@ export enum Setting {
   FileFamily = 62,
   /** 1: a replica has connected that may lack the stream commands of Redis 8.8. */
   OlderReplicas = 61,
-  Size = 64,
+  /** The defaults of a new time series. The policy has its number in files. */
+  SeriesRetention = 63,
+  SeriesChunkSize = 67,
+  SeriesPolicy = 68,
+  SeriesUncompressed = 69,
+  SeriesIgnoredTime = 70,
+  SeriesIgnoredValue = 71,
+  /** How many `DefaultRule`s there are. */
+  SeriesDefaultRules = 72,
+  /** ts-retention-follows-clock. */
+  SeriesFollowClock = 73,
+  Size = 80,
 }
 
 /** The versions of Redis that changed old commands, in the form of `Setting.ReportedVersion`. */

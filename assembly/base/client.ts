@@ -74,6 +74,8 @@ export class ClientState {
   commandsRun: f64;
   /** After MULTI: the database in which the next queued command will run. */
   queuedDatabase: u32;
+  /** The progress of a query of time series; see types/series/job.ts. */
+  job: usize;
 
   @inline static at(ptr: usize): ClientState {
     return changetype<ClientState>(ptr);

@@ -5,4 +5,6 @@
 export class LongCommand {
   /** Set by a command that is not complete. */
   static unfinished: bool = false;
+  /** The buffers of unfinished queries. No key is evicted for them. */
+  static heldBytes: usize = 0;
 }

@@ -29,6 +29,7 @@ import { runsAgain } from "../keyspace/blocking";
 import { replyError, replyOutOfMemory } from "../protocol/reply";
 import { Restoring } from "../rdb/restoring";
 import { Gate } from "../settings";
+import { dropJob } from "../types/series/job";
 import { inputLeft } from "./input";
 
 /** Number of commands since the host's call began. */
@@ -106,6 +107,7 @@ export function afterRefusal(state: ClientState): bool {
   if (state.ownedArguments != 0) freeOwnedArguments(state);
   // A check may refuse a command that has run for some slices.
   if (Restoring.client == client) Restoring.drop();
+  if (state.job != 0) dropJob(state);
   // The host may have changed the flags while it ran its command.
   setClient(client);
   if ((clientFlags & AFTER_FLAGS) == 0) return true;

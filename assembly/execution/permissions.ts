@@ -136,6 +136,30 @@ export function mayReadAllKeys(row: CommandRow): bool {
   );
 }
 
+let searchingRow: usize = 0;
+
+/** Returns a function that says whether the current command may read a key that is not among its arguments. */
+export function keyCheckFor(row: CommandRow): (key: usize, length: u32) => bool {
+  searchingRow = changetype<usize>(row);
+  return mayReadKey;
+}
+
+function mayReadKey(key: usize, length: u32): bool {
+  if ((clientFlags & ClientFlag.Restricted) == 0) return true;
+  const state = ClientState.at(client);
+  for (let each = Selector.at(state.permissions); each.length != 0; each = Selector.at(each.end)) {
+    if ((each.flags & SelectorFlag.SomeDatabases) != 0 && !hasDatabase(each, state.database))
+      continue;
+    if (!allowsCommand(each, changetype<CommandRow>(searchingRow))) continue;
+    if (
+      (each.flags & SelectorFlag.AllKeys) != 0 ||
+      allowsName(each, Permit.Key | Permit.Read, key, length)
+    )
+      return true;
+  }
+  return false;
+}
+
 /** Tries the selectors that have these `flags`. If all refuse, the one that has accepted most names the reason. */
 function checkSelectors(permissions: usize, row: CommandRow, flags: u32, database: u32): Denial {
   let reason = Denial.Database;
@@ -260,8 +284,10 @@ function refusedChannel(selector: Selector, row: CommandRow): i32 {
 
 /** Returns whether a pattern with all of these `Permit` bits matches the argument. */
 function allows(selector: Selector, needed: u32, index: u32): bool {
-  const name = Arg.ptr(index);
-  const length = Arg.length(index);
+  return allowsName(selector, needed, Arg.ptr(index), Arg.length(index));
+}
+
+function allowsName(selector: Selector, needed: u32, name: usize, length: u32): bool {
   for (let at = selector.rules; at < selector.end; at = Rule.at(at).end) {
     const rule = Rule.at(at);
     const permits = <u32>rule.permits;

@@ -27,6 +27,7 @@ import { object } from "../types/keys/object";
 import { restore } from "../types/keys/restore";
 import { keys, scan } from "../types/keys/scan";
 import { runList } from "../types/list/list";
+import { runSeries } from "../types/series/series";
 import { runSet } from "../types/set/set";
 import { runSort } from "../types/sort/sort";
 import { runSortedSet } from "../types/sorted-set/sorted-set";
@@ -49,7 +50,7 @@ import {
   setRange,
   strLen,
 } from "../types/string/string";
-import { mayReadAllKeys } from "./permissions";
+import { keyCheckFor, mayReadAllKeys } from "./permissions";
 import { noteUsedKeys } from "./used-keys";
 
 let isNotingKeys: bool = false;
@@ -230,6 +231,8 @@ function runGroup(row: CommandRow): void {
       return runHyperLogLog(id);
     case CommandGroup.Json:
       return runJson(id);
+    case CommandGroup.TimeSeries:
+      return runSeries(id, keyCheckFor(row));
     default:
       unreachable();
   }

@@ -8,6 +8,7 @@ import { NEVER } from "../structures/hash/expiring-fields";
 import { hashNextExpiry } from "../structures/hash/value";
 import { checkDocument } from "../structures/json/document";
 import { checkQuicklist } from "../structures/list/quicklist";
+import { checkSeries } from "../structures/series/check";
 import { checkSet } from "../structures/set-value";
 import { checkSortedSet } from "../structures/sorted-set/value";
 import { checkStream } from "../structures/stream/value";
@@ -54,6 +55,8 @@ function checkValue(database: Database, slot: u32, e: usize): bool {
       return checkHashEntry(database, slot, e);
     case ValueType.Json:
       return checkDocument(ptr);
+    case ValueType.Series:
+      return checkSeries(ptr, Entry.keyPtr(e), Entry.keyLength(e));
     default:
       return unreachable();
   }

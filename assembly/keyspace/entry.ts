@@ -14,9 +14,11 @@
  * bytes. The mark belongs to the snapshot (`snapshot-marks.ts`): it is kept when an entry is rebuilt, and is 0 in a new
  * one.
  */
+
 import { Encoding, ValueType } from "../abi";
 import { bytesEqual, copyBytes } from "../base/bytes";
 import { alloc, free, roundedSize, usableSize } from "../base/memory";
+import { nameSeries } from "../structures/series/series";
 import { discardValue } from "./lazy-free";
 import { copyOf, valueSize } from "./value";
 
@@ -272,6 +274,10 @@ export function duplicate(e: usize, key: usize, keyLength: u32): usize {
   if ((Entry.flags(e) & POINTER) != 0) {
     copy = copyOf(Entry.type(e), Entry.encoding(e), Entry.pointer(e));
     if (copy == 0) return 0;
+    if (Entry.type(e) == ValueType.Series && !nameSeries(copy, key, keyLength)) {
+      discardValue(ValueType.Series, Encoding.Series, copy);
+      return 0;
+    }
   }
   const target = copyEntry(e, key, keyLength, Entry.expires(e) ? Entry.expireAt(e) : -1);
   if (copy != 0) store<usize>(Entry.payload(target), copy);

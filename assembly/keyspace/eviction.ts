@@ -8,6 +8,7 @@ import { ClientFlag, EvictionResult, Notify, Stat } from "../abi";
 import { copyBytes } from "../base/bytes";
 import { exceedsCeiling, isAsLoaded } from "../base/ceiling";
 import { client, clientFlags, gates, isReplica, now, Settings } from "../base/frame";
+import { LongCommand } from "../base/long-command";
 import { alloc, canAllocate, free, inputReservedBytes, usedMemory } from "../base/memory";
 import { memoryLeft, memoryMax, memoryNearlyFull } from "../base/pages";
 import { randomBelow } from "../base/random";
@@ -73,7 +74,11 @@ export function dataMax(): f64 {
 function overLimit(): bool {
   // Values that are kept only for the snapshot, and its output that waits to be written, do not count: they are freed
   // soon.
-  const used = <f64>usedMemory() - <f64>SnapshotOutput.bytes - SnapshotMarks.keptBytes;
+  const used =
+    <f64>usedMemory() -
+    <f64>SnapshotOutput.bytes -
+    SnapshotMarks.keptBytes -
+    <f64>LongCommand.heldBytes;
   if (memoryNearlyFull()) {
     if (used > dataMax()) return true;
     // A file that is larger than the ceiling loses no key before the first write.

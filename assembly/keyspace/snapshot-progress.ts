@@ -2,7 +2,9 @@
  * Determines whether a running snapshot has saved an entry, and whether its value takes long to save. See
  * `snapshot-marks.ts`.
  */
+
 import { Encoding, Interest, ValueType } from "../abi";
+import { Series } from "../structures/series/series";
 import { Database } from "./database";
 import { Entry } from "./entry";
 import { KeyHash } from "./slot-table";
@@ -19,6 +21,7 @@ const BIG_BYTES: usize = 256 << 10;
  * compressed, because that cannot be done in slices.
  */
 const BIG_STRING: u32 = 1 << 20;
+const BIG_CHUNKS: u32 = 32;
 const SAMPLES: u32 = 4;
 
 /** Returns whether the snapshot has saved an entry of a marked slot, or need not save it. */
@@ -36,6 +39,8 @@ export function isBig(e: usize): bool {
   switch (encoding) {
     case Encoding.Raw:
       return load<u32>(Entry.pointer(e)) > BIG_STRING;
+    case Encoding.Series:
+      return Series.at(Entry.pointer(e)).chunkCount > BIG_CHUNKS;
     case Encoding.HashTable:
     case Encoding.HashTableEx:
     case Encoding.SkipList:

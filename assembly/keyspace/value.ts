@@ -5,6 +5,7 @@ import { alloc, canAllocate, free, usableSize } from "../base/memory";
 import { hashBytes, hashCopy, hashCount, hashFreeSome } from "../structures/hash/value";
 import { jsonBytes, jsonCopy, jsonFree } from "../structures/json/document";
 import { listBytes, listCopy, listCount, listFreeSome } from "../structures/list/value";
+import { Series, seriesBytes, seriesCopy } from "../structures/series/series";
 import { setBytes, setCopy, setCount, setFreeSome } from "../structures/set-value";
 import {
   sortedSetBytes,
@@ -14,7 +15,7 @@ import {
 } from "../structures/sorted-set/value";
 import { streamBytes, streamCopy, streamCount, streamFreeSome } from "../structures/stream/value";
 
-/** Returns the number of elements; 1 for a string or a document. */
+/** Returns the number of elements; 1 for a string or a document. Those of a series are its chunks, and itself. */
 export function valueCount(type: u32, encoding: u32, ptr: usize): u32 {
   if (type == <u32>ValueType.String || type == <u32>ValueType.Json) return 1;
   switch (type) {
@@ -28,6 +29,8 @@ export function valueCount(type: u32, encoding: u32, ptr: usize): u32 {
       return hashCount(encoding, ptr);
     case ValueType.Stream:
       return streamCount(encoding, ptr);
+    case ValueType.Series:
+      return Series.at(ptr).chunkCount + 1;
     default:
       return unreachable();
   }
@@ -47,6 +50,8 @@ export function valueSize(type: u32, encoding: u32, ptr: usize, samples: u32): u
       return hashBytes(encoding, ptr, samples);
     case ValueType.Stream:
       return streamBytes(encoding, ptr, samples);
+    case ValueType.Series:
+      return seriesBytes(ptr, samples);
     case ValueType.Json:
       return jsonBytes(ptr);
     default:
@@ -72,6 +77,8 @@ export function freeSomeOf(type: u32, encoding: u32, ptr: usize, budget: u32): u
       return hashFreeSome(encoding, ptr, budget);
     case ValueType.Stream:
       return streamFreeSome(encoding, ptr, budget);
+    case ValueType.Series:
+      return Series.at(ptr).release(budget);
     default:
       return unreachable();
   }
@@ -98,6 +105,8 @@ export function copyOf(type: u32, encoding: u32, ptr: usize): usize {
       return hashCopy(encoding, ptr);
     case ValueType.Stream:
       return streamCopy(encoding, ptr);
+    case ValueType.Series:
+      return seriesCopy(ptr);
     default:
       return unreachable();
   }

@@ -2,6 +2,7 @@
  * Converts doubles from and to text without error. Reading rounds to nearest even. Writing gives the shortest digits
  * that read back as the same double and, among those, the closest; or the digits of a version of Redis.
  */
+import { writeText } from "../base/bytes";
 import {
   bignumIsZero,
   divide,
@@ -332,6 +333,23 @@ export function layOutFloat(out: usize, found: u64, power: i32): i32 {
     return layOutScientific(out, found, count, scientific, 1, false);
   if (power < 0) return layOutFraction(out, found, count, power);
   return layOutFraction(out, found * powerOfTen(power + 1), scientific + 2, -1);
+}
+
+/** Writes a value of a time series as Redis does in RESP2: `21.5`, `100`, `5E-1`, `1.5E300`, `NaN`. */
+export function writeSampleValue(out: usize, value: f64): i32 {
+  if (F64.isNaN(value)) return writeText(out, "NaN");
+  if (abs(value) == Infinity || (abs(value) < 1e17 && value == trunc(value)))
+    return writeDouble(out, value, false);
+  const sign = <i32>(value < 0);
+  store<u8>(out, 0x2d);
+  findShortest(abs(value));
+  const count = digitCount(shortDigits);
+  const scientific = count + shortExponent - 1;
+  if (scientific >= 0 && shortExponent < 0)
+    return sign + layOutFraction(out + sign, shortDigits, count, shortExponent);
+  const length = layOutScientific(out + sign, shortDigits, count, scientific, 1, false);
+  store<u8>(out + sign + count + <i32>(count > 1), 0x45);
+  return sign + length;
 }
 
 /** Writes with a decimal point and without an exponent; `power` is below 0. */

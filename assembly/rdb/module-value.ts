@@ -1,4 +1,5 @@
 /** Reads the value of a module (see `skip.ts`): one that is built in, or one that is left out. */
+
 import { LoadStatus } from "../abi";
 import { Settings } from "../base/frame";
 import { Setting } from "../settings";
@@ -7,6 +8,7 @@ import { beginDocument, JSON_MODULE } from "./json";
 import { LoadFault } from "./load-report";
 import { Loading } from "./read-value-state";
 import { RdbReader } from "./reader";
+import { beginSeries, isSeriesFormat } from "./series";
 import { beginSkipped } from "./skip";
 
 /** The low bits of a module's identity are the version of its format. */
@@ -21,6 +23,7 @@ export function beginModuleValue(): bool {
   const identity = RdbReader.value;
   const version = <u32>(identity & VERSION_BITS);
   const module = identity - version;
+  if (isSeriesFormat(module, version)) return beginSeries(version);
   if (module == JSON_MODULE && !beginDocument(version)) return false;
   if (Loading.ptr != 0 || Settings.isOn(Setting.RdbLoadUnknown)) return true;
   LoadFault.detail = identity;

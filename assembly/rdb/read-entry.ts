@@ -1,4 +1,5 @@
 /** Creates the entries of values that were read. The file of each type reads its values. */
+
 import { Encoding, LoadStatus, ValueType } from "../abi";
 import { copyBytes } from "../base/bytes";
 import { now } from "../base/frame";
@@ -6,6 +7,7 @@ import { alloc, canAllocate, free } from "../base/memory";
 import { Entry, INLINE_MAX, newEntry, newPointerEntry, RAW_HEADER } from "../keyspace/entry";
 import { freshClock, lfuPolicy } from "../keyspace/keyspace";
 import { parsedInt64, parseInt64 } from "../protocol/number";
+import { nameSeries } from "../structures/series/series";
 import { dropLoading } from "./read-value";
 import { Loading } from "./read-value-state";
 import { RdbReader, RdbString } from "./reader";
@@ -16,7 +18,8 @@ const LRU_CLOCK_MAX: i64 = (1 << 24) - 1;
 
 /** Returns the entry of the value that was just read completely, or 0 when memory is short. */
 export function loadedEntry(key: usize, keyLength: u32, expireAt: i64, clock: u32): usize {
-  if (!canAllocate(<usize>keyLength + 64)) {
+  const isNamed = Loading.type != <u32>ValueType.Series || nameSeries(Loading.ptr, key, keyLength);
+  if (!isNamed || !canAllocate(<usize>keyLength + 64)) {
     dropLoading();
     RdbReader.status = LoadStatus.OutOfMemory;
     return 0;

@@ -13,6 +13,7 @@ import { beginHash, continueHash } from "./read-hash";
 import { beginStream, continueStream } from "./read-stream";
 import { Loading } from "./read-value-state";
 import { RdbReader } from "./reader";
+import { continueSeries } from "./series";
 import { beginSet, continueSet } from "./set";
 import { beginSkipped, canSkip, continueSkipped } from "./skip";
 import { beginSortedSet, continueSortedSet } from "./sorted-set";
@@ -78,6 +79,7 @@ export function beginValue(rdbType: u32): bool {
     case ValueType.Stream:
       return beginStream(rdbType);
     case ValueType.Json:
+    case ValueType.Series:
       return beginModuleValue();
     default:
       if (canSkip(rdbType)) return beginSkipped(rdbType);
@@ -99,6 +101,8 @@ export function continueValue(): bool {
       return continueStream();
     case ValueType.Json:
       return continueSkipped();
+    case ValueType.Series:
+      return continueSeries();
     default:
       return continueSkipped();
   }

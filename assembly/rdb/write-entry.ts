@@ -11,6 +11,7 @@ import { hashRdbType, saveHash } from "./hash";
 import { saveJson } from "./json";
 import { listRdbType, saveList } from "./list";
 import { SaveCursor, StepLimits } from "./save-cursor";
+import { saveSeries } from "./series";
 import { saveSet, setRdbType } from "./set";
 import { saveSortedSet, sortedSetRdbType } from "./sorted-set";
 import { saveStream, streamRdbType } from "./stream";
@@ -78,6 +79,8 @@ export function writeSome(cursor: SaveCursor): bool {
       return saveStream(cursor);
     case ValueType.Json:
       return saveJson(cursor);
+    case ValueType.Series:
+      return saveSeries(cursor);
     default:
       return unreachable();
   }
@@ -108,6 +111,7 @@ export function rdbType(e: usize): u32 {
     case ValueType.Stream:
       return streamRdbType(Entry.encoding(e), Entry.pointer(e));
     case ValueType.Json:
+    case ValueType.Series:
       return RdbType.Module2;
     default:
       return unreachable();

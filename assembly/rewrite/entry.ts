@@ -7,6 +7,7 @@ import { SaveCursor, StepLimits } from "../rdb/save-cursor";
 import { RdbWriter } from "../rdb/writer";
 import { CommandWriter } from "./command-writer";
 import { rewriteHash, rewriteList, rewriteSet, rewriteSortedSet } from "./elements";
+import { rewriteAsRestore } from "./restore";
 import { rewriteStream } from "./stream";
 
 const wholeCursor: usize = memory.data(64, 16);
@@ -56,6 +57,8 @@ function writeSomeOfValue(cursor: SaveCursor): bool {
       return rewriteStream(cursor);
     case ValueType.Json:
       return writeDocument(cursor);
+    case ValueType.Series:
+      return rewriteAsRestore(cursor);
     default:
       return unreachable();
   }

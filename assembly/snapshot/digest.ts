@@ -14,6 +14,7 @@ import { keySlot } from "../protocol/crc16";
 import { writeInt64 } from "../protocol/number";
 import { digestHash } from "../rdb/hash";
 import { digestList } from "../rdb/list";
+import { digestSeries } from "../rdb/series";
 import { digestSet } from "../rdb/set";
 import { digestSortedSet } from "../rdb/sorted-set";
 import { digestStream } from "../rdb/stream";
@@ -53,6 +54,9 @@ function mixValue(sum: usize, e: usize): void {
       break;
     case ValueType.Json:
       mix(sum, Entry.pointer(e), Json.size(Entry.pointer(e)));
+      break;
+    case ValueType.Series:
+      digestSeries(sum, Entry.pointer(e));
       break;
     default:
       unreachable();

@@ -39,6 +39,7 @@ export const ownDirectives: ReadonlySet<string> = new Set([
   "rdb-load-unknown",
   "reported-redis-version",
   "double-format",
+  "ts-retention-follows-clock",
 ]);
 
 /** Our own, and the names and aliases of later versions. */
@@ -126,6 +127,15 @@ export const addedDirectives: ReadonlySet<string> = new Set([
   "stream-idmp-duration",
   "stream-idmp-maxsize",
   "tls-auth-clients-user",
+  "ts-chunk-size-bytes",
+  "ts-compaction-policy",
+  "ts-duplicate-policy",
+  "ts-encoding",
+  "ts-ignore-max-time-diff",
+  "ts-ignore-max-val-diff",
+  "ts-libmr-protocol",
+  "ts-num-threads",
+  "ts-retention-policy",
   "tls-auto-reload-interval",
   "tls-expected-peer-name",
   "unixsocketgroup",

@@ -59,6 +59,7 @@ export const categoryNames = [
   "transaction",
   "scripting",
   "json",
+  "timeseries",
 ] as const;
 
 export type Category = (typeof categoryNames)[number];

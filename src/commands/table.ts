@@ -27,6 +27,7 @@ import { sortCommands } from "./sort.ts";
 import { sortedSetCommands } from "./sorted-set.ts";
 import { streamCommands } from "./stream.ts";
 import { stringCommands } from "./string.ts";
+import { timeSeriesCommands } from "./time-series.ts";
 import { transactionCommands } from "./transactions.ts";
 
 const dataServerRows: readonly CommandRow[] = [
@@ -42,6 +43,7 @@ const dataServerRows: readonly CommandRow[] = [
   ...hyperLogLogCommands,
   ...geoCommands,
   ...jsonCommands,
+  ...timeSeriesCommands,
   ...sortCommands,
   ...scriptingCommands,
   ...serverCommands,
@@ -200,6 +202,7 @@ const engineGroups: Readonly<Record<string, CommandGroup>> = {
   bitmap: CommandGroup.Bitmap,
   hyperloglog: CommandGroup.HyperLogLog,
   json: CommandGroup.Json,
+  timeseries: CommandGroup.TimeSeries,
 };
 
 /** Commands without Redis's flag `fast` that take about a microsecond, unless their reply or their value is large. */
@@ -208,7 +211,7 @@ const quickNames: ReadonlySet<string> = new Set(
     "set setex psetex setrange getrange substr mset msetnx setbit del rename object randomkey " +
     "blpop brpop lmove blmove rpoplpush brpoplpush xread geodist geohash geopos exec " +
     "lrange lindex hgetall hkeys hvals smembers xrange xrevrange zrange zrevrange " +
-    "zrangebyscore zrevrangebyscore zrangebylex zrevrangebylex"
+    "zrangebyscore zrevrangebyscore zrangebylex zrevrangebylex ts.add ts.incrby ts.decrby"
   ).split(" "),
 );
 

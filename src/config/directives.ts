@@ -12,6 +12,7 @@ import {
 import { persistenceDirectives } from "./directives/persistence.ts";
 import { replicationDirectives } from "./directives/replication.ts";
 import { securityDirectives } from "./directives/security.ts";
+import { timeSeriesDirectives } from "./directives/time-series.ts";
 import { typeDirectives } from "./directives/types.ts";
 import { directivesWithoutEffect } from "./directives/without-effect.ts";
 
@@ -28,6 +29,7 @@ export const directives = {
   ...replicationDirectives,
   ...clusterDirectives,
   ...typeDirectives,
+  ...timeSeriesDirectives,
   ...observationDirectives,
   ...directivesWithoutEffect,
 };

@@ -61,6 +61,9 @@ const plainTexts = {
   "ipv4-address": "Invalid IPv4 address",
   "ipv6-address": "Invalid IPv6 address",
   networks: "Networks must look like 10.0.0.0/8, fd00::/8 or !10.0.0.1, with spaces between them",
+  difference: "argument must be a number that is not negative",
+  "compaction-policy":
+    "argument must be up to 32 rules such as avg:1M:30d;max:1h:0, with the units m (milliseconds), s, M, h and d",
   "title-template": "template format is invalid or contains unknown variables",
   "rename-unknown": "No such command in rename-command",
   "rename-taken": "Target command name already exists",

@@ -8,7 +8,7 @@ import {
   type ValueType,
   type Yield,
 } from "../../assembly/abi.ts";
-import type { Setting } from "../../assembly/settings.ts";
+import { Setting } from "../../assembly/settings.ts";
 import type { EngineRow } from "../commands/table.ts";
 import { Arguments } from "./arguments.ts";
 import { writeCommands } from "./command-rows.ts";
@@ -346,6 +346,13 @@ export class Engine {
 
   flush(database: number, lazily: boolean): void {
     this.wasm.flush(database, lazily ? 1 : 0);
+  }
+
+  /** Sets the rules of `ts-compaction-policy`, each with the fields of `DefaultRule`. */
+  setDefaultRules(rules: readonly (readonly number[])[]): void {
+    const numbers = new Uint8Array(new Float64Array(rules.flat()).buffer);
+    this.memory.bytes.set(numbers, this.wasm.defaultRulesPtr() >>> 0);
+    this.setSetting(Setting.SeriesDefaultRules, rules.length);
   }
 
   expireCycle(nowMs: number, budget: number): number {

@@ -26,6 +26,7 @@ export interface EngineExports {
   statsPtr(): number;
   commandStatsPtr(): number;
   slotStatesPtr(): number;
+  defaultRulesPtr(): number;
   /**
    * Returns the address of 64 records of 32 bytes: u32 length, 20 bytes of error code, f64 count. A record of length 0
    * ends the list.

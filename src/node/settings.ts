@@ -3,6 +3,8 @@
 import { Notify } from "../../assembly/abi.ts";
 import { Gate, MaxMemoryPolicy, Setting } from "../../assembly/settings.ts";
 import { versionNumber } from "../base/version.ts";
+import { parseCompactionPolicy } from "../config/compaction-policy.ts";
+import { duplicatePolicies } from "../config/directives/time-series.ts";
 import type { DirectiveName, ReadOf } from "../config/directives.ts";
 import { reportedVersion } from "../config/reported-version.ts";
 import { refuseUnsafeSettings } from "../config/unsupported-settings.ts";
@@ -31,6 +33,11 @@ const engineSettings = [
   ["import-mode", Setting.ImportMode],
   ["replica-ignore-maxmemory", Setting.ReplicaIgnoreMaxMemory],
   ...typeSettings,
+  ["ts-retention-policy", Setting.SeriesRetention],
+  ["ts-retention-follows-clock", Setting.SeriesFollowClock],
+  ["ts-chunk-size-bytes", Setting.SeriesChunkSize],
+  ["ts-ignore-max-time-diff", Setting.SeriesIgnoredTime],
+  ["ts-ignore-max-val-diff", Setting.SeriesIgnoredValue],
   ["commandlog-request-larger-than", Setting.LargeRequestBytes],
   ["commandlog-reply-larger-than", Setting.LargeReplyBytes],
 ] as const satisfies readonly (readonly [DirectiveName, Setting])[];
@@ -80,6 +87,16 @@ function applyHotKeys({ configuration, engine, diagnostics }: BareNode): void {
   engine.setSetting(Setting.SampledPercent, keysMax === 0 ? 0 : sampledPercent);
 }
 
+function applyTimeSeries({ configuration, engine }: BareNode): void {
+  const policy = duplicatePolicies.indexOf(configuration.get("ts-duplicate-policy")) + 1;
+  engine.setSetting(Setting.SeriesPolicy, policy);
+  engine.setSetting(
+    Setting.SeriesUncompressed,
+    Number(configuration.get("ts-encoding") === "uncompressed"),
+  );
+  engine.setDefaultRules(parseCompactionPolicy(configuration.get("ts-compaction-policy")) ?? []);
+}
+
 /**
  * Applies the configuration to the engine and to the node's parts, now and after each CONFIG SET. Directives of the log, sockets,
  * replication and the cluster are applied in the files of those.
@@ -105,6 +122,10 @@ export function applySettings(node: BareNode): void {
   listen(["maxmemory-policy"], () => {
     engine.setSetting(Setting.MaxMemoryPolicy, policies[configuration.get("maxmemory-policy")]);
   });
+
+  listen(["ts-duplicate-policy", "ts-encoding", "ts-compaction-policy"], () =>
+    applyTimeSeries(node),
+  );
 
   listen(["rdb-load-unknown"], () => {
     const skips = configuration.get("rdb-load-unknown") === "skip";

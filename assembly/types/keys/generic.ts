@@ -1,4 +1,5 @@
 /** Commands on keys of any type. Behaviour: Redis 7.0 db.c. */
+
 import { Notify, ValueType } from "../../abi";
 import { Arg, argc, slot } from "../../base/frame";
 import { databaseAt, find } from "../../keyspace/database";
@@ -25,6 +26,8 @@ import {
   replySyntaxError,
 } from "../../protocol/reply";
 import { DirtyCount } from "../dirty";
+import { isSeries } from "../series/common";
+import { prepareRename, renameSeries } from "../series/links";
 import { hasOneDatabase, parseDatabase } from "./databases";
 
 export function del(): void {
@@ -79,6 +82,8 @@ export function typeName(type: u32): string {
       return "stream";
     case ValueType.Json:
       return "ReJSON-RL";
+    case ValueType.Series:
+      return "TSDB-TYPE";
     default:
       return unreachable();
   }
@@ -101,7 +106,8 @@ export function rename(onlyNew: bool): void {
   const database = currentDatabase();
   const target = Arg.ptr(2);
   const targetLength = Arg.length(2);
-  if (lookupWrite(database, slot, Arg.ptr(1), Arg.length(1)) == 0) {
+  const source = lookupWrite(database, slot, Arg.ptr(1), Arg.length(1));
+  if (source == 0) {
     replyError("ERR no such key");
     return;
   }
@@ -111,6 +117,7 @@ export function rename(onlyNew: bool): void {
     return;
   }
   const targetSlot = slotOf(target, targetLength);
+  if (isSeries(source) && !prepareRename(source, targetLength)) return;
   const occupant = lookupWrite(database, targetSlot, target, targetLength);
   if (occupant != 0) {
     if (onlyNew) {
@@ -119,6 +126,7 @@ export function rename(onlyNew: bool): void {
     }
     deleteFound(database, targetSlot, occupant);
   }
+  if (isSeries(source)) renameSeries(source, target, targetLength);
   const e = find(database, slot, Arg.ptr(1), Arg.length(1));
   detachFound(database, slot, e);
   find(database, targetSlot, target, targetLength);

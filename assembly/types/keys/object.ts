@@ -35,6 +35,7 @@ export function encodingName(e: usize): string {
     case Encoding.InlineRaw:
     case Encoding.Raw:
     case Encoding.Json:
+    case Encoding.Series:
       return "raw";
     case Encoding.Listpack:
       return "listpack";

@@ -1,8 +1,10 @@
 /** KEYS and SCAN. */
 
-import { Stat, ValueType } from "../../abi";
+import { Stat } from "../../abi";
+import { writeText } from "../../base/bytes";
 import { Arg, closeReplyGap, openReplyGap, Streams } from "../../base/frame";
 import { Stats } from "../../base/stats";
+import { sameIgnoringCase } from "../../command-table";
 import { SLOT_COUNT } from "../../keyspace/database";
 import { Entry } from "../../keyspace/entry";
 import { HiddenSlots } from "../../keyspace/hidden-slots";
@@ -19,6 +21,8 @@ import {
   replyScanCursor,
   ScanOptions,
 } from "./scan-options";
+
+const nameText: usize = memory.data(16, 16);
 
 export function keys(): void {
   const database = currentDatabase();
@@ -120,9 +124,12 @@ function replyCollected(): void {
     if (wanted != 0) {
       // Redis looks up the key to find its type, and counts that.
       Stats.add(isExpired(e) ? Stat.KeyspaceMisses : Stat.KeyspaceHits, 1);
-      // `Arg.is` needs lower case.
-      const name = Entry.type(e) == ValueType.Json ? "rejson-rl" : typeName(Entry.type(e));
-      if (!Arg.is(wanted, name)) continue;
+      const nameLength = writeText(nameText, typeName(Entry.type(e)));
+      if (
+        Arg.length(wanted) != nameLength ||
+        !sameIgnoringCase(nameText, Arg.ptr(wanted), nameLength)
+      )
+        continue;
     }
     if (isExpired(e) && !isImportSource()) {
       // This deletes the key where the node may do so.

@@ -26,6 +26,11 @@ const mebibyte = 1024 * 1024;
 const hidden = { hidden: true } as const;
 const immutable = { immutable: true } as const;
 
+const timeSeries = {
+  "ts-num-threads": integer(3, range(1n, 16n), "count", immutable),
+  "ts-libmr-protocol": enumeration("INTERNAL", ["INTERNAL", "GEARS"]),
+};
+
 const network = {
   "tcp-backlog": integer(511, natural, "count", immutable),
   "socket-mark-id": integer(0, range(0n, uint32Max), "count", immutable),
@@ -139,6 +144,7 @@ const permissions = {
 
 export const directivesWithoutEffect = {
   ...network,
+  ...timeSeries,
   ...threads,
   ...allocator,
   ...data,

@@ -43,6 +43,8 @@ export function startEngine(build: Build, databases = 16, seed = 1): Instance {
   engine.setSetting(Setting.LfuDecayTime, 1);
   engine.setSetting(Setting.StreamIdmpDuration, 100);
   engine.setSetting(Setting.StreamIdmpMaxSize, 100);
+  engine.setSetting(Setting.SeriesChunkSize, 4096);
+  engine.setSetting(Setting.SeriesPolicy, 1);
   return { name: build.name, engine, build };
 }
 

@@ -1,0 +1,136 @@
+/**
+ * Adds and deletes samples. The caller has checked for `Series.changeBytes`, and is the only user of the series.
+ *
+ * Retention has two limits, which both follow from the samples and the rules alone:
+ *
+ *   visibleFrom   the newest time less the retention. Reads hide what is older
+ *   keptFrom      the same for the second newest time, so that one sample from a wrong clock can be deleted again.
+ *                 With rules, the beginning of that time's bucket, so that a late sample can be summed up with all others
+ *
+ * Samples before `keptFrom` are freed in whole chunks, and a replica's chunks differ from ours. So nothing may depend on
+ * these samples: whatever can move `keptFrom` back calls `dropOutdated` first.
+ */
+import { resize, usableSize } from "../../base/memory";
+import { Appended, Chunk, encodeChunk, SAMPLE, SAMPLES_MAX, Sample } from "./chunk";
+import { Rule } from "./rule";
+import { Series } from "./series";
+import { decoded, firstAfter, firstFrom, firstSample } from "./walk";
+
+/** A chunk with so many samples grows no more. It only fills its allocation. */
+const FULL: u32 = 1024;
+const GROWTH_MIN: u32 = 24;
+
+export function visibleFrom(series: Series): i64 {
+  return series.retention == 0 ? 0 : max<i64>(series.newest - series.retention, 0);
+}
+
+export function keptFrom(series: Series): i64 {
+  if (series.retention == 0) return 0;
+  const second = firstSample(series, 0, series.newest - 1, true);
+  const time: i64 = second == 0 ? 0 : max<i64>(Sample.at(second).time - series.retention, 0);
+  let from = time;
+  for (let at = series.rules; at != 0; at = Rule.at(at).next) {
+    from = min(from, Rule.at(at).bucketOf(time));
+  }
+  return max<i64>(from, 0);
+}
+
+export function dropOutdated(series: Series): void {
+  removeSamples(series, 0, keptFrom(series) - 1);
+}
+
+/** Adds a sample, or replaces the one with this time. */
+export function putSample(series: Series, time: i64, value: f64): void {
+  if (series.count == 0 || time > series.newest) append(series, time, value);
+  else insert(series, series.chunkFrom(time), time, value);
+  if (time < series.newest) return;
+  series.newest = time;
+  series.newestValue = value;
+}
+
+function append(series: Series, time: i64, value: f64): void {
+  const index = series.chunkCount - 1;
+  if (series.count == 0) return beginChunk(series, time, value);
+  let chunk = series.chunkAt(index);
+  const count = <u32>chunk.count + 1;
+  // The codes are chosen anew at 4, 16, 64, 256 and 1 024 samples.
+  const isDue = (count & (count - 1)) == 0 && (ctz(count) & 1) == 0;
+  if (!isDue && chunk.users == 1 && count <= SAMPLES_MAX) {
+    const bytes = usableSize(chunk.ptr);
+    let result = chunk.append(time, value, bytes);
+    if (result == Appended.NoRoom && count < FULL) {
+      chunk = Chunk.at(resize(chunk.ptr, bytes, bytes + (bytes >> 3) + GROWTH_MIN));
+      series.setChunk(index, chunk);
+      result = chunk.append(time, value, usableSize(chunk.ptr));
+    }
+    if (result == Appended.Done) {
+      series.count++;
+      return;
+    }
+  }
+  if (count <= FULL) insert(series, index, time, value);
+  else beginChunk(series, time, value);
+}
+
+function beginChunk(series: Series, time: i64, value: f64): void {
+  series.removeChunks(0, series.chunkFrom(keptFrom(series)));
+  Sample.at(decoded).time = time;
+  Sample.at(decoded).value = value;
+  series.insertChunk(series.chunkCount, encodeChunk(decoded, 1));
+}
+
+function insert(series: Series, index: u32, time: i64, value: f64): void {
+  let end = series.chunkAt(index).decode(decoded);
+  const at = firstFrom(time, end);
+  if (at == end || Sample.at(at).time != time) {
+    memory.copy(at + SAMPLE, at, end - at);
+    end += SAMPLE;
+  }
+  Sample.at(at).time = time;
+  Sample.at(at).value = value;
+  rewrite(series, index, end);
+}
+
+/** Replaces a chunk by the decoded samples up to `end`: by two chunks, one or none. */
+function rewrite(series: Series, index: u32, end: usize): void {
+  const count = <u32>(end - decoded) / SAMPLE;
+  const first = count > SAMPLES_MAX ? count >> 1 : count;
+  const old = series.chunkAt(index);
+  if (count == 0) return series.removeChunks(index, index + 1);
+  series.count += <i64>first - old.count;
+  old.release();
+  series.setChunk(index, encodeChunk(decoded, first));
+  if (first < count)
+    series.insertChunk(index + 1, encodeChunk(decoded + first * SAMPLE, count - first));
+}
+
+/** Both ends are included. */
+export function deleteSamples(series: Series, from: i64, to: i64): void {
+  if (from > series.newest) return;
+  dropOutdated(series);
+  removeSamples(series, from, to);
+  const newest = firstSample(series, 0, i64.MAX_VALUE, true);
+  series.newest = newest == 0 ? 0 : Sample.at(newest).time;
+  series.newestValue = newest == 0 ? 0 : Sample.at(newest).value;
+}
+
+function removeSamples(series: Series, from: i64, to: i64): void {
+  if (from > to) return;
+  let index = series.chunkFrom(from);
+  while (index < series.chunkCount && series.chunkAt(index).firstTime <= to) {
+    const chunk = series.chunkAt(index);
+    if (chunk.firstTime >= from && chunk.lastTime <= to) {
+      series.removeChunks(
+        index,
+        to == i64.MAX_VALUE ? series.chunkCount : series.chunkFrom(to + 1),
+      );
+      continue;
+    }
+    const end = chunk.decode(decoded);
+    const gap = firstFrom(from, end);
+    const rest = firstAfter(to, end);
+    memory.copy(gap, rest, end - rest);
+    if (gap != rest) rewrite(series, index, gap + (end - rest));
+    index++;
+  }
+}

@@ -1,0 +1,161 @@
+/**
+ * A chunk holds about a thousand samples in order of time, in one allocation:
+ *
+ *   │ Chunk │ Column of times │ Column of values │ bits: for each sample its time, then its value │ room to append │
+ *
+ * The columns' codes are chosen for the samples that the chunk has when it is written. Later samples are appended in
+ * these codes, as long as they fit. Copies of a series share their chunks, and a shared chunk never changes.
+ */
+import { alloc, free, usableSize } from "../../base/memory";
+import { BITS_SLACK, Bits } from "./bits";
+import { CODE_BITS_MAX, Code, Column, writeException } from "./column";
+import { choosePlaces, Decimal, RAW } from "./decimals";
+
+@unmanaged
+export class Sample {
+  time: i64;
+  value: f64;
+
+  @inline static at(ptr: usize): Sample {
+    return changetype<Sample>(ptr);
+  }
+}
+
+export const SAMPLE: u32 = 16;
+export const SAMPLES_MAX: u32 = 1280;
+/** Room for the samples of a chunk, and one more. */
+export const SAMPLES_BYTES: u32 = (SAMPLES_MAX + 1) * SAMPLE;
+const HEADER: u32 = offsetof<Chunk>() + 2 * offsetof<Column>();
+export const CHUNK_BYTES_MAX: u32 = HEADER + (SAMPLES_MAX * CODE_BITS_MAX) / 4 + BITS_SLACK;
+/** Decimals that take more bits than this may be smaller as raw doubles. */
+const GOOD_BITS: f64 = 16;
+
+const integers: usize = memory.data(SAMPLES_MAX * 8, 16);
+const draft: usize = memory.data(CHUNK_BYTES_MAX, 16);
+
+export enum Appended {
+  Done = 0,
+  NoRoom = 1,
+  NoCode = 2,
+}
+
+@unmanaged
+export class Chunk {
+  users: u32;
+  bitCount: u32;
+  count: u16;
+  places: i8;
+
+  @inline static at(ptr: usize): Chunk {
+    return changetype<Chunk>(ptr);
+  }
+  @inline get ptr(): usize {
+    return changetype<usize>(this);
+  }
+  @inline get times(): Column {
+    return changetype<Column>(this.ptr + offsetof<Chunk>());
+  }
+  @inline get values(): Column {
+    return changetype<Column>(this.ptr + offsetof<Chunk>() + offsetof<Column>());
+  }
+  @inline get firstTime(): i64 {
+    return this.times.origin + this.times.step;
+  }
+  @inline get lastTime(): i64 {
+    return this.times.last;
+  }
+  @inline get usedBytes(): u32 {
+    return bytesFor(this.bitCount);
+  }
+
+  /** Appends a sample if the chunk then takes at most `bytes`. */
+  append(time: i64, value: f64, bytes: usize): Appended {
+    const times = this.times;
+    const values = this.values;
+    if (!times.fits(time)) return Appended.NoCode;
+    const timeMiss = Code.miss;
+    const isInteger = Decimal.fits(value, this.places);
+    if (isInteger ? !values.fits(Decimal.integer) : values.unit == 0) return Appended.NoCode;
+    const bits = times.bitsFor(timeMiss) + (isInteger ? values.bitsFor(Code.miss) : CODE_BITS_MAX);
+    if (bytes < bytesFor(this.bitCount + bits)) return Appended.NoRoom;
+    Bits.begin(this.ptr + HEADER, this.bitCount);
+    times.write(time, timeMiss);
+    if (isInteger) values.write(Decimal.integer, Code.miss);
+    else writeException(reinterpret<u64>(value));
+    this.bitCount = Bits.at;
+    this.count++;
+    return Appended.Done;
+  }
+
+  /** Writes all samples to `target`. Returns their end. */
+  decode(target: usize): usize {
+    const times = this.times;
+    const values = this.values;
+    const places = <i32>this.places;
+    const end = target + <u32>this.count * SAMPLE;
+    let time = times.origin;
+    let integer = values.origin;
+    Bits.begin(this.ptr + HEADER, 0);
+    for (let at = target; at < end; at += SAMPLE) {
+      time = times.read(time);
+      integer = values.read(integer);
+      Sample.at(at).time = time;
+      if (Code.isException) {
+        Sample.at(at).value = reinterpret<f64>(Code.miss);
+        Code.isException = false;
+      } else Sample.at(at).value = Decimal.toDouble(integer, places);
+    }
+    return end;
+  }
+
+  release(): void {
+    if (--this.users == 0) free(this.ptr);
+  }
+
+  get isValid(): bool {
+    const count = <u32>this.count;
+    return (
+      this.users > 0 && count > 0 && count <= SAMPLES_MAX && usableSize(this.ptr) >= this.usedBytes
+    );
+  }
+}
+
+function bytesFor(bitCount: u32): u32 {
+  return HEADER + (bitCount >> 3) + BITS_SLACK;
+}
+
+/** Returns a new chunk with 1 to `SAMPLES_MAX` samples. */
+export function encodeChunk(samples: usize, count: u32): Chunk {
+  const chunk = Chunk.at(draft);
+  chunk.users = 1;
+  chunk.bitCount = 0;
+  chunk.count = 0;
+  for (let i: u32 = 0; i < count; i++) {
+    store<i64>(integers + (i << 3), Sample.at(samples + i * SAMPLE).time);
+  }
+  chunk.times.plan(integers, count, false);
+  const places = choosePlaces(samples + offsetof<Sample>("value"), count, SAMPLE);
+  const bits = planValues(chunk, samples, count, places);
+  if (bits > GOOD_BITS * <f64>count && planValues(chunk, samples, count, RAW) > bits) {
+    planValues(chunk, samples, count, places);
+  }
+  for (let i: u32 = 0; i < count; i++) {
+    const sample = Sample.at(samples + i * SAMPLE);
+    if (chunk.append(sample.time, sample.value, CHUNK_BYTES_MAX) != Appended.Done) unreachable();
+  }
+  const ptr = alloc(chunk.usedBytes);
+  memory.copy(ptr, draft, chunk.usedBytes);
+  return Chunk.at(ptr);
+}
+
+/** Returns about how many bits the values take with this number of places. */
+function planValues(chunk: Chunk, samples: usize, count: u32, places: i32): f64 {
+  chunk.places = <i8>places;
+  let fitting: u32 = 0;
+  for (let i: u32 = 0; i < count; i++) {
+    if (!Decimal.fits(Sample.at(samples + i * SAMPLE).value, places)) continue;
+    store<i64>(integers + (fitting++ << 3), Decimal.integer);
+  }
+  const exceptions = count - fitting;
+  return chunk.values.plan(integers, fitting, exceptions > 0) + <f64>(exceptions * CODE_BITS_MAX);
+}

@@ -1,0 +1,75 @@
+/** A rule of compaction, and the bucket that it is summing up. `types/series/links.ts` finds its destination. */
+import { alloc, free } from "../../base/memory";
+import { Name } from "./names";
+import { Aggregator, bucketStart, isVariance, laterBy, Summary } from "./summary";
+
+export const NO_BUCKET: i64 = i64.MIN_VALUE;
+export const RULES_MAX: u32 = 1024;
+export const RULE_BYTES: u32 = offsetof<Rule>() + offsetof<Summary>();
+
+/* A `Summary` follows. */
+@unmanaged
+export class Rule {
+  length: i64;
+  alignment: i64;
+  /** Where the open bucket begins, or `NO_BUCKET`. */
+  open: i64;
+  next: usize;
+  target: Name;
+  aggregator: Aggregator;
+  /** During a write: the entry of the destination; 0 if it is gone. */
+  entry: usize;
+
+  @inline static at(ptr: usize): Rule {
+    return changetype<Rule>(ptr);
+  }
+
+  /** The rule owns `target`. */
+  static make(target: Name, aggregator: Aggregator, length: i64, alignment: i64): Rule {
+    const rule = Rule.at(alloc(RULE_BYTES));
+    rule.length = length;
+    rule.alignment = alignment;
+    rule.open = NO_BUCKET;
+    rule.next = 0;
+    rule.target = target;
+    rule.aggregator = aggregator;
+    rule.summary.reset();
+    return rule;
+  }
+
+  @inline get ptr(): usize {
+    return changetype<usize>(this);
+  }
+  @inline get summary(): Summary {
+    return Summary.at(this.ptr + offsetof<Rule>());
+  }
+
+  bucketOf(time: i64): i64 {
+    return bucketStart(time, this.length, this.alignment);
+  }
+
+  /** Adds a sample of this bucket to a summary. */
+  add(summary: Summary, bucket: i64, time: i64, value: f64): void {
+    summary.add(value, isVariance(this.aggregator));
+    if (this.aggregator != Aggregator.Twa || F64.isNaN(value)) return;
+    this.extendLine(summary, bucket, time, value);
+    summary.endLineAt(time, value);
+  }
+
+  extendLine(summary: Summary, bucket: i64, time: i64, value: f64): void {
+    summary.addArea(time, value, max<i64>(bucket, 0), laterBy(bucket, this.length));
+  }
+
+  copy(): Rule {
+    const copy = Rule.at(alloc(RULE_BYTES));
+    memory.copy(copy.ptr, this.ptr, RULE_BYTES);
+    copy.target = this.target.copy();
+    copy.next = 0;
+    return copy;
+  }
+
+  free(): void {
+    free(this.target.ptr);
+    free(this.ptr);
+  }
+}

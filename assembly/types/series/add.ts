@@ -1,0 +1,258 @@
+/** The commands that add and delete samples. The journal gets real times, and only samples that were stored. */
+import { ClientFlag, Notify } from "../../abi";
+import { Arg, argc, clientFlags, dropReply, now, Settings } from "../../base/frame";
+import { alloc, free } from "../../base/memory";
+import { Journal } from "../../keyspace/journal";
+import { currentDatabase } from "../../keyspace/keyspace";
+import { replyArray, replyError, replyInt, replyOutOfMemory } from "../../protocol/reply";
+import { Setting } from "../../settings";
+import { deleteSamples, putSample, visibleFrom } from "../../structures/series/change";
+import { Sample } from "../../structures/series/chunk";
+import { Registry } from "../../structures/series/registry";
+import { Rule } from "../../structures/series/rule";
+import { CHANGE_BYTES, hasRoom, Policy, Series } from "../../structures/series/series";
+import { countSamples, firstSample } from "../../structures/series/walk";
+import { DirtyCount } from "../dirty";
+import {
+  boundAt,
+  changeSeries,
+  ensureRoom,
+  findSeries,
+  isReplayed,
+  isSeries,
+  lookupArgument,
+  naturalAt,
+  notifyOf,
+  refuse,
+  requireSeries,
+  seriesOf,
+  shownFrom,
+  valueAt,
+} from "./common";
+import { compactAgain, compactNewest } from "./compaction";
+import { createFromOptions, newSeriesBytes } from "./create";
+import { addDefaultRules, countDefaultRules } from "./default-rules";
+import { prepareLinks } from "./links";
+import { has, Option, Options } from "./options";
+
+const HOUR_MS: i64 = 3_600_000;
+const NOT_A_SERIES = "the key is not a TSDB key";
+
+/** Returns the time in an argument; -1 after an error reply. */
+function timeAt(index: u32): i64 {
+  const time = index >= argc ? -1 : Arg.is(index, "*") ? now : naturalAt(index);
+  if (time < 0) refuse("invalid timestamp");
+  return time;
+}
+
+/** Returns how much of the journal the command may need, with a DEL for each key. */
+function journalBytes(): usize {
+  let bytes: usize = argc << 6;
+  for (let index: u32 = 1; index < argc; index++) bytes += Arg.length(index) << 1;
+  return bytes;
+}
+
+/** Creates the series in the first argument. Returns its entry; 0 after an error reply. */
+function createForSample(): usize {
+  if (!Options.check()) return 0;
+  const count = countDefaultRules() + 1;
+  const bytes = <usize>min<u64>(<u64>newSeriesBytes() * count * 4, 1 << 31);
+  if (!ensureRoom(bytes + count * CHANGE_BYTES, max(newSeriesBytes(), Registry.growthBytes(count))))
+    return 0;
+  if (!Journal.reserve((journalBytes() * 2 + 1024) * count)) {
+    replyOutOfMemory();
+    return 0;
+  }
+  const e = createFromOptions();
+  addDefaultRules(e);
+  return e;
+}
+
+/**
+ * Returns whether a sample comes from a clock that is far ahead, and would put most of the series out of its retention.
+ * A series whose times are ahead of our clock anyway may count in other units, or our clock may be wrong.
+ */
+function isFarAhead(series: Series, time: i64): bool {
+  if (series.retention == 0 || time <= now) return false;
+  const isOnClock = series.count > 0 && series.newest - now <= max(series.retention, HOUR_MS);
+  if (!isOnClock && !Settings.isOn(Setting.SeriesFollowClock)) return false;
+  return time - max(now, series.newest) > max(series.retention >> 1, HOUR_MS);
+}
+
+function isIgnored(series: Series, time: i64, value: f64): bool {
+  if (series.count == 0 || time < series.newest || time - series.newest > series.ignoredTime)
+    return false;
+  return abs(value - series.newestValue) <= series.ignoredValue;
+}
+
+/** Returns the value for a time that has one already; infinity if the policy refuses it. */
+function merge(policy: Policy, old: f64, value: f64): f64 {
+  if (policy == Policy.Block) return Infinity;
+  if (policy == Policy.First) return F64.isNaN(old) ? value : old;
+  if (policy == Policy.Last) return F64.isNaN(value) ? old : value;
+  if (F64.isNaN(old) != F64.isNaN(value)) return Infinity;
+  if (policy == Policy.Sum) return F64.isNaN(old) ? old : old + value;
+  return (policy == Policy.Min ? value < old : value > old) ? value : old;
+}
+
+/** Replies the sample's time or an error. Returns whether it was stored. */
+function addSample(e: usize, time: i64, value: f64, chosen: Policy, journaled: usize): bool {
+  const known = seriesOf(e);
+  const isOwn = !isReplayed();
+  const oldest = isOwn ? shownFrom(known) : visibleFrom(known);
+  if (time < oldest) return refuse("Timestamp is older than retention");
+  if (isOwn && isFarAhead(known, time))
+    return refuse(
+      "Timestamp is far ahead of the server's clock, and would put the series' samples out of retention",
+    );
+  const policy = chosen == Policy.None ? <Policy>known.policy : chosen;
+  if (policy == Policy.Last && isIgnored(known, time, value)) {
+    replyInt(known.newest);
+    return false;
+  }
+  const isNewest = known.count == 0 || time > known.newest;
+  const old: usize = isNewest ? 0 : firstSample(known, time, time);
+  if (old != 0) {
+    value = merge(policy, Sample.at(old).value, value);
+    if (policy == Policy.Sum && abs(value) == Infinity && !F64.isNaN(Sample.at(old).value))
+      return refuse("invalid value");
+    if (value == Infinity)
+      return refuse(
+        "Error at upsert, update is not supported when DUPLICATE_POLICY is set to BLOCK mode, or either current or new value is NaN and DUPLICATE_POLICY is MAX/MIN/SUM",
+      );
+  }
+  if (!prepareLinks(known, journaled)) return false;
+  const series = changeSeries(e);
+  putSample(series, time, value);
+  if (isNewest) compactNewest(series, time, value);
+  else compactAgain(series, time, time);
+  DirtyCount.increment();
+  replyInt(time);
+  return true;
+}
+
+export function add(): bool {
+  const value = valueAt(3);
+  if (value == Infinity) return refuse("invalid value");
+  const time = timeAt(2);
+  if (time < 0) return false;
+  Options.find(4);
+  const chosen = has(Option.OnDuplicate) ? Options.policy(Option.OnDuplicate) : Policy.None;
+  if (has(Option.OnDuplicate) && chosen == Policy.None) return refuse("Unknown DUPLICATE_POLICY");
+  let e = lookupArgument(1, true);
+  if (e != 0 && !isSeries(e)) return refuse(NOT_A_SERIES);
+  if (e == 0) e = createForSample();
+  if (e == 0 || !addSample(e, time, value, chosen, journalBytes())) return false;
+  notifyOf(seriesOf(e), "ts.add");
+  if (!Journal.begin(currentDatabase().index, chosen == Policy.None ? 4 : 6)) return true;
+  Journal.word("TS.ADD");
+  journalSample(1, time);
+  if (chosen == Policy.None) return true;
+  Journal.word("ON_DUPLICATE");
+  journalArgument(Options.at(Option.OnDuplicate));
+  return true;
+}
+
+function journalArgument(index: u32): void {
+  Journal.bytes(Arg.ptr(index), Arg.length(index));
+}
+
+function journalSample(index: u32, time: i64): void {
+  journalArgument(index);
+  Journal.int(time);
+  journalArgument(index + 2);
+}
+
+export function mAdd(): void {
+  if (argc % 3 != 1) return replyError("ERR wrong number of arguments for 'ts.madd' command");
+  if (!ensureRoom(0, argc << 2)) return;
+  const journaled = journalBytes();
+  const stored = alloc(argc << 2);
+  let count: u32 = 0;
+  replyArray(argc / 3);
+  for (let index: u32 = 1; index < argc; index += 3) {
+    const isRefused = !addOneOfMany(index, journaled);
+    if (!isRefused) store<u32>(stored + (count++ << 2), index);
+    // An error inside the array would not tell the host that a replica's data differs now.
+    if (isRefused && (clientFlags & ClientFlag.Primary) != 0 && !hasRoom(CHANGE_BYTES << 2)) {
+      dropReply();
+      replyOutOfMemory();
+      break;
+    }
+  }
+  if (count > 0 && Journal.begin(currentDatabase().index, 1 + 3 * count)) {
+    Journal.word("TS.MADD");
+    for (let i: u32 = 0; i < count; i++) {
+      const index = load<u32>(stored + (i << 2));
+      journalSample(index, timeAt(index + 1));
+    }
+  }
+  free(stored);
+}
+
+function addOneOfMany(index: u32, journaled: usize): bool {
+  const value = valueAt(index + 2);
+  if (value == Infinity) return refuse("invalid value");
+  const time = timeAt(index + 1);
+  if (time < 0) return false;
+  const e = lookupArgument(index, true);
+  if (!isSeries(e)) return refuse(NOT_A_SERIES);
+  if (!addSample(e, time, value, Policy.None, journaled)) return false;
+  notifyOf(seriesOf(e), "ts.add");
+  return true;
+}
+
+export function incrBy(isDecrement: bool): bool {
+  const change = valueAt(2);
+  if (!(abs(change) < Infinity)) return refuse("invalid increase/decrease value");
+  Options.find(3);
+  const time = has(Option.Timestamp) ? timeAt(Options.at(Option.Timestamp)) : now;
+  if (time < 0) return false;
+  let e = lookupArgument(1, true);
+  if (e == 0) e = createForSample();
+  if (e == 0 || !requireSeries(e)) return false;
+  const series = seriesOf(e);
+  if (time < series.newest)
+    return refuse("timestamp must be equal to or higher than the maximum existing timestamp");
+  if (F64.isNaN(series.newestValue)) return refuse("cannot increment/decrement NaN value");
+  const value = isDecrement ? series.newestValue - change : series.newestValue + change;
+  if (abs(value) == Infinity) return refuse("invalid increase/decrease value");
+  if (!addSample(e, time, value, Policy.Last, journalBytes())) return false;
+  notifyOf(seriesOf(e), isDecrement ? "ts.decrby" : "ts.incrby", Notify.Generic);
+  if (!Journal.begin(currentDatabase().index, 5)) return true;
+  Journal.word(isDecrement ? "TS.DECRBY" : "TS.INCRBY");
+  journalArgument(1);
+  journalArgument(2);
+  Journal.word("TIMESTAMP");
+  Journal.int(time);
+  return true;
+}
+
+export function del(): bool {
+  const from = boundAt(2);
+  if (from < 0) return refuse("wrong fromTimestamp");
+  if (boundAt(3) < 0) return refuse("wrong toTimestamp");
+  const e = findSeries(1, true);
+  if (e == 0) return false;
+  const known = seriesOf(e);
+  const to = min(boundAt(3), known.newest);
+  if (!prepareLinks(known, journalBytes())) return false;
+  for (let at = known.rules; at != 0; at = Rule.at(at).next) {
+    if (Rule.at(at).entry == 0 || max<i64>(Rule.at(at).bucketOf(from), 0) >= visibleFrom(known))
+      continue;
+    // The newest sample may come from a wrong clock, and must not be kept by the retention that it has moved.
+    if (from != known.newest)
+      return refuse(
+        "When a series has compactions, deleting samples or compaction buckets beyond the series retention period is not possible",
+      );
+  }
+  replyInt(countSamples(known, max(from, shownFrom(known)), to));
+  if (from > to) return true;
+  const series = changeSeries(e);
+  deleteSamples(series, from, to);
+  compactAgain(series, from, to);
+  notifyOf(series, "ts.del");
+  DirtyCount.increment();
+  Journal.verbatim(currentDatabase().index);
+  return true;
+}

@@ -1,0 +1,191 @@
+/**
+ * The progress of a query, which may take several slices (`LongCommand`). `search.ts` describes its stages.
+ *
+ * Between its halves lies a part: the results of some series, each as a record. Nodes send parts to each other, so this
+ * is a format on the wire.
+ *
+ *   record   u32 rows, Name key, Name labels, rows of { i64 time, an f64 for each aggregator }
+ */
+
+import { Encoding, ValueType } from "../../abi";
+import { ClientState } from "../../base/client";
+import { ByteStream, loseReply } from "../../base/frame";
+import { LongCommand } from "../../base/long-command";
+import { alloc, canAllocate, free } from "../../base/memory";
+import { memoryMax } from "../../base/pages";
+import { discardValue } from "../../keyspace/lazy-free";
+import { Name } from "../../structures/series/names";
+import { Series } from "../../structures/series/series";
+import { Summary } from "../../structures/series/summary";
+
+export const PART_VERSION: i32 = 1;
+
+export enum Stage {
+  BeginSeries = 0,
+  Evaluate = 1,
+  Order = 2,
+  NextRecord = 3,
+  Reduce = 4,
+  Rows = 5,
+  Done = 6,
+}
+
+enum Buffer {
+  Pinned = 0,
+  Part = 1,
+  Records = 2,
+  Members = 3,
+  Cursors = 4,
+  Reduced = 5,
+  Text = 6,
+  Count = 7,
+}
+
+@unmanaged
+export class Record {
+  rows: u32;
+
+  @inline static at(ptr: usize): Record {
+    return changetype<Record>(ptr);
+  }
+  @inline get key(): Name {
+    return Name.at(changetype<usize>(this) + offsetof<Record>());
+  }
+  @inline get labels(): Name {
+    return this.key.next;
+  }
+  @inline get firstRow(): usize {
+    return this.labels.end;
+  }
+}
+
+const JOB_BYTES: u32 =
+  offsetof<Job>() + offsetof<Summary>() + Buffer.Count * offsetof<ByteStream>();
+
+/* A `Summary` and the buffers follow. */
+@unmanaged
+export class Job {
+  /** The range in the current series, and what is left of it. */
+  earliest: i64;
+  latest: i64;
+  restFrom: i64;
+  restTo: i64;
+  /** Where the current bucket begins, or `NO_BUCKET`. */
+  bucket: i64;
+  stage: Stage;
+  /** Offsets: of the current series in `pinned`, and of the current record in `part`. */
+  series: usize;
+  record: usize;
+  /** The rows that are still to be replied. */
+  row: usize;
+  rowsEnd: usize;
+  /** The record before the current one, and the number of entries in `text`. */
+  previous: usize;
+  entries: u32;
+
+  @inline get summary(): Summary {
+    return Summary.at(changetype<usize>(this) + offsetof<Job>());
+  }
+  @inline buffer(index: u32): ByteStream {
+    const first = changetype<usize>(this) + offsetof<Job>() + offsetof<Summary>();
+    return changetype<ByteStream>(first + index * offsetof<ByteStream>());
+  }
+  /** The series that may match, as they were when the query began. The job is one of their users. */
+  @inline get pinned(): ByteStream {
+    return this.buffer(Buffer.Pinned);
+  }
+  @inline get part(): ByteStream {
+    return this.buffer(Buffer.Part);
+  }
+  /** A heap of the records that are still to be replied. */
+  @inline get records(): ByteStream {
+    return this.buffer(Buffer.Records);
+  }
+  /** Of the current group: its records, a heap of their next rows, and its own rows. */
+  @inline get members(): ByteStream {
+    return this.buffer(Buffer.Members);
+  }
+  @inline get cursors(): ByteStream {
+    return this.buffer(Buffer.Cursors);
+  }
+  @inline get reduced(): ByteStream {
+    return this.buffer(Buffer.Reduced);
+  }
+  /** The reply so far, without its first line. */
+  @inline get text(): ByteStream {
+    return this.buffer(Buffer.Text);
+  }
+}
+
+/** What the current slice may still do. A sample that is read counts 1. */
+export class Work {
+  static left: i32 = 0;
+}
+
+/** Returns the address of a new job for the client; 0 when memory is short. */
+export function beginJob(client: ClientState): usize {
+  dropJob(client);
+  if (!canAllocate(JOB_BYTES)) return 0;
+  client.job = alloc(JOB_BYTES);
+  memory.fill(client.job, 0, JOB_BYTES);
+  return client.job;
+}
+
+export function dropJob(client: ClientState): void {
+  if (client.job == 0) return;
+  const job = changetype<Job>(client.job);
+  while (job.series < job.pinned.length) unpin(job);
+  for (let index: u32 = 0; index < <u32>Buffer.Count; index++) release(job.buffer(index));
+  free(client.job);
+  client.job = 0;
+}
+
+/** Ends the use of the current series. */
+export function unpin(job: Job): void {
+  const series = load<Series>(job.pinned.base + job.series);
+  if (series.users > 1) series.release();
+  else discardValue(ValueType.Series, Encoding.Series, series.ptr);
+  job.series += sizeof<usize>();
+}
+
+export function release(buffer: ByteStream): void {
+  LongCommand.heldBytes -= buffer.capacity;
+  free(buffer.base);
+  buffer.base = buffer.length = buffer.capacity = 0;
+}
+
+/** Makes a buffer longer, and returns the address of the new bytes. All queries together get a quarter of the memory. Beyond that, returns 0. */
+function tryToExtend(buffer: ByteStream, bytes: usize): usize {
+  const before = buffer.capacity;
+  if (bytes > before - buffer.length) {
+    const added = <f64>buffer.length + 2 * <f64>bytes;
+    if (<f64>LongCommand.heldBytes + added > memoryMax() / 4 || !buffer.reserve(bytes)) return 0;
+    LongCommand.heldBytes += buffer.capacity - before;
+  }
+  buffer.length += bytes;
+  return buffer.base + buffer.length - bytes;
+}
+
+/** As `tryToExtend`. If it returns 0, the reply is lost, and the slice ends. */
+export function extend(buffer: ByteStream, bytes: usize): usize {
+  const at = tryToExtend(buffer, bytes);
+  if (at != 0) return at;
+  loseReply(false);
+  Work.left = 0;
+  return 0;
+}
+
+/**
+ * Lets the client's next command reply from the parts of all shards, which the host writes to the returned address.
+ * Returns 0 when memory is short.
+ */
+export function adoptParts(ptr: usize, bytes: u32): usize {
+  const client = ClientState.at(ptr);
+  const job = changetype<Job>(beginJob(client));
+  if (client.job == 0) return 0;
+  job.stage = Stage.Order;
+  const at = tryToExtend(job.part, max<u32>(bytes, 1));
+  job.part.length = bytes;
+  if (at == 0) dropJob(client);
+  return at;
+}

@@ -1,0 +1,122 @@
+/**
+ * The links between a source and the destinations of its rules. Each side has the other's key, and a link holds only
+ * while both name each other. So deleting a key ends its rules without touching another key, and both sides can be
+ * saved, restored and migrated in any order.
+ */
+import { SlotState } from "../../abi";
+import { clusterEnabled } from "../../base/frame";
+import { free } from "../../base/memory";
+import { Database, find } from "../../keyspace/database";
+import { Journal } from "../../keyspace/journal";
+import { currentDatabase, isExpired, lookupWrite, slotOf } from "../../keyspace/keyspace";
+import { MovingKeys } from "../../keyspace/moving-keys";
+import { slotState } from "../../keyspace/slot-states";
+import { replyError, replyOutOfMemory } from "../../protocol/reply";
+import { NAME_HEADER, Name } from "../../structures/series/names";
+import { Rule } from "../../structures/series/rule";
+import { Series } from "../../structures/series/series";
+import { changeSeries, ensureRoom, isReplayed, isSeries, seriesOf } from "./common";
+
+/** Returns the entry of a series, or 0. Only a write deletes one that has expired; it has reserved the journal for that. */
+export function seriesNamed(database: Database, key: Name, isWrite: bool): usize {
+  const slot = slotOf(key.bytes, key.length);
+  const e = isWrite
+    ? lookupWrite(database, slot, key.bytes, key.length)
+    : find(database, slot, key.bytes, key.length);
+  return isSeries(e) && (isWrite || !isExpired(e)) ? e : 0;
+}
+
+/** Returns the entry of a rule's destination; 0 if the link has ended. */
+export function targetOf(database: Database, series: Series, rule: Rule, isWrite: bool): usize {
+  const e = seriesNamed(database, rule.target, isWrite);
+  return e != 0 && seriesOf(e).source != 0 && Name.at(seriesOf(e).source).equals(series.key)
+    ? e
+    : 0;
+}
+
+/** Returns the entry of the series whose rule writes to this one, or 0. */
+export function sourceOf(database: Database, series: Series, isWrite: bool): usize {
+  const e: usize = series.source == 0 ? 0 : seriesNamed(database, Name.at(series.source), isWrite);
+  return e != 0 && seriesOf(e).ruleFor(series.key) != 0 ? e : 0;
+}
+
+/** Returns whether a key of a link may be on its way between two nodes, so that the link must not be used or judged now. */
+function isAway(key: Name, isHere: bool): bool {
+  const slot = slotOf(key.bytes, key.length);
+  if (isHere)
+    return MovingKeys.any && MovingKeys.find(currentDatabase(), slot, key.bytes, key.length) != 0;
+  return isSlotMoving(slot);
+}
+
+export function isSlotMoving(slot: u32): bool {
+  return clusterEnabled && (slotState(slot) & (SlotState.Migrating | SlotState.Importing)) != 0;
+}
+
+/**
+ * Sets `Rule.entry` for all rules of a series that a command will change, and checks the memory for changing all of
+ * them. With `withSource`, also for its source. Returns false after an error reply.
+ */
+export function prepareLinks(series: Series, journalBytes: usize, withSource: bool = false): bool {
+  const database = currentDatabase();
+  let bytes = series.changeBytes;
+  if ((series.rules != 0 || withSource) && !Journal.reserve(journalBytes + series.ownBytes)) {
+    replyOutOfMemory();
+    return false;
+  }
+  let waits = false;
+  for (let at = series.rules; at != 0; at = Rule.at(at).next) {
+    const rule = Rule.at(at);
+    rule.entry = targetOf(database, series, rule, true);
+    if (rule.entry != 0) bytes += seriesOf(rule.entry).changeBytes;
+    waits = waits || isAway(rule.target, rule.entry != 0);
+  }
+  if (withSource && series.source != 0) {
+    const source = sourceOf(database, series, true);
+    if (source != 0) bytes += seriesOf(source).changeBytes;
+    waits = waits || isAway(Name.at(series.source), source != 0);
+  }
+  if (!waits || isReplayed()) return ensureRoom(bytes, series.chunkCount << 3);
+  replyError("TRYAGAIN A series of this key's rules is being migrated");
+  return false;
+}
+
+/** Before RENAME changes anything. Returns false after an error reply. */
+export function prepareRename(e: usize, length: u32): bool {
+  const series = seriesOf(e);
+  const names = <u64>(series.ruleCount + 2) * (length + NAME_HEADER);
+  return (
+    prepareLinks(series, length * 4, true) &&
+    ensureRoom(series.changeBytes + <usize>min<u64>(names, 1 << 31), length)
+  );
+}
+
+/** Gives a series, which is still under its old key, the new one. Its links follow. */
+export function renameSeries(e: usize, key: usize, length: u32): void {
+  const database = currentDatabase();
+  const series = changeSeries(e);
+  const source = sourceOf(database, series, true);
+  if (source != 0) {
+    const owner = changeSeries(source);
+    const stale = owner.ruleNamed(key, length);
+    if (stale != 0) owner.removeRule(Rule.at(stale));
+    const rule = Rule.at(owner.ruleFor(series.key));
+    free(rule.target.ptr);
+    rule.target = Name.make(key, length);
+  } else series.setSource(0);
+  dropEndedRules(series);
+  for (let at = series.rules; at != 0; at = Rule.at(at).next) {
+    changeSeries(targetOf(database, series, Rule.at(at), true)).setSource(
+      Name.make(key, length).ptr,
+    );
+  }
+  free(series.key.ptr);
+  series.key = Name.make(key, length);
+}
+
+export function dropEndedRules(series: Series): void {
+  for (let at = series.rules; at != 0; ) {
+    const rule = Rule.at(at);
+    at = rule.next;
+    if (targetOf(currentDatabase(), series, rule, true) == 0) series.removeRule(rule);
+  }
+}

@@ -1,0 +1,264 @@
+/**
+ * TS.RANGE, TS.MRANGE, their reverse forms, TS.MGET and TS.QUERYINDEX.
+ *
+ * A query first becomes a user of all series that may match, in one step. So it sees the data of that moment, although
+ * all the rest is done in slices between other clients' commands:
+ *
+ *   BeginSeries, Evaluate             the rows of each matching series go into the part (`evaluate.ts`)
+ *   Order, NextRecord, Reduce, Rows   the part becomes the reply (`results.ts`)
+ *
+ * In a cluster, each shard runs the first half, and the node that was asked runs the second on all parts.
+ */
+import { ClientFlag, Region, SlotState } from "../../abi";
+import { ClientState } from "../../base/client";
+import {
+  client,
+  clientFlags,
+  clusterEnabled,
+  dropReply,
+  ensureLongReplySpace,
+  loseReply,
+  replyAt,
+  replyLost,
+  replyMark,
+  replyRoom,
+  setReplyAt,
+} from "../../base/frame";
+import { LongCommand } from "../../base/long-command";
+import { SLOT_COUNT } from "../../keyspace/database";
+import { Entry } from "../../keyspace/entry";
+import { HiddenSlots } from "../../keyspace/hidden-slots";
+import { currentDatabase } from "../../keyspace/keyspace";
+import { slotState } from "../../keyspace/slot-states";
+import {
+  replyArray,
+  replyBulkSpace,
+  replyInt,
+  replyOutOfMemory,
+  replySet,
+} from "../../protocol/reply";
+import { putSample } from "../../structures/series/change";
+import { SAMPLE, Sample } from "../../structures/series/chunk";
+import { NAME_HEADER, Name } from "../../structures/series/names";
+import { Registry } from "../../structures/series/registry";
+import { hasRoom, Series } from "../../structures/series/series";
+import { findSeries, refuse, seriesOf } from "./common";
+import { addRow, beginRange, continueRange } from "./evaluate";
+import { bitsOfFilters, matchesFilters } from "./filter";
+import { newestSample, openSample } from "./inspect";
+import {
+  beginJob,
+  dropJob,
+  extend,
+  Job,
+  PART_VERSION,
+  Record,
+  release,
+  Stage,
+  unpin,
+  Work,
+} from "./job";
+import { seriesNamed } from "./links";
+import { parseQuery, Query, QueryKind } from "./query";
+import { replyEntries } from "./replies";
+import { addRecord, continueRows, nextRecord, RECORD_WORK, recordEnd, reduce } from "./results";
+
+/** About a millisecond. */
+const SLICE_WORK: i32 = 50_000;
+
+export function search(
+  kind: QueryKind,
+  isReverse: bool,
+  mayRead: (key: usize, length: u32) => bool,
+): void {
+  const state = ClientState.at(client);
+  if (!parseQuery(kind, isReverse) || (state.job == 0 && !begin(state))) return dropJob(state);
+  const job = changetype<Job>(state.job);
+  const last = Query.isPart ? Stage.Order : Stage.Done;
+  do {
+    Work.left = SLICE_WORK;
+    while (job.stage < last && Work.left > 0 && !replyLost) {
+      if (!step(job, mayRead)) return dropJob(state);
+    }
+    keepText(job);
+    if (job.stage >= last || replyLost) break;
+    LongCommand.unfinished = mayPause();
+  } while (!LongCommand.unfinished);
+  if (LongCommand.unfinished) return;
+  if (!replyLost) replyAll(job);
+  dropJob(state);
+}
+
+/** A client that caches the reply must not get the invalidation before it. */
+function mayPause(): bool {
+  if (Query.kind == QueryKind.Range && (clientFlags & ClientFlag.Tracking) != 0) return false;
+  return (clientFlags & (ClientFlag.Executing | ClientFlag.Internal)) == 0;
+}
+
+function needsOtherShards(): bool {
+  if (!clusterEnabled || Query.isPart) return false;
+  for (let slot: u32 = 0; slot < SLOT_COUNT; slot++) {
+    if ((slotState(slot) & (SlotState.Owned | SlotState.Migrating)) != SlotState.Owned) return true;
+  }
+  return false;
+}
+
+/** Returns false after an error reply. */
+function begin(state: ClientState): bool {
+  const isOfKey = Query.kind == QueryKind.Range;
+  if (!isOfKey && needsOtherShards()) return refuse("this query needs other shards");
+  const e = isOfKey ? findSeries(1, false) : 0;
+  if (isOfKey && e == 0) return false;
+  const job = changetype<Job>(beginJob(state));
+  if (state.job == 0) {
+    replyOutOfMemory();
+    return false;
+  }
+  if (isOfKey) pin(job, seriesOf(e));
+  else pinCandidates(job);
+  return true;
+}
+
+function pinCandidates(job: Job): void {
+  const bits = bitsOfFilters(Query.firstFilter, Query.endFilter);
+  const count = Registry.count;
+  for (let index: u32 = 0; index < count && !replyLost; index++) {
+    if ((Registry.bitsAt(index) & bits) != bits) continue;
+    const series = Series.at(Registry.seriesAt(index));
+    const e = seriesNamed(currentDatabase(), series.key, false);
+    if (e == 0 || Entry.pointer(e) != series.ptr) continue;
+    if (!HiddenSlots.hasKey(series.key.bytes, series.key.length)) pin(job, series);
+  }
+}
+
+/** With LATEST, the job gets a copy of the series that has the open bucket, too. */
+function pin(job: Job, series: Series): void {
+  const open = Query.showsOpen ? openSample(series) : 0;
+  if (open != 0 && !hasRoom(series.changeBytes, series.ownBytes + Registry.growthBytes(1))) {
+    loseReply(false);
+    return;
+  }
+  const cell = extend(job.pinned, sizeof<usize>());
+  if (cell == 0) return;
+  if (open == 0) series.users++;
+  else {
+    series = series.copy();
+    putSample(series, Sample.at(open).time, Sample.at(open).value);
+  }
+  store<usize>(cell, series.ptr);
+}
+
+/** Returns false after an error reply. */
+function step(job: Job, mayRead: (key: usize, length: u32) => bool): bool {
+  switch (job.stage) {
+    case Stage.BeginSeries:
+      beginSeries(job, mayRead);
+      break;
+    case Stage.Evaluate:
+      if (!continueRange(job, load<Series>(job.pinned.base + job.series))) break;
+      unpin(job);
+      job.stage = Stage.BeginSeries;
+      break;
+    case Stage.Order:
+      return orderRecord(job, mayRead);
+    case Stage.NextRecord:
+      nextRecord(job);
+      break;
+    case Stage.Reduce:
+      reduce(job);
+      break;
+    case Stage.Rows:
+      continueRows(job);
+      break;
+    case Stage.Done:
+      break;
+    default:
+      unreachable();
+  }
+  return true;
+}
+
+function beginSeries(job: Job, mayRead: (key: usize, length: u32) => bool): void {
+  if (job.series == job.pinned.length) {
+    job.record = 0;
+    job.stage = Stage.Order;
+    return;
+  }
+  const series = load<Series>(job.pinned.base + job.series);
+  const key = series.key;
+  Work.left -= RECORD_WORK + <i32>(Query.filterBytes >> 3);
+  const isWanted =
+    Query.kind == QueryKind.Range ||
+    (matchesFilters(series.labels, Query.firstFilter, Query.endFilter) &&
+      mayRead(key.bytes, key.length));
+  if (!isWanted) return unpin(job);
+  const needsLabels = Query.withLabels || Query.firstSelected != 0 || Query.groupLabel != 0;
+  const labelsLength = needsLabels ? series.labels.length : 0;
+  job.record = job.part.length;
+  const ptr = extend(job.part, offsetof<Record>() + key.size + NAME_HEADER + labelsLength);
+  if (ptr == 0) return;
+  const record = Record.at(ptr);
+  record.rows = 0;
+  Name.write(
+    Name.write(record.key.ptr, key.bytes, key.length).end,
+    series.labels.bytes,
+    labelsLength,
+  );
+  if (Query.kind <= QueryKind.MRange) {
+    beginRange(job, series);
+    job.stage = Stage.Evaluate;
+    return;
+  }
+  const newest = Query.kind == QueryKind.MGet ? newestSample(series) : 0;
+  const row: usize = newest == 0 ? 0 : addRow(job);
+  if (row != 0) memory.copy(row, newest, SAMPLE);
+  unpin(job);
+}
+
+function orderRecord(job: Job, mayRead: (key: usize, length: u32) => bool): bool {
+  const part = job.part;
+  if (job.record == part.length) {
+    job.stage = Stage.NextRecord;
+    return true;
+  }
+  const ptr = part.base + job.record;
+  const end = recordEnd(ptr, part.base + part.length);
+  if (end == 0) return refuse("another shard has sent an invalid part of the answer");
+  const key = Record.at(ptr).key;
+  if (Query.kind == QueryKind.Range || mayRead(key.bytes, key.length)) addRecord(job, ptr);
+  job.record = end - part.base;
+  Work.left -= RECORD_WORK;
+  return true;
+}
+
+/** Moves what this slice has replied to the job, because other clients need the region. Applies the limits of replies. */
+function keepText(job: Job): void {
+  const length = replyAt - replyMark;
+  if (replyLost) return;
+  // A row takes at least a quarter as many bytes in the reply as in the part. A group may have far fewer rows than its part.
+  const least = max(job.text.length + length, Query.groupLabel == 0 ? job.part.length >> 2 : 0);
+  const start = replyMark;
+  dropReply();
+  if (least > <usize>Region.FlushAt && least > replyRoom()) loseReply(true);
+  else if (length > 0) {
+    const at = extend(job.text, length);
+    if (at != 0) memory.copy(at, start, length);
+  }
+}
+
+function replyAll(job: Job): void {
+  if (Query.isPart) {
+    replyArray(2);
+    replyInt(PART_VERSION);
+    const target = replyBulkSpace(<u32>job.part.length);
+    if (target != 0) memory.copy(target, job.part.base, job.part.length);
+    return;
+  }
+  release(job.part);
+  if (Query.kind == QueryKind.Range) replyArray(job.entries);
+  else if (Query.kind == QueryKind.Index) replySet(job.entries);
+  else replyEntries(job.entries);
+  if (!ensureLongReplySpace(job.text.length)) return;
+  memory.copy(replyAt, job.text.base, job.text.length);
+  setReplyAt(replyAt + job.text.length);
+}
