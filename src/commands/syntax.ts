@@ -147,5 +147,5 @@ class Reader {
 }
 
 function isToken(word: string): boolean {
-  return /^[A-Z][A-Z0-9-]*$/.test(word);
+  return /^[A-Z][A-Z0-9_-]*$/.test(word);
 }
