@@ -551,8 +551,9 @@ export enum DefaultRule {
   Retention = 2,
   Alignment = 3,
   Size = 4,
-  CountMax = 32,
 }
+
+export const defaultRulesMax = 32;
 
 /** Takes the place of a reply that has exceeded a limit of the host. */
 export const replyTooLarge =

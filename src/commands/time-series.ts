@@ -18,9 +18,8 @@ const increment = `key#0 amount:double [TIMESTAMP time] ${options} ${labels}`;
 
 const reads = [key(1, "RO access")];
 const changes = [key(1, "RW update")];
-/** The reply, or a rule's destination, shows what the series holds. */
-const uses = [key(1, "RW access update")];
-const links = [...uses, key(2, "RW update")];
+/** The destination will show what the source holds. */
+const links = [key(1, "RW access update"), key(2, "RW update")];
 const grows = "write denyoom";
 
 function row(

@@ -1,5 +1,5 @@
 /** The text of `ts-compaction-policy`, such as `avg:1M:30d;max:1h:0`: aggregator, bucket, retention, and optionally an alignment. */
-import { DefaultRule } from "../../assembly/abi.ts";
+import { defaultRulesMax } from "../../assembly/abi.ts";
 
 /** In the order of `DefaultRule`. */
 export type CompactionRule = readonly [
@@ -27,7 +27,7 @@ export function parseCompactionPolicy(text: string): CompactionRule[] | undefine
     .split(";")
     .filter((part) => part !== "")
     .map(parseRule);
-  if (rules.length > DefaultRule.CountMax) return undefined;
+  if (rules.length > defaultRulesMax) return undefined;
   return rules.every((rule) => rule !== undefined) ? rules : undefined;
 }
 

@@ -23,6 +23,8 @@ const needless: Readonly<Record<string, readonly string[]>> = {
   // A string is read in one piece, by `readStringEntry`.
   "assembly/rdb/read-value.ts: beginValue": ["ValueType.String"],
   "assembly/rdb/read-value.ts: continueValue": ["ValueType.String"],
+  // The identity of a module decides its type: see `beginModuleValue`.
+  "assembly/rdb/read-value.ts: valueTypeOf": ["ValueType.Series"],
   // The callers of these functions have the other cases.
   "assembly/execution/run.ts: runGroup": ["CommandGroup.Other"],
   "assembly/lua/replies.ts: pushOther": ["Mark.Simple", "Mark.Integer", "Mark.Bulk", "Mark.Array"],

@@ -1,10 +1,10 @@
 /** JSON documents: their memory, the cost of reading and changing a field, and what other commands pay for the type. */
 import { Prng } from "../../src/base/prng.ts";
 import { RespClient } from "../support/resp-client.ts";
-import { runLoad } from "./load.ts";
+import { compared, comparedWithRelease, throughput } from "./compared.ts";
 import { type Programs, progress, type Size, say, startPair, stopPair } from "./pair.ts";
-import { median, table, times } from "./report.ts";
-import { BenchServer } from "./server.ts";
+import { table, times } from "./report.ts";
+import type { BenchServer } from "./server.ts";
 
 const prng = new Prng(1);
 const shapes = {
@@ -87,28 +87,12 @@ async function measureMaps(client: RespClient): Promise<void> {
   say(`\n${table(rows)}`);
 }
 
-/** The median of the ratios, and their range. The two take turns in being first. */
-async function compared(name: string, rounds: number, ...sides: (() => Promise<number>)[]) {
-  progress(name);
-  const ratios = [];
-  for (let round = 0; round <= rounds; round++) {
-    const figures = [];
-    for (const side of round % 2 === 0 ? [0, 1] : [1, 0]) figures[side] = await sides[side]();
-    if (round > 0) ratios.push(figures[0] / figures[1]);
-  }
-  return [name, ...[median(ratios), Math.min(...ratios), Math.max(...ratios)].map(times)];
-}
-
 export async function measureJson({ rounds }: Size, programs: Programs): Promise<void> {
   const pair = await startPair("standalone", programs);
   const [atoll, redis] = await Promise.all(
     [pair.atoll, pair.redis].map(({ port }) => RespClient.connect({ port })),
   );
-  const load =
-    (server, line, requests = 400_000) =>
-    async () =>
-      (await runLoad(programs.benchmark, server, { args: line.split(" "), pipeline: 16, requests }))
-        .perSecond;
+  const load = (server, line, requests?) => throughput(programs, server, line, requests);
   const appending = (bytes: number) => async () => {
     await atoll.must(
       "JSON.SET",
@@ -118,14 +102,7 @@ export async function measureJson({ rounds }: Size, programs: Programs): Promise
     );
     return 1 / (await load(pair.atoll, "JSON.ARRAPPEND log $.values 1", 20_000)());
   };
-  const start = (command) => BenchServer.start({ name: "atoll", command, mode: "standalone" });
-  const starting = (command) => async () => {
-    const server = await start(command);
-    await server.stop();
-    return server.startMs;
-  };
   const rows = [["pipelines of 16", "median", "least", "most"]];
-  const releases = [];
   try {
     await measureMemory(pair.atoll, atoll);
     await measureMaps(atoll);
@@ -152,29 +129,11 @@ export async function measureJson({ rounds }: Size, programs: Programs): Promise
       ),
       await compared("time: append to 1 MB by 100 KB", rounds, appending(1e6), appending(1e5)),
     );
-    if (programs.release !== undefined) {
-      rows.push(
-        await compared(
-          "time: start by release",
-          rounds * 8,
-          starting(programs.atoll),
-          starting(programs.release),
-        ),
-      );
-      for (const command of [programs.atoll, programs.release]) releases.push(await start(command));
-      for (const line of ["SET __rand_int__ v", "GET __rand_int__", "HSET h __rand_int__ v"])
-        rows.push(
-          await compared(
-            `throughput: ${line.split(" ")[0]} by release`,
-            rounds,
-            ...releases.map((each) => load(each, line)),
-          ),
-        );
-    }
+    rows.push(...(await comparedWithRelease(rounds, programs)));
   } finally {
     atoll.close();
     redis.close();
-    await Promise.all([stopPair(pair), ...releases.map((each) => each.stop())]);
+    await stopPair(pair);
   }
   progress("");
   say(`\n${table(rows)}`);

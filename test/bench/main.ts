@@ -42,6 +42,7 @@ import { measureRest } from "./rest.ts";
 import { measureRestMemory } from "./rest-memory.ts";
 import { measureSaving } from "./saving.ts";
 import { measureSentinel } from "./sentinel.ts";
+import { measureSeries } from "./series.ts";
 import { BenchServer, type Mode } from "./server.ts";
 import { measureSite } from "./site/site.ts";
 import { measureStops } from "./stops.ts";
@@ -54,7 +55,7 @@ const HELP = `usage: npm run bench -- [options]
   --mode MODE        standalone, cluster or both, for memory, values and start (default cluster)
   --tests LIST       (default light,cost,files,items,start)
                      beside Redis 8.8 and Valkey 9.1: light, cost, commands (each one), files, items;
-                     beside Redis 8.8: start, memory, values, sync, rdb, turns, saving, arguments, failover, stops, json,
+                     beside Redis 8.8: start, memory, values, sync, rdb, turns, saving, arguments, failover, stops, json, series,
                      migration, sentinel, rest (with webdis), forwarding (with nutcracker), durable (with etcd);
                      alone: replies, growth, rest-memory, closed-bus, dashboard (needs chromium), site, backup
   --profile FOLDER   for light and cost: leaves a profile of Atoll's processes for each row there (needs perf)
@@ -68,7 +69,7 @@ const HELP = `usage: npm run bench -- [options]
   --node-timeouts L  list of milliseconds, for failover (default 1000,5000); durable takes the first
   --gap SECONDS      the longest time between the starts of two boxes, for site (default 60)
   --megabytes N      the data for "fourth" and "restarts" of site (default 1024)
-  --release PATH     the executable of the last release, for light, cost, forwarding, durable and json
+  --release PATH     the executable of the last release, for light, cost, forwarding, durable, json and series
 `;
 
 interface Plan {
@@ -118,6 +119,7 @@ const NAMED: ReadonlyMap<string, Benchmark> = new Map<string, Benchmark>([
   ["durable", measureDurable],
   ["backup", measureBackup],
   ["json", measureJson],
+  ["series", measureSeries],
   ["stops", measureStops],
   ["migration", measureMigration],
   ["sentinel", measureSentinel],

@@ -1,5 +1,5 @@
 /** `ts-compaction-policy`: the rules and destinations that a series gets when a sample creates it. */
-import { DefaultRule } from "../../abi";
+import { DefaultRule, defaultRulesMax } from "../../abi";
 import { copyBytes, writeText } from "../../base/bytes";
 import { clusterEnabled, Settings } from "../../base/frame";
 import { alloc, free } from "../../base/memory";
@@ -18,7 +18,7 @@ import { link } from "./rules";
 /** For what a destination adds to its source's key, or to its labels. */
 const ADDED_BYTES: u32 = 96;
 
-const rules: usize = memory.data(DefaultRule.CountMax * DefaultRule.Size * 8, 16);
+const rules: usize = memory.data(defaultRulesMax * DefaultRule.Size * 8, 16);
 
 /** The host writes `Setting.SeriesDefaultRules` rules there. */
 export function defaultRulesPtr(): usize {

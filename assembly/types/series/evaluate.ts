@@ -109,7 +109,8 @@ function endBuckets(job: Job, series: Series): bool {
   const isFilled = after != 0 && Query.showsEmpty;
   if (isFilled && !moveTo(job, bucketOf(Query.isReverse ? job.earliest : job.latest), time, value))
     return isFull(job);
-  closeBucket(job, time, value);
+  // No empty bucket follows the last sample of the series.
+  if (isFilled || job.summary.countFor(Aggregator.CountAll) > 0) closeBucket(job, time, value);
   return true;
 }
 

@@ -1,0 +1,110 @@
+import { expect, test } from "bun:test";
+import fc from "fast-check";
+import { ClientFlag } from "../../../../assembly/abi.ts";
+import { Setting } from "../../../../assembly/settings.ts";
+import { effort } from "../../../support/effort.ts";
+import { Session, sound, startEngines } from "../../../support/engine/harness.ts";
+import { signed } from "../../../support/engine/payload.ts";
+import { entry } from "../../../support/engine/unit-module.ts";
+import { between, forAll, listOf, weighted } from "../../../support/property.ts";
+import { testSeed } from "../../../support/seed.ts";
+import { bitsOf, seriesValue } from "./format.ts";
+import { runFuzz } from "./fuzz.ts";
+import { runModel } from "./model.ts";
+
+const instances = await startEngines();
+
+test("late samples, deletions, rules and retention follow the model, and a replica gets the same bits", () => {
+  for (let run = 0; run < effort(4, 24); run++) {
+    runModel(instances[run % 2], instances[1 - (run % 2)], testSeed + run, 120);
+  }
+});
+
+test("any times and any bits return from our chunks, in the bytes that Redis's format prescribes", () => {
+  const bits = weighted(
+    [1, fc.bigInt(0n, 2n ** 64n - 1n)],
+    [
+      1,
+      fc
+        .constantFrom(
+          0,
+          -0,
+          Number.NaN,
+          2 ** 53,
+          -(2 ** 53),
+          1e22,
+          1e-22,
+          5e-324,
+          Number.MAX_VALUE,
+          0.1 + 0.2,
+        )
+        .map(bitsOf),
+    ],
+    [6, between(-9999, 9999).map((number) => bitsOf(number / 100))],
+  );
+  const step = weighted(
+    [6, fc.constant(1000n)],
+    [2, fc.bigInt(1n, 70_000n)],
+    [1, fc.bigInt(1n, 2n ** 54n)],
+  );
+  forAll(
+    40,
+    fc.tuple(listOf(fc.tuple(step, bits), 400), fc.boolean(), fc.boolean()),
+    ([steps, isPlain, isLate]) => {
+      let time = isLate ? 2n ** 63n - 1n - steps.reduce((total, [each]) => total + each, 0n) : -1n;
+      const samples = steps.map(([each, value]) => {
+        time += each;
+        return [time, value];
+      });
+      const payload = signed(seriesValue({ isPlain, chunks: [samples] }));
+      for (const instance of instances) {
+        const session = new Session(instance);
+        expect(session.call("RESTORE", "k", 0, payload, "REPLACE")).toBe("OK");
+        expect(session.call("DUMP", "k")).toBe(payload.toString("latin1"));
+        session.free();
+      }
+    },
+  );
+  expect(instances.map(sound)).toEqual([true, true]);
+});
+
+test("damaged payloads and parts are refused, or give a valid series", () => {
+  let accepted = 0;
+  for (let run = 0; run < effort(4, 20); run++)
+    accepted += runFuzz(instances[run % 2], testSeed + run, 150);
+  expect(accepted).toBeGreaterThan(20);
+});
+
+test("when any check for memory fails, the data stays what the journal says", async () => {
+  const engines = await startEngines();
+  const [verify, twin] = engines[0].name.includes("verify") ? engines : engines.toReversed();
+  const session = new Session(verify);
+  const follower = new Session(twin, { flags: ClientFlag.Primary });
+  const answer = entry(verify.build, "limitMemoryChecks");
+  verify.engine.setSetting(Setting.Journal, 1);
+  verify.engine.setDefaultRules([[4, 10, 0, 0]]);
+  const lines = [
+    "FLUSHALL; TS.ADD k 1 1 LABELS a b; TS.CREATE r; TS.CREATERULE k r AGGREGATION twa 10; TS.MADD k 15 2 k 31 3 k 2 4",
+    "TS.INCRBY k 1 TIMESTAMP 50; TS.ALTER r LABELS a b; RENAME k j; COPY j c; TS.DEL j 15 15; RESTORE",
+    "TS.MRANGE - + LATEST WITHLABELS FILTER a=b GROUPBY a REDUCE sum; TS.RANGE j - +; TS.DELETERULE j r",
+  ];
+  for (const line of lines.join("; ").split("; ")) {
+    const words =
+      line === "RESTORE"
+        ? [line, "j", 0, Buffer.from(session.call("DUMP", "j"), "latin1"), "REPLACE"]
+        : line.split(" ");
+    let isRefused = true;
+    for (let checks = 0; isRefused; checks++) {
+      answer(checks);
+      isRefused = JSON.stringify(session.call(...words)).includes("OOM");
+      answer(0xffff_ffff);
+      expect(follower.feed(Buffer.from(session.journalText(), "latin1")).raw()).toBe("");
+      expect([line, twin.engine.debug.digest(), sound(verify)]).toEqual([
+        line,
+        verify.engine.debug.digest(),
+        true,
+      ]);
+    }
+  }
+  expect(session.call("TS.RANGE", "j", "-", "+")).toHaveLength(4);
+});
