@@ -14,7 +14,7 @@ import type { Login, PlainClient } from "../node/clients/plain-client.ts";
 function openAs(node: BareNode, link: ClientLink, login: Login | undefined): Client | undefined {
   const client = node.lifecycle.open(link);
   if (client === undefined || login === undefined) return client;
-  if (node.access.logInWithoutPassword(client, login.user)) return client;
+  if (node.access.logInWithoutPassword(client, login.user, login.password)) return client;
   node.lifecycle.close(client);
   return undefined;
 }

@@ -215,21 +215,30 @@ export class AccessControl {
 
   /** Makes the client the default user, as at the start of a connection. */
   logOut(client: Client): void {
+    client.password = null;
     this.assign(client, "default", isOpen(this.defaultUser));
   }
 
   /** Returns false, and changes nothing, if name or password is wrong, or the user is disabled. */
   logIn(client: Client, name: string, password: string): boolean {
-    const isRight = acceptsPassword(this.user(name), password);
-    if (isRight) this.assign(client, name, true);
-    return isRight;
+    const user = this.user(name);
+    if (user === undefined || !acceptsPassword(user, password)) return false;
+    this.admit(client, name, user, password);
+    return true;
   }
 
-  /** For a client whose certificate has this name. Returns false if the user is missing or disabled. */
-  logInWithoutPassword(client: Client, name: string): boolean {
-    const isEnabled = this.user(name)?.isEnabled === true;
-    if (isEnabled) this.assign(client, name, true);
-    return isEnabled;
+  /** For a client whose certificate or token has this name. Returns false if the user is missing or disabled. */
+  logInWithoutPassword(client: Client, name: string, knownPassword?: string): boolean {
+    const user = this.user(name);
+    if (user?.isEnabled !== true) return false;
+    this.admit(client, name, user, knownPassword);
+    return true;
+  }
+
+  private admit(client: Client, name: string, user: User, password: string | undefined): void {
+    // A user without passwords accepts any, and each would get links of its own.
+    client.password = isOpen(user) ? null : password;
+    this.assign(client, name, true);
   }
 
   /** Exempts a client of the server itself from all rules: the link to the primary, or the reader of a file. */
@@ -273,6 +282,7 @@ export class AccessControl {
   }
 
   private disconnect(client: Client): void {
+    client.password = null;
     this.assign(client, "default", false);
     this.publisher.forget(client);
     // In a site, a client that deletes its own user waits for the majority.

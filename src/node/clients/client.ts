@@ -122,6 +122,8 @@ export class Client {
   /** Its ACL user; undefined for clients of the server itself, to which no rules apply. */
   user: string | undefined = "default";
   authenticated = false;
+  /** For links that act for it on other nodes. Null: its user needs none. Undefined: it has shown a certificate or a token. */
+  password: string | null | undefined = null;
   /** Set by CLIENT SETINFO. */
   libraryName = "";
   libraryVersion = "";

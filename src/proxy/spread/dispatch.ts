@@ -86,7 +86,7 @@ export class Dispatch {
     if (request.text(0).toLowerCase() === "exec") this.transaction.unwatch();
     // Rights are checked before slots anyway.
     home.setFlag(ClientFlag.AnySlots, rule !== undefined && !home.denies(rule, request));
-    home.run(rule, request);
+    home.run(request);
     if (!home.client.closed) home.setFlag(ClientFlag.AnySlots, false);
   }
 
@@ -143,7 +143,7 @@ export class Dispatch {
     else if (runsAtHome(rule)) {
       if (row.name === "unwatch" || row.name === "reset") transaction.unwatch();
       const elsewhere = row.fullName === "client|unblock" ? unblock(asker, request) : undefined;
-      if (elsewhere === undefined) home.run(rule, request);
+      if (elsewhere === undefined) home.run(request);
       else turns.await(elsewhere, false);
     } else {
       const isLong = request.end - request.start > sharedCommandBytesMax;
@@ -168,10 +168,10 @@ export class Dispatch {
       home.setFlag(ClientFlag.ReplySkip, true);
       this.asker.parts.counts.forwarded++;
       this.turns.await(transaction.run(), false);
-      home.run(rule, request);
+      home.run(request);
     } else if (["exec", "discard", "reset", "multi", "quit"].includes(name)) {
       if (name !== "multi") transaction.unwatch();
-      home.run(rule, request);
+      home.run(request);
     } else this.addToTransaction(rule, request);
   }
 
@@ -189,7 +189,7 @@ export class Dispatch {
     else {
       const kind = topicKinds[rule.row.name];
       if (kind !== undefined) this.addFeeds(kind, request);
-      home.run(rule, request);
+      home.run(request);
     }
   }
 
@@ -210,7 +210,7 @@ export class Dispatch {
       // For shard channels the engine would ask for a slot of this node.
       if (kind === "shardChannel")
         for (const name of names) publisher.subscribe(client, kind, name);
-      else if (kind !== undefined) this.home.run(rule, kept);
+      else if (kind !== undefined) this.home.run(kept);
       else if (names.length === 0) publisher.unsubscribeAll(client, "shardChannel");
       else for (const name of names) publisher.unsubscribe(client, "shardChannel", name);
     };

@@ -69,7 +69,7 @@ export class SpreadClient implements PlainClient, PipelineClient, Turns {
     });
     const client = openLocal(shared.node, out, "one slot", login);
     if (client === undefined) return undefined;
-    opened = new SpreadClient(shared, link, out, new Home(shared.node, client, login));
+    opened = new SpreadClient(shared, link, out, new Home(shared.node, client));
     return opened;
   }
 
