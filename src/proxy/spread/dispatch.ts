@@ -102,7 +102,7 @@ export class Dispatch {
     const { pipeline, turns } = this;
     const { node, shards, counts } = this.asker.parts;
     if (rule.place === Place.Split && needsSplit(rule, request)) {
-      turns.addParts(split(rule, request.kept(), turns));
+      turns.addParts(split(rule, request.kept(), turns, node.clock.nowMs()));
       counts.forwarded++;
       return true;
     }

@@ -38,7 +38,7 @@ const places: readonly (readonly [Place, string])[] = [
   [Place.Owner, "function|list function|dump function|stats"],
   [Place.Script, "eval eval_ro evalsha evalsha_ro fcall fcall_ro"],
   // Not JSON.MSET: it changes all keys or none, so the owner refuses keys of several slots.
-  [Place.Split, "mget json.mget mset del unlink exists touch"],
+  [Place.Split, "mget json.mget mset del unlink exists touch ts.madd"],
   [
     Place.Spanning,
     "scan keys dbsize randomkey flushall flushdb wait waitaof script|load script|exists script|flush " +

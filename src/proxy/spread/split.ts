@@ -1,4 +1,4 @@
-/** MGET, JSON.MGET, MSET, DEL, UNLINK, EXISTS and TOUCH on keys of several slots. */
+/** MGET, JSON.MGET, MSET, DEL, UNLINK, EXISTS, TOUCH and TS.MADD on keys of several slots. */
 import { ByteSink } from "../../base/byte-sink.ts";
 import { latin1, latin1Part } from "../../base/bytes.ts";
 import { type Call, callOf, isErrorBytes, tooLong } from "./call.ts";
@@ -36,22 +36,25 @@ export function* split(
   { row, writes }: Rule,
   request: Request,
   client: Joining,
+  nowMs: number,
 ): Generator<Call, void> {
   if ((request.count - 1) % row.range.step !== 0) {
     // An owner would see the slots first. Given only the key without a value, it says what is wrong.
     yield callOf([request.word(0), request.word(1)], request.slotOf(1));
     return;
   }
+  const { step } = row.range;
   const slots = row.name === "mset" ? pairsBySlot(request) : undefined;
   const end = endOfKeys(row, request);
   const path = end < request.count ? [request.word(end)] : [];
-  const count = slots?.size ?? end - 1;
+  const count = slots?.size ?? (end - 1) / step;
   const collect = joiner(row.name, count, client);
   const name = request.word(0);
-  for (const [slot, words] of slots ?? singleKeys(request, end)) {
+  const single = row.name === "ts.madd" ? singleSamples(request, nowMs) : singleKeys(request, end);
+  for (const [slot, words] of slots ?? single) {
     const call = callOf([name, ...words, ...path], slot, writes);
     // A part that does not mark its key stays in order with all calls of its slot.
-    if (slots === undefined && path.length === 0) {
+    if (step === 1 && path.length === 0) {
       call.keyEnd = call.end - 2;
       call.keyStart = call.keyEnd - (words[0] as Uint8Array).length;
     }
@@ -63,6 +66,15 @@ export function* split(
 /** A part with several keys would have to wait while their slot is being moved. */
 function* singleKeys(request: Request, end: number): Generator<[number, Uint8Array[]], void> {
   for (let at = 1; at < end; at++) yield [request.slotOf(at), [request.word(at)]];
+}
+
+/** As on a single server, each `*` of the command is the same time. */
+function* singleSamples(request: Request, nowMs: number): Generator<[number, Uint8Array[]], void> {
+  const now = latin1(String(Math.floor(nowMs)));
+  for (let at = 1; at < request.count; at += 3) {
+    const time = request.text(at + 1) === "*" ? now : request.word(at + 1);
+    yield [request.slotOf(at), [request.word(at), time, request.word(at + 2)]];
+  }
 }
 
 /** Keys with the same hash tag still change together. */
@@ -79,14 +91,16 @@ function pairsBySlot(request: Request): Map<number, Uint8Array[]> {
 
 /** Returns the function that takes the replies of the parts, in their order. */
 function joiner(name: string, count: number, client: Joining): (reply: Uint8Array) => void {
-  const hasValues = name === "mget" || name === "json.mget";
+  const hasValues = name === "mget" || name === "json.mget" || name === "ts.madd";
   let values = hasValues ? new ByteSink() : undefined;
   values?.append(`*${count}\r\n`);
   let left = count;
   let total = 0;
   let failure: Uint8Array | undefined;
   return (reply) => {
-    if (isErrorBytes(reply)) failure ??= reply;
+    // TS.MADD has a place for the error of each sample.
+    if (isErrorBytes(reply) && name === "ts.madd") values?.append(reply);
+    else if (isErrorBytes(reply)) failure ??= reply;
     else if (!hasValues) total += Number(latin1Part(reply, 1, reply.length - 2));
     else if ((values?.length ?? 0) + reply.length > client.replyBytesMax)
       failure ??= tooLong(client.replyBytesMax);
