@@ -25,6 +25,8 @@ export enum Yield {
   Blocked = 6,
   /** The call has done much work: check the time, then resume, or park the client and resume it later. */
   Slice = 7,
+  /** The query needs the series of other shards: park the client, call `adoptParts` with their parts, then resume. */
+  Gather = 8,
 }
 
 /** Words of the frame, one u32 each, that describe the current call. */
@@ -558,6 +560,13 @@ export const defaultRulesMax = 32;
 /** Takes the place of a reply that has exceeded a limit of the host. */
 export const replyTooLarge =
   "OOM the reply is too large for the output limit or the free memory. The command may have run.";
+
+/**
+ * As the first argument of a query by labels, this word asks for one node's part: see `types/series/coverage.ts`. The reply
+ * begins with the version of its format.
+ */
+export const partMarker = "ATOLL-PART";
+export const partVersion = 1;
 
 /** Sizes of fixed regions, and limits related to them. */
 export enum Region {

@@ -7,4 +7,6 @@ export class LongCommand {
   static unfinished: bool = false;
   /** The buffers of unfinished queries. No key is evicted for them. */
   static heldBytes: usize = 0;
+  /** Set in addition by a query that cannot continue without the parts of other shards. */
+  static needsParts: bool = false;
 }

@@ -41,6 +41,7 @@ import { Restoring } from "../rdb/restoring";
 import { Gate, Redis, Setting } from "../settings";
 import { ClusterCursor } from "../types/keys/cluster-cursor";
 import { databaseOfArgument, hasOneDatabase } from "../types/keys/databases";
+import { asksPrimaries } from "../types/series/coverage";
 import { Keys, lastKeyOf } from "./command-keys";
 import { followsDurably } from "./completion";
 import { denyCommand } from "./denials";
@@ -159,7 +160,7 @@ function checkConditions(row: CommandRow): Verdict {
   if (!isReplica) {
     const runs = !inMulti || row.id == Command.Exec;
     changeFlags(0, ClientFlag.ExpectsFresh | (runs ? ClientFlag.NeedsFresh : 0));
-  } else if ((clientFlags & ClientFlag.ExpectsFresh) != 0) {
+  } else if ((clientFlags & ClientFlag.ExpectsFresh) != 0 && !asksPrimaries(row.id)) {
     // A replica answers commands without keys, such as KEYS. This client may take it for the primary, also in the
     // commands that it has already sent. A program that really wants the replica connects again.
     firstSlot = 0;

@@ -336,7 +336,7 @@ function runMonitored(state: ClientState, row: CommandRow): i32 {
   beginRecord(row, KeyEvent.Command);
   const outcome = runCommand(state, row);
   endRecord();
-  if (outcome == Yield.Slice) changeRecord(KeyEvent.None);
+  if (outcome == Yield.Slice || outcome == Yield.Gather) changeRecord(KeyEvent.None);
   if (outcome != Yield.Idle) return outcome;
   if (!isExecuting(state)) return yieldForReady();
   changeRecord(KeyEvent.ExecBegin);
@@ -365,7 +365,10 @@ function runCommand(state: ClientState, row: CommandRow): i32 {
   if (LongCommand.unfinished) {
     LongCommand.unfinished = false;
     unparseCommand(state);
-    return Yield.Slice;
+    if (!LongCommand.needsParts) return Yield.Slice;
+    LongCommand.needsParts = false;
+    state.lastCommand = commandStat;
+    return Yield.Gather;
   }
   if (blocked) return block(state);
   return endCommand(state, row);

@@ -1,9 +1,8 @@
 /** Commands that reach keys without naming them. A script of a plain client must not take one shard's answer for the whole. */
-import { SlotState } from "../abi";
 import { Arg, argc } from "../base/frame";
 import { Command } from "../command-ids";
 import { CommandRow } from "../command-table";
-import { slotState } from "../keyspace/slot-states";
+import { hasAllSlots, hasWholeSlot } from "../keyspace/slot-states";
 import { patternSlot } from "../protocol/pattern-slot";
 
 /** Returns whether the current command concerns keys that may be on other nodes. */
@@ -22,13 +21,4 @@ export function missesOtherShards(row: CommandRow): bool {
 function hasAllMatches(pattern: u32): bool {
   const slot = patternSlot(Arg.ptr(pattern), Arg.length(pattern));
   return slot < 0 ? hasAllSlots() : hasWholeSlot(<u32>slot);
-}
-
-function hasAllSlots(): bool {
-  for (let slot: u32 = 0; slot < 16384; slot++) if (!hasWholeSlot(slot)) return false;
-  return true;
-}
-
-function hasWholeSlot(slot: u32): bool {
-  return (slotState(slot) & (SlotState.Owned | SlotState.Migrating)) == SlotState.Owned;
 }

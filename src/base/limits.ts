@@ -195,6 +195,14 @@ export const waitRoundMs = 100;
 export const feedNamesPerCron = 1000;
 /** A new cluster with a plain port has as many databases as the single server that it imitates. */
 export const plainDatabases = 16;
+/** A query by labels: how long a shard that the bus hears may work on its part, and the bytes of all parts. */
+export const queryPartMsMax = 60_000;
+export const queryPartsBytesMax = 512 * 1024 * 1024;
+/** The longest pause before such a query asks again, and between two looks at the nodes that it waits for. */
+export const queryRetryMsMax = 128;
+/** Its links serve further queries for this long after their login. So many of them may wait for one. */
+export const queryLinkLifeMs = 60_000;
+export const queryLinksIdleMax = 256;
 /** Ranges of slots that one call of SCAN visits. */
 export const scanRangesMax = 64;
 /** Steps that one call of SCAN takes to reach a cursor below 2^53. */

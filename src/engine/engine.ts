@@ -9,6 +9,7 @@ import {
   type Yield,
 } from "../../assembly/abi.ts";
 import { Setting } from "../../assembly/settings.ts";
+import { writeLatin1 } from "../base/bytes.ts";
 import type { EngineRow } from "../commands/table.ts";
 import { Arguments } from "./arguments.ts";
 import { writeCommands } from "./command-rows.ts";
@@ -237,6 +238,18 @@ export class Engine {
   /** Continues a blocked client after its command, whose reply the host has written. */
   skipBlocked(client: ClientHandle, nowMs: number): Yield {
     return this.wasm.skipBlocked(client, nowMs);
+  }
+
+  /** After `Yield.Gather`: gives the client's command the parts of all shards. Returns false when memory is short. */
+  adoptParts(client: ClientHandle, texts: readonly string[]): boolean {
+    const bytes = texts.reduce((sum, { length }) => sum + length, 0);
+    let at = this.wasm.adoptParts(client, bytes) >>> 0;
+    if (at === 0) return false;
+    for (const text of texts) {
+      writeLatin1(this.memory.view(at, text.length), text, 0);
+      at += text.length;
+    }
+    return true;
   }
 
   /** After `Yield.Blocked`: timeout in milliseconds from now; 0 if there is none. */

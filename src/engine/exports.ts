@@ -66,6 +66,9 @@ export interface EngineExports {
    */
   evictMore(nowMs: number): number;
 
+  /** After `Yield.Gather`: returns the address for the parts of all shards; 0 when memory is short. */
+  adoptParts(client: number, bytes: number): number;
+
   clientNew(id: number): number;
   clientFree(client: number): void;
   /** RESET: leaves MULTI, WATCH, READONLY and ASKING, and selects database 0 and RESP2. */

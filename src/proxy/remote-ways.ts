@@ -1,9 +1,11 @@
 /** Creates the ways to other nodes. Few servers need their code, and static imports would delay every start. */
 
 import type { ClusterRuntime } from "../node/cluster/cluster.ts";
+import type { Question } from "../node/execution/parts.ts";
 import type { PrimarySocket } from "../node/replication/primary-stream.ts";
 import type { Connect } from "../resp/link.ts";
 import type { RemoteWays } from "./front.ts";
+import type { Gather } from "./gather/gather.ts";
 import { eventSharing } from "./shared-events.ts";
 
 export function remoteWays(cluster: ClusterRuntime, connect: Connect<PrimarySocket>): RemoteWays {
@@ -18,5 +20,16 @@ export function remoteWays(cluster: ClusterRuntime, connect: Connect<PrimarySock
       const { Spread }: typeof import("./spread/spread.ts") = require("./spread/spread.ts");
       return new Spread(node, core.queries, connect);
     },
+  };
+}
+
+export function gathering(cluster: ClusterRuntime, connect: Connect): (question: Question) => void {
+  let gather: Gather | undefined;
+  return (question) => {
+    if (gather === undefined) {
+      const { Gather }: typeof import("./gather/gather.ts") = require("./gather/gather.ts");
+      gather = new Gather(cluster.node, cluster.core.queries, connect);
+    }
+    gather.ask(question);
   };
 }

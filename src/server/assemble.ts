@@ -19,7 +19,7 @@ import { proxyOptions } from "../proxy/commands.ts";
 import { PlainFront } from "../proxy/front.ts";
 import { layoutOf } from "../proxy/layout.ts";
 import { grantRecalls } from "../proxy/recall.ts";
-import { remoteWays } from "../proxy/remote-ways.ts";
+import { gathering, remoteWays } from "../proxy/remote-ways.ts";
 import { releaseSilentForwarders } from "../proxy/silent-forwarders.ts";
 import type { DataServices } from "./data-services.ts";
 
@@ -37,6 +37,7 @@ export function assembleNode(
     node.cron.add({ cron: release });
     cluster.configChanged.add(() => node.system.soon(release));
     grantRecalls(node);
+    node.execution.gatherWith(gathering(cluster, data.forward));
   }
   const connect = data.connectToAny(
     (host, port) => (cluster?.core.queries.nodesAt({ host, port }).length ?? 0) > 0,

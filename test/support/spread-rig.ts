@@ -102,6 +102,23 @@ export class SpreadRig {
   nowMs = 1;
   private readonly links: SlowLink[] = [];
 
+  readonly queries = {
+    myId: "me",
+    state: "ok",
+    ownerOf: (slot: number) => this.owners.get(slot) ?? ownerIds[Math.floor(slot / 5462)],
+    dataNodeIds: () => ownerIds,
+    nodesAt: ({ port }: { port: number }) => ownerIds.slice(port - 1, port),
+    node: (id: string) => ({
+      ...{ host: "host", port: ownerIds.indexOf(id) + 1, isFailed: false, dataReceivedMs: 1 },
+      ...{ isSuspected: this.suspected.has(id), isPrimary: id !== "me" || this.isPrimary },
+    }),
+  };
+  readonly connect = (_host: string, port: number, events: SocketEvents): OwnerEnd => {
+    const end = new OwnerEnd(ownerIds[port - 1] as string, events);
+    this.ends.push(end);
+    return end;
+  };
+
   constructor() {
     const { node } = this;
     node.configuration.overwrite("cluster-enabled", true);
@@ -111,22 +128,7 @@ export class SpreadRig {
       after: (ms: number, action: () => void) =>
         this.timers.push({ dueMs: this.nowMs + ms, action }),
     });
-    const queries = {
-      myId: "me",
-      state: "ok",
-      ownerOf: (slot: number) => this.owners.get(slot) ?? ownerIds[Math.floor(slot / 5462)],
-      dataNodeIds: () => ownerIds,
-      nodesAt: ({ port }: { port: number }) => ownerIds.slice(port - 1, port),
-      node: (id: string) => ({
-        ...{ host: "host", port: ownerIds.indexOf(id) + 1, isFailed: false, dataReceivedMs: 1 },
-        ...{ isSuspected: this.suspected.has(id), isPrimary: id !== "me" || this.isPrimary },
-      }),
-    };
-    this.spread = new Spread(node, queries as unknown as ShardQueries, (_host, port, events) => {
-      const end = new OwnerEnd(ownerIds[port - 1] as string, events);
-      this.ends.push(end);
-      return end;
-    });
+    this.spread = new Spread(node, this.queries as unknown as ShardQueries, this.connect);
   }
 
   open(login?: Login): SlowLink {

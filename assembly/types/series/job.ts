@@ -2,7 +2,7 @@
  * The progress of a query, which may take several slices (`LongCommand`). `search.ts` describes its stages.
  *
  * Between its halves lies a part: the results of some series, each as a record. Nodes send parts to each other, so this
- * is a format on the wire.
+ * is a format on the wire, whose version is `partVersion`.
  *
  *   record   u32 rows, Name key, Name labels, rows of { i64 time, an f64 for each aggregator }
  */
@@ -17,8 +17,6 @@ import { discardValue } from "../../keyspace/lazy-free";
 import { Name } from "../../structures/series/names";
 import { Series } from "../../structures/series/series";
 import { Summary } from "../../structures/series/summary";
-
-export const PART_VERSION: i32 = 1;
 
 export enum Stage {
   BeginSeries = 0,
@@ -38,7 +36,9 @@ enum Buffer {
   Cursors = 4,
   Reduced = 5,
   Text = 6,
-  Count = 7,
+  MissedSlots = 7,
+  LeavingSlots = 8,
+  Count = 9,
 }
 
 @unmanaged
@@ -73,6 +73,8 @@ export class Job {
   /** Where the current bucket begins, or `NO_BUCKET`. */
   bucket: i64;
   stage: Stage;
+  /** Its part is that of all shards. */
+  isAdopted: bool;
   /** Offsets: of the current series in `pinned`, and of the current record in `part`. */
   series: usize;
   record: usize;
@@ -114,6 +116,13 @@ export class Job {
   /** The reply so far, without its first line. */
   @inline get text(): ByteStream {
     return this.buffer(Buffer.Text);
+  }
+  /** For the node that has asked for the part, a u16 each: see `coverage.ts`. */
+  @inline get missedSlots(): ByteStream {
+    return this.buffer(Buffer.MissedSlots);
+  }
+  @inline get leavingSlots(): ByteStream {
+    return this.buffer(Buffer.LeavingSlots);
   }
 }
 
@@ -184,6 +193,7 @@ export function adoptParts(ptr: usize, bytes: u32): usize {
   const job = changetype<Job>(beginJob(client));
   if (client.job == 0) return 0;
   job.stage = Stage.Order;
+  job.isAdopted = true;
   const at = tryToExtend(job.part, max<u32>(bytes, 1));
   job.part.length = bytes;
   if (at == 0) dropJob(client);

@@ -3,6 +3,7 @@ import { Arg, argc } from "../../base/frame";
 import { parseDouble, parsedDouble } from "../../protocol/double";
 import { Aggregator, isVariance } from "../../structures/series/summary";
 import { boundAt, naturalAt, parseAggregator, refuse } from "./common";
+import { hasPartMarker } from "./coverage";
 import { hasMatcher, isFilter } from "./filter";
 
 export enum QueryKind {
@@ -85,7 +86,7 @@ let alignAt: u32 = 0;
 export function parseQuery(kind: QueryKind, isReverse: bool): bool {
   Query.kind = kind;
   Query.isReverse = isReverse;
-  Query.isPart = kind != QueryKind.Range && Arg.is(1, "atoll-part");
+  Query.isPart = kind != QueryKind.Range && hasPartMarker();
   Query.showsOpen = Query.hasValues = Query.showsEmpty = Query.withLabels = false;
   Query.hasVariance = Query.hasLine = Query.countsNan = false;
   Query.timeCount = Query.firstSelected = Query.endSelected = Query.groupLabel = alignAt = 0;

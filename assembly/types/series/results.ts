@@ -52,9 +52,11 @@ function compareGroups(a: usize, b: usize): i32 {
   return Query.groupLabel == 0 ? 0 : Name.at(groupOf(a)).compare(Name.at(groupOf(b)));
 }
 
+/** Of two records of a key, the earlier one counts. It is from the source of a migration, whose target may have an old copy. */
 function isRecordBefore(a: usize, b: usize): bool {
-  const order = compareGroups(a, b);
-  return (order != 0 ? order : Record.at(a).key.compare(Record.at(b).key)) < 0;
+  let order = compareGroups(a, b);
+  if (order == 0) order = Record.at(a).key.compare(Record.at(b).key);
+  return order == 0 ? a < b : order < 0;
 }
 
 export function addRecord(job: Job, record: usize): void {

@@ -7,14 +7,13 @@
  *   BeginSeries, Evaluate             the rows of each matching series go into the part (`evaluate.ts`)
  *   Order, NextRecord, Reduce, Rows   the part becomes the reply (`results.ts`)
  *
- * In a cluster, each shard runs the first half, and the node that was asked runs the second on all parts.
+ * In a cluster, each shard runs the first half, and the node that was asked runs the second on all parts (`coverage.ts`).
  */
-import { ClientFlag, Region, SlotState } from "../../abi";
+import { ClientFlag, Region } from "../../abi";
 import { ClientState } from "../../base/client";
 import {
   client,
   clientFlags,
-  clusterEnabled,
   dropReply,
   ensureLongReplySpace,
   loseReply,
@@ -25,39 +24,20 @@ import {
   setReplyAt,
 } from "../../base/frame";
 import { LongCommand } from "../../base/long-command";
-import { SLOT_COUNT } from "../../keyspace/database";
 import { Entry } from "../../keyspace/entry";
-import { HiddenSlots } from "../../keyspace/hidden-slots";
 import { currentDatabase } from "../../keyspace/keyspace";
-import { slotState } from "../../keyspace/slot-states";
-import {
-  replyArray,
-  replyBulkSpace,
-  replyInt,
-  replyOutOfMemory,
-  replySet,
-} from "../../protocol/reply";
+import { replyArray, replyOutOfMemory, replySet } from "../../protocol/reply";
 import { putSample } from "../../structures/series/change";
 import { SAMPLE, Sample } from "../../structures/series/chunk";
 import { NAME_HEADER, Name } from "../../structures/series/names";
 import { Registry } from "../../structures/series/registry";
 import { hasRoom, Series } from "../../structures/series/series";
 import { findSeries, refuse, seriesOf } from "./common";
+import { beginPart, isCovered, mayAnswer, replyPart } from "./coverage";
 import { addRow, beginRange, continueRange } from "./evaluate";
 import { bitsOfFilters, matchesFilters } from "./filter";
 import { newestSample, openSample } from "./inspect";
-import {
-  beginJob,
-  dropJob,
-  extend,
-  Job,
-  PART_VERSION,
-  Record,
-  release,
-  Stage,
-  unpin,
-  Work,
-} from "./job";
+import { beginJob, dropJob, extend, Job, Record, release, Stage, unpin, Work } from "./job";
 import { seriesNamed } from "./links";
 import { parseQuery, Query, QueryKind } from "./query";
 import { replyEntries } from "./replies";
@@ -95,18 +75,10 @@ function mayPause(): bool {
   return (clientFlags & (ClientFlag.Executing | ClientFlag.Internal)) == 0;
 }
 
-function needsOtherShards(): bool {
-  if (!clusterEnabled || Query.isPart) return false;
-  for (let slot: u32 = 0; slot < SLOT_COUNT; slot++) {
-    if ((slotState(slot) & (SlotState.Owned | SlotState.Migrating)) != SlotState.Owned) return true;
-  }
-  return false;
-}
-
-/** Returns false after an error reply. */
+/** Returns false after an error reply, and when the parts of other shards are needed. */
 function begin(state: ClientState): bool {
   const isOfKey = Query.kind == QueryKind.Range;
-  if (!isOfKey && needsOtherShards()) return refuse("this query needs other shards");
+  if (!isOfKey && !mayAnswer(Query.isPart)) return false;
   const e = isOfKey ? findSeries(1, false) : 0;
   if (isOfKey && e == 0) return false;
   const job = changetype<Job>(beginJob(state));
@@ -114,6 +86,7 @@ function begin(state: ClientState): bool {
     replyOutOfMemory();
     return false;
   }
+  if (Query.isPart && !beginPart(job)) return false;
   if (isOfKey) pin(job, seriesOf(e));
   else pinCandidates(job);
   return true;
@@ -127,7 +100,7 @@ function pinCandidates(job: Job): void {
     const series = Series.at(Registry.seriesAt(index));
     const e = seriesNamed(currentDatabase(), series.key, false);
     if (e == 0 || Entry.pointer(e) != series.ptr) continue;
-    if (!HiddenSlots.hasKey(series.key.bytes, series.key.length)) pin(job, series);
+    if (!Query.isPart || isCovered(series.key)) pin(job, series);
   }
 }
 
@@ -247,13 +220,7 @@ function keepText(job: Job): void {
 }
 
 function replyAll(job: Job): void {
-  if (Query.isPart) {
-    replyArray(2);
-    replyInt(PART_VERSION);
-    const target = replyBulkSpace(<u32>job.part.length);
-    if (target != 0) memory.copy(target, job.part.base, job.part.length);
-    return;
-  }
+  if (Query.isPart) return replyPart(job);
   release(job.part);
   if (Query.kind == QueryKind.Range) replyArray(job.entries);
   else if (Query.kind == QueryKind.Index) replySet(job.entries);

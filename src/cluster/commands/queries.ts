@@ -19,7 +19,7 @@ import { nodeLine } from "../file/node-line.ts";
 import type { ClusterConfig } from "../file/nodes-conf.ts";
 import { toConfig, toRecord } from "../file/saved-state.ts";
 import { slotState } from "../slots/claims.ts";
-import { hasSlot, slotRanges } from "../slots/slot-bitmap.ts";
+import { emptySlots, hasSlot, slotRanges, withoutSlots } from "../slots/slot-bitmap.ts";
 import type { ClusterNode } from "../state.ts";
 
 /** Where a client comes from. One in the network of the nodes is shown their own addresses, not those for clients. */
@@ -202,6 +202,15 @@ export class ClusterQueries {
   /** Returns the ID of the slot's owner; null if it has none. */
   ownerOf(slot: number): string | null {
     return this.context.state.owners[slot]?.id ?? null;
+  }
+
+  /** Returns a copy of each owner's slots, by its ID. Slots without an owner are under "". */
+  slotsByOwner(): Map<string, Uint8Array> {
+    const owners = this.context.state.nodeList.filter(({ slotCount }) => slotCount > 0);
+    const found = new Map<string, Uint8Array>(owners.map(({ id, slots }) => [id, slots.slice()]));
+    if (owners.reduce((sum, { slotCount }) => sum + slotCount, 0) === SLOT_COUNT) return found;
+    const all = emptySlots().fill(0xff);
+    return found.set("", [...found.values()].reduce(withoutSlots, all));
   }
 
   /** Returns where another node connects to this one as a client; null if the node is unknown. */

@@ -40,6 +40,7 @@ const harmless: ReadonlySet<string> = new Set(["ping", "echo", "time"]);
  */
 const tooMighty: ReadonlySet<string> = new Set([
   ...["keys", "scan", "clusterscan", "randomkey"],
+  ...["ts.mrange", "ts.mrevrange", "ts.mget", "ts.queryindex"],
   ...["eval_ro", "lolwut"],
 ]);
 

@@ -1,16 +1,18 @@
-import { CommandStat, Client as Field, Yield } from "../../../assembly/abi.ts";
-import { nullArray, type ReplyValue } from "../../base/reply.ts";
+import { CommandStat, Client as Field, Frame, Yield } from "../../../assembly/abi.ts";
+import { latin1 } from "../../base/bytes.ts";
+import { error, nullArray, type ReplyValue } from "../../base/reply.ts";
 import type { BlockedClient } from "../clients/blocked.ts";
 import { type Client, ClientState } from "../clients/client.ts";
 import type { CurrentCall } from "../clients/current-call.ts";
 import type { Commons } from "../commons.ts";
 import type { Parking } from "./parking.ts";
+import { type Gathered, partsTooLarge, type Question } from "./parts.ts";
 import type { Replies } from "./replies.ts";
 import type { Timing } from "./timing.ts";
 import type { TurnEnd } from "./turn-end.ts";
 
 /**
- * Clients that wait for keys: how the wait starts, and how it ends. `clients/blocked.ts` records which client waits for
+ * Clients that wait for keys, or for other shards: how the wait starts, and how it ends. `clients/blocked.ts` records which client waits for
  * which key.
  */
 export class Blocking {
@@ -41,6 +43,30 @@ export class Blocking {
     client.hostCommand = "";
     client.link.onBlocked?.();
     this.scheduleDeadline();
+  }
+
+  /** Parks a client until all shards have sent their parts of its query. With those, the command runs again. */
+  awaitParts(client: Client, gather: (question: Question) => void): void {
+    const { engine } = this.node;
+    const { parking, turnEnd } = this.parts;
+    const command = engine.frameWord(Frame.CommandId);
+    const words = engine.arguments.copies();
+    const database = engine.clientWord(client.handle, Field.Database);
+    parking.parkAs(client, ClientState.Blocked);
+    client.hostCommand = "";
+    const onGathered = (outcome: Gathered): void => {
+      if (client.state !== ClientState.Blocked) return;
+      if (outcome.kind === "parts" && engine.adoptParts(client.handle, outcome.texts)) {
+        parking.unparkLater(client);
+        return;
+      }
+      engine.counters.addCommandStat(command, CommandStat.Calls, 1);
+      engine.counters.addCommandStat(command, CommandStat.Failed, 1);
+      const text = outcome.kind === "error" ? outcome.text : partsTooLarge;
+      parking.endBlockedCommand(client, error(latin1(text)));
+    };
+    const answer = (outcome: Gathered): void => turnEnd.add(() => onGathered(outcome));
+    turnEnd.add(() => client.closed || gather({ client, words, database, answer }));
   }
 
   /**

@@ -1,5 +1,5 @@
 import { Frame, Region, Stat, Yield } from "../../../assembly/abi.ts";
-import { unreachable } from "../../base/assert.ts";
+import { assert, unreachable } from "../../base/assert.ts";
 import type { ReplyValue } from "../../base/reply.ts";
 import type { Engine } from "../../engine/engine.ts";
 import type { InputRegion } from "../../engine/memory.ts";
@@ -10,7 +10,7 @@ import { Observers } from "../observers.ts";
 import { Blocking } from "./blocking.ts";
 import { HostCommands } from "./host-commands.ts";
 import { Parking } from "./parking.ts";
-import type { ExecutionParts, Router } from "./parts.ts";
+import type { ExecutionParts, Question, Router } from "./parts.ts";
 import { QuickCalls } from "./quick-calls.ts";
 import { Replies } from "./replies.ts";
 import { Timing } from "./timing.ts";
@@ -36,6 +36,7 @@ export class Execution {
   knownDueMs = 0;
   /** Undefined without cluster mode. */
   private router: Router | undefined;
+  private gather: ((question: Question) => void) | undefined;
   private readonly engine: Engine;
   private readonly call: CurrentCall;
   private readonly timing: Timing;
@@ -70,6 +71,11 @@ export class Execution {
   /** Called once, by the cluster. */
   routeWith(router: Router): void {
     this.router = router;
+  }
+
+  /** Called once in cluster mode, with the function that asks all shards. */
+  gatherWith(gather: (question: Question) => void): void {
+    this.gather = gather;
   }
 
   // Input.
@@ -208,6 +214,10 @@ export class Execution {
           return;
         case Yield.Blocked:
           this.blocking.block(client);
+          return;
+        case Yield.Gather:
+          assert(this.gather !== undefined, "a query for other shards without a cluster");
+          this.blocking.awaitParts(client, this.gather);
           return;
         case -1:
           parking.closeForInputLimit(client);

@@ -16,6 +16,23 @@ export interface ExecutionParts extends Commons {
   readonly tracking: Tracking;
 }
 
+/** A query by labels that needs the series of other shards. Its client waits. */
+export interface Question {
+  readonly client: Client;
+  readonly words: readonly Uint8Array[];
+  readonly database: number;
+  /** May be called from anywhere, but only once. */
+  answer(outcome: Gathered): void;
+}
+
+/** The parts of all shards, with one character for each byte; or why they cannot be had. */
+export type Gathered =
+  | { readonly kind: "parts"; readonly texts: readonly string[] }
+  | { readonly kind: "error"; readonly text: string };
+
+export const partsTooLarge =
+  "OOM the samples of all shards do not fit into this node's memory. Ask for fewer series, a shorter time or an aggregation";
+
 /** The other nodes, for commands that concern them. A cluster registers this with `Execution.routeWith`. */
 export interface Router {
   /** Returns the error text of a redirect without `-`: `MOVED 1 127.0.0.1:7001`. */

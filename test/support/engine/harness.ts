@@ -207,6 +207,7 @@ export class Session {
         }
         case Yield.Paused:
         case Yield.Blocked:
+        case Yield.Gather:
           this.park(yielded);
           return;
         default:

@@ -1,0 +1,32 @@
+/**
+ * Collects the parts of a query by labels, such as TS.MRANGE, from all shards. The engine writes and reads the parts; this
+ * folder makes sure that they cover all slots. docs/contributing/forwarding.md has the design.
+ */
+
+import type { ClusterQueries } from "../../cluster/commands/queries.ts";
+import type { BareNode } from "../../node/bare-node.ts";
+import type { Client } from "../../node/clients/client.ts";
+import type { Question } from "../../node/execution/parts.ts";
+import type { Connect } from "../../resp/link.ts";
+import { Shards } from "../spread/shards.ts";
+import { QueryLinks } from "./links.ts";
+import { Query, type QueryParts } from "./query.ts";
+
+export class Gather {
+  private readonly parts: QueryParts;
+  private readonly running = new Map<Client, Query>();
+
+  constructor(node: BareNode, queries: ClusterQueries, connect: Connect) {
+    const links = new QueryLinks(node, queries, connect);
+    const parts = { node, queries, links, shards: new Shards(node, queries), heldBytes: 0 };
+    this.parts = parts;
+    node.limits.addHolder(() => parts.heldBytes);
+    node.lifecycle.closed.add((client) => this.running.get(client)?.end());
+  }
+
+  ask(question: Question): void {
+    const query = new Query(this.parts, question, () => this.running.delete(question.client));
+    this.running.set(question.client, query);
+    query.start();
+  }
+}

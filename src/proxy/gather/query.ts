@@ -1,0 +1,290 @@
+import { partMarker, partVersion } from "../../../assembly/abi.ts";
+import { addressText } from "../../base/address.ts";
+import { latin1 } from "../../base/bytes.ts";
+import {
+  forwardLossesMax,
+  hostReplyCopies,
+  queryPartMsMax,
+  queryPartsBytesMax,
+  queryRetryMsMax,
+} from "../../base/limits.ts";
+import type { Text } from "../../base/reply.ts";
+import type { ClusterQueries } from "../../cluster/commands/queries.ts";
+import { slotNumbers, slotRangesText, slotSet } from "../../cluster/slots/slot-bitmap.ts";
+import type { BareNode } from "../../node/bare-node.ts";
+import { type Gathered, partsTooLarge, type Question } from "../../node/execution/parts.ts";
+import { noteGarbage } from "../../node/system.ts";
+import type { Link, Loss } from "../../resp/link.ts";
+import { parseClusterNodes } from "../../resp/node-lines.ts";
+import { isError, type Reply } from "../../resp/reply.ts";
+import { type Identity, nodeIdentity } from "../spread/login.ts";
+import type { Shards } from "../spread/shards.ts";
+import type { QueryLinks } from "./links.ts";
+
+/** What all queries of a node share. */
+export interface QueryParts {
+  readonly node: BareNode;
+  readonly queries: ClusterQueries;
+  readonly shards: Shards;
+  readonly links: QueryLinks;
+  /** Their share of the node's memory for clients. */
+  heldBytes: number;
+}
+
+/** Slots that a node must answer for: as their owner, or as the target to which their keys are moving. */
+interface Duty {
+  readonly id: string;
+  readonly slots: Uint8Array;
+  readonly isTarget: boolean;
+}
+
+interface OpenRequest {
+  readonly id: string;
+  readonly sentMs: number;
+  link: Link | undefined;
+}
+
+const passingError = /^(?:CLUSTERDOWN|LOADING|MASTERDOWN|BUSY|MOVED|TRYAGAIN) /;
+const unknownCommand = /^ERR unknown command/;
+const clusterNodes = ["CLUSTER", "NODES"].map(latin1);
+const silent = "does not answer";
+
+/**
+ * One query. It must not miss a series that exists from its beginning to its end, wherever that moves meanwhile. So the
+ * bus only says whom to ask, and a slot counts as covered in one of two ways:
+ *
+ * - A node owned it, and was sending no keys away, at the moment whose data its part shows.
+ * - The owner was sending its keys away, and the target had the slot at such a moment. The target is asked after the owner
+ *   has answered. A key is deleted only when the target has it, so one of them has seen it.
+ *
+ * A node without time series has no part, and shows its slots in CLUSTER NODES. The slots that a round leaves uncovered are
+ * asked for again, until the patience ends.
+ */
+export class Query {
+  private readonly identity: Identity;
+  /** In the order of their arrival. Of a key that is in two parts, the engine takes the first. */
+  private readonly texts: string[] = [];
+  private bytes = 0;
+  /** The requests of this round that wait for their replies. */
+  private readonly open = new Set<OpenRequest>();
+  private uncovered: number[] = [];
+  /** Why the first of them is. */
+  private cause = "";
+  private dueMs = Number.POSITIVE_INFINITY;
+  private pauseMs = 1;
+  /** By node: links that have ended while it worked on its part. */
+  private readonly losses = new Map<string, number>();
+  private hasEnded = false;
+
+  constructor(
+    private readonly parts: QueryParts,
+    private readonly question: Question,
+    private readonly onEnd: () => void,
+  ) {
+    const { user = "default", password } = question.client;
+    this.identity = { user, password };
+  }
+
+  start(): void {
+    this.beginRound(this.parts.queries.slotsByOwner());
+    this.watch();
+  }
+
+  /** Also called when the client has left. */
+  end(outcome?: Gathered): void {
+    if (this.hasEnded) return;
+    this.hasEnded = true;
+    this.parts.heldBytes -= this.bytes * hostReplyCopies;
+    noteGarbage(this.parts.node.system, this.bytes);
+    for (const { link } of this.open) link?.close();
+    this.onEnd();
+    if (outcome !== undefined) this.question.answer(outcome);
+    this.texts.length = 0;
+  }
+
+  private fail(cause: string): void {
+    this.end({ kind: "error", text: `ERR TSDB: the answer would be incomplete, because ${cause}` });
+  }
+
+  // Rounds.
+
+  /** Slots without an owner are under "". */
+  private byOwner(slots: readonly number[]): Map<string, Uint8Array> {
+    const groups = Map.groupBy(slots, (slot) => this.parts.queries.ownerOf(slot) ?? "");
+    return new Map(Array.from(groups, ([id, own]) => [id, slotSet(own)]));
+  }
+
+  /** Nobody works for a query that cannot succeed now. */
+  private beginRound(owners: ReadonlyMap<string, Uint8Array>): void {
+    const { shards, queries, node } = this.parts;
+    const absentId = [...owners.keys()].find((id) => shards.isSilent(id));
+    if (absentId === undefined) {
+      for (const [id, slots] of owners) this.askForPart({ id, slots, isTarget: false });
+      return;
+    }
+    const absent = queries.node(absentId);
+    // Only a failover is worth the wait.
+    if (absent === null) this.fail("some slots have no owner");
+    else if (node.clock.steadyMs() - absent.dataReceivedMs > shards.patienceMs)
+      this.fail(this.blame(absentId, silent));
+    else {
+      this.miss([...owners.values()].flatMap(slotNumbers), this.blame(absentId, silent));
+      this.endRound();
+    }
+  }
+
+  private miss(slots: readonly number[], cause: string): void {
+    if (this.uncovered.length === 0) this.cause = cause;
+    this.uncovered.push(...slots);
+  }
+
+  private endRound(): void {
+    const { node, shards } = this.parts;
+    const { uncovered } = this;
+    const nowMs = node.clock.steadyMs();
+    this.dueMs = Math.min(this.dueMs, nowMs + shards.patienceMs);
+    this.uncovered = [];
+    this.pauseMs = Math.min(2 * this.pauseMs, queryRetryMsMax);
+    if (uncovered.length === 0) this.end({ kind: "parts", texts: [...this.texts] });
+    else if (nowMs > this.dueMs) this.fail(this.cause);
+    else this.after(this.pauseMs, () => this.beginRound(this.byOwner(uncovered)));
+  }
+
+  /** A node that is frozen or cut off closes no link. One that the bus hears gets more time: its part may be large. */
+  private watch(): void {
+    const { node, shards } = this.parts;
+    for (const { id, sentMs, link } of [...this.open]) {
+      if (shards.isSilent(id)) link?.close(silent);
+      else if (node.clock.steadyMs() - sentMs > queryPartMsMax)
+        this.fail(this.blame(id, `has not replied in ${queryPartMsMax / 1000} seconds`));
+    }
+    this.after(queryRetryMsMax, () => this.watch());
+  }
+
+  private after(milliseconds: number, action: () => void): void {
+    if (!this.hasEnded) this.parts.shards.after(milliseconds, () => this.inTurn(action));
+  }
+
+  /** Timers and replies also come in the middle of a long script. */
+  private inTurn(action: () => void): void {
+    this.parts.node.execution.onTurnEnd(() => this.hasEnded || action());
+  }
+
+  private blame(id: string, what: string): string {
+    const shard = this.parts.queries.node(id);
+    return `the shard at ${shard === null ? id : addressText(shard)} ${what}`;
+  }
+
+  // One node.
+
+  private askForPart(duty: Duty): void {
+    const [name = "", ...rest] = this.question.words;
+    const marker = `${partMarker}:${duty.isTarget ? "ASK " : ""}${slotRangesText(duty.slots)}`;
+    this.send(duty, [name, marker, ...rest], (reply) => {
+      if (!isError(reply, unknownCommand)) this.onPart(duty, reply);
+      // `rename-command` may have taken only the query away.
+      else
+        this.send(duty, ["TS.GET"], (other) => {
+          if (!isError(other, unknownCommand)) this.onRefusal(duty, reply);
+          else if (!duty.isTarget) this.askForSlots(duty, true);
+        });
+    });
+  }
+
+  private onPart(duty: Duty, reply: Reply): void {
+    const [version, part, missed, leaving] = reply.items;
+    const isPart = version?.type === "integer" && version.text === String(partVersion);
+    if (!isPart || part === undefined || missed === undefined || leaving === undefined) {
+      this.onRefusal(duty, reply);
+      return;
+    }
+    this.texts.push(part.text);
+    const slotsIn = ({ items }: Reply): number[] => items.map(({ text }) => Number(text));
+    this.missAt(duty.id, slotsIn(missed));
+    if (leaving.items.length > 0)
+      this.askForSlots({ ...duty, slots: slotSet(slotsIn(leaving)) }, false);
+  }
+
+  private missAt(id: string, slots: readonly number[]): void {
+    if (slots.length > 0) this.miss(slots, this.blame(id, `does not serve slot ${slots[0]}`));
+  }
+
+  /** Only the owner knows where the keys of a slot go. `isEmpty`: it has no series, so its word covers its other slots. */
+  private askForSlots(duty: Duty, isEmpty: boolean): void {
+    const { node } = this.parts;
+    const row = node.commands.lookupLine(clusterNodes);
+    const isDenied = row && node.access.dryRun(this.identity.user, row, clusterNodes, 0);
+    const onReply = (reply: Reply): void => {
+      const own = parseClusterNodes(reply.text).find(({ id }) => id === duty.id);
+      if (own?.flags.includes("myself") !== true) {
+        this.onRefusal(duty, reply);
+        return;
+      }
+      const moves = own.openSlots.join().matchAll(/\[(\d+)->-(\w+)\]/g);
+      const targets = new Map(Array.from(moves, ([, slot, id = ""]) => [Number(slot), id]));
+      const nextOf = (slot: number): string => {
+        if (!own.slots.some(({ first, last }) => first <= slot && slot <= last)) return "missed";
+        return targets.get(slot) ?? (isEmpty ? "covered" : "missed");
+      };
+      for (const [id, slots] of Map.groupBy(slotNumbers(duty.slots), nextOf)) {
+        if (id === "covered") continue;
+        if (id === "missed") this.missAt(duty.id, slots);
+        else if (this.parts.shards.isSilent(id)) this.miss(slots, this.blame(id, silent));
+        else this.askForPart({ id, slots: slotSet(slots), isTarget: true });
+      }
+    };
+    this.send(duty, clusterNodes, onReply, isDenied ? nodeIdentity(node) : this.identity);
+  }
+
+  /** The round ends when no request is open. So `next` must send its own requests at once. */
+  private send(
+    duty: Duty,
+    words: readonly Text[],
+    next: (reply: Reply) => void,
+    identity = this.identity,
+  ): void {
+    if (this.hasEnded) return;
+    const { node, links } = this.parts;
+    const open: OpenRequest = { id: duty.id, sentMs: node.clock.steadyMs(), link: undefined };
+    const done = (outcome: Reply | Loss, wasSent: boolean): void => {
+      // The link may serve another query from now on.
+      open.link = undefined;
+      this.inTurn(() => {
+        this.open.delete(open);
+        if (outcome.type === "loss") this.onLoss(duty, outcome, wasSent);
+        else if (wasSent) next(outcome);
+        else this.onRefusal(duty, outcome);
+        if (this.open.size === 0 && !this.hasEnded) this.endRound();
+      });
+    };
+    const { database } = this.question;
+    const admits = (bytes: number): boolean => this.admits(bytes);
+    this.open.add(open);
+    open.link = links.send({ ...identity, id: duty.id, database, words, admits, done });
+  }
+
+  private admits(bytes: number): boolean {
+    const hasRoom = bytes * hostReplyCopies <= this.parts.node.limits.roomBytes;
+    if (!hasRoom || this.bytes + bytes > queryPartsBytesMax)
+      this.end({ kind: "error", text: partsTooLarge });
+    if (this.hasEnded) return false;
+    this.bytes += bytes;
+    this.parts.heldBytes += bytes * hostReplyCopies;
+    return true;
+  }
+
+  private onRefusal({ id, slots }: Duty, reply: Reply): void {
+    const what = reply.type === "error" ? `replies: ${reply.text}` : "has another kind of series";
+    if (isError(reply, passingError)) this.miss(slotNumbers(slots), this.blame(id, what));
+    else this.fail(this.blame(id, what));
+  }
+
+  /** The query itself may be what ends the links, as with a limit on output. */
+  private onLoss({ id, slots }: Duty, { code, text }: Loss, wasSent: boolean): void {
+    const count = (this.losses.get(id) ?? 0) + Number(wasSent && code !== "closed");
+    this.losses.set(id, count);
+    const cause = this.blame(id, code === "closed" ? silent : `cannot be asked: ${text}`);
+    if (count < forwardLossesMax) this.miss(slotNumbers(slots), cause);
+    else this.fail(`${cause}. Its client-output-buffer-limit may be too low`);
+  }
+}
