@@ -17,6 +17,7 @@ const titles: Readonly<Record<string, string>> = {
   hyperloglog: "HyperLogLog",
   geo: "Geo",
   json: "JSON",
+  timeseries: "Time series",
   pubsub: "Publish and subscribe",
   transactions: "Transactions",
   scripting: "Scripts and functions",

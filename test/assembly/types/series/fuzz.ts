@@ -45,7 +45,7 @@ export function runFuzz(instance: Instance, seed: number, rounds: number): numbe
     "a=b",
     ...prng.pick([[], ["GROUPBY", "a", "REDUCE", "avg"]]),
   ];
-  const part = Buffer.from(session.call("TS.MRANGE", "ATOLL-PART", ...search).at(-1), "latin1");
+  const part = Buffer.from(session.call("TS.MRANGE", "ATOLL-PART", ...search)[1], "latin1");
   let accepted = 0;
   for (let round = 0; round < rounds; round++) {
     const damaged = damage(prng, part);

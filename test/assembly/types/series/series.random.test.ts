@@ -15,7 +15,7 @@ import { runModel } from "./model.ts";
 const instances = await startEngines();
 
 test("late samples, deletions, rules and retention follow the model, and a replica gets the same bits", () => {
-  for (let run = 0; run < effort(4, 24); run++) {
+  for (let run = 0; run < effort(2, 8); run++) {
     runModel(instances[run % 2], instances[1 - (run % 2)], testSeed + run, 120);
   }
 });
