@@ -5,6 +5,7 @@ import { outputDirectory } from "../../build/wasm.ts";
 import { Prng } from "../../src/base/prng.ts";
 import { bitsOf, gorilla } from "../assembly/types/series/format.ts";
 import { outputOf } from "../support/programs.ts";
+import { RespClient } from "../support/resp-client.ts";
 import { elapse } from "../support/time.ts";
 import { compared, comparedWithRelease } from "./compared.ts";
 import { runLoad } from "./load.ts";
@@ -91,7 +92,7 @@ async function measureMemory(programs: Programs): Promise<void> {
         mode: "standalone",
       });
       try {
-        const client = await server.connect();
+        const client = await RespClient.connect({ port: server.port });
         for (const [at, samples] of all.entries()) await addAll(client, `first:${at}`, samples);
         const script =
           "for i = 1, ARGV[2] do redis.call('RESTORE', KEYS[1] .. ARGV[1] .. ':' .. i, 0, redis.call('DUMP', KEYS[1])) end";
@@ -205,7 +206,7 @@ async function measureMany(server: BenchServer, client): Promise<void> {
 export async function measureSeries({ rounds }: Size, programs: Programs): Promise<void> {
   await measureMemory(programs);
   const pair = await startPair("standalone", programs);
-  const client = await pair.atoll.connect();
+  const client = await RespClient.connect({ port: pair.atoll.port });
   const rows = [["", "median", "least", "most"]];
   try {
     await measureReads(pair.atoll, client);

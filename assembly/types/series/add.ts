@@ -85,14 +85,18 @@ function isIgnored(series: Series, time: i64, value: f64): bool {
   return abs(value - series.newestValue) <= series.ignoredValue;
 }
 
-/** Returns the value for a time that has one already; infinity if the policy refuses it. */
+function mayMerge(policy: Policy, old: f64, value: f64): bool {
+  if (policy == Policy.First || policy == Policy.Last) return true;
+  return policy != Policy.Block && F64.isNaN(old) == F64.isNaN(value);
+}
+
+/** Returns the value for a time that has one already. */
 function merge(policy: Policy, old: f64, value: f64): f64 {
-  if (policy == Policy.Block) return Infinity;
-  if (policy == Policy.First) return F64.isNaN(old) ? value : old;
-  if (policy == Policy.Last) return F64.isNaN(value) ? old : value;
-  if (F64.isNaN(old) != F64.isNaN(value)) return Infinity;
-  if (policy == Policy.Sum) return F64.isNaN(old) ? old : old + value;
-  return (policy == Policy.Min ? value < old : value > old) ? value : old;
+  if (F64.isNaN(value) || F64.isNaN(old)) return F64.isNaN(value) ? old : value;
+  if (policy == Policy.Sum) return old + value;
+  if (policy == Policy.Min) return value < old ? value : old;
+  if (policy == Policy.Max) return value > old ? value : old;
+  return policy == Policy.First ? old : value;
 }
 
 /** Replies the sample's time or an error. Returns whether it was stored. */
@@ -113,13 +117,12 @@ function addSample(e: usize, time: i64, value: f64, chosen: Policy, journaled: u
   const isNewest = known.count == 0 || time > known.newest;
   const old: usize = isNewest ? 0 : firstSample(known, time, time);
   if (old != 0) {
-    value = merge(policy, Sample.at(old).value, value);
-    if (policy == Policy.Sum && abs(value) == Infinity && !F64.isNaN(Sample.at(old).value))
-      return refuse("invalid value");
-    if (value == Infinity)
+    if (!mayMerge(policy, Sample.at(old).value, value))
       return refuse(
         "Error at upsert, update is not supported when DUPLICATE_POLICY is set to BLOCK mode, or either current or new value is NaN and DUPLICATE_POLICY is MAX/MIN/SUM",
       );
+    value = merge(policy, Sample.at(old).value, value);
+    if (abs(value) == Infinity) return refuse("invalid value");
   }
   if (!prepareLinks(known, journaled)) return false;
   const series = changeSeries(e);

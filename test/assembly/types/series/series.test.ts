@@ -57,6 +57,7 @@ describe("samples", () => {
     ],
     ["TS.RANGE k 1 6", rows("1 5E-1, 2 -21.37, 3 1.5E300, 4 100, 5 -0, 6 -1E-7")],
     ["TS.ADD k 7 1e308", tsdb("invalid value")],
+    ["TS.ADD k 7 nan", { error: expect.stringContaining("Error at upsert") }],
     ["TS.RANGE k 7 8 AGGREGATION avg 100", rows("0 1E308")],
   ]);
 
