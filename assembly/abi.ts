@@ -147,8 +147,11 @@ export enum Stat {
   DueMs = 23,
   /** 1: a command that `Setting.OlderReplicas` lack was journaled. The host logs that, and resets this. */
   LaterEffect = 27,
-  /** 1: a JSON document was changed, restored, or written to a snapshot. The host names replicas without JSON, and resets this. */
-  DocumentWritten = 28,
+  /**
+   * A bit for each `ValueType` of a module of which a value was changed, restored, or written to a snapshot. The host names
+   * replicas without that module, and resets this.
+   */
+  ModuleTypesWritten = 28,
   /** Clients that watch keys, and the different keys that they watch. */
   WatchingClients = 29,
   WatchedKeys = 30,
@@ -375,6 +378,7 @@ export enum ValueType {
   Json = 5,
   Stream = 6,
   Series = 7,
+  Bloom = 8,
 }
 
 /** Memory layouts of values. */
@@ -403,6 +407,7 @@ export enum Encoding {
   /** OBJECT ENCODING replies raw, as for all values of modules. */
   Json = 12,
   Series = 13,
+  Bloom = 14,
 }
 
 /**
@@ -516,6 +521,8 @@ export enum LoadStatus {
   Unsupported = 12,
   /** A JSON document that is invalid, beyond the limits, or in an unknown form. */
   BadDocument = 13,
+  /** A Bloom filter in an unknown form. */
+  BadFilter = 15,
 }
 
 /** How an RDB file is loaded; any number of these together. */

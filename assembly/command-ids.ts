@@ -321,6 +321,18 @@ export enum Command {
   TsMGet,
   TsQueryIndex,
   TsInfo,
+  // Bloom filters.
+  BfReserve,
+  BfAdd,
+  BfMAdd,
+  BfInsert,
+  BfExists,
+  BfMExists,
+  BfCard,
+  BfInfo,
+  BfDebug,
+  BfScanDump,
+  BfLoadChunk,
   // Sorting.
   Sort,
   Sort_Ro,
@@ -392,4 +404,5 @@ export enum CommandGroup {
   HyperLogLog = 8,
   Json = 9,
   TimeSeries = 10,
+  Bloom = 11,
 }

@@ -94,6 +94,10 @@ export enum Setting {
   SeriesDefaultRules = 72,
   /** ts-retention-follows-clock. */
   SeriesFollowClock = 73,
+  /** The options of a new Bloom filter: bf-error-rate, bf-initial-size and bf-expansion-factor. */
+  BloomErrorRate = 64,
+  BloomInitialSize = 65,
+  BloomExpansion = 66,
   Size = 80,
 }
 

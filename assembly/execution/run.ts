@@ -12,6 +12,7 @@ import { CommandRow } from "../command-table";
 import { Tracking } from "../keyspace/tracking";
 import { discard, multi, unwatch, watch } from "../keyspace/transaction";
 import { runBitmap } from "../types/bitmap/bitmap";
+import { runBloom } from "../types/bloom/bloom";
 import { asking, echo, ping, readOnly } from "../types/connection";
 import { runGeo } from "../types/geo/geo";
 import { runHash } from "../types/hash/hash";
@@ -233,6 +234,8 @@ function runGroup(row: CommandRow): void {
       return runJson(id);
     case CommandGroup.TimeSeries:
       return runSeries(id, keyCheckFor(row));
+    case CommandGroup.Bloom:
+      return runBloom(id);
     default:
       unreachable();
   }

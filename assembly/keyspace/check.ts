@@ -3,6 +3,7 @@
 import { ValueType } from "../abi";
 import { BUCKET, OVERFLOW_MAX, WIDTH } from "../base/bucket";
 import { alloc, canAllocate, free } from "../base/memory";
+import { checkBloom } from "../structures/bloom/filter";
 import { beginHashes, checkHash, checkNames } from "../structures/hash/check";
 import { NEVER } from "../structures/hash/expiring-fields";
 import { hashNextExpiry } from "../structures/hash/value";
@@ -57,6 +58,8 @@ function checkValue(database: Database, slot: u32, e: usize): bool {
       return checkDocument(ptr);
     case ValueType.Series:
       return checkSeries(ptr, Entry.keyPtr(e), Entry.keyLength(e));
+    case ValueType.Bloom:
+      return checkBloom(ptr);
     default:
       return unreachable();
   }

@@ -71,14 +71,18 @@ export function dataMax(): f64 {
   return ((most - kept) * max<f64>(left - least, 0)) / (kept - least);
 }
 
-function overLimit(): bool {
-  // Values that are kept only for the snapshot, and its output that waits to be written, do not count: they are freed
-  // soon.
-  const used =
+/** Values that are kept only for the snapshot, and its output that waits to be written, do not count: they are freed soon. */
+function dataBytes(): f64 {
+  return (
     <f64>usedMemory() -
     <f64>SnapshotOutput.bytes -
     SnapshotMarks.keptBytes -
-    <f64>LongCommand.heldBytes;
+    <f64>LongCommand.heldBytes
+  );
+}
+
+function overLimit(): bool {
+  const used = dataBytes();
   if (memoryNearlyFull()) {
     if (used > dataMax()) return true;
     // A file that is larger than the ceiling loses no key before the first write.
@@ -86,6 +90,14 @@ function overLimit(): bool {
   }
   const limit = Settings.value(Setting.MaxMemory);
   return limit != 0 && used + Settings.value(Setting.HostMemory) > limit;
+}
+
+/** Returns whether data may grow by `bytes` in one step. With a policy for eviction, other keys make room afterwards. */
+export function fitsMemoryLimits(bytes: f64): bool {
+  const used = hasEvictionPolicy() ? bytes : bytes + dataBytes();
+  const limit = Settings.value(Setting.MaxMemory);
+  if (limit != 0 && used + Settings.value(Setting.HostMemory) > limit) return false;
+  return used <= dataMax() && !exceedsCeiling(used);
 }
 
 function hasEvictionPolicy(): bool {

@@ -47,6 +47,7 @@ export function isBig(e: usize): bool {
     case Encoding.Quicklist:
     case Encoding.Stream:
     case Encoding.Json:
+    case Encoding.Bloom:
       break;
     case Encoding.Int:
     case Encoding.Inline:

@@ -2,6 +2,7 @@
 
 import { Encoding, ValueType } from "../abi";
 import { alloc, canAllocate, free, usableSize } from "../base/memory";
+import { bloomBytes, bloomCopy, bloomFree } from "../structures/bloom/filter";
 import { hashBytes, hashCopy, hashCount, hashFreeSome } from "../structures/hash/value";
 import { jsonBytes, jsonCopy, jsonFree } from "../structures/json/document";
 import { listBytes, listCopy, listCount, listFreeSome } from "../structures/list/value";
@@ -31,6 +32,8 @@ export function valueCount(type: u32, encoding: u32, ptr: usize): u32 {
       return streamCount(encoding, ptr);
     case ValueType.Series:
       return Series.at(ptr).chunkCount + 1;
+    case ValueType.Bloom:
+      return 1;
     default:
       return unreachable();
   }
@@ -54,6 +57,8 @@ export function valueSize(type: u32, encoding: u32, ptr: usize, samples: u32): u
       return seriesBytes(ptr, samples);
     case ValueType.Json:
       return jsonBytes(ptr);
+    case ValueType.Bloom:
+      return bloomBytes(ptr);
     default:
       return unreachable();
   }
@@ -79,6 +84,9 @@ export function freeSomeOf(type: u32, encoding: u32, ptr: usize, budget: u32): u
       return streamFreeSome(encoding, ptr, budget);
     case ValueType.Series:
       return Series.at(ptr).release(budget);
+    case ValueType.Bloom:
+      bloomFree(ptr);
+      return 1;
     default:
       return unreachable();
   }
@@ -107,6 +115,8 @@ export function copyOf(type: u32, encoding: u32, ptr: usize): usize {
       return streamCopy(encoding, ptr);
     case ValueType.Series:
       return seriesCopy(ptr);
+    case ValueType.Bloom:
+      return bloomCopy(ptr);
     default:
       return unreachable();
   }

@@ -26,9 +26,10 @@ export function isLaterValue(e: usize): bool {
   return type >= VALKEY_TYPES_FIRST;
 }
 
-/** Both families have the same format for a document, but only with a module. */
-export function noteIfDocument(e: usize): void {
-  if (Entry.type(e) == ValueType.Json) Stats.set(Stat.DocumentWritten, 1);
+/** Notes that a value of this type is written, if other servers need a module for it. */
+export function noteModuleType(type: u32): void {
+  if (type != <u32>ValueType.Json && type <= <u32>ValueType.Stream) return;
+  Stats.set(Stat.ModuleTypesWritten, <u32>Stats.get(Stat.ModuleTypesWritten) | (1 << type));
 }
 
 /** How many of these values the last snapshot has written. The host tells their readers apart, and logs. */
@@ -42,7 +43,7 @@ export class LaterValues {
   }
 
   static count(e: usize): void {
-    noteIfDocument(e);
+    noteModuleType(Entry.type(e));
     if (!isLaterValue(e)) return;
     if (Entry.type(e) == ValueType.Stream) LaterValues.streams++;
     else LaterValues.hashes++;

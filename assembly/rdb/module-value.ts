@@ -3,6 +3,7 @@
 import { LoadStatus } from "../abi";
 import { Settings } from "../base/frame";
 import { Setting } from "../settings";
+import { BLOOM_MODULE, beginBloom } from "./bloom";
 import { RdbType } from "./format";
 import { beginDocument, JSON_MODULE } from "./json";
 import { LoadFault } from "./load-report";
@@ -25,7 +26,9 @@ export function beginModuleValue(): bool {
   const module = identity - version;
   if (isSeriesFormat(module, version)) return beginSeries(version);
   if (module == JSON_MODULE && !beginDocument(version)) return false;
+  if (module == BLOOM_MODULE && !beginBloom(version)) return false;
   if (Loading.ptr != 0 || Settings.isOn(Setting.RdbLoadUnknown)) return true;
   LoadFault.detail = identity;
+  if (module == BLOOM_MODULE) return RdbReader.refuse(LoadStatus.BadFilter);
   return RdbReader.refuse(module == JSON_MODULE ? LoadStatus.BadDocument : LoadStatus.ModuleData);
 }

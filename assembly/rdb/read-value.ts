@@ -6,6 +6,7 @@
 
 import { LoadStatus, ValueType } from "../abi";
 import { freeSomeOf, valueCount } from "../keyspace/value";
+import { continueBloom } from "./bloom";
 import { RdbType } from "./format";
 import { beginList, continueList } from "./list";
 import { beginModuleValue } from "./module-value";
@@ -80,6 +81,7 @@ export function beginValue(rdbType: u32): bool {
       return beginStream(rdbType);
     case ValueType.Json:
     case ValueType.Series:
+    case ValueType.Bloom:
       return beginModuleValue();
     default:
       if (canSkip(rdbType)) return beginSkipped(rdbType);
@@ -103,6 +105,8 @@ export function continueValue(): bool {
       return continueSkipped();
     case ValueType.Series:
       return continueSeries();
+    case ValueType.Bloom:
+      return continueBloom();
     default:
       return continueSkipped();
   }

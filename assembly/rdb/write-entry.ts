@@ -6,6 +6,7 @@ import { RAW_HEADER } from "../base/pending-input";
 import { Entry } from "../keyspace/entry";
 import { lfuDecayed, lfuPolicy, policyUsesClock } from "../keyspace/keyspace";
 import { writeInt64 } from "../protocol/number";
+import { saveBloom } from "./bloom";
 import { Opcode, RdbType, VALKEY_TYPES } from "./format";
 import { hashRdbType, saveHash } from "./hash";
 import { saveJson } from "./json";
@@ -81,6 +82,8 @@ export function writeSome(cursor: SaveCursor): bool {
       return saveJson(cursor);
     case ValueType.Series:
       return saveSeries(cursor);
+    case ValueType.Bloom:
+      return saveBloom(cursor);
     default:
       return unreachable();
   }
@@ -112,6 +115,7 @@ export function rdbType(e: usize): u32 {
       return streamRdbType(Entry.encoding(e), Entry.pointer(e));
     case ValueType.Json:
     case ValueType.Series:
+    case ValueType.Bloom:
       return RdbType.Module2;
     default:
       return unreachable();

@@ -5,6 +5,7 @@ import { Entry } from "../keyspace/entry";
 import { saveTextParts } from "../rdb/json";
 import { SaveCursor, StepLimits } from "../rdb/save-cursor";
 import { RdbWriter } from "../rdb/writer";
+import { rewriteBloom } from "./bloom";
 import { CommandWriter } from "./command-writer";
 import { rewriteHash, rewriteList, rewriteSet, rewriteSortedSet } from "./elements";
 import { rewriteAsRestore } from "./restore";
@@ -59,6 +60,8 @@ function writeSomeOfValue(cursor: SaveCursor): bool {
       return writeDocument(cursor);
     case ValueType.Series:
       return rewriteAsRestore(cursor);
+    case ValueType.Bloom:
+      return rewriteBloom(cursor);
     default:
       return unreachable();
   }

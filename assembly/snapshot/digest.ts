@@ -18,6 +18,7 @@ import { digestSeries } from "../rdb/series";
 import { digestSet } from "../rdb/set";
 import { digestSortedSet } from "../rdb/sorted-set";
 import { digestStream } from "../rdb/stream";
+import { FILTER_FACTS_BYTES, Filter, LAYER_FACTS_BYTES } from "../structures/bloom/filter";
 import { Json } from "../structures/json/value";
 import { mix, xor } from "./digest-sum";
 
@@ -58,10 +59,21 @@ function mixValue(sum: usize, e: usize): void {
     case ValueType.Series:
       digestSeries(sum, Entry.pointer(e));
       break;
+    case ValueType.Bloom:
+      mixFilter(sum, Filter.at(Entry.pointer(e)));
+      break;
     default:
       unreachable();
   }
   if (Entry.expires(e)) xor(sum, scratch, writeText(scratch, "!!expire!!"));
+}
+
+function mixFilter(sum: usize, filter: Filter): void {
+  mix(sum, changetype<usize>(filter), FILTER_FACTS_BYTES);
+  for (let layer = filter.first; layer.exists; layer = layer.next) {
+    mix(sum, changetype<usize>(layer), LAYER_FACTS_BYTES);
+    mix(sum, layer.bitsPtr, <u32>layer.length);
+  }
 }
 
 function mixString(sum: usize, e: usize): void {

@@ -18,6 +18,7 @@ const titles: Readonly<Record<string, string>> = {
   geo: "Geo",
   json: "JSON",
   timeseries: "Time series",
+  bf: "Bloom filters",
   pubsub: "Publish and subscribe",
   transactions: "Transactions",
   scripting: "Scripts and functions",

@@ -5,7 +5,7 @@
  */
 import { words } from "../commands/flags.ts";
 
-const categories = "@array @bloom @cms @cuckoo @search @tdigest @timeseries @topk";
+const categories = "@array @cms @cuckoo @search @tdigest @topk";
 
 const ofRedis =
   "arcount ardel ardelrange arget argetrange argrep arinfo arinsert arlastitems arlen armget armset " +
@@ -25,8 +25,8 @@ const ofValkey =
   "phpathcount phpathdel phpathexists phpathscan phprefixes phscan phset";
 
 /**
- * The commands of the modules that come with those servers, such as `bf.add` and `ft.config|set`. Atoll has those of
- * JSON, but files of earlier releases may have any name that begins with `json.`.
+ * The commands of the modules that come with those servers, such as `bf.add` and `ft.config|set`. Atoll has some of
+ * these modules built in, but files of earlier releases may have any name with their prefixes.
  */
 const ofModules =
   /^(?:bf|cf|cms|_?ft|json|search|tdigest|timeseries|topk|ts)\.[\w.]+(?:\|[\w-]+)?$/;

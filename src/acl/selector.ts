@@ -2,7 +2,9 @@
  * A selector: the commands, keys, channels and databases that one set of ACL rules allows. Source: "ACL" in the Redis documentation.
  * All texts have one code unit per byte.
  */
+
 import { Permit } from "../../assembly/abi.ts";
+import { moduleOfGroup } from "../base/built-in-modules.ts";
 import { findCategory } from "../commands/flags.ts";
 import { originalRow } from "../commands/table.ts";
 import { int32Max } from "../config/numbers.ts";
@@ -153,8 +155,8 @@ function nameFault(name: string, isAllowed: boolean): string | undefined {
   // What remains is a command with its first argument, such as `select|0`. That can only be allowed.
   const bar = name.lastIndexOf("|");
   const row = isAllowed && bar >= 0 ? originalRow(name.slice(0, bar)) : undefined;
-  // A release without JSON could not load such a rule for its commands.
-  if (row === undefined || row.group === "json") return ruleFaults.unknownName;
+  // A release without a module could not load such a rule for its commands.
+  if (row === undefined || moduleOfGroup(row.group) !== undefined) return ruleFaults.unknownName;
   if (row.fullName !== row.name) return ruleFaults.argumentOfSubcommand;
   if (name.endsWith("|")) return ruleFaults.syntax;
   if (row.subcommands.length > 0) return ruleFaults.unknownName;

@@ -60,6 +60,7 @@ export const categoryNames = [
   "scripting",
   "json",
   "timeseries",
+  "bloom",
 ] as const;
 
 export type Category = (typeof categoryNames)[number];

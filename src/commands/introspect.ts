@@ -1,4 +1,6 @@
 /** The replies of COMMAND and of the HELP subcommands, created from the command table. */
+
+import { moduleOfGroup } from "../base/built-in-modules.ts";
 import { globMatch } from "../base/glob.ts";
 import { memoize } from "../base/memoize.ts";
 import {
@@ -17,7 +19,6 @@ import {
   type Text,
 } from "../base/reply.ts";
 import { flagNames } from "./flags.ts";
-import { jsonModule } from "./json.ts";
 import { type FoundKey, findKeys, type KeySpec } from "./key-specs.ts";
 import type { CommandRow } from "./row.ts";
 import { type Argument, parseSyntax } from "./syntax.ts";
@@ -71,7 +72,7 @@ export function commandList(table: CommandTable, filter: readonly string[]): Rep
   if (filter.length !== 3 || by.toLowerCase() !== "filterby") return syntaxError;
   switch (kind.toLowerCase()) {
     case "module":
-      return namesWhere(table, (row) => value === jsonModule.name && row.group === "json");
+      return namesWhere(table, (row) => value === moduleOfGroup(row.group)?.name);
     case "aclcat":
       return namesWhere(table, (row) =>
         (row.categories as readonly string[]).includes(value.toLowerCase()),

@@ -2,9 +2,6 @@
 import { key, keysFrom, range } from "./key-specs.ts";
 import { family, helpRow, type RowSource } from "./row.ts";
 
-/** The module that has these commands in Redis 8.8. Libraries look for it before they use them. */
-export const jsonModule = { name: "ReJSON", version: 80800 } as const;
-
 const since = "8.0.0";
 const complexity = "O(N) for a document of N bytes";
 /** A path with a filter lets the reply of any write show what the document holds. */

@@ -412,7 +412,7 @@ USAGE <key> [SAMPLES <count>]
         tips: "nondeterministic_output_order",
         since: "4.0.0",
         complexity: "O(N) where N is the number of modules",
-        summary: "Lists the built-in JSON commands as a module",
+        summary: "Lists the built-in data types that Redis has as modules",
       },
       {
         name: "load",

@@ -6,6 +6,7 @@ import { latin1, latin1Text } from "../base/bytes.ts";
 import { memoize } from "../base/memoize.ts";
 import { aclCommands } from "./acl.ts";
 import { bitmapCommands } from "./bitmap.ts";
+import { bloomCommands } from "./bloom.ts";
 import { clusterCommands } from "./cluster.ts";
 import { connectionCommands } from "./connection.ts";
 import type { Category } from "./flags.ts";
@@ -44,6 +45,7 @@ const dataServerRows: readonly CommandRow[] = [
   ...geoCommands,
   ...jsonCommands,
   ...timeSeriesCommands,
+  ...bloomCommands,
   ...sortCommands,
   ...scriptingCommands,
   ...serverCommands,
@@ -203,6 +205,7 @@ const engineGroups: Readonly<Record<string, CommandGroup>> = {
   hyperloglog: CommandGroup.HyperLogLog,
   json: CommandGroup.Json,
   timeseries: CommandGroup.TimeSeries,
+  bf: CommandGroup.Bloom,
 };
 
 /** Commands without Redis's flag `fast` that take about a microsecond, unless their reply or their value is large. */
@@ -211,7 +214,8 @@ const quickNames: ReadonlySet<string> = new Set(
     "set setex psetex setrange getrange substr mset msetnx setbit del rename object randomkey " +
     "blpop brpop lmove blmove rpoplpush brpoplpush xread geodist geohash geopos exec " +
     "lrange lindex hgetall hkeys hvals smembers xrange xrevrange zrange zrevrange " +
-    "zrangebyscore zrevrangebyscore zrangebylex zrevrangebylex ts.add ts.incrby ts.decrby"
+    "zrangebyscore zrevrangebyscore zrangebylex zrevrangebylex ts.add ts.incrby ts.decrby " +
+    "bf.add bf.exists"
   ).split(" "),
 );
 

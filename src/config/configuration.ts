@@ -28,7 +28,7 @@ export interface FileOnlyLines {
   readonly users: (readonly string[])[];
   /** The same from included files, which CONFIG REWRITE cannot change. */
   readonly includedUsers: (readonly string[])[];
-  /** The path and arguments of each `loadmodule` line. */
+  /** The path of each `loadmodule` line, and those arguments that have set no directive. */
   readonly modules: (readonly string[])[];
   /** `rename-command` lines in order. An empty target removes the command. */
   readonly renames: { readonly source: string; readonly target: string }[];

@@ -25,6 +25,7 @@ const plainTexts = {
   "unbalanced-quotes": "Unbalanced quotes in configuration line",
   "not-yes-or-no": "argument must be 'yes' or 'no'",
   "not-an-integer": "argument couldn't be parsed into an integer",
+  "not-a-fraction": "argument must be a number above 0 and below 1",
   "not-octal": "argument couldn't be parsed as an octal number",
   "not-memory": "argument must be a memory value",
   "not-memory-or-percent": "argument must be a memory or percent value",

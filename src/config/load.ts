@@ -8,6 +8,7 @@ import type { Configuration } from "./configuration.ts";
 import { missingFile } from "./directive.ts";
 import { findDirective } from "./directives.ts";
 import type { ConfigError, LoadFailure, Origin, Place } from "./errors.ts";
+import { loadModule } from "./load-module.ts";
 import { splitArguments, trimLine } from "./quoting.ts";
 
 /** Directives of older versions. They have no effect, but must have exactly one argument. */
@@ -141,10 +142,7 @@ class Loader {
       return this.rename(values[0]!, values[1]!);
     }
     if (name === "user" && values.length >= 1) return this.user(values);
-    if (name === "loadmodule" && values.length >= 1) {
-      fileOnly.modules.push(values);
-      return undefined;
-    }
+    if (name === "loadmodule" && values.length >= 1) return loadModule(this.configuration, values);
     if (name.includes(".")) {
       if (values.length === 0) return { code: "module-setting" };
       // `replicaof=127.0.0.1` has a dot, too.

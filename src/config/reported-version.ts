@@ -1,4 +1,5 @@
 import { Redis } from "../../assembly/settings.ts";
+import { type BuiltInModule, builtInModules } from "../base/built-in-modules.ts";
 import { redisVersion, versionNumber } from "../base/version.ts";
 import type { Configuration } from "./configuration.ts";
 
@@ -15,9 +16,9 @@ export function reportsAtLeast(configuration: Configuration, version: Redis): bo
   return parsed.number >= version;
 }
 
-/** Whether the lists of modules and of ACL categories name JSON. Its commands work with any reported version. */
-export function announcesJson(configuration: Configuration): boolean {
-  return reportsAtLeast(configuration, Redis.V7_2);
+/** Returns what the lists of modules and of ACL categories name. The commands work with any reported version. */
+export function announcedModules(configuration: Configuration): readonly BuiltInModule[] {
+  return reportsAtLeast(configuration, Redis.V7_2) ? builtInModules : [];
 }
 
 let parsed = { text: "", number: 0 };

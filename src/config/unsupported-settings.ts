@@ -4,6 +4,7 @@
  */
 
 import { isIpAddress, isWellFormedName } from "../base/address.ts";
+import { builtInModules, moduleOfLibrary } from "../base/built-in-modules.ts";
 import type { Logger } from "../base/log.ts";
 import { certificateHostsMax } from "../secret/limits.ts";
 import type { Configuration } from "./configuration.ts";
@@ -187,16 +188,24 @@ function textsOf(checks: readonly Check[], configuration: Configuration): string
   return checks.flatMap(({ text }) => text(configuration) ?? []);
 }
 
-/** The files of RedisJSON and valkey-json. Their commands are built in, so the file is never opened. */
-const jsonLibrary = /(?:^|\/)(?:lib)?(?:re|redis)?json\.so$/;
+/** Returns a line for the log about each `loadmodule` whose commands are built in. */
+export function builtInModuleNotices(configuration: Configuration): readonly string[] {
+  return configuration.fileOnly.modules.flatMap(([path = ""]) => {
+    const values = moduleOfLibrary(path)?.values;
+    return values
+      ? `'loadmodule ${path}': the file is not loaded. Atoll has ${values} built in.`
+      : [];
+  });
+}
 
 /** Returns the reasons why the server must not start with this configuration, one line each. */
 export function startProblems(configuration: Configuration): readonly string[] {
+  const builtIn = builtInModules.map(({ values }) => values).join(", ");
   const modules = configuration.fileOnly.modules
-    .filter(([path = ""]) => !jsonLibrary.test(path))
+    .filter(([path = ""]) => moduleOfLibrary(path) === undefined)
     .map(
       ([path]) =>
-        `'loadmodule ${path}': Atoll loads no modules, and has only JSON built in. Remove this line.`,
+        `'loadmodule ${path}': Atoll loads no modules, and has only ${builtIn} built in. Remove this line.`,
     );
   return [...modules, ...textsOf(refusals, configuration)];
 }

@@ -69,6 +69,11 @@ export function loadFailure(
         "corrupt",
         `A JSON document in format ${detail & 1023n} cannot be read ${place}: it must be valid, in format 2, 3 or 4, and within 128 levels and 64 MB${howToSkip}`,
       );
+    case LoadStatus.BadFilter:
+      return fail(
+        "corrupt",
+        `A Bloom filter in format ${detail & 1023n} cannot be read ${place}: it must be valid, in format 4, and have hashes of 64 bits${howToSkip}`,
+      );
     case LoadStatus.ModuleAux:
       return fail(
         "corrupt",

@@ -38,6 +38,9 @@ const engineSettings = [
   ["ts-chunk-size-bytes", Setting.SeriesChunkSize],
   ["ts-ignore-max-time-diff", Setting.SeriesIgnoredTime],
   ["ts-ignore-max-val-diff", Setting.SeriesIgnoredValue],
+  ["bf-error-rate", Setting.BloomErrorRate],
+  ["bf-initial-size", Setting.BloomInitialSize],
+  ["bf-expansion-factor", Setting.BloomExpansion],
   ["commandlog-request-larger-than", Setting.LargeRequestBytes],
   ["commandlog-reply-larger-than", Setting.LargeReplyBytes],
 ] as const satisfies readonly (readonly [DirectiveName, Setting])[];

@@ -1,5 +1,6 @@
 /** A node as the cluster manager knows it: its connection, and its own line of CLUSTER NODES. */
 
+import type { BuiltInModule } from "../base/built-in-modules.ts";
 import type { DurableFacts } from "../resp/durable-info.ts";
 import { infoNumber } from "../resp/info-fields.ts";
 import type { KeeperState } from "../resp/keeper-info.ts";
@@ -34,8 +35,8 @@ export class ManagedNode {
   keeperState: KeeperState | undefined;
   /** Undefined until the node was asked, and without the mode. */
   durable: DurableFacts | undefined;
-  /** The slots in which it has JSON documents. Undefined until the node was searched. */
-  documentSlots: ReadonlySet<number> | undefined;
+  /** The slots in which it has values of a module, for the modules that it was searched for. */
+  readonly moduleSlots = new Map<BuiltInModule, ReadonlySet<number>>();
   /** 0: not known yet. See `forEachDatabase`. */
   databaseCount = 0;
 

@@ -1,6 +1,7 @@
 /** The replication core, the entry point of this folder. The server and the tests call it. */
 
 import { unreachable } from "../base/assert.ts";
+import type { BuiltInModule } from "../base/built-in-modules.ts";
 import type { Lineage } from "../base/lineage.ts";
 import type { Prng } from "../base/prng.ts";
 import { integerOf, ReplicationContext } from "./context.ts";
@@ -18,7 +19,7 @@ import { StreamHistory } from "./history.ts";
 import { infoReplication, type RoleReply, roleReply } from "./info.ts";
 import { CRON_PERIOD_MS } from "./limits.ts";
 import { PrimarySide } from "./primary.ts";
-import { mayLackJson, mayLackLaterCommands } from "./readers.ts";
+import { mayLackLaterCommands, mayLackModule } from "./readers.ts";
 import { ReplicaSide } from "./replica.ts";
 import { linkLag, linkName, type ReplicaLag } from "./replica-link.ts";
 import { noLog, type StreamLog } from "./stream-log.ts";
@@ -109,9 +110,11 @@ export class ReplicationCore {
     return [...this.primarySide.links.values()].filter(mayLackLaterCommands).map(linkName);
   }
 
-  /** Returns the names of the replicas that have not announced JSON. */
-  replicasWithoutJson(): string[] {
-    return [...this.primarySide.links.values()].filter(mayLackJson).map(linkName);
+  /** Returns the names of the replicas that have not announced the module. */
+  replicasWithout(module: BuiltInModule): string[] {
+    return [...this.primarySide.links.values()]
+      .filter((link) => mayLackModule(link, module))
+      .map(linkName);
   }
 
   /** Returns the names of the snapshot's replicas that have not told their version. */

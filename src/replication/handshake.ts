@@ -1,4 +1,5 @@
 /** The handshake of a replica with its primary. Used by `ReplicaSide`. */
+import { builtInModules } from "../base/built-in-modules.ts";
 import { type Descent, descentText, parseDescent } from "../base/lineage.ts";
 import { withoutEcho } from "../resp/echo.ts";
 import { integerOf, type ReplicationContext } from "./context.ts";
@@ -173,7 +174,8 @@ export class Handshake {
     if (this.sendsVersion) this.request("version", ["REPLCONF", "version", valkeyVersion]);
     if (this.claim !== undefined)
       this.request("lineage", ["REPLCONF", "lineage", descentText(this.claim)]);
-    const names = ["eof", "psync2", "atoll", "json", ...(streamLog.isKept ? ["lineage"] : [])];
+    const modules = builtInModules.map(({ group }) => group);
+    const names = ["eof", "psync2", "atoll", ...modules, ...(streamLog.isKept ? ["lineage"] : [])];
     this.request("capa", ["REPLCONF", ...names.flatMap((name) => ["capa", name])]);
     return more;
   }

@@ -3,10 +3,11 @@
  *
  *   Valkey 8 and later                     version 9.1.0
  *   Redis 8                                capa rdb-channel-repl, unless `repl-rdb-channel` is off
- *   Atoll                                  capa atoll, and capa json if it has documents
+ *   Atoll                                  capa atoll, and a capa for each built-in module
  *   Redis 7, Valkey 7.2, earlier Atolls    nothing
  *   `--rdb` of each family's cli           rdb-only 1
  */
+import type { BuiltInModule } from "../base/built-in-modules.ts";
 import type { ReplicationOptions, SnapshotFamily } from "./events.ts";
 import { linkName, type ReplicaLink } from "./replica-link.ts";
 
@@ -35,8 +36,11 @@ export function mayLackLaterCommands({ traits }: ReplicaLink): boolean {
 }
 
 /** Redis and Valkey do not tell whether they have the module. */
-export function mayLackJson({ traits, beforePsync }: ReplicaLink): boolean {
-  return !traits.capaJson && !traits.rdbOnly && !beforePsync;
+export function mayLackModule(
+  { traits, beforePsync }: ReplicaLink,
+  module: BuiltInModule,
+): boolean {
+  return !traits.modules.has(module) && !traits.rdbOnly && !beforePsync;
 }
 
 export function lacksExpiringFields(link: ReplicaLink): boolean {

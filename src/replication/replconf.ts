@@ -1,4 +1,5 @@
 /** Parses the arguments of REPLCONF. Used by `PrimarySide`. */
+import { moduleOfGroup } from "../base/built-in-modules.ts";
 import { parseDescent } from "../base/lineage.ts";
 import { integerOf } from "./context.ts";
 import { ANNOUNCED_IP_BYTES_MAX } from "./limits.ts";
@@ -93,10 +94,11 @@ function applyOption(traits: ReplicaTraits, option: string, value: string): Repl
 }
 
 function applyCapability(traits: ReplicaTraits, name: string): void {
-  if (name === "eof") traits.capaEof = true;
+  const module = moduleOfGroup(name);
+  if (module !== undefined) traits.modules.add(module);
+  else if (name === "eof") traits.capaEof = true;
   else if (name === "psync2") traits.capaPsync2 = true;
   else if (name === "lineage") traits.capaLineage = true;
-  else if (name === "json") traits.capaJson = true;
   else if (name === "atoll" || name === "rdb-channel-repl") traits.isLaterRedis = true;
 }
 

@@ -1,6 +1,7 @@
 /** The state that a primary keeps for each of its replicas. */
 
 import { addressText } from "../base/address.ts";
+import type { BuiltInModule } from "../base/built-in-modules.ts";
 import type { Descent } from "../base/lineage.ts";
 import { secondsSince } from "./context.ts";
 import type { SnapshotFilter } from "./events.ts";
@@ -18,7 +19,8 @@ export interface ReplicaTraits {
   announcedIp: string;
   capaEof: boolean;
   capaPsync2: boolean;
-  capaJson: boolean;
+  /** The built-in modules that it has announced. */
+  readonly modules: Set<BuiltInModule>;
   /** It wants to be told our ancestors. */
   capaLineage: boolean;
   /** `REPLCONF lineage`: its data is exactly that of its PSYNC, and it can cut it back to this offset. */
@@ -67,7 +69,7 @@ export function newTraits(): ReplicaTraits {
     announcedIp: "",
     capaEof: false,
     capaPsync2: false,
-    capaJson: false,
+    modules: new Set(),
     capaLineage: false,
     isLaterRedis: false,
     version: "",

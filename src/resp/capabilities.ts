@@ -1,26 +1,39 @@
 /** Words by which a node tells tools and other nodes what it can do. */
+import type { BuiltInModule } from "../base/built-in-modules.ts";
 import type { Reply } from "./reply.ts";
 
 /** In the reply to CLUSTER SYNCSLOTS CAPABILITIES. A source without it replaces the target's libraries. */
 export const keepsLibraries = "keeps-libraries";
 
 /** Redis and Valkey answer this too, with or without their module. */
-export const jsonQuestion = ["COMMAND", "INFO", "json.set"] as const;
+export function moduleQuestion({ command }: BuiltInModule): string[] {
+  return ["COMMAND", "INFO", command];
+}
 
-/** Reads the reply to `jsonQuestion`. Returns undefined if the server does not say. */
-export function hasJson(reply: Reply | undefined): boolean | undefined {
+/** Reads the reply to `moduleQuestion`. Returns undefined if the server does not say. */
+export function hasModule(reply: Reply | undefined): boolean | undefined {
   const command = reply?.items[0];
   return command && command.type !== "nil";
 }
 
 /** Unlike TYPE, SCAN also sees the keys of a slot that the node does not own. */
-export function scanForDocuments(cursor: string): string[] {
-  return ["SCAN", cursor, "COUNT", "1000", "TYPE", "ReJSON-RL"];
+export function scanForValues({ typeName }: BuiltInModule, cursor: string): string[] {
+  return ["SCAN", cursor, "COUNT", "1000", "TYPE", typeName];
 }
 
-export function documentsStayText(slot: number, source: string, target: string): string {
+/** A slot with values of a module that its target lacks. */
+export interface RefusedSlot {
+  readonly slot: number;
+  readonly module: BuiltInModule;
+}
+
+export function slotStaysText(
+  { slot, module }: RefusedSlot,
+  source: string,
+  target: string,
+): string {
   return (
-    `Slot ${slot} has JSON documents on ${source}, which ${target} cannot hold. ` +
-    "Upgrade that server, give it a JSON module, or delete the documents. Then try again."
+    `Slot ${slot} has ${module.values} on ${source}, which ${target} cannot hold. ` +
+    `Upgrade that server, give it a ${module.title} module, or delete these keys. Then try again.`
   );
 }

@@ -1,7 +1,7 @@
 import type { Logger } from "../base/log.ts";
 import { atollCommit, atollVersion, gitDirty, gitSha } from "../base/version.ts";
 import { reportedVersion } from "../config/reported-version.ts";
-import { missingFeatureWarnings } from "../config/unsupported-settings.ts";
+import { builtInModuleNotices, missingFeatureWarnings } from "../config/unsupported-settings.ts";
 import type { NodeModules } from "../node/modules.ts";
 import type { StartConfiguration } from "./start-configuration.ts";
 
@@ -24,6 +24,7 @@ export function logStart(
     );
   }
   for (const warning of configuration.loadWarnings) log.warning(warning);
+  for (const notice of builtInModuleNotices(configuration)) log.notice(notice);
   for (const warning of missingFeatureWarnings(configuration)) log.warning(warning);
 }
 

@@ -24,7 +24,7 @@ const needless: Readonly<Record<string, readonly string[]>> = {
   "assembly/rdb/read-value.ts: beginValue": ["ValueType.String"],
   "assembly/rdb/read-value.ts: continueValue": ["ValueType.String"],
   // The identity of a module decides its type: see `beginModuleValue`.
-  "assembly/rdb/read-value.ts: valueTypeOf": ["ValueType.Series"],
+  "assembly/rdb/read-value.ts: valueTypeOf": ["ValueType.Series", "ValueType.Bloom"],
   // The callers of these functions have the other cases.
   "assembly/execution/run.ts: runGroup": ["CommandGroup.Other"],
   "assembly/lua/replies.ts: pushOther": ["Mark.Simple", "Mark.Integer", "Mark.Bulk", "Mark.Array"],

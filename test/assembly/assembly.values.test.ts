@@ -27,6 +27,7 @@ const samples: readonly (readonly [ValueType, Encoding, ...commands: string[]])[
   [ValueType.Stream, Encoding.Stream, "XADD k 1-1 a 1", "XGROUP CREATE k g 0"],
   [ValueType.Json, Encoding.Json, 'JSON.SET k $ {"b":[1,2.0,null],"a":"x"}'],
   [ValueType.Series, Encoding.Series, "TS.ADD k 5 21.37 LABELS room hall", "TS.ADD k 2 nan"],
+  [ValueType.Bloom, Encoding.Bloom, "BF.INSERT k CAPACITY 1 ERROR 0.01 EXPANSION 2 ITEMS a b c d"],
 ];
 
 test("each type and each encoding has a sample", () => {

@@ -1,8 +1,7 @@
 /** What the JSON commands share. They report an error as a `Fault`, which replaces the reply that they have begun. */
-import { ClientFlag, Encoding, Notify, Stat, ValueType } from "../../abi";
+import { ClientFlag, Encoding, Notify, ValueType } from "../../abi";
 import { compareBytes } from "../../base/bytes";
 import { Arg, argc, clientFlags, dropReply, replyLost, slot } from "../../base/frame";
-import { Stats } from "../../base/stats";
 import { Entry, setPointer } from "../../keyspace/entry";
 import { Journal } from "../../keyspace/journal";
 import {
@@ -25,6 +24,7 @@ import {
   SYNTAX,
   WRONG_TYPE,
 } from "../../protocol/reply";
+import { noteModuleType } from "../../rdb/later-values";
 import { Build } from "../../structures/json/build";
 import { jsonFree } from "../../structures/json/document";
 import { applyEdits, Edits, planEdits } from "../../structures/json/edit";
@@ -173,7 +173,7 @@ export class Doc {
       Arg.length(Doc.argument),
     );
     DirtyCount.increment();
-    Stats.set(Stat.DocumentWritten, 1);
+    noteModuleType(ValueType.Json);
   }
 
   /** Ends a command that has changed its only key. */

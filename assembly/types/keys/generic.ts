@@ -84,6 +84,8 @@ export function typeName(type: u32): string {
       return "ReJSON-RL";
     case ValueType.Series:
       return "TSDB-TYPE";
+    case ValueType.Bloom:
+      return "MBbloom--";
     default:
       return unreachable();
   }

@@ -36,6 +36,7 @@ export function encodingName(e: usize): string {
     case Encoding.Raw:
     case Encoding.Json:
     case Encoding.Series:
+    case Encoding.Bloom:
       return "raw";
     case Encoding.Listpack:
       return "listpack";

@@ -9,7 +9,7 @@ import { Entry } from "../../keyspace/entry";
 import { Journal, journalAppend } from "../../keyspace/journal";
 import { commandEnd } from "../../keyspace/journal-slots";
 import { RDB_VERSION, RdbType } from "../../rdb/format";
-import { isLaterValue, noteIfDocument } from "../../rdb/later-values";
+import { isLaterValue, noteModuleType } from "../../rdb/later-values";
 import { beginPayloadPart, FOOTER_BYTES, writePayload } from "../../rdb/payload";
 import { RdbWriter } from "../../rdb/writer";
 import { rewriteEntry } from "../../rewrite/entry";
@@ -26,7 +26,7 @@ let prepared: Prepared = Prepared.Nothing;
 /** Called before the entry is stored. Returns false when memory is short. */
 export function prepareRestoreJournal(e: usize): bool {
   prepared = Prepared.Nothing;
-  noteIfDocument(e);
+  noteModuleType(Entry.type(e));
   if (!journalOn || isOldPayload(Arg.ptr(3), Arg.length(3))) return true;
   if (Entry.type(e) == ValueType.Hash && isLaterValue(e)) {
     prepared = Prepared.Commands;

@@ -10,6 +10,7 @@ import { Journal } from "../../keyspace/journal";
 import { addEntry, currentDatabase, slotOf } from "../../keyspace/keyspace";
 import { writeDouble17 } from "../../protocol/double";
 import { replyOk } from "../../protocol/reply";
+import { noteModuleType } from "../../rdb/later-values";
 import { dropOutdated } from "../../structures/series/change";
 import { countLabels, Name } from "../../structures/series/names";
 import { Registry } from "../../structures/series/registry";
@@ -71,6 +72,7 @@ export function addSeries(series: Series): usize {
   );
   store<usize>(Entry.payload(e), series.ptr);
   DirtyCount.increment();
+  noteModuleType(ValueType.Series);
   const labels = series.labels;
   if (!Journal.begin(database.index, labels.length == 0 ? 13 : 14 + 2 * countLabels(labels)))
     return e;

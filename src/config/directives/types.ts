@@ -1,6 +1,8 @@
-import { integer, memory, natural64, range, text } from "../kinds.ts";
+import { integer, memory, natural64, range, text, textWhere } from "../kinds.ts";
 import { int32Max, int32Min } from "../numbers.ts";
 import { eventClasses } from "../special.ts";
+
+const isFraction = (value: string): boolean => Number(value) > 0 && Number(value) < 1;
 
 /** Encodings of the data types, sorting, and keyspace notifications. */
 export const typeDirectives = {
@@ -21,6 +23,9 @@ export const typeDirectives = {
   "stream-node-max-entries": integer(100, natural64, "count"),
   "stream-idmp-duration": integer(100, range(1n, 86400n), "seconds"),
   "stream-idmp-maxsize": integer(100, range(1n, 10000n), "count"),
+  "bf-error-rate": text("0.01", { schema: textWhere([isFraction, "not-a-fraction"]) }),
+  "bf-initial-size": integer(100, range(1n, 1n << 30n), "count"),
+  "bf-expansion-factor": integer(2, range(0n, 32768n), "count"),
   "locale-collate": text(""),
   "notify-keyspace-events": eventClasses(),
 };

@@ -21,6 +21,7 @@ import {
   ruleFaultText,
   withRules,
 } from "../../acl/user.ts";
+import { builtInModules } from "../../base/built-in-modules.ts";
 import { latin1, untilZero } from "../../base/bytes.ts";
 import {
   array,
@@ -37,7 +38,7 @@ import {
 } from "../../base/reply.ts";
 import { categoryNames, findCategory } from "../../commands/flags.ts";
 import { arityFits, rowsInCategory, statIndex } from "../../commands/table.ts";
-import { announcesJson, reportsAtLeast } from "../../config/reported-version.ts";
+import { announcedModules, reportsAtLeast } from "../../config/reported-version.ts";
 import type { ShareRequest } from "../../resp/site-orders.ts";
 import { loadAclFile, saveAclFile } from "../access/stored-users.ts";
 import type { HostReply } from "../host-command.ts";
@@ -153,8 +154,9 @@ function deleteUsers(call: HostCall<AnyNode>): HostReply {
 function listCategory(call: BareCall): ReplyValue {
   if (call.count > 3) return subcommandSyntaxError(call);
   if (call.count === 2) {
-    const hasJson = announcesJson(call.node.configuration);
-    return bulks(categoryNames.filter((name) => hasJson || name !== "json"));
+    const shown = announcedModules(call.node.configuration);
+    const hidden = builtInModules.filter((module) => !shown.includes(module));
+    return bulks(categoryNames.filter((name) => !hidden.some((each) => each.category === name)));
   }
   const category = findCategory(call.word(2));
   if (category !== undefined) {

@@ -1,4 +1,6 @@
-/** MODULE. Modules are native libraries for Redis's own process, so none can be loaded. The built-in JSON is listed as one. */
+/** MODULE. Modules are native libraries for Redis's own process, so none can be loaded. The built-in ones are listed. */
+
+import { moduleVersion } from "../../base/built-in-modules.ts";
 import {
   array,
   bulk,
@@ -8,22 +10,22 @@ import {
   integer,
   type ReplyValue,
 } from "../../base/reply.ts";
-import { jsonModule } from "../../commands/json.ts";
 import type { Configuration } from "../../config/configuration.ts";
-import { announcesJson } from "../../config/reported-version.ts";
+import { announcedModules } from "../../config/reported-version.ts";
 import { container, type Handler } from "./host-call.ts";
 
 const cannotLoad = error("ERR Error loading the extension. Atoll cannot load Redis modules.");
 
 export function moduleList(configuration: Configuration): ReplyValue {
-  if (!announcesJson(configuration)) return emptyArray;
-  const json = bulkMap([
-    ["name", bulk(jsonModule.name)],
-    ["ver", integer(jsonModule.version)],
-    ["path", bulk("")],
-    ["args", emptyArray],
-  ]);
-  return array([json]);
+  const modules = announcedModules(configuration).map(({ name }) =>
+    bulkMap([
+      ["name", bulk(name)],
+      ["ver", integer(moduleVersion)],
+      ["path", bulk("")],
+      ["args", emptyArray],
+    ]),
+  );
+  return array(modules);
 }
 
 export const moduleHandler: Handler = container({
@@ -31,7 +33,9 @@ export const moduleHandler: Handler = container({
   load: () => cannotLoad,
   loadex: () => cannotLoad,
   unload: (call) => {
-    const isListed = announcesJson(call.node.configuration) && call.text(2) === jsonModule.name;
+    const isListed = announcedModules(call.node.configuration).some(
+      ({ name }) => name === call.text(2),
+    );
     const cause = isListed
       ? "the module exports one or more module-side data types, can't unload"
       : "no such module with that name";

@@ -1,10 +1,14 @@
 /** The sections of INFO. Titles, names and order of the fields follow those of redis-server. */
 import { Stat } from "../../../assembly/abi.ts";
 import { Redis } from "../../../assembly/settings.ts";
+import { moduleVersion } from "../../base/built-in-modules.ts";
 import { atollVersion, gitDirty, gitSha } from "../../base/version.ts";
-import { jsonModule } from "../../commands/json.ts";
 import type { Configuration } from "../../config/configuration.ts";
-import { announcesJson, reportedVersion, reportsAtLeast } from "../../config/reported-version.ts";
+import {
+  announcedModules,
+  reportedVersion,
+  reportsAtLeast,
+} from "../../config/reported-version.ts";
 import { escapeSeparators } from "../../resp/keeper-info.ts";
 import { noNews } from "../history/keeper-news.ts";
 import type { AnyNode, Node } from "../node.ts";
@@ -149,9 +153,10 @@ function clients(node: AnyNode): string {
 }
 
 function modules({ configuration }: Node): string {
-  if (!announcesJson(configuration)) return "";
-  const { name, version } = jsonModule;
-  return `module:name=${name},ver=${version},api=1,filters=0,usedby=[],using=[],options=[]\r\n`;
+  const rest = `ver=${moduleVersion},api=1,filters=0,usedby=[],using=[],options=[]`;
+  return announcedModules(configuration)
+    .map(({ name }) => `module:name=${name},${rest}\r\n`)
+    .join("");
 }
 
 function cpu(node: AnyNode): string {

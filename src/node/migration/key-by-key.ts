@@ -6,12 +6,12 @@ import {
   keyByKeyRetryMs,
 } from "../../base/limits.ts";
 import type { Text } from "../../base/reply.ts";
-import { documentsStayText } from "../../resp/capabilities.ts";
+import { slotStaysText } from "../../resp/capabilities.ts";
 import type { Connect } from "../../resp/link.ts";
 import type { Reply } from "../../resp/reply.ts";
-import { findRefusedSlot } from "./documents.ts";
 import { copyLibraries, warnOfLibrary } from "./libraries.ts";
 import { LocalPeer } from "./local-peer.ts";
+import { findRefusedSlot } from "./module-values.ts";
 import { type Peer, peerCredentials, RemotePeer } from "./peer.ts";
 import { hasEnded, type JobState, type SlotJob, slotsOf } from "./slot-job.ts";
 import type { SlotOwner } from "./slot-owner.ts";
@@ -60,9 +60,9 @@ export class KeyByKeyMigration {
       this.databaseCount = Number(reply.items[1]?.text ?? 1);
       const warn = (reason: string): void => warnOfLibrary(log, job, reason);
       const scope = { slots: new Set(this.slots), databaseCount: this.databaseCount };
-      findRefusedSlot(peers, scope, (slot) => {
-        if (slot === undefined) copyLibraries(peers, warn, () => this.moveNext());
-        else this.end("failed", documentsStayText(slot, "the source", "the target"));
+      findRefusedSlot(peers, scope, (refused) => {
+        if (refused === undefined) copyLibraries(peers, warn, () => this.moveNext());
+        else this.end("failed", slotStaysText(refused, "the source", "the target"));
       });
     };
     // If CONFIG is not allowed, there is most likely only one.

@@ -1,8 +1,8 @@
 import { ClientFlag, CommandStat, Client as Field, Stat } from "../../../assembly/abi.ts";
+import { moduleOfGroup } from "../../base/built-in-modules.ts";
 import { latin1Text } from "../../base/bytes.ts";
 import { aofPieceBytes, loadChunkBytes, startLoadSliceMs } from "../../base/limits.ts";
-import { jsonCommands } from "../../commands/json.ts";
-import { statIndex } from "../../commands/table.ts";
+import { originalRows, statIndex } from "../../commands/table.ts";
 import type { BareNode } from "../bare-node.ts";
 import { type Client, ClientState } from "../clients/client.ts";
 import { noEnds, SocketlessLink } from "../clients/socketless-link.ts";
@@ -56,7 +56,8 @@ export class AofReplay {
   private readonly client: Client;
   /** Value of `Engine.consumed` at offset `start`. */
   private readonly consumedAtStart: number;
-  private readonly jsonFailuresAtStart: readonly number[];
+  private readonly moduleRows = originalRows().filter(({ group }) => moduleOfGroup(group));
+  private readonly moduleFailuresAtStart: readonly number[];
   private readonly pace: Pace;
   private position: number;
   private broken = false;
@@ -99,7 +100,7 @@ export class AofReplay {
     engine.setClientFlag(client.handle, ClientFlag.Primary, true);
     engine.setClientFlag(client.handle, ClientFlag.Internal, true);
     this.consumedAtStart = engine.consumed(client.handle);
-    this.jsonFailuresAtStart = this.countJsonFailures();
+    this.moduleFailuresAtStart = this.countModuleFailures();
     client.onCaughtUp = () => this.continueLater();
   }
 
@@ -149,18 +150,18 @@ export class AofReplay {
       if (this.error === "" || this.isRefused) this.error = line.slice(1);
     }
     if (this.isRefused) return;
-    const counts = this.countJsonFailures();
-    const failed = jsonCommands.filter((_, at) => counts[at]! > this.jsonFailuresAtStart[at]!);
+    const counts = this.countModuleFailures();
+    const failed = this.moduleRows.filter((_, at) => counts[at]! > this.moduleFailuresAtStart[at]!);
     if (failed.length === 0) return;
     this.isRefused = true;
     const names = failed.map(({ fullName }) => fullName.toUpperCase()).join(", ");
     this.error = `${text.match(/(?<=^-).*/m)?.[0] ?? this.error} (failed: ${names})`;
   }
 
-  /** A file has only the JSON writes that succeeded. So after any error of theirs, a document differs from the writer's. */
-  private countJsonFailures(): number[] {
+  /** A file has only those writes of modules that succeeded. So after any error of theirs, a value differs from the writer's. */
+  private countModuleFailures(): number[] {
     const { counters } = this.node.engine;
-    return jsonCommands.map((row) => counters.commandStat(statIndex(row), CommandStat.Failed));
+    return this.moduleRows.map((row) => counters.commandStat(statIndex(row), CommandStat.Failed));
   }
 
   private finish(): void {

@@ -1,6 +1,7 @@
 import { Family, SnapshotForm, Stat } from "../../../assembly/abi.ts";
 import { Setting } from "../../../assembly/settings.ts";
 import { unreachable } from "../../base/assert.ts";
+import { type BuiltInModule, builtInModules } from "../../base/built-in-modules.ts";
 import { latin1Text } from "../../base/bytes.ts";
 import type { ReplicationEffect, ReplicationEvent } from "../../replication/events.ts";
 import type { BareNode } from "../bare-node.ts";
@@ -34,8 +35,8 @@ export class Downstream {
   private snapshotId = 0;
   /** The replicas that `warnOfLaterCommands` has named last. */
   private warnedOf = "";
-  /** The same for `warnOfDocuments`. */
-  private namedForDocuments = "";
+  /** The same for `warnOfModules`. */
+  private readonly namedForModule = new Map<BuiltInModule, string>();
 
   constructor(
     private readonly node: BareNode,
@@ -46,7 +47,7 @@ export class Downstream {
       /** Called when a replica can take more of the stream. */
       readonly onDrained: () => void;
       readonly olderReplicas: () => readonly string[];
-      readonly replicasWithoutJson: () => readonly string[];
+      readonly replicasWithout: (module: BuiltInModule) => readonly string[];
       readonly unknownReaders: (snapshotId: number) => readonly string[];
       readonly streamDatabase: () => number;
     },
@@ -147,18 +148,22 @@ export class Downstream {
     );
   }
 
-  /** Called regularly, and for each part of a snapshot: a replica may leave as soon as it meets a document. */
-  warnOfDocuments(): void {
+  /** Called regularly, and for each part of a snapshot: a replica may leave as soon as it meets a value of a module. */
+  warnOfModules(): void {
     const { engine, log } = this.node;
-    if (engine.counters.stat(Stat.DocumentWritten) === 0) return;
-    engine.counters.resetStat(Stat.DocumentWritten);
-    const names = this.modules.replicasWithoutJson().join(", ");
-    if (names === "" || names === this.namedForDocuments) return;
-    this.namedForDocuments = names;
-    log.warning(
-      `These replicas may be unable to hold the JSON documents of this server: ${names}. An earlier Atoll cannot: upgrade it. ` +
-        "Redis and Valkey need their JSON module: without it they skip writes to documents, and cannot load a snapshot.",
-    );
+    const types = engine.counters.stat(Stat.ModuleTypesWritten);
+    if (types === 0) return;
+    engine.counters.resetStat(Stat.ModuleTypesWritten);
+    for (const module of builtInModules) {
+      if ((types & (1 << module.valueType)) === 0) continue;
+      const names = this.modules.replicasWithout(module).join(", ");
+      if (names === "" || names === this.namedForModule.get(module)) continue;
+      this.namedForModule.set(module, names);
+      log.warning(
+        `These replicas may be unable to hold the ${module.values} of this server: ${names}. An earlier Atoll cannot: upgrade it. ` +
+          `Redis and Valkey need a ${module.title} module: without it they skip such writes, and cannot load a snapshot.`,
+      );
+    }
   }
 
   private close(clientId: number, afterOutput: boolean): void {
@@ -212,7 +217,7 @@ export class Downstream {
         return sink.ready;
       },
       write: (bytes) => {
-        this.warnOfDocuments();
+        this.warnOfModules();
         return sink.write(bytes);
       },
       end: () => {

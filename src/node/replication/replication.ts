@@ -111,7 +111,7 @@ export class NodeReplication implements ReplicationStream {
       dispatch,
       onDrained: () => this.flushSoon(),
       olderReplicas: () => this.core.olderReplicas(),
-      replicasWithoutJson: () => this.core.replicasWithoutJson(),
+      replicasWithout: (module) => this.core.replicasWithout(module),
       unknownReaders: (snapshotId) => this.core.unknownReaders(snapshotId),
       streamDatabase: () => this.streamDatabase,
     });
@@ -372,7 +372,7 @@ export class NodeReplication implements ReplicationStream {
     stats.replicationOutput.sample(stats.replicationOutputBytes, nowMs);
     if (this.outputs.count > 0) this.outputs.check();
     this.downstream.warnOfLaterCommands();
-    this.downstream.warnOfDocuments();
+    this.downstream.warnOfModules();
     this.handle({ kind: "tick" });
     // Sends acknowledgement requests that a pause held back.
     if (this.ackRequestDue) this.flushSoon();

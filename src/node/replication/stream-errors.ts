@@ -16,6 +16,12 @@ const dataErrors = [
   /^ERR (could not perform this operation on a key|new objects must be created at the root)/,
   /^ERR (Path does not exist|wrong static path|index out of bounds)/,
   /^ERR (result is not a number|numeric overflow)/,
+  // Time series. Not the limits of labels and rules, for the same reason.
+  /^ERR (WRONGTYPE |TSDB: (the key (does not exist|is not a TSDB key)|key already exists))/,
+  /^ERR TSDB: (Timestamp is older|timestamp must be equal|Error at upsert|cannot increment)/,
+  /^ERR TSDB: (the \w+ key already has a|compaction rule does not exist)/,
+  // Bloom filters. Not a layer that is too large, for the same reason.
+  /^ERR (item exists|not found)/,
 ];
 
 /** Returns true if writes of the replica's own clients can cause this error. */

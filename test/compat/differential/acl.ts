@@ -1,8 +1,11 @@
 /** Random ACL rules and commands. `test/src/acl/acl.test.ts` checks what the rules allow. */
+import { builtInModules } from "../../../src/base/built-in-modules.ts";
 import type { Prng } from "../../../src/base/prng.ts";
 import { categoryNames } from "../../../src/commands/flags.ts";
 
-export const categoriesOf70 = categoryNames.filter((name) => name !== "json");
+export const categoriesOf70 = categoryNames.filter(
+  (name) => !builtInModules.some(({ category }) => category === name),
+);
 
 const hash = "2bb80d537b1da3e38bd30361aa855686bde0eacd7162fef6a25fe97bf527a25b";
 const userRules = [

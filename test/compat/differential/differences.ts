@@ -155,10 +155,11 @@ export const differences: readonly Difference[] = [
         .replace(/\$\d+\r\n/g, "+"),
   },
   {
-    title: "JSON is built in, and has an ACL category",
+    title: "The built-in modules have ACL categories",
     from: later,
     on: /^acl cat$/,
-    rewrite: (reply) => reply.replace(/^\*\d+/, "*").replace("$4\r\njson\r\n", ""),
+    rewrite: (reply) =>
+      reply.replace(/^\*\d+/, "*").replace(/\$\d+\r\n(?:json|timeseries|bloom)\r\n/g, ""),
   },
   {
     title: "There are no arrays, so no ACL category for them",
@@ -173,14 +174,14 @@ export const differences: readonly Difference[] = [
     unsent: /^(?:multi$|watch |client reply )/,
   },
   {
-    title: "HELLO names the server `redis`, and lists only the module `ReJSON`",
+    title: "HELLO names the server `redis`, and lists only the built-in modules",
     from: later,
     on: /^(?:hello|module list)/,
     rewrite: (reply) =>
       reply
         .replace("$6\r\nvalkey", "$5\r\nredis")
         .replace(
-          /\*1\r\n[*%]\d\r\n\$4\r\nname\r\n\$\d\r\n(?:lua|vectorset|ReJSON)\r\n.*/s,
+          /\*\d\r\n[*%]\d\r\n\$4\r\nname\r\n\$\d\r\n(?:lua|vectorset|ReJSON)\r\n.*/s,
           "*0\r\n",
         ),
   },

@@ -1,6 +1,7 @@
-/** Slots with documents move only to nodes that can hold them. Documents in the durable mode. */
+/** Slots with values of modules move only to nodes that can hold them. Such values in the durable mode. */
 import { afterEach, beforeEach, expect, test } from "bun:test";
 import { latin1Text } from "../../../src/base/bytes.ts";
+import { keyHashSlot } from "../../../src/base/hash-slot.ts";
 import { readDurableFacts } from "../../../src/resp/durable-info.ts";
 import { BackupRig } from "../../support/backups.ts";
 import {
@@ -11,6 +12,7 @@ import {
 import { scaled } from "../../support/machine-speed.ts";
 import { testWithRedis } from "../../support/oracle.ts";
 import { until } from "../../support/server.ts";
+import { expectFilters, writeFilter } from "../bloom/filters.ts";
 import { expectDocuments, PATIENT, SLOT, serves, WAIT_MS, writeDocument } from "./documents.ts";
 
 let rig: BackupRig;
@@ -44,15 +46,42 @@ async function openSlot(source: ClusterMember, target: ClusterMember): Promise<v
   await source.must("CLUSTER", "SETSLOT", SLOT, "MIGRATING", target.id);
 }
 
-test("a document moves with its slot in one step, and back by MIGRATE", async () => {
+test("a document and a filter move with their slot in one step, and back by MIGRATE", async () => {
   const { source, target } = await start(2, { kinds: ["atoll", "atoll"] });
   await writeDocument(source, "b");
+  await writeFilter(source, "{b}filter");
   expect(await migrate(source, target)).toStartWith("succeeded");
+  await expectFilters(target, "{b}filter");
   await expectDocuments(target, "b");
   await until(async () => (await source.must("CLUSTER", "COUNTKEYSINSLOT", SLOT)) === 0, WAIT_MS);
   await openSlot(target, source);
   await rig.must(`cluster fix ${source.address}`);
   await expectDocuments(source, "b");
+  await expectFilters(source, "{b}filter");
+});
+
+test("a node that has only JSON gets the slots with documents, and no other module's", async () => {
+  const lacks = (name: string) => ["--rename-command", name, ""];
+  const { source, target } = await start(2, {
+    kinds: ["atoll", "atoll"],
+    ownArgs: { 1: ["BF.RESERVE", "BF.LOADCHUNK", "TS.CREATE"].flatMap(lacks) },
+  });
+  await writeFilter(source, "b");
+  expect(await migrate(source, target)).toContain("unknown command");
+  await openSlot(source, target);
+  expect(await rig.run(`cluster fix ${source.address}`)).toContain(`${SLOT} has Bloom filters`);
+  await expectFilters(source, "b");
+  const replaceBy = async (write: () => Promise<unknown>) => {
+    await source.must("CLUSTER", "SETSLOT", SLOT, "STABLE");
+    await source.must("DEL", "b");
+    await write();
+    await openSlot(source, target);
+  };
+  await replaceBy(() => source.must("TS.ADD", "b", 1, 1));
+  expect(await rig.run(`cluster fix ${source.address}`)).toContain(`${SLOT} has time series`);
+  await replaceBy(() => writeDocument(source, "b"));
+  await rig.must(`cluster fix ${source.address}`);
+  await expectDocuments(target, "b");
 });
 
 test("no slot is offered to a target whose ACK overtakes its error, as in release 0.1.0", async () => {
@@ -117,6 +146,11 @@ testWithRedis("a server without JSON gets no slot with a document", async () => 
   await expectRefused(`${reshard} ${SLOT}`);
   expect(await migrate(source, target)).toContain(refusal);
   expect(await migrate(source, target, 1)).toBe("ended: success");
+  // The search for the next module begins in the first database again.
+  await source.must("SELECT", 0);
+  await writeFilter(source, "f");
+  expect(await migrate(source, target, keyHashSlot("f"))).toContain("has Bloom filters");
+  await source.must("SELECT", 1);
 
   // Another tool opens the slot, and moves most of its keys.
   await openSlot(source, target);
@@ -148,7 +182,7 @@ testWithRedis("fix refuses that server also if a second one imports the slot", a
   expect(await rig.run(`cluster fix ${source.address}`)).toContain("has JSON documents");
 });
 
-test("in the durable mode, a confirmed document survives the loss of the primary", async () => {
+test("in the durable mode, confirmed values of modules survive the loss of the primary", async () => {
   const args = ["--appendonly", "yes", "--cluster-durable", "yes"];
   const { cluster, source } = await start(1, {
     kinds: ["atoll", "atoll", "atoll"],
@@ -162,6 +196,7 @@ test("in the durable mode, a confirmed document survives the loss of the primary
   );
   await until(async () => (await source.call("SET", "ready", 1).catch(String)) === "OK", WAIT_MS);
   await writeDocument(source, "b");
+  await writeFilter(source, "filter");
   await source.kill();
   let successor = source;
   await until(async () => {
@@ -169,4 +204,5 @@ test("in the durable mode, a confirmed document survives the loss of the primary
     return successor !== source;
   }, 2 * WAIT_MS);
   await expectDocuments(successor, "b");
+  await expectFilters(successor, "filter");
 });

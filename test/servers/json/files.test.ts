@@ -26,6 +26,8 @@ test.each(["yes", "no"])(
 test.each([
   ["JSON.SET b $ [1.5] FPHA FP16", "FPHA.*failed: JSON.SET\\)"],
   ["MULTI; JSON.DEL b $[?length(@)>1]; EXEC", "functions and arithmetic.*failed: JSON.DEL\\)"],
+  ["BF.RESERVE f 0.01 1000000000", "512 MB.*failed: BF.RESERVE\\)"],
+  ["TS.DEL s - +", "does not exist.*failed: TS.DEL\\)"],
   ["JSON.ARRINSERT b $ 5 1", "index out of bounds.*failed: JSON.ARRINSERT\\)"],
 ])("the load of an append-only file stops at %s", async (lines, reason) => {
   await using rig = new BackupRig();

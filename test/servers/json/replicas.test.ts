@@ -57,6 +57,7 @@ for (const way of ["a snapshot", "JSON.SET", "RESTORE"]) {
 
 test.each([
   ["JSON.SET b $ 1", "unknown command", WITHOUT_JSON],
+  ["BF.RESERVE b 0.01 1000000000", "512 MB", writable],
   ["JSON.SET b $ [1.5] FPHA FP16", "FPHA", writable],
   ["JSON.DEL b $[?length(@)>1]", "functions and arithmetic", writable],
 ])("a replica that cannot run %s says so, and is no candidate", async (line, reason, args) => {
@@ -86,8 +87,17 @@ test("a writable replica keeps its link after errors that its own writes have ca
     ["JSON.CLEAR b $.a", "JSON.ARRINSERT b $.a 1 0"],
     ["JSON.SET b $.n 1e308", "JSON.NUMMULTBY b $.n 10"],
     ["JSON.SET b $.n 9223372036854775807", "JSON.NUMMULTBY b $.n 10"],
+    ["DEL s", "TS.DEL s - +"],
+    ["SET s 1", "TS.DEL s - +"],
+    ["SET s 1", "TS.ADD s 2 1"],
+    ["TS.ADD s 2 1", "TS.ADD s 2 2"],
+    ["TS.ADD s 9 1", "TS.INCRBY s 1 TIMESTAMP 2"],
+    ["TS.CREATE t", "TS.CREATE t"],
+    ["BF.ADD f a", "BF.RESERVE f 0.1 1"],
   ] as const;
   for (const [own, replicated] of conflicts) {
+    for (const line of ["SET s 0", "DEL s", "TS.ADD s 1 1"])
+      await primary.client.must(...line.split(" "));
     await primary.client.must("JSON.SET", "b", "$", '{"n":1,"a":[1]}');
     await settled(primary, replica);
     await replica.client.must(...own.split(" "));

@@ -85,6 +85,8 @@ test("each later command that works on data without naming keys has a counterpar
   const found = originalRows().filter(
     (row) =>
       ofData.has(row) &&
+      // Queries by labels see only series, which no earlier release had, and only those that the user may read.
+      row.group !== "timeseries" &&
       Number.parseFloat(row.source.since) > 7 &&
       row.keys.every(({ flags }) => flags.includes("not_key")),
   );

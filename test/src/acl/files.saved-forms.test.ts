@@ -48,7 +48,7 @@ test.each([
 
 test("rules of later servers are kept, and change nothing else", () => {
   const later =
-    "-arset +@bloom -@array +bf.add +json.foo +ft.config|get -acl|roles +hotkeys|start +vadd";
+    "-arset +@cuckoo -@array +cf.add +bf.foo +ts.foo -ts.add|k +json.foo +ft.config|get -acl|roles +hotkeys|start +vadd";
   const line = (more: string, databases = "") =>
     `user ann on sanitize-payload ~* &* ${databases}-@all +@hash ${more}(~a resetchannels ${databases}-@all +get)`;
   const theirs = read(line(`${later} `, "alldbs "));

@@ -23,6 +23,7 @@ test.each([
   ["+GET +@hash -get", "&* -@all +@hash -get"],
   ["+get -get", "&* -@all"],
   ["+config|get +select|0 +config", "&* -@all +select|0 +config"],
+  ["+ts.other -ts.add|k +@timeseries", "&* -@all +ts.other -ts.add|k +@timeseries"],
   ["+json.get +@bloom", "&* -@all +json.get +@bloom"],
 ])("%s is described as %s", (rules, description) => {
   expect(applied(rules)).toBe(description);
@@ -35,6 +36,8 @@ test.each([
   ["-flushal", "unknownName"],
   ["+@none", "unknownName"],
   ["-select|0", "unknownName"],
+  ["+ts.add|a:b", "unknownName"],
+  ["+bf.add|a:b", "unknownName"],
   ["+config|get|port", "argumentOfSubcommand"],
   ["~* ~a", "afterAllKeys"],
   ["&a", "afterAllChannels"],

@@ -1,4 +1,5 @@
 /** `--bigkeys` and `--memkeys`: find the keys with the most elements, or with the most memory. */
+import { builtInModules } from "../../../base/built-in-modules.ts";
 import { quote } from "../../../config/quoting.ts";
 import { encodeCommand } from "../../../resp/command.ts";
 import type { Reply } from "../../../resp/reply.ts";
@@ -32,7 +33,7 @@ const basicTypes: readonly KnownType[] = [
 
 const knownTypes: readonly KnownType[] = [
   ...basicTypes,
-  ["ReJSON-RL", "JSON.DEBUG MEMORY", "bytes"],
+  ...builtInModules.map(({ typeName, measure }): KnownType => [typeName, ...measure]),
 ];
 
 export function knownType(type: string): KnownType | undefined {

@@ -4,7 +4,7 @@ import { SLOT_COUNT } from "../../../base/hash-slot.ts";
 import { type ManagedNode, slotsText } from "../../../remote/managed-node.ts";
 import { Exit } from "../../client/exit.ts";
 import type { ClusterManager } from "../manager/manager.ts";
-import { canHoldSlots } from "../move/documents.ts";
+import { canHoldSlots } from "../move/module-values.ts";
 import { moveStrayKeys } from "../move/move-slot.ts";
 import { soleOwnerForPlainClients, warnOfSecondShard } from "../move/second-shard.ts";
 import { holdingsOf, nodeWithMostKeys, takeSlot } from "../move/slots.ts";

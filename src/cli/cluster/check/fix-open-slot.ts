@@ -2,7 +2,7 @@
 
 import type { ManagedNode } from "../../../remote/managed-node.ts";
 import type { ClusterManager } from "../manager/manager.ts";
-import { canHoldSlots } from "../move/documents.ts";
+import { canHoldSlots } from "../move/module-values.ts";
 import { moveSlot, moveStrayKeys } from "../move/move-slot.ts";
 import {
   closeSlot,

@@ -3,7 +3,7 @@
 import { SLOT_COUNT } from "../../../base/hash-slot.ts";
 import type { ManagedNode } from "../../../remote/managed-node.ts";
 import type { ClusterManager } from "../manager/manager.ts";
-import { canHoldSlots } from "../move/documents.ts";
+import { canHoldSlots } from "../move/module-values.ts";
 import { moveStrayKeys } from "../move/move-slot.ts";
 import {
   countKeysInSlot,

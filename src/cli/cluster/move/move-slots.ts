@@ -6,8 +6,8 @@
 import { type ManagedNode, slotsText } from "../../../remote/managed-node.ts";
 import type { ClusterManager } from "../manager/manager.ts";
 import { commonFamily, moveAtOnce, replacesLibraries } from "./atomic-move.ts";
-import { canHoldSlots } from "./documents.ts";
 import { copyLibraries } from "./libraries.ts";
+import { canHoldSlots } from "./module-values.ts";
 import { moveSlot } from "./move-slot.ts";
 
 export interface SlotMove {

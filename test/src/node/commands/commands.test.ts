@@ -56,7 +56,7 @@ const conversations: Record<string, [command: string, reply: string | RegExp][]>
     ["MEMORY STATS", /\$4 db\.0 .* keys\.count :1 /],
     ["MEMORY DOCTOR", /too little for a diagnosis/],
   ],
-  MODULE: [["MODULE LIST", /^\*1\s.*ReJSON/s]],
+  MODULE: [["MODULE LIST", /^\*3\s.*ReJSON.*timeseries.*bf/s]],
   PUBSUB: [
     ["HELLO 3", /proto :3/],
     ["SUBSCRIBE a b", ">3 $9 subscribe $1 a :1 >3 $9 subscribe $1 b :2"],

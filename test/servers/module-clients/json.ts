@@ -1,10 +1,13 @@
 /** Every JSON call of the JavaScript clients, with its arguments and its result. Each starts from `device`. */
-export const key = "{device}1";
+import { expect } from "bun:test";
+import { expectAllTried } from "./offered.ts";
+
+const key = "{device}1";
 const second = "{device}2";
-export const device = { name: "Zoë", on: true, level: 4, log: [5, 6, 7] };
+const device = { name: "Zoë", on: true, level: 4, log: [5, 6, 7] };
 
 /** `changes` are the members of the document that differ afterwards. */
-export type Call = readonly [name: string, args: unknown[], result: unknown, changes?: object];
+type Call = readonly [name: string, args: unknown[], result: unknown, changes?: object];
 
 /** The clients differ in how they take an optional path, and a list. */
 function common(optional: (path: string) => unknown, list: (items: object[]) => unknown[]): Call[] {
@@ -61,3 +64,15 @@ export const upstashCalls: readonly Call[] = [
   ["set", [key, "$.room", 1, { xx: true }], null],
   ["strappend", [key, "$.name", '"!"'], [5], { name: "Zoë!" }],
 ];
+
+export async function expectJsonCalls(json, calls: readonly Call[]): Promise<void> {
+  expectAllTried(
+    json,
+    calls.map(([name]) => name),
+  );
+  for (const [name, args, result, changes] of calls) {
+    await json.set(key, "$", device);
+    expect(await json[name](...args), name).toEqual(result);
+    expect(await json.get(key), name).toEqual({ ...device, ...changes });
+  }
+}

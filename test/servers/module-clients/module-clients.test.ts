@@ -1,4 +1,4 @@
-/** The JSON calls of unchanged client libraries, on a single server and on a cluster. */
+/** The calls of unchanged client libraries for each built-in module, on a single server, a cluster and its plain port. */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { join } from "node:path";
 import { Redis } from "@upstash/redis";
@@ -11,7 +11,8 @@ import { freePorts } from "../../support/ports.ts";
 import { outputOf } from "../../support/programs.ts";
 import { pythonWithRedis } from "../../support/writers.ts";
 import { restArguments, token } from "../rest/sdk-scenarios.ts";
-import { type Call, device, key, nodeRedisCalls, upstashCalls } from "./calls.ts";
+import { expectBloomCalls } from "./bloom.ts";
+import { expectJsonCalls, nodeRedisCalls, upstashCalls } from "./json.ts";
 
 const python = pythonWithRedis();
 const testWithPython = unless(python === undefined ? "no redis-py here" : undefined, test);
@@ -28,40 +29,36 @@ beforeAll(async () => {
 });
 afterAll(() => Promise.all([HttpNode.stopAll(), plain?.stop()]));
 
-async function expectAllCalls(json, calls: readonly Call[]): Promise<void> {
-  const offered = new Set<string>();
-  // Names in capitals are the same functions.
-  for (const name in json) if (/^[a-z]/.test(name)) offered.add(name);
-  expect(new Set(calls.map(([name]) => name))).toEqual(offered);
-  for (const [name, args, result, changes] of calls) {
-    await json.set(key, "$", device);
-    expect(await json[name](...args), name).toEqual(result);
-    expect(await json.get(key), name).toEqual({ ...device, ...changes });
-  }
-}
+/** For each module: its name, which that of its script for redis-py has, too, and the calls of the package `redis`. */
+const modules: readonly (readonly [string, (client) => Promise<void>])[] = [
+  ["json", (client) => expectJsonCalls(client.json, nodeRedisCalls)],
+  ["bloom", expectBloomCalls],
+];
 
 describe.each([
   ["single", () => single.port],
   ["cluster", () => plain.member(0).port],
   ["plain port", () => plain.plainPort(0)],
 ])("%s", (kind, port) => {
-  test.each([2, 3])("the package redis, RESP%d", async (RESP) => {
-    const url = `redis://127.0.0.1:${port()}`;
-    const client =
-      kind === "cluster"
-        ? createCluster({ rootNodes: [{ url }], RESP })
-        : createClient({ url, RESP });
-    await client.connect();
-    try {
-      await expectAllCalls(client.json, nodeRedisCalls);
-    } finally {
-      client.destroy();
-    }
-  });
+  describe.each(modules)("%s", (name, expectCalls) => {
+    test.each([2, 3])("the package redis, RESP%d", async (RESP) => {
+      const url = `redis://127.0.0.1:${port()}`;
+      const client =
+        kind === "cluster"
+          ? createCluster({ rootNodes: [{ url }], RESP })
+          : createClient({ url, RESP });
+      await client.connect();
+      try {
+        await expectCalls(client);
+      } finally {
+        client.destroy();
+      }
+    });
 
-  testWithPython("redis-py", async () => {
-    const script = join(import.meta.dir, "redis_py_calls.py");
-    expect(await outputOf([python, script, `${port()}`, kind])).toBe("untried: []");
+    testWithPython("redis-py", async () => {
+      const script = join(import.meta.dir, `redis_py_${name}.py`);
+      expect(await outputOf([python, script, `${port()}`, kind])).toBe("untried: []");
+    });
   });
 });
 
@@ -70,7 +67,7 @@ test.each([
   ["cluster", () => clusterHttpPort],
 ])("@upstash/redis, %s", async (_, port) => {
   const options = { token, retry: false, enableTelemetry: false, enableAutoPipelining: false };
-  await expectAllCalls(
+  await expectJsonCalls(
     new Redis({ url: `http://127.0.0.1:${port()}`, ...options }).json,
     upstashCalls,
   );

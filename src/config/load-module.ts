@@ -1,0 +1,33 @@
+/**
+ * A `loadmodule` line. For a module that is built in, its arguments set the directives that have replaced them in Redis 8.
+ * An argument may decide which data is kept, so an unknown one stops the start.
+ */
+import { moduleOfLibrary } from "../base/built-in-modules.ts";
+import type { Configuration } from "./configuration.ts";
+import { findDirective } from "./directives.ts";
+import type { ConfigError } from "./errors.ts";
+
+export function loadModule(
+  configuration: Configuration,
+  [path = "", ...words]: readonly string[],
+): ConfigError | undefined {
+  const directives = moduleOfLibrary(path)?.arguments;
+  // CONFIG REWRITE writes the directives. An argument that stayed in the line could undo a later CONFIG SET.
+  const kept = directives === undefined ? [path, ...words] : [path];
+  for (let at = 0; directives !== undefined && at < words.length; at += 2) {
+    const [word = "", value] = words.slice(at, at + 2);
+    if (value === undefined) return { code: "argument-count" };
+    const name = directives[word.toUpperCase()];
+    if (name === null) {
+      kept.push(word, value);
+      continue;
+    }
+    const entry = name === undefined ? undefined : findDirective(name);
+    if (entry === undefined)
+      return { code: "refused", reason: `Atoll does not have the module's argument '${word}'` };
+    const loaded = configuration.load(entry, [value]);
+    if (!loaded.ok) return loaded.error;
+  }
+  configuration.fileOnly.modules.push(kept);
+  return undefined;
+}

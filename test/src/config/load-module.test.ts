@@ -1,0 +1,62 @@
+/** `loadmodule` for the modules that are built in. */
+import { expect, test } from "bun:test";
+import { builtInModules } from "../../../src/base/built-in-modules.ts";
+import { findDirective } from "../../../src/config/directives.ts";
+import { loadFailureText } from "../../../src/config/errors.ts";
+import { loadConfiguration } from "../../../src/config/load.ts";
+import { builtInModuleNotices, startProblems } from "../../../src/config/unsupported-settings.ts";
+import { newConfiguration } from "./fake-environment.ts";
+
+function load(options: string) {
+  const configuration = newConfiguration();
+  const failure = loadConfiguration(configuration, { options });
+  return { configuration, failure: failure && loadFailureText(failure).text };
+}
+
+test.each([
+  ["/opt/redis-stack/lib/redisbloom.so", "Bloom filters"],
+  ["rebloom.so", "Bloom filters"],
+  ["/usr/lib/valkey/libvalkey_bloom.so", "Bloom filters"],
+  ["./modules/redistimeseries/redistimeseries.so", "time series"],
+  ["./modules/redisjson/rejson.so", "JSON documents"],
+])("%s is accepted with a notice", (path, values) => {
+  const { configuration } = load(`loadmodule ${path}`);
+  expect(startProblems(configuration)).toEqual([]);
+  expect(builtInModuleNotices(configuration)).toEqual([expect.stringContaining(values)]);
+});
+
+test("search stays refused", () => {
+  const { configuration } = load("loadmodule ./modules/redisearch/redisearch.so MAXDOCTABLESIZE 9");
+  expect(startProblems(configuration)).toEqual([expect.stringContaining("redisearch.so")]);
+  expect(builtInModuleNotices(configuration)).toEqual([]);
+});
+
+test("arguments set their directives, and leave the line that CONFIG REWRITE writes", () => {
+  const { configuration } = load(
+    "loadmodule redisbloom.so error_rate 0.001 CF_MAX_EXPANSIONS 8 INITIAL_SIZE 400",
+  );
+  expect(configuration.get("bf-error-rate")).toBe("0.001");
+  expect(configuration.get("bf-initial-size")).toBe(400);
+  expect(configuration.fileOnly.modules).toEqual([["redisbloom.so", "CF_MAX_EXPANSIONS", "8"]]);
+});
+
+test("each argument in the table has its directive, so retention and rules apply", () => {
+  const names = builtInModules.flatMap((module) => Object.values(module.arguments ?? {}));
+  expect(names.filter((name) => name !== null && findDirective(name) === undefined)).toEqual([]);
+  const { configuration } = load(
+    "loadmodule redistimeseries.so RETENTION_POLICY 20 COMPACTION_POLICY max:1m:1h DUPLICATE_POLICY LAST",
+  );
+  expect(
+    ["retention", "compaction", "duplicate"].map((name) => configuration.get(`ts-${name}-policy`)),
+  ).toEqual([20, "max:1m:1h", "last"]);
+});
+
+test.each([
+  ["redistimeseries.so RETENTION_POLICY 1d", "integer"],
+  ["redistimeseries.so RETENTION 5", "argument 'RETENTION'"],
+  ["redisbloom.so ERROR_RATE 2", "above 0 and below 1"],
+  ["redisbloom.so ERROR_RATE", "wrong number of arguments"],
+  ["redisbloom.so ERROR 0.1", "argument 'ERROR'"],
+])("loadmodule %s stops the start", (line, reason) => {
+  expect(load(`loadmodule ${line}`).failure).toContain(reason);
+});
