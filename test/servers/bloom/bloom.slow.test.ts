@@ -4,13 +4,12 @@ import { writeFileSync } from "node:fs";
 import { filterValue } from "../../assembly/types/bloom/support.ts";
 import { rewrite, run } from "../../support/append-only.ts";
 import { BackupRig } from "../../support/backups.ts";
-import { firstOf } from "../../support/effort.ts";
 import { bytes, key, length, rdbFile } from "../../support/engine/rdb-file.ts";
 import { field, follow, Peers, settled } from "../../support/replication/pair.ts";
 import { until } from "../../support/server.ts";
 import { expectFilters, OTHER_DEFAULTS, WAIT_MS, writeFilter } from "./filters.ts";
 
-test.each(firstOf(1, ["no", "yes"]))(
+test.each(["no", "yes"])(
   "a restart with other defaults, after a rewrite with aof-use-rdb-preamble %s",
   async (form) => {
     await using rig = new BackupRig();
@@ -97,16 +96,14 @@ test("scripts, tracking, ACL rules, directives and backups", async () => {
 
 const valueOfModule = (identity: bigint) => bytes(length(identity), 2, 1, 0);
 
-test.each(
-  firstOf(2, [
-    ["Bloom filter in format 4 cannot be read", filterValue({ options: 1 })],
-    ["'MBbloomCF'", valueOfModule(0x3016e5a289821404n)],
-    ["'CMSk-TYPE'", valueOfModule(0x08c4a4f9360f1000n)],
-    ["'TopK-TYPE'", valueOfModule(0x4e8a4af9360f1000n)],
-    ["'TDIS-TYPE'", valueOfModule(0x4c3212f9360f1000n)],
-    ["'bloomfltr'", valueOfModule(0x6e5a2899f96dac01n)],
-  ]),
-)("a file is refused by the key's name: %s", async (reason, value) => {
+test.each([
+  ["Bloom filter in format 4 cannot be read", filterValue({ options: 1 })],
+  ["'MBbloomCF'", valueOfModule(0x3016e5a289821404n)],
+  ["'CMSk-TYPE'", valueOfModule(0x08c4a4f9360f1000n)],
+  ["'TopK-TYPE'", valueOfModule(0x4e8a4af9360f1000n)],
+  ["'TDIS-TYPE'", valueOfModule(0x4c3212f9360f1000n)],
+  ["'bloomfltr'", valueOfModule(0x6e5a2899f96dac01n)],
+])("a file is refused by the key's name: %s", async (reason, value) => {
   await using rig = new BackupRig();
   const file = rdbFile("REDIS0012", key(7, "filter", filterValue()), key(7, "other", value));
   writeFileSync(rig.path("dump.rdb"), file);
