@@ -8,9 +8,10 @@ import { run } from "../data/api.ts";
 import { useKept, useLoaded } from "../data/hooks.ts";
 import { hrefWith } from "../data/route.ts";
 import { bytesOf, shown } from "../data/text.ts";
+import { Chart, type Stroke } from "../parts/chart.tsx";
+import type { Drawing } from "../parts/drawing.ts";
 import { Card, Choice, Loading, Table } from "../parts/parts.tsx";
-import { Chart, clockText } from "./chart.tsx";
-import { type FilledPlot, measured, plotsOf, pointsOf } from "./plots.ts";
+import { type FilledPlot, measured, plotsOf, pointsOf, ticksOf } from "./plots.ts";
 import type { Point, Watched } from "./readings.ts";
 
 export type Span = "hour" | "day";
@@ -34,6 +35,10 @@ function lackOf({ node, watched, mayAsk }: CurvesProps): string | undefined {
   if (!fields.has("atoll_version"))
     return `${fields.has("valkey_version") ? "Valkey" : "Redis"} keeps no history.`;
   return mayAsk ? undefined : "This user may not run HISTORY.";
+}
+
+function clockText(seconds: number, withSeconds: boolean): string {
+  return new Date(seconds * 1000).toTimeString().slice(0, withSeconds ? 8 : 5);
 }
 
 function refusalText(error: string): string {
@@ -113,7 +118,7 @@ function Plots(props: {
               {cursorTime !== undefined && <span class="muted">{clockText(cursorTime, true)}</span>}
             </header>
             <Legend plot={plot} index={cursor ?? times.length - 1} />
-            <Chart plot={plot} times={times} secondsMin={secondsMin} onCursor={setCursor} />
+            <PlotChart plot={plot} times={times} secondsMin={secondsMin} onCursor={setCursor} />
             {plot.columns.every((column) => measured(column).length === 0) && (
               <span class="node-no-values muted">
                 {points.length < 2
@@ -130,6 +135,37 @@ function Plots(props: {
       </details>
     </>
   );
+}
+
+function PlotChart(props: {
+  plot: FilledPlot;
+  times: readonly number[];
+  /** The axis covers at least this much. */
+  secondsMin: number;
+  onCursor: (index: number | null) => void;
+}): JSX.Element {
+  const { plot, times, secondsMin, onCursor } = props;
+  const last = times.at(-1) ?? 0;
+  const drawing = useMemo(
+    (): Drawing => ({
+      times,
+      columns: plot.columns,
+      timeRange: [Math.min(times[0] ?? 0, last - secondsMin), last],
+      timeText: (at, step) => clockText(at, step < 60),
+      ticks: ticksOf(plot),
+      tickText: (value) => (value === 0 ? "0" : plot.unit.text(value)),
+      tickWidth: 68,
+    }),
+    [plot, times],
+  );
+  const strokes = plot.lines.map(
+    ({ isLimit }, at): Stroke => ({
+      colour: isLimit ? "limit" : at,
+      fills: at === 0 ? "axis" : undefined,
+    }),
+  );
+  const label = `Curve: ${plot.title}. Its numbers are in the table below the curves.`;
+  return <Chart {...{ label, strokes, drawing, onCursor }} height={150} timeWidth={70} isTime />;
 }
 
 function Legend({ plot, index }: { plot: FilledPlot; index: number }): JSX.Element {
