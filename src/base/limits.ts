@@ -220,6 +220,9 @@ export const keyListBytesMax = 32 * 1024 * 1024;
 /** A key with a longer name is listed without details; and the same for opening it, as its name is in the address. */
 export const keyListedNameBytesMax = 1024;
 export const keyOpenedNameBytesMax = 64 * 1024;
+/** The dashboard draws so many time series together, one for each of its colours; and of each so many samples or buckets. */
+export const seriesCurvesMax = 8;
+export const seriesPointsMax = 500;
 /** The dashboard loads and edits a value up to this size as a whole. A page of elements aims at the same size. */
 export const wholeValueBytesMax = 1024 * 1024;
 /** The same for editing with escapes, which make the text up to four times as long. */

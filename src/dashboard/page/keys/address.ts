@@ -13,6 +13,10 @@ export interface Address {
   readonly key: string | undefined;
   /** As typed, for the elements of the key. */
   readonly find: string;
+  /** As typed: filters for the time series that are drawn while no key is open. */
+  readonly labels?: string | undefined;
+  /** Of the curves of time series. */
+  readonly span?: string | undefined;
 }
 
 export function addressOf(query: URLSearchParams): Address {
@@ -24,10 +28,13 @@ export function addressOf(query: URLSearchParams): Address {
     type: query.get("type") ?? "",
     key: key === null ? undefined : unescaped(key),
     find: query.get("find") ?? "",
+    labels: query.get("labels") ?? undefined,
+    span: query.get("span") ?? undefined,
   };
 }
 
-export function hrefTo({ group, database, pattern, type, key, find }: Address): string {
+export function hrefTo(address: Address): string {
+  const { group, database, pattern, type, key, find, labels, span } = address;
   return hrefOf("keys", {
     group,
     db: database === 0 ? undefined : `${database}`,
@@ -35,9 +42,15 @@ export function hrefTo({ group, database, pattern, type, key, find }: Address): 
     type: type || undefined,
     key: key === undefined ? undefined : escapedText(key),
     find: find || undefined,
+    labels,
+    span,
   });
 }
 
 export function hrefToKey(address: Address, key: string | undefined): string {
-  return hrefTo({ ...address, key, find: "" });
+  return hrefTo({ ...address, key, find: "", labels: undefined });
+}
+
+export function go(address: Address): void {
+  location.hash = hrefTo(address);
 }

@@ -1,16 +1,16 @@
 /** The open key. */
 
 import type { JSX } from "preact";
-import { useLayoutEffect, useRef } from "preact/hooks";
 import { fieldsOf } from "../../../resp/reply.ts";
 import { bytesText, counted } from "../../format.ts";
 import { Badge, Card, Empty, Table, WhenLoaded } from "../parts/parts.tsx";
-import { hrefToKey } from "./address.ts";
+import { BloomValue } from "./bloom-value.tsx";
 import { Collection } from "./collection.tsx";
 import { DocumentValue } from "./document-value.tsx";
-import { json, kinds } from "./kinds.ts";
-import { Bytes, ttlText, useFresh, useRights } from "./pieces.tsx";
+import { bloom, json, kinds, series } from "./kinds.ts";
+import { Bytes, Opened, ttlText, useFresh, useRights } from "./pieces.tsx";
 import { type Desk, deleteForm, expiryForm, renameForm } from "./questions.tsx";
+import { SeriesValue } from "./series-value.tsx";
 import { StringValue } from "./string-value.tsx";
 import { deleteKey, expire, renameKey, type Summary, summarize } from "./whole-key.ts";
 
@@ -23,16 +23,10 @@ const groupsMax = 100;
 
 export function KeyPanel({ desk, name }: PanelProps): JSX.Element {
   const loaded = useFresh(desk, "", () => summarize(desk.store, name));
-  const back = useRef<HTMLAnchorElement>(null);
-  // The link is only there where the key takes the place of the list.
-  useLayoutEffect(() => back.current?.focus(), []);
   const { value: summary } = loaded;
   const exists = summary !== undefined && summary.type !== "none";
   return (
-    <div class="keys-open">
-      <a ref={back} class="keys-back" href={hrefToKey(desk.address, undefined)}>
-        Back to the list
-      </a>
+    <Opened address={desk.address}>
       <Card
         title={<Bytes of={name} lengthMax={400} />}
         tools={
@@ -49,7 +43,7 @@ export function KeyPanel({ desk, name }: PanelProps): JSX.Element {
         </WhenLoaded>
       </Card>
       {summary?.type === "stream" && <Groups desk={desk} name={name} />}
-    </div>
+    </Opened>
   );
 }
 
@@ -119,6 +113,10 @@ function Content(props: PanelProps & { summary: Summary }): JSX.Element {
         <Collection {...props} kind={kind} elements={kind.elements} />
       ) : kind === json ? (
         <DocumentValue {...props} />
+      ) : kind === series ? (
+        <SeriesValue {...props} />
+      ) : kind === bloom ? (
+        <BloomValue {...props} />
       ) : (
         <StringValue {...props} />
       )}

@@ -10,7 +10,7 @@ import { useSurroundings } from "../data/hooks.ts";
 import { useRoute } from "../data/route.ts";
 import { fromTyped } from "../data/text.ts";
 import { Empty, Notice, Select, ViewTitle } from "../parts/parts.tsx";
-import { type Address, addressOf, hrefTo } from "./address.ts";
+import { type Address, addressOf, go } from "./address.ts";
 import { Editor, type Form } from "./editor.tsx";
 import { patternOf } from "./escapes.ts";
 import { KeyList, pageKeyCount } from "./key-list.tsx";
@@ -20,6 +20,7 @@ import { Finder, useRights } from "./pieces.tsx";
 import { databasesOf, keyCountIn, type Place, placeOf } from "./place.ts";
 import { createForm, type Desk } from "./questions.tsx";
 import { Search } from "./search.ts";
+import { LabelsPanel } from "./series-value.tsx";
 import { type Calls, Store } from "./store.ts";
 import { createKey } from "./whole-key.ts";
 import "./keys.css";
@@ -47,10 +48,6 @@ export function KeysView(): JSX.Element {
   );
 }
 
-function go(address: Address): void {
-  location.hash = hrefTo(address);
-}
-
 function useSearch(store: Store, { pattern, type }: Address, place: Place, round: number): Search {
   const [, setChangeCount] = useState(0);
   const { sources } = place;
@@ -71,7 +68,7 @@ function useSearch(store: Store, { pattern, type }: Address, place: Place, round
 
 function Browser({ address, place }: { address: Address; place: Place }): JSX.Element {
   const { fleet } = useSurroundings();
-  const { database, key } = address;
+  const { database, key, labels } = address;
   const { target, isReadOnly, missing } = place;
   const calls = fleet.kind === "sentinel" ? sentinelCalls : usualCalls;
   const store = useMemo(() => new Store(calls, target, database), [calls, database]);
@@ -127,7 +124,7 @@ function Browser({ address, place }: { address: Address; place: Place }): JSX.El
             : `${missing.length === 1 ? "it does" : "they do"} not answer.`}
         </Notice>
       )}
-      <div class={`keys-view${key === undefined ? "" : " keys-has-open"}`}>
+      <div class={`keys-view${(key ?? labels) === undefined ? "" : " keys-has-open"}`}>
         <section class="card keys-list" aria-label="Search">
           <div class="keys-bar">
             <Finder label="Name, or pattern such as user:*" value={address.pattern} onFind={find} />
@@ -143,12 +140,14 @@ function Browser({ address, place }: { address: Address; place: Place }): JSX.El
           </div>
           <KeyList desk={desk} keyCount={keyCount} />
         </section>
-        {key === undefined ? (
+        {key !== undefined ? (
+          <KeyPanel key={key} desk={desk} name={key} />
+        ) : labels !== undefined ? (
+          <LabelsPanel desk={desk} labels={labels} />
+        ) : (
           <div class="keys-unchosen">
             <Empty title="No key is open.">Choose one from the list to see its value.</Empty>
           </div>
-        ) : (
-          <KeyPanel key={key} desk={desk} name={key} />
         )}
       </div>
       {form && <Editor form={form} onClose={close} />}

@@ -30,6 +30,8 @@ export interface Kind {
   readonly title: string;
   /** The words before the key. */
   readonly lengthCommand: Words;
+  /** Where the length is, if that command replies with several fields. */
+  readonly lengthField?: string;
   lengthText(length: number): string;
   readonly inputs: readonly Input[];
   /** Stores an element, and creates the key if need be. Throws if the values are invalid. */
@@ -281,9 +283,34 @@ export const json: Kind = {
   put: (key, values) => ["JSON.SET", key, "$", ...values],
 };
 
+export const series: Kind = {
+  title: "Time series",
+  lengthCommand: ["TS.INFO"],
+  lengthField: "totalSamples",
+  lengthText: (length) => counted(length, "sample"),
+  inputs: [
+    { label: "Time", form: "word", preset: "*", hint: "Milliseconds since 1970, or * for now." },
+    { label: "Number", form: "word", preset: "0" },
+  ],
+  put: (key, values) => ["TS.ADD", key, ...values],
+};
+
+export const bloom: Kind = {
+  title: "Bloom filter",
+  lengthCommand: ["BF.CARD"],
+  lengthText: (length) => counted(length, "item"),
+  inputs: [
+    { label: "Error rate", form: "word", preset: "0.01" },
+    { label: "Capacity", form: "word", preset: "1000" },
+  ],
+  put: (key, values) => ["BF.RESERVE", key, ...values],
+};
+
+const ofModules = { "ReJSON-RL": json, "TSDB-TYPE": series, "MBbloom--": bloom };
+
 /** By the reply of TYPE. */
 export const kinds: ReadonlyMap<string, Kind> = new Map(
-  Object.entries({ string, hash, list, set, zset, stream, "ReJSON-RL": json }),
+  Object.entries({ string, hash, list, set, zset, stream, ...ofModules }),
 );
 
 export function sampleOf(inputs: readonly Input[]): string[] {

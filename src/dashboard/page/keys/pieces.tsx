@@ -3,9 +3,11 @@
 import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { durationText } from "../../../base/duration.ts";
+import { keyOpenedNameBytesMax } from "../../../base/limits.ts";
 import type { Words } from "../../protocol.ts";
 import { type Loaded, useLoaded } from "../data/hooks.ts";
 import { shown } from "../data/text.ts";
+import { type Address, hrefToKey } from "./address.ts";
 import { type Change, commandsOf, type Store } from "./store.ts";
 
 /** A backslash that could be taken for the start of an escape. */
@@ -23,6 +25,30 @@ export function Bytes({ of, lengthMax = 200 }: { of: string; lengthMax?: number 
 
 export function ttlText(ttlMs: number): string {
   return ttlMs <= 0 ? "expired" : durationText(Math.ceil(ttlMs / 1000));
+}
+
+export function LinkToKey({ address, name }: { address: Address; name: string }): JSX.Element {
+  if (name === address.key || name.length > keyOpenedNameBytesMax) return <Bytes of={name} />;
+  return (
+    <a href={hrefToKey(address, name)}>
+      <Bytes of={name} />
+    </a>
+  );
+}
+
+/** What is open beside the list. */
+export function Opened(props: { address: Address; children: ComponentChildren }): JSX.Element {
+  const back = useRef<HTMLAnchorElement>(null);
+  // The link is only there where this takes the place of the list.
+  useLayoutEffect(() => back.current?.focus(), []);
+  return (
+    <div class="keys-open">
+      <a ref={back} class="keys-back" href={hrefToKey(props.address, undefined)}>
+        Back to the list
+      </a>
+      {props.children}
+    </div>
+  );
 }
 
 /** A button stays in place while it cannot be pressed, so that it keeps the focus. */

@@ -1,6 +1,6 @@
 /** What is the same for keys of all types: their summary, and creating, renaming, expiring and deleting them. */
 import { keyListedNameBytesMax, wholeValueBytesMax } from "../../../base/limits.ts";
-import { isError, type Reply } from "../../../resp/reply.ts";
+import { fieldsOf, isError, type Reply } from "../../../resp/reply.ts";
 import type { Words } from "../../protocol.ts";
 import { json, type Kind, keyIsGone, kinds } from "./kinds.ts";
 import { accepted, type Change, checkThat, type Store } from "./store.ts";
@@ -21,7 +21,9 @@ function numberIn(reply: Reply | undefined): number | undefined {
 function summaryOf(type: Reply, ttl: Reply | undefined, length: Reply | undefined): Summary {
   const ttlMs = numberIn(ttl);
   const expiresAtMs = ttlMs === undefined ? undefined : ttlMs < 0 ? Infinity : Date.now() + ttlMs;
-  return { type: type.text, expiresAtMs, length: numberIn(length) };
+  const field = kinds.get(type.text)?.lengthField;
+  const count = length && field ? fieldsOf(length).get(field) : length;
+  return { type: type.text, expiresAtMs, length: numberIn(count) };
 }
 
 export async function summarize(store: Store, key: string): Promise<Summary> {

@@ -38,6 +38,21 @@ describeWithBrowser("the view of keys", () => {
   }
   const pressIn = (text: string, name: string) => row(text).getByRole("button", { name }).click();
 
+  const legend = async () =>
+    (await tab.page.locator(".keys-legend tbody tr").allInnerTexts()).map((text) =>
+      text.trim().replace(/\s+/g, " "),
+    );
+  /** Whether the first curve has its colour at these parts of the chart's width. */
+  const isDrawnAt = (...parts: number[]) =>
+    tab.page.locator(".chart").evaluate((chart, wanted) => {
+      const [canvas, area] = [chart.querySelector("canvas"), chart.querySelector(".u-over")];
+      return wanted.map((part) => {
+        const x = area.offsetLeft + part * area.offsetWidth;
+        const { data } = canvas.getContext("2d").getImageData(x, 0, 1, canvas.height);
+        return data.some((red, at) => at % 4 === 0 && data[at + 2] - red > 100);
+      });
+    }, parts);
+
   beforeAll(async () => {
     const args = ["--cluster-require-full-coverage", "no"];
     [browser, fleet] = await Promise.all([TestBrowser.start(), DashboardCluster.start({ args })]);
@@ -139,6 +154,66 @@ describeWithBrowser("the view of keys", () => {
     expect(await call("JSON.GET", "device:7")).toBe(text.replace("Zoë", "Åsa"));
     expect(await call("PEXPIRETIME", "device:7")).toBe(expiry);
     await call("DEL", "device:7");
+  });
+
+  test("draws a time series with its spike and its gaps", async () => {
+    const [key, hourly] = ["{hall}temperature", "{hall}hourly"];
+    const startMs = Date.UTC(2020, 0);
+    await call("TS.ADD", key, startMs, 20);
+    const minutes = Array.from({ length: 2000 }, (_, at) => at + 1);
+    const valueAt = (at: number) =>
+      at === 99 ? 35.5 : at > 1400 && at < 1600 ? "nan" : 20 + (at % 3);
+    const samples = minutes
+      .filter((at) => at < 400 || at > 600)
+      .flatMap((at) => [key, startMs + at * 60_000, valueAt(at)]);
+    await call("TS.MADD", ...samples);
+    await call("TS.ALTER", key, "RETENTION", 7 * 86_400_000, "LABELS", "<img src", "<b>x");
+    await call("TS.CREATE", hourly);
+    await call("TS.CREATERULE", key, hourly, "AGGREGATION", "avg", 3_600_000);
+    await tab.go(`#/keys?type=TSDB-TYPE&key=${key}`);
+    await tab.untilText("lowest and highest value of 5 min");
+    await tab.untilText(`avg of each 1 h goes to ${hourly}`);
+    await tab.page.getByRole("cell", { name: "1,800 samples" }).waitFor();
+    expect(await legend()).toEqual([`${key} 20 35.5 22`]);
+    expect(await isDrawnAt(0.1, 0.25, 0.5, 0.75, 0.9)).toEqual([true, false, true, false, true]);
+    expect(await panel().locator(".keys-traits").innerText()).toMatch(
+      /^Newest\s+22 at 2020-01-0.*\s+Labels\s+<img src=<b>x\s+Retention\s+7 d/,
+    );
+    await panel().getByRole("img").hover();
+    await row("20 to 22").waitFor();
+    await tab.page.getByRole("button", { name: "1 h" }).press("Enter");
+    await row("35.5").waitFor({ state: "detached" });
+    expect(await legend()).toEqual([`${key} 20 22 22`]);
+    await call("TS.ALTER", key, "RETENTION", 0);
+    await call("TS.DEL", key, startMs + 30 * 60_000, "+");
+    await call("TS.ADD", key, "9000000000000000000", "1e300");
+    await tab.press("Reload");
+    await tab.untilText("Some samples lie in the future");
+    await tab.untilText("No numbers from");
+    await tab.press("All");
+    await tab.untilText("to 9000000000000000000. These times do not look like milliseconds");
+    // Thirty samples within one pixel still show.
+    await until(async () => (await isDrawnAt(0))[0], 30_000);
+    await call("TS.DEL", hourly, "-", "+");
+    await panel().getByRole("link", { name: hourly }).click();
+    await tab.untilText(`Computed from ${key}`);
+    await tab.untilText("No samples.");
+    expect([await call("DEL", key, hourly), tab.faults]).toEqual([2, []]);
+  });
+
+  test("draws the series of all shards by their labels", async () => {
+    for (let at = 1; at <= 10; at++)
+      await call("TS.ADD", `t${at}`, at, at, "LABELS", "room", "great hall", "n", at);
+    await open("t1", "t1");
+    await panel().getByRole("link", { name: "room=great hall" }).press("Enter");
+    await tab.untilText("The first 8 of 10.");
+    await row("t8").waitFor();
+    expect(await legend()).toHaveLength(8);
+    await tab.expectSound("keys-labels");
+    await panel().getByRole("searchbox").fill("n=(2,10)");
+    await tab.page.keyboard.press("Enter");
+    await row("t10").waitFor();
+    expect(await legend()).toEqual(["t2 2 2 2", "t10 10 10 10"]);
   });
 
   test("edits each kind of collection", async () => {
@@ -274,6 +349,11 @@ describeWithBrowser("the view of keys", () => {
     await own.expectSound("keys-phone-reader");
     const buttons = await own.page.getByRole("main").getByRole("button").allInnerTexts();
     expect(buttons.filter((text) => text !== "Show")).toEqual(["Reload"]);
+    await call("TS.ADD", "app:level", "*", 1 / 3, "LABELS", "tank", "north".repeat(30));
+    await own.go("#/keys?key=app:level");
+    await own.untilText("tank=north");
+    await own.page.getByRole("img", { name: "Curves" }).waitFor();
+    await own.expectSound("keys-phone-series");
     for (const member of fleet.cluster.members) expect(await member.call("ACL", "LOG")).toEqual([]);
     await own.close();
   });

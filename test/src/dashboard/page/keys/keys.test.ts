@@ -3,6 +3,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from "bun:tes
 import {
   keySearchBudget,
   keySearchCountMax,
+  seriesPointsMax,
   wholeValueBytesMax,
 } from "../../../../../src/base/limits.ts";
 import { decodeReplies } from "../../../../../src/dashboard/page/data/replies.ts";
@@ -15,6 +16,11 @@ import {
 } from "../../../../../src/dashboard/page/keys/kinds.ts";
 import { type Item, pageCountOf, setPage } from "../../../../../src/dashboard/page/keys/pages.ts";
 import { Search } from "../../../../../src/dashboard/page/keys/search.ts";
+import {
+  filterFor,
+  findSeries,
+  readCurves,
+} from "../../../../../src/dashboard/page/keys/series.ts";
 import { type Calls, Store } from "../../../../../src/dashboard/page/keys/store.ts";
 import {
   createKey,
@@ -318,6 +324,43 @@ function onServer(real: ServerOptions["real"]): void {
     expect((await summarizeAll(store, [key])).get(key).length).toBeGreaterThan(wholeValueBytesMax);
     expect(await readDocument(store, key)).toEqual({});
     expect(sent.flat()).not.toContain("JSON.GET");
+  });
+
+  test("a long series comes in few buckets, which keep its spikes and NaN", async () => {
+    const first = 1_798_000_000_000_000_001n;
+    const valueAt = (at: number) => ({ 777: 99, 778: -99 })[at] ?? (at >= 2900 ? "nan" : 1);
+    await store.apply(createKey("k", kinds.get("TSDB-TYPE"), [`${first}`, "1"]));
+    const samples = numbered(2999).map((_, at) => ["k", `${first + BigInt(at + 1)}`, valueAt(at)]);
+    await other.must("TS.MADD", ...samples.flat());
+    await other.must("TS.ADD", "few", `${first + 7n}`, 0.5);
+    await other.must("TS.CREATE", "empty");
+    expect((await summarizeAll(store, ["k"])).get("k").length).toBe(3000);
+    const { from, curves } = await readCurves(store, ["few", "k", "empty"], Infinity, 0);
+    const [few, { points, bucket }, empty] = curves;
+    expect([from, bucket, points.length]).toEqual([first, 6n, seriesPointsMax]);
+    expect(points[129]).toEqual({ time: first + 774n, low: -99, high: 99, count: 6, last: -99 });
+    expect(points.at(-1)).toMatchObject({ low: NaN, high: NaN, count: 6 });
+    expect(few.points).toEqual([{ time: first + 7n, low: 0.5, high: 0.5, count: 1, last: 0.5 }]);
+    expect(empty.points).toEqual([]);
+    const ranges = sent.filter(([name]) => name === "TS.RANGE");
+    expect(ranges.map((words) => words[4])).toEqual(["COUNT", "COUNT", "COUNT", "ALIGN"]);
+    expect(await readCurves(store, ["empty"], Infinity, 0)).toBeUndefined();
+  });
+
+  test("series are found by any label, as far as the user may read them", async () => {
+    const [name, value] = ["a b\\", "\xff =\n"];
+    for (const key of ["app:10", "app:9", "secret"])
+      await other.must("TS.CREATE", key, "LABELS", ...bytes([name, value]), "key", key);
+    await other.must("ACL", "SETUSER", "u", "resetkeys", "~app:*", "-ts.range");
+    const filter = filterFor(name, value);
+    expect(await findSeries(store, filter)).toEqual(["app:9", "app:10"]);
+    expect(await findSeries(store, ` ${filter}  key!=app:9`)).toEqual(["app:10"]);
+    expect([filterFor("a=b", "c"), filterFor("a!", "c")]).toEqual([undefined, undefined]);
+    for (const typed of ["hall", "a!=b", "a=", "a=\\q", " "])
+      await expect(findSeries(store, typed)).rejects.toThrow("Filters look like");
+    await other.must("TS.ADD", "app:9", 1, 1);
+    await expect(readCurves(store, ["app:9"], 1, 0)).rejects.toThrow("may not run TS.RANGE");
+    expect(await other.call("ACL", "LOG")).toEqual([]);
   });
 }
 
