@@ -216,6 +216,18 @@ describeWithBrowser("the view of keys", () => {
     expect(await legend()).toEqual(["t2 2 2 2", "t10 10 10 10"]);
   });
 
+  test("creates a Bloom filter, and shows its numbers", async () => {
+    await tab.go("#/keys?type=MBbloom--");
+    await tab.untilText("No key matches");
+    await tab.press("New key");
+    await answer("Create", { Name: "seen", Capacity: "5000" });
+    await tab.page.getByRole("cell", { name: "0 items" }).waitFor();
+    expect(await panel().locator(".figures").innerText()).toMatch(
+      /^Capacity\s+5,000\s+Size\s+[\d.]+ KiB\s+Filters\s+1\s+Expansion rate\s+2$/,
+    );
+    await call("DEL", "seen");
+  });
+
   test("edits each kind of collection", async () => {
     await open("app:user:1042");
     await pressIn("settings", "Show");
