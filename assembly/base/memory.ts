@@ -108,6 +108,13 @@ function slabPages(sizeClass: u32): u32 {
 let allowedBytes: usize = usize.MAX_VALUE;
 const UNCHECKED_MAX: usize = SLACK >> 2;
 
+/** Returns the next smaller size that `roundedSize` can return, for sizes from 128 on. */
+export function smallerSize(rounded: usize): usize {
+  let size = rounded - 16;
+  while (roundedSize(size) == rounded) size -= 16;
+  return size;
+}
+
 /** From here to `endCheckedAllocations`, `canAllocate` must have been called for all memory that is allocated. */
 export function beginCheckedAllocations(): void {
   if (VERIFY) allowedBytes = usedBytes + UNCHECKED_MAX;

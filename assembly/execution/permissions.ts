@@ -136,25 +136,24 @@ export function mayReadAllKeys(row: CommandRow): bool {
   );
 }
 
-let searchingRow: usize = 0;
+let checkedRow: usize = 0;
+let checkedPermits: u32 = 0;
 
-/** Returns a function that says whether the current command may read a key that is not among its arguments. */
-export function keyCheckFor(row: CommandRow): (key: usize, length: u32) => bool {
-  searchingRow = changetype<usize>(row);
-  return mayReadKey;
+/** Returns a function that says whether the current command has these `Permit`s for a key that is not among its arguments. */
+export function keyCheckFor(row: CommandRow, permits: u32): (key: usize, length: u32) => bool {
+  checkedRow = changetype<usize>(row);
+  checkedPermits = Permit.Key | permits;
+  return mayUseKey;
 }
 
-function mayReadKey(key: usize, length: u32): bool {
+function mayUseKey(key: usize, length: u32): bool {
   if ((clientFlags & ClientFlag.Restricted) == 0) return true;
   const state = ClientState.at(client);
   for (let each = Selector.at(state.permissions); each.length != 0; each = Selector.at(each.end)) {
     if ((each.flags & SelectorFlag.SomeDatabases) != 0 && !hasDatabase(each, state.database))
       continue;
-    if (!allowsCommand(each, changetype<CommandRow>(searchingRow))) continue;
-    if (
-      (each.flags & SelectorFlag.AllKeys) != 0 ||
-      allowsName(each, Permit.Key | Permit.Read, key, length)
-    )
+    if (!allowsCommand(each, changetype<CommandRow>(checkedRow))) continue;
+    if ((each.flags & SelectorFlag.AllKeys) != 0 || allowsName(each, checkedPermits, key, length))
       return true;
   }
   return false;

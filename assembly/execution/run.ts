@@ -4,7 +4,7 @@
  * to exclude that.
  */
 
-import { ClientFlag } from "../abi";
+import { ClientFlag, Permit } from "../abi";
 import { ClientState } from "../base/client";
 import { client, clientFlags, now, sampledPercent } from "../base/frame";
 import { Command, CommandGroup } from "../command-ids";
@@ -184,7 +184,7 @@ export function run(row: CommandRow): void {
       return dump();
     case Command.Restore:
     case Command.RestoreAsking:
-      return restore();
+      return restore(keyCheckFor(row, Permit.Read | Permit.Write));
     case Command.Multi:
       return multi();
     case Command.Discard:
@@ -233,7 +233,7 @@ function runGroup(row: CommandRow): void {
     case CommandGroup.Json:
       return runJson(id);
     case CommandGroup.TimeSeries:
-      return runSeries(id, keyCheckFor(row));
+      return runSeries(id, keyCheckFor(row, Permit.Read));
     case CommandGroup.Bloom:
       return runBloom(id);
     default:

@@ -15,6 +15,11 @@ export function isImportSource(): bool {
   return (clientFlags & ClientFlag.ImportSource) != 0 && isImportMode();
 }
 
+/** Returns whether the command repeats a write that another server, or this one before a restart, has accepted. */
+export function isReplayed(): bool {
+  return (clientFlags & (ClientFlag.Primary | ClientFlag.Internal)) != 0;
+}
+
 /** Returns whether a time in the past is stored: the commands that follow in a stream or a file may extend it. */
 export function keepsPastTimes(): bool {
   return isReplica || (clientFlags & ClientFlag.Internal) != 0 || isImportSource();

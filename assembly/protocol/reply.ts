@@ -1,4 +1,5 @@
 /** Writes RESP2 and RESP3 replies to the reply region. RESP specification: redis.io/docs/reference/protocol-spec. */
+
 import { ClientFlag, Frame, Region, Stat } from "../abi";
 import { copyBytes, writeText } from "../base/bytes";
 import {
@@ -8,6 +9,7 @@ import {
   ensureReplySpace,
   isScripting,
   replyAt,
+  replyLost,
   replyMark,
   resp3,
   Settings,
@@ -279,6 +281,16 @@ export function replyError(text: string): void {
   beginError();
   errorText(text);
   endError();
+}
+
+/**
+ * Makes the error that begins `offset` bytes into the reply the whole reply. Only such an error tells the host that a
+ * write of a primary or a file has failed here.
+ */
+export function keepOnlyError(offset: usize): void {
+  if (replyLost) return;
+  memory.copy(replyMark, replyMark + offset, replyAt - replyMark - offset);
+  setReplyAt(replyAt - offset);
 }
 
 export function replyOutOfMemory(): void {

@@ -13,8 +13,8 @@
  */
 import { free } from "../base/memory";
 import { Bits, lowBits } from "../structures/series/bits";
-import { putSample } from "../structures/series/change";
-import { CHUNK_BYTES_MAX, SAMPLE, Sample } from "../structures/series/chunk";
+import { beginMany, endMany } from "../structures/series/change";
+import { CHUNK_BYTES_MAX, SAMPLE, SAMPLES_MAX, Sample } from "../structures/series/chunk";
 import { hasRoom, Series } from "../structures/series/series";
 import { decoded } from "../structures/series/walk";
 import { ReadItem, WriteItem } from "./module-items";
@@ -26,7 +26,7 @@ const WINDOW_BITS: u32 = 11;
 const NO_WINDOW: u32 = 32;
 /** The sizes that Redis allows for a chunk. It lets one grow beyond that for late samples. */
 const SIZE_MIN: u32 = 48;
-const SIZE_MAX: u32 = 64 << 20;
+const SIZE_MAX: u32 = 2 << 20;
 
 /** No sample takes more bits here than in our own chunks. */
 const encoded: usize = memory.data(CHUNK_BYTES_MAX, 16);
@@ -124,10 +124,17 @@ export function readChunk(series: Series): bool {
   }
   if (!ReadItem.string()) return false;
   const size = RdbString.length;
-  const isRead = series.isUncompressed
-    ? ReadItem.require(bitsOrSize == size && count <= size / SAMPLE) && addPlain(series, <u32>count)
-    : ReadItem.require(sizeOrTime == size && size <= SIZE_MAX && bitsOrSize <= <u64>size * 8) &&
-      addCompressed(series, count, <u32>bitsOrSize, time, value);
+  let isRead = series.isUncompressed
+    ? ReadItem.require(bitsOrSize == size && count <= size / SAMPLE)
+    : ReadItem.require(sizeOrTime == size && size <= SIZE_MAX && bitsOrSize <= <u64>size * 8);
+  previous = series.count == 0 ? -1 : series.newest;
+  isRead = isRead && beginBatch(series);
+  if (isRead) {
+    isRead = series.isUncompressed
+      ? addPlain(series, <u32>count)
+      : addCompressed(series, count, <u32>bitsOrSize, time, value);
+  }
+  if (isRead) endMany(series, batchEnd);
   free(RdbString.owned);
   return isRead;
 }
@@ -147,18 +154,33 @@ function addCompressed(series: Series, count: u64, bitCount: u32, time: i64, val
       time += readStep();
       value ^= readDifference();
     }
-    const at = Bits.at;
-    if (!ReadItem.require(at <= bitCount && leading + trailing <= 64)) return false;
+    if (!ReadItem.require(Bits.at <= bitCount && leading + trailing <= 64)) return false;
     if (!add(series, time, reinterpret<f64>(value))) return false;
-    Bits.begin(RdbString.ptr, at);
   }
   return true;
 }
 
-function add(series: Series, time: i64, value: f64): bool {
-  if (!ReadItem.require(time >= 0 && (series.count == 0 || time > series.newest))) return false;
+/** The end of the samples that wait to be appended, and the last time that was read. */
+let batchEnd: usize = 0;
+let previous: i64 = 0;
+
+function beginBatch(series: Series): bool {
   if (!hasRoom(series.changeBytes)) return RdbReader.outOfMemory();
-  putSample(series, time, value);
+  batchEnd = beginMany(series);
+  return true;
+}
+
+function add(series: Series, time: i64, value: f64): bool {
+  if (time <= previous) return RdbReader.corrupt();
+  if (batchEnd == decoded + SAMPLES_MAX * SAMPLE) {
+    const at = Bits.at;
+    endMany(series, batchEnd);
+    if (!beginBatch(series)) return false;
+    Bits.begin(RdbString.ptr, at);
+  }
+  Sample.at(batchEnd).time = previous = time;
+  Sample.at(batchEnd).value = value;
+  batchEnd += SAMPLE;
   return true;
 }
 

@@ -42,7 +42,12 @@ export function dropOutdated(series: Series): void {
 /** Adds a sample, or replaces the one with this time. */
 export function putSample(series: Series, time: i64, value: f64): void {
   if (series.count == 0 || time > series.newest) append(series, time, value);
-  else insert(series, series.chunkFrom(time), time, value);
+  else {
+    const index = series.chunkFrom(time);
+    const chunk = series.chunkAt(index);
+    const isInPlace = time == chunk.lastTime && chunk.users == 1 && chunk.replaceLast(value);
+    if (!isInPlace) insert(series, index, time, value);
+  }
   if (time < series.newest) return;
   series.newest = time;
   series.newestValue = value;
@@ -77,6 +82,28 @@ function beginChunk(series: Series, time: i64, value: f64): void {
   Sample.at(decoded).time = time;
   Sample.at(decoded).value = value;
   series.insertChunk(series.chunkCount, encodeChunk(decoded, 1));
+}
+
+/** Begins to append many samples, which the caller writes from the returned address on. It is after those of a short last chunk. */
+export function beginMany(series: Series): usize {
+  const last = series.chunkCount - 1;
+  if (series.count == 0 || <u32>series.chunkAt(last).count >= FULL >> 1) return decoded;
+  const end = series.chunkAt(last).decode(decoded);
+  series.removeChunks(last, last + 1);
+  return end;
+}
+
+/** Appends up to `SAMPLES_MAX` decoded samples. The last few may get a chunk of their own, which `beginMany` takes back. */
+export function endMany(series: Series, end: usize): void {
+  if (end == decoded) return;
+  for (let at = decoded; at < end; ) {
+    const count = <u32>(end - at) / SAMPLE;
+    const chunk = encodeChunk(at, count, count >= FULL);
+    series.insertChunk(series.chunkCount, chunk);
+    at += <u32>chunk.count * SAMPLE;
+  }
+  series.newest = Sample.at(end - SAMPLE).time;
+  series.newestValue = Sample.at(end - SAMPLE).value;
 }
 
 function insert(series: Series, index: u32, time: i64, value: f64): void {

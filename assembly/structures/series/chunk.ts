@@ -6,7 +6,7 @@
  * The columns' codes are chosen for the samples that the chunk has when it is written. Later samples are appended in
  * these codes, as long as they fit. Copies of a series share their chunks, and a shared chunk never changes.
  */
-import { alloc, free, usableSize } from "../../base/memory";
+import { alloc, free, roundedSize, smallerSize, usableSize } from "../../base/memory";
 import { BITS_SLACK, Bits } from "./bits";
 import { CODE_BITS_MAX, Code, Column, writeException } from "./column";
 import { choosePlaces, Decimal, RAW } from "./decimals";
@@ -29,9 +29,14 @@ const HEADER: u32 = offsetof<Chunk>() + 2 * offsetof<Column>();
 export const CHUNK_BYTES_MAX: u32 = HEADER + (SAMPLES_MAX * CODE_BITS_MAX) / 4 + BITS_SLACK;
 /** Decimals that take more bits than this may be smaller as raw doubles. */
 const GOOD_BITS: f64 = 16;
+/** Smaller allocations are rounded by so little that filling them is not worth the time. */
+const FILLED_BYTES_MIN: usize = 2048;
 
 const integers: usize = memory.data(SAMPLES_MAX * 8, 16);
 const draft: usize = memory.data(CHUNK_BYTES_MAX, 16);
+
+/** Whether the value that was measured last is no exception. */
+let isInteger: bool = false;
 
 export enum Appended {
   Done = 0,
@@ -45,6 +50,8 @@ export class Chunk {
   bitCount: u32;
   count: u16;
   places: i8;
+  /** The length of the last value's code. */
+  lastBits: u8;
 
   @inline static at(ptr: usize): Chunk {
     return changetype<Chunk>(ptr);
@@ -71,20 +78,50 @@ export class Chunk {
   /** Appends a sample if the chunk then takes at most `bytes`. */
   append(time: i64, value: f64, bytes: usize): Appended {
     const times = this.times;
-    const values = this.values;
     if (!times.fits(time)) return Appended.NoCode;
-    const timeMiss = Code.miss;
-    const isInteger = Decimal.fits(value, this.places);
-    if (isInteger ? !values.fits(Decimal.integer) : values.unit == 0) return Appended.NoCode;
-    const bits = times.bitsFor(timeMiss) + (isInteger ? values.bitsFor(Code.miss) : CODE_BITS_MAX);
-    if (bytes < bytesFor(this.bitCount + bits)) return Appended.NoRoom;
+    const miss = Code.miss;
+    const valueAt = this.bitCount + times.bitsFor(miss);
+    const result = this.measureValue(value, valueAt, bytes);
+    if (result != Appended.Done) return result;
     Bits.begin(this.ptr + HEADER, this.bitCount);
-    times.write(time, timeMiss);
-    if (isInteger) values.write(Decimal.integer, Code.miss);
-    else writeException(reinterpret<u64>(value));
-    this.bitCount = Bits.at;
+    times.write(time, miss);
+    this.writeValue(value);
     this.count++;
-    return Appended.Done;
+    return result;
+  }
+
+  /** Gives the last sample another value. Returns false, and changes nothing, if that does not fit. */
+  replaceLast(value: f64): bool {
+    const values = this.values;
+    const last = values.last;
+    const valueAt = this.bitCount - this.lastBits;
+    Bits.begin(this.ptr + HEADER, valueAt);
+    values.last -= values.read(0);
+    Code.isException = false;
+    if (this.measureValue(value, valueAt, usableSize(this.ptr)) != Appended.Done) {
+      values.last = last;
+      return false;
+    }
+    Bits.at = valueAt;
+    this.writeValue(value);
+    return true;
+  }
+
+  /** Prepares `writeValue`, for a code that begins at bit `at`. */
+  @inline private measureValue(value: f64, at: u32, bytes: usize): Appended {
+    const values = this.values;
+    isInteger = Decimal.fits(value, this.places);
+    if (isInteger ? !values.fits(Decimal.integer) : values.unit == 0) return Appended.NoCode;
+    const bits = isInteger ? values.bitsFor(Code.miss) : CODE_BITS_MAX;
+    return bytes < bytesFor(at + bits) ? Appended.NoRoom : Appended.Done;
+  }
+
+  @inline private writeValue(value: f64): void {
+    const at = Bits.at;
+    if (isInteger) this.values.write(Decimal.integer, Code.miss);
+    else writeException(reinterpret<u64>(value));
+    this.lastBits = <u8>(Bits.at - at);
+    this.bitCount = Bits.at;
   }
 
   /** Writes all samples to `target`. Returns their end. */
@@ -124,12 +161,10 @@ function bytesFor(bitCount: u32): u32 {
   return HEADER + (bitCount >> 3) + BITS_SLACK;
 }
 
-/** Returns a new chunk with 1 to `SAMPLES_MAX` samples. */
-export function encodeChunk(samples: usize, count: u32): Chunk {
+/** Returns a new chunk with 1 to `SAMPLES_MAX` samples. With `mayLeaveOut`, it has only as many as fill an allocation well. */
+export function encodeChunk(samples: usize, count: u32, mayLeaveOut: bool = false): Chunk {
   const chunk = Chunk.at(draft);
   chunk.users = 1;
-  chunk.bitCount = 0;
-  chunk.count = 0;
   for (let i: u32 = 0; i < count; i++) {
     store<i64>(integers + (i << 3), Sample.at(samples + i * SAMPLE).time);
   }
@@ -139,13 +174,27 @@ export function encodeChunk(samples: usize, count: u32): Chunk {
   if (bits > GOOD_BITS * <f64>count && planValues(chunk, samples, count, RAW) > bits) {
     planValues(chunk, samples, count, places);
   }
-  for (let i: u32 = 0; i < count; i++) {
-    const sample = Sample.at(samples + i * SAMPLE);
-    if (chunk.append(sample.time, sample.value, CHUNK_BYTES_MAX) != Appended.Done) unreachable();
+  if (!fill(chunk, samples, count, CHUNK_BYTES_MAX)) unreachable();
+  const rounded = roundedSize(chunk.usedBytes);
+  if (mayLeaveOut && rounded > FILLED_BYTES_MIN && rounded - chunk.usedBytes > rounded >> 6) {
+    fill(chunk, samples, count, smallerSize(rounded));
   }
   const ptr = alloc(chunk.usedBytes);
   memory.copy(ptr, draft, chunk.usedBytes);
   return Chunk.at(ptr);
+}
+
+/** Empties a chunk whose codes are chosen, and appends samples. Returns whether all fit. */
+function fill(chunk: Chunk, samples: usize, count: u32, bytes: usize): bool {
+  chunk.bitCount = 0;
+  chunk.count = 0;
+  chunk.times.last = chunk.times.origin;
+  chunk.values.last = chunk.values.origin;
+  for (let i: u32 = 0; i < count; i++) {
+    const sample = Sample.at(samples + i * SAMPLE);
+    if (chunk.append(sample.time, sample.value, bytes) != Appended.Done) return false;
+  }
+  return true;
 }
 
 /** Returns about how many bits the values take with this number of places. */

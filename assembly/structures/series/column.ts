@@ -9,7 +9,7 @@
  *
  * A column without a miss has no bits at all. All arithmetic wraps around, so any integers return.
  */
-import { Bits, lowBits } from "./bits";
+import { Bits } from "./bits";
 
 const LARGE_ZEROS: u32 = 16;
 const LENGTH_BITS: u32 = 7;
@@ -78,7 +78,7 @@ export class Column {
     const width = <u32>this.width;
     let miss: u64;
     if (high < LARGE_ZEROS && width <= 40) {
-      miss = ((<u64>high) << width) | ((bits >> (high + 1)) & lowBits(width));
+      miss = ((<u64>high) << width) | ((bits >> (high + 1)) & (((<u64>1) << width) - 1));
       Bits.at += high + 1 + width;
     } else {
       miss = readLong(high, width);

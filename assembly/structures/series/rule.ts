@@ -5,9 +5,9 @@ import { Aggregator, bucketStart, isVariance, laterBy, Summary } from "./summary
 
 export const NO_BUCKET: i64 = i64.MIN_VALUE;
 export const RULES_MAX: u32 = 1024;
-export const RULE_BYTES: u32 = offsetof<Rule>() + offsetof<Summary>();
+export const RULE_BYTES: u32 = offsetof<Rule>() + 2 * offsetof<Summary>();
 
-/* A `Summary` follows. */
+/* Two `Summary`s follow. */
 @unmanaged
 export class Rule {
   length: i64;
@@ -19,6 +19,8 @@ export class Rule {
   aggregator: Aggregator;
   /** During a write: the entry of the destination; 0 if it is gone. */
   entry: usize;
+  /** The summary has every sample of the open bucket, so adding them again would give the same bits. */
+  isWhole: bool;
 
   @inline static at(ptr: usize): Rule {
     return changetype<Rule>(ptr);
@@ -31,6 +33,7 @@ export class Rule {
     rule.alignment = alignment;
     rule.open = NO_BUCKET;
     rule.next = 0;
+    rule.isWhole = false;
     rule.target = target;
     rule.aggregator = aggregator;
     rule.summary.reset();
@@ -42,6 +45,11 @@ export class Rule {
   }
   @inline get summary(): Summary {
     return Summary.at(this.ptr + offsetof<Rule>());
+  }
+
+  /** The summary as it was before the newest sample. Valid while `isWhole`. */
+  @inline get earlier(): Summary {
+    return Summary.at(this.ptr + offsetof<Rule>() + offsetof<Summary>());
   }
 
   bucketOf(time: i64): i64 {

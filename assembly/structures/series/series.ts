@@ -225,10 +225,13 @@ export function nameSeries(ptr: usize, key: usize, length: u32): bool {
   return true;
 }
 
-/** Returns 0 when memory is short. */
+/** The copy has no rules and no source. Returns 0 when memory is short. */
 export function seriesCopy(ptr: usize): usize {
   const series = Series.at(ptr);
-  return hasRoom(0, series.ownBytes + Registry.growthBytes(1)) ? series.copy().ptr : 0;
+  if (!hasRoom(0, series.ownBytes + Registry.growthBytes(1))) return 0;
+  const copy = series.copy();
+  copy.dropLinks();
+  return copy.ptr;
 }
 
 /** Estimates the chunks' bytes from `samples` of them (0: all). */

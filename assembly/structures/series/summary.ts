@@ -70,6 +70,10 @@ export class Summary {
     this.last = NaN;
   }
 
+  copyFrom(other: Summary): void {
+    memory.copy(changetype<usize>(this), changetype<usize>(other), offsetof<Summary>());
+  }
+
   reset(): void {
     this.clear();
     this.endLineAt(0, NaN);

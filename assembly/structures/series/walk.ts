@@ -76,11 +76,17 @@ export function firstSample(series: Series, from: i64, to: i64, isReverse: bool 
   return Walk.next();
 }
 
+/** A search for a number gives up after so many NaNs, because it is done in one step. */
+const NAN_RUN_MAX: u32 = 16384;
+
 /** As `firstSample`, but skips NaN. */
 export function firstNumber(series: Series, from: i64, to: i64, isReverse: bool): usize {
-  let at = firstSample(series, from, to, isReverse);
-  while (at != 0 && F64.isNaN(Sample.at(at).value)) at = Walk.next();
-  return at;
+  Walk.begin(series, from, to, isReverse);
+  for (let skipped: u32 = 0; skipped < NAN_RUN_MAX; skipped++) {
+    const at = Walk.next();
+    if (at == 0 || !F64.isNaN(Sample.at(at).value)) return at;
+  }
+  return 0;
 }
 
 export function numberAfter(series: Series, time: i64): usize {

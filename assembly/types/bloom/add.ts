@@ -1,8 +1,10 @@
 /** BF.ADD, BF.MADD and BF.INSERT. The journal gets BF.MADD with the items up to the first that was refused. */
+
 import { ValueType } from "../../abi";
 import { Arg, argc, slot } from "../../base/frame";
 import { alloc, canAllocate, free } from "../../base/memory";
 import { Entry } from "../../keyspace/entry";
+import { isReplayed } from "../../keyspace/import-mode";
 import { Journal } from "../../keyspace/journal";
 import { currentDatabase, rejectType, willChange } from "../../keyspace/keyspace";
 import {
@@ -22,7 +24,6 @@ import {
   filterHas,
   LAYERS_MAX,
 } from "../../structures/bloom/filter";
-import { isReplayed } from "../string/options";
 import { countChange, findForWrite, mayTake, NOT_FOUND } from "./common";
 import { createFilter, TOO_LARGE, Wanted } from "./create";
 
@@ -77,8 +78,10 @@ function addItems(first: u32, isList: bool, mayCreate: bool): void {
   else if (e == 0) replyError(NOT_FOUND);
   if (e != 0) {
     const end = addEach(e, first, outcomes);
-    if (isList) replyArray(end - first);
-    for (let i = first; i < end; i++) replyOutcome(load<u8>(outcomes + i));
+    // The host notices a failed write of a primary or a file only if the whole reply is an error.
+    const isAlone = isReplayed() && <i32>load<u8>(outcomes + end - 1) > Outcome.Full;
+    if (isList && !isAlone) replyArray(end - first);
+    for (let i = isAlone ? end - 1 : first; i < end; i++) replyOutcome(load<u8>(outcomes + i));
   }
   free(outcomes);
 }

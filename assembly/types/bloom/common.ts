@@ -1,9 +1,11 @@
 /** What the commands of Bloom filters share. Each has one key, its first argument. */
+
 import { Encoding, ValueType } from "../../abi";
 import { Arg, slot } from "../../base/frame";
 import { canAllocateAll } from "../../base/memory";
 import { Entry, setPointer } from "../../keyspace/entry";
 import { fitsMemoryLimits } from "../../keyspace/eviction";
+import { isReplayed } from "../../keyspace/import-mode";
 import {
   addEntry,
   currentDatabase,
@@ -15,7 +17,6 @@ import { replyError } from "../../protocol/reply";
 import { noteModuleType } from "../../rdb/later-values";
 import { Filter, LAYER_BYTES_MAX } from "../../structures/bloom/filter";
 import { DirtyCount } from "../dirty";
-import { isReplayed } from "../string/options";
 
 export const NOT_FOUND = "ERR not found";
 /** Less than this may exceed `maxmemory`, as any small write does. */

@@ -4,7 +4,7 @@
  */
 
 import { Arg, argc, now } from "../../base/frame";
-import { keepsPastTimes } from "../../keyspace/import-mode";
+import { isReplayed, keepsPastTimes } from "../../keyspace/import-mode";
 import { ParseArg } from "../../protocol/arguments";
 import { parsedInt64, parseInt64 } from "../../protocol/number";
 import {
@@ -16,7 +16,7 @@ import {
   replyInvalidExpiry,
   SYNTAX,
 } from "../../protocol/reply";
-import { expiryOption, isReplayed, Option } from "../string/options";
+import { expiryOption, Option } from "../string/options";
 
 /** Bits for the conditions of HEXPIRE, about a field's expiry time, and of HSETEX, about what exists. */
 export enum Condition {

@@ -28,6 +28,8 @@ import { RdbReader } from "../../rdb/reader";
 import { Restoring } from "../../rdb/restoring";
 import { Setting } from "../../settings";
 import { DirtyCount } from "../dirty";
+import { isSeries, seriesOf } from "../series/common";
+import { mayUseLinks } from "../series/links";
 import { journalRestore, prepareRestoreJournal } from "./restore-journal";
 
 /**
@@ -79,7 +81,8 @@ function refuse(text: string): bool {
   return false;
 }
 
-export function restore(): void {
+/** `mayUse` says whether the client may read and write a key that the command does not name. */
+export function restore(mayUse: (key: usize, length: u32) => bool): void {
   if (!parseOptions()) return;
   const database = currentDatabase();
   const key = Arg.ptr(1);
@@ -109,7 +112,7 @@ export function restore(): void {
     replyError("ERR DUMP payload version or checksum are wrong");
     return;
   }
-  restoreValid(database, expireAt);
+  restoreValid(database, expireAt, mayUse);
 }
 
 /** Begins this client's value, or continues it. Returns false if the command must wait for that of another client. */
@@ -151,7 +154,11 @@ function matchesChecksum(wanted: u64): bool {
 }
 
 /** Reads the value of a payload whose checksum is correct, or continues to read it. */
-function restoreValid(database: Database, given: i64): void {
+function restoreValid(
+  database: Database,
+  given: i64,
+  mayUse: (key: usize, length: u32) => bool,
+): void {
   const payload = Arg.ptr(3);
   const end = payload + Arg.length(3) - FOOTER_BYTES;
   const at = payload + Restoring.at;
@@ -178,7 +185,12 @@ function restoreValid(database: Database, given: i64): void {
   let e: usize = 0;
   if (isString) e = readStringEntry(key, keyLength, stored, clock);
   else if (Loading.ptr != 0) e = loadedEntry(key, keyLength, stored, clock);
-  if (e != 0) put(database, e, expires, expireAt);
+  if (isSeries(e) && !mayUseLinks(seriesOf(e), mayUse)) {
+    freeEntry(e);
+    replyError(
+      "NOPERM this user may not read and write the keys that the rules of this series name",
+    );
+  } else if (e != 0) put(database, e, expires, expireAt);
   else if (RdbReader.status == LoadStatus.OutOfMemory) replyOutOfMemory();
   else {
     // An empty payload has no type.

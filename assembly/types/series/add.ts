@@ -1,16 +1,26 @@
 /** The commands that add and delete samples. The journal gets real times, and only samples that were stored. */
-import { ClientFlag, Notify } from "../../abi";
-import { Arg, argc, clientFlags, dropReply, now, Settings } from "../../base/frame";
+
+import { Notify } from "../../abi";
+import { Arg, argc, commandFailed, now, replyAt, replyMark, Settings } from "../../base/frame";
 import { alloc, free } from "../../base/memory";
+import { TimeSlice } from "../../base/time-slices";
+import { isImportSource, isReplayed } from "../../keyspace/import-mode";
 import { Journal } from "../../keyspace/journal";
 import { currentDatabase } from "../../keyspace/keyspace";
-import { replyArray, replyError, replyInt, replyOutOfMemory } from "../../protocol/reply";
+import {
+  keepOnlyError,
+  replyArray,
+  replyError,
+  replyInt,
+  replyOutOfMemory,
+} from "../../protocol/reply";
+import { LABELS_BYTES_MAX } from "../../rdb/series";
 import { Setting } from "../../settings";
 import { deleteSamples, putSample, visibleFrom } from "../../structures/series/change";
 import { Sample } from "../../structures/series/chunk";
 import { Registry } from "../../structures/series/registry";
 import { Rule } from "../../structures/series/rule";
-import { CHANGE_BYTES, hasRoom, Policy, Series } from "../../structures/series/series";
+import { CHANGE_BYTES, Policy, Series } from "../../structures/series/series";
 import { countSamples, firstSample } from "../../structures/series/walk";
 import { DirtyCount } from "../dirty";
 import {
@@ -18,7 +28,6 @@ import {
   changeSeries,
   ensureRoom,
   findSeries,
-  isReplayed,
   isSeries,
   lookupArgument,
   naturalAt,
@@ -30,9 +39,9 @@ import {
   valueAt,
 } from "./common";
 import { compactAgain, compactNewest } from "./compaction";
-import { createFromOptions, newSeriesBytes } from "./create";
-import { addDefaultRules, countDefaultRules } from "./default-rules";
-import { prepareLinks } from "./links";
+import { addSeries, newSeriesBytes, seriesFromOptions } from "./create";
+import { ADDED_BYTES, addDefaultRules, countDefaultRules } from "./default-rules";
+import { prepareLinks, targetOf } from "./links";
 import { has, Option, Options } from "./options";
 
 const HOUR_MS: i64 = 3_600_000;
@@ -52,19 +61,29 @@ function journalBytes(): usize {
   return bytes;
 }
 
-/** Creates the series in the first argument. Returns its entry; 0 after an error reply. */
-function createForSample(): usize {
+/** Creates the series in the first argument, if it takes this time. Returns its entry; 0 after an error reply. */
+function createForSample(time: i64): usize {
   if (!Options.check()) return 0;
+  if (countDefaultRules() > 0 && Options.labelsBytes + ADDED_BYTES > LABELS_BYTES_MAX) {
+    refuse("the labels are longer than 1 MB");
+    return 0;
+  }
   const count = countDefaultRules() + 1;
   const bytes = <usize>min<u64>(<u64>newSeriesBytes() * count * 4, 1 << 31);
   if (!ensureRoom(bytes + count * CHANGE_BYTES, max(newSeriesBytes(), Registry.growthBytes(count))))
     return 0;
-  if (!Journal.reserve((journalBytes() * 2 + 1024) * count)) {
+  const journaled = (journalBytes() * 2 + 1024) * count;
+  if (!Journal.reserve(journaled)) {
     replyOutOfMemory();
     return 0;
   }
-  const e = createFromOptions();
-  addDefaultRules(e);
+  const series = seriesFromOptions();
+  if (!takesTime(series, time)) {
+    series.release();
+    return 0;
+  }
+  const e = addSeries(series);
+  addDefaultRules(e, journaled);
   return e;
 }
 
@@ -73,10 +92,33 @@ function createForSample(): usize {
  * A series whose times are ahead of our clock anyway may count in other units, or our clock may be wrong.
  */
 function isFarAhead(series: Series, time: i64): bool {
-  if (series.retention == 0 || time <= now) return false;
-  const isOnClock = series.count > 0 && series.newest - now <= max(series.retention, HOUR_MS);
+  const retention = time <= now ? <i64>0 : shortestRetention(series);
+  if (retention == 0) return false;
+  const isOnClock = series.count > 0 && series.newest - now <= max(retention, HOUR_MS);
   if (!isOnClock && !Settings.isOn(Setting.SeriesFollowClock)) return false;
-  return time - max(now, series.newest) > max(series.retention >> 1, HOUR_MS);
+  return time - max(now, series.newest) > max(retention >> 1, HOUR_MS);
+}
+
+/** Of the series and its destinations; 0 if none has one. */
+function shortestRetention(series: Series): i64 {
+  let shortest = series.retention;
+  for (let at = series.rules; at != 0; at = Rule.at(at).next) {
+    const target = targetOf(currentDatabase(), series, Rule.at(at), false);
+    const retention: i64 = target == 0 ? 0 : seriesOf(target).retention;
+    if (shortest == 0 || (retention != 0 && retention < shortest)) shortest = retention;
+  }
+  return shortest;
+}
+
+/** Returns false after an error reply. Our clock has no say in what a primary or a file has stored. */
+function takesTime(series: Series, time: i64): bool {
+  const usesClock = !isReplayed() && !isImportSource();
+  const oldest = usesClock ? shownFrom(series) : visibleFrom(series);
+  if (time < oldest) return refuse("Timestamp is older than retention");
+  if (!usesClock || !isFarAhead(series, time)) return true;
+  return refuse(
+    "Timestamp is far ahead of the server's clock, and would put the series' samples out of retention",
+  );
 }
 
 function isIgnored(series: Series, time: i64, value: f64): bool {
@@ -102,13 +144,7 @@ function merge(policy: Policy, old: f64, value: f64): f64 {
 /** Replies the sample's time or an error. Returns whether it was stored. */
 function addSample(e: usize, time: i64, value: f64, chosen: Policy, journaled: usize): bool {
   const known = seriesOf(e);
-  const isOwn = !isReplayed();
-  const oldest = isOwn ? shownFrom(known) : visibleFrom(known);
-  if (time < oldest) return refuse("Timestamp is older than retention");
-  if (isOwn && isFarAhead(known, time))
-    return refuse(
-      "Timestamp is far ahead of the server's clock, and would put the series' samples out of retention",
-    );
+  if (!takesTime(known, time)) return false;
   const policy = chosen == Policy.None ? <Policy>known.policy : chosen;
   if (policy == Policy.Last && isIgnored(known, time, value)) {
     replyInt(known.newest);
@@ -128,7 +164,10 @@ function addSample(e: usize, time: i64, value: f64, chosen: Policy, journaled: u
   const series = changeSeries(e);
   putSample(series, time, value);
   if (isNewest) compactNewest(series, time, value);
-  else compactAgain(series, time, time);
+  else {
+    compactAgain(series, time, time, time == series.newest);
+    TimeSlice.addHeavy();
+  }
   DirtyCount.increment();
   replyInt(time);
   return true;
@@ -144,7 +183,7 @@ export function add(): bool {
   if (has(Option.OnDuplicate) && chosen == Policy.None) return refuse("Unknown DUPLICATE_POLICY");
   let e = lookupArgument(1, true);
   if (e != 0 && !isSeries(e)) return refuse(NOT_A_SERIES);
-  if (e == 0) e = createForSample();
+  if (e == 0) e = createForSample(time);
   if (e == 0 || !addSample(e, time, value, chosen, journalBytes())) return false;
   notifyOf(seriesOf(e), "ts.add");
   if (!Journal.begin(currentDatabase().index, chosen == Policy.None ? 4 : 6)) return true;
@@ -174,12 +213,10 @@ export function mAdd(): void {
   let count: u32 = 0;
   replyArray(argc / 3);
   for (let index: u32 = 1; index < argc; index += 3) {
-    const isRefused = !addOneOfMany(index, journaled);
-    if (!isRefused) store<u32>(stored + (count++ << 2), index);
-    // An error inside the array would not tell the host that a replica's data differs now.
-    if (isRefused && (clientFlags & ClientFlag.Primary) != 0 && !hasRoom(CHANGE_BYTES << 2)) {
-      dropReply();
-      replyOutOfMemory();
+    const offset = replyAt - replyMark;
+    if (addOneOfMany(index, journaled)) store<u32>(stored + (count++ << 2), index);
+    else if (commandFailed && isReplayed()) {
+      keepOnlyError(offset);
       break;
     }
   }
@@ -212,7 +249,7 @@ export function incrBy(isDecrement: bool): bool {
   const time = has(Option.Timestamp) ? timeAt(Options.at(Option.Timestamp)) : now;
   if (time < 0) return false;
   let e = lookupArgument(1, true);
-  if (e == 0) e = createForSample();
+  if (e == 0) e = createForSample(time);
   if (e == 0 || !requireSeries(e)) return false;
   const series = seriesOf(e);
   if (time < series.newest)
@@ -243,7 +280,7 @@ export function del(): bool {
   for (let at = known.rules; at != 0; at = Rule.at(at).next) {
     if (Rule.at(at).entry == 0 || max<i64>(Rule.at(at).bucketOf(from), 0) >= visibleFrom(known))
       continue;
-    // The newest sample may come from a wrong clock, and must not be kept by the retention that it has moved.
+    // The newest sample can always be deleted, because it may come from a wrong clock.
     if (from != known.newest)
       return refuse(
         "When a series has compactions, deleting samples or compaction buckets beyond the series retention period is not possible",
@@ -253,7 +290,7 @@ export function del(): bool {
   if (from > to) return true;
   const series = changeSeries(e);
   deleteSamples(series, from, to);
-  compactAgain(series, from, to);
+  compactAgain(series, from, to, false);
   notifyOf(series, "ts.del");
   DirtyCount.increment();
   Journal.verbatim(currentDatabase().index);

@@ -1,9 +1,8 @@
 /** What the commands on time series share: their errors, their numbers, and finding a series. */
-import { ClientFlag, Notify, ValueType } from "../../abi";
-import { Arg, clientFlags, now, Settings } from "../../base/frame";
+import { Notify, ValueType } from "../../abi";
+import { Arg, now, Settings } from "../../base/frame";
 import { sameIgnoringCase } from "../../command-table";
 import { Entry, setPointer } from "../../keyspace/entry";
-import { keepsPastTimes } from "../../keyspace/import-mode";
 import {
   currentDatabase,
   lookupRead,
@@ -88,11 +87,6 @@ export function changeSeries(e: usize): Series {
 
 export function notifyOf(series: Series, event: string, kind: Notify = Notify.Module): void {
   notify(kind, event, currentDatabase().index, series.key.bytes, series.key.length);
-}
-
-/** Returns whether the command repeats a write that another server, or this one before a restart, has accepted. */
-export function isReplayed(): bool {
-  return (clientFlags & ClientFlag.Primary) != 0 || keepsPastTimes();
 }
 
 /** Returns the time before which reads show nothing. */

@@ -18,16 +18,33 @@ export function compactNewest(series: Series, time: i64, value: f64): void {
       rule.extendLine(rule.summary, rule.open, time, value);
       if (rule.summary.countFor(rule.aggregator) > 0) writeBucket(rule, rule.open, rule.summary);
       rule.summary.clear();
+      rule.isWhole = true;
     }
+    if (rule.aggregator == Aggregator.Twa && !F64.isNaN(value)) finishLine(series, rule);
     rule.open = bucket;
+    rule.earlier.copyFrom(rule.summary);
     rule.add(rule.summary, bucket, time, value);
   }
 }
 
+/** A bucket that NaN has closed still lacks the line to the next number. */
+function finishLine(series: Series, rule: Rule): void {
+  if (F64.isNaN(rule.summary.lineValue)) return;
+  const bucket = rule.bucketOf(rule.summary.lineTime);
+  if (bucket != rule.open && max<i64>(bucket, 0) >= keptFrom(series))
+    sumAgain(series, rule, bucket);
+}
+
 /** After any other change from `from` to `to`, which are at most the newest time before it. */
-export function compactAgain(series: Series, from: i64, to: i64): void {
+export function compactAgain(series: Series, from: i64, to: i64, isNewestReplaced: bool): void {
   for (let at = series.rules; at != 0; at = Rule.at(at).next) {
     const rule = Rule.at(at);
+    // A counter replaces its newest sample all the time.
+    if (isNewestReplaced && rule.isWhole && rule.aggregator != Aggregator.Twa) {
+      rule.summary.copyFrom(rule.earlier);
+      rule.add(rule.summary, rule.open, from, series.newestValue);
+      continue;
+    }
     const first = rule.bucketOf(from);
     const last = rule.bucketOf(to);
     sumAgain(series, rule, first);
@@ -38,6 +55,7 @@ export function compactAgain(series: Series, from: i64, to: i64): void {
     if (rule.aggregator == Aggregator.Twa) sumNeighbours(series, rule, from, to);
     if (series.count == 0) {
       rule.open = NO_BUCKET;
+      rule.isWhole = false;
       rule.summary.reset();
     } else if (rule.open > series.newest) sumAgain(series, rule, rule.bucketOf(series.newest));
   }
@@ -69,11 +87,15 @@ function sumAgain(series: Series, rule: Rule, bucket: i64): void {
   if (before != 0) summary.endLineAt(Sample.at(before).time, Sample.at(before).value);
   Walk.begin(series, bucket, end);
   for (let at = Walk.next(); at != 0; at = Walk.next()) {
+    if (Sample.at(at).time == series.newest) rule.earlier.copyFrom(summary);
     rule.add(summary, bucket, Sample.at(at).time, Sample.at(at).value);
   }
   const after = hasLine ? numberAfter(series, end) : 0;
   if (after != 0) rule.extendLine(summary, bucket, Sample.at(after).time, Sample.at(after).value);
-  if (isOpen) rule.open = bucket;
+  if (isOpen) {
+    rule.open = bucket;
+    rule.isWhole = true;
+  }
   if (!isOpen && summary.countFor(rule.aggregator) > 0) writeBucket(rule, bucket, summary);
   else deleteBuckets(rule, max<i64>(bucket, 0), max<i64>(bucket, 0));
 }

@@ -39,7 +39,7 @@ export function create(): void {
     return;
   }
   if (!ensureRoom(0, newSeriesBytes())) return;
-  notifyOf(seriesOf(createFromOptions()), "ts.create");
+  notifyOf(seriesOf(addSeries(seriesFromOptions())), "ts.create");
   replyOk();
 }
 
@@ -47,11 +47,11 @@ export function newSeriesBytes(): usize {
   return Registry.growthBytes(1) + Options.labelsBytes + 2 * Arg.length(1) + 1024;
 }
 
-/** Creates the series in the first argument. Returns its entry. */
-export function createFromOptions(): usize {
+/** Returns a series for the key in the first argument. */
+export function seriesFromOptions(): Series {
   const series = Series.make(Name.make(Arg.ptr(1), Arg.length(1)), Name.make(0, 0));
   Options.initialize(series);
-  return addSeries(series);
+  return series;
 }
 
 /** Adds a series whose key does not exist, and journals it. Returns its entry. */

@@ -1,8 +1,10 @@
 /** `ts-compaction-policy`: the rules and destinations that a series gets when a sample creates it. */
+
 import { DefaultRule, defaultRulesMax } from "../../abi";
 import { copyBytes, writeText } from "../../base/bytes";
 import { clusterEnabled, Settings } from "../../base/frame";
 import { alloc, free } from "../../base/memory";
+import { Journal } from "../../keyspace/journal";
 import { currentDatabase, lookupWrite, slotOf } from "../../keyspace/keyspace";
 import { writeInt64 } from "../../protocol/number";
 import { Setting } from "../../settings";
@@ -16,7 +18,7 @@ import { applyDefaults } from "./options";
 import { link } from "./rules";
 
 /** For what a destination adds to its source's key, or to its labels. */
-const ADDED_BYTES: u32 = 96;
+export const ADDED_BYTES: u32 = 96;
 
 const rules: usize = memory.data(defaultRulesMax * DefaultRule.Size * 8, 16);
 
@@ -33,7 +35,8 @@ function field(index: u32, name: DefaultRule): i64 {
   return <i64>load<f64>(rules + ((index * DefaultRule.Size + name) << 3));
 }
 
-export function addDefaultRules(e: usize): void {
+/** `journalBytes` are reserved for the whole command. */
+export function addDefaultRules(e: usize, journalBytes: usize): void {
   for (let index: u32 = 0; index < countDefaultRules(); index++) {
     const aggregator = <Aggregator>field(index, DefaultRule.Aggregator);
     const length = field(index, DefaultRule.Length);
@@ -54,15 +57,15 @@ export function addDefaultRules(e: usize): void {
     }
     free(key.ptr);
     // A destination may have outlived an earlier source with this key.
-    if (isFree(target)) link(e, target, aggregator, length, alignment);
+    if (isFree(target, journalBytes)) link(e, target, aggregator, length, alignment);
   }
 }
 
-function isFree(e: usize): bool {
+function isFree(e: usize, journalBytes: usize): bool {
   if (!isSeries(e) || seriesOf(e).rules != 0) return false;
-  return (
-    sourceOf(currentDatabase(), seriesOf(e), false) == 0 && hasRoom(0, seriesOf(e).changeBytes)
-  );
+  if (!hasRoom(0, seriesOf(e).changeBytes) || !Journal.reserve(seriesOf(e).ownBytes + journalBytes))
+    return false;
+  return sourceOf(currentDatabase(), seriesOf(e), true) == 0;
 }
 
 function isInOtherSlot(key: Name, other: Name): bool {

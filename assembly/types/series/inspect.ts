@@ -1,6 +1,8 @@
 /** TS.GET and TS.INFO. */
+
 import { Arg, argc, replyLost, resp3 } from "../../base/frame";
 import { usableSize } from "../../base/memory";
+import { Database } from "../../keyspace/database";
 import { currentDatabase } from "../../keyspace/keyspace";
 import {
   replyArray,
@@ -23,8 +25,8 @@ import { replyEntries, replyLabels, replyName, replyRow, replyWord } from "./rep
 const latest: usize = memory.data(16, 16);
 
 /** Returns the sample that the open bucket of the series' source would give, or 0. */
-export function openSample(series: Series): usize {
-  const source = sourceOf(currentDatabase(), series, false);
+export function openSample(database: Database, series: Series): usize {
+  const source = sourceOf(database, series, false);
   if (source == 0) return 0;
   const rule = Rule.at(seriesOf(source).ruleFor(series.key));
   if (rule.open == NO_BUCKET || rule.summary.countFor(rule.aggregator) == 0) return 0;
@@ -47,7 +49,7 @@ export function get(): void {
   }
   const e = findSeries(1, false);
   if (e == 0) return;
-  let sample = argc == 3 ? openSample(seriesOf(e)) : 0;
+  let sample = argc == 3 ? openSample(currentDatabase(), seriesOf(e)) : 0;
   if (sample == 0) sample = newestSample(seriesOf(e));
   if (sample == 0) replyArray(0);
   else replyRow(sample, 1);

@@ -59,6 +59,15 @@ export class Record {
   }
 }
 
+/** A series of which the job is a user. */
+@unmanaged
+export class Pin {
+  /** With LATEST, the sample of its open bucket; the time is -1 if there is none. */
+  time: i64;
+  value: f64;
+  series: Series;
+}
+
 const JOB_BYTES: u32 =
   offsetof<Job>() + offsetof<Summary>() + Buffer.Count * offsetof<ByteStream>();
 
@@ -92,9 +101,12 @@ export class Job {
     const first = changetype<usize>(this) + offsetof<Job>() + offsetof<Summary>();
     return changetype<ByteStream>(first + index * offsetof<ByteStream>());
   }
-  /** The series that may match, as they were when the query began. The job is one of their users. */
+  /** A `Pin` for each series that may match, as it was when the query began. */
   @inline get pinned(): ByteStream {
     return this.buffer(Buffer.Pinned);
+  }
+  @inline get pin(): Pin {
+    return changetype<Pin>(this.pinned.base + this.series);
   }
   @inline get part(): ByteStream {
     return this.buffer(Buffer.Part);
@@ -151,10 +163,13 @@ export function dropJob(client: ClientState): void {
 
 /** Ends the use of the current series. */
 export function unpin(job: Job): void {
-  const series = load<Series>(job.pinned.base + job.series);
+  endUse(job.pin.series);
+  job.series += offsetof<Pin>();
+}
+
+export function endUse(series: Series): void {
   if (series.users > 1) series.release();
   else discardValue(ValueType.Series, Encoding.Series, series.ptr);
-  job.series += sizeof<usize>();
 }
 
 export function release(buffer: ByteStream): void {

@@ -3,10 +3,12 @@
  * while both name each other. So deleting a key ends its rules without touching another key, and both sides can be
  * saved, restored and migrated in any order.
  */
+
 import { SlotState } from "../../abi";
 import { clusterEnabled } from "../../base/frame";
 import { free } from "../../base/memory";
 import { Database, find } from "../../keyspace/database";
+import { isImportSource, isReplayed } from "../../keyspace/import-mode";
 import { Journal } from "../../keyspace/journal";
 import { currentDatabase, isExpired, lookupWrite, slotOf } from "../../keyspace/keyspace";
 import { MovingKeys } from "../../keyspace/moving-keys";
@@ -15,7 +17,7 @@ import { replyError, replyOutOfMemory } from "../../protocol/reply";
 import { NAME_HEADER, Name } from "../../structures/series/names";
 import { Rule } from "../../structures/series/rule";
 import { Series } from "../../structures/series/series";
-import { changeSeries, ensureRoom, isReplayed, isSeries, seriesOf } from "./common";
+import { changeSeries, ensureRoom, isSeries, seriesOf } from "./common";
 
 /** Returns the entry of a series, or 0. Only a write deletes one that has expired; it has reserved the journal for that. */
 export function seriesNamed(database: Database, key: Name, isWrite: bool): usize {
@@ -75,7 +77,7 @@ export function prepareLinks(series: Series, journalBytes: usize, withSource: bo
     if (source != 0) bytes += seriesOf(source).changeBytes;
     waits = waits || isAway(Name.at(series.source), source != 0);
   }
-  if (!waits || isReplayed()) return ensureRoom(bytes, series.chunkCount << 3);
+  if (!waits || isReplayed() || isImportSource()) return ensureRoom(bytes, series.chunkCount << 3);
   replyError("TRYAGAIN A series of this key's rules is being migrated");
   return false;
 }
@@ -119,4 +121,12 @@ export function dropEndedRules(series: Series): void {
     at = rule.next;
     if (targetOf(currentDatabase(), series, rule, true) == 0) series.removeRule(rule);
   }
+}
+
+/** A payload can name any key, and so revive a rule that leads to or from another user's series. */
+export function mayUseLinks(series: Series, mayUse: (key: usize, length: u32) => bool): bool {
+  for (let at = series.rules; at != 0; at = Rule.at(at).next) {
+    if (!mayUse(Rule.at(at).target.bytes, Rule.at(at).target.length)) return false;
+  }
+  return series.source == 0 || mayUse(Name.at(series.source).bytes, Name.at(series.source).length);
 }

@@ -28,7 +28,7 @@ import { Entry } from "../../keyspace/entry";
 import { currentDatabase } from "../../keyspace/keyspace";
 import { replyArray, replyOutOfMemory, replySet } from "../../protocol/reply";
 import { putSample } from "../../structures/series/change";
-import { SAMPLE, Sample } from "../../structures/series/chunk";
+import { SAMPLE, SAMPLES_MAX } from "../../structures/series/chunk";
 import { NAME_HEADER, Name } from "../../structures/series/names";
 import { Registry } from "../../structures/series/registry";
 import { hasRoom, Series } from "../../structures/series/series";
@@ -37,7 +37,19 @@ import { beginPart, isCovered, mayAnswer, replyPart } from "./coverage";
 import { addRow, beginRange, continueRange } from "./evaluate";
 import { bitsOfFilters, matchesFilters } from "./filter";
 import { newestSample, openSample } from "./inspect";
-import { beginJob, dropJob, extend, Job, Record, release, Stage, unpin, Work } from "./job";
+import {
+  beginJob,
+  dropJob,
+  endUse,
+  extend,
+  Job,
+  Pin,
+  Record,
+  release,
+  Stage,
+  unpin,
+  Work,
+} from "./job";
 import { seriesNamed } from "./links";
 import { parseQuery, Query, QueryKind } from "./query";
 import { replyEntries } from "./replies";
@@ -104,21 +116,27 @@ function pinCandidates(job: Job): void {
   }
 }
 
-/** With LATEST, the job gets a copy of the series that has the open bucket, too. */
 function pin(job: Job, series: Series): void {
-  const open = Query.showsOpen ? openSample(series) : 0;
-  if (open != 0 && !hasRoom(series.changeBytes, series.ownBytes + Registry.growthBytes(1))) {
-    loseReply(false);
-    return;
-  }
-  const cell = extend(job.pinned, sizeof<usize>());
+  const cell = extend(job.pinned, offsetof<Pin>());
   if (cell == 0) return;
-  if (open == 0) series.users++;
-  else {
-    series = series.copy();
-    putSample(series, Sample.at(open).time, Sample.at(open).value);
-  }
-  store<usize>(cell, series.ptr);
+  const open: usize = Query.showsOpen ? openSample(currentDatabase(), series) : 0;
+  const added = changetype<Pin>(cell);
+  added.time = -1;
+  if (open != 0) memory.copy(cell, open, SAMPLE);
+  added.series = series;
+  series.users++;
+}
+
+/** Lets the job read a copy of the current series that has the open bucket, too. Returns false when memory is short. */
+function addOpenSample(current: Pin): bool {
+  const series = current.series;
+  if (!hasRoom(series.changeBytes, series.ownBytes + Registry.growthBytes(1)))
+    return loseReply(false);
+  current.series = series.copy();
+  putSample(current.series, current.time, current.value);
+  Work.left -= <i32>(series.chunkCount + SAMPLES_MAX * 4);
+  endUse(series);
+  return true;
 }
 
 /** Returns false after an error reply. */
@@ -128,7 +146,7 @@ function step(job: Job, mayRead: (key: usize, length: u32) => bool): bool {
       beginSeries(job, mayRead);
       break;
     case Stage.Evaluate:
-      if (!continueRange(job, load<Series>(job.pinned.base + job.series))) break;
+      if (!continueRange(job, job.pin.series)) break;
       unpin(job);
       job.stage = Stage.BeginSeries;
       break;
@@ -157,7 +175,7 @@ function beginSeries(job: Job, mayRead: (key: usize, length: u32) => bool): void
     job.stage = Stage.Order;
     return;
   }
-  const series = load<Series>(job.pinned.base + job.series);
+  const series = job.pin.series;
   const key = series.key;
   Work.left -= RECORD_WORK + <i32>(Query.filterBytes >> 3);
   const isWanted =
@@ -178,11 +196,14 @@ function beginSeries(job: Job, mayRead: (key: usize, length: u32) => bool): void
     labelsLength,
   );
   if (Query.kind <= QueryKind.MRange) {
-    beginRange(job, series);
+    if (job.pin.time >= 0 && !addOpenSample(job.pin)) return;
+    beginRange(job, job.pin.series);
     job.stage = Stage.Evaluate;
     return;
   }
-  const newest = Query.kind == QueryKind.MGet ? newestSample(series) : 0;
+  let newest: usize = 0;
+  if (Query.kind == QueryKind.MGet)
+    newest = job.pin.time >= 0 ? changetype<usize>(job.pin) : newestSample(series);
   const row: usize = newest == 0 ? 0 : addRow(job);
   if (row != 0) memory.copy(row, newest, SAMPLE);
   unpin(job);

@@ -1,4 +1,5 @@
 /** With `ts-retention-follows-clock`, active expiry deletes the series whose samples are all out of retention. */
+
 import { now, Settings } from "../../base/frame";
 import {
   countDatabases,
@@ -16,6 +17,7 @@ import { Registry } from "../../structures/series/registry";
 import { Rule } from "../../structures/series/rule";
 import { Series } from "../../structures/series/series";
 import { seriesOf } from "./common";
+import { openSample } from "./inspect";
 import { isSlotMoving, seriesNamed, sourceOf, targetOf } from "./links";
 
 /** Counts down, so that the cell that takes the place of a deleted series has been looked at. */
@@ -47,7 +49,9 @@ function isFamilyAlive(database: Database, member: Series): bool {
   if (isAlive(source)) return true;
   const series = source == 0 ? member : seriesOf(source);
   for (let at = series.rules; at != 0; at = Rule.at(at).next) {
-    if (isAlive(targetOf(database, series, Rule.at(at), false))) return true;
+    const target = targetOf(database, series, Rule.at(at), false);
+    if (isAlive(target) || (target != 0 && openSample(database, seriesOf(target)) != 0))
+      return true;
   }
   return false;
 }

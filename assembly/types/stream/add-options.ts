@@ -1,7 +1,8 @@
 /** The options of XADD and XTRIM, as parsed last. Behaviour: Redis 7.0 t_stream.c, and 8.8 for later options. */
-import { ClientFlag } from "../../abi";
+
 import { equalsWord } from "../../base/bytes";
-import { Arg, argc, clientFlags, Settings } from "../../base/frame";
+import { Arg, argc, Settings } from "../../base/frame";
+import { isReplayed } from "../../keyspace/import-mode";
 import { ParseArg } from "../../protocol/arguments";
 import { parsedInt64 } from "../../protocol/number";
 import { replyError, replySyntaxError } from "../../protocol/reply";
@@ -83,11 +84,6 @@ export function parseAddOptions(adds: bool): u32 {
 function refuseOptions(text: string): u32 {
   replyError(text);
   return 0;
-}
-
-/** Returns whether the command has run before: on our primary, or before the append-only file was written. */
-export function isReplayed(): bool {
-  return (clientFlags & (ClientFlag.Primary | ClientFlag.Internal)) != 0;
 }
 
 /** Takes the arguments of IDMP, or of IDMPAUTO when `message` is 0. Returns false after an error reply. */

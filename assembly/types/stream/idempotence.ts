@@ -1,7 +1,9 @@
 /** Idempotent producers: the IDMP and IDMPAUTO of XADD, XIDMPRECORD and XCFGSET. Behaviour: Redis 8.8 t_stream.c. */
+
 import { ValueType } from "../../abi";
 import { Arg, argc, slot } from "../../base/frame";
 import { Database } from "../../keyspace/database";
+import { isReplayed } from "../../keyspace/import-mode";
 import { Journal } from "../../keyspace/journal";
 import { currentDatabase, lookupWrite, rejectType } from "../../keyspace/keyspace";
 import { beforeQuietWrite } from "../../keyspace/watch";
@@ -31,7 +33,7 @@ import {
 import { Stream } from "../../structures/stream/stream";
 import { findEntry } from "../../structures/stream/walk";
 import { DirtyCount } from "../dirty";
-import { idGiven, isReplayed, messageArgument, producerArgument } from "./add-options";
+import { idGiven, messageArgument, producerArgument } from "./add-options";
 import { CONTENT_KEY_BYTES, contentKey } from "./content-key";
 import { beginEffect, journalId } from "./effects";
 import { ParsedId, parseId, refuse } from "./ids";

@@ -1,10 +1,12 @@
 /** Finds streams, groups and consumers for stream commands, and replies errors when they do not exist. */
+
 import { Notify, ValueType } from "../../abi";
 import { Arg, now, slot } from "../../base/frame";
 import { canAllocate } from "../../base/memory";
 import { reportsAtLeast } from "../../base/reported-version";
 import { Database } from "../../keyspace/database";
 import { Entry } from "../../keyspace/entry";
+import { isReplayed } from "../../keyspace/import-mode";
 import { currentDatabase, lookupRead, rejectType, slotOf } from "../../keyspace/keyspace";
 import { notify } from "../../keyspace/notify";
 import { beforeQuietWriteTo } from "../../keyspace/watch";
@@ -20,7 +22,6 @@ import {
 } from "../../structures/stream/group";
 import { Stream } from "../../structures/stream/stream";
 import { DirtyCount } from "../dirty";
-import { isReplayed } from "./add-options";
 import { journalConsumer, reserveEffect } from "./effects";
 
 export function streamOf(e: usize): Stream {

@@ -6,7 +6,7 @@
 import { Notify, ValueType } from "../../abi";
 import { Arg, argc, now, slot } from "../../base/frame";
 import { Entry } from "../../keyspace/entry";
-import { keepsPastTimes } from "../../keyspace/import-mode";
+import { isReplayed, keepsPastTimes } from "../../keyspace/import-mode";
 import { currentDatabase, expiryOf, lookupWrite, rejectType } from "../../keyspace/keyspace";
 import {
   StringView,
@@ -28,7 +28,7 @@ import {
 } from "../../protocol/reply";
 import { DirtyCount } from "../dirty";
 import { deleteKey, journalSet, notifyKey } from "./common";
-import { expiryOption, isReplayed, Option, parseExpiry } from "./options";
+import { expiryOption, Option, parseExpiry } from "./options";
 
 /** Indexes of the arguments with these values; 0: not given. */
 let incrementAt: u32 = 0;

@@ -1,8 +1,8 @@
 /** The options of SET, GETEX and MSETEX, and expiry times in arguments. Behaviour: Redis 8.8 t_string.c. */
 
-import { ClientFlag } from "../../abi";
 import { equalsWord } from "../../base/bytes";
-import { Arg, argc, clientFlags, now } from "../../base/frame";
+import { Arg, argc, now } from "../../base/frame";
+import { isReplayed } from "../../keyspace/import-mode";
 import { ParseArg } from "../../protocol/arguments";
 import { parsedInt64 } from "../../protocol/number";
 import { replyInvalidExpiry, replySyntaxError } from "../../protocol/reply";
@@ -61,11 +61,6 @@ export function parseOptions(from: u32, allowed: u32): bool {
     options |= bits;
   }
   return true;
-}
-
-/** Returns whether the current command comes from the primary or from an append-only file. */
-export function isReplayed(): bool {
-  return (clientFlags & (ClientFlag.Primary | ClientFlag.Internal)) != 0;
 }
 
 /** As in Redis 8.8, NX and XX may follow a comparison, but not precede it. */

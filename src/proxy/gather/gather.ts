@@ -10,22 +10,22 @@ import type { Question } from "../../node/execution/parts.ts";
 import type { Connect } from "../../resp/link.ts";
 import { Shards } from "../spread/shards.ts";
 import { QueryLinks } from "./links.ts";
-import { Query, type QueryParts } from "./query.ts";
+import { Query, type QueryModules } from "./query.ts";
 
 export class Gather {
-  private readonly parts: QueryParts;
+  private readonly modules: QueryModules;
   private readonly running = new Map<Client, Query>();
 
   constructor(node: BareNode, queries: ClusterQueries, connect: Connect) {
     const links = new QueryLinks(node, queries, connect);
-    const parts = { node, queries, links, shards: new Shards(node, queries), heldBytes: 0 };
-    this.parts = parts;
-    node.limits.addHolder(() => parts.heldBytes);
+    const modules = { node, queries, links, shards: new Shards(node, queries), heldBytes: 0 };
+    this.modules = modules;
+    node.limits.addHolder(() => modules.heldBytes);
     node.lifecycle.closed.add((client) => this.running.get(client)?.end());
   }
 
   ask(question: Question): void {
-    const query = new Query(this.parts, question, () => this.running.delete(question.client));
+    const query = new Query(this.modules, question, () => this.running.delete(question.client));
     this.running.set(question.client, query);
     query.start();
   }

@@ -22,7 +22,7 @@ import type { Shards } from "../spread/shards.ts";
 import type { QueryLinks } from "./links.ts";
 
 /** What all queries of a node share. */
-export interface QueryParts {
+export interface QueryModules {
   readonly node: BareNode;
   readonly queries: ClusterQueries;
   readonly shards: Shards;
@@ -77,7 +77,7 @@ export class Query {
   private hasEnded = false;
 
   constructor(
-    private readonly parts: QueryParts,
+    private readonly modules: QueryModules,
     private readonly question: Question,
     private readonly onEnd: () => void,
   ) {
@@ -86,7 +86,7 @@ export class Query {
   }
 
   start(): void {
-    this.beginRound(this.parts.queries.slotsByOwner());
+    this.beginRound(this.modules.queries.slotsByOwner());
     this.watch();
   }
 
@@ -94,8 +94,8 @@ export class Query {
   end(outcome?: Gathered): void {
     if (this.hasEnded) return;
     this.hasEnded = true;
-    this.parts.heldBytes -= this.bytes * hostReplyCopies;
-    noteGarbage(this.parts.node.system, this.bytes);
+    this.modules.heldBytes -= this.bytes * hostReplyCopies;
+    noteGarbage(this.modules.node.system, this.bytes);
     for (const { link } of this.open) link?.close();
     this.onEnd();
     if (outcome !== undefined) this.question.answer(outcome);
@@ -110,13 +110,13 @@ export class Query {
 
   /** Slots without an owner are under "". */
   private byOwner(slots: readonly number[]): Map<string, Uint8Array> {
-    const groups = Map.groupBy(slots, (slot) => this.parts.queries.ownerOf(slot) ?? "");
+    const groups = Map.groupBy(slots, (slot) => this.modules.queries.ownerOf(slot) ?? "");
     return new Map(Array.from(groups, ([id, own]) => [id, slotSet(own)]));
   }
 
   /** Nobody works for a query that cannot succeed now. */
   private beginRound(owners: ReadonlyMap<string, Uint8Array>): void {
-    const { shards, queries, node } = this.parts;
+    const { shards, queries, node } = this.modules;
     const absentId = [...owners.keys()].find((id) => shards.isSilent(id));
     if (absentId === undefined) {
       for (const [id, slots] of owners) this.askForPart({ id, slots, isTarget: false });
@@ -139,7 +139,7 @@ export class Query {
   }
 
   private endRound(): void {
-    const { node, shards } = this.parts;
+    const { node, shards } = this.modules;
     const { uncovered } = this;
     const nowMs = node.clock.steadyMs();
     this.dueMs = Math.min(this.dueMs, nowMs + shards.patienceMs);
@@ -152,7 +152,7 @@ export class Query {
 
   /** A node that is frozen or cut off closes no link. One that the bus hears gets more time: its part may be large. */
   private watch(): void {
-    const { node, shards } = this.parts;
+    const { node, shards } = this.modules;
     for (const { id, sentMs, link } of [...this.open]) {
       if (shards.isSilent(id)) link?.close(silent);
       else if (node.clock.steadyMs() - sentMs > queryPartMsMax)
@@ -162,16 +162,16 @@ export class Query {
   }
 
   private after(milliseconds: number, action: () => void): void {
-    if (!this.hasEnded) this.parts.shards.after(milliseconds, () => this.inTurn(action));
+    if (!this.hasEnded) this.modules.shards.after(milliseconds, () => this.inTurn(action));
   }
 
   /** Timers and replies also come in the middle of a long script. */
   private inTurn(action: () => void): void {
-    this.parts.node.execution.onTurnEnd(() => this.hasEnded || action());
+    this.modules.node.execution.onTurnEnd(() => this.hasEnded || action());
   }
 
   private blame(id: string, what: string): string {
-    const shard = this.parts.queries.node(id);
+    const shard = this.modules.queries.node(id);
     return `the shard at ${shard === null ? id : addressText(shard)} ${what}`;
   }
 
@@ -209,9 +209,9 @@ export class Query {
     if (slots.length > 0) this.miss(slots, this.blame(id, `does not serve slot ${slots[0]}`));
   }
 
-  /** Only the owner knows where the keys of a slot go. `isEmpty`: it has no series, so its word covers its other slots. */
+  /** Only the owner knows where the keys of a slot go. `isEmpty`: it has no series, so the slots that stay with it are covered. */
   private askForSlots(duty: Duty, isEmpty: boolean): void {
-    const { node } = this.parts;
+    const { node } = this.modules;
     const row = node.commands.lookupLine(clusterNodes);
     const isDenied = row && node.access.dryRun(this.identity.user, row, clusterNodes, 0);
     const onReply = (reply: Reply): void => {
@@ -229,7 +229,7 @@ export class Query {
       for (const [id, slots] of Map.groupBy(slotNumbers(duty.slots), nextOf)) {
         if (id === "covered") continue;
         if (id === "missed") this.missAt(duty.id, slots);
-        else if (this.parts.shards.isSilent(id)) this.miss(slots, this.blame(id, silent));
+        else if (this.modules.shards.isSilent(id)) this.miss(slots, this.blame(id, silent));
         else this.askForPart({ id, slots: slotSet(slots), isTarget: true });
       }
     };
@@ -244,7 +244,7 @@ export class Query {
     identity = this.identity,
   ): void {
     if (this.hasEnded) return;
-    const { node, links } = this.parts;
+    const { node, links } = this.modules;
     const open: OpenRequest = { id: duty.id, sentMs: node.clock.steadyMs(), link: undefined };
     const done = (outcome: Reply | Loss, wasSent: boolean): void => {
       // The link may serve another query from now on.
@@ -264,12 +264,12 @@ export class Query {
   }
 
   private admits(bytes: number): boolean {
-    const hasRoom = bytes * hostReplyCopies <= this.parts.node.limits.roomBytes;
+    const hasRoom = bytes * hostReplyCopies <= this.modules.node.limits.roomBytes;
     if (!hasRoom || this.bytes + bytes > queryPartsBytesMax)
       this.end({ kind: "error", text: partsTooLarge });
     if (this.hasEnded) return false;
     this.bytes += bytes;
-    this.parts.heldBytes += bytes * hostReplyCopies;
+    this.modules.heldBytes += bytes * hostReplyCopies;
     return true;
   }
 

@@ -1,4 +1,5 @@
 /** The calls of unchanged client libraries for each built-in module, on a single server, a cluster and its plain port. */
+
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { join } from "node:path";
 import { Redis } from "@upstash/redis";
@@ -9,10 +10,12 @@ import { unless } from "../../support/needs.ts";
 import { PlainCluster } from "../../support/plain.ts";
 import { freePorts } from "../../support/ports.ts";
 import { outputOf } from "../../support/programs.ts";
+import { RespClient } from "../../support/resp-client.ts";
 import { pythonWithRedis } from "../../support/writers.ts";
 import { restArguments, token } from "../rest/sdk-scenarios.ts";
 import { expectBloomCalls } from "./bloom.ts";
 import { expectJsonCalls, nodeRedisCalls, upstashCalls } from "./json.ts";
+import { expectSeriesCalls, expectTelegrafAndGrafana } from "./series.ts";
 
 const python = pythonWithRedis();
 const testWithPython = unless(python === undefined ? "no redis-py here" : undefined, test);
@@ -33,6 +36,7 @@ afterAll(() => Promise.all([HttpNode.stopAll(), plain?.stop()]));
 const modules: readonly (readonly [string, (client) => Promise<void>])[] = [
   ["json", (client) => expectJsonCalls(client.json, nodeRedisCalls)],
   ["bloom", expectBloomCalls],
+  ["series", expectSeriesCalls],
 ];
 
 describe.each([
@@ -105,4 +109,12 @@ describe("on the plain port, with a and b in different shards", () => {
       );
     expect(await client.call("EXISTS", "a", "b")).toBe(0);
   });
+});
+
+test.each([
+  ["single", () => single.port],
+  ["plain port", () => plain.plainPort(0)],
+])("Telegraf and Grafana, %s", async (_, port) => {
+  const client = await RespClient.connect({ port: port() });
+  await expectTelegrafAndGrafana(client).finally(() => client.close());
 });

@@ -1,7 +1,9 @@
 /** Time series in whole servers: directives, users, files, replicas, backups and limits. */
 import { expect, test } from "bun:test";
+import { seriesValue } from "../../assembly/types/series/format.ts";
 import { rewrite, run } from "../../support/append-only.ts";
 import { BackupRig } from "../../support/backups.ts";
+import { signed } from "../../support/engine/payload.ts";
 import { follow, Peers, settled } from "../../support/replication/pair.ts";
 import { until } from "../../support/server.ts";
 import { expectSeries, writeSeries } from "./series.ts";
@@ -52,7 +54,13 @@ test("a search shows a user only the series that the user may read", async () =>
     "%W~written",
     "(+ts.queryindex ~other)",
   );
+  await client.must(...words("TS.CREATERULE theirs written AGGREGATION sum 10"));
+  await client.must("ACL", "SETUSER", "u", "+restore");
+  const payload = signed(seriesValue({ key: "written", source: "theirs" }));
   await client.must("AUTH", "u", "x");
+  expect(String(await client.call("RESTORE", "written", 0, payload, "REPLACE"))).toContain(
+    "that the rules of this series name",
+  );
   expect(await client.must("TS.QUERYINDEX", "a=b")).toEqual(["mine", "other"]);
   expect(await client.must(...words("TS.MGET FILTER a=b"))).toEqual([["mine", [], [1, "1"]]]);
   expect(await client.must(...words("TS.MRANGE - + FILTER a=b GROUPBY a REDUCE sum"))).toEqual([

@@ -187,6 +187,13 @@ testFilters("a full filter is no error in the stream of a Redis", (session) => {
   expect(session.engine.counters.stat(Stat.ErrorReplies)).toBe(0);
 });
 
+testFilters("a layer that a replica cannot add is an error of the whole command", (session) => {
+  session.call("BF.RESERVE", "k", 1e-300, 200, "EXPANSION", 32768);
+  session.call("BF.MADD", "k", ...Array.from({ length: 200 }, (_, at) => `item${at}`));
+  const primary = new Session(session.instance, { flags: ClientFlag.Primary });
+  expect(primary.call("BF.MADD", "k", "item0", "new")).toHaveProperty("error");
+});
+
 testFilters("only a change counts, and ends a WATCH; the key keeps its expiry time", (session) => {
   const { counters } = session.engine;
   const other = new Session(session.instance);

@@ -165,8 +165,9 @@ class Model {
 
   /** A destination has each bucket before the open one. Those that a change can reach are computed anew. */
   compact(from, to, isNewest = false) {
-    const earlier = this.samples.findLast(([time]) => time < from)?.[0] ?? from;
-    const later = this.samples.find(([time]) => time > to)?.[0] ?? to;
+    const earlier =
+      this.samples.findLast((sample) => sample[0] < from && isNumber(sample))?.[0] ?? from;
+    const later = this.samples.find((sample) => sample[0] > to && isNumber(sample))?.[0] ?? to;
     for (const rule of this.rules) {
       const { name, length, alignment, buckets } = rule;
       const startOf = (time) => bucketOf(time, length, alignment);
@@ -186,7 +187,7 @@ class Model {
         const [first, end] = [start, start + length].map(
           (edge) => this.samples.findLastIndex(([time]) => time < edge) + 1,
         );
-        const line = this.samples.slice(Math.max(first - 1, 0), end + 1);
+        const line = this.samples.slice(Math.max(first - 9, 0), end + 9).filter(isNumber);
         const value = aggregate(
           name,
           this.samples.slice(first, end),
@@ -240,8 +241,8 @@ export function runModel(primary: Instance, replica: Instance, seed: number, ste
   const model = new Model(prng.pick([0, 0, 300, 30_000]));
   call("FLUSHALL");
   call("TS.CREATE", "k", "RETENTION", model.retention, prng.pick(["COMPRESSED", "UNCOMPRESSED"]));
-  // A line through a bucket depends on samples outside of it, which NaN and retention can hide from a rule.
-  const names = aggregators.filter((name) => name !== "twa" || (!hasNan && model.retention === 0));
+  // A line through a bucket depends on samples outside of it, which retention can hide from a rule.
+  const names = aggregators.filter((name) => name !== "twa" || model.retention === 0);
   for (let index = prng.below(4); index > 0; index--) {
     const rule = {
       key: `r${index}`,
@@ -274,7 +275,7 @@ export function runModel(primary: Instance, replica: Instance, seed: number, ste
   };
   const addLate = () => {
     const [time, value, policy] = [
-      someTime(),
+      prng.chance(0.4) ? model.newest : someTime(),
       next(),
       prng.pick(["block", "first", "last", "min", "max", "sum"]),
     ];

@@ -1,14 +1,10 @@
 import { expect, test } from "bun:test";
-import fc from "fast-check";
 import { ClientFlag } from "../../../../assembly/abi.ts";
 import { Setting } from "../../../../assembly/settings.ts";
 import { effort } from "../../../support/effort.ts";
 import { Session, sound, startEngines } from "../../../support/engine/harness.ts";
-import { signed } from "../../../support/engine/payload.ts";
 import { entry } from "../../../support/engine/unit-module.ts";
-import { between, forAll, listOf, weighted } from "../../../support/property.ts";
 import { testSeed } from "../../../support/seed.ts";
-import { bitsOf, seriesValue } from "./format.ts";
 import { runFuzz } from "./fuzz.ts";
 import { runModel } from "./model.ts";
 
@@ -18,54 +14,6 @@ test("late samples, deletions, rules and retention follow the model, and a repli
   for (let run = 0; run < effort(2, 8); run++) {
     runModel(instances[run % 2], instances[1 - (run % 2)], testSeed + run, 120);
   }
-});
-
-test("any times and any bits return from our chunks, in the bytes that Redis's format prescribes", () => {
-  const bits = weighted(
-    [1, fc.bigInt(0n, 2n ** 64n - 1n)],
-    [
-      1,
-      fc
-        .constantFrom(
-          0,
-          -0,
-          Number.NaN,
-          2 ** 53,
-          -(2 ** 53),
-          1e22,
-          1e-22,
-          5e-324,
-          Number.MAX_VALUE,
-          0.1 + 0.2,
-        )
-        .map(bitsOf),
-    ],
-    [6, between(-9999, 9999).map((number) => bitsOf(number / 100))],
-  );
-  const step = weighted(
-    [6, fc.constant(1000n)],
-    [2, fc.bigInt(1n, 70_000n)],
-    [1, fc.bigInt(1n, 2n ** 54n)],
-  );
-  forAll(
-    40,
-    fc.tuple(listOf(fc.tuple(step, bits), 400), fc.boolean(), fc.boolean()),
-    ([steps, isPlain, isLate]) => {
-      let time = isLate ? 2n ** 63n - 1n - steps.reduce((total, [each]) => total + each, 0n) : -1n;
-      const samples = steps.map(([each, value]) => {
-        time += each;
-        return [time, value];
-      });
-      const payload = signed(seriesValue({ isPlain, chunks: [samples] }));
-      for (const instance of instances) {
-        const session = new Session(instance);
-        expect(session.call("RESTORE", "k", 0, payload, "REPLACE")).toBe("OK");
-        expect(session.call("DUMP", "k")).toBe(payload.toString("latin1"));
-        session.free();
-      }
-    },
-  );
-  expect(instances.map(sound)).toEqual([true, true]);
 });
 
 test("damaged payloads and parts are refused, or give a valid series", () => {

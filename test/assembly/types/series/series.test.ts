@@ -470,3 +470,67 @@ testEngines("RESP3 has doubles, maps and sets", (session) => {
     /^%14 .*\+labels %1 a b \+sourceKey _ \+rules %1 r \*3 :10 \+SUM :0 /,
   );
 });
+
+describe("what a primary, a file and a replica must agree on", () => {
+  const primaryOf = (session) => new Session(session.instance, { flags: ClientFlag.Primary });
+
+  testEngines(
+    "a failed sample of a primary's TS.MADD is the whole reply, so that the host notices",
+    (session) => {
+      run(session, "TS.CREATE k");
+      expect(primaryOf(session).call("TS.MADD", "k", 1, 1, "none", 1, 1, "k", 2, 1)).toEqual(
+        tsdb("the key is not a TSDB key"),
+      );
+    },
+  );
+
+  testJournaled(
+    "a default rule journals that the old source of its destination has expired",
+    (session) => {
+      run(
+        session,
+        "TS.CREATE old",
+        "TS.CREATE k_AVG_10",
+        "TS.CREATERULE old k_AVG_10 AGGREGATION avg 10",
+        "PEXPIRE old 1",
+      );
+      session.engine.setDefaultRules([[4, 10, 0, 0]]);
+      session.nowMs += 2;
+      session.journalText();
+      expectSteps(session, [
+        [
+          "TS.ADD k 1 1",
+          1,
+          `${created("k")}; DEL old; TS.CREATERULE k k_AVG_10 AGGREGATION avg 10 0; TS.ADD k 1 1`,
+        ],
+        [
+          `TS.ADD big 1 1 LABELS a ${"x".repeat((1 << 20) - 16)}`,
+          tsdb("the labels are longer than 1 MB"),
+        ],
+      ]);
+    },
+  );
+});
+
+testEngines(
+  "the clock spares a destination's history and its open bucket, and a refused sample creates nothing",
+  (session) => {
+    const now = session.nowMs;
+    run(
+      session,
+      "TS.ADD k * 5",
+      `TS.CREATE r RETENTION ${48 * HOUR}`,
+      `TS.CREATERULE k r AGGREGATION sum ${24 * HOUR}`,
+    );
+    expect(message(session.call("TS.ADD", "k", now * 2, 1))).toContain("far ahead");
+    session.engine.setSetting(Setting.SeriesFollowClock, 1);
+    run(session, `TS.ADD k ${now + 1} 2`, "TS.ALTER k RETENTION 500");
+    expect(message(session.call("TS.ADD", "old", 1, 1, "RETENTION", 9))).toContain(
+      "older than retention",
+    );
+    session.engine.expireCycle(now + 3000, 100);
+    expect(session.call("KEYS", "*").sort()).toEqual(["k", "r"]);
+    run(session, "COPY k k DB 1", "COPY r r DB 1", "SELECT 1");
+    expect(infoOf(session, "k").rules).toEqual([]);
+  },
+);
