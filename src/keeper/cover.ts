@@ -78,13 +78,14 @@ export function lossText(survey: Survey): string {
   if (lostOwnerIds.length > 0 && survey.unattendedIds.length === lostOwnerIds.length) {
     return `${slots} seem to be served still, by nodes whose box is silent`;
   }
-  // Only if nothing else is missing, so that it hides no other cause.
-  const [stuck] = boxes.flatMap(({ member, report }) =>
+  const busy = boxes.flatMap(({ member, report }) =>
     report.absent
       .filter(({ isBusy }) => isBusy)
       .map(({ port }) => ({ ...splitAddress(member.name), port })),
   );
-  if (stuck !== undefined && survey.absences(false).length === 1) {
+  const [stuck] = busy;
+  // Only if nothing else is missing, so that it hides no other cause.
+  if (stuck !== undefined && survey.absences(false).length === busy.length) {
     const command = `atoll cli -h ${stuck.host} -p ${stuck.port} SCRIPT KILL`;
     return `a node is stuck in a script; end that with ${command}. If it has written, send SHUTDOWN NOSAVE instead: the box restarts the node`;
   }

@@ -82,6 +82,8 @@ test.each([
   expect(verdict(boxes, details)).toStartWith("at-risk: ");
 });
 
+const stuck = { nodes: [], absent: [{ port: 7000, reason: "down", isBusy: true }] };
+
 test.each([
   ["b:7000 cannot write its files", usual, { nodes: { "b:7000": site({ refusal: "disk" }) } }],
   ["b:7000 is full", usual, { nodes: { "b:7000": site({ refusal: "memory" }) } }],
@@ -91,14 +93,19 @@ test.each([
     "stuck in a script; end that with atoll cli -h c -p 7000 SCRIPT KILL",
     { ...usual, c: "Z y" },
     {
-      boxes: { c: { nodes: [], absent: [{ port: 7000, reason: "down", isBusy: true }] } },
+      boxes: { c: stuck },
       overdue: ["election"],
     },
   ],
   [
+    "stuck in a script; end that with atoll cli -h b -p 7000 SCRIPT KILL",
+    usual,
+    { boxes: { b: stuck, c: stuck }, overdue: ["election"] },
+  ],
+  [
     "have no primary",
     { a: "X z", b: "Y x", c: "Z y", d: "silent W", e: "w" },
-    { boxes: { c: { nodes: [], absent: [{ port: 7000, reason: "down", isBusy: true }] } } },
+    { boxes: { c: stuck } },
   ],
   ["b:7000 takes no writes until", usual, { nodes: { "b:7000": { isOk: false } } }],
   ["the slots [10923-16383] have no primary", { ...usual, c: "silent Z y" }, {}],
