@@ -88,7 +88,10 @@ interface Case {
 const noPoint: StreamPoint = { replid: "", offset: 0 };
 
 const lossText = (part: string): string =>
-  `The append-only file has lost its ${part} since the last shutdown. This is no restore: a node with more data wins. If you have shortened it on purpose, stop the node and touch the file's folder`;
+  `The append-only file has lost its ${part} since the last shutdown. This is no restore: a node with more data wins`;
+/** A start that finds a loss drops the record of the stop, so it is too late to touch the folder now. */
+const shortenedText = (part: string): string =>
+  `${lossText(part)}. To restore by shortening it, touch its folder between the change and the start`;
 
 const isWrittenAgain = (print: DataPrint | undefined, stop: Stop | undefined): boolean =>
   print !== undefined && stop !== undefined && print.modifiedMs > stop.timeMs;
@@ -144,7 +147,7 @@ const cases: readonly Case[] = [
   {
     kind: "changed",
     applies: ({ loss }) => loss === "earlier part",
-    reason: () => lossText("earlier part"),
+    reason: () => shortenedText("earlier part"),
   },
   {
     kind: "behind",
@@ -152,7 +155,7 @@ const cases: readonly Case[] = [
     reason: () =>
       "Commands of the append only file have failed. A node that has all its writes wins",
   },
-  { kind: "behind", applies: ({ loss }) => loss === "end", reason: () => lossText("end") },
+  { kind: "behind", applies: ({ loss }) => loss === "end", reason: () => shortenedText("end") },
   {
     // It may have acknowledged more than it has.
     kind: "behind",

@@ -138,3 +138,12 @@ test("after a command has failed, only a node with the last write is ahead", () 
   const worth = judge({ log: { ...log, lacksWrites: true } }, {});
   expect([worth.kind, worth.point]).toEqual(["behind", { ...point, offset: 699 }]);
 });
+
+test("the hint to touch the folder comes only where that makes a restore", () => {
+  for (const files of ["90:100,50:100,499:900", "89:2000,50:100"]) {
+    const at = (folderMs) => judge({ aof: own("dd"), folder: folder(`${folderMs},${files}`) });
+    expect(at(100).reason).toEndWith("touch its folder between the change and the start");
+    expect(at(2000).kind).toBe("restoredLog");
+  }
+  expect(judge({ rdb: own("aa"), log: "missing" }).reason).toMatch(/lost its manifest.* wins$/);
+});
