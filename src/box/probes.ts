@@ -1,5 +1,6 @@
 /** `--probe-port`: the box's own `/healthz` and `/readyz`. Unlike those of its nodes, they answer from its start. */
 import type { Socket } from "bun";
+import { headLines, monitoringRoute } from "../io/http/response.ts";
 import { listenOnAll } from "../io/net/listen.ts";
 import { throwIfBug } from "../io/net/socket.ts";
 
@@ -60,14 +61,19 @@ export function serveProbes(
 }
 
 function responseTo(request: string, problem: () => string | undefined): string {
-  const [, method, route] = /^(GET|HEAD) \/(healthz|readyz)\/?[? ]/.exec(request) ?? [];
+  const [, method, target = ""] = /^(GET|HEAD) (\S+) /.exec(request) ?? [];
+  const [status, text] = answerTo(monitoringRoute(target), problem);
+  const headers = {
+    "Content-Type": "text/plain",
+    "Content-Length": `${text.length}`,
+    Connection: "close",
+  };
+  return `${headLines({ status, headers })}\r\n${method === "HEAD" ? "" : text}`;
+}
+
+function answerTo(route: string | undefined, problem: () => string | undefined): [number, string] {
+  if (route !== "healthz" && route !== "readyz")
+    return [404, "Not found. Use GET with /healthz or /readyz.\n"];
   const reason = route === "readyz" ? problem() : undefined;
-  const [status, text] =
-    route === undefined
-      ? ["404 Not Found", "Not found. Use GET with /healthz or /readyz.\n"]
-      : reason === undefined
-        ? ["200 OK", "ok\n"]
-        : ["503 Service Unavailable", `${reason}\n`];
-  const head = `HTTP/1.1 ${status}\r\nContent-Type: text/plain\r\nContent-Length: ${text.length}\r\nConnection: close`;
-  return `${head}\r\n\r\n${method === "HEAD" ? "" : text}`;
+  return reason === undefined ? [200, "ok\n"] : [503, `${reason}\n`];
 }

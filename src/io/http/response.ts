@@ -34,7 +34,7 @@ export function hasBody(status: number): boolean {
 }
 
 /** Returns the status line and the lines of the headers. */
-export function headLines({ status, headers }: WholeResponse): string {
+export function headLines({ status, headers }: Pick<WholeResponse, "status" | "headers">): string {
   let text = `HTTP/1.1 ${status} ${reasons[status] ?? ""}\r\n`;
   for (const name in headers) text += `${name}: ${headers[name]}\r\n`;
   return text;
@@ -52,9 +52,14 @@ export function withContent(
   return new WholeResponse(status, fields, content);
 }
 
+/** Returns "healthz", "readyz" or "metrics", and undefined for any other target. */
+export function monitoringRoute(target: string): string | undefined {
+  return /^\/(healthz|readyz|metrics)\/?(?:\?|$)/.exec(target)?.[1];
+}
+
 /** Returns true for health checks and metrics. */
 export function isMonitoring(target: string): boolean {
-  return /^\/(?:healthz|readyz|metrics)\/?(?:\?|$)/.test(target);
+  return monitoringRoute(target) !== undefined;
 }
 
 /** REST clients look for the cause in JSON. */
@@ -69,7 +74,7 @@ export function refusalResponse({ status, cause }: Refusal, target: string): Who
  * killed, and its unsaved data lost, though SCRIPT KILL can still end the script.
  */
 export function busyResponse(method: string, target: string): WholeResponse {
-  if ((method === "GET" || method === "HEAD") && /^\/healthz\/?(?:\?|$)/.test(target))
+  if ((method === "GET" || method === "HEAD") && monitoringRoute(target) === "healthz")
     return new WholeResponse(200, textType, "ok\n");
   return refusalResponse(busy, target);
 }
