@@ -80,6 +80,7 @@ function isOwedCopy({ box }: BoxNode, survey: Survey): boolean {
   if (box.member.isWitness) return false;
   const members = [...survey.boxes, ...survey.awaited].map(({ member }) => member);
   const { replicas } = sizeOf(survey.site.shape, members);
+  // Unlike in `shardOf`, an ailing copy counts: the trouble of another box must not keep this one unready.
   const lacksCopy = (owner: BoxNode): boolean => {
     const copies = [owner, ...survey.followersOf(owner.id)];
     return copies.length <= replicas && copies.every((copy) => copy.box !== box);

@@ -74,11 +74,11 @@ export class IdleGarbage {
   private allAtMs = 0;
   private workBefore = 0;
 
-  /** Collecting young objects takes about 3 ms, and all about 20 ms. Without `allEveryMs`, that is left to the runtime. */
+  /** Collecting young objects takes about 3 ms, and all about 20 ms. */
   constructor(
     private readonly options: {
       readonly youngEveryMs: number;
-      readonly allEveryMs?: number;
+      readonly allEveryMs: number;
       readonly workMin?: number;
     },
     private readonly collectYoung: () => void = edenGC,
@@ -86,7 +86,7 @@ export class IdleGarbage {
 
   /** `workCount` grows with the garbage. Nothing is collected until it has changed by `workMin`. */
   check(workCount: number, nowMs: number): void {
-    const { youngEveryMs, allEveryMs = Number.POSITIVE_INFINITY, workMin = 1 } = this.options;
+    const { youngEveryMs, allEveryMs, workMin = 1 } = this.options;
     if (Math.abs(workCount - this.workBefore) < workMin || nowMs < this.youngAtMs + youngEveryMs)
       return;
     this.workBefore = workCount;

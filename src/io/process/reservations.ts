@@ -14,9 +14,10 @@ const engineCommitBytesMin = 32 * 2 ** 20;
 export function engineAddresses(
   { source, bytes, shares }: MemoryBound,
   holdsData: boolean,
+  committed = committedBytes,
 ): number {
   if (source !== "overcommit") return bytes;
-  const freeBytes = holdsData ? bytes - committedBytes() - keptCommitBytes : 0;
+  const freeBytes = holdsData ? bytes - committed() - keptCommitBytes : 0;
   return Math.max(engineCommitBytesMin, Math.min(bytes / shares / 2, freeBytes));
 }
 

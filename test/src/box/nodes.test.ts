@@ -7,10 +7,15 @@ import { until } from "../../support/server.ts";
 
 const newFolder = folders();
 
-/** Starts one node that gives the same reply to everything. Returns what the box has printed when it says `words`. */
-async function printedUntil(words: string, port: number, options: string[] = []) {
+/** Starts one node that gives the same reply to everything. Returns what the box has printed and seen when it says `words`. */
+async function runUntil(
+  words: string,
+  port: number,
+  options: string[] = [],
+  reply = "WRONGPASS no",
+) {
   const script = `Bun.listen({ hostname: "127.0.0.1", port: ${port}, socket: { data(client) {
-    client.write("-WRONGPASS no\\r\\n");
+    client.write("-${reply}\\r\\n");
   } } });`;
   let printed = "";
   const all = boxOptions("--port", String(port), "--bind", "127.0.0.1", ...options);
@@ -26,8 +31,8 @@ async function printedUntil(words: string, port: number, options: string[] = [])
     nodes.follow({ ...boxRecord(), nodeCount: 1 });
     const isPrinted = async () => (await nodes.look()) && printed.includes(words);
     await until(isPrinted, 30_000, () => printed);
-    await nodes.look();
-    return printed;
+    const { absent } = await nodes.look();
+    return { printed, absent };
   } finally {
     await nodes.stop();
   }
@@ -36,17 +41,24 @@ async function printedUntil(words: string, port: number, options: string[] = [])
 test("a new node that refuses the box is reported once, but not while it starts", async () => {
   const port = freePorts(1);
   const name = `127.0.0.1:${port}`;
-  const printed = await printedUntil("runs, but", port);
+  const { printed, absent } = await runUntil("runs, but", port);
   expect(printed).toStartWith(`Node ${name} runs, but ${name} replied to AUTH: WRONGPASS no; see `);
   expect(printed.split("runs, but")).toHaveLength(2);
+  expect(absent).toMatchObject([{ port, isBusy: undefined }]);
+});
+
+test("the box reports a node that is stuck in a script", async () => {
+  const port = freePorts(1);
+  const { absent } = await runUntil("runs, but", port, [], "BUSY Redis is busy running a script.");
+  expect(absent).toMatchObject([{ port, reason: "down", isBusy: true }]);
 });
 
 test("a member is not told to choose another --port, but may choose another plain port", async () => {
   const port = freePorts(2);
   using _ = Bun.listen({ hostname: "127.0.0.1", port, socket: { data() {} } });
   const inUse = "is in use; stop the program that uses it";
-  expect(await printedUntil(inUse, port)).not.toContain("choose");
-  expect(await printedUntil(inUse, port + 1, ["--plain-port", String(port)])).toContain(
+  expect((await runUntil(inUse, port)).printed).not.toContain("choose");
+  expect((await runUntil(inUse, port + 1, ["--plain-port", String(port)])).printed).toContain(
     `${inUse}, or choose another --plain-port`,
   );
 });

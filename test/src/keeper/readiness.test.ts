@@ -17,6 +17,11 @@ test.each([
   ["loading", { ...usual, a: "X loading" }, "node 7001 is loading"],
   ["with an empty disk", { a: "- x", b: "X Y", c: "Z y" }, "node 7000 has no copy yet"],
   ["with a spare node", { ...usual, a: "X z -" }, undefined],
+  [
+    "with a spare node, beside a box with a bad disk",
+    [{ ...usual, a: "X z -" }, { boxes: { c: { diskTrouble: "has a full disk" } } }],
+    undefined,
+  ],
   ["as a witness", { a: "witness -", b: "X", c: "-" }, undefined],
   ["beside a box that is behind", { ...usual, b: "Y x?" }, undefined],
   ["beside a silent box", { a: "X z", b: "silent", c: "Z Y" }, undefined],

@@ -46,7 +46,10 @@ test("a process with little work collects at intervals, and one without work nev
 
 test("little work waits for more before its garbage is collected", () => {
   let collections = 0;
-  const garbage = new IdleGarbage({ youngEveryMs: 10, workMin: 500 }, () => void collections++);
+  const garbage = new IdleGarbage(
+    { youngEveryMs: 10, allEveryMs: 1000, workMin: 500 },
+    () => void collections++,
+  );
   const counts = [499, 500, 999].map((work, at) => {
     garbage.check(work, 100 * (at + 1));
     return collections;

@@ -123,6 +123,15 @@ test("a replica accepts data up to the whole machine's memory, or up to a larger
   expect(capacities).toEqual([416, 416, 600, 1000]);
 });
 
+test("with strict overcommit, a replica accepts more than the ceiling, which a full primary has passed", () => {
+  const { engine, node } = fakeNode();
+  engine.hasAllAddresses = false;
+  const watch = new MemoryWatch(node);
+  const bound = { bytes: 2000 << 20, shares: 1 };
+  watch.setBounds({ ...bound, source: "machine" }, { ...bound, source: "overcommit" });
+  expect([watch.limitBytes, watch.capacityBytes]).toEqual([800 << 20, 1000 << 20]);
+});
+
 test("in a site the ceiling follows the box, but never falls below data that has fitted", () => {
   const { engine, node, settings } = fakeNode();
   const watch = new MemoryWatch(node);

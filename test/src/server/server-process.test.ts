@@ -1,0 +1,29 @@
+import { expect, spyOn, test } from "bun:test";
+import { ServerProcess } from "../../../src/server/server-process.ts";
+import { wholeNode } from "../../support/bare-node.ts";
+
+test.each([
+  [true, [60, 120]],
+  [false, []],
+])("a server collects all garbage once a minute if its load is light: %p", (isLight, expected) => {
+  let seconds = 0;
+  const collectedAt = [];
+  using _gc = spyOn(Bun, "gc").mockImplementation(() => void collectedAt.push(seconds));
+  using _now = spyOn(performance, "now").mockImplementation(() => seconds * 1000);
+  const node = wholeNode();
+  let round = () => {};
+  const idle = () => undefined;
+  ServerProcess.prototype.runCron.call({
+    node,
+    timer: { isLight, start: (_, afterRound) => (round = afterRound) },
+    http: { garbage: 0, checkConnections: idle },
+    listener: { acceptedCount: 0 },
+    compiler: { check: idle },
+    tls: { reloadIfChanged: idle },
+  });
+  for (seconds of [55, 60, 115, 120]) {
+    node.diagnostics.stats.netOutputBytes += 100_000;
+    round();
+  }
+  expect(collectedAt).toEqual(expected);
+});
