@@ -14,6 +14,8 @@ import { Readable } from "node:stream";
 import { parseArgs } from "node:util";
 import { root, runProgram } from "../../build/tools.ts";
 import { outputDirectory } from "../../build/wasm.ts";
+import { certificatesOf } from "../../src/secret/authority.ts";
+import { newSecretText, Secret } from "../../src/secret/secret.ts";
 import { startServer } from "../support/server.ts";
 import { within } from "../support/time.ts";
 import { type Architecture, busyboxDisk, cache, dockerDisk, kernel } from "./debian.ts";
@@ -60,6 +62,7 @@ const GUESTS: readonly Guest[] = [
     qemu: `${X64} -m 512`,
     script: "small.sh",
     parameters: "console=ttyS0",
+    before: prepareSecret,
   },
 ];
 const PROGRAMS = "qemu-system-x86_64 qemu-system-aarch64 mmdebstrap depmod mke2fs cpio".split(" ");
@@ -87,6 +90,14 @@ function prepareDocker(job: string): void {
   const whole = readFileSync(join(root, "docs/start/containers.md"), "utf8");
   const page = whole.slice(0, whole.indexOf("\n## Kubernetes")).replaceAll("\\\n", "");
   writeFileSync(join(job, "page"), page.match(/(?<=^```sh\n)[^`]+/gm)?.join("") ?? "");
+}
+
+/** A replica of a site accepts only a primary with a certificate from the site's secret. */
+function prepareSecret(job: string): void {
+  const text = newSecretText();
+  writeFileSync(join(job, "site.key"), `${text}\n`);
+  const { identity } = certificatesOf([new Secret(text)], ["127.0.0.1"]);
+  writeFileSync(join(job, "node.pem"), [identity?.chain, identity?.key].flat().join("\n"));
 }
 
 async function loadFiles(job: string): Promise<string> {
