@@ -69,7 +69,8 @@ const PROGRAMS = "qemu-system-x86_64 qemu-system-aarch64 mmdebstrap depmod mke2f
 const PACKAGES = "qemu-system-x86 qemu-system-arm mmdebstrap kmod e2fsprogs cpio";
 /** For each kernel. The last three save work for the emulator. */
 const PARAMETERS = "quiet panic=-1 mitigations=off norandmaps tsc=reliable";
-const GUEST_MS_MAX = 28 * 60_000;
+/** For each check, not for a whole guest, which can take an hour on a busy host. */
+const CHECK_MS_MAX = 28 * 60_000;
 
 const startedMs = Date.now();
 const running = new Set<Bun.Subprocess>();
@@ -138,17 +139,21 @@ async function boot(guest: Guest, job: string, log: string, showsAll: boolean): 
     { stdin: "ignore", stdout: "pipe", stderr: "inherit" },
   );
   running.add(qemu);
-  const follow = async (): Promise<void> => {
-    for await (const line of createInterface(Readable.from(qemu.stdout))) {
+  const lines = createInterface(Readable.from(qemu.stdout))[Symbol.asyncIterator]();
+  /** Returns true after a check, and false after the script. */
+  const follow = async (): Promise<boolean> => {
+    for (let next = await lines.next(); !next.done; next = await lines.next()) {
+      const line = next.value;
       appendFileSync(log, `${line}\n`);
-      if (line === "exit: 0") return;
+      if (line === "exit: 0") return false;
       if (line.startsWith("exit: ")) throw new Error("a check failed");
       if (showsAll || line.startsWith("ok: ")) say(guest.name, line);
+      if (line.startsWith("ok: ")) return true;
     }
     throw new Error("the guest ended early");
   };
   try {
-    await within(follow(), GUEST_MS_MAX, "the end of the guest");
+    while (await within(follow(), CHECK_MS_MAX, "the guest's next check"));
   } finally {
     qemu.kill("SIGKILL");
     await qemu.exited;
