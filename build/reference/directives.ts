@@ -13,6 +13,7 @@ import {
 import { persistenceDirectives } from "../../src/config/directives/persistence.ts";
 import { replicationDirectives } from "../../src/config/directives/replication.ts";
 import { securityDirectives } from "../../src/config/directives/security.ts";
+import { timeSeriesDirectives } from "../../src/config/directives/time-series.ts";
 import { typeDirectives } from "../../src/config/directives/types.ts";
 import { type DirectiveName, directiveOf } from "../../src/config/directives.ts";
 import { int32Max, int64Max } from "../../src/config/numbers.ts";
@@ -35,6 +36,7 @@ const groups: Readonly<Record<string, object>> = {
   Replication: replicationDirectives,
   Cluster: clusterDirectives,
   "Data types": typeDirectives,
+  "Time series": timeSeriesDirectives,
   Observation: observationDirectives,
 };
 

@@ -33,10 +33,13 @@ assert call("range", "hall", "-", "+", filter_by_min_value=0, filter_by_max_valu
 assert call("revrange", "hall", 0, 20, count=1, align="-", aggregation_type="avg", bucket_size_msec=5) == [(10, 3.0)]
 info = call("info", "hall")
 assert (info.total_samples, info.retention_msecs, info.labels, info.duplicate_policy) == (2, 6000, labels, "last")
+# The cluster client of this version sends no command without a key. Any node answers these.
+client = redis.Redis(host="127.0.0.1", port=int(sys.argv[1])).ts()
 assert call("queryindex", ["kind=t"]) == ["hall", "yard"]
 assert call("mget", ["kind=t"], with_labels=True) == [{"hall": [labels, 12, 3.0]}, {"yard": [labels, 1, 7.0]}]
 assert call("mrange", 0, 5, ["kind=t"], select_labels=["kind"]) == [{"hall": [labels, [(1, 0.5)]]}, {"yard": [labels, [(1, 7.0)]]}]
 assert call("mrevrange", "-", "+", ["kind=t"], groupby="kind", reduce="sum") == [{"kind=t": [{}, [(12, 3.0), (1, 7.5)]]}]
+client = server.ts()
 assert call("deleterule", "hall", "{hall}:sum")
 for key in keys:
     server.delete(key)

@@ -14,7 +14,8 @@ function rangeCalls() {
     for (const [shown, selected] of [[""], ["WithLabels"], ["SelectedLabels", "kind"]]) {
       const args = ["-", "+", ...(selected ? [selected] : []), "kind=t"];
       const labels = shown === "" ? {} : { labels: expect.objectContaining({ kind: "t" }) };
-      const entry = (rows) => expect.objectContaining({ ...labels, samples: ordered(rows) });
+      const entry = (rows) => (shown === "" ? ordered(rows) : group(rows));
+      const group = (rows) => expect.objectContaining({ ...labels, samples: ordered(rows) });
       const buckets = { AGGREGATION: { types: ["MIN", "MAX"], timeBucket: 100 } };
       const extremes = (values) => entry([{ timestamp: 0, values }]);
       calls.push(
@@ -26,7 +27,7 @@ function rangeCalls() {
         [
           `${name}${shown}GroupBy`,
           [...args, { label: "kind", REDUCE: "SUM" }],
-          { "kind=t": entry([sample(1, 7.5), sample(12, 3)]) },
+          { "kind=t": group([sample(1, 7.5), sample(12, 3)]) },
         ],
         [
           `${name}${shown}MultiAggr`,
@@ -45,7 +46,7 @@ export async function expectSeriesCalls(client): Promise<void> {
     RETENTION: 5000,
     ENCODING: "COMPRESSED",
     LABELS: { kind: "t" },
-    IGNORE: { maxTimeDiff: 1, maxValDiff: 2 },
+    IGNORE: { maxTimeDiff: 1, maxValDiff: 0.25 },
   };
   const rule = { key: "{hall}:sum", timeBucket: 10, aggregationType: "SUM" };
   const info = {

@@ -34,6 +34,7 @@ test("the directives give new series their options and rules, and refuse what is
   expect(String(await client.call(...words("CONFIG SET ts-ignore-max-val-diff -1")))).toContain(
     "not negative",
   );
+  await client.must("DEL", "k_TWA_5000_20");
   await client.must(...words("CONFIG SET ts-retention-follows-clock yes"));
   await until(async () => (await client.must("EXISTS", "k")) === 0);
 });
