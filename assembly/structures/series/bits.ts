@@ -3,6 +3,7 @@
  * current one, so these must belong to the stream.
  */
 export const BITS_SLACK: u32 = 8;
+export const PEEKED_BITS: u32 = 57;
 
 export class Bits {
   static base: usize = 0;
@@ -14,7 +15,7 @@ export class Bits {
     Bits.at = at;
   }
 
-  /** Returns at least the next 57 bits. */
+  /** Returns at least the next `PEEKED_BITS`. */
   @inline static peek(): u64 {
     return load<u64>(Bits.base + (Bits.at >> 3)) >> (Bits.at & 7);
   }

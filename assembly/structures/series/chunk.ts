@@ -6,9 +6,11 @@
  * The columns' codes are chosen for the samples that the chunk has when it is written. Later samples are appended in
  * these codes, as long as they fit. Copies of a series share their chunks, and a shared chunk never changes.
  */
+
 import { alloc, free, roundedSize, smallerSize, usableSize } from "../../base/memory";
-import { BITS_SLACK, Bits } from "./bits";
-import { CODE_BITS_MAX, Code, Column, writeException } from "./column";
+import { timesPowerOfTen } from "../../protocol/double";
+import { BITS_SLACK, Bits, PEEKED_BITS } from "./bits";
+import { CODE_BITS_MAX, Code, Column, LARGE_ZEROS, writeException } from "./column";
 import { choosePlaces, Decimal, RAW } from "./decimals";
 
 @unmanaged
@@ -124,23 +126,55 @@ export class Chunk {
     this.bitCount = Bits.at;
   }
 
-  /** Writes all samples to `target`. Returns their end. */
+  /** Writes all samples to `target`. Returns their end. Queries spend their time here, so all that the loop needs is in locals. */
   decode(target: usize): usize {
     const times = this.times;
     const values = this.values;
-    const places = <i32>this.places;
+    const base = this.ptr + HEADER;
     const end = target + <u32>this.count * SAMPLE;
+    const isRaw = this.places == RAW;
+    const scale = isRaw ? 1 : timesPowerOfTen(1, this.places);
+    const timeStep = times.step;
+    const timeUnit = times.unit;
+    const timeWidth = <u64>times.width;
+    const valueStep = values.step;
+    const valueUnit = values.unit;
+    const valueWidth = <u64>values.width;
     let time = times.origin;
     let integer = values.origin;
-    Bits.begin(this.ptr + HEADER, 0);
+    let position: u32 = 0;
     for (let at = target; at < end; at += SAMPLE) {
-      time = times.read(time);
-      integer = values.read(integer);
-      Sample.at(at).time = time;
-      if (Code.isException) {
-        Sample.at(at).value = reinterpret<f64>(Code.miss);
+      const timeBits = load<u64>(base + (position >> 3)) >> (position & 7);
+      const timeZeros: u64 = timeUnit == 0 ? 0 : ctz(timeBits);
+      const timeLength: u64 = timeUnit == 0 ? 0 : timeZeros + 1 + timeWidth;
+      const valueBits = timeBits >> timeLength;
+      const valueZeros: u64 = valueUnit == 0 ? 0 : ctz(valueBits);
+      const length = timeLength + (valueUnit == 0 ? 0 : valueZeros + 1 + valueWidth);
+      let isException = false;
+      if ((timeZeros | valueZeros) < LARGE_ZEROS && length <= PEEKED_BITS) {
+        time += Column.difference(
+          Column.usualMiss(timeBits, timeZeros, timeWidth),
+          timeStep,
+          timeUnit,
+        );
+        integer += Column.difference(
+          Column.usualMiss(valueBits, valueZeros, valueWidth),
+          valueStep,
+          valueUnit,
+        );
+        position += <u32>length;
+      } else {
+        Bits.begin(base, position);
+        time = times.read(time);
+        integer = values.read(integer);
+        position = Bits.at;
+        isException = Code.isException;
         Code.isException = false;
-      } else Sample.at(at).value = Decimal.toDouble(integer, places);
+      }
+      store<i64>(at, time);
+      if (isException) store<u64>(at, Code.miss, 8);
+      else if (isRaw) store<i64>(at, integer, 8);
+      else store<f64>(at, <f64>integer / scale, 8);
     }
     return end;
   }

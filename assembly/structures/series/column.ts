@@ -11,7 +11,7 @@
  */
 import { Bits } from "./bits";
 
-const LARGE_ZEROS: u32 = 16;
+export const LARGE_ZEROS: u32 = 16;
 const LENGTH_BITS: u32 = 7;
 const ESCAPE_BITS: u32 = LARGE_ZEROS + LENGTH_BITS;
 const EXCEPTION: u32 = 65;
@@ -71,20 +71,19 @@ export class Column {
   }
 
   /** Returns the integer after `before`. After an exception, that is `before` again; the caller resets `Code.isException`. */
-  @inline read(before: i64): i64 {
+  read(before: i64): i64 {
     if (this.unit == 0) return before + this.step;
-    const bits = Bits.peek();
-    const high = <u32>ctz(bits);
-    const width = <u32>this.width;
-    let miss: u64;
-    if (high < LARGE_ZEROS && width <= 40) {
-      miss = ((<u64>high) << width) | ((bits >> (high + 1)) & (((<u64>1) << width) - 1));
-      Bits.at += high + 1 + width;
-    } else {
-      miss = readLong(high, width);
-      if (Code.isException) return before;
-    }
-    return before + this.step + <i64>(((miss >> 1) ^ (0 - (miss & 1))) * this.unit);
+    const miss = readMiss(<u32>ctz(Bits.peek()), this.width);
+    return Code.isException ? before : before + Column.difference(miss, this.step, this.unit);
+  }
+
+  /** Returns the miss in a usual code, which is at the start of `bits` and begins with so many zeros. */
+  @inline static usualMiss(bits: u64, zeros: u64, width: u64): u64 {
+    return (zeros << width) | ((bits >> (zeros + 1)) & (((<u64>1) << width) - 1));
+  }
+
+  @inline static difference(miss: u64, step: i64, unit: u64): i64 {
+    return step + <i64>(((miss >> 1) ^ (0 - (miss & 1))) * unit);
   }
 
   /** Chooses the code for `count` integers at `ptr`, and makes the column empty. Returns about how many bits they will take. */
@@ -128,7 +127,7 @@ export function writeException(bits: u64): void {
   Bits.write(bits, 64);
 }
 
-function readLong(high: u32, width: u32): u64 {
+function readMiss(high: u32, width: u32): u64 {
   if (high < LARGE_ZEROS) {
     Bits.at += high + 1;
     return ((<u64>high) << width) | Bits.read(width);

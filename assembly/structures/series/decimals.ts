@@ -17,7 +17,7 @@ const needs: usize = memory.data(23 * 4, 16);
 export class Decimal {
   static integer: i64 = 0;
 
-  /** Sets `integer`. Returns false if `toDouble` would not give the same bits again. */
+  /** Sets `integer`. Returns false if dividing it by the power of ten would not give the same bits again. */
   @inline static fits(value: f64, places: i32): bool {
     if (places == RAW) {
       Decimal.integer = reinterpret<i64>(value);
@@ -26,11 +26,9 @@ export class Decimal {
     const scaled = nearest(timesPowerOfTen(value, places));
     if (!(abs(scaled) <= F64.MAX_SAFE_INTEGER)) return false;
     Decimal.integer = <i64>scaled;
-    return reinterpret<i64>(Decimal.toDouble(Decimal.integer, places)) == reinterpret<i64>(value);
-  }
-
-  @inline static toDouble(integer: i64, places: i32): f64 {
-    return places == RAW ? reinterpret<f64>(integer) : timesPowerOfTen(<f64>integer, -places);
+    return (
+      reinterpret<i64>(timesPowerOfTen(<f64>Decimal.integer, -places)) == reinterpret<i64>(value)
+    );
   }
 }
 

@@ -106,7 +106,7 @@ export class Summary {
     this.squares += value * value;
   }
 
-  endLineAt(time: i64, value: f64): void {
+  @inline endLineAt(time: i64, value: f64): void {
     this.lineTime = time;
     this.lineValue = value;
   }
@@ -121,6 +121,13 @@ export class Summary {
     this.area += mean * <f64>(end - begin);
     this.covered += end - begin;
     if (this.count == 0) this.last = mean;
+  }
+
+  /** As `addArea`, where both ends of the line lie within the bounds. */
+  @inline addInnerArea(time: i64, value: f64): void {
+    const span = abs(time - this.lineTime);
+    this.area += (value / 2 + this.lineValue / 2) * <f64>span;
+    this.covered += span;
   }
 
   private heightAt(at: i64, time: i64, value: f64): f64 {

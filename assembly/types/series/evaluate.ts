@@ -92,7 +92,8 @@ function sumUp(job: Job): bool {
     }
     summary.add(value, hasVariance);
     if (!followsLine || F64.isNaN(value)) continue;
-    extendLine(job, time, value);
+    if (summary.count == 1) extendLine(job, time, value);
+    else summary.addInnerArea(time, value);
     summary.endLineAt(time, value);
   }
   job.restFrom = i64.MAX_VALUE;
