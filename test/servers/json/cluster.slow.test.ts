@@ -13,6 +13,7 @@ import { scaled } from "../../support/machine-speed.ts";
 import { testWithRedis } from "../../support/oracle.ts";
 import { until } from "../../support/server.ts";
 import { expectFilters, writeFilter } from "../bloom/filters.ts";
+import { expectSeries, writeSeries } from "../series/series.ts";
 import { expectDocuments, PATIENT, SLOT, serves, WAIT_MS, writeDocument } from "./documents.ts";
 
 let rig: BackupRig;
@@ -46,18 +47,21 @@ async function openSlot(source: ClusterMember, target: ClusterMember): Promise<v
   await source.must("CLUSTER", "SETSLOT", SLOT, "MIGRATING", target.id);
 }
 
-test("a document and a filter move with their slot in one step, and back by MIGRATE", async () => {
+test("values of modules move with their slot in one step, and back by MIGRATE", async () => {
   const { source, target } = await start(2, { kinds: ["atoll", "atoll"] });
   await writeDocument(source, "b");
   await writeFilter(source, "{b}filter");
+  for (const key of ["{b}there", "{b}back"]) await writeSeries(source, key);
   expect(await migrate(source, target)).toStartWith("succeeded");
   await expectFilters(target, "{b}filter");
+  await expectSeries(target, "{b}there");
   await expectDocuments(target, "b");
   await until(async () => (await source.must("CLUSTER", "COUNTKEYSINSLOT", SLOT)) === 0, WAIT_MS);
   await openSlot(target, source);
   await rig.must(`cluster fix ${source.address}`);
   await expectDocuments(source, "b");
   await expectFilters(source, "{b}filter");
+  await expectSeries(source, "{b}back");
 });
 
 test("a node that has only JSON gets the slots with documents, and no other module's", async () => {
@@ -197,6 +201,7 @@ test("in the durable mode, confirmed values of modules survive the loss of the p
   await until(async () => (await source.call("SET", "ready", 1).catch(String)) === "OK", WAIT_MS);
   await writeDocument(source, "b");
   await writeFilter(source, "filter");
+  await writeSeries(source, "{b}series");
   await source.kill();
   let successor = source;
   await until(async () => {
@@ -205,4 +210,5 @@ test("in the durable mode, confirmed values of modules survive the loss of the p
   }, 2 * WAIT_MS);
   await expectDocuments(successor, "b");
   await expectFilters(successor, "filter");
+  await expectSeries(successor, "{b}series");
 });

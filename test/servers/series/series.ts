@@ -4,8 +4,8 @@ import { expect } from "bun:test";
 export async function writeSeries(server, key: string): Promise<void> {
   const lines = [
     `TS.ADD ${key} 1 21.37 LABELS name ${key}`,
-    `TS.CREATE {${key}}:avg`,
-    `TS.CREATERULE ${key} {${key}}:avg AGGREGATION max 10`,
+    `TS.CREATE ${key}:max`,
+    `TS.CREATERULE ${key} ${key}:max AGGREGATION max 10`,
     `TS.MADD ${key} 12 2 ${key} 5 nan ${key} 14 1`,
   ];
   for (const line of lines) await server.must(...line.split(" "));
@@ -16,5 +16,5 @@ export async function expectSeries(server, key: string): Promise<void> {
   await server.must("TS.ADD", key, 20, 0);
   const samples = async (each) => (await server.must("TS.RANGE", each, "-", "+")).join(" ");
   expect(await samples(key)).toBe("1,21.37 5,NaN 12,2 14,1 20,0");
-  expect(await samples(`{${key}}:avg`)).toBe("0,21.37 10,2");
+  expect(await samples(`${key}:max`)).toBe("0,21.37 10,2");
 }
