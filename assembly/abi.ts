@@ -458,6 +458,8 @@ export enum KeyEvent {
   Denied = 15,
   /** A command has used the slot in the second word. In place of the key: the bytes of request and reply, u32 each. */
   SlotUsed = 16,
+  /** The key is the destination of a rule whose source is here, but it belongs to another shard. */
+  SplitRule = 17,
 }
 
 /** How much of a command SLOWLOG and COMMANDLOG keep, as in Redis. */

@@ -56,6 +56,7 @@ export const builtInModules: readonly BuiltInModule[] = [
       DUPLICATE_POLICY: "ts-duplicate-policy",
       CHUNK_SIZE_BYTES: "ts-chunk-size-bytes",
       ENCODING: "ts-encoding",
+      CHUNK_TYPE: "ts-encoding",
       IGNORE_MAX_TIME_DIFF: "ts-ignore-max-time-diff",
       IGNORE_MAX_VAL_DIFF: "ts-ignore-max-val-diff",
       NUM_THREADS: null,

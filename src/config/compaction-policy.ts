@@ -15,6 +15,7 @@ const aggregators =
 const unitsMs: Readonly<Record<string, number>> = {
   "": 1,
   m: 1,
+  ms: 1,
   s: 1000,
   M: 60_000,
   h: 3_600_000,
@@ -45,6 +46,6 @@ function parseRule(text: string): CompactionRule | undefined {
 }
 
 function parseSpan(text: string): number {
-  const [, digits, unit = ""] = /^(\d+)([a-zM]?)$/.exec(text) ?? [];
+  const [, digits, unit = ""] = /^(\d+)(ms|[a-zM]?)$/.exec(text) ?? [];
   return Number(digits) * (unitsMs[unit] ?? Number.NaN);
 }

@@ -222,6 +222,11 @@ export class Configuration {
     return success(undefined);
   }
 
+  /** Returns whether the directive has had a line since the last included file. */
+  hasLoaded({ name }: DirectiveEntry): boolean {
+    return this.seen.has(name);
+  }
+
   /**
    * Call this after an included file. The next `save` line then replaces the save points of that file, so that the
    * lines CONFIG REWRITE has written take effect.

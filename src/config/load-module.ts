@@ -9,13 +9,18 @@ import type { ConfigError } from "./errors.ts";
 
 export function loadModule(
   configuration: Configuration,
-  [path = "", ...words]: readonly string[],
+  given: readonly string[],
 ): ConfigError | undefined {
+  // In a Compose file, one item of a list may have the whole line.
+  const parts = given.length === 1 ? (given[0] ?? "").split(/\s+/) : [];
+  const [path = "", ...words] = moduleOfLibrary(parts[0] ?? "") === undefined ? given : parts;
   const directives = moduleOfLibrary(path)?.arguments;
   // CONFIG REWRITE writes the directives. An argument that stayed in the line could undo a later CONFIG SET.
   const kept = directives === undefined ? [path, ...words] : [path];
   for (let at = 0; directives !== undefined && at < words.length; at += 2) {
     const [word = "", value] = words.slice(at, at + 2);
+    if (word.includes("="))
+      return { code: "refused", reason: `write a blank in place of the = in '${word}'` };
     if (value === undefined) return { code: "argument-count" };
     const name = directives[word.toUpperCase()];
     if (name === null) {
@@ -25,6 +30,8 @@ export function loadModule(
     const entry = name === undefined ? undefined : findDirective(name);
     if (entry === undefined)
       return { code: "refused", reason: `Atoll does not have the module's argument '${word}'` };
+    // As in Redis, a directive wins, wherever it stands.
+    if (configuration.hasLoaded(entry)) continue;
     const loaded = configuration.load(entry, [value]);
     if (!loaded.ok) return loaded.error;
   }

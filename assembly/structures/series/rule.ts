@@ -21,6 +21,8 @@ export class Rule {
   entry: usize;
   /** The summary has every sample of the open bucket, so adding them again would give the same bits. */
   isWhole: bool;
+  /** The log has said that the destination belongs to another shard. */
+  isReported: bool;
 
   @inline static at(ptr: usize): Rule {
     return changetype<Rule>(ptr);
@@ -33,7 +35,7 @@ export class Rule {
     rule.alignment = alignment;
     rule.open = NO_BUCKET;
     rule.next = 0;
-    rule.isWhole = false;
+    rule.isWhole = rule.isReported = false;
     rule.target = target;
     rule.aggregator = aggregator;
     rule.summary.reset();

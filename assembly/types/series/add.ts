@@ -7,6 +7,7 @@ import { TimeSlice } from "../../base/time-slices";
 import { isImportSource, isReplayed } from "../../keyspace/import-mode";
 import { Journal } from "../../keyspace/journal";
 import { currentDatabase } from "../../keyspace/keyspace";
+import { parseInt64 } from "../../protocol/number";
 import {
   keepOnlyError,
   replyArray,
@@ -44,14 +45,17 @@ import { ADDED_BYTES, addDefaultRules, countDefaultRules } from "./default-rules
 import { prepareLinks, targetOf } from "./links";
 import { has, Option, Options } from "./options";
 
+const MINUTE_MS: i64 = 60_000;
 const HOUR_MS: i64 = 3_600_000;
 const NOT_A_SERIES = "the key is not a TSDB key";
 
 /** Returns the time in an argument; -1 after an error reply. */
 function timeAt(index: u32): i64 {
   const time = index >= argc ? -1 : Arg.is(index, "*") ? now : naturalAt(index);
-  if (time < 0) refuse("invalid timestamp");
-  return time;
+  if (time >= 0) return time;
+  const isNegative = index < argc && parseInt64(Arg.ptr(index), Arg.length(index));
+  refuse(isNegative ? "invalid timestamp, must be a nonnegative integer" : "invalid timestamp");
+  return -1;
 }
 
 /** Returns how much of the journal the command may need, with a DEL for each key. */
@@ -96,7 +100,9 @@ function isFarAhead(series: Series, time: i64): bool {
   if (retention == 0) return false;
   const isOnClock = series.count > 0 && series.newest - now <= max(retention, HOUR_MS);
   if (!isOnClock && !Settings.isOn(Setting.SeriesFollowClock)) return false;
-  return time - max(now, series.newest) > max(retention >> 1, HOUR_MS);
+  // A sensor that is only a little ahead must get in again when the series has nothing left to lose.
+  const least = series.newest >= now - retention ? MINUTE_MS : HOUR_MS;
+  return time - max(now, series.newest) > max(retention >> 1, least);
 }
 
 /** Of the series and its destinations; 0 if none has one. */

@@ -4,7 +4,7 @@
  * saved, restored and migrated in any order.
  */
 
-import { SlotState } from "../../abi";
+import { KeyEvent, SlotState } from "../../abi";
 import { clusterEnabled } from "../../base/frame";
 import { free } from "../../base/memory";
 import { Database, find } from "../../keyspace/database";
@@ -12,6 +12,7 @@ import { isImportSource, isReplayed } from "../../keyspace/import-mode";
 import { Journal } from "../../keyspace/journal";
 import { currentDatabase, isExpired, lookupWrite, slotOf } from "../../keyspace/keyspace";
 import { MovingKeys } from "../../keyspace/moving-keys";
+import { writeEvent } from "../../keyspace/notify";
 import { slotState } from "../../keyspace/slot-states";
 import { replyError, replyOutOfMemory } from "../../protocol/reply";
 import { NAME_HEADER, Name } from "../../structures/series/names";
@@ -54,6 +55,20 @@ export function isSlotMoving(slot: u32): bool {
   return clusterEnabled && (slotState(slot) & (SlotState.Migrating | SlotState.Importing)) != 0;
 }
 
+/** So many rules are named in the log, since the start. */
+let reportsLeft: u32 = 20;
+
+/** Nobody has ended such a rule: a restore or a reshard has put its keys into different shards. */
+function reportIfSplit(rule: Rule): void {
+  if (!clusterEnabled || rule.isReported || reportsLeft == 0 || isReplayed()) return;
+  const key = rule.target;
+  if ((slotState(slotOf(key.bytes, key.length)) & (SlotState.Owned | SlotState.Importing)) != 0)
+    return;
+  rule.isReported = true;
+  reportsLeft--;
+  writeEvent(KeyEvent.SplitRule, 0, key.bytes, min<u32>(key.length, 128));
+}
+
 /**
  * Sets `Rule.entry` for all rules of a series that a command will change, and checks the memory for changing all of
  * them. With `withSource`, also for its source. Returns false after an error reply.
@@ -70,6 +85,7 @@ export function prepareLinks(series: Series, journalBytes: usize, withSource: bo
     const rule = Rule.at(at);
     rule.entry = targetOf(database, series, rule, true);
     if (rule.entry != 0) bytes += seriesOf(rule.entry).changeBytes;
+    else reportIfSplit(rule);
     waits = waits || isAway(rule.target, rule.entry != 0);
   }
   if (withSource && series.source != 0) {

@@ -41,6 +41,8 @@ export function dangersOf(
     nodes.filter(({ primaryId }) => primaryId === id).length < replicasMin;
   return [
     memoryDanger(changed("maxmemory"), changed("maxmemory-policy"), primaries),
+    changed("ts-retention-follows-clock") === "yes" &&
+      "ts-retention-follows-clock deletes each time series whose samples are older than its retention",
     primaries.some(lacksReplicas) &&
       `min-replicas-to-write ${replicasMin} stops writes: a primary has fewer replicas`,
     /^\d+$/.test(interval) &&

@@ -26,7 +26,13 @@ const mebibyte = 1024 * 1024;
 const hidden = { hidden: true } as const;
 const immutable = { immutable: true } as const;
 
-const timeSeries = {
+/** Of the modules that Redis 8 comes with. Atoll has no cuckoo filters. */
+const modules = {
+  "cf-bucket-size": integer(2, range(1n, 255n), "count"),
+  "cf-expansion-factor": integer(1, natural, "count"),
+  "cf-initial-size": integer(1024, positive, "count"),
+  "cf-max-expansions": integer(32, positive, "count"),
+  "cf-max-iterations": integer(20, positive, "count"),
   "ts-num-threads": integer(3, range(1n, 16n), "count", immutable),
   "ts-libmr-protocol": enumeration("INTERNAL", ["INTERNAL", "GEARS"]),
 };
@@ -144,7 +150,7 @@ const permissions = {
 
 export const directivesWithoutEffect = {
   ...network,
-  ...timeSeries,
+  ...modules,
   ...threads,
   ...allocator,
   ...data,

@@ -66,6 +66,14 @@ export class EventReaders implements KeyEventSink {
     log.verbose(`RESTORE of key ${log.userData(quote(latin1Text(key)))}: ${faultOf(type)}`);
   }
 
+  onSplitRule(destination: Uint8Array): void {
+    const { log } = this.node;
+    log.warning(
+      `The time series ${log.userData(quote(latin1Text(destination)))} gets no more samples, because the source of its rule is in another shard. ` +
+        "Give both keys the same hash tag, and create the rule again. Other rules may have stopped, too.",
+    );
+  }
+
   onCommand(kind: KeyEvent, database: number, argv: readonly Uint8Array[]): void {
     const { clients, engine, monitors } = this.node;
     const runner = clients.call.client;

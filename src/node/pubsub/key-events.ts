@@ -8,6 +8,7 @@ export interface KeyEventSink {
   onFlushed(): void;
   onDenied?(details: number, name: Uint8Array): void;
   onRefused?(rdbType: number, key: Uint8Array): void;
+  onSplitRule?(destination: Uint8Array): void;
   /**
    * A command for clients in MONITOR mode, with the kind of its record. The engine runs no other command meanwhile.
    */
@@ -62,6 +63,7 @@ export function takeKeyEvents(engine: Engine, sink: KeyEventSink): void {
     else if (kind === KeyEvent.Flushed) sink.onFlushed();
     else if (kind === KeyEvent.Denied) sink.onDenied?.(database, key);
     else if (kind === KeyEvent.Refused) sink.onRefused?.(database, key);
+    else if (kind === KeyEvent.SplitRule) sink.onSplitRule?.(key);
     else if (kind === KeyEvent.Changed) sink.onChanged?.(key, database);
     else if (kind === KeyEvent.Replaced) sink.onReplaced?.(database | 0);
     else if (kind === KeyEvent.Sampled) sink.onSampled?.(database, key);

@@ -54,9 +54,25 @@ test("each argument in the table has its directive, so retention and rules apply
 test.each([
   ["redistimeseries.so RETENTION_POLICY 1d", "integer"],
   ["redistimeseries.so RETENTION 5", "argument 'RETENTION'"],
+  ["redistimeseries.so RETENTION_POLICY=20", "a blank in place of the ="],
   ["redisbloom.so ERROR_RATE 2", "above 0 and below 1"],
   ["redisbloom.so ERROR_RATE", "wrong number of arguments"],
   ["redisbloom.so ERROR 0.1", "argument 'ERROR'"],
 ])("loadmodule %s stops the start", (line, reason) => {
   expect(load(`loadmodule ${line}`).failure).toContain(reason);
+});
+
+test.each([
+  ['loadmodule "/x/redistimeseries.so RETENTION_POLICY 20"', 20],
+  ["ts-retention-policy 5\nloadmodule redistimeseries.so RETENTION_POLICY 20", 5],
+  ["loadmodule redistimeseries.so RETENTION_POLICY 20\nts-retention-policy 5", 5],
+  [
+    "cf-initial-size 1024\nloadmodule redistimeseries.so CHUNK_TYPE COMPRESSED COMPACTION_POLICY last:5M:10ms",
+    0,
+  ],
+])("%j starts, with a retention of %d", (lines, retention) => {
+  const { configuration, failure } = load(lines);
+  expect([failure, startProblems(configuration), configuration.get("ts-retention-policy")]).toEqual(
+    [undefined, [], retention],
+  );
 });

@@ -73,7 +73,7 @@ describe("samples", () => {
     ["TS.ADD k 1 1 IGNORE 1", tsdb("Couldn't parse IGNORE")],
     ["TS.ADD k 1 1 LABELS a b,c", tsdb("Couldn't parse LABELS")],
     [`TS.CREATE k LABELS a ${"x".repeat(1 << 20)}`, tsdb("the labels are longer than 1 MB")],
-    ["TS.ADD k -1 1", tsdb("invalid timestamp")],
+    ["TS.ADD k -1 1", tsdb("invalid timestamp, must be a nonnegative integer")],
     ["TS.GET k", tsdb("the key does not exist")],
     ["SET s 1", "OK"],
     ["TS.CREATE s", tsdb("key already exists")],
@@ -168,6 +168,10 @@ describe("retention and clocks", () => {
       expectReplies(session, [
         [`TS.ADD k ${now + 13 * HOUR} 2`, ahead],
         [`TS.ADD k ${now + 11 * HOUR} 2`, now + 11 * HOUR],
+        ["TS.ADD short * 1 RETENTION 1800000", now],
+        [`TS.ADD short ${now + HOUR} 2`, ahead],
+        [`TS.ADD stale ${now - HOUR} 1 RETENTION 1000`, now - HOUR],
+        [`TS.ADD stale ${now + HOUR / 2} 2`, now + HOUR / 2],
         [`TS.ADD micro ${now * 2000} 1`, now * 2000],
       ]);
       new Session(session.instance, { flags: ClientFlag.Primary }).call("TS.ADD", "k", now * 2, 3);

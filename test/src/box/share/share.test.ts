@@ -135,6 +135,7 @@ test.each([
   ["maxmemory 40mb", "a primary uses 50.0 MB, so with a maxmemory of 40.0 MB it refuses writes"],
   ["min-replicas-to-write 2", "stops writes"],
   ["backup-interval 24", "means seconds"],
+  ["ts-retention-follows-clock yes", "deletes each time series"],
   ["backup-keep 3", "deletes up to 27 backups"],
 ])("%j needs a confirmation, but only when it is new", async (lines, danger) => {
   const base =

@@ -1,11 +1,13 @@
 /** Queries by labels in clusters of real processes. */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { keyHashSlot } from "../../../../src/base/hash-slot.ts";
+import { double, seriesValue, string, unsigned } from "../../../assembly/types/series/format.ts";
 import { settle, untilBlocked } from "../../../support/barriers.ts";
 import { type ClusterMember, TestCluster } from "../../../support/cluster/cluster.ts";
 import { durable, untilWhole } from "../../../support/cluster/durable.ts";
 import { SecretFiles } from "../../../support/cluster/secrets.ts";
 import { orSoak } from "../../../support/effort.ts";
+import { signed } from "../../../support/engine/payload.ts";
 import { testWithLater } from "../../../support/later-servers.ts";
 import { scaled } from "../../../support/machine-speed.ts";
 import { PlainCluster } from "../../../support/plain.ts";
@@ -99,6 +101,25 @@ describe("three shards, a replica of the first, and a primary without slots", ()
     expect(replies).toEqual([expect.any(Number), expect.any(Error), 7, replies[0]]);
     expect(await client.call("TS.GET", "{b}more")).toEqual([7, "1"]);
     expect(String(await client.call("TS.MADD", "a", 1, 1, "b"))).toContain("wrong number");
+  });
+
+  test("the log names a rule whose keys a restore has put into different shards", async () => {
+    const [member, other] = [plain.member(0), plain.member(2)];
+    const rule = [string("a"), ...[10, 0, 3, -1].map(unsigned), double(0)];
+    const client = await connect(0);
+    await client.must(
+      "RESTORE",
+      "{b}source",
+      0,
+      signed(seriesValue({ key: "{b}source", rules: [rule] })),
+    );
+    for (const time of [1, 20]) await client.must("TS.ADD", "{b}source", time, 1);
+    await until(() => member.log.includes('"a" gets no more samples'));
+    expect([
+      member.log.split("gets no more samples").length,
+      await other.must("TS.GET", "a"),
+    ]).toEqual([2, [10, "1"]]);
+    await client.must("DEL", "{b}source");
   });
 
   test("each database has its own series", async () => {
