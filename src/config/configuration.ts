@@ -81,6 +81,8 @@ export class Configuration {
   private readonly values = new Map<DirectiveName, unknown>();
   private readonly read = new Map<DirectiveName, unknown>();
   private readonly seen = new Set<DirectiveName>();
+  /** The directives that have a line in any file, or among the options. */
+  private readonly written = new Set<string>();
   private readonly subscriptions: Subscription[] = [];
 
   constructor(
@@ -219,12 +221,16 @@ export class Configuration {
     if (!parsed.ok) return parsed;
     this.put(name, parsed.value);
     this.seen.add(name);
+    this.written.add(name);
     return success(undefined);
   }
 
-  /** Returns whether the directive has had a line since the last included file. */
-  hasLoaded({ name }: DirectiveEntry): boolean {
-    return this.seen.has(name);
+  /** As `load`, for an argument of a module. As in Redis, a line of the directive wins, wherever it stands. */
+  loadUnlessWritten(entry: DirectiveEntry, word: string): Parsed<void> {
+    if (this.written.has(entry.name)) return success(undefined);
+    const loaded = this.load(entry, [word]);
+    this.written.delete(entry.name);
+    return loaded;
   }
 
   /**

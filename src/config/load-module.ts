@@ -30,9 +30,7 @@ export function loadModule(
     const entry = name === undefined ? undefined : findDirective(name);
     if (entry === undefined)
       return { code: "refused", reason: `Atoll does not have the module's argument '${word}'` };
-    // As in Redis, a directive wins, wherever it stands.
-    if (configuration.hasLoaded(entry)) continue;
-    const loaded = configuration.load(entry, [value]);
+    const loaded = configuration.loadUnlessWritten(entry, value);
     if (!loaded.ok) return loaded.error;
   }
   configuration.fileOnly.modules.push(kept);

@@ -36,12 +36,18 @@ import {
   refuse,
   requireSeries,
   seriesOf,
+  shorterRetention,
   shownFrom,
   valueAt,
 } from "./common";
 import { compactAgain, compactNewest } from "./compaction";
 import { addSeries, newSeriesBytes, seriesFromOptions } from "./create";
-import { ADDED_BYTES, addDefaultRules, countDefaultRules } from "./default-rules";
+import {
+  ADDED_BYTES,
+  addDefaultRules,
+  countDefaultRules,
+  shortestDefaultRetention,
+} from "./default-rules";
 import { prepareLinks, targetOf } from "./links";
 import { has, Option, Options } from "./options";
 
@@ -82,7 +88,7 @@ function createForSample(time: i64): usize {
     return 0;
   }
   const series = seriesFromOptions();
-  if (!takesTime(series, time)) {
+  if (!takesTime(series, time, shortestDefaultRetention())) {
     series.release();
     return 0;
   }
@@ -95,8 +101,8 @@ function createForSample(time: i64): usize {
  * Returns whether a sample comes from a clock that is far ahead, and would put most of the series out of its retention.
  * A series whose times are ahead of our clock anyway may count in other units, or our clock may be wrong.
  */
-function isFarAhead(series: Series, time: i64): bool {
-  const retention = time <= now ? <i64>0 : shortestRetention(series);
+function isFarAhead(series: Series, time: i64, planned: i64): bool {
+  const retention = time <= now ? <i64>0 : shorterRetention(shortestRetention(series), planned);
   if (retention == 0) return false;
   const isOnClock = series.count > 0 && series.newest - now <= max(retention, HOUR_MS);
   if (!isOnClock && !Settings.isOn(Setting.SeriesFollowClock)) return false;
@@ -110,18 +116,17 @@ function shortestRetention(series: Series): i64 {
   let shortest = series.retention;
   for (let at = series.rules; at != 0; at = Rule.at(at).next) {
     const target = targetOf(currentDatabase(), series, Rule.at(at), false);
-    const retention: i64 = target == 0 ? 0 : seriesOf(target).retention;
-    if (shortest == 0 || (retention != 0 && retention < shortest)) shortest = retention;
+    if (target != 0) shortest = shorterRetention(shortest, seriesOf(target).retention);
   }
   return shortest;
 }
 
-/** Returns false after an error reply. Our clock has no say in what a primary or a file has stored. */
-function takesTime(series: Series, time: i64): bool {
+/** Returns false after an error reply. `planned` is the retention of destinations that do not exist yet, or 0. Our clock has no say in what a primary or a file has stored. */
+function takesTime(series: Series, time: i64, planned: i64): bool {
   const usesClock = !isReplayed() && !isImportSource();
   const oldest = usesClock ? shownFrom(series) : visibleFrom(series);
   if (time < oldest) return refuse("Timestamp is older than retention");
-  if (!usesClock || !isFarAhead(series, time)) return true;
+  if (!usesClock || !isFarAhead(series, time, planned)) return true;
   return refuse(
     "Timestamp is far ahead of the server's clock, and would put the series' samples out of retention",
   );
@@ -150,7 +155,7 @@ function merge(policy: Policy, old: f64, value: f64): f64 {
 /** Replies the sample's time or an error. Returns whether it was stored. */
 function addSample(e: usize, time: i64, value: f64, chosen: Policy, journaled: usize): bool {
   const known = seriesOf(e);
-  if (!takesTime(known, time)) return false;
+  if (!takesTime(known, time, 0)) return false;
   const policy = chosen == Policy.None ? <Policy>known.policy : chosen;
   if (policy == Policy.Last && isIgnored(known, time, value)) {
     replyInt(known.newest);

@@ -95,6 +95,11 @@ export function shownFrom(series: Series): i64 {
   return max<i64>(visibleFrom(series), followsClock ? now - series.retention : 0);
 }
 
+/** A retention of 0 is the longest. */
+export function shorterRetention(a: i64, b: i64): i64 {
+  return a == 0 || b == 0 ? max(a, b) : min(a, b);
+}
+
 /** Returns the integer in an argument; -1 if it is none, or negative. */
 export function naturalAt(index: u32): i64 {
   return parseInt64(Arg.ptr(index), <i32>Arg.length(index)) ? max<i64>(parsedInt64(), -1) : -1;

@@ -43,6 +43,8 @@ export function compactAgain(series: Series, from: i64, to: i64, isNewestReplace
     if (isNewestReplaced && rule.isWhole && rule.aggregator != Aggregator.Twa) {
       rule.summary.copyFrom(rule.earlier);
       rule.add(rule.summary, rule.open, from, series.newestValue);
+      // The effect must be that of `sumAgain`, which a replica takes after it has loaded the rule.
+      deleteBuckets(rule, max<i64>(rule.open, 0), max<i64>(rule.open, 0));
       continue;
     }
     const first = rule.bucketOf(from);

@@ -11,7 +11,7 @@ import { Setting } from "../../settings";
 import { NAME_HEADER, Name } from "../../structures/series/names";
 import { hasRoom, Series } from "../../structures/series/series";
 import { Aggregator } from "../../structures/series/summary";
-import { aggregatorWord, isSeries, notifyOf, seriesOf, word } from "./common";
+import { aggregatorWord, isSeries, notifyOf, seriesOf, shorterRetention, word } from "./common";
 import { addSeries } from "./create";
 import { sourceOf } from "./links";
 import { applyDefaults } from "./options";
@@ -33,6 +33,14 @@ export function countDefaultRules(): u32 {
 
 function field(index: u32, name: DefaultRule): i64 {
   return <i64>load<f64>(rules + ((index * DefaultRule.Size + name) << 3));
+}
+
+export function shortestDefaultRetention(): i64 {
+  let shortest: i64 = 0;
+  for (let index: u32 = 0; index < countDefaultRules(); index++) {
+    shortest = shorterRetention(shortest, field(index, DefaultRule.Retention));
+  }
+  return shortest;
 }
 
 /** `journalBytes` are reserved for the whole command. */

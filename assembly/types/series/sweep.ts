@@ -13,6 +13,7 @@ import { HiddenSlots } from "../../keyspace/hidden-slots";
 import { Journal } from "../../keyspace/journal";
 import { deleteExpired, slotOf } from "../../keyspace/keyspace";
 import { Setting } from "../../settings";
+import { Name } from "../../structures/series/names";
 import { Registry } from "../../structures/series/registry";
 import { Rule } from "../../structures/series/rule";
 import { Series } from "../../structures/series/series";
@@ -27,8 +28,10 @@ let next: u32 = 0;
 export function sweepSeries(budget: u32): u32 {
   if (!Settings.isOn(Setting.SeriesFollowClock)) return 0;
   let deleted: u32 = 0;
-  if (next == 0 || next > Registry.count) next = Registry.count;
-  for (let looked: u32 = 0; looked < budget && next > 0; looked++) {
+  if (next == 0) next = Registry.count;
+  for (let looked: u32 = 0; looked < budget; looked++) {
+    next = min(next, Registry.count);
+    if (next == 0) break;
     const series = Series.at(Registry.seriesAt(--next));
     if (isDead(series) && deleteDead(series)) deleted++;
   }
@@ -56,6 +59,12 @@ function isFamilyAlive(database: Database, member: Series): bool {
   return false;
 }
 
+function expire(database: Database, key: Name): void {
+  const slot = slotOf(key.bytes, key.length);
+  if (Journal.reserve(key.length))
+    deleteExpired(database, slot, find(database, slot, key.bytes, key.length));
+}
+
 function deleteDead(series: Series): bool {
   const key = series.key;
   const slot = slotOf(key.bytes, key.length);
@@ -64,8 +73,13 @@ function deleteDead(series: Series): bool {
     const e = databaseExists(index) ? seriesNamed(databaseAt(index), key, false) : 0;
     if (e == 0 || Entry.pointer(e) != series.ptr) continue;
     const database = databaseAt(index);
-    if (isFamilyAlive(database, series) || !Journal.reserve(key.length)) return false;
-    deleteExpired(database, slot, find(database, slot, key.bytes, key.length));
+    if (isFamilyAlive(database, series)) return false;
+    // Without its source, an empty destination would never get a sample that could grow old.
+    for (let at = series.rules; at != 0; at = Rule.at(at).next) {
+      const target = targetOf(database, series, Rule.at(at), false);
+      if (target != 0 && seriesOf(target).retention != 0) expire(database, Rule.at(at).target);
+    }
+    expire(database, key);
     return true;
   }
   return false;

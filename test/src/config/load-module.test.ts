@@ -76,3 +76,10 @@ test.each([
     [undefined, [], retention],
   );
 });
+
+test("a directive wins over an argument also after an included file", () => {
+  const { configuration } = load("ts-retention-policy 0");
+  configuration.endInclude();
+  loadConfiguration(configuration, { options: "loadmodule redistimeseries.so RETENTION_POLICY 9" });
+  expect(configuration.get("ts-retention-policy")).toBe(0);
+});

@@ -538,3 +538,37 @@ testEngines(
     expect(infoOf(session, "k").rules).toEqual([]);
   },
 );
+
+testEngines(
+  "a counter has the same effect on its destination before and after a load",
+  (session) => {
+    const digests = [false, true].map((isLoaded) => {
+      run(
+        session,
+        "FLUSHALL",
+        "TS.CREATE k",
+        "TS.CREATE r",
+        "TS.CREATERULE k r AGGREGATION sum 10",
+      );
+      run(session, "TS.MADD k 1 1 k 11 1 r 10 99");
+      if (isLoaded) loadAll(session.engine, snapshotOf(session.engine));
+      run(session, "TS.INCRBY k 1 TIMESTAMP 11");
+      return session.engine.debug.digest();
+    });
+    expect(digests[0]).toEqual(digests[1]);
+  },
+);
+
+testEngines("with the clock, default rules leave no empty keys behind", (session) => {
+  const { engine, nowMs } = session;
+  engine.setSetting(Setting.SeriesFollowClock, 1);
+  engine.setDefaultRules([
+    [4, 10, 200, 0],
+    [2, 10, 200, 0],
+  ]);
+  expect(message(session.call("TS.ADD", "ahead", nowMs + 24 * HOUR, 1))).toContain("far ahead");
+  run(session, "TS.ADD a * 1 RETENTION 200", "TS.ADD b * 1 RETENTION 200");
+  expect(session.call("DBSIZE")).toBe(6);
+  engine.expireCycle(nowMs + 1000, 100);
+  expect(session.call("DBSIZE")).toBe(0);
+});
