@@ -130,7 +130,7 @@ ok "up -d box with a new image, and with ATOLL_OPTIONS"
 other_box fourth 192.0.2.13
 soon says cluster_known_nodes:8 redis-cli -h 192.0.2.10 -p 7000 -a "$password" cluster info
 # The container ends with the box, and may take this command with it.
-compose exec box atoll leave || [ $? = 137 ]
+compose exec -T box atoll leave || [ $? = 137 ]
 soon says 'This box is no longer a member.*' docker logs atoll-box-1
 says '[1-9][0-9]*' docker inspect -f '{{.RestartCount}}' atoll-box-1
 compose stop box
