@@ -120,6 +120,13 @@ export const hostCalls: readonly HostCall[] = [
     if (prng.chance(0.1)) engine.counters.resetErrorCounts();
     if (prng.chance(0.1)) engine.setCommands(commandRows);
   },
+  ({ engine, prng }) => {
+    engine.setDefaultRules([]);
+    const client = engine.newClient(1);
+    if (client === 0) return;
+    engine.adoptParts(client, ["x".repeat(prng.below(3_000_000))]);
+    engine.freeClient(client);
+  },
 ];
 
 const waits: readonly (readonly [wait: string[], serve: string[]])[] = [
@@ -285,10 +292,12 @@ function loadAside({ engine, twin, prng, image, nowMs }: PressedEngine): void {
  * fit into memory, both remain empty.
  */
 function loadImage({ engine, twin, prng, image, nowMs }: PressedEngine): void {
-  if (image.whole === undefined || image.running || !prng.chance(0.5)) return;
-  const file = prng.chance(0.8)
-    ? image.whole
-    : (samples[prng.below(samples.length)] as Sample).file;
+  if (image.running || !prng.chance(0.5)) return;
+  // With little memory, a run may never complete a snapshot.
+  const file =
+    image.whole !== undefined && prng.chance(0.8)
+      ? image.whole
+      : (samples[prng.below(samples.length)] as Sample).file;
   engine.flush(-1, false);
   twin.flush(-1, false);
   engine.rdbReader.begin(nowMs);

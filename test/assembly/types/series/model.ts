@@ -175,8 +175,7 @@ class Model {
       const touched = new Set([
         startOf(from),
         startOf(to),
-        rule.open,
-        open,
+        ...(open === rule.open ? [] : [rule.open, open]),
         ...(name === "twa" ? [startOf(earlier), startOf(later)] : []),
       ]);
       if (to > from)
