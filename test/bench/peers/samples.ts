@@ -213,7 +213,10 @@ export const unmeasured: Readonly<Record<string, string>> = {
     memory|malloc-stats memory|purge hotkeys|get hotkeys|reset script|debug module|load module|loadex module|unload`,
   "the packaged Redis and Valkey lack the module": `json.arrappend json.arrindex json.arrinsert json.arrlen json.arrpop
     json.arrtrim json.clear json.debug|memory json.del json.forget json.get json.merge json.mget json.mset json.numincrby
-    json.nummultby json.numpowby json.objkeys json.objlen json.resp json.set json.strappend json.strlen json.toggle json.type`,
+    json.nummultby json.numpowby json.objkeys json.objlen json.resp json.set json.strappend json.strlen json.toggle json.type
+    ts.add ts.alter ts.create ts.createrule ts.decrby ts.del ts.deleterule ts.get ts.incrby ts.info ts.madd ts.mget ts.mrange
+    ts.mrevrange ts.queryindex ts.range ts.revrange
+    bf.add bf.card bf.debug bf.exists bf.info bf.insert bf.loadchunk bf.madd bf.mexists bf.reserve bf.scandump`,
   "only Atoll has it":
     "acl|resttoken cluster|keeper history|hour history|day history|events history|help",
   "needs a setting or a primary's link": "object|freq client|import-source xidmprecord",
