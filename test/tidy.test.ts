@@ -11,7 +11,7 @@ const HOST_ORDER: readonly (readonly string[])[] = [
   ["resp"],
   ["config", "commands", "tls", "secret"],
   ["acl", "engine", "lua"],
-  ["cluster", "replication", "persistence", "sentinel", "keeper"],
+  ["cluster", "replication", "persistence", "sentinel", "keeper", "uplink"],
   ["node"],
   ["proxy", "dashboard"],
   ["io", "http"],
@@ -75,7 +75,7 @@ const ENGINE_ORDER: readonly (readonly string[])[] = [
 ];
 
 /** Folders of the same group that must not import from each other. */
-const CORES = ["cluster", "replication", "persistence", "sentinel", "keeper"];
+const CORES = ["cluster", "replication", "persistence", "sentinel", "keeper", "uplink"];
 
 /** Patterns in the source that show access to the outside of a core. */
 const FORBIDDEN_IN_CORES: readonly (readonly [name: string, pattern: RegExp])[] = [

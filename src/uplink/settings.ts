@@ -1,0 +1,78 @@
+/** The values of `atoll uplink`, which the `uplink-*` lines of a site's text have, too. Problems are clauses that quote no value. */
+import { type Address, isAddressText, withoutBrackets } from "../base/address.ts";
+import { attempt } from "../base/attempt.ts";
+
+export interface Centre extends Address {
+  readonly hasTls: boolean;
+  readonly user: string | undefined;
+  readonly database: number;
+}
+
+const urlPattern =
+  /^(rediss?):\/\/(?:([^:@/]+)@)?(\[[^\]]+\]|[^:@/[\]]+)(?::(\d{1,5}))?(?:\/(\d{1,4})?)?$/;
+
+/** Returns undefined unless the text is such as `rediss://user@host:port/database`. */
+export function parseCentre(text: string): Centre | undefined {
+  const [, scheme, encodedUser, name = "", port = 6379, database = 0] = urlPattern.exec(text) ?? [];
+  const host = withoutBrackets(name);
+  const user = encodedUser && attempt(() => decodeURIComponent(encodedUser));
+  const isValid = isAddressText(host) && Number(port) >= 1 && Number(port) <= 65_535;
+  if (scheme === undefined || !isValid || (encodedUser && user === undefined)) return undefined;
+  return {
+    host,
+    port: Number(port),
+    hasTls: scheme === "rediss",
+    user,
+    database: Number(database),
+  };
+}
+
+export function centreProblem(text: string): string | undefined {
+  if (parseCentre(text) !== undefined) return undefined;
+  return /\/\/.*:.*@|password=/i.test(text)
+    ? "must not have a password, which others could read there. That belongs in a file"
+    : "must be such as rediss://user@centre.example.org:6380, or redis:// without TLS";
+}
+
+/** The prefix must be usable in an ACL pattern, and may have one hash tag. */
+export function prefixProblem(text: string): string | undefined {
+  if (!/^[!-~]{1,64}$/.test(text) || /[*?[\]\\"']/.test(text))
+    return "needs 1 to 64 ASCII characters such as plant7:, without spaces, quotes or * ? [ ] \\";
+  return /^[^{}]*(?:\{[^{}]+\}[^{}]*)?$/.test(text)
+    ? undefined
+    : "may have braces only around one hash tag, such as {plant7}:";
+}
+
+export const patternsMax = 16;
+
+export function patternsProblem(patterns: readonly string[]): string | undefined {
+  return patterns.length >= 1 && patterns.length <= patternsMax && !patterns.includes("")
+    ? undefined
+    : `needs 1 to ${patternsMax} patterns such as readings:*`;
+}
+
+const rateUnits: Readonly<Record<string, number>> = { k: 1e3, kb: 2 ** 10, m: 1e6, mb: 2 ** 20 };
+
+/** Returns bytes a second. The units are those of redis.conf. */
+export function parseRate(text: string): number | undefined {
+  const [, count, unit = ""] = /^(\d{1,9})([km]b?)?$/.exec(text.toLowerCase()) ?? [];
+  const rate = Number(count) * (rateUnits[unit] ?? 1);
+  return rate >= 100 ? rate : undefined;
+}
+
+export function rateProblem(text: string): string | undefined {
+  return parseRate(text) ? undefined : "needs bytes a second from 100 on, such as 20kb";
+}
+
+const timeUnits: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 };
+
+/** Returns milliseconds, from 10 to a day. A number alone means seconds. */
+export function parseTime(text: string): number | undefined {
+  const [, count, unit = "s"] = /^(\d{1,8})(ms|[smh])?$/.exec(text) ?? [];
+  const ms = Number(count) * (timeUnits[unit] ?? 0);
+  return ms >= 10 && ms <= 86_400_000 ? ms : undefined;
+}
+
+export function timeProblem(text: string): string | undefined {
+  return parseTime(text) ? undefined : "needs a time from 10ms to 24h, such as 500ms, 30s or 5m";
+}
