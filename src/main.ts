@@ -24,6 +24,7 @@ const tools: Readonly<Record<(typeof toolNames)[number], Subcommand>> = {
   config: async (words) => (await import("./cli/up/config.ts")).config(words),
   backup: async (words) => (await import("./cli/backup/backup.ts")).backup(words),
   restore: async (words) => (await import("./cli/backup/restore.ts")).restore(words),
+  uplink: async (words) => (await import("./cli/uplink/uplink.ts")).uplink(words),
   ping: async (words) => (await import("./cli/ping.ts")).ping(words),
   secret: async (words) => (await import("./cli/secret.ts")).secret(words),
   cli: async (words, name) =>

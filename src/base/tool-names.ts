@@ -13,6 +13,7 @@ export const toolNames = [
   "cluster",
   "backup",
   "restore",
+  "uplink",
   "benchmark",
   "consistency-test",
   "create-cluster",

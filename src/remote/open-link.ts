@@ -13,6 +13,8 @@ export interface LinkTarget extends Address {
   readonly tls?: TlsOptions | undefined;
   /** The link counts as open before the handshake of TLS, which then is a part of the wait for the first reply. */
   readonly opensEarly?: boolean;
+  /** The kernel sends no probes, which would cost 600 KB a day. The caller notices a dead connection by itself. */
+  readonly isMetered?: boolean;
 }
 
 export const closedByServer = "Server closed the connection";
@@ -66,11 +68,11 @@ class ToolSocket {
   }
 
   private async connect(address: LinkTarget, tls: OpenSession | undefined): Promise<void> {
-    const { host, port, socketPath, opensEarly } = address;
+    const { host, port, socketPath, opensEarly, isMetered } = address;
     const { events } = this;
     const socket = socketHandler(() => tls, {
       open: (raw, channel) => {
-        if (socketPath === undefined) raw.setKeepAlive(true, keepAliveMs);
+        if (socketPath === undefined && !isMetered) raw.setKeepAlive(true, keepAliveMs);
         this.channel = channel;
         if (this.isClosed) channel.end();
         else this.flush();

@@ -11,12 +11,13 @@ export type SecretsRead = { readonly secrets: Secrets } | { readonly problem: st
 
 export function readSecrets(path: string): SecretsRead {
   if (containsSecret(path)) return { problem: "A secret was given instead of its file." };
-  const read = readText(path);
+  const read = readSmallFile(path, advice);
   const found = typeof read === "string" ? parseSecrets(read) : read;
   return "secrets" in found ? found : { problem: `The secret file ${path} ${found.problem}.` };
 }
 
-function readText(path: string): string | { readonly problem: string } {
+/** Returns one character for each byte. A problem continues a sentence about the file; `hint` says what belongs into it. */
+export function readSmallFile(path: string, hint: string): string | { readonly problem: string } {
   try {
     const status = statSync(path);
     if (status.isDirectory()) {
@@ -24,7 +25,7 @@ function readText(path: string): string | { readonly problem: string } {
     }
     // A pipe could block the process, and cannot be read again.
     if (!status.isFile()) return { problem: "is not a regular file" };
-    if (status.size > secretFileBytesMax) return { problem: `is too large. ${advice}` };
+    if (status.size > secretFileBytesMax) return { problem: `is too large. ${hint}` };
     return readFileSync(path, "latin1");
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;

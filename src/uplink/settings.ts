@@ -1,6 +1,7 @@
 /** The values of `atoll uplink`, which the `uplink-*` lines of a site's text have, too. Problems are clauses that quote no value. */
-import { type Address, isAddressText, withoutBrackets } from "../base/address.ts";
+import { type Address, isHostName, withoutBrackets } from "../base/address.ts";
 import { attempt } from "../base/attempt.ts";
+import { ipBytes, PORT_MAX } from "../base/ip.ts";
 
 export interface Centre extends Address {
   readonly hasTls: boolean;
@@ -16,7 +17,8 @@ export function parseCentre(text: string): Centre | undefined {
   const [, scheme, encodedUser, name = "", port = 6379, database = 0] = urlPattern.exec(text) ?? [];
   const host = withoutBrackets(name);
   const user = encodedUser && attempt(() => decodeURIComponent(encodedUser));
-  const isValid = isAddressText(host) && Number(port) >= 1 && Number(port) <= 65_535;
+  const isValid =
+    (isHostName(host) || ipBytes(host) !== null) && Number(port) >= 1 && Number(port) <= PORT_MAX;
   if (scheme === undefined || !isValid || (encodedUser && user === undefined)) return undefined;
   return {
     host,
@@ -34,10 +36,10 @@ export function centreProblem(text: string): string | undefined {
     : "must be such as rediss://user@centre.example.org:6380, or redis:// without TLS";
 }
 
-/** The prefix must be usable in an ACL pattern, and may have one hash tag. */
+/** The prefix must be usable in an ACL pattern and as a label, and may have one hash tag. */
 export function prefixProblem(text: string): string | undefined {
-  if (!/^[!-~]{1,64}$/.test(text) || /[*?[\]\\"']/.test(text))
-    return "needs 1 to 64 ASCII characters such as plant7:, without spaces, quotes or * ? [ ] \\";
+  if (!/^[!-~]{1,64}$/.test(text) || /[*?[\]\\"'(),]/.test(text))
+    return "needs 1 to 64 ASCII characters such as plant7:, without spaces, quotes, commas or * ? [ ] ( ) \\";
   return /^[^{}]*(?:\{[^{}]+\}[^{}]*)?$/.test(text)
     ? undefined
     : "may have braces only around one hash tag, such as {plant7}:";

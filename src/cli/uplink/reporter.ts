@@ -1,0 +1,155 @@
+/** Sums up how an uplink is doing, and tells its log, and the site's nodes or its box. */
+import { toByteText } from "../../base/bytes.ts";
+import { printableUnicode } from "../../base/printable.ts";
+import {
+  type UplinkStanding,
+  uplinkReportMs,
+  uplinkText,
+  wordsOfUplink,
+} from "../../resp/uplink-info.ts";
+import { writeText } from "../../terminal/visible.ts";
+import { type Forwarder, type Key, keysMax } from "./forwarder.ts";
+import type { UplinkOptions } from "./options.ts";
+
+/** An item that was read less long ago is on its usual way. */
+const graceMs = 10_000;
+/** A key is failing from so many failures in a row. */
+const failuresMin = 2;
+const reasonLengthMax = 300;
+const shownKeyLengthMax = 80;
+/** Between lines about losses, and about a new reason for the same state. */
+const logPauseMs = 60_000;
+
+type Verdict = Pick<UplinkStanding, "state" | "reason">;
+
+export class Reporter {
+  private state: UplinkStanding["state"] | undefined;
+  private sinceMs = performance.now();
+  private told: UplinkStanding | undefined;
+  private toldMs = performance.now();
+  private logged = { trouble: "", atMs: -Infinity, lost: 0, lostAtMs: -Infinity };
+
+  constructor(
+    private readonly forwarder: Forwarder,
+    private readonly options: UplinkOptions,
+  ) {}
+
+  /** Must be called regularly. It is silent in the first moments, until there is something to say. */
+  check(): void {
+    const { centre, site, discovery } = this.forwarder;
+    const nowMs = performance.now();
+    const isDue = nowMs >= this.toldMs + uplinkReportMs - 1000;
+    const knowsCentre = centre.problem !== undefined || centre.openPeers.length > 0;
+    const knowsSite = discovery.hasPassed || (site.problem ?? discovery.problem) !== undefined;
+    if (this.state === undefined && !isDue && !(knowsCentre && knowsSite)) return;
+    const verdict = this.verdict(nowMs);
+    const before = this.state;
+    if (verdict.state !== before) [this.state, this.sinceMs] = [verdict.state, nowMs];
+    const standing = this.standing(verdict, nowMs);
+    this.log(standing, before, nowMs);
+    if (verdict.state === before && !isDue && !this.isNews(standing)) return;
+    this.toldMs = nowMs;
+    void this.tell(standing);
+  }
+
+  tellEnd(): Promise<unknown> {
+    this.sinceMs = performance.now();
+    return this.tell(this.standing({ state: "stopped", reason: "it was stopped" }, this.sinceMs));
+  }
+
+  private isNews({ lost, keys, reason }: UplinkStanding): boolean {
+    return lost !== this.told?.lost || keys !== this.told.keys || reason !== this.told.reason;
+  }
+
+  private async tell(standing: UplinkStanding): Promise<unknown> {
+    this.told = standing;
+    if (this.options.hasProgress) return writeText(1, `${JSON.stringify(standing)}\n`);
+    // A server without this command is no trouble.
+    const command = ["UPLINK", "REPORT", ...wordsOfUplink(standing).map(toByteText)];
+    return Promise.all(this.forwarder.site.primaries.map((peer) => peer.connection?.call(command)));
+  }
+
+  private verdict(nowMs: number): Verdict {
+    const { centre, site, discovery, keys, hasTooManyKeys } = this.forwarder;
+    const all = [...keys.values()];
+    const siteProblem = site.problem ?? discovery.problem;
+    const ofSite = siteProblem && `the site cannot be read: ${siteProblem}`;
+    if (centre.problem !== undefined || centre.openPeers.length === 0)
+      return troubled(
+        "offline",
+        [centre.problem ?? "no reply yet", ofSite].filter(Boolean).join("; "),
+      );
+    if (ofSite) return troubled("failing", ofSite);
+    const failing = all.filter((key) => this.troubleOf(key) !== undefined);
+    const [first] = failing;
+    if (first !== undefined) {
+      const others = failing.length > 1 ? `, and ${failing.length - 1} more` : "";
+      const name = first.track.source.key.slice(0, shownKeyLengthMax);
+      return troubled("failing", `${name}${others}: ${this.troubleOf(first)}`);
+    }
+    if (hasTooManyKeys) return troubled("failing", `more than ${keysMax} keys match`);
+    const lateMs = nowMs - graceMs;
+    const isBehind = ({ track, behindMs = nowMs }: Key): boolean =>
+      behindMs < lateMs || (this.state !== "current" && (track.hasBacklog || !track.isVerified));
+    return { state: !discovery.hasPassed || all.some(isBehind) ? "behind" : "current", reason: "" };
+  }
+
+  private troubleOf({ failure, connection, centreSlot }: Key): string | undefined {
+    if (failure !== undefined && failure.count >= failuresMin)
+      return `the ${failure.end} says: ${failure.reason}`;
+    const { centre } = this.forwarder;
+    if (centre.problem !== undefined || (connection && !connection.loss)) return undefined;
+    return centre.peerFor(centreSlot)?.trouble;
+  }
+
+  private standing(verdict: Verdict, nowMs: number): UplinkStanding {
+    const { keys, sent, line, lostWithKeys } = this.forwarder;
+    let [waiting, lost, failing, behindMs] = [0, lostWithKeys, 0, nowMs];
+    for (const key of keys.values()) {
+      waiting += key.track.waiting;
+      lost += key.track.lost;
+      if (this.troubleOf(key) !== undefined) failing++;
+      behindMs = Math.min(behindMs, key.behindMs ?? nowMs);
+    }
+    return {
+      ...verdict,
+      state_seconds: Math.floor((nowMs - this.sinceMs) / 1000),
+      lag_seconds: Math.floor((nowMs - behindMs) / 1000),
+      ...{
+        keys: keys.size,
+        failing_keys: failing,
+        waiting,
+        lost,
+        sent,
+        sent_bytes: line.sentBytes,
+      },
+    };
+  }
+
+  private log(standing: UplinkStanding, before: Verdict["state"] | undefined, nowMs: number): void {
+    const { state, reason, lost } = standing;
+    const { logged } = this;
+    const trouble = reason && `${state}: ${reason}`;
+    const isNew =
+      trouble !== logged.trouble && (state !== before || nowMs > logged.atMs + logPauseMs);
+    if (isNew || before === undefined) {
+      Object.assign(logged, { trouble, atMs: nowMs });
+      writeText(2, `The uplink is ${uplinkText(standing).replace(/^(\w+) for 0 s/, "$1")}.\n`);
+    }
+    if (lost > logged.lost && nowMs > logged.lostAtMs + logPauseMs) {
+      Object.assign(logged, { lost, lostAtMs: nowMs });
+      const worst = [...this.forwarder.keys.values()].find(({ track }) => track.lost > 0)?.track;
+      const example = worst && printableUnicode(worst.source.key.slice(0, shownKeyLengthMax));
+      writeText(
+        2,
+        `So far, ${lost} entries and samples were lost unsent${example ? `, such as of ${example}` : ""}.\n`,
+      );
+    }
+  }
+}
+
+function troubled(state: Verdict["state"], reason: string): Verdict {
+  // An error in a script ends with its place, which tells a user nothing.
+  const short = reason.replace(/\.? script: \w+, on @.*/, "").replace(/\.$/, "");
+  return { state, reason: printableUnicode(short.slice(0, reasonLengthMax)) };
+}

@@ -1,0 +1,89 @@
+/** `atoll uplink`: sends streams and time series to a centre, until it is stopped. `src/uplink/` has the protocol. */
+import { messageOf } from "../../base/attempt.ts";
+import { printableUnicode } from "../../base/printable.ts";
+import { IdleGarbage } from "../../io/process/garbage-collection.ts";
+import { uplinkReportMs } from "../../resp/uplink-info.ts";
+import { writeText } from "../../terminal/visible.ts";
+import { reportError } from "../shared/own-options.ts";
+import { Forwarder } from "./forwarder.ts";
+import { type End, passwordVariable, readUplinkOptions, type UplinkOptions } from "./options.ts";
+import { Peer } from "./peer.ts";
+import { Reporter } from "./reporter.ts";
+
+const HELP = `usage: atoll uplink HOST:PORT rediss://[USER@]CENTRE[:PORT][/DB] --keys PATTERN --prefix PREFIX
+
+Sends the streams and time series of a server or a cluster to a centre: each entry once, in order,
+also after the line or either end has failed. It runs until it is stopped. The centre is Redis,
+Valkey or Atoll, single or a cluster. With redis:// there is no TLS.
+
+  --keys PATTERN               which keys, such as 'readings:*'; may be repeated
+  --prefix PREFIX              begins their names at the centre, such as plant7:
+  --centre-password-file FILE  or the variable ${passwordVariable}
+  --centre-cacert FILE         the centre's authority (default: those of the system)
+  --centre-cert FILE, --centre-key FILE   if the centre asks for a certificate
+  --rate BYTES                 send at most so much in a second, such as 20kb (default: no limit)
+  --interval TIME              look for new data so often (default 5s)
+  --timeout TIME               connect again after so long without a reply (default 60s)
+  --db N                       the site's database (default 0)
+  --check                      only test the connection to the centre, and the login
+  --progress                   print the state as lines of JSON, instead of telling the site's nodes
+  -a PASSWORD, --user NAME, --secret-file FILE, --tls ...   log in at the site, as atoll cli does
+`;
+
+const endWithinMs = 1000;
+
+/** Returns an exit code, or undefined while it runs. */
+export async function uplink(argv: readonly string[]): Promise<number | undefined> {
+  let options: UplinkOptions | "help";
+  try {
+    options = readUplinkOptions(argv);
+    // Later, a bad file is only a reason to try again.
+    for (const end of options === "help" ? [] : [options.site, options.centre])
+      end.accessTo(end.address).tls.load();
+  } catch (error) {
+    return reportError("uplink", messageOf(error));
+  }
+  if (options === "help") {
+    writeText(1, HELP);
+    return 0;
+  }
+  if (options.isCheck) return check(options.centre);
+  run(options);
+  return undefined;
+}
+
+async function check(centre: End): Promise<number> {
+  const peer = new Peer(centre.address, centre, () => undefined);
+  // The link's timers keep no process alive.
+  setInterval(() => undefined, centre.timeoutMs);
+  await peer.open();
+  if (peer.connection === undefined) return reportError("uplink", printableUnicode(peer.problem));
+  writeText(1, "The centre accepts the login.\n");
+  return 0;
+}
+
+function run(options: UplinkOptions): void {
+  const forwarder = new Forwarder(options);
+  const reporter = new Reporter(forwarder, options);
+  const garbage = new IdleGarbage({ youngEveryMs: 5000, allEveryMs: 300_000 });
+  let checks = 0;
+  const everyMs = Math.min(options.intervalMs, uplinkReportMs / 3);
+  const look = (): void => {
+    reporter.check();
+    garbage.check(++checks, performance.now());
+  };
+  // Halfway between two rounds, the last one has mostly ended.
+  setTimeout(
+    () => {
+      look();
+      setInterval(look, everyMs);
+    },
+    Math.min(everyMs / 2, 1000),
+  );
+  for (const signal of ["SIGTERM", "SIGINT"]) {
+    process.on(signal, () => {
+      void Promise.race([reporter.tellEnd(), Bun.sleep(endWithinMs)]).then(() => process.exit(0));
+    });
+  }
+  forwarder.start();
+}

@@ -1,0 +1,23 @@
+/** Runs the commands of a visit at the site, all on one connection. */
+import type { Outcome, Visit } from "../../uplink/track.ts";
+import type { Servers } from "./servers.ts";
+
+export async function performVisit(visit: Visit, site: Servers, slot: number): Promise<Outcome> {
+  const peer = site.peerFor(slot);
+  const connection = peer?.connection;
+  const broken = (): Outcome => ({ kind: "refused", reason: peer?.problem ?? "no node answers" });
+  if (peer === undefined || connection === undefined) return broken();
+  for (let step = visit.next(); ; ) {
+    if (step.done) return step.value;
+    const isAlone = step.value.length === 1;
+    const commands = isAlone ? step.value : [["MULTI"], ...step.value, ["EXEC"]];
+    const outcomes = await Promise.all(commands.map((command) => connection.call(command)));
+    const replies = outcomes.filter((reply) => reply !== undefined);
+    const error = replies.find(({ type }) => type === "error");
+    if (error !== undefined) site.note(peer, error);
+    // Such a transaction has not run.
+    if (error !== undefined && !isAlone) return { kind: "refused", reason: error.text };
+    if (replies.length < commands.length) return broken();
+    step = visit.next(isAlone ? replies : replies.at(-1)!.items);
+  }
+}

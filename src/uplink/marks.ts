@@ -1,0 +1,147 @@
+/**
+ * Where an uplink continues with a key. Either end may lose its last writes or return to an older copy, so neither is
+ * believed alone:
+ *
+ *   branch    one process's run over one unbroken history of the key, with a random name
+ *   witness   at the site, inside the key: "this copy is the one that the branch has read, up to this position"
+ *   cursor    at the centre, for each branch: "all that the branch has read up to this position is here"
+ *
+ * 1. A witness is written before its items are sent, and a cursor in one step with them.
+ * 2. A witness is replicated and saved with the items, so a copy that has lost items has lost their witness, too. A key that
+ *    was created again has none.
+ * 3. So the centre has this copy up to the lower of a branch's two positions. The branch with the highest one decides.
+ * 4. A process extends only its own branch, and only while the witness is as it has left it. So no name covers two histories.
+ *
+ * In a time series, a witness also has the span of the samples that were written late. That span is sent again.
+ */
+
+/** The time of a sample, or the ID of an entry as one number. */
+export type Position = bigint;
+/** Before the first item. */
+export const nowhere: Position = -1n;
+
+/** Both ends are included. */
+export interface Span {
+  readonly from: Position;
+  readonly to: Position;
+}
+
+export interface Mark {
+  readonly through: Position;
+  /** How many items the key had been given up to there, and how many of them were gone before they were sent. */
+  readonly count: number;
+  readonly lost: number;
+  /** The items in this span before `through` must be sent again. */
+  readonly hole?: Span | undefined;
+}
+
+export interface Witness {
+  readonly branch: string;
+  /** The mark as it is stored. */
+  readonly note: string;
+  readonly mark: Mark;
+  /** How many items were gone before an uplink first saw the key. They do not count as lost. */
+  readonly base: number;
+}
+
+/** By branch. */
+export type Cursors = ReadonlyMap<string, Mark>;
+
+/** Of one key. Each reading of the key lists them all, so they are few. */
+export const witnessesMax = 12;
+
+/** Takes a time, an entry's ID or "none". */
+export function parsePosition(text: string): Position {
+  if (text === "none") return nowhere;
+  const dash = text.indexOf("-");
+  if (dash < 0) return BigInt(text);
+  return (BigInt(text.slice(0, dash)) << 64n) | BigInt(text.slice(dash + 1));
+}
+
+/** `through:count:lost`, and the two ends of a hole. */
+export function markText(mark: Mark, textOf: (position: Position) => string): string {
+  const { through, count, lost, hole } = mark;
+  const text = `${through === nowhere ? "none" : textOf(through)}:${count}:${lost}`;
+  return hole === undefined ? text : `${text}:${textOf(hole.from)}:${textOf(hole.to)}`;
+}
+
+const markPattern =
+  /^(none|\d{1,20}(?:-\d{1,20})?):(\d{1,15}):(\d{1,15})(?::(\d{1,20}):(\d{1,20}))?$/;
+
+/** Returns undefined for a text that someone else has written. Ignoring it can only repeat items. */
+export function parseMark(text: string): Mark | undefined {
+  const [, through, count, lost, from, to] = markPattern.exec(text) ?? [];
+  if (through === undefined) return undefined;
+  const hole = from && to ? { from: BigInt(from), to: BigInt(to) } : undefined;
+  return { through: parsePosition(through), count: Number(count), lost: Number(lost), hole };
+}
+
+/** A note is `base:mark`. `late` becomes the mark's hole. */
+export function parseWitness(branch: string, note: string, late?: Span): Witness | undefined {
+  const [, base, text = ""] = /^(\d{1,15}):(.*)/.exec(note) ?? [];
+  const mark = /^\d{1,15}\.\w+$/.test(branch) ? parseMark(text) : undefined;
+  return mark && { branch, note, mark: { ...mark, hole: late }, base: Number(base) };
+}
+
+/** A branch is named `number.random`. The numbers of a key's branches grow. */
+export function numberOf(branch: string): number {
+  return Number.parseInt(branch, 10);
+}
+
+export interface Start {
+  readonly mark: Mark;
+  /** The branch that proves it. Undefined: the centre has nothing of this copy. */
+  readonly branch: string | undefined;
+}
+
+/** Applies rule 3. The late samples of `own` are left for the next branch, because their span never shrinks. */
+export function startOf(cursors: Cursors, witnesses: readonly Witness[], own?: string): Start {
+  const count = Math.min(...witnesses.map(({ base }) => base));
+  let best: Start = { mark: { through: nowhere, count, lost: 0 }, branch: undefined };
+  for (const { branch, mark: seen } of witnesses) {
+    const cursor = cursors.get(branch);
+    if (cursor === undefined) continue;
+    const lower = cursor.through <= seen.through ? cursor : seen;
+    const hole = joined(cursor.hole, branch === own ? undefined : seen.hole, lower.through);
+    const ahead = lower.through - best.mark.through;
+    if (ahead > 0n || (ahead === 0n && widthOf(hole) < widthOf(best.mark.hole)))
+      best = { mark: { ...lower, hole }, branch };
+  }
+  return best;
+}
+
+/** Returns the smallest span with both, without what follows `through`: that is sent anyway. */
+function joined(
+  one: Span | undefined,
+  other: Span | undefined,
+  through: Position,
+): Span | undefined {
+  const [first, second] = [one ?? other, other ?? one];
+  if (first === undefined || second === undefined) return undefined;
+  const from = first.from < second.from ? first.from : second.from;
+  const to = first.to > second.to ? first.to : second.to;
+  return from > through ? undefined : { from, to: to < through ? to : through };
+}
+
+function widthOf(span: Span | undefined): bigint {
+  return span === undefined ? 0n : span.to - span.from + 1n;
+}
+
+/**
+ * Returns the witnesses to delete, so that there is room for another. A centre that is restored needs an old one. So the
+ * oldest stays, and the others are thinned out with their age. `needed` proves the present start.
+ */
+export function surplusOf(witnesses: readonly Witness[], needed: string | undefined): Witness[] {
+  const kept = witnesses.toSorted((one, other) => numberOf(one.branch) - numberOf(other.branch));
+  const numberAt = (at: number): number => numberOf(kept.at(at)!.branch);
+  const surplus: Witness[] = [];
+  while (kept.length >= witnessesMax) {
+    const gaps = kept.map(({ branch }, at) =>
+      at === 0 || at === kept.length - 1 || branch === needed
+        ? Infinity
+        : (numberAt(at + 1) - numberAt(at - 1)) / (numberAt(-1) - numberAt(at) + 1),
+    );
+    surplus.push(...kept.splice(gaps.indexOf(Math.min(...gaps)), 1));
+  }
+  return surplus;
+}

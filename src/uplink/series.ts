@@ -1,0 +1,81 @@
+/** A time series at the site. Its witnesses are marks of the series (TS.MARK), which note the span of late samples. */
+import { latin1 } from "../base/bytes.ts";
+import { crc32 } from "../base/crc32.ts";
+import { fieldsOf, type Reply } from "../resp/reply.ts";
+import { type Position, parseWitness } from "./marks.ts";
+import {
+  type Command,
+  type Entry,
+  failureOf,
+  type Reading,
+  type Source,
+  type Wanted,
+} from "./source.ts";
+
+/** At the centre, this label has the prefix, so that a search can tell the sites apart. */
+const siteLabel = "uplink";
+
+export class SeriesSource implements Source {
+  readonly type = "series";
+  /** Begins the names of our marks. A prefix may have characters that those cannot. */
+  private readonly owner: string;
+
+  constructor(
+    readonly key: string,
+    private readonly prefix: string,
+  ) {
+    this.owner = `uplink-${crc32(latin1(prefix), 0).toString(16)}:`;
+  }
+
+  textOf(position: Position): string {
+    return String(position);
+  }
+
+  read(wanted: Wanted | undefined): Command[] {
+    const { key } = this;
+    const commands = [["TS.MARKS", key]];
+    if (wanted === undefined) return commands;
+    const { from, to = "+", count, withLabels } = wanted;
+    commands.push(["TS.RANGE", key, `${from}`, `${to}`, "COUNT", `${count}`]);
+    return withLabels ? [...commands, ["TS.INFO", key]] : commands;
+  }
+
+  parse(replies: readonly Reply[]): Reading {
+    const error = replies.find(({ type }) => type === "error");
+    if (error !== undefined) return failureOf(error);
+    const [state, range, info] = replies;
+    const [added, length, , newest, marks] = state!.items;
+    const witnesses = marks!.items.flatMap(({ items }) => {
+      const [name = "", note = "", from = "", to = ""] = items.map(({ text }) => text);
+      if (!name.startsWith(this.owner)) return [];
+      const late = from === "-1" ? undefined : { from: BigInt(from), to: BigInt(to) };
+      return parseWitness(name.slice(this.owner.length), note, late) ?? [];
+    });
+    const counts = { added: Number(added!.text), length: Number(length!.text) };
+    const read = { items: range?.items ?? [], labels: info ? this.labelsIn(info) : [] };
+    return { kind: "look", look: { ...counts, last: BigInt(newest!.text), witnesses, ...read } };
+  }
+
+  open({ branch, note }: Entry, surplus: readonly Entry[]): Command[] {
+    const deletions = surplus.map((each) => this.mark("DEL", each.branch));
+    return [...deletions, [...this.mark("ADD", branch), note]];
+  }
+
+  extend({ branch }: Entry, note: string): Command {
+    return [...this.mark("SET", branch), note];
+  }
+
+  wordsOf({ items: [time, value] }: Reply): string[] {
+    return [time!.text, value!.text];
+  }
+
+  private mark(action: "ADD" | "SET" | "DEL", branch: string): Command {
+    return ["TS.MARK", this.key, action, this.owner + branch];
+  }
+
+  private labelsIn(info: Reply): string[] {
+    const pairs = fieldsOf(info).get("labels")?.items ?? [];
+    const labels = pairs.map(({ items }) => items.map(({ text }) => text));
+    return [...labels.filter(([name]) => name !== siteLabel).flat(), siteLabel, this.prefix];
+  }
+}

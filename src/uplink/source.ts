@@ -1,0 +1,57 @@
+/** What an uplink needs of a key at the site. `stream.ts` and `series.ts` provide it for their types. */
+import type { Reply } from "../resp/reply.ts";
+import type { Position, Witness } from "./marks.ts";
+
+/** Strings have one character for each byte. */
+export type Command = readonly string[];
+
+/** The key at one moment. */
+export interface Look {
+  /** How many items it was ever given, and how many it has. */
+  readonly added: number;
+  readonly length: number;
+  readonly last: Position;
+  readonly witnesses: readonly Witness[];
+  /** Those that were asked for, in order. Each begins with its position. */
+  readonly items: readonly Reply[];
+  /** Names and values, if they were asked for. */
+  readonly labels: readonly string[];
+}
+
+export interface Wanted {
+  readonly from: Position;
+  /** Undefined: up to the end. */
+  readonly to: Position | undefined;
+  readonly count: number;
+  readonly withLabels: boolean;
+}
+
+export type Reading =
+  | { readonly kind: "look"; readonly look: Look }
+  | { readonly kind: "gone" }
+  | { readonly kind: "refused"; readonly reason: string };
+
+export type Entry = Pick<Witness, "branch" | "note">;
+
+export interface Source {
+  readonly key: string;
+  readonly type: "stream" | "series";
+  textOf(position: Position): string;
+  /** Returns a cheap command whose reply is an empty list unless the key has grown beyond `last`. */
+  probe?(last: Position): Command;
+  /** The commands run as one transaction. `parse` gets their replies. */
+  read(wanted: Wanted | undefined): Command[];
+  parse(replies: readonly Reply[]): Reading;
+  /** Creates a witness, and deletes others. */
+  open(witness: Entry, surplus: readonly Entry[]): Command[];
+  /** Gives a witness another note. The reply is 1, unless the key has lost its witnesses. */
+  extend(witness: Entry, note: string): Command;
+  /** Returns an item as the arguments that the centre's script takes. */
+  wordsOf(item: Reply): string[];
+}
+
+/** Returns what the error of a reading means. */
+export function failureOf({ text }: Reply): Reading {
+  const isGone = /^WRONGTYPE|no such key|key does not exist|not a TSDB key/.test(text);
+  return isGone ? { kind: "gone" } : { kind: "refused", reason: text };
+}

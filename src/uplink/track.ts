@@ -1,0 +1,335 @@
+/**
+ * The protocol of an uplink for one key. It reads the site in visits, and returns what to send to the centre. The replies of
+ * the centre come later, as events. `marks.ts` has the rules, and `centre.ts` the other end.
+ */
+import { assert } from "../base/assert.ts";
+import { fieldsOf, type Reply } from "../resp/reply.ts";
+import { lacksLabels, otherHead, stateKeyOf } from "./centre.ts";
+import {
+  type Cursors,
+  type Mark,
+  markText,
+  nowhere,
+  numberOf,
+  type Position,
+  parseMark,
+  parsePosition,
+  type Start,
+  startOf,
+  surplusOf,
+  witnessesMax,
+} from "./marks.ts";
+import type { Command, Entry, Look, Source, Wanted } from "./source.ts";
+
+export interface TrackOptions {
+  readonly prefix: string;
+  /** A batch ends with the item that reaches this size. */
+  readonly batchBytes: number;
+  /** Returns letters and digits that no other process chooses. */
+  randomName(): string;
+}
+
+export interface Batch {
+  /** The keys and arguments of the script for this type. */
+  readonly words: readonly string[];
+  readonly items: number;
+  /** Nothing else was waiting. */
+  readonly isLast: boolean;
+  readonly epoch: number;
+}
+
+export type Outcome =
+  /** `again`: the key must be read once more. `rest`: there is nothing to do for now. */
+  | { readonly kind: "again" | "rest" | "gone" }
+  | { readonly kind: "refused"; readonly reason: string }
+  | { readonly kind: "send"; readonly batch: Batch };
+
+/**
+ * Yields commands for the site, and gets their replies. Several commands are one transaction. All of a visit must use one
+ * connection, or a witness could reach a copy that has not had the items.
+ */
+export type Visit = Generator<readonly Command[], Outcome, readonly Reply[]>;
+
+/** `surprise`: the centre has changed, although it had confirmed all batches. Other keys may have changed, too. */
+export type Verdict =
+  | { readonly kind: "taken" | "stale" | "surprise" }
+  | { readonly kind: "refused"; readonly reason: string };
+
+/** Keeps one reading of the site to about a millisecond. */
+const itemsMax = 1000;
+const itemsFirst = 64;
+/** A quiet stream gets a full look in one of so many visits, and a probe in the others. */
+const probesPerLook = 12;
+/** What RESP adds to an argument, about. */
+const wordOverhead = 7;
+
+export function bytesOf(words: readonly string[]): number {
+  return words.reduce((sum, word) => sum + word.length + wordOverhead, 0);
+}
+
+export class Track {
+  readonly stateKey: string;
+  /** The centre has told its cursors, and has done nothing unexpected since. Only then batches are made. */
+  isVerified = false;
+  /** The last visit has left something to send, or there was none yet. */
+  hasBacklog = true;
+  /** What the centre has once it has taken all batches. Undefined until it has answered. */
+  private cursors: Map<string, Mark> | undefined;
+  private head = "";
+  private batches = 0;
+  /** Changes whenever the cursors are doubted or replaced. Older batches and readings then mean nothing. */
+  private epoch = 0;
+  private unconfirmed = { batches: 0, items: 0 };
+  private own: Entry | undefined;
+  /** What the next visit reads. */
+  private next: Pick<Wanted, "from" | "to"> | undefined;
+  private itemsPerRead = itemsFirst;
+  private needsLabels = false;
+  private quiet: { readonly last: Position; probes: number } | undefined;
+  private unsent = 0;
+  private lostOfKey = 0;
+  /** Of earlier keys with this name, and what the centre has dropped. */
+  private lostBesides = 0;
+
+  /** `isNew`: the key has appeared while the uplink ran, so all that it was ever given should arrive. */
+  constructor(
+    readonly source: Source,
+    private readonly options: TrackOptions,
+    private isNew: boolean,
+  ) {
+    this.stateKey = stateKeyOf(options.prefix, source.key);
+  }
+
+  /** How many items the centre has not confirmed. */
+  get waiting(): number {
+    return this.unsent + this.unconfirmed.items;
+  }
+
+  get lost(): number {
+    return this.lostOfKey + this.lostBesides;
+  }
+
+  *visit(): Visit {
+    const { source, quiet, epoch } = this;
+    if (source.probe && quiet && ++quiet.probes < probesPerLook) {
+      const [reply] = yield [source.probe(quiet.last)];
+      if (reply?.type === "array" && reply.items.length === 0) return { kind: "rest" };
+    }
+    this.quiet = undefined;
+    const { next, itemsPerRead: count, needsLabels: withLabels } = this;
+    const maySend = this.isVerified && (quiet === undefined || source.probe !== undefined);
+    const wanted = maySend && next ? { ...next, count, withLabels } : undefined;
+    const reading = source.parse(yield source.read(wanted));
+    if (reading.kind === "gone") this.forgetKey();
+    if (reading.kind !== "look") return reading;
+    // A cursor that came after the look may be ahead of its witness, if another process is at work.
+    if (epoch !== this.epoch) return { kind: "again" };
+    return yield* this.onLook(reading.look, wanted);
+  }
+
+  private *onLook(look: Look, wanted: Wanted | undefined): Visit {
+    if (look.witnesses.length === 0) {
+      this.forgetKey();
+      return yield* this.openBranch(look, undefined);
+    }
+    this.isNew = true;
+    this.checkOwn(look);
+    // Until the centre answers, the witnesses are the best guess of what it has.
+    const cursors: Cursors =
+      this.cursors ?? new Map(look.witnesses.map(({ branch, mark }) => [branch, mark]));
+    const start = startOf(cursors, look.witnesses, this.own?.branch);
+    this.continueFrom(start.mark, look);
+    if (!this.hasBacklog || !this.isVerified) {
+      this.quiet = { last: look.last, probes: 0 };
+      return { kind: "rest" };
+    }
+    if (this.own === undefined) return yield* this.openBranch(look, start.branch);
+    const { from, to } = nextAfter(start.mark);
+    if (wanted?.from !== from || wanted.to !== to) return { kind: "again" };
+    return yield* this.makeBatch(look, start, wanted, this.own);
+  }
+
+  /** Gives up the branch by rule 4. Late samples need a new branch, too, but wait until the others are sent. */
+  private checkOwn({ witnesses }: Look): void {
+    const witness = witnesses.find(({ branch }) => branch === this.own?.branch);
+    const isIntact = witness !== undefined && witness.note === this.own?.note;
+    if (!isIntact || (witness.mark.hole && !this.hasBacklog)) this.own = undefined;
+  }
+
+  private continueFrom(mark: Mark, look: Look): void {
+    const hasMore = look.last > mark.through;
+    const { count, lost, hole } = withLosses(mark, look.added - (hasMore ? look.length : 0));
+    this.next = nextAfter(mark);
+    this.hasBacklog = hasMore || hole !== undefined;
+    this.unsent = Math.max(look.added - count, hole === undefined ? 0 : 1);
+    this.lostOfKey = Math.max(this.lostOfKey, lost);
+  }
+
+  private forgetKey(): void {
+    this.lostBesides += this.lostOfKey + this.unsent;
+    this.lostOfKey = this.unsent = 0;
+    this.own = undefined;
+  }
+
+  /** The key is then read again: a late sample that came after the look is noted only in the older witnesses. */
+  private *openBranch({ witnesses, added, length }: Look, needed: string | undefined): Visit {
+    const number = Math.max(0, ...witnesses.map(({ branch }) => numberOf(branch))) + 1;
+    const base = witnesses[0]?.base ?? (this.isNew ? 0 : added - length);
+    const note = this.noteOf(base, { through: nowhere, count: base, lost: 0 });
+    const own = { branch: `${number}.${this.options.randomName()}`, note };
+    const replies = yield this.source.open(own, surplusOf(witnesses, needed));
+    if (replies.at(-1)?.text !== "1") return refusalOf(replies.at(-1));
+    this.own = own;
+    this.hasBacklog = true;
+    return { kind: "again" };
+  }
+
+  private *makeBatch(look: Look, start: Start, wanted: Wanted, own: Entry): Visit {
+    const { source, epoch, cursors } = this;
+    assert(cursors !== undefined, "a verified track has cursors");
+    const { words, taken } = this.take(look.items);
+    const isWhole = taken === look.items.length && taken < wanted.count;
+    const mark = markAfter(start.mark, look, taken, isWhole);
+    const witness = look.witnesses.find(({ branch }) => branch === own.branch)!;
+    if (mark.through > witness.mark.through) {
+      const note = this.noteOf(witness.base, mark);
+      const [reply] = yield [source.extend(own, note)];
+      if (reply?.text !== "1") return refusalOf(reply);
+      this.own = { branch: own.branch, note };
+      if (epoch !== this.epoch) return { kind: "again" };
+    }
+    const isOtherKey = start.branch === undefined && cursors.size > 0;
+    const ofType =
+      source.type === "stream"
+        ? [isOtherKey ? "1" : "0"]
+        : [`${look.labels.length}`, ...look.labels];
+    const expected = this.head;
+    this.head = `${own.branch}/${++this.batches}`;
+    cursors.set(own.branch, mark);
+    const state = [expected, this.head, markText(mark, source.textOf), forgetOne(cursors, look)];
+    this.continueFrom(mark, look);
+    if (taken > 0) this.needsLabels = false;
+    this.unconfirmed.batches++;
+    this.unconfirmed.items += taken;
+    const keys = [this.options.prefix + source.key, this.stateKey];
+    const all = keys.concat(state, ofType, words);
+    return { kind: "send", batch: { words: all, items: taken, isLast: !this.hasBacklog, epoch } };
+  }
+
+  /** Returns the first items that fill a batch, and fits the next reading to their size. */
+  private take(items: readonly Reply[]): { words: string[]; taken: number } {
+    const { batchBytes } = this.options;
+    const words: string[] = [];
+    let [taken, bytes] = [0, 0];
+    while (taken < items.length && bytes < batchBytes) {
+      const more = this.source.wordsOf(items[taken++]!);
+      for (const word of more) words.push(word);
+      bytes += bytesOf(more);
+    }
+    const fitting = taken === 0 ? itemsMax : Math.ceil((batchBytes * taken) / bytes);
+    this.itemsPerRead = Math.min(fitting, 2 * this.itemsPerRead, itemsMax);
+    return { words, taken };
+  }
+
+  private noteOf(base: number, mark: Mark): string {
+    return `${base}:${markText({ ...mark, hole: undefined }, this.source.textOf)}`;
+  }
+
+  /** After a failure that one item may have caused. Those before it then pass alone. */
+  slowDown(): void {
+    this.itemsPerRead = 1;
+    this.next = undefined;
+  }
+
+  /** The connection to the centre has ended, or the centre may have changed. */
+  doubt(): void {
+    this.isVerified = false;
+    this.epoch++;
+  }
+
+  /** Returns the next question that verifies the cursors. One word tells that they are unchanged. */
+  question(): Command {
+    const isKnown = this.cursors !== undefined && this.head !== unknownHead;
+    return isKnown ? ["HGET", this.stateKey, "head"] : ["HGETALL", this.stateKey];
+  }
+
+  onAnswer(reply: Reply): Verdict {
+    if (reply.type === "error") return { kind: "refused", reason: reply.text };
+    if (reply.type === "array") {
+      const fields = fieldsOf(reply);
+      this.head = fields.get("head")?.text ?? "";
+      this.cursors = new Map();
+      for (const [branch, { text }] of fields) {
+        const mark = /^\d/.test(branch) ? parseMark(text) : undefined;
+        if (mark !== undefined) this.cursors.set(branch, mark);
+      }
+      this.needsLabels ||= this.head === "";
+      this.quiet = undefined;
+    } else if (reply.text !== this.head) {
+      this.head = unknownHead;
+      return { kind: this.unconfirmed.batches === 0 ? "surprise" : "stale" };
+    }
+    if (this.hasBacklog) this.quiet = undefined;
+    this.unconfirmed = { batches: 0, items: 0 };
+    this.isVerified = true;
+    this.epoch++;
+    return { kind: "taken" };
+  }
+
+  onReply(batch: Batch, reply: Reply): Verdict {
+    if (batch.epoch !== this.epoch) return { kind: "stale" };
+    if (reply.type === "integer" && Number(reply.text) >= 0) {
+      this.lostBesides += Number(reply.text);
+      this.unconfirmed.batches--;
+      this.unconfirmed.items -= batch.items;
+      return { kind: "taken" };
+    }
+    this.doubt();
+    this.head = unknownHead;
+    if (reply.text === otherHead) return { kind: "surprise" };
+    if (reply.text !== lacksLabels) return { kind: "refused", reason: reply.text };
+    this.needsLabels = true;
+    return { kind: "stale" };
+  }
+}
+
+/** No batch has this name. */
+const unknownHead = "?";
+
+function refusalOf(reply: Reply | undefined): Outcome {
+  const isReplaced = reply?.type !== "error" || reply.text.startsWith("NOGROUP");
+  return isReplaced ? { kind: "again" } : { kind: "refused", reason: reply.text };
+}
+
+function nextAfter({ through, hole }: Mark): Pick<Wanted, "from" | "to"> {
+  return hole ?? { from: through + 1n, to: undefined };
+}
+
+/** `count` items were sent or are gone. Those beyond the mark's count were never sent. */
+function withLosses(mark: Mark, count: number): Mark {
+  return count <= mark.count ? mark : { ...mark, count, lost: mark.lost + count - mark.count };
+}
+
+/** Returns the mark after the first `taken` items of the look. `isWhole`: no more were in the range that was read. */
+function markAfter(start: Mark, look: Look, taken: number, isWhole: boolean): Mark {
+  const last = isWhole ? look.last : parsePosition(look.items[taken - 1]!.items[0]!.text);
+  if (start.hole !== undefined) {
+    const { to } = start.hole;
+    return { ...start, hole: isWhole || last >= to ? undefined : { from: last + 1n, to } };
+  }
+  assert(last > start.through, "a batch moves forward");
+  const isAtEnd = last === look.last;
+  const { count, lost } = withLosses(start, look.added - (isAtEnd ? taken : look.length));
+  return { through: last, count: isAtEnd ? look.added : count + taken, lost };
+}
+
+/** Bounds the centre's hash. Returns the oldest branch without a witness here, or "" while there is room. */
+function forgetOne(cursors: Map<string, Mark>, { witnesses }: Look): string {
+  if (cursors.size <= 2 * witnessesMax) return "";
+  const strangers = [...cursors.keys()].filter(
+    (name) => !witnesses.some(({ branch }) => branch === name),
+  );
+  const [oldest = ""] = strangers.sort((one, other) => numberOf(one) - numberOf(other));
+  cursors.delete(oldest);
+  return oldest;
+}

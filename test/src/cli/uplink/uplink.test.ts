@@ -1,0 +1,196 @@
+import { afterAll, afterEach, beforeAll, expect, test } from "bun:test";
+import { writeFileSync } from "node:fs";
+import { freePort } from "../../../support/ports.ts";
+import { runProgram } from "../../../support/programs.ts";
+import { atollCommand, startServer, type TestServer, until } from "../../../support/server.ts";
+import { TestAuthority } from "../../../support/tls.ts";
+import {
+  type Call,
+  entriesOf,
+  FaultyLine,
+  PREFIX,
+  samplesOf,
+  TestUplink,
+} from "../../../support/uplink.ts";
+
+/** The rule that the guide gives a site's user. */
+const RIGHTS = `~${PREFIX}* +eval +evalsha +exists +hget +hgetall +hset +hdel +xadd +xinfo +xrange +ts.add +ping +cluster|slots +client|setname`;
+
+const authority = new TestAuthority();
+const tlsPort = freePort();
+let servers: TestServer[];
+let site: Call;
+let centre: Call;
+const ends: (() => unknown)[] = [];
+const lastEnds: (() => unknown)[] = [() => authority.remove()];
+
+beforeAll(async () => {
+  const tls = [
+    "--tls-port",
+    `${tlsPort}`,
+    "--tls-auth-clients",
+    "no",
+    ...authority.serverArguments,
+  ];
+  servers = await Promise.all(
+    [[], tls].map((args) => startServer({ args: ["--save", "", ...args] })),
+  );
+  const clients = await Promise.all(servers.map((server) => server.connect()));
+  [site, centre] = clients.map((client): Call => client.must.bind(client)) as [Call, Call];
+  lastEnds.push(
+    ...clients.map((each) => () => each.close()),
+    ...servers.map((each) => () => each.stop()),
+  );
+  await centre("ACL", "SETUSER", "plant7", "on", ">hunter2", ...RIGHTS.split(" "));
+});
+afterEach(async () => {
+  for (const end of ends.splice(0)) await end();
+  for (const call of [site, centre]) {
+    await call("CONFIG", "SET", "maxmemory", 0);
+    await call("FLUSHALL");
+  }
+});
+afterAll(async () => {
+  for (const end of lastEnds) await end();
+});
+
+function start(url: string, args: string[] = [], env = {}, reportsTo: "test" | "site" = "test") {
+  const uplink = new TestUplink(servers[0]!.port, url, args, env, reportsTo);
+  ends.push(() => uplink.kill());
+  return uplink;
+}
+
+function newLine() {
+  const line = new FaultyLine(servers[1]!.port);
+  ends.push(() => line.close());
+  return line;
+}
+
+async function add(key: string, count: number, ...options: (string | number)[]) {
+  for (let at = 0; at < count; at++) await site("XADD", key, ...options, "*", "v", at);
+}
+
+async function untilArrived(key: string) {
+  const isEqual = async () =>
+    Bun.deepEquals(await entriesOf(centre, PREFIX + key), await entriesOf(site, key));
+  await until(isEqual, undefined, () => `${key} at the centre`);
+}
+
+const tool = (...args: string[]) => runProgram([...atollCommand(), "uplink", ...args]);
+
+test("it sends what matches, over TLS, as a user who has only the prefix, and finds new keys", async () => {
+  await add("r:1", 3);
+  await add("other", 1);
+  await site("SET", "r:text", "x");
+  // As an editor on Windows saves it.
+  writeFileSync(authority.path("password"), "\ufeffhunter2 \r\n\r\n");
+  const files = [
+    "--centre-password-file",
+    authority.path("password"),
+    "--centre-cacert",
+    authority.path("ca.crt"),
+  ];
+  const uplink = start(`rediss://plant7@127.0.0.1:${tlsPort}`, [...files, "--keys", "s:*"]);
+  await untilArrived("r:1");
+  await add("r:2", 2);
+  await site("TS.ADD", "s:1", 1000, 21.5);
+  await untilArrived("r:2");
+  await until(async () => (await samplesOf(centre, `${PREFIX}s:1`)).get(1000) === "21.5");
+  await uplink.untilReported({ state: "current", keys: 3, lost: 0 });
+  expect(await centre("DBSIZE")).toBe(6);
+  expect(await centre("ACL", "LOG")).toEqual([]);
+  expect(await uplink.kill("SIGTERM")).toBe(0);
+  expect(uplink.log).not.toContain("hunter2");
+});
+
+test("it refuses a certificate of another authority or for another name, and a wrong password", async () => {
+  const check = async (host: string, password: string, ...args: string[]) => {
+    const words = [
+      "127.0.0.1:1",
+      `rediss://plant7@${host}:${tlsPort}`,
+      "--keys",
+      "*",
+      "--prefix",
+      "p:",
+    ];
+    const env = { ATOLL_UPLINK_PASSWORD: password };
+    const run = await runProgram([...atollCommand(), "uplink", ...words, "--check", ...args], {
+      env,
+    });
+    return `${run.code} ${run.output}${run.errors}`;
+  };
+  const trust = ["--centre-cacert", authority.path("ca.crt")];
+  expect(await check("127.0.0.1", "hunter2", ...trust)).toBe("0 The centre accepts the login.\n");
+  expect(await check("127.0.0.1", "hunter2")).toMatch(/^1 .*certificate verify failed/);
+  expect(await check("localhost", "hunter2", ...trust)).toMatch(/^1 .*has another name/);
+  expect(await check("127.0.0.1", "wrong", ...trust)).toMatch(/^1 .*WRONGPASS/);
+});
+
+test("bad arguments are named, and a password is never repeated", async () => {
+  const usual = ["--keys", "r:*", "--prefix", "p:"];
+  for (const [args, text] of [
+    [["h:1", "redis://u:hunter2@c", ...usual], "must not have a password"],
+    [
+      ["h:1", "redis://c", ...usual, "--centre-password-file", "hunter2"],
+      "password file does not exist",
+    ],
+    [["h:1", "redis://c", ...usual, "--centre-cacert", "ca.crt"], "needs a URL with rediss://"],
+    [["h:1", "redis://c", "--keys", "r:*"], "--prefix needs"],
+  ] as const) {
+    const { code, errors } = await tool(...args);
+    expect([code, errors]).toEqual([1, expect.stringContaining(text)]);
+    expect(errors).not.toContain("hunter2");
+  }
+});
+
+test("while the line is down it reports why, what waits and what is lost, and then catches up", async () => {
+  const line = newLine();
+  await add("r:1", 5);
+  const uplink = start(line.url);
+  await untilArrived("r:1");
+  await uplink.untilReported({ state: "current" });
+  line.isDown = true;
+  line.cut();
+  await uplink.untilReported({ state: "offline" });
+  await add("r:1", 30);
+  await site("XTRIM", "r:1", "MAXLEN", 10);
+  const standing = await uplink.untilReported({ state: "offline", waiting: 10, lost: 20 });
+  expect(standing.reason).toStartWith(`127.0.0.1:${line.port}: `);
+  line.isDown = false;
+  await uplink.untilReported({ state: "current", waiting: 0, lost: 20, sent: 15 });
+  expect(await centre("XLEN", `${PREFIX}r:1`)).toBe(15);
+  await until(() => /is offline: .*were lost unsent, such as of r:1.*is current/s.test(uplink.log));
+});
+
+test("a key that the centre refuses stops no other, and follows when it may", async () => {
+  await centre("SET", `${PREFIX}r:bad\x1b`, "x");
+  await add("r:bad\x1b", 3);
+  const uplink = start(newLine().url);
+  const { reason } = await uplink.untilReported({ state: "failing", failing_keys: 1 });
+  expect(reason).toMatch(/^r:bad_: the centre says: WRONGTYPE .*kind of value$/);
+  await add("r:good", 3);
+  await untilArrived("r:good");
+  await centre("DEL", `${PREFIX}r:bad\x1b`);
+  await untilArrived("r:bad\x1b");
+  await uplink.untilReported({ state: "current", failing_keys: 0 });
+});
+
+test("a full site still forwards, and a full centre loses nothing", async () => {
+  await add("r:1", 200);
+  await site("TS.ADD", "r:2", 5, 1);
+  for (const call of [site, centre]) await call("CONFIG", "SET", "maxmemory", 1);
+  const uplink = start(newLine().url);
+  const { reason } = await uplink.untilReported({ state: "failing", failing_keys: 2 });
+  expect(reason).toContain("the centre says: OOM");
+  await centre("CONFIG", "SET", "maxmemory", 0);
+  await untilArrived("r:1");
+  await until(async () => (await samplesOf(centre, `${PREFIX}r:2`)).size === 1);
+});
+
+test("a centre that is emptied under an open, idle connection gets all keys again", async () => {
+  for (const key of ["r:1", "r:2", "r:3"]) await add(key, 2);
+  const uplink = start(newLine().url, ["--timeout", "200ms"]);
+  await uplink.untilReported({ state: "current", keys: 3 });
+  await centre("FLUSHALL");
+  for (const key of ["r:1", "r:2", "r:3"]) await untilArrived(key);
+});

@@ -1,0 +1,394 @@
+/** The protocol between two real servers, with the test as its line: it loses, delays and repeats what a track sends. */
+import { afterAll, beforeAll, describe, expect, test } from "bun:test";
+import { Prng } from "../../../src/base/prng.ts";
+import { RespClient } from "../../../src/remote/resp-client.ts";
+import type { Reply } from "../../../src/resp/reply.ts";
+import { scripts } from "../../../src/uplink/centre.ts";
+import { witnessesMax } from "../../../src/uplink/marks.ts";
+import { SeriesSource } from "../../../src/uplink/series.ts";
+import { StreamSource } from "../../../src/uplink/stream.ts";
+import { type Batch, Track } from "../../../src/uplink/track.ts";
+import { effort, orSoak } from "../../support/effort.ts";
+import { testSeed } from "../../support/seed.ts";
+import { startServer, type TestServer } from "../../support/server.ts";
+import { type Call, entriesOf, PREFIX, samplesOf } from "../../support/uplink.ts";
+
+let servers: TestServer[];
+let siteLink: RespClient;
+let centreLink: RespClient;
+let site: Call;
+let centre: Call;
+const closers: (() => void)[] = [];
+
+beforeAll(async () => {
+  servers = await Promise.all([0, 1].map(() => startServer({ args: ["--save", ""] })));
+  const links = await Promise.all(
+    servers.map(({ port }) => RespClient.connect({ host: "127.0.0.1", port, timeoutMs: 60_000 })),
+  );
+  const clients = await Promise.all(servers.map((server) => server.connect()));
+  [siteLink, centreLink] = links as [RespClient, RespClient];
+  [site, centre] = clients.map((client): Call => client.must.bind(client)) as [Call, Call];
+  closers.push(...[...links, ...clients].map((each) => () => each.close()));
+});
+afterAll(async () => {
+  for (const close of closers) close();
+  await Promise.all(servers.map((server) => server.stop()));
+});
+
+let names = 0;
+
+/** One process of an uplink, for one key. */
+class Sender {
+  readonly track: Track;
+  /** Batches that have not reached the centre yet. */
+  flying: Batch[] = [];
+  sent = 0;
+  refusal = "";
+
+  constructor(key: string, type: "stream" | "series", isNew = false) {
+    const source =
+      type === "stream" ? new StreamSource(key, PREFIX) : new SeriesSource(key, PREFIX);
+    const options = { prefix: PREFIX, batchBytes: 200, randomName: () => `n${++names}` };
+    this.track = new Track(source, options, isNew);
+  }
+
+  /** `between` runs before each step at the site. */
+  async visit(between?: () => Promise<unknown>) {
+    const visit = this.track.visit();
+    for (let step = visit.next(); ; ) {
+      if (step.done) {
+        if (step.value.kind === "send") this.flying.push(step.value.batch);
+        return step.value.kind;
+      }
+      await between?.();
+      const replies = await Promise.all(step.value.map((command) => siteLink.send(command)));
+      step = visit.next(replies);
+    }
+  }
+
+  async ask() {
+    while (!this.track.isVerified)
+      this.track.onAnswer(await centreLink.send(this.track.question()));
+  }
+
+  arrive(batch: Batch): Promise<Reply> {
+    this.sent += batch.items;
+    return centreLink.send(["EVAL", scripts[this.track.source.type], "2", ...batch.words]);
+  }
+
+  async deliver(count = Infinity) {
+    for (const batch of this.flying.splice(0, count)) {
+      const verdict = this.track.onReply(batch, await this.arrive(batch));
+      if (verdict.kind === "refused") this.refusal = verdict.reason;
+    }
+  }
+
+  /** A new connection. Returns what was under way on the old one. */
+  cut() {
+    this.track.doubt();
+    return this.flying.splice(0);
+  }
+
+  /** Runs until two visits in a row find nothing. */
+  async settle() {
+    await this.deliver();
+    this.track.doubt();
+    for (let rests = 0, turns = 0; rests < 13; turns++) {
+      if (turns > 5000) throw new Error(`it does not settle: ${this.refusal}`);
+      await this.ask();
+      const kind = await this.visit();
+      rests = kind === "rest" || kind === "gone" ? rests + 1 : 0;
+      await this.deliver();
+    }
+    return this;
+  }
+}
+
+/** Returns a function that puts these keys back as they are now. */
+async function copyOf(server: TestServer, ...keys: string[]) {
+  const client = await server.connect({ binary: true });
+  closers.push(() => client.close());
+  const dumps = await Promise.all(keys.map((key) => client.must("DUMP", key)));
+  return async () => {
+    for (const [at, key] of keys.entries()) {
+      await client.must("DEL", key);
+      if (dumps[at] !== null) await client.must("RESTORE", key, 0, dumps[at] as Uint8Array);
+    }
+  };
+}
+const siteCopy = (key: string) => copyOf(servers[0]!, key);
+const centreCopy = ({ track }: Sender) =>
+  copyOf(servers[1]!, PREFIX + track.source.key, track.stateKey);
+
+async function add(key: string, from: number, to: number, value = (n: number) => `${n}`) {
+  for (let n = from; n <= to; n++) await site("XADD", key, `${n}-0`, "v", value(n));
+}
+const valuesAt = async (key: string) =>
+  (await entriesOf(centre, PREFIX + key)).map(([, words]) => words.slice(2));
+const counting = (from: number, to: number) =>
+  Array.from({ length: to - from + 1 }, (_, at) => `${from + at}`);
+
+describe("a stream", () => {
+  test("arrives with its IDs, also those beyond 53 bits, and its words", async () => {
+    await site("XADD", "ids", "9007199254740993-1", "a", "", "a", "x y");
+    await site("XADD", "ids", "9007199254740993-9007199254740993", "b", "2");
+    await site("XADD", "ids", "18446744073709551615-7", "c", "3");
+    await new Sender("ids", "stream").settle();
+    expect(await entriesOf(centre, `${PREFIX}ids`)).toEqual(await entriesOf(site, "ids"));
+  });
+
+  test("that is created again with the same IDs and values follows the old one", async () => {
+    await add("again", 1, 3);
+    const sender = await new Sender("again", "stream").settle();
+    await site("DEL", "again");
+    await add("again", 1, 5);
+    await sender.settle();
+    const entries = await entriesOf(centre, `${PREFIX}again`);
+    expect(entries.map(([id]) => id)).toEqual("1-0 2-0 3-0 3-1 3-2 3-3 4-0 5-0".split(" "));
+    expect(await valuesAt("again")).toEqual([...counting(1, 3), ...counting(1, 5)]);
+    expect(sender.track.lost).toBe(0);
+  });
+
+  test("after a failover that uses sent IDs again, loses none and repeats none that is equal", async () => {
+    await add("failover", 1, 3);
+    const sender = await new Sender("failover", "stream").settle();
+    await add("failover", 4, 5);
+    const failOver = await siteCopy("failover");
+    await add("failover", 6, 8);
+    await sender.settle();
+    await failOver();
+    await add("failover", 6, 8, (n) => (n === 8 ? "8" : `new${n}`));
+    await sender.settle();
+    expect(await valuesAt("failover")).toEqual([...counting(1, 8), "new6", "new7", "8"]);
+  });
+
+  test("is not repeated when the centre has evicted only its cursor", async () => {
+    await add("evicted", 1, 30);
+    const sender = await new Sender("evicted", "stream").settle();
+    await centre("DEL", sender.track.stateKey);
+    await add("evicted", 31, 32);
+    await sender.settle();
+    expect(await valuesAt("evicted")).toEqual(counting(1, 32));
+  });
+
+  test("counts what is trimmed, deleted or expired unsent, also without the centre and after a restart", async () => {
+    await add("lossy", 1, 10);
+    await site("XTRIM", "lossy", "MAXLEN", 5);
+    const first = await new Sender("lossy", "stream").settle();
+    expect(first.track).toMatchObject({ lost: 0, waiting: 0 });
+    await add("lossy", 11, 40);
+    await site("XTRIM", "lossy", "MAXLEN", 20);
+    const second = new Sender("lossy", "stream");
+    await second.visit();
+    expect(second.track).toMatchObject({ lost: 10, waiting: 20 });
+    await site("XDEL", "lossy", "30-0", "40-0");
+    await second.settle();
+    expect(second.track).toMatchObject({ lost: 12, waiting: 0 });
+    expect((await new Sender("lossy", "stream").settle()).track.lost).toBe(12);
+    await add("lossy", 41, 43);
+    second.cut();
+    await second.visit();
+    await site("PEXPIREAT", "lossy", 1);
+    await second.settle();
+    expect(second.track.lost).toBe(15);
+  });
+
+  test("that appears while the uplink runs has lost what was trimmed before it was found", async () => {
+    await add("young", 1, 10);
+    await site("XTRIM", "young", "MAXLEN", 4);
+    expect((await new Sender("young", "stream", true).settle()).track.lost).toBe(6);
+  });
+
+  test("keeps the application's groups as they are, and holds back no entry from ACKED", async () => {
+    await add("groups", 1, 4);
+    await site("XGROUP", "CREATE", "groups", "app", "0");
+    await site("XREADGROUP", "GROUP", "app", "one", "COUNT", 2, "STREAMS", "groups", ">");
+    const ofApp = async () => [
+      ((await site("XINFO", "GROUPS", "groups")) as unknown[])[0],
+      await site("XPENDING", "groups", "app"),
+    ];
+    const before = await ofApp();
+    await new Sender("groups", "stream").settle();
+    expect(await ofApp()).toEqual(before);
+    await add("groups", 5, 5);
+    await site("XREADGROUP", "GROUP", "app", "one", "STREAMS", "groups", ">");
+    expect(await site("XACKDEL", "groups", "app", "ACKED", "IDS", 1, "5-0")).toEqual([1]);
+  });
+
+  test("keeps few witnesses and cursors over many restarts, and an old centre gets each entry once", async () => {
+    await add("restarts", 1, 1);
+    let restore = async () => {};
+    for (let n = 2; n <= 40; n++) {
+      await add("restarts", n, n);
+      const sender = await new Sender("restarts", "stream").settle();
+      if (n === 7) restore = await centreCopy(sender);
+    }
+    const sender = new Sender("restarts", "stream");
+    expect(await site("XINFO", "CONSUMERS", "restarts", `atoll-uplink:${PREFIX}`)).toHaveLength(
+      witnessesMax,
+    );
+    expect(await centre("HLEN", sender.track.stateKey)).toBe(2 * witnessesMax + 1);
+    await restore();
+    await sender.settle();
+    expect(await valuesAt("restarts")).toEqual(counting(1, 40));
+    expect(sender.sent).toBeLessThan(40);
+  });
+});
+
+describe("a series", () => {
+  const put = async (key: string, times: number[], value = 1) => {
+    for (const time of times) await site("TS.ADD", key, time, value, "ON_DUPLICATE", "LAST");
+  };
+  const expectEqual = async (key: string) =>
+    expect(await samplesOf(centre, PREFIX + key)).toEqual(await samplesOf(site, key));
+
+  test("is created with its labels and the site's, without its retention, and its values keep their bits", async () => {
+    await site("TS.CREATE", "bits", "RETENTION", 100, "LABELS", "room", "hall", "uplink", "other");
+    for (const [time, value] of [0.1 + 0.2, "nan", "-0", 5e-324, 1.7976931348623157e308].entries())
+      await site("TS.ADD", "bits", time, value);
+    const sender = await new Sender("bits", "series").settle();
+    await expectEqual("bits");
+    const info = (await centre("TS.INFO", `${PREFIX}bits`)) as unknown[];
+    expect(info[info.indexOf("labels") + 1]).toEqual([
+      ["room", "hall"],
+      ["uplink", PREFIX],
+    ]);
+    expect(info[info.indexOf("retentionTime") + 1]).toBe(0);
+    await centre("DEL", `${PREFIX}bits`);
+    await put("bits", [9]);
+    await sender.settle();
+    expect(await centre("TS.QUERYINDEX", "room=hall", `uplink=${PREFIX}`)).toEqual([
+      `${PREFIX}bits`,
+    ]);
+  });
+
+  test("with a clock at 1970 sends only the new samples, also after a restart", async () => {
+    await put(
+      "clock",
+      counting(1, 50).map((n) => 1.8e12 + Number(n)),
+    );
+    const first = await new Sender("clock", "series").settle();
+    await put("clock", [1000, 2000]);
+    await first.settle();
+    await put("clock", [3000]);
+    const second = await new Sender("clock", "series").settle();
+    await expectEqual("clock");
+    expect([first.sent, second.sent]).toEqual([52, 1]);
+  });
+
+  test("of averages is sent again where a late sample has changed it", async () => {
+    await site("TS.CREATE", "raw");
+    await site("TS.CREATE", "mean");
+    await site("TS.CREATERULE", "raw", "mean", "AGGREGATION", "avg", 10);
+    await put("raw", [1, 11, 21]);
+    const sender = await new Sender("mean", "series").settle();
+    await put("raw", [2], 5);
+    await sender.settle();
+    expect([...(await samplesOf(centre, `${PREFIX}mean`))]).toEqual([
+      [0, "3"],
+      [10, "1"],
+    ]);
+  });
+
+  test("counts what has left its retention unsent, and what is older than the centre's", async () => {
+    await site("TS.CREATE", "short", "RETENTION", 10);
+    await put("short", [100]);
+    const sender = await new Sender("short", "series").settle();
+    await put("short", [101, 102, 103, 120, 121]);
+    await sender.settle();
+    expect(sender.track.lost).toBe(3);
+    await centre("TS.ALTER", `${PREFIX}short`, "RETENTION", 2);
+    await put("short", [115, 122]);
+    await sender.settle();
+    expect(sender.track.lost).toBe(4);
+    expect([...(await samplesOf(centre, `${PREFIX}short`)).keys()]).toEqual([120, 121, 122]);
+  });
+});
+
+describe("random faults", () => {
+  const seeds = Array.from({ length: effort(2, orSoak(12, 400)) }, (_, at) => testSeed + at);
+
+  /** `write` is the application. Returns the senders that ran last, settled. */
+  async function run(
+    random: Prng,
+    key: string,
+    type: "stream" | "series",
+    write: () => Promise<unknown>,
+    failsOver: boolean,
+  ) {
+    await write();
+    const senders = [new Sender(key, type), new Sender(key, type)];
+    const late: Batch[] = [];
+    let [restoreCentre, restoreSite] = [await centreCopy(senders[0]!), await siteCopy(key)];
+    for (let step = 0; step < 300; step++) {
+      const at = random.chance(0.85) ? 0 : 1;
+      const sender = senders[at]!;
+      const roll = random.below(100);
+      if (roll < 20) await write();
+      else if (roll < 60) await sender.visit(async () => random.chance(0.2) && write());
+      else if (roll < 70) await sender.ask();
+      else if (roll < 84) await sender.deliver(1 + random.below(3));
+      else if (roll < 88) late.push(...sender.cut());
+      else if (roll < 92)
+        for (const batch of late.splice(random.below(late.length + 1), 2))
+          await sender.arrive(batch);
+      else if (roll < 94) {
+        late.push(...sender.cut());
+        senders[at] = new Sender(key, type);
+      } else if (roll < 96) restoreCentre = await centreCopy(sender);
+      else if (roll < 97) await restoreCentre();
+      else if (roll < 99) restoreSite = await siteCopy(key);
+      else if (failsOver) await restoreSite();
+    }
+    for (const sender of senders) await sender.settle();
+    for (const batch of late) await senders[0]!.arrive(batch);
+    return senders;
+  }
+
+  for (const seed of seeds) {
+    test(`entries arrive once and in order, also with other IDs; seed ${seed}`, async () => {
+      const [random, key] = [new Prng(seed), `once:${seed}`];
+      // Half of the runs begin below an entry of the centre, so that no ID can tell a repeat.
+      const first = seed % 2 === 0 ? [] : ["old"];
+      if (first.length > 0) await centre("XADD", PREFIX + key, "99999-0", "v", "old");
+      let count = 0;
+      const write = async () => {
+        for (let left = 1 + random.below(9); left > 0; left--) await add(key, ++count, count);
+      };
+      const senders = await run(random, key, "stream", write, false);
+      expect(await valuesAt(key)).toEqual([...first, ...counting(1, count)]);
+      for (const { track } of senders) expect(track).toMatchObject({ lost: 0, waiting: 0 });
+    });
+
+    test(`no entry is skipped when the site loses writes, and uses their IDs again; seed ${seed}`, async () => {
+      const [random, key] = [new Prng(seed), `skips:${seed}`];
+      let count = 0;
+      await run(random, key, "stream", () => site("XADD", key, "1-*", "v", ++count), true);
+      const arrived = await valuesAt(key);
+      let at = 0;
+      for (const [, words] of await entriesOf(site, key)) {
+        at = arrived.indexOf(words.slice(2), at);
+        expect([words, at >= 0]).toEqual([words, true]);
+      }
+    });
+
+    test(`each sample arrives, also late ones and changed ones; seed ${seed}`, async () => {
+      const [random, key] = [new Prng(seed), `samples:${seed}`];
+      let count = 0;
+      const write = async () => {
+        const newest = Math.max(0, ...(await samplesOf(site, key)).keys());
+        const isLate = random.chance(0.3);
+        for (let step = 1; step <= (isLate ? 1 : 6); step++) {
+          const time = isLate ? random.below(newest + 1) : newest + 2 * step;
+          await site("TS.ADD", key, time, ++count, "ON_DUPLICATE", "LAST");
+        }
+      };
+      await run(random, key, "series", write, true);
+      const arrived = await samplesOf(centre, PREFIX + key);
+      const differing = [...(await samplesOf(site, key))].filter(
+        ([time, value]) => arrived.get(time) !== value,
+      );
+      expect(differing).toEqual([]);
+    });
+  }
+});

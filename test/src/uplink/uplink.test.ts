@@ -1,0 +1,106 @@
+import { expect, test } from "bun:test";
+import { keyHashSlot } from "../../../src/base/hash-slot.ts";
+import { stateKeyOf } from "../../../src/uplink/centre.ts";
+import { parseMark, parseWitness, startOf, surplusOf } from "../../../src/uplink/marks.ts";
+import {
+  centreProblem,
+  parseCentre,
+  parseRate,
+  parseTime,
+  prefixProblem,
+} from "../../../src/uplink/settings.ts";
+
+test("the hash of a key has the prefix and the key's slot, and no two keys share one", () => {
+  const keys = [
+    "a",
+    "{a}",
+    "{a}b",
+    "x{a}",
+    "a}b",
+    "a{}b",
+    "a{b",
+    "}{",
+    "",
+    "\xff\r\n",
+    "{p:a}",
+    "{1}a}b",
+  ];
+  for (const prefix of ["p:", "{p}:"]) {
+    const names = keys.map((key) => stateKeyOf(prefix, key));
+    expect(names.map(keyHashSlot)).toEqual(keys.map((key) => keyHashSlot(prefix + key)));
+    expect(names.filter((name) => !name.startsWith(prefix))).toEqual([]);
+    expect(new Set(names).size).toBe(keys.length);
+  }
+  expect(stateKeyOf("plant7:", "r:1")).toBe("plant7:atoll-uplink:{plant7:r:1}");
+});
+
+test("the start is the lower of a branch's two positions, with the late samples of other branches", () => {
+  const witness = (branch, note, late?) => parseWitness(branch, note, late)!;
+  const cursors = new Map([
+    ["1.a", parseMark("90:9:0")!],
+    ["2.b", parseMark("70:7:0:5:8")!],
+  ]);
+  const second = witness("2.b", "0:80:8:0", { from: 20n, to: 75n });
+  expect(startOf(cursors, [witness("1.a", "0:60:6:0"), second]).mark).toMatchObject({
+    through: 70n,
+    hole: { from: 5n, to: 70n },
+  });
+  expect(startOf(cursors, [second], "2.b").mark.hole).toEqual({ from: 5n, to: 8n });
+  expect(startOf(cursors, [witness("3.c", "4:99:9:0")])).toEqual({
+    mark: { through: -1n, count: 4, lost: 0 },
+    branch: undefined,
+  });
+});
+
+test("old witnesses are thinned out, but not the first, the last, or the one in use", () => {
+  let witnesses = [];
+  for (let number = 1; number <= 1000; number++) {
+    const surplus = surplusOf(witnesses, "500.a");
+    witnesses = [
+      ...witnesses.filter((each) => !surplus.includes(each)),
+      parseWitness(`${number}.a`, "0:1:1:0"),
+    ];
+  }
+  const numbers = witnesses.map(({ branch }) => Number.parseInt(branch, 10));
+  expect(numbers).toEqual(expect.arrayContaining([1, 500, 999, 1000]));
+  expect(numbers.filter((number) => number > 500 && number < 990).length).toBeGreaterThan(2);
+});
+
+test("a centre's URL has a user, a port and a database, but never a password", () => {
+  expect(parseCentre("rediss://plant%207@centre.example.org:6380/2")).toEqual({
+    ...{ host: "centre.example.org", port: 6380, hasTls: true, user: "plant 7", database: 2 },
+  });
+  expect(parseCentre("redis://[::1]")).toMatchObject({ host: "::1", port: 6379, hasTls: false });
+  for (const url of ["redis://:hunter2@c", "rediss://u:hunter2@c:1", "redis://c?password=hunter2"])
+    expect(centreProblem(url)).toStartWith("must not have a password");
+  for (const url of [
+    "c:6379",
+    "http://c",
+    "redis://c:0",
+    "redis://c:65536",
+    "redis://a b",
+    "redis://%@c",
+  ])
+    expect(centreProblem(url)).toStartWith("must be such as");
+});
+
+test("prefixes, rates and times", () => {
+  expect(["plant7:", "{p}:", "a.b/"].map(prefixProblem)).toEqual([undefined, undefined, undefined]);
+  for (const prefix of ["", "a b", "a*", "{a", "a}", "{}", "a,b", "ä"])
+    expect(prefixProblem(prefix)).toBeString();
+  expect(["100", "20k", "20KB", "1mb", "99", "1mbit"].map(parseRate)).toEqual([
+    100,
+    20_000,
+    20_480,
+    2 ** 20,
+    undefined,
+    undefined,
+  ]);
+  expect(["5", "10ms", "2m", "9ms", "25h"].map(parseTime)).toEqual([
+    5000,
+    10,
+    120_000,
+    undefined,
+    undefined,
+  ]);
+});
