@@ -95,7 +95,7 @@ CONFIG SET maxmemory 1gb
 CONFIG GET maxmemory
 CONFIG SET maxmemory 0
 CONFIG SET maxmemory-policy sometimes
-CONFIG SET slowlog-max-len 64 slowlog-log-slower-than 5000
+CONFIG SET slowlog-max-len 64 slowlog-log-slower-than 500000000
 CONFIG GET slowlog-max-len
 CONFIG RESETSTAT
 CONFIG RESETSTAT x

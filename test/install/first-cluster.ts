@@ -63,6 +63,7 @@ export async function expectKeyAfterKilledPrimary(
   const ports = Array.from({ length: NODES }, (_, index) => first + index);
   const pidOf = (port: number) =>
     Number(readFileSync(join(cwd, `atoll-data/${port}/atoll.pid`), "utf8"));
+  let said: string;
   try {
     await run("up", "--detach", "--port", first);
     for (const port of ports) {
@@ -98,10 +99,10 @@ export async function expectKeyAfterKilledPrimary(
   } finally {
     // Another namespace would not be allowed to look at the nodes.
     const outside = emulator === undefined ? [] : ["env", ...emulator.variables, emulator.program];
-    const said = await outputOf([...outside, atoll, "down"], { cwd });
+    said = await outputOf([...outside, atoll, "down"], { cwd });
     rmSync(cwd, { recursive: true });
-    expect(said).toEndWith("All nodes are stopped.");
   }
+  expect(said).toEndWith("All nodes are stopped.");
 }
 
 async function valueAt(port: number): Promise<unknown> {

@@ -22,7 +22,8 @@ import { summarize } from "./summary.ts";
 import { clientArguments } from "./tls.ts";
 import type { Topology } from "./topology.ts";
 
-const READY_WITHIN_MS = 30_000;
+/** All nodes start at once, perhaps on one slow and busy core. A node that ends is noticed at once. */
+const READY_WITHIN_MS = 120_000;
 const STATUS_EVERY_MS = 1_000;
 const PROBE_TIMEOUT_MS = 2_000;
 
