@@ -3,16 +3,16 @@
  * believed alone:
  *
  *   branch    one process's run over one unbroken history of the key, with a random name
- *   witness   at the site, inside the key: "this copy is the one that the branch has read, up to this position"
+ *   stamp     at the site, inside the key: "this copy is the one that the branch has read, up to this position"
  *   cursor    at the centre, for each branch: "all that the branch has read up to this position is here"
  *
- * 1. A witness is written before its items are sent, and a cursor in one step with them.
- * 2. A witness is replicated and saved with the items, so a copy that has lost items has lost their witness, too. A key that
+ * 1. A stamp is written before its items are sent, and a cursor in one step with them.
+ * 2. A stamp is replicated and saved with the items, so a copy that has lost items has lost their stamp, too. A key that
  *    was created again has none.
  * 3. So the centre has this copy up to the lower of a branch's two positions. The branch with the highest one decides.
- * 4. A process extends only its own branch, and only while the witness is as it has left it. So no name covers two histories.
+ * 4. A process extends only its own branch, and only while the stamp is as it has left it. So no name covers two histories.
  *
- * In a time series, a witness also has the span of the samples that were written late. That span is sent again.
+ * In a time series, a stamp also has the span of the samples that were written late. That span is sent again.
  */
 
 /** The time of a sample, or the ID of an entry as one number. */
@@ -35,7 +35,7 @@ export interface Mark {
   readonly hole?: Span | undefined;
 }
 
-export interface Witness {
+export interface Stamp {
   readonly branch: string;
   /** The mark as it is stored. */
   readonly note: string;
@@ -48,7 +48,7 @@ export interface Witness {
 export type Cursors = ReadonlyMap<string, Mark>;
 
 /** Of one key. Each reading of the key lists them all, so they are few. */
-export const witnessesMax = 12;
+export const stampsMax = 12;
 
 /** Takes a time, an entry's ID or "none". */
 export function parsePosition(text: string): Position {
@@ -77,7 +77,7 @@ export function parseMark(text: string): Mark | undefined {
 }
 
 /** A note is `base:mark`. `late` becomes the mark's hole. */
-export function parseWitness(branch: string, note: string, late?: Span): Witness | undefined {
+export function parseStamp(branch: string, note: string, late?: Span): Stamp | undefined {
   const [, base, text = ""] = /^(\d{1,15}):(.*)/.exec(note) ?? [];
   const mark = /^\d{1,15}\.\w+$/.test(branch) ? parseMark(text) : undefined;
   return mark && { branch, note, mark: { ...mark, hole: late }, base: Number(base) };
@@ -95,10 +95,10 @@ export interface Start {
 }
 
 /** Applies rule 3. The late samples of `own` are left for the next branch, because their span never shrinks. */
-export function startOf(cursors: Cursors, witnesses: readonly Witness[], own?: string): Start {
-  const count = Math.min(...witnesses.map(({ base }) => base));
+export function startOf(cursors: Cursors, stamps: readonly Stamp[], own?: string): Start {
+  const count = Math.min(...stamps.map(({ base }) => base));
   let best: Start = { mark: { through: nowhere, count, lost: 0 }, branch: undefined };
-  for (const { branch, mark: seen } of witnesses) {
+  for (const { branch, mark: seen } of stamps) {
     const cursor = cursors.get(branch);
     if (cursor === undefined) continue;
     const lower = cursor.through <= seen.through ? cursor : seen;
@@ -128,14 +128,14 @@ function widthOf(span: Span | undefined): bigint {
 }
 
 /**
- * Returns the witnesses to delete, so that there is room for another. A centre that is restored needs an old one. So the
+ * Returns the stamps to delete, so that there is room for another. A centre that is restored needs an old one. So the
  * oldest stays, and the others are thinned out with their age. `needed` proves the present start.
  */
-export function surplusOf(witnesses: readonly Witness[], needed: string | undefined): Witness[] {
-  const kept = witnesses.toSorted((one, other) => numberOf(one.branch) - numberOf(other.branch));
+export function surplusOf(stamps: readonly Stamp[], needed: string | undefined): Stamp[] {
+  const kept = stamps.toSorted((one, other) => numberOf(one.branch) - numberOf(other.branch));
   const numberAt = (at: number): number => numberOf(kept.at(at)!.branch);
-  const surplus: Witness[] = [];
-  while (kept.length >= witnessesMax) {
+  const surplus: Stamp[] = [];
+  while (kept.length >= stampsMax) {
     const gaps = kept.map(({ branch }, at) =>
       at === 0 || at === kept.length - 1 || branch === needed
         ? Infinity

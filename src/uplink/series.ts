@@ -1,8 +1,8 @@
-/** A time series at the site. Its witnesses are marks of the series (TS.MARK), which note the span of late samples. */
+/** A time series at the site. Its stamps are marks of the series (TS.MARK), which note the span of late samples. */
 import { latin1 } from "../base/bytes.ts";
 import { crc32 } from "../base/crc32.ts";
 import { fieldsOf, type Reply } from "../resp/reply.ts";
-import { type Position, parseWitness } from "./marks.ts";
+import { type Position, parseStamp } from "./marks.ts";
 import {
   type Command,
   type Entry,
@@ -45,15 +45,15 @@ export class SeriesSource implements Source {
     if (error !== undefined) return failureOf(error);
     const [state, range, info] = replies;
     const [added, length, , newest, marks] = state!.items;
-    const witnesses = marks!.items.flatMap(({ items }) => {
+    const stamps = marks!.items.flatMap(({ items }) => {
       const [name = "", note = "", from = "", to = ""] = items.map(({ text }) => text);
       if (!name.startsWith(this.owner)) return [];
       const late = from === "-1" ? undefined : { from: BigInt(from), to: BigInt(to) };
-      return parseWitness(name.slice(this.owner.length), note, late) ?? [];
+      return parseStamp(name.slice(this.owner.length), note, late) ?? [];
     });
     const counts = { added: Number(added!.text), length: Number(length!.text) };
     const read = { items: range?.items ?? [], labels: info ? this.labelsIn(info) : [] };
-    return { kind: "look", look: { ...counts, last: BigInt(newest!.text), witnesses, ...read } };
+    return { kind: "look", look: { ...counts, last: BigInt(newest!.text), stamps, ...read } };
   }
 
   open({ branch, note }: Entry, surplus: readonly Entry[]): Command[] {

@@ -1,6 +1,6 @@
 /** What an uplink needs of a key at the site. `stream.ts` and `series.ts` provide it for their types. */
 import type { Reply } from "../resp/reply.ts";
-import type { Position, Witness } from "./marks.ts";
+import type { Position, Stamp } from "./marks.ts";
 
 /** Strings have one character for each byte. */
 export type Command = readonly string[];
@@ -11,7 +11,7 @@ export interface Look {
   readonly added: number;
   readonly length: number;
   readonly last: Position;
-  readonly witnesses: readonly Witness[];
+  readonly stamps: readonly Stamp[];
   /** Those that were asked for, in order. Each begins with its position. */
   readonly items: readonly Reply[];
   /** Names and values, if they were asked for. */
@@ -31,7 +31,7 @@ export type Reading =
   | { readonly kind: "gone" }
   | { readonly kind: "refused"; readonly reason: string };
 
-export type Entry = Pick<Witness, "branch" | "note">;
+export type Entry = Pick<Stamp, "branch" | "note">;
 
 export interface Source {
   readonly key: string;
@@ -42,10 +42,10 @@ export interface Source {
   /** The commands run as one transaction. `parse` gets their replies. */
   read(wanted: Wanted | undefined): Command[];
   parse(replies: readonly Reply[]): Reading;
-  /** Creates a witness, and deletes others. */
-  open(witness: Entry, surplus: readonly Entry[]): Command[];
-  /** Gives a witness another note. The reply is 1, unless the key has lost its witnesses. */
-  extend(witness: Entry, note: string): Command;
+  /** Creates a stamp, and deletes others. */
+  open(stamp: Entry, surplus: readonly Entry[]): Command[];
+  /** Gives a stamp another note. The reply is 1, unless the key has lost its stamps. */
+  extend(stamp: Entry, note: string): Command;
   /** Returns an item as the arguments that the centre's script takes. */
   wordsOf(item: Reply): string[];
 }

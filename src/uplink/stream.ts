@@ -1,9 +1,9 @@
 /**
- * A stream at the site. Its witnesses are the names of the consumers in a group of the uplink. That group stands at the
+ * A stream at the site. Its stamps are the names of the consumers in a group of the uplink. That group stands at the
  * highest possible ID and never reads, so it holds back no entry from trimming or deletion with ACKED.
  */
 import { fieldsOf, isError, type Reply } from "../resp/reply.ts";
-import { nowhere, type Position, parsePosition, parseWitness } from "./marks.ts";
+import { nowhere, type Position, parsePosition, parseStamp } from "./marks.ts";
 import {
   type Command,
   type Entry,
@@ -16,7 +16,7 @@ import {
 const partMax = (1n << 64n) - 1n;
 
 /** A script, because a full server refuses XGROUP to clients, and must still forward. Arguments: group, open, new, old... */
-const witnessScript = `#!lua flags=allow-oom
+const stampScript = `#!lua flags=allow-oom
 local function group(word, name) return redis.pcall('XGROUP', word, KEYS[1], ARGV[1], name) end
 if ARGV[2] == '1' then group('CREATE', '${partMax}-${partMax}') end
 local made = group('CREATECONSUMER', ARGV[3])
@@ -62,25 +62,25 @@ export class StreamSource implements Source {
     const fields = fieldsOf(info!);
     const added = fields.get("entries-added")?.text;
     if (added === undefined) return { kind: "refused", reason: "it is older than Redis 7" };
-    const witnesses = consumers!.items.flatMap(({ items: [, name] }) => {
+    const stamps = consumers!.items.flatMap(({ items: [, name] }) => {
       const [branch = "", note = ""] = name?.text.split(" ") ?? [];
-      return parseWitness(branch, note) ?? [];
+      return parseStamp(branch, note) ?? [];
     });
     const length = Number(fields.get("length")?.text);
     const last = parsePosition(fields.get("last-generated-id")?.text ?? "0-0") || nowhere;
     const items = range?.items ?? [];
     return {
       kind: "look",
-      look: { added: Number(added), length, last, witnesses, items, labels: [] },
+      look: { added: Number(added), length, last, stamps, items, labels: [] },
     };
   }
 
-  open(witness: Entry, surplus: readonly Entry[]): Command[] {
-    return [this.replace("1", witness, ...surplus)];
+  open(stamp: Entry, surplus: readonly Entry[]): Command[] {
+    return [this.replace("1", stamp, ...surplus)];
   }
 
-  extend(witness: Entry, note: string): Command {
-    return this.replace("0", { branch: witness.branch, note }, witness);
+  extend(stamp: Entry, note: string): Command {
+    return this.replace("0", { branch: stamp.branch, note }, stamp);
   }
 
   wordsOf({ items: [id, fields] }: Reply): string[] {
@@ -89,8 +89,8 @@ export class StreamSource implements Source {
     return words;
   }
 
-  private replace(opens: "0" | "1", ...witnesses: Entry[]): Command {
-    const names = witnesses.map(({ branch, note }) => `${branch} ${note}`);
-    return ["EVAL", witnessScript, "1", this.key, this.group, opens, ...names];
+  private replace(opens: "0" | "1", ...stamps: Entry[]): Command {
+    const names = stamps.map(({ branch, note }) => `${branch} ${note}`);
+    return ["EVAL", stampScript, "1", this.key, this.group, opens, ...names];
   }
 }

@@ -15,9 +15,9 @@ import {
   parseMark,
   parsePosition,
   type Start,
+  stampsMax,
   startOf,
   surplusOf,
-  witnessesMax,
 } from "./marks.ts";
 import type { Command, Entry, Look, Source, Wanted } from "./source.ts";
 
@@ -46,7 +46,7 @@ export type Outcome =
 
 /**
  * Yields commands for the site, and gets their replies. Several commands are one transaction. All of a visit must use one
- * connection, or a witness could reach a copy that has not had the items.
+ * connection, or a stamp could reach a copy that has not had the items.
  */
 export type Visit = Generator<readonly Command[], Outcome, readonly Reply[]>;
 
@@ -122,22 +122,22 @@ export class Track {
     const reading = source.parse(yield source.read(wanted));
     if (reading.kind === "gone") this.forgetKey();
     if (reading.kind !== "look") return reading;
-    // A cursor that came after the look may be ahead of its witness, if another process is at work.
+    // A cursor that came after the look may be ahead of its stamp, if another process is at work.
     if (epoch !== this.epoch) return { kind: "again" };
     return yield* this.onLook(reading.look, wanted);
   }
 
   private *onLook(look: Look, wanted: Wanted | undefined): Visit {
-    if (look.witnesses.length === 0) {
+    if (look.stamps.length === 0) {
       this.forgetKey();
       return yield* this.openBranch(look, undefined);
     }
     this.isNew = true;
     this.checkOwn(look);
-    // Until the centre answers, the witnesses are the best guess of what it has.
+    // Until the centre answers, the stamps are the best guess of what it has.
     const cursors: Cursors =
-      this.cursors ?? new Map(look.witnesses.map(({ branch, mark }) => [branch, mark]));
-    const start = startOf(cursors, look.witnesses, this.own?.branch);
+      this.cursors ?? new Map(look.stamps.map(({ branch, mark }) => [branch, mark]));
+    const start = startOf(cursors, look.stamps, this.own?.branch);
     this.continueFrom(start.mark, look);
     if (!this.hasBacklog || !this.isVerified) {
       this.quiet = { last: look.last, probes: 0 };
@@ -150,10 +150,10 @@ export class Track {
   }
 
   /** Gives up the branch by rule 4. Late samples need a new branch, too, but wait until the others are sent. */
-  private checkOwn({ witnesses }: Look): void {
-    const witness = witnesses.find(({ branch }) => branch === this.own?.branch);
-    const isIntact = witness !== undefined && witness.note === this.own?.note;
-    if (!isIntact || (witness.mark.hole && !this.hasBacklog)) this.own = undefined;
+  private checkOwn({ stamps }: Look): void {
+    const stamp = stamps.find(({ branch }) => branch === this.own?.branch);
+    const isIntact = stamp !== undefined && stamp.note === this.own?.note;
+    if (!isIntact || (stamp.mark.hole && !this.hasBacklog)) this.own = undefined;
   }
 
   private continueFrom(mark: Mark, look: Look): void {
@@ -171,13 +171,13 @@ export class Track {
     this.own = undefined;
   }
 
-  /** The key is then read again: a late sample that came after the look is noted only in the older witnesses. */
-  private *openBranch({ witnesses, added, length }: Look, needed: string | undefined): Visit {
-    const number = Math.max(0, ...witnesses.map(({ branch }) => numberOf(branch))) + 1;
-    const base = witnesses[0]?.base ?? (this.isNew ? 0 : added - length);
+  /** The key is then read again: a late sample that came after the look is noted only in the older stamps. */
+  private *openBranch({ stamps, added, length }: Look, needed: string | undefined): Visit {
+    const number = Math.max(0, ...stamps.map(({ branch }) => numberOf(branch))) + 1;
+    const base = stamps[0]?.base ?? (this.isNew ? 0 : added - length);
     const note = this.noteOf(base, { through: nowhere, count: base, lost: 0 });
     const own = { branch: `${number}.${this.options.randomName()}`, note };
-    const replies = yield this.source.open(own, surplusOf(witnesses, needed));
+    const replies = yield this.source.open(own, surplusOf(stamps, needed));
     if (replies.at(-1)?.text !== "1") return refusalOf(replies.at(-1));
     this.own = own;
     this.hasBacklog = true;
@@ -190,9 +190,9 @@ export class Track {
     const { words, taken } = this.take(look.items);
     const isWhole = taken === look.items.length && taken < wanted.count;
     const mark = markAfter(start.mark, look, taken, isWhole);
-    const witness = look.witnesses.find(({ branch }) => branch === own.branch)!;
-    if (mark.through > witness.mark.through) {
-      const note = this.noteOf(witness.base, mark);
+    const stamp = look.stamps.find(({ branch }) => branch === own.branch)!;
+    if (mark.through > stamp.mark.through) {
+      const note = this.noteOf(stamp.base, mark);
       const [reply] = yield [source.extend(own, note)];
       if (reply?.text !== "1") return refusalOf(reply);
       this.own = { branch: own.branch, note };
@@ -323,11 +323,11 @@ function markAfter(start: Mark, look: Look, taken: number, isWhole: boolean): Ma
   return { through: last, count: isAtEnd ? look.added : count + taken, lost };
 }
 
-/** Bounds the centre's hash. Returns the oldest branch without a witness here, or "" while there is room. */
-function forgetOne(cursors: Map<string, Mark>, { witnesses }: Look): string {
-  if (cursors.size <= 2 * witnessesMax) return "";
+/** Bounds the centre's hash. Returns the oldest branch without a stamp here, or "" while there is room. */
+function forgetOne(cursors: Map<string, Mark>, { stamps }: Look): string {
+  if (cursors.size <= 2 * stampsMax) return "";
   const strangers = [...cursors.keys()].filter(
-    (name) => !witnesses.some(({ branch }) => branch === name),
+    (name) => !stamps.some(({ branch }) => branch === name),
   );
   const [oldest = ""] = strangers.sort((one, other) => numberOf(one) - numberOf(other));
   cursors.delete(oldest);

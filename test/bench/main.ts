@@ -47,6 +47,7 @@ import { BenchServer, type Mode } from "./server.ts";
 import { measureSite } from "./site/site.ts";
 import { measureStops } from "./stops.ts";
 import { measureTurns } from "./turns.ts";
+import { measureUplink } from "./uplink/uplink.ts";
 
 const HELP = `usage: npm run bench -- [options]
 
@@ -57,11 +58,12 @@ const HELP = `usage: npm run bench -- [options]
                      beside Redis 8.8 and Valkey 9.1: light, cost, commands (each one), files, items;
                      beside Redis 8.8: start, memory, values, sync, rdb, turns, saving, arguments, failover, stops, json, series,
                      migration, sentinel, rest (with webdis), forwarding (with nutcracker), durable (with etcd);
-                     alone: replies, growth, rest-memory, closed-bus, dashboard (needs chromium), site, backup
+                     alone: replies, growth, rest-memory, closed-bus, dashboard (needs chromium), site, backup, uplink
   --profile FOLDER   for light and cost: leaves a profile of Atoll's processes for each row there (needs perf)
   --only PATTERN     for light, cost, items, commands, replies and growth: the rows whose names match this regular expression;
                      for dashboard such names as "open: overview", "nodes: slots" and "keys: node";
                      for site: "founding", "founding, kill", "fourth", "return", "restarts" and "idle";
+                     for uplink: "backlog" and "idle" (these need vde-switch and vde-wirefilter), "outage" and "cost";
                      for durable: "writes", "reads", "ratios" and "pauses"
   --keys N           keys for memory, items, saving and migration; members of the set for turns (default 5000000);
                      keys for dashboard (default 10000000)
@@ -118,6 +120,7 @@ const NAMED: ReadonlyMap<string, Benchmark> = new Map<string, Benchmark>([
   ["failover", measureFailover],
   ["durable", measureDurable],
   ["backup", measureBackup],
+  ["uplink", measureUplink],
   ["json", measureJson],
   ["series", measureSeries],
   ["stops", measureStops],

@@ -4,7 +4,7 @@ import { Prng } from "../../../src/base/prng.ts";
 import { RespClient } from "../../../src/remote/resp-client.ts";
 import type { Reply } from "../../../src/resp/reply.ts";
 import { scripts } from "../../../src/uplink/centre.ts";
-import { witnessesMax } from "../../../src/uplink/marks.ts";
+import { stampsMax } from "../../../src/uplink/marks.ts";
 import { SeriesSource } from "../../../src/uplink/series.ts";
 import { StreamSource } from "../../../src/uplink/stream.ts";
 import { type Batch, Track } from "../../../src/uplink/track.ts";
@@ -215,7 +215,7 @@ describe("a stream", () => {
     expect(await site("XACKDEL", "groups", "app", "ACKED", "IDS", 1, "5-0")).toEqual([1]);
   });
 
-  test("keeps few witnesses and cursors over many restarts, and an old centre gets each entry once", async () => {
+  test("keeps few stamps and cursors over many restarts, and an old centre gets each entry once", async () => {
     await add("restarts", 1, 1);
     let restore = async () => {};
     for (let n = 2; n <= 40; n++) {
@@ -225,9 +225,9 @@ describe("a stream", () => {
     }
     const sender = new Sender("restarts", "stream");
     expect(await site("XINFO", "CONSUMERS", "restarts", `atoll-uplink:${PREFIX}`)).toHaveLength(
-      witnessesMax,
+      stampsMax,
     );
-    expect(await centre("HLEN", sender.track.stateKey)).toBe(2 * witnessesMax + 1);
+    expect(await centre("HLEN", sender.track.stateKey)).toBe(2 * stampsMax + 1);
     await restore();
     await sender.settle();
     expect(await valuesAt("restarts")).toEqual(counting(1, 40));

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { keyHashSlot } from "../../../src/base/hash-slot.ts";
 import { stateKeyOf } from "../../../src/uplink/centre.ts";
-import { parseMark, parseWitness, startOf, surplusOf } from "../../../src/uplink/marks.ts";
+import { parseMark, parseStamp, startOf, surplusOf } from "../../../src/uplink/marks.ts";
 import {
   centreProblem,
   parseCentre,
@@ -35,33 +35,33 @@ test("the hash of a key has the prefix and the key's slot, and no two keys share
 });
 
 test("the start is the lower of a branch's two positions, with the late samples of other branches", () => {
-  const witness = (branch, note, late?) => parseWitness(branch, note, late)!;
+  const stamp = (branch, note, late?) => parseStamp(branch, note, late)!;
   const cursors = new Map([
     ["1.a", parseMark("90:9:0")!],
     ["2.b", parseMark("70:7:0:5:8")!],
   ]);
-  const second = witness("2.b", "0:80:8:0", { from: 20n, to: 75n });
-  expect(startOf(cursors, [witness("1.a", "0:60:6:0"), second]).mark).toMatchObject({
+  const second = stamp("2.b", "0:80:8:0", { from: 20n, to: 75n });
+  expect(startOf(cursors, [stamp("1.a", "0:60:6:0"), second]).mark).toMatchObject({
     through: 70n,
     hole: { from: 5n, to: 70n },
   });
   expect(startOf(cursors, [second], "2.b").mark.hole).toEqual({ from: 5n, to: 8n });
-  expect(startOf(cursors, [witness("3.c", "4:99:9:0")])).toEqual({
+  expect(startOf(cursors, [stamp("3.c", "4:99:9:0")])).toEqual({
     mark: { through: -1n, count: 4, lost: 0 },
     branch: undefined,
   });
 });
 
-test("old witnesses are thinned out, but not the first, the last, or the one in use", () => {
-  let witnesses = [];
+test("old stamps are thinned out, but not the first, the last, or the one in use", () => {
+  let stamps = [];
   for (let number = 1; number <= 1000; number++) {
-    const surplus = surplusOf(witnesses, "500.a");
-    witnesses = [
-      ...witnesses.filter((each) => !surplus.includes(each)),
-      parseWitness(`${number}.a`, "0:1:1:0"),
+    const surplus = surplusOf(stamps, "500.a");
+    stamps = [
+      ...stamps.filter((each) => !surplus.includes(each)),
+      parseStamp(`${number}.a`, "0:1:1:0"),
     ];
   }
-  const numbers = witnesses.map(({ branch }) => Number.parseInt(branch, 10));
+  const numbers = stamps.map(({ branch }) => Number.parseInt(branch, 10));
   expect(numbers).toEqual(expect.arrayContaining([1, 500, 999, 1000]));
   expect(numbers.filter((number) => number > 500 && number < 990).length).toBeGreaterThan(2);
 });
