@@ -93,11 +93,11 @@ export const scripts: Readonly<Record<Source["type"], string>> = {
 export function stateKeyOf(prefix: string, key: string): string {
   const slot = keyHashSlot(prefix + key);
   const start = `${prefix}atoll-uplink:`;
-  const usual = [start + key, `${start}{${prefix}${key}}`];
+  const usual = [`${start}:${key}`, `${start}{${prefix}${key}}`];
   const found = usual.find((name) => keyHashSlot(name) === slot);
   if (found !== undefined) return found;
   // The key has braces that are no hash tag.
   for (let tag = 0; ; tag++) {
-    if (keyHashSlot(`{${tag}}`) === slot) return `${start}{${tag}}${key}`;
+    if (keyHashSlot(`{${tag}}`) === slot) return `${start}#{${tag}}${key}`;
   }
 }

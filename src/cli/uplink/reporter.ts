@@ -57,8 +57,15 @@ export class Reporter {
     return this.tell(this.standing({ state: "stopped", reason: "it was stopped" }, this.sinceMs));
   }
 
-  private isNews({ lost, keys, reason }: UplinkStanding): boolean {
-    return lost !== this.told?.lost || keys !== this.told.keys || reason !== this.told.reason;
+  /** The figures of an uplink that is current change all the time, and can wait for the next report. */
+  private isNews(standing: UplinkStanding): boolean {
+    const names = [
+      "lost",
+      "keys",
+      "reason",
+      ...(standing.state === "current" ? [] : ["waiting" as const]),
+    ] as const;
+    return names.some((name) => standing[name] !== this.told?.[name]);
   }
 
   private async tell(standing: UplinkStanding): Promise<unknown> {
