@@ -72,7 +72,7 @@ export class FaultyLine {
   private readonly pairs = new Set<Pair>();
   private readonly server = createServer({ noDelay: true }, (near) => this.accept(near));
 
-  constructor(private readonly targetPort: number) {
+  constructor(public targetPort: number) {
     this.server.listen(this.port, "127.0.0.1");
   }
 

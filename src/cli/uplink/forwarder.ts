@@ -19,6 +19,8 @@ const visitsMax = 32;
 const readingsMax = 20;
 /** The pause of a key that the centre refuses doubles up to so many rounds. */
 const pauseRoundsMax = 12;
+/** All keys are verified at least so often. */
+const sweepMs = 86_400_000;
 
 export interface Failure {
   readonly end: "site" | "centre";
@@ -38,6 +40,8 @@ export interface Key {
   isVisited: boolean;
   readings: number;
   failure?: Failure | undefined;
+  /** When the centre last took a batch. */
+  writtenMs: number;
   /** Since when the centre has lacked something. */
   behindMs?: number | undefined;
 }
@@ -55,11 +59,9 @@ export class Forwarder {
   lostWithKeys = 0;
   private readonly due = new Set<Key>();
   private visits = 0;
-  /** The key that was last written on a connection. A centre that has lost writes has lost that one. */
-  private readonly lastWritten = new WeakMap<Connection, Key>();
   /** The centre has surprised us, so all keys must be verified, though not more often than the heartbeat. */
   private isSuspect = false;
-  private sweptMs = -Infinity;
+  private sweptMs = 0;
 
   constructor(private readonly options: UplinkOptions) {
     this.site = new Servers(options.site.address, options.site, () => undefined);
@@ -88,7 +90,7 @@ export class Forwarder {
     const key: Key = {
       track: new Track(source, options, this.discovery.hasPassed),
       ...{ siteSlot: keyHashSlot(name), centreSlot: keyHashSlot(prefix + name) },
-      ...{ isAsking: false, isVisited: false, readings: 0 },
+      ...{ isAsking: false, isVisited: false, readings: 0, writtenMs: 0 },
     };
     this.keys.set(`${type} ${name}`, key);
     this.wake(key);
@@ -96,7 +98,7 @@ export class Forwarder {
 
   private round(): void {
     const nowMs = performance.now();
-    const sweeps = this.isSuspect && nowMs > this.sweptMs + this.heartbeatMs;
+    const sweeps = nowMs > this.sweptMs + (this.isSuspect ? this.heartbeatMs : sweepMs);
     if (sweeps) [this.isSuspect, this.sweptMs] = [false, nowMs];
     for (const peer of this.centre.primaries) void peer.open();
     for (const key of this.keys.values()) {
@@ -110,12 +112,18 @@ export class Forwarder {
     return 2 * this.options.centre.timeoutMs;
   }
 
-  /** An idle connection asks for one key. That keeps it open in routers, and finds a dead one and a restored centre. */
+  /**
+   * An idle connection asks for one key, which keeps it open in routers, and finds a dead one. The key is the last that was
+   * written, because a centre that has lost writes has lost that one.
+   */
   private keepAlive(): void {
     for (const { connection } of this.centre.openPeers) {
       if (!connection || performance.now() < connection.heardMs + this.heartbeatMs) continue;
-      const key = this.lastWritten.get(connection);
-      if (key?.connection === connection && key.failure === undefined) {
+      const keys = [...this.keys.values()].filter(
+        (each) => each.connection === connection && !each.failure,
+      );
+      const [key] = keys.sort((one, other) => other.writtenMs - one.writtenMs);
+      if (key !== undefined) {
         key.track.doubt();
         this.wake(key);
       } else void this.line.send(connection, ["PING"]);
@@ -200,7 +208,6 @@ export class Forwarder {
     key.isAsking = false;
     if (reply === undefined || key.connection !== connection) return;
     this.centre.note(peer, reply);
-    if (!this.lastWritten.has(connection)) this.lastWritten.set(connection, key);
     this.onVerdict(key, key.track.onAnswer(reply));
     this.wake(key);
   }
@@ -218,7 +225,7 @@ export class Forwarder {
       return;
     }
     this.sent += batch.items;
-    this.lastWritten.set(connection, key);
+    key.writtenMs = performance.now();
     if (batch.isLast) key.behindMs = track.waiting > 0 ? performance.now() : undefined;
     if (key.failure?.end !== "centre") return;
     // What has kept this key out, such as a full centre, may have kept others out.

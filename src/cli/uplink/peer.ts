@@ -151,6 +151,13 @@ export class Peer {
     this.connection = undefined;
   }
 
+  drop(reason: string): void {
+    if (this.connection === undefined) return;
+    this.close();
+    this.fail(reason, true);
+    this.onChange();
+  }
+
   private async connect(): Promise<void> {
     const { timeoutMs } = this.options;
     const { tls, login, wishes } = this.options.accessTo(this.address);

@@ -49,6 +49,8 @@ export class Servers {
   /** Learns from an error of `peer`. */
   note(peer: Peer, { type, text }: Reply): void {
     if (type !== "error") return;
+    // After a failover behind a name or a proxy, only a new connection leads to the primary.
+    if (/^(?:READONLY|MASTERDOWN)/.test(text)) peer.drop(text);
     const [, slot, target] = /^MOVED (\d{1,5}) (\S*:\d{1,5})$/.exec(text) ?? [];
     if (target !== undefined && Number(slot) < SLOT_COUNT)
       this.owners[Number(slot)] = this.peerAt(splitAddress(target), peer);

@@ -194,3 +194,21 @@ test("a centre that is emptied under an open, idle connection gets all keys agai
   await centre("FLUSHALL");
   for (const key of ["r:1", "r:2", "r:3"]) await untilArrived(key);
 });
+
+test("a centre that has become a replica is left, so that its name can lead to the new primary", async () => {
+  const old = await startServer({
+    args: ["--save", "", "--replicaof", "127.0.0.1", `${freePort()}`],
+  });
+  ends.push(() => old.stop());
+  const line = newLine();
+  line.targetPort = old.port;
+  await add("r:1", 2);
+  const uplink = start(line.url);
+  await until(
+    () => uplink.log.includes("READONLY"),
+    undefined,
+    () => uplink.log,
+  );
+  line.targetPort = servers[1]!.port;
+  await untilArrived("r:1");
+});
