@@ -321,6 +321,8 @@ export enum Command {
   TsMGet,
   TsQueryIndex,
   TsInfo,
+  TsMark,
+  TsMarks,
   // Bloom filters.
   BfReserve,
   BfAdd,

@@ -9,12 +9,14 @@
  * Atoll reads versions 7 to 9. It writes 8, which every Redis 8 reads, unless a rule needs 9.
  */
 import { Encoding, ValueType } from "../abi";
+import { equalsWord } from "../base/bytes";
 import { Settings } from "../base/frame";
 import { free, resize } from "../base/memory";
 import { Setting } from "../settings";
 import { mix } from "../snapshot/digest-sum";
 import { visibleFrom } from "../structures/series/change";
 import { SAMPLE } from "../structures/series/chunk";
+import { MARKS_BYTES_MAX, MARKS_LABEL, Marks } from "../structures/series/marks";
 import { countLabels, NAME_HEADER, Name } from "../structures/series/names";
 import { Registry } from "../structures/series/registry";
 import { RULE_BYTES, RULES_MAX, Rule } from "../structures/series/rule";
@@ -26,6 +28,7 @@ import { Loading } from "./read-value-state";
 import { RdbReader, RdbString } from "./reader";
 import { SaveCursor, StepLimits } from "./save-cursor";
 import { readChunk, saveChunk } from "./series-chunks";
+import { parseMarks, resumeMarks, saveMarks } from "./series-marks";
 import { NAN_VERSION, needsNanVersion, readRule, resumeRule, saveRule } from "./series-rules";
 import { RdbWriter } from "./writer";
 
@@ -74,8 +77,9 @@ function saveHead(series: Series): void {
   WriteItem.unsigned(series.ignoredTime);
   WriteItem.double(series.ignoredValue);
   const labels = series.labels;
-  WriteItem.unsigned(countLabels(labels));
+  WriteItem.unsigned(countLabels(labels) + <u32>(series.marks != 0));
   for (let each = Name.at(labels.bytes); each.ptr < labels.end; each = each.next) saveName(each);
+  if (series.marks != 0) saveMarks(Marks.at(series.marks));
   WriteItem.unsigned(rules);
   for (let at = series.rules; at != 0; at = Rule.at(at).next) saveRule(Rule.at(at), version);
   WriteItem.unsigned(max<u32>(series.chunkCount, 1));
@@ -121,6 +125,7 @@ export function continueSeries(): bool {
   ReadItem.begin();
   if (!ReadItem.end()) return false;
   for (let at = series.rules; at != 0; at = Rule.at(at).next) resumeRule(series, Rule.at(at));
+  if (series.marks != 0) resumeMarks(series, Marks.at(series.marks));
   return true;
 }
 
@@ -152,6 +157,12 @@ function readOptions(series: Series, version: u32): void {
 function readLabels(series: Series): void {
   let labels = Name.make(0, 0);
   for (let left = ReadItem.atMost(LABELS_BYTES_MAX) * 2; left > 0 && ReadItem.string(); left--) {
+    if ((left & 1) == 0 && equalsWord(RdbString.ptr, RdbString.length, MARKS_LABEL)) {
+      free(RdbString.owned);
+      readMarks(series);
+      left--;
+      continue;
+    }
     const size = labels.size + RdbString.length + NAME_HEADER;
     if (ReadItem.require(size <= LABELS_BYTES_MAX + NAME_HEADER)) {
       ReadItem.isOk = hasRoom(0, size) || RdbReader.outOfMemory();
@@ -166,6 +177,15 @@ function readLabels(series: Series): void {
   else free(labels.ptr);
 }
 
+/** Marks do not count towards the limit of the labels. Malformed ones are dropped. */
+function readMarks(series: Series): void {
+  if (!ReadItem.string()) return;
+  ReadItem.isOk = hasRoom(2 * MARKS_BYTES_MAX) || RdbReader.outOfMemory();
+  if (ReadItem.isOk && series.marks == 0)
+    series.marks = parseMarks(RdbString.ptr, RdbString.length);
+  free(RdbString.owned);
+}
+
 /** Mixes what clients can see. It does not depend on the chunks. */
 export function digestSeries(sum: usize, ptr: usize): void {
   const series = Series.at(ptr);
@@ -173,6 +193,7 @@ export function digestSeries(sum: usize, ptr: usize): void {
   mix(sum, options, offsetof<Series>("users") - offsetof<Series>("retention"));
   mix(sum, ptr + offsetof<Series>("policy"), 1);
   mix(sum, series.labels.ptr, series.labels.size);
+  if (series.marks != 0) mix(sum, series.marks, Marks.at(series.marks).size);
   if (series.source != 0) mix(sum, series.source, Name.at(series.source).size);
   for (let at = series.rules; at != 0; at = Rule.at(at).next) {
     mix(sum, at, offsetof<Rule>("next"));

@@ -21,6 +21,7 @@ const changes = [key(1, "RW update")];
 /** The destination will show what the source holds. */
 const links = [key(1, "RW access update"), key(2, "RW update")];
 const grows = "write denyoom";
+const ofMarks = { since: "255.255.255", complexity: "O(N) for N marks" };
 
 function row(
   name: string,
@@ -114,6 +115,22 @@ export const timeSeriesCommands = family(
       "Adds samples to series that exist",
       "sample(key#0 time value:double)...",
     ),
+    {
+      ...row(
+        "mark",
+        -4,
+        // A full server must still forward its series, so this is not denied.
+        "write fast",
+        changes,
+        "Adds, changes or removes a mark, which records the times of late samples",
+        "key#0 action(ADD added(name note) | SET changed(name note) | DEL name)",
+      ),
+      ...ofMarks,
+    },
+    {
+      ...row("marks", 2, "readonly fast", reads, "Returns the marks of a series", "key#0"),
+      ...ofMarks,
+    },
     row(
       "mget",
       -3,

@@ -12,6 +12,7 @@
  */
 import { resize, usableSize } from "../../base/memory";
 import { Appended, Chunk, encodeChunk, SAMPLE, SAMPLES_MAX, Sample } from "./chunk";
+import { Marks } from "./marks";
 import { Rule } from "./rule";
 import { Series } from "./series";
 import { decoded, firstAfter, firstFrom, firstSample } from "./walk";
@@ -41,6 +42,7 @@ export function dropOutdated(series: Series): void {
 
 /** Adds a sample, or replaces the one with this time. */
 export function putSample(series: Series, time: i64, value: f64): void {
+  if (series.marks != 0) Marks.at(series.marks).record(time);
   if (series.count == 0 || time > series.newest) append(series, time, value);
   else {
     const index = series.chunkFrom(time);

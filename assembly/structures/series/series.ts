@@ -1,11 +1,12 @@
 /**
- * A time series: its options, its labels and rules, and an array of its chunks in order of time.
+ * A time series: its options, its labels, rules and marks, and an array of its chunks in order of time.
  *
  * A query that takes several slices is a user of the series, beside its key. A series with several users never changes:
  * a write makes a copy, which shares the chunks. So a query sees the data of one moment.
  */
 import { alloc, canAllocateAll, free, resize, usableSize } from "../../base/memory";
 import { CHUNK_BYTES_MAX, Chunk } from "./chunk";
+import { Marks } from "./marks";
 import { bitsOfLabels, NAME_HEADER, Name } from "./names";
 import { Registry } from "./registry";
 import { RULE_BYTES, Rule } from "./rule";
@@ -42,6 +43,8 @@ export class Series {
   /** The `Name` of the series whose rule writes to this one; 0: none. */
   source: usize;
   rules: usize;
+  /** Its `Marks`; 0: none. */
+  marks: usize;
   chunks: usize;
   chunkCount: u32;
   /** This and the encoding are only reported, and written to files. */
@@ -153,6 +156,7 @@ export class Series {
   get ownBytes(): usize {
     let bytes: usize =
       offsetof<Series>() + this.key.size + this.labels.size + (this.chunkCount << 2);
+    if (this.marks != 0) bytes += Marks.at(this.marks).size;
     if (this.source != 0) bytes += Name.at(this.source).size;
     for (let at = this.rules; at != 0; at = Rule.at(at).next) {
       bytes += RULE_BYTES + Rule.at(at).target.size;
@@ -160,11 +164,15 @@ export class Series {
     return bytes;
   }
 
+  /** Returns how much a write allocates because a query uses the series. */
+  get copyBytes(): usize {
+    return this.users > 1 ? this.ownBytes + Registry.growthBytes(1) : 0;
+  }
+
   /** Returns how much one command may allocate when it copies the series and changes its samples. */
   get changeBytes(): usize {
     const directory = this.chunkCount << 3;
-    const copy = this.users > 1 ? this.ownBytes + Registry.growthBytes(1) : 0;
-    return copy + CHANGE_BYTES + directory;
+    return this.copyBytes + CHANGE_BYTES + directory;
   }
 
   /** Returns a copy that shares the chunks. The caller has checked for `ownBytes`, and for the growth of the registry. */
@@ -174,6 +182,7 @@ export class Series {
     copy.chunkSize = this.chunkSize;
     copy.isUncompressed = this.isUncompressed;
     copy.policy = this.policy;
+    if (this.marks != 0) copy.marks = Marks.at(this.marks).copy().ptr;
     if (this.source != 0) copy.source = Name.at(this.source).copy().ptr;
     for (let at = this.rules; at != 0; at = Rule.at(at).next) copy.addRule(Rule.at(at).copy());
     copy.chunkCount = this.chunkCount;
@@ -190,6 +199,11 @@ export class Series {
     while (this.rules != 0) this.removeRule(Rule.at(this.rules));
   }
 
+  dropMarks(): void {
+    free(this.marks);
+    this.marks = 0;
+  }
+
   /** Ends a use, as `freeSomeOf` describes. The elements are the chunks. */
   release(budget: u32 = u32.MAX_VALUE): u32 {
     if (this.users > 1) {
@@ -201,6 +215,7 @@ export class Series {
     if (some == budget) return some;
     Series.at(Registry.remove(this.listedAt)).listedAt = this.listedAt;
     this.dropLinks();
+    free(this.marks);
     free(this.key.ptr);
     free(this.labels.ptr);
     free(this.chunks);
@@ -225,12 +240,13 @@ export function nameSeries(ptr: usize, key: usize, length: u32): bool {
   return true;
 }
 
-/** The copy has no rules and no source. Returns 0 when memory is short. */
+/** The copy has no rules, no source and no marks. Returns 0 when memory is short. */
 export function seriesCopy(ptr: usize): usize {
   const series = Series.at(ptr);
   if (!hasRoom(0, series.ownBytes + Registry.growthBytes(1))) return 0;
   const copy = series.copy();
   copy.dropLinks();
+  copy.dropMarks();
   return copy.ptr;
 }
 

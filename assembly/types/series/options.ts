@@ -6,6 +6,7 @@ import { Arg, argc, Settings } from "../../base/frame";
 import { alloc } from "../../base/memory";
 import { LABELS_BYTES_MAX } from "../../rdb/series";
 import { Setting } from "../../settings";
+import { MARKS_LABEL } from "../../structures/series/marks";
 import { NAME_HEADER, Name } from "../../structures/series/names";
 import { Policy, Series } from "../../structures/series/series";
 import { naturalAt, parsePolicy, refuse, valueAt } from "./common";
@@ -29,6 +30,7 @@ const CHUNK_SIZE_MAX: i64 = 1 << 20;
 const places: usize = memory.data(10 * 4, 16);
 let start: u32 = 0;
 let hasValidLabels: bool = true;
+let hasReservedLabel: bool = false;
 
 function optionAt(index: u32): Option {
   if (Arg.is(index, "labels")) return Option.Labels;
@@ -62,11 +64,13 @@ function scan(target: usize): u64 {
   let isInLabels = false;
   memory.fill(places, 0, 10 * 4);
   hasValidLabels = true;
+  hasReservedLabel = false;
   for (let index = start; index < argc; index++) {
     const option = optionAt(index);
     if (isInLabels && (option == Option.Unknown || !isInCapitals(index))) {
       if (++index == argc) break;
       if (Arg.length(index - 1) == 0 || !isLabelValue(index)) hasValidLabels = false;
+      if (Arg.is(index - 1, MARKS_LABEL)) hasReservedLabel = true;
       for (let each = index - 1; each <= index; each++) {
         if (target != 0) Name.write(target + <usize>bytes, Arg.ptr(each), Arg.length(each));
         bytes += Arg.length(each) + NAME_HEADER;
@@ -107,6 +111,7 @@ export class Options {
   /** Checks the options that describe a series. Returns false after an error reply. */
   static check(): bool {
     if (!hasValidLabels) return refuse("Couldn't parse LABELS");
+    if (hasReservedLabel) return refuse("the label __atoll_marks__ is reserved");
     if (Options.labelsBytes > LABELS_BYTES_MAX) return refuse("the labels are longer than 1 MB");
     if (has(Option.Retention) && Options.natural(Option.Retention) < 0)
       return refuse("Couldn't parse RETENTION");

@@ -3,6 +3,7 @@ import { Command } from "../../command-ids";
 import { add, del, incrBy, mAdd } from "./add";
 import { alter, create } from "./create";
 import { get, info } from "./inspect";
+import { listMarks, mark } from "./marks";
 import { QueryKind } from "./query";
 import { createRule, deleteRule } from "./rules";
 import { search } from "./search";
@@ -36,6 +37,10 @@ export function runSeries(id: u32, mayRead: (key: usize, length: u32) => bool): 
       return get();
     case Command.TsInfo:
       return info();
+    case Command.TsMark:
+      return mark();
+    case Command.TsMarks:
+      return listMarks();
     case Command.TsRange:
     case Command.TsRevRange:
       return search(QueryKind.Range, id == Command.TsRevRange, mayRead);

@@ -34,6 +34,7 @@ export function runFuzz(instance: Instance, seed: number, rounds: number): numbe
   const name = prng.pick(aggregators);
   session.call("TS.CREATE", "r");
   session.call("TS.CREATERULE", "k", "r", "AGGREGATION", name, 100);
+  if (prng.chance(0.5)) session.call("TS.MARK", "k", "ADD", "site", "note");
   for (let at = prng.below(40); at > 0; at--)
     session.call("TS.ADD", "k", prng.below(900), prng.below(999) / 10);
   const body = Buffer.from(session.call("DUMP", "k"), "latin1").subarray(0, -10);
@@ -62,6 +63,7 @@ export function runFuzz(instance: Instance, seed: number, rounds: number): numbe
     session.call("TS.REVRANGE", "k", "-", "+", "COUNT", 50, "AGGREGATION", name, 10, "EMPTY");
     session.call("TS.GET", "r", "LATEST");
     session.call("TS.INFO", "k", "DEBUG");
+    session.call("TS.MARKS", "k");
     expect(
       session.call("RESTORE", "k", 0, Buffer.from(session.call("DUMP", "k"), "latin1"), "REPLACE"),
     ).toBe("OK");

@@ -294,6 +294,14 @@ export function runModel(primary: Instance, replica: Instance, seed: number, ste
     model.retention = prng.pick([300, 5000, 30_000]);
     call("TS.ALTER", "k", "RETENTION", model.retention);
   };
+  // The digests show whether the replica has the same intervals.
+  const renewMarks = () => {
+    const name = prng.pick(["a", "b"]);
+    for (const key of ["k", ...model.rules.map((rule) => rule.key)]) {
+      call("TS.MARK", key, "DEL", name);
+      expectReply(["TS.MARK", key, "ADD", name, "note"], 1);
+    }
+  };
   const query = () => {
     const from = someTime();
     const options = {
@@ -334,6 +342,9 @@ export function runModel(primary: Instance, replica: Instance, seed: number, ste
   };
   const compareAll = () => {
     expectRows(call("TS.RANGE", "k", "-", "+"), model.shown, true, ["all"]);
+    const times = model.shown.map(([time]) => time);
+    const span = [times.length, times[0] ?? -1, times.at(-1) ?? -1];
+    expect(call("TS.MARKS", "k").slice(1, 4)).toEqual(span);
     for (const { key, name, buckets } of model.rules) {
       const rows = [...buckets]
         .sort(([a], [b]) => a - b)
@@ -362,6 +373,7 @@ export function runModel(primary: Instance, replica: Instance, seed: number, ste
   ];
   for (let step = 0; step < steps; step++) {
     (prng.chance(0.06) ? prng.pick([alter, synchronize]) : prng.pick(actions))();
+    if (step % 8 === 7) renewMarks();
   }
   compareAll();
   expect([sound(primary), sound(replica)]).toEqual([true, true]);

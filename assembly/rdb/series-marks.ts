@@ -1,0 +1,90 @@
+/**
+ * The marks of a time series in files. Redis's format has no place for them, so they are the value of one more label:
+ *
+ *   high/added/   and for each mark   name/note/from/to/
+ */
+import { copyBytes, writeText } from "../base/bytes";
+import { free } from "../base/memory";
+import { parsedInt64, parseInt64, writeInt64 } from "../protocol/number";
+import { isMark, MARKS_LABEL, MARKS_MAX, Marks } from "../structures/series/marks";
+import { Series } from "../structures/series/series";
+import { countSamples, decoded } from "../structures/series/walk";
+import { WriteItem } from "./module-items";
+
+const SLASH: u8 = 47;
+/** In place of a field that is no integer. */
+const INVALID: i64 = -2;
+
+/** The longest text has 17 KB, so it fits the buffer for a chunk's samples. */
+export function saveMarks(marks: Marks): void {
+  WriteItem.string(decoded, writeText(decoded, MARKS_LABEL));
+  let at = writeNumber(writeNumber(decoded, marks.high), marks.added);
+  for (let mark = marks.first; mark.ptr < marks.end; mark = mark.next) {
+    at = writeField(writeField(at, mark.name, mark.nameLength), mark.note, mark.noteLength);
+    at = writeNumber(writeNumber(at, mark.from), mark.to);
+  }
+  WriteItem.string(decoded, <u32>(at - decoded));
+}
+
+function writeField(at: usize, text: usize, length: u32): usize {
+  copyBytes(at, text, length);
+  store<u8>(at + length, SLASH);
+  return at + length + 1;
+}
+
+function writeNumber(at: usize, value: i64): usize {
+  const end = at + writeInt64(at, value);
+  store<u8>(end, SLASH);
+  return end + 1;
+}
+
+/** The next field of the text that is being read, and the text's end. */
+let field: usize = 0;
+let textEnd: usize = 0;
+
+/** Passes a field, and returns its length. */
+function skipField(): u32 {
+  const start = field;
+  while (field < textEnd && load<u8>(field) != SLASH) field++;
+  return <u32>(field++ - start);
+}
+
+function readNumber(): i64 {
+  const start = field;
+  return parseInt64(start, skipField()) && field <= textEnd ? parsedInt64() : INVALID;
+}
+
+/** Returns the address of new `Marks`; 0 if the text is malformed. The caller has checked for twice `MARKS_BYTES_MAX`. */
+export function parseMarks(text: usize, length: u32): usize {
+  field = text;
+  textEnd = text + length;
+  const high = readNumber();
+  let marks = Marks.make(high, readNumber());
+  let isValid = high >= -1 && marks.added >= 0 && field < textEnd;
+  while (isValid && field < textEnd) {
+    const name = field;
+    const nameLength = skipField();
+    const note = field;
+    const noteLength = skipField();
+    const from = readNumber();
+    const to = readNumber();
+    const isInterval = from < 0 ? from == -1 && to == -1 : from <= to;
+    isValid = isInterval && isMark(name, nameLength, note, noteLength);
+    isValid = isValid && marks.count < MARKS_MAX && marks.find(name, nameLength) == 0;
+    if (!isValid) break;
+    const offset = marks.size;
+    marks = marks.add(name, nameLength, note, noteLength);
+    marks.markAt(offset).from = from;
+    marks.markAt(offset).to = to;
+  }
+  if (isValid) return marks.ptr;
+  free(marks.ptr);
+  return 0;
+}
+
+/** Called when the samples are loaded. A Redis keeps the label as it is while it adds samples. */
+export function resumeMarks(series: Series, marks: Marks): void {
+  if (series.count == 0 || series.newest <= marks.high) return;
+  marks.added += countSamples(series, marks.high + 1, series.newest);
+  marks.high = series.newest;
+}

@@ -1,0 +1,158 @@
+/**
+ * The marks of a series. Each has the span of times that were written late since it was made. All are in one allocation:
+ *
+ *   │ Marks │ Mark │ name │ note │ Mark │ name │ note │ ...
+ */
+import { bytesEqual, copyBytes } from "../../base/bytes";
+import { alloc, free } from "../../base/memory";
+
+export const MARKS_MAX: u32 = 64;
+export const MARK_NAME_MAX: u32 = 64;
+export const NOTE_MAX: u32 = 160;
+export const MARKS_BYTES_MAX: u32 =
+  offsetof<Marks>() + MARKS_MAX * (offsetof<Mark>() + MARK_NAME_MAX + NOTE_MAX);
+/** Files have the marks as a label with this name. No series has such a label. */
+export const MARKS_LABEL = "__atoll_marks__";
+
+@unmanaged
+export class Mark {
+  /** Both ends are included. Both are -1 if the interval is empty. */
+  from: i64;
+  to: i64;
+  nameLength: u8;
+  noteLength: u8;
+
+  @inline get ptr(): usize {
+    return changetype<usize>(this);
+  }
+  @inline get name(): usize {
+    return this.ptr + offsetof<Mark>();
+  }
+  @inline get note(): usize {
+    return this.name + this.nameLength;
+  }
+  @inline get next(): Mark {
+    return changetype<Mark>(this.note + this.noteLength);
+  }
+}
+
+/** A method that returns `Marks` may have moved them. Its caller has checked for `MARKS_BYTES_MAX`. */
+@unmanaged
+export class Marks {
+  /** The highest time that was written, also if it is deleted; -1: none. */
+  high: i64;
+  /** Grows with each sample that raises `high`. */
+  added: i64;
+  size: u32;
+  count: u32;
+
+  @inline static at(ptr: usize): Marks {
+    return changetype<Marks>(ptr);
+  }
+
+  static make(high: i64, added: i64): Marks {
+    const marks = Marks.at(alloc(offsetof<Marks>()));
+    marks.high = high;
+    marks.added = added;
+    marks.size = offsetof<Marks>();
+    marks.count = 0;
+    return marks;
+  }
+
+  @inline get ptr(): usize {
+    return changetype<usize>(this);
+  }
+  @inline get first(): Mark {
+    return changetype<Mark>(this.ptr + offsetof<Marks>());
+  }
+  @inline get end(): usize {
+    return this.ptr + this.size;
+  }
+
+  /** Called for each sample that is stored. */
+  record(time: i64): void {
+    if (time > this.high) {
+      this.high = time;
+      this.added++;
+      return;
+    }
+    for (let mark = this.first; mark.ptr < this.end; mark = mark.next) {
+      mark.from = mark.from < 0 ? time : min(mark.from, time);
+      mark.to = max(mark.to, time);
+    }
+  }
+
+  /** Returns the offset of the mark with this name, or 0. */
+  find(name: usize, length: u32): u32 {
+    for (let mark = this.first; mark.ptr < this.end; mark = mark.next) {
+      if (<u32>mark.nameLength == length && bytesEqual(mark.name, name, length))
+        return <u32>(mark.ptr - this.ptr);
+    }
+    return 0;
+  }
+
+  @inline markAt(offset: u32): Mark {
+    return changetype<Mark>(this.ptr + offset);
+  }
+
+  /** The new mark is the last one, and has an empty interval. */
+  add(name: usize, nameLength: u32, note: usize, noteLength: u32): Marks {
+    const offset = this.size;
+    const marks = this.splice(offset, 0, offsetof<Mark>() + nameLength + noteLength);
+    const mark = marks.markAt(offset);
+    mark.from = mark.to = -1;
+    mark.nameLength = <u8>nameLength;
+    mark.noteLength = <u8>noteLength;
+    copyBytes(mark.name, name, nameLength);
+    copyBytes(mark.note, note, noteLength);
+    marks.count++;
+    return marks;
+  }
+
+  setNote(offset: u32, note: usize, length: u32): Marks {
+    const old = this.markAt(offset);
+    const marks = this.splice(<u32>(old.note - this.ptr), old.noteLength, length);
+    marks.markAt(offset).noteLength = <u8>length;
+    copyBytes(marks.markAt(offset).note, note, length);
+    return marks;
+  }
+
+  remove(offset: u32): Marks {
+    this.count--;
+    return this.splice(offset, <u32>(this.markAt(offset).next.ptr - this.ptr) - offset, 0);
+  }
+
+  copy(): Marks {
+    const copy = alloc(this.size);
+    memory.copy(copy, this.ptr, this.size);
+    return Marks.at(copy);
+  }
+
+  /** Replaces `removed` bytes at `offset` by room for `inserted`. */
+  private splice(offset: u32, removed: u32, inserted: u32): Marks {
+    const size = this.size - removed + inserted;
+    const marks = Marks.at(alloc(size));
+    const rest = offset + removed;
+    memory.copy(marks.ptr, this.ptr, offset);
+    memory.copy(marks.ptr + offset + inserted, this.ptr + rest, this.size - rest);
+    marks.size = size;
+    free(this.ptr);
+    return marks;
+  }
+}
+
+/** Returns whether a mark may have this name and this note. */
+export function isMark(name: usize, nameLength: u32, note: usize, noteLength: u32): bool {
+  if (nameLength == 0 || nameLength > MARK_NAME_MAX || noteLength > NOTE_MAX) return false;
+  return isPlain(name, nameLength) && isPlain(note, noteLength);
+}
+
+/** Letters, digits, and `_.:-`. */
+function isPlain(text: usize, length: u32): bool {
+  for (let at = text; at < text + length; at++) {
+    const byte = <u32>load<u8>(at);
+    const isLetter = (byte | 32) - 97 < 26;
+    if (!isLetter && byte != 95 && (byte < 45 || byte > 58 || byte == 47)) return false;
+  }
+  return true;
+}

@@ -1,0 +1,97 @@
+/** TS.MARK and TS.MARKS, with which a tool that forwards a series learns which samples were written late. */
+import { Arg, argc } from "../../base/frame";
+import { isImportSource, isReplayed } from "../../keyspace/import-mode";
+import { Journal } from "../../keyspace/journal";
+import { currentDatabase } from "../../keyspace/keyspace";
+import { replyArray, replyBulk, replyInt, replySyntaxError } from "../../protocol/reply";
+import { visibleFrom } from "../../structures/series/change";
+import { Sample } from "../../structures/series/chunk";
+import { isMark, MARKS_BYTES_MAX, MARKS_MAX, Marks } from "../../structures/series/marks";
+import { Series } from "../../structures/series/series";
+import { countSamples, firstSample } from "../../structures/series/walk";
+import { DirtyCount } from "../dirty";
+import {
+  changeSeries,
+  ensureRoom,
+  findSeries,
+  naturalAt,
+  refuse,
+  seriesOf,
+  shownFrom,
+} from "./common";
+
+/** Counts the few samples that are hidden, so that the length of the series does not matter. */
+function countFrom(series: Series, from: i64): i64 {
+  return series.count - countSamples(series, 0, from - 1);
+}
+
+export function mark(): void {
+  const isAdd = Arg.is(2, "add");
+  const isDel = Arg.is(2, "del");
+  const hasCount = isAdd && argc == 6 && (isReplayed() || isImportSource()) && naturalAt(5) >= 0;
+  if (isDel ? argc != 4 : !(isAdd || Arg.is(2, "set")) || (argc != 5 && !hasCount))
+    return replySyntaxError();
+  if (!isMark(Arg.ptr(3), Arg.length(3), isDel ? 0 : Arg.ptr(4), isDel ? 0 : Arg.length(4))) {
+    refuse("a mark's name has 1 to 64 bytes and its note up to 160, all of A-Z a-z 0-9 _ . : -");
+    return;
+  }
+  const e = findSeries(1, true);
+  if (e == 0) return;
+  const known = seriesOf(e);
+  const offset: u32 = known.marks == 0 ? 0 : Marks.at(known.marks).find(Arg.ptr(3), Arg.length(3));
+  if (isAdd == (offset != 0)) return replyInt(0);
+  if (isAdd && known.marks != 0 && Marks.at(known.marks).count == MARKS_MAX) {
+    refuse("a series can have at most 64 marks");
+    return;
+  }
+  if (!ensureRoom(MARKS_BYTES_MAX, known.copyBytes)) return;
+  const series = changeSeries(e);
+  if (series.marks == 0) beginMarks(series);
+  else Journal.verbatim(currentDatabase().index);
+  const marks = Marks.at(series.marks);
+  if (isAdd) series.marks = marks.add(Arg.ptr(3), Arg.length(3), Arg.ptr(4), Arg.length(4)).ptr;
+  else if (!isDel) series.marks = marks.setNote(offset, Arg.ptr(4), Arg.length(4)).ptr;
+  else if (marks.count > 1) series.marks = marks.remove(offset).ptr;
+  else series.dropMarks();
+  DirtyCount.increment();
+  replyInt(1);
+}
+
+/**
+ * Prepares for the first mark, and journals the command. A replica or a file cannot know which samples our clock has
+ * hidden. So if it hides any, the journal gets the count as one more argument.
+ */
+function beginMarks(series: Series): void {
+  const withoutClock = countFrom(series, visibleFrom(series));
+  let added = argc == 6 ? naturalAt(5) : withoutClock;
+  if (!isReplayed() && !isImportSource()) added = countFrom(series, shownFrom(series));
+  series.marks = Marks.make(series.count == 0 ? -1 : series.newest, added).ptr;
+  if (!Journal.begin(currentDatabase().index, added == withoutClock ? 5 : 6)) return;
+  for (let index: u32 = 0; index < 5; index++) Journal.bytes(Arg.ptr(index), Arg.length(index));
+  if (added != withoutClock) Journal.int(added);
+}
+
+export function listMarks(): void {
+  const e = findSeries(1, false);
+  if (e == 0) return;
+  const series = seriesOf(e);
+  const marks = Marks.at(series.marks);
+  const from = shownFrom(series);
+  const count = countFrom(series, from);
+  replyArray(5);
+  replyInt(series.marks == 0 ? count : marks.added);
+  replyInt(count);
+  if (count == 0) replyInt(-1);
+  else if (count == series.count) replyInt(series.chunkAt(0).firstTime);
+  else replyInt(Sample.at(firstSample(series, from, series.newest)).time);
+  replyInt(count == 0 ? -1 : series.newest);
+  if (series.marks == 0) return replyArray(0);
+  replyArray(marks.count);
+  for (let each = marks.first; each.ptr < marks.end; each = each.next) {
+    replyArray(4);
+    replyBulk(each.name, each.nameLength);
+    replyBulk(each.note, each.noteLength);
+    replyInt(each.from);
+    replyInt(each.to);
+  }
+}
