@@ -161,7 +161,7 @@ export class Track {
     const { count, lost, hole } = withLosses(mark, look.added - (hasMore ? look.length : 0));
     this.next = nextAfter(mark);
     this.hasBacklog = hasMore || hole !== undefined;
-    this.unsent = Math.max(look.added - count, hole === undefined ? 0 : 1);
+    this.unsent = Math.max(look.added - count, this.hasBacklog ? 1 : 0);
     this.lostOfKey = Math.max(this.lostOfKey, lost);
   }
 

@@ -136,10 +136,11 @@ export class Reporter {
   private log(standing: UplinkStanding, before: Verdict["state"] | undefined, nowMs: number): void {
     const { state, reason, lost } = standing;
     const { logged } = this;
-    const trouble = reason && `${state}: ${reason}`;
+    // Each burst puts an uplink behind, so that is logged only on the way from trouble.
+    const trouble = state === "behind" && logged.trouble === "current" ? "current" : state + reason;
     const isNew =
       trouble !== logged.trouble && (state !== before || nowMs > logged.atMs + logPauseMs);
-    if (isNew || before === undefined) {
+    if (isNew) {
       Object.assign(logged, { trouble, atMs: nowMs });
       writeText(2, `The uplink is ${uplinkText(standing).replace(/^(\w+) for 0 s/, "$1")}.\n`);
     }
