@@ -58,14 +58,11 @@ export class Reporter {
   }
 
   /** The figures of an uplink that is current change all the time, and can wait for the next report. */
-  private isNews(standing: UplinkStanding): boolean {
-    const names = [
-      "lost",
-      "keys",
-      "reason",
-      ...(standing.state === "current" ? [] : ["waiting" as const]),
-    ] as const;
-    return names.some((name) => standing[name] !== this.told?.[name]);
+  private isNews({ state, reason, keys, waiting, lost }: UplinkStanding): boolean {
+    const { told } = this;
+    if (told === undefined || reason !== told.reason || keys !== told.keys || lost !== told.lost)
+      return true;
+    return waiting !== told.waiting && (state !== "current" || waiting === 0);
   }
 
   private async tell(standing: UplinkStanding): Promise<unknown> {

@@ -383,10 +383,14 @@ describe("random faults", () => {
           await site("TS.ADD", key, time, ++count, "ON_DUPLICATE", "LAST");
         }
       };
-      await run(random, key, "series", write, true);
+      const failsOver = seed % 2 === 0;
+      await run(random, key, "series", write, failsOver);
+      // Values grow. The centre keeps a later change that the site has lost.
+      const isRight = (found, value) =>
+        found === value || (failsOver && Number(found) > Number(value));
       const arrived = await samplesOf(centre, PREFIX + key);
       const differing = [...(await samplesOf(site, key))].filter(
-        ([time, value]) => arrived.get(time) !== value,
+        ([time, value]) => !isRight(arrived.get(time), value),
       );
       expect(differing).toEqual([]);
     });
