@@ -115,6 +115,7 @@ export enum Command {
   CommandLog,
   HotKeys,
   History,
+  Uplink,
   Module,
   Time,
   Wait,

@@ -39,7 +39,7 @@ export const historyEventsMax = 200;
 export const keeperEventsMax = 40;
 /** What the keeper has awaited for less than this is no event. */
 export const keeperPassingMs = 5000;
-/** The text of CLUSTER KEEPER is cut to this length. */
+/** The text of CLUSTER KEEPER and the reason of UPLINK REPORT are cut to this length. */
 export const keeperTextBytesMax = 512;
 /**
  * A box repeats CLUSTER KEEPER every second. After the first time without it, the node no longer calls the site healthy.

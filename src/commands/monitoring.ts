@@ -255,4 +255,38 @@ RESET
     Reset the slowlog.
 `,
   },
+  {
+    name: "uplink",
+    arity: -2,
+    since: "255.255.255",
+    complexity: "Depends on subcommand.",
+    summary: "Tells the node what to show about the uplink",
+    subcommands: [
+      {
+        name: "forget",
+        arity: 2,
+        flags: "admin noscript loading stale",
+        tips: "request_policy:all_nodes response_policy:all_succeeded",
+        since: "255.255.255",
+        complexity: "O(1)",
+        summary: "Removes the uplink from INFO and the metrics",
+      },
+      helpRow("255.255.255"),
+      {
+        name: "report",
+        arity: -4,
+        flags: "admin noscript loading stale",
+        since: "255.255.255",
+        complexity: "O(N) where N is the number of fields",
+        summary: "Sets the state and the figures of the uplink",
+        syntax: "data(name value)...",
+      },
+    ],
+    help: `
+REPORT <name> <value> [<name> <value> ...]
+    Set what INFO shows about the uplink. atoll uplink and boxes send this.
+FORGET
+    Show nothing about an uplink until the next report.
+`,
+  },
 ]);

@@ -1,5 +1,7 @@
 /** How an uplink is doing. The tool reports it, a node shows it in INFO, and `atoll status`, the dashboard and the metrics read it. */
 import { durationText } from "../base/duration.ts";
+import { infoText } from "./info-fields.ts";
+import { unescaped } from "./keeper-info.ts";
 
 /**
  *   current   the centre has all but the last moments
@@ -12,6 +14,8 @@ export const uplinkStates = ["current", "behind", "offline", "failing", "stopped
 
 /** The tool reports at each change of its state, and at least so often. */
 export const uplinkReportMs = 15_000;
+/** An uplink that has not reported for this long counts as stopped. */
+export const uplinkSilenceMs = 4 * uplinkReportMs;
 
 /**
  *   state_seconds   how long it has had this state
@@ -53,6 +57,32 @@ export function readUplink(
     uplinkFigures.map((name) => [name, Number(/^\d{1,15}$/.exec(textOf(name) ?? "")?.[0] ?? 0)]),
   ) as Record<(typeof uplinkFigures)[number], number>;
   return state && { state, ...figures, reason: textOf("reason") ?? "" };
+}
+
+/** Returns undefined for a node that knows of no uplink. */
+export function readUplinkInfo(info: string): UplinkStanding | undefined {
+  if (infoText(info, "uplink_state") === undefined) return undefined;
+  return readUplink((name) => unescaped(infoText(info, `uplink_${name}`)));
+}
+
+/** Returns what a report means `elapsedMs` later, if no other has come. */
+export function agedUplink(standing: UplinkStanding, elapsedMs: number): UplinkStanding {
+  const seconds = Math.floor(elapsedMs / 1000);
+  const isSilent = standing.state !== "stopped" && elapsedMs >= uplinkSilenceMs;
+  const isLagging = standing.state !== "current" && standing.lag_seconds + standing.waiting > 0;
+  return {
+    ...standing,
+    ...(isSilent && { state: "stopped", reason: "its reports have ended" }),
+    state_seconds: seconds + (isSilent ? -uplinkSilenceMs / 1000 : standing.state_seconds),
+    lag_seconds: standing.lag_seconds + (isLagging ? seconds : 0),
+  };
+}
+
+/** Chooses among the standings of several nodes. One that the reports do not reach says "stopped", so the others come first. */
+export function uplinkAmong(
+  standings: readonly (UplinkStanding | undefined)[],
+): UplinkStanding | undefined {
+  return standings.find((each) => each && each.state !== "stopped") ?? standings.find(Boolean);
 }
 
 /** "offline for 2 hours: Connection refused; 100 keys; 7200 waiting, 2 hours behind; 50 lost unsent". */

@@ -19,8 +19,10 @@ export function info<Parts extends BareNode>(
       (byDefault && section.byDefault) ||
       words.includes(section.name);
     if (!isChosen) continue;
+    const lines = section.text(call.node, call.nowMs);
+    if (lines === "" && section.isOptional) continue;
     if (text !== "") text += "\r\n";
-    text += `# ${section.title}\r\n${section.text(call.node, call.nowMs)}`;
+    text += `# ${section.title}\r\n${lines}`;
   }
   return verbatim(text);
 }

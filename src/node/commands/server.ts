@@ -25,8 +25,9 @@ import { latencyHandler } from "./latency.ts";
 import { lolwut } from "./lolwut.ts";
 import { moduleHandler } from "./module.ts";
 import { timeHandler } from "./time.ts";
+import { uplinkHandler } from "./uplink.ts";
 
-/** COMMAND CONFIG DEBUG INFO TIME MONITOR ROLE LASTSAVE LATENCY LOLWUT SHUTDOWN SLOWLOG COMMANDLOG HOTKEYS HISTORY MODULE. */
+/** COMMAND CONFIG DEBUG INFO TIME MONITOR ROLE LASTSAVE LATENCY LOLWUT SHUTDOWN SLOWLOG COMMANDLOG HOTKEYS HISTORY UPLINK MODULE. */
 export const serverHandlers: ReadonlyMap<Command, Handler> = new Map<Command, Handler>([
   [Command.Command, commandHandler()],
   [Command.Config, configHandler],
@@ -43,6 +44,7 @@ export const serverHandlers: ReadonlyMap<Command, Handler> = new Map<Command, Ha
   [Command.CommandLog, commandLogHandler],
   [Command.HotKeys, hotKeysHandler],
   [Command.History, historyHandler],
+  [Command.Uplink, uplinkHandler],
   [Command.Module, moduleHandler],
 ]);
 

@@ -1,3 +1,4 @@
+import type { UplinkStanding } from "../../resp/uplink-info.ts";
 import type { ClusterRuntime } from "../cluster/cluster.ts";
 import type { DataNode } from "../data-node.ts";
 import { ClusterEvents } from "./cluster-events.ts";
@@ -7,11 +8,20 @@ import { KeeperNews } from "./keeper-news.ts";
 import { Recorder } from "./recorder.ts";
 import { ReplicationEvents } from "./replication-events.ts";
 
+/** The last UPLINK REPORT. */
+interface UplinkNews {
+  readonly standing: UplinkStanding;
+  /** By the steady clock. */
+  readonly toldMs: number;
+  readonly wasReplica: boolean;
+}
+
 /** What a node remembers of its past, for HISTORY. Every node keeps it, because any other may serve the dashboard. */
 export interface History {
   readonly recorder: Recorder;
   readonly events: EventLog;
   readonly keeper: KeeperNews;
+  uplink?: UplinkNews | undefined;
 }
 
 export function startHistory(node: DataNode, cluster: ClusterRuntime | undefined): History {

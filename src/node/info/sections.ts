@@ -10,6 +10,7 @@ import {
   reportsAtLeast,
 } from "../../config/reported-version.ts";
 import { escapeSeparators } from "../../resp/keeper-info.ts";
+import { agedUplink, uplinkFigures, uplinkSilenceMs } from "../../resp/uplink-info.ts";
 import { noNews } from "../history/keeper-news.ts";
 import type { AnyNode, Node } from "../node.ts";
 import { commandStatistics, errorStatistics, latencyStatistics } from "./commands.ts";
@@ -25,6 +26,8 @@ export interface Section<Parts = Node> {
   readonly byDefault: boolean;
   /** True for a section that Redis 7.0 lacks: INFO ALL leaves it out. */
   readonly byNameOnly?: boolean;
+  /** True for a section that has no title either while it has no fields. */
+  readonly isOptional?: boolean;
   readonly text: (node: Parts, nowMs: number) => string;
 }
 
@@ -64,6 +67,7 @@ export const sections: readonly Section[] = [
     text: latencyStatistics,
   },
   { name: "cluster", title: "Cluster", byDefault: true, text: cluster },
+  { name: "uplink", title: "Uplink", byDefault: true, isOptional: true, text: uplink },
   { name: "keyspace", title: "Keyspace", byDefault: true, text: keyspace },
   {
     name: "hotkeys",
@@ -257,6 +261,20 @@ function durable(node: Node): string {
     cluster_durable_closed_clients:${facts.closedClients}
     cluster_durable_missing_disk_bytes:${facts.missingDiskBytes}
   `;
+}
+
+function uplink({ history, clock, replication }: Node): string {
+  if (history.uplink === undefined) return "";
+  const elapsedMs = clock.steadyMs() - history.uplink.toldMs;
+  // The tool reports to primaries, so its silence after a failover does not mean that it has stopped.
+  const isDemoted = replication.isReplica && !history.uplink.wasReplica;
+  if (isDemoted && elapsedMs >= uplinkSilenceMs) return "";
+  const standing = agedUplink(history.uplink.standing, elapsedMs);
+  return textOf([
+    `uplink_state:${standing.state}`,
+    `uplink_reason:${escapeSeparators(standing.reason)}`,
+    ...uplinkFigures.map((name) => `uplink_${name}:${standing[name]}`),
+  ]);
 }
 
 function keyspace(node: Node): string {

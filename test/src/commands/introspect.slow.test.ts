@@ -172,7 +172,15 @@ describeWithTools(["redis-server"], "COMMAND equals redis-server's", () => {
 
   test("HELP has Redis's lines without subcommands that Atoll does not have", async () => {
     const whole = ["object", "config", "command", "slowlog", "cluster"];
-    const inOwnWords = ["commandlog", "debug", "history", "hotkeys", "json.debug", "module"];
+    const inOwnWords = [
+      "commandlog",
+      "debug",
+      "history",
+      "hotkeys",
+      "json.debug",
+      "module",
+      "uplink",
+    ];
     for (const row of table.rows) {
       const reply = helpReply(row);
       if (reply === undefined || inOwnWords.includes(row.name)) continue;
