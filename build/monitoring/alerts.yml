@@ -281,6 +281,39 @@ groups:
           summary: "The site's backup fails, says {{ $labels.instance }}"
           description: "{{ $labels.reason }}."
 
+      # Lines fail often, so only a long outage counts. With nothing to send, an uplink that is offline has no lag.
+      - alert: AtollUplinkBehind
+        expr: |
+          atoll_uplink_lag_seconds > 3600
+          or (atoll_uplink_state_seconds > 3600 and ignoring (state) atoll_uplink_state{state="offline"} == 1)
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The uplink has been behind or offline for {{ $value | humanizeDuration }}, says {{ $labels.instance }}"
+          description: >-
+            The field uplink_reason of INFO says why it is offline. If it is only behind, the line or the limit on its rate
+            is too slow for the data. What the site trims before it is sent is lost.
+
+      - alert: AtollUplinkFails
+        expr: sum without (state) (atoll_uplink_state{state=~"failing|stopped"}) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "The uplink fails or has stopped, says {{ $labels.instance }}"
+          description: >-
+            The field uplink_reason of INFO says why. If you have stopped "atoll uplink" for good, send UPLINK FORGET to
+            this node.
+
+      # A tool that starts again counts the old losses again. So the figure is compared with the highest of an hour ago.
+      - alert: AtollUplinkLostData
+        expr: |
+          atoll_uplink_lost
+          - (max_over_time(atoll_uplink_lost[15m] offset 1h) or min_over_time(atoll_uplink_lost[1h])) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value }} entries or samples were removed before they were sent, says {{ $labels.instance }}"
+          description: Raise MAXLEN or RETENTION, so that the site keeps its data for as long as the line may be down.
+
       - alert: AtollDurableWritesStopped
         expr: sum without (state) (atoll_durable_state{state=~"waiting|refusing"}) > 0
         for: 1m

@@ -4,6 +4,7 @@
  */
 import type { DurableFacts } from "../resp/durable-info.ts";
 import type { KeeperInfo } from "../resp/keeper-info.ts";
+import type { UplinkStanding } from "../resp/uplink-info.ts";
 
 export interface Fleet {
   /** `servers`: a single server, or a primary with its replicas. */
@@ -79,6 +80,7 @@ export interface NodeFacts {
     readonly isAppendOnly: boolean;
   };
   readonly durable?: DurableFacts;
+  readonly uplink?: UplinkStanding;
   /** Only for a node of a box. */
   readonly keeper?: KeeperInfo;
   /** Only where the boxes vote: whether this node has the vote of its box, and how many votes there are. */

@@ -3,6 +3,7 @@
 import { messageOf } from "../../base/attempt.ts";
 import { holdsBox, SERVICE_DIRECTORY } from "../../box/paths.ts";
 import { codeOf } from "../../io/system-error.ts";
+import { uplinkAmong, uplinkText } from "../../resp/uplink-info.ts";
 import { addressLines, servedPorts } from "../../supervisor/dashboard.ts";
 import { DIRECTORY } from "../../supervisor/directory.ts";
 import { type DirectoryLock, lockDirectory } from "../../supervisor/lock.ts";
@@ -79,6 +80,8 @@ export async function status(argv: readonly string[]): Promise<number> {
   if (failover?.isOff === false) print(`${failover.text}\n`);
   const durable = durableText(nodes.map(({ reading }) => reading?.durable));
   if (durable !== undefined) print(`Durable writes: ${durable}.\n`);
+  const uplink = uplinkAmong(nodes.map(({ reading }) => reading?.uplink));
+  if (uplink !== undefined) print(`Uplink: ${uplinkText(uplink)}.\n`);
   const answering = nodes.flatMap(({ reading, running }) => (reading && running) ?? []);
   for (const line of addressLines(servedPorts(answering), 0)) print(`${line}\n`);
   const { health, load, isOk } = summarize(

@@ -5,6 +5,7 @@ import { CallFailure, type Refusal } from "../../remote/call-failure.ts";
 import { RespClient } from "../../remote/resp-client.ts";
 import { type DurableFacts, readDurableFacts } from "../../resp/durable-info.ts";
 import { infoKeyCount, infoNumber, infoParts, infoText } from "../../resp/info-fields.ts";
+import { readUplinkInfo, type UplinkStanding } from "../../resp/uplink-info.ts";
 import type { NodePlace } from "../../supervisor/node.ts";
 import { suspension } from "../../supervisor/processes.ts";
 import { SENTINEL_SETUP } from "./options.ts";
@@ -22,6 +23,7 @@ export interface NodeStatus {
   readonly role: "primary" | "replica" | "sentinel";
   readonly watch?: Watch;
   readonly durable?: DurableFacts | undefined;
+  readonly uplink?: UplinkStanding | undefined;
   /** For a replica: the link to its primary is up. Always true for a primary. */
   readonly isLinked: boolean;
   readonly clusterState: string;
@@ -64,6 +66,7 @@ export function readNodeStatus(info: string, clusterInfo: string): NodeStatus {
     role: isSentinel ? "sentinel" : isReplica ? "replica" : "primary",
     ...(watch && { watch }),
     durable: readDurableFacts(info),
+    uplink: readUplinkInfo(info),
     isLinked: !isReplica || infoText(info, "master_link_status") === "up",
     clusterState: infoText(clusterInfo, "cluster_state") ?? "unknown",
     slotsOk: infoNumber(clusterInfo, "cluster_slots_ok") ?? 0,

@@ -1,5 +1,6 @@
 /** Metrics from the fields of INFO, so that both always show the same numbers. */
 
+import { printable } from "../../base/printable.ts";
 import { linesOf } from "../../node/info/fields.ts";
 import { sections } from "../../node/info/sections.ts";
 import type { Node } from "../../node/node.ts";
@@ -12,6 +13,7 @@ import {
   readBackup,
   unescaped,
 } from "../../resp/keeper-info.ts";
+import { readUplink, uplinkFigures, uplinkStates } from "../../resp/uplink-info.ts";
 import { counterNames, gaugeNames } from "./exporter-names.ts";
 import { type Exposition, labelsOf, type MetricType } from "./exposition.ts";
 
@@ -32,6 +34,7 @@ const instanceLabels = [
 ];
 const plainPrefix = "cluster_plain_";
 const plainCounters = ["wait_timeouts", "forwarded_commands", "unanswered_closes"];
+const reasonLengthMax = 200;
 const states: Readonly<Record<string, number>> = { ok: 1, up: 1, err: 0, fail: 0, down: 0 };
 
 /** Returns the lines of a data server's INFO and CLUSTER INFO that become metrics. */
@@ -76,6 +79,7 @@ export function addInfoMetrics(output: Exposition, lines: readonly string[]): vo
   if (fields.has("cluster_keeper_state")) addKeeper(output, fields);
   if (fields.has("cluster_site_health")) addSite(output, fields);
   addBackup(output, fields);
+  addUplink(output, fields);
   if (fields.has("cluster_durable_state")) addDurable(output, fields);
   if (fields.has("cluster_bus_secrets")) addClosedBus(output, fields);
   if (fields.has("master_host")) addPrimary(output, fields);
@@ -121,6 +125,24 @@ function addBackup(output: Exposition, fields: Fields): void {
       1,
       labelsOf({ reason }),
     );
+}
+
+function addUplink(output: Exposition, fields: Fields): void {
+  const uplink = readUplink((name) => unescaped(fields.get(`uplink_${name}`)));
+  if (uplink === undefined) return;
+  const add = output.gauge("atoll_uplink_state", "1 for the uplink's state, 0 for the others.");
+  for (const state of uplinkStates) add(Number(state === uplink.state), labelsOf({ state }));
+  for (const figure of uplinkFigures) {
+    const [name, help] = [`atoll_uplink_${figure}`, helpOf(`uplink_${figure}`)];
+    if (figure.startsWith("sent")) output.counter(`${name}_total`, help)(uplink[figure]);
+    else output.gauge(name, help)(uplink[figure]);
+  }
+  // Times and IDs of entries would make ever new series.
+  const reason = printable(
+    uplink.reason.replace(/\d{6,}(?:-\d+)?/g, "N").slice(0, reasonLengthMax),
+  );
+  if (reason !== "")
+    output.gauge("atoll_uplink_failure", "Why the uplink does not send.")(1, labelsOf({ reason }));
 }
 
 function addDurable(output: Exposition, fields: Fields): void {

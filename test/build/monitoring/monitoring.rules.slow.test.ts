@@ -63,6 +63,16 @@ const site = (healthy, atRisk, down) => ({
   'atoll_site_health{level="at-risk"}': atRisk,
   'atoll_site_health{level="down"}': down,
 });
+const uplink = (state: string, figures: Series = {}) => ({
+  ...single,
+  'atoll_uplink_state{state="offline"}': 0,
+  'atoll_uplink_state{state="failing"}': 0,
+  [`atoll_uplink_state{state="${state}"}`]: 1,
+  atoll_uplink_state_seconds: day,
+  atoll_uplink_lag_seconds: 0,
+  atoll_uplink_lost: 0,
+  ...figures,
+});
 const unsaved = { ...single, redis_rdb_changes_since_last_save: 1 };
 
 /** The name, the alerts without "Atoll", the series, and the minute in which they are expected. */
@@ -149,6 +159,24 @@ const cases: [string, string[], Series, minute?: number][] = [
   ["a recent backup", [], { ...member, 'atoll_backup_state{state="overdue"}': 0 }],
   ["an old one", ["BackupOverdue"], { ...member, 'atoll_backup_state{state="overdue"}': 1 }],
   ["a full target", ["BackupFails"], { ...member, 'atoll_backup_failure{reason="full"}': 1 }],
+  ["an uplink that has lost something long ago", [], uplink("current", { atoll_uplink_lost: 9 })],
+  ["a short outage of its line", [], uplink("offline", { atoll_uplink_state_seconds: "0+60x70" })],
+  ["old losses, counted again", [], uplink("current", { atoll_uplink_lost: "9x49 0 9x20" }), 65],
+  [
+    "and new ones",
+    ["UplinkLostData"],
+    uplink("current", { atoll_uplink_lost: "9x49 0 10x20" }),
+    65,
+  ],
+  ["a long outage", ["UplinkBehind"], uplink("offline")],
+  ["a slow line", ["UplinkBehind"], uplink("behind", { atoll_uplink_lag_seconds: 4000 })],
+  ["a key that the centre refuses", ["UplinkFails"], uplink("failing")],
+  ["an uplink that has ended", ["UplinkFails"], uplink("stopped")],
+  [
+    "entries trimmed unsent",
+    ["UplinkLostData"],
+    uplink("behind", { atoll_uplink_lost: "9x9 12x60" }),
+  ],
   ["durable writes", [], { ...member, 'atoll_durable_state{state="confirming"}': 1 }],
   [
     "no majority for them",

@@ -2,13 +2,14 @@
 
 import type { JSX } from "preact";
 import { useMemo } from "preact/hooks";
+import { uplinkAmong } from "../../../resp/uplink-info.ts";
 import type { Finding } from "../../findings/finding.ts";
 import { headlineOf, reassuranceOf } from "../../health.ts";
 import { keepingOf } from "../../keeper.ts";
 import { useSurroundings } from "../data/hooks.ts";
 import { Badge } from "../parts/parts.tsx";
-import { Backups } from "./backups.tsx";
 import { Keeper } from "./keeper.tsx";
+import { Backups, Uplink } from "./standings.tsx";
 
 const badges = {
   bad: ["bad", "Urgent"],
@@ -20,6 +21,7 @@ export function Verdict({ findings }: { findings: readonly Finding[] }): JSX.Ele
   const { fleet } = useSurroundings();
   const { text: sentence, finding: worst } = headlineOf(fleet, findings);
   const keeping = keepingOf(fleet);
+  const uplink = uplinkAmong(fleet.nodes.map(({ facts }) => facts?.uplink));
   const tone = worst?.severity ?? "good";
   // A screen reader hears of another finding, but not of each new number in the same one.
   const spoken = useMemo(() => sentence, [worst?.kind ?? sentence, worst?.nodes.toSorted().join()]);
@@ -42,6 +44,7 @@ export function Verdict({ findings }: { findings: readonly Finding[] }): JSX.Ele
       </div>
       {keeping && <Keeper keeping={keeping} />}
       {keeping?.backup && <Backups standing={keeping.backup} />}
+      {uplink && <Uplink standing={uplink} />}
       {others.length > 0 && (
         <ul class="overview-findings">
           {others.map(({ kind, severity, text, advice }) => (

@@ -7,6 +7,7 @@ import { readDurableFacts } from "../../../resp/durable-info.ts";
 import { infoDatabases, infoNumber, infoText } from "../../../resp/info-fields.ts";
 import { type KeeperInfo, readKeeperInfo } from "../../../resp/keeper-info.ts";
 import { readSiteFacts } from "../../../resp/site-orders.ts";
+import { readUplinkInfo } from "../../../resp/uplink-info.ts";
 import type { Answer } from "./readings.ts";
 
 function numberIn(info: string, field: string): number {
@@ -26,7 +27,7 @@ export function factsOf(answer: Answer, primary: Answer | undefined, nowMs: numb
   const policy = infoText(info, "maxmemory_policy") ?? "";
   const hasVictims = policy.startsWith("volatile") && databases.some(({ expires }) => expires > 0);
   const durable = readDurableFacts(info);
-  const trouble = printableUnicode(durable?.trouble.slice(0, 2 * keeperTextBytesMax) ?? "");
+  const uplink = readUplinkInfo(info);
   const keeper = readKeeperInfo(info);
   const site = keeper?.doBoxesVote && readSiteFacts(info);
   return {
@@ -42,14 +43,18 @@ export function factsOf(answer: Answer, primary: Answer | undefined, nowMs: numb
     commandsPerSecond: number("instantaneous_ops_per_sec"),
     link: isReplica(answer) ? linkOf(answer, primary) : null,
     save: saveOf(info, nowMs),
-    ...(durable && { durable: { ...durable, trouble } }),
+    ...(durable && { durable: { ...durable, trouble: shown(durable.trouble) } }),
+    ...(uplink && { uplink: { ...uplink, reason: shown(uplink.reason) } }),
     ...(keeper && { keeper: withPrintableTexts(keeper) }),
     ...(site && { boxVotes: { hasOne: site.hasVote, count: site.voterCount } }),
   };
 }
 
+function shown(text: string): string {
+  return printableUnicode(text.slice(0, 2 * keeperTextBytesMax));
+}
+
 function withPrintableTexts({ next, health, backup, ...rest }: KeeperInfo): KeeperInfo {
-  const shown = (text: string): string => printableUnicode(text.slice(0, 2 * keeperTextBytesMax));
   return {
     ...rest,
     next: printableUnicode(next.slice(0, keeperTextBytesMax)),

@@ -114,3 +114,15 @@ test("status names a wrong or missing password, and does not call the cluster do
     await outputOf(withPassword("right", command("down")));
   }
 });
+
+test("atoll status shows an uplink, and does not fail for it", async () => {
+  start(up());
+  await untilUp();
+  expect(await outputOf(command("status"))).not.toContain("Uplink");
+  const report = "UPLINK REPORT state offline reason refused keys 2 lost 5".split(" ");
+  await outputOf([...atollCommand(), "cli", "-e", "-p", `${port}`, ...report]);
+  expect(await outputOf(command("status"))).toMatch(
+    /^Uplink: offline for .*: refused; 2 keys; 5 lost unsent\.$/m,
+  );
+  await outputOf(command("down"));
+});

@@ -69,3 +69,28 @@ test("backups have an age, and a reason without the name of a piece", () => {
     'failure{reason="Cannot write /\\"usb\\": full"} 1',
   ]);
 });
+
+test("an uplink has its state and figures, and a short reason without IDs", () => {
+  const metricsOf = (...fields: string[]) => {
+    const output = new Exposition();
+    addInfoMetrics(
+      output,
+      fields.map((field) => `uplink_${field}`),
+    );
+    return output.text().match(/(?<=^atoll_uplink_).*/gm);
+  };
+  expect(metricsOf()).toBeNull();
+  expect(metricsOf("state:current", "reason:")!.join()).not.toContain("failure");
+  const figures = ["lag_seconds:70", "keys:3", "failing_keys:1", "waiting:9", "lost:2", "sent:5"];
+  const reason = `reason:"a"%3A 1767225600000-12 is refused${"!".repeat(300)}`;
+  expect(metricsOf("state:failing", reason, ...figures)).toEqual([
+    'state{state="current"} 0',
+    'state{state="behind"} 0',
+    'state{state="offline"} 0',
+    'state{state="failing"} 1',
+    'state{state="stopped"} 0',
+    ...["state_seconds 0", "lag_seconds 70", "keys 3", "failing_keys 1", "waiting 9", "lost 2"],
+    ...["sent_total 5", "sent_bytes_total 0"],
+    `failure{reason="\\"a\\": N is refused${"!".repeat(183)}"} 1`,
+  ]);
+});

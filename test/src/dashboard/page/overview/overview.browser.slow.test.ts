@@ -2,12 +2,14 @@ import { afterAll, afterEach, beforeAll, expect, test } from "bun:test";
 import { encode } from "@msgpack/msgpack";
 import { apiPath } from "../../../../../src/base/http-messages.ts";
 import { apiType } from "../../../../../src/dashboard/protocol.ts";
+import { wordsOfUplink } from "../../../../../src/resp/uplink-info.ts";
 import { describeWithBrowser, phone, type Tab, TestBrowser } from "../../../../support/browser.ts";
 import { DashboardCluster, startDashboard } from "../../../../support/dashboard.ts";
 import { testWithLater } from "../../../../support/later-servers.ts";
 import { scaled } from "../../../../support/machine-speed.ts";
 import { changed, failedNode, judged, sampleFleet } from "../../../../support/sample-fleets.ts";
 import { startServer } from "../../../../support/server.ts";
+import { standingOf } from "../../../../support/uplink-standing.ts";
 
 describeWithBrowser("the overview", () => {
   let browser: TestBrowser;
@@ -248,6 +250,26 @@ describeWithBrowser("the overview", () => {
     await tab.page.setViewportSize(phone);
     await tab.expectSound("site-down-phone");
   }, 180_000);
+
+  test("a single server shows its uplink, which leaves its health alone", async () => {
+    const { httpPort, server } = await started(startDashboard());
+    const client = await server.connect();
+    const tab = await open(httpPort);
+    const sentence = tab.page.getByRole("region", { name: "Health" }).getByRole("heading").first();
+    const line = tab.page.getByRole("region", { name: "Uplink" });
+    const before = await sentence.innerText();
+    const figures = { state_seconds: 7200, lag_seconds: 90_000, waiting: 70, lost: 5 };
+    const standing = standingOf("offline", { ...figures, reason: "<b>centre</b>: refused" });
+    await client.must("UPLINK", "REPORT", ...wordsOfUplink(standing));
+    await tab.untilText(
+      ": <b>centre</b>: refused; 2 keys; 70 waiting, 1 d 1 h behind; 5 lost unsent",
+    );
+    expect(await line.innerText()).toMatch(/Offline\s+for 2 h/);
+    expect(await sentence.innerText()).toBe(before);
+    await tab.expectSound("uplink");
+    await client.must("UPLINK", "FORGET");
+    await line.waitFor({ state: "detached" });
+  });
 
   test("100 nodes can be narrowed to those that need attention", async () => {
     const { httpPort } = await started(startDashboard());

@@ -1,0 +1,42 @@
+/** The lines about a site's backups and about the uplink. */
+import type { JSX } from "preact";
+import { type BackupStanding, backupText } from "../../../resp/keeper-info.ts";
+import { type UplinkStanding, uplinkText } from "../../../resp/uplink-info.ts";
+import { Badge, type Tone } from "../parts/parts.tsx";
+
+type Look = readonly [Tone, string];
+
+const backupLooks: Readonly<Record<BackupStanding["state"], Look>> = {
+  ok: ["good", "Recent"],
+  failing: ["warning", "Failing"],
+  overdue: ["warning", "Overdue"],
+};
+
+const uplinkLooks: Readonly<Record<UplinkStanding["state"], Look>> = {
+  current: ["good", "Current"],
+  behind: ["neutral", "Behind"],
+  offline: ["warning", "Offline"],
+  failing: ["warning", "Failing"],
+  stopped: ["warning", "Stopped"],
+};
+
+export function Backups({ standing }: { standing: BackupStanding }): JSX.Element {
+  return <Line title="Backups" look={backupLooks[standing.state]} text={backupText(standing)} />;
+}
+
+export function Uplink({ standing }: { standing: UplinkStanding }): JSX.Element {
+  // The badge has the state.
+  const text = uplinkText(standing).replace(/^\w+;? /, "");
+  return <Line title="Uplink" look={uplinkLooks[standing.state]} text={text} />;
+}
+
+function Line({ title, look, text }: { title: string; look: Look; text: string }): JSX.Element {
+  const [tone, word] = look;
+  return (
+    <section class="overview-keeper" aria-label={title}>
+      <h2>{title}</h2>
+      <Badge tone={tone}>{word}</Badge>
+      <p>{text}</p>
+    </section>
+  );
+}
