@@ -41,6 +41,7 @@ import { silences } from "./peers/settings.ts";
 import { hasOwnPassword, ownSettings, settingsProblem } from "./settings.ts";
 import { ShareDesk } from "./share/desk.ts";
 import { takeStep } from "./steps.ts";
+import { BoxUplink } from "./uplink.ts";
 
 export interface BoxStart {
   readonly options: BoxOptions;
@@ -61,6 +62,7 @@ export class Box {
   private readonly keeper: Keeper;
   private readonly nodes: BoxNodes;
   private readonly backups: BoxBackups;
+  private readonly uplink: BoxUplink;
   private readonly desk: ShareDesk;
   private readonly output: BoxOutput;
   private readonly executable: Executable;
@@ -115,6 +117,9 @@ export class Box {
     this.backups = new BoxBackups(this.keeper.backups, options, directory, (text) =>
       this.output.log(text),
     );
+    this.uplink = new BoxUplink(this.keeper.uplink, options, (text) => this.output.log(text));
+    // Nodes that have outlived the last process may show an uplink that the site has removed since.
+    this.uplink.follow(record?.shared?.text ?? "");
     this.desk = new ShareDesk(this.keeper, {
       readOwn: () => this.nodes.readOwn(),
       onNews: () => this.news.resolve(),
@@ -180,12 +185,13 @@ export class Box {
   }
 
   /**
-   * Applies a new record to the nodes and the backups. It also rereads this box's own users: each change of the shared text
+   * Applies a new record to the nodes, the backups and the uplink. It also rereads this box's own users: each change of the shared text
    * first changes the record, so the box that makes the change sees a current list.
    */
   private follow(record: BoxRecord): void {
     this.nodes.follow(record);
     this.backups.follow(record.shared?.text ?? "");
+    this.uplink.follow(record.shared?.text ?? "");
     const userNames = [...new Set(this.nodes.readOwn().userNames)];
     this.keeper.ownUsers = userNames.join().length < ownUsersBytesMax ? userNames : undefined;
   }
@@ -194,6 +200,7 @@ export class Box {
     this.nextRound.resolve();
     this.closePeers();
     this.backups.stop();
+    this.uplink.stop();
     const isStopped = await this.nodes.stop();
     if (this.ending === "restart") {
       this.output.log(`Running ${this.executable.path} again.`);
@@ -251,6 +258,10 @@ export class Box {
     if (this.ending !== undefined) return;
     this.hasLooked = true;
     this.tellNodes();
+    // A box with an obstacle is silent, so another one takes the uplink.
+    if (this.obstacle === undefined) this.uplink.act(() => this.nodePort);
+    else this.uplink.stop();
+    this.uplink.tell(() => this.nodes.answering);
     this.output.showHealth(this.health);
     this.output.show(this.outlook, this.boxes, () => [
       ...this.advice,
@@ -355,7 +366,7 @@ export class Box {
         });
         break;
       case "backup":
-        this.backups.begin(this.keeper.report().nodes[0]?.port ?? this.start.options.port);
+        this.backups.begin(this.nodePort);
         break;
       case "checkBackup":
         this.backups.check(this.keeper.record!.site.id);
@@ -403,6 +414,11 @@ export class Box {
       settingsProblem(directory, options, site) ??
       (await this.executable.problem(site?.isEncrypted === true, site?.isDurable))
     );
+  }
+
+  /** The port of a node that answers, if there is one. */
+  private get nodePort(): number {
+    return this.keeper.report().nodes[0]?.port ?? this.start.options.port;
   }
 
   private get outlook(): Outlook {
@@ -470,7 +486,11 @@ export class Box {
       isDurable: keeper.record?.site.isDurable === true,
       nodePids: nodes.running.map(({ pid }) => pid),
       advice: this.advice,
-      protection: [...protectionLines(this.start.options, keeper.record), ...this.backups.lines],
+      protection: [
+        ...protectionLines(this.start.options, keeper.record),
+        ...this.backups.lines,
+        ...this.uplink.lines,
+      ],
       dashboard: addressLines(servedPorts(nodes.running), 17),
     };
   }

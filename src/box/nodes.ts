@@ -143,6 +143,10 @@ export class BoxNodes {
     return this.kept.get(port)?.link;
   }
 
+  get answering(): NodeLink[] {
+    return [...this.kept.values()].flatMap(({ link, answers }) => (answers ? link : []));
+  }
+
   /** Starts the nodes that the record adds. The record must be saved first. */
   follow(record: BoxRecord): void {
     const before = this.record?.nodeCount ?? 0;

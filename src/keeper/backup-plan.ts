@@ -40,7 +40,7 @@ export function targetProblem(text: string): string | undefined {
     : "must be a folder or s3://bucket/name. Keys and the server belong in AWS_* variables, or a file";
 }
 
-function pathProblem(text: string): string | undefined {
+export function pathProblem(text: string): string | undefined {
   return /^\/\P{Cc}+$/u.test(text) && !containsSecret(text)
     ? undefined
     : "needs a path that begins with /";

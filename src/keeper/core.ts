@@ -55,6 +55,7 @@ import { type TextChange, TextEditor } from "./shared-text.ts";
 import type { BoxRecord, Site } from "./site.ts";
 import { Survey } from "./survey.ts";
 import { Backing } from "./turn.ts";
+import { UplinkDuty } from "./uplink.ts";
 import { keyOf, type Task } from "./verdict.ts";
 import { firstVoterId, ownVoterId, voterIdsOf } from "./voters.ts";
 import { Watch } from "./watch.ts";
@@ -72,6 +73,7 @@ export class Keeper {
   pauseMs = urgentPauseMs;
   readonly clock = new SiteClock();
   readonly backups = new BackupSchedule();
+  readonly uplink = new UplinkDuty();
   /** Set by the box while its disk lacks the latest record. */
   isUnsaved = false;
   /** Set by the box: see `SharedReport`. */
@@ -230,6 +232,7 @@ export class Keeper {
       nodeTimeoutMs,
       hasOwnPassword,
       backup: this.backups.report,
+      uplink: this.uplink.report,
       wantsRestart,
       wantsTurn: (this.asked ?? doing) !== undefined,
       backs: this.backing.runId,
@@ -390,6 +393,7 @@ export class Keeper {
     if (this.backups.round(survey, nowMs, this.clock.offsetMs)) effects.push({ kind: "backup" });
     else if (!this.settings.isWitness && this.backups.beginsCheck(nowMs))
       effects.push({ kind: "checkBackup" });
+    this.uplink.round(survey, nowMs);
     this.health = healthOf(survey, this.backups);
     // A change of its own entry that the box cannot save would silence it.
     if (this.seen.diskTrouble === undefined)

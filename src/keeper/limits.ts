@@ -83,5 +83,16 @@ export const backupCheckMsMax = 300_000;
 /** One that can, so often. */
 export const backupProofMs = 3_600_000;
 
+/** If no box claims the uplink for this long, another takes it. */
+export const uplinkVacancyMs = 5000;
+/** When it has been offline for the first time, the other boxes try the centre. They repeat that after the second. */
+export const uplinkOfflineMs = 60_000;
+export const uplinkCheckEveryMs = 300_000;
+/** After another box has reached the centre, the runner has so long to do the same. */
+export const uplinkGraceMs = 45_000;
+/** The pause before a tool that has died starts again doubles from the first to the second. */
+export const uplinkRetryMsMin = 1000;
+export const uplinkRetryMsMax = 60_000;
+
 /** For so long after a box's start, name servers may still give old addresses. That of Kubernetes keeps them for 30 seconds. */
 export const staleNamesMs = 60_000;

@@ -8,6 +8,7 @@ import type { DurableFacts } from "../resp/durable-info.ts";
 import type { Health } from "../resp/keeper-info.ts";
 import { type NodeLine, type SlotRange, slotSignature } from "../resp/node-lines.ts";
 import type { SiteFacts } from "../resp/site-orders.ts";
+import type { UplinkStanding } from "../resp/uplink-info.ts";
 import { usedBytesTolerance } from "./limits.ts";
 import { without } from "./ranges.ts";
 import type { SharedReport } from "./shared-state.ts";
@@ -158,6 +159,14 @@ export interface BackupReport {
   readonly problem?: string | undefined;
 }
 
+/** A box sends it while its text has an uplink. Release 0.2.0 never does. */
+export interface UplinkReport {
+  /** Set if it claims to be the box that runs the tool. */
+  readonly term?: number | undefined;
+  /** With a claim: what its tool has last said, or why that has ended. */
+  readonly standing?: UplinkStanding | undefined;
+}
+
 export interface BoxReport {
   readonly id: string;
   /** New with each start of the box's process. */
@@ -203,6 +212,7 @@ export interface BoxReport {
   readonly nodeTimeoutMs?: number | undefined;
   readonly hasOwnPassword?: boolean | undefined;
   readonly backup?: BackupReport | undefined;
+  readonly uplink?: UplinkReport | undefined;
   /** `atoll restart` waits for its turn. */
   readonly wantsRestart: boolean;
   /** It asks for the turn to take a step, or is taking one. */

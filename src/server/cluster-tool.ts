@@ -21,7 +21,7 @@ export function clusterTool({ configuration, shutdown, system }: Node): StartToo
       system.after(jobShutdownMsMax, () => tool.signal("SIGKILL"));
       void ended.then(onEnd);
     };
-    const ended = tool.ended.then(() => {
+    const ended = tool.ended.finally(() => {
       shutdown.endWork = undefined;
     });
     return { ...tool, ended };

@@ -16,12 +16,14 @@ import type {
   DurableReport,
   NodeReport,
   ProofReport,
+  UplinkReport,
 } from "../../keeper/report.ts";
 import type { SharedReport, SharedText, TextVersion } from "../../keeper/shared-state.ts";
 import type { Member, Seat, Shape, Site } from "../../keeper/site.ts";
 import { durableStates } from "../../resp/durable-info.ts";
 import { healthLevels } from "../../resp/keeper-info.ts";
 import { refusals, type SiteFacts } from "../../resp/site-orders.ts";
+import { type UplinkStanding, uplinkStates } from "../../resp/uplink-info.ts";
 import { boxListLengthMax, boxTextLengthMax } from "./limits.ts";
 
 /** The shape must list the optional fields, too. Otherwise a forgotten one would compile, and parsing would drop it. */
@@ -171,6 +173,25 @@ const backup = fields<BackupReport>({
   problem: z.optional(sentence),
 });
 
+export const standingSchema: z.ZodMiniType<UplinkStanding> = fields<UplinkStanding>({
+  state: z.catch(z.enum(uplinkStates), "failing"),
+  reason: sentence,
+  state_seconds: count,
+  lag_seconds: count,
+  keys: count,
+  failing_keys: count,
+  waiting: count,
+  lost: count,
+  sent: count,
+  sent_bytes: count,
+});
+
+// A report that is refused silences its box, and no figure of the uplink is worth that.
+const uplink = fields<UplinkReport>({
+  term: z.optional(count),
+  standing: z.catch(z.optional(standingSchema), undefined),
+});
+
 export const reportSchema: z.ZodMiniType<BoxReport> = fields<BoxReport>({
   id: word,
   runId: word,
@@ -202,6 +223,7 @@ export const reportSchema: z.ZodMiniType<BoxReport> = fields<BoxReport>({
   nodeTimeoutMs: z.optional(count),
   hasOwnPassword: z.optional(flag),
   backup: z.optional(backup),
+  uplink: z.optional(uplink),
   wantsRestart: flag,
   wantsTurn: flag,
   backs: z.optional(word),

@@ -2,9 +2,7 @@
 
 import { listSlip, parseUserLine } from "../../acl/files.ts";
 import { defaultUser } from "../../acl/user.ts";
-import { fromByteText } from "../../base/bytes.ts";
 import { cleanText } from "../../base/saved-text.ts";
-import { didYouMean } from "../../base/spelling.ts";
 import { Configuration } from "../../config/configuration.ts";
 import { findDirective } from "../../config/directives.ts";
 import { configErrorText } from "../../config/errors.ts";
@@ -12,10 +10,10 @@ import { loadConfiguration } from "../../config/load.ts";
 import { splitArguments, trimLine } from "../../config/quoting.ts";
 import { missingFeatureWarnings } from "../../config/unsupported-settings.ts";
 import { configEnvironment } from "../../io/files/disk.ts";
-import { backupSettings } from "../../keeper/backup-plan.ts";
 import { nodesUser } from "../../secret/derived.ts";
 import { SITE_CONFIG } from "../paths.ts";
 import { problemAsNode, reservation } from "../settings.ts";
+import { boxLineProblem, boxSettingsOf, isForBoxes } from "./box-settings.ts";
 import { DELETED_USER, rulesOf, type SiteText } from "./text.ts";
 
 /** Directives that cannot be shared: they name files, ports or addresses, or decide whether a node finds and loads its data. */
@@ -44,15 +42,12 @@ export function checkText(
   }
   const isDeletion = (row: readonly string[] = []): boolean =>
     row[0]?.toLowerCase() === DELETED_USER;
-  const isForBoxes = ([name = ""]: readonly string[] = []): boolean =>
-    backupSettings.has(name.toLowerCase());
-  const ofBackups = new Map(
-    rows.filter(isForBoxes).map(([name = "", value = ""]) => [name.toLowerCase(), value]),
-  );
-  if (ofBackups.size > 0 && !ofBackups.has("backup-target"))
-    return "the settings for backups need backup-target";
+  const ofBoxes = boxSettingsOf(rows.filter(([name]) => isForBoxes(name)));
+  if (typeof ofBoxes === "string") return ofBoxes;
   const configuration = load(
-    lines.map((line, at) => (isDeletion(rows[at]) || isForBoxes(rows[at]) ? "" : line)).join("\n"),
+    lines
+      .map((line, at) => (isDeletion(rows[at]) || isForBoxes(rows[at]?.[0]) ? "" : line))
+      .join("\n"),
   );
   if (typeof configuration === "string") return configuration;
   const names = rows.flatMap(([name = ""]) => findDirective(name)?.name ?? []);
@@ -68,13 +63,14 @@ export function checkText(
   const settings = names
     .filter((name) => name !== "requirepass")
     .map((name) => [name, configuration.text(name)] as const);
-  return { settings: new Map([...settings, ...ofBackups]), users, warnings };
+  return { settings: new Map([...settings, ...ofBoxes]), users, warnings };
 }
 
-function rowProblem([word = "", first, ...rest]: readonly string[]): string | undefined {
+function rowProblem([word = "", ...values]: readonly string[]): string | undefined {
+  const [first, ...rest] = values;
   const entry = findDirective(word);
   const name = entry?.name ?? word.toLowerCase();
-  if (name.startsWith("backup-")) return backupProblem(name, rest.length === 0 ? first : undefined);
+  if (isForBoxes(name)) return boxLineProblem(name, values);
   const reserved = reservation(name);
   if (reserved !== undefined) return `${name} cannot be set: ${reserved}`;
   if (/key-\w+-delay$/.test(name))
@@ -88,14 +84,6 @@ function rowProblem([word = "", first, ...rest]: readonly string[]): string | un
   const isBadDeletion =
     name === DELETED_USER && (first === undefined || first === "default" || rest.length > 0);
   return isBadDeletion ? `${DELETED_USER} takes one name other than default` : undefined;
-}
-
-function backupProblem(name: string, value: string | undefined): string | undefined {
-  const check = backupSettings.get(name);
-  if (check === undefined)
-    return `there is no setting ${name}.${didYouMean(name, [...backupSettings.keys()])}`;
-  const problem = value === undefined ? "takes one value" : check(fromByteText(value));
-  return problem && `${name} ${problem}`;
 }
 
 /** Loads the lines as a node of a site would. */

@@ -1,4 +1,4 @@
-/** Compares a change of the site's settings with the running nodes, and finds what would destroy data or stop writes. */
+/** Compares a change of the site's settings with the running nodes, and finds what would destroy data, stop writes or fill a line. */
 import { megabytes } from "../../base/megabytes.ts";
 import { backupsKept } from "../../keeper/backup-plan.ts";
 import type { NodeReport } from "../../keeper/report.ts";
@@ -53,6 +53,12 @@ export function dangersOf(
       !after.has("backup-key-file") &&
       after.has("backup-target") &&
       "without backup-key-file, new backups are not encrypted",
+    ...["uplink-target", "uplink-prefix"].map(
+      (name) =>
+        before.has(name) &&
+        changed(name) !== undefined &&
+        `with another ${name}, the uplink sends everything that is not there yet, from the beginning`,
+    ),
   ].filter((clause) => typeof clause === "string");
 }
 

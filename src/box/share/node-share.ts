@@ -1,9 +1,9 @@
 /** The part of the site's text that applies to the nodes of this box. */
 
 import { findDirective } from "../../config/directives.ts";
-import { backupSettings } from "../../keeper/backup-plan.ts";
 import { type SharedText, versionName } from "../../keeper/shared-state.ts";
 import type { NodeShare } from "../../resp/site-orders.ts";
+import { isForBoxes } from "./box-settings.ts";
 import { parseText } from "./text.ts";
 
 /** `defaults` are the lines that the box gives each node. `own` has the values of the box's own settings, which win. */
@@ -19,7 +19,7 @@ export function nodeShareOf(
   return {
     version: versionName(shared.version),
     settings: Object.fromEntries(
-      [...settings].filter(([name]) => own[name] === undefined && !backupSettings.has(name)),
+      [...settings].filter(([name]) => own[name] === undefined && !isForBoxes(name)),
     ),
     fallbacks: Object.fromEntries(
       [...usual, ...Object.entries(own)].filter(([name]) => isPlain(name)),

@@ -22,7 +22,8 @@ on any box. apply checks the file first, needs the majority of the boxes, and sa
 What the file does not name is removed, so begin with the output of show. "-" is standard input.
 
   --dry-run     only check the file, and say what would change
-  --yes         do not ask before a change that deletes keys or backups, or stops writes
+  --yes         do not ask before a change that deletes keys or backups, stops writes, or
+                makes the uplink send everything again
   --dir PATH    the directory of this box (default ./${DIRECTORY}, or else ${SERVICE_DIRECTORY})
 `;
 

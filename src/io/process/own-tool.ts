@@ -20,8 +20,8 @@ export interface ToolStart {
 }
 
 export interface RunningTool {
-  /** Resolves when the process has ended and all its output was read. */
-  readonly ended: Promise<unknown>;
+  /** Resolves when the process has ended and all its output was read. The value is its exit code, or null after a signal. */
+  readonly ended: Promise<number | null>;
   signal(name: "SIGTERM" | "SIGKILL"): void;
 }
 
@@ -50,7 +50,7 @@ export function startOwnTool(start: ToolStart): RunningTool {
       child.exited,
       read(child.stdout, start.onOutput),
       read(child.stderr, start.onErrorOutput),
-    ]),
+    ]).then(() => child.exitCode),
     signal: (name) => child.kill(name),
   };
 }

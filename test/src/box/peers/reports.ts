@@ -1,5 +1,6 @@
 /** Reports for the tests of the links between boxes. */
 import type { BoxReport } from "../../../../src/keeper/report.ts";
+import { standingOf } from "../../../support/uplink-standing.ts";
 
 const id = "a".repeat(32);
 const name = "box-1.example:7000";
@@ -76,6 +77,7 @@ export function fullReport(changes = {}): BoxReport {
     release: "0.2.0, commit 1a2b3c4d",
     nodeTimeoutMs: 5000,
     hasOwnPassword: false,
+    uplink: { term: 1, standing: standingOf("offline", { reason: "refused" }) },
     wantsRestart: false,
     wantsTurn: true,
     backs: "b".repeat(32),

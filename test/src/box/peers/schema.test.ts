@@ -41,3 +41,11 @@ test.each([
 ])("%s is refused", (_, changes) => {
   expect(read(changes)).toBeUndefined();
 });
+
+test("a standing of the uplink that cannot be read does not silence its box", () => {
+  const { standing } = fullReport().uplink;
+  const uplinkWith = (changes) =>
+    read({ uplink: { term: 1, standing: { ...standing, ...changes } } }).uplink;
+  expect(uplinkWith({ waiting: -1 })).toEqual({ term: 1 });
+  expect(uplinkWith({ state: "asleep" }).standing.state).toBe("failing");
+});

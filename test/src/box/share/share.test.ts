@@ -1,6 +1,10 @@
 import { beforeEach, expect, test } from "bun:test";
 import { hashOf } from "../../../../src/acl/user.ts";
+import { uplinkWords } from "../../../../src/box/share/box-settings.ts";
+import { nodeShareOf } from "../../../../src/box/share/node-share.ts";
 import { answerShare } from "../../../../src/box/share/requests.ts";
+import { parseText } from "../../../../src/box/share/text.ts";
+import { noText } from "../../../../src/keeper/shared-state.ts";
 import { savedForms } from "../../../support/saved-forms.ts";
 
 const figures = { usedBytes: 50 << 20, limitBytes: 90 << 20, evicts: false };
@@ -159,4 +163,55 @@ test("a target that has more backups than stay, and the end of encryption, need 
   expect((await apply(file)).refusal).toBeUndefined();
   expect((await apply(file.replace("5", "2"))).refusal).toBeUndefined();
   expect((await apply("backup-target /backups")).refusal).toContain("not encrypted");
+});
+
+const uplink =
+  "uplink-target rediss://plant@centre\nuplink-keys a:* \xc3\xa9:*\nuplink-prefix p:\n";
+
+test("the lines of an uplink become options of its tool, and reach no node", async () => {
+  const files = ["password", "cacert", "cert", "key"].map((name) => `uplink-${name}-file /${name}`);
+  const more = ["uplink-rate 20kb", "UPLINK-interval 5s", "uplink-db 3", "hz 20"];
+  expect((await apply(uplink + [...files, ...more].join("\n"))).refusal).toBeUndefined();
+  expect(uplinkWords(parseText(text).settings)).toEqual([
+    ...["rediss://plant@centre", "--keys=a:*", "--keys=é:*", "--prefix=p:"],
+    ...["--centre-password-file=/password", "--centre-cacert=/cacert", "--centre-cert=/cert"],
+    ...["--centre-key=/key", "--rate=20kb", "--interval=5s", "--db=3"],
+  ]);
+  expect(nodeShareOf({ ...noText, text }, [], {}).settings).toEqual({ hz: "20" });
+  expect(await apply(await show())).toMatchObject({ refusal: undefined, lines: [] });
+});
+
+test.each([
+  ["uplink-target rediss://plant:hunter2@centre", "must not have a password"],
+  ["uplink-target=rediss://plant:hunter2@centre", "there is no setting uplink-target..."],
+  ['uplink-target "rediss://plant:hunter2@centre', "line 4"],
+  ["uplink_target rediss://plant:hunter2@centre", "line 4"],
+  ["uplink-target rediss://centre hunter2", "takes one value"],
+  ["uplink-password hunter2", "there is no setting uplink-password."],
+  ["uplink-password-file hunter2", "needs a path"],
+  ["uplink-keys", "1 to 16 patterns"],
+  [`uplink-keys${" a".repeat(17)}`, "1 to 16 patterns"],
+  ['uplink-keys "a\\x00"', "printable"],
+  ['uplink-keys "a\\xff"', "printable"],
+  ["uplink-keys b:*", "on one line"],
+  ["uplink-prefix *", "ASCII characters"],
+  ["uplink-rate fast", "bytes a second"],
+  ["uplink-interval 0", "needs a time"],
+  ["uplink-db -1", "number"],
+  ["uplink-key-file /key", "need each other"],
+  ["uplink-target redis://centre\nuplink-cacert-file /ca", "rediss://"],
+])("%j beside an uplink is refused, and no password is quoted", async (lines, cause) => {
+  const { refusal } = await apply(uplink + lines);
+  expect([refusal, text]).toEqual([expect.stringContaining(cause), ""]);
+  expect(refusal).not.toContain("hunter2");
+});
+
+test("an uplink needs three lines, and another target or prefix needs a confirmation", async () => {
+  for (const line of uplink.match(/.+/g))
+    expect((await apply(uplink.replace(line, ""))).refusal).toContain("an uplink needs");
+  expect((await apply(uplink)).refusal).toBeUndefined();
+  for (const line of ["uplink-target redis://other", "uplink-prefix q:"])
+    expect((await apply(uplink + line)).refusal).toContain("sends everything");
+  expect((await apply(uplink.replace("a:*", "b:*"))).refusal).toBeUndefined();
+  expect((await apply("# none")).refusal).toBeUndefined();
 });

@@ -1,0 +1,89 @@
+/** The lines of the site's text that are for the boxes: those of backups and of the uplink. No node gets them. */
+import { fromByteText } from "../../base/bytes.ts";
+import { didYouMean } from "../../base/spelling.ts";
+import { backupSettings, pathProblem } from "../../keeper/backup-plan.ts";
+import {
+  centreProblem,
+  patternsProblem,
+  prefixProblem,
+  rateProblem,
+  timeProblem,
+} from "../../uplink/settings.ts";
+
+type Settings = ReadonlyMap<string, string>;
+type Check = (text: string) => string | undefined;
+
+const KEYS = "uplink-keys";
+
+/** The text has one value for each setting, so spaces separate the patterns. */
+function keysProblem(text: string): string | undefined {
+  return /[\p{Cc}\ufffd]/u.test(text)
+    ? "needs printable UTF-8. Write ? for any other byte"
+    : patternsProblem(text.split(" "));
+}
+
+/** The settings that become options of `atoll uplink`. */
+const uplinkOptions: readonly (readonly [name: string, option: string, check: Check])[] = [
+  [KEYS, "keys", keysProblem],
+  ["uplink-prefix", "prefix", prefixProblem],
+  ["uplink-password-file", "centre-password-file", pathProblem],
+  ["uplink-cacert-file", "centre-cacert", pathProblem],
+  ["uplink-cert-file", "centre-cert", pathProblem],
+  ["uplink-key-file", "centre-key", pathProblem],
+  ["uplink-rate", "rate", rateProblem],
+  ["uplink-interval", "interval", timeProblem],
+  ["uplink-db", "db", (text) => (/^\d{1,4}$/.test(text) ? undefined : "needs a database's number")],
+];
+
+const checks: ReadonlyMap<string, Check> = new Map([
+  ...backupSettings,
+  ["uplink-target", centreProblem],
+  ...uplinkOptions.map(([name, , check]) => [name, check] as const),
+]);
+
+/** Also true for a misspelled name, or one of a later release. */
+export function isForBoxes(name = ""): boolean {
+  return /^(?:backup|uplink)-/i.test(name);
+}
+
+/** `name` is in lower case. The problem quotes no value, which may be a password in the wrong place. */
+export function boxLineProblem(name: string, values: readonly string[]): string | undefined {
+  const check = checks.get(name);
+  const shown = name.replace(/[^\w-].*/s, "...");
+  if (check === undefined)
+    return `there is no setting ${shown}.${didYouMean(shown, [...checks.keys()])}`;
+  const isCounted = values.length === 1 || name === KEYS;
+  const problem = isCounted ? check(fromByteText(values.join(" "))) : "takes one value";
+  return problem && `${name} ${problem}`;
+}
+
+/** Returns the settings of these lines, each of which is valid; or why they do not fit together. */
+export function boxSettingsOf(rows: readonly (readonly string[])[]): Settings | string {
+  const pairs = rows.map(([name = "", ...rest]) => [name.toLowerCase(), rest.join(" ")] as const);
+  const settings = new Map(pairs);
+  const count = (pattern: RegExp): number =>
+    [...settings.keys()].filter((name) => pattern.test(name)).length;
+  if (count(/^backup-/) > 0 && !settings.has("backup-target"))
+    return "the settings for backups need backup-target";
+  if (count(/^uplink-/) > 0 && count(/^uplink-(?:target|keys|prefix)$/) < 3)
+    return "an uplink needs uplink-target, uplink-keys and uplink-prefix";
+  if (pairs.filter(([name]) => name === KEYS).length > 1)
+    return "uplink-keys needs all its patterns on one line";
+  if (count(/^uplink-(?:cert|key)-file$/) === 1)
+    return "uplink-cert-file and uplink-key-file need each other";
+  if (count(/^uplink-(?:ca)?cert-file$/) > 0 && settings.get("uplink-target")?.startsWith("redis:"))
+    return "certificates need an uplink-target that begins with rediss://";
+  return settings;
+}
+
+/** Returns the arguments of `atoll uplink` that follow the site's address: the centre, and options. Empty without an uplink. */
+export function uplinkWords(settings: Settings): string[] {
+  const target = settings.get("uplink-target");
+  if (target === undefined) return [];
+  const options = uplinkOptions.flatMap(([name, option]) => {
+    const value = settings.get(name);
+    if (value === undefined) return [];
+    return (name === KEYS ? value.split(" ") : [value]).map((each) => `--${option}=${each}`);
+  });
+  return [target, ...options].map(fromByteText);
+}

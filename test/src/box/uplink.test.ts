@@ -1,0 +1,106 @@
+import { afterEach, expect, jest, test } from "bun:test";
+import { toByteText } from "../../../src/base/bytes.ts";
+import { BoxUplink } from "../../../src/box/uplink.ts";
+import { UplinkDuty } from "../../../src/keeper/uplink.ts";
+import { CallFailure } from "../../../src/remote/call-failure.ts";
+import { uplinkSilenceMs } from "../../../src/resp/uplink-info.ts";
+import { until } from "../../support/server.ts";
+import { standingOf } from "../../support/uplink-standing.ts";
+
+const text = 'uplink-keys "a:* -b"\nuplink-prefix p:\nuplink-target redis://centre';
+
+afterEach(() => jest.useRealTimers());
+
+/** A box whose tools and node are pretended. */
+function pretendedBox() {
+  const [tools, log, calls] = [[], [], []];
+  const duty = new UplinkDuty();
+  const startTool = (start) => {
+    const { promise, resolve } = Promise.withResolvers();
+    const say = (standing) => start.onOutput(`${toByteText(JSON.stringify(standing))}\n`);
+    const tool = { ...start, say, exit: resolve, signals: [] };
+    tools.push(tool);
+    return { ended: promise, signal: (name) => tool.signals.push(name) };
+  };
+  const uplink = new BoxUplink(duty, { secretFile: "/key" }, (line) => log.push(line), startTool);
+  const node = {
+    failure: undefined,
+    async call(...words) {
+      calls.push(words.slice(1, 4).join(" "));
+      if (this.failure) throw this.failure;
+    },
+  };
+  const act = (task) => {
+    duty.task = task;
+    uplink.act(() => 7000);
+    return tools.at(-1);
+  };
+  const tell = async () => {
+    uplink.tell(() => [node]);
+    await Promise.resolve();
+    return calls.splice(0);
+  };
+  return { uplink, log, node, act, tell, [Symbol.dispose]: () => uplink.stop() };
+}
+
+test("the tool gets the settings, and ends with its task or their change", () => {
+  using box = pretendedBox();
+  box.uplink.follow(text);
+  const check = box.act("check");
+  const tool = box.act("run");
+  const words =
+    "uplink 127.0.0.1:7000 redis://centre --keys=a:* --keys=-b --prefix=p: --secret-file=/key";
+  expect([check.words.join(" "), check.signals]).toEqual([`${words} --check`, ["SIGKILL"]]);
+  box.uplink.follow(`hz 20\n${text}`);
+  expect(box.act("run")).toBe(tool);
+  expect([tool.words.join(" "), tool.signals]).toEqual([`${words} --progress`, []]);
+  box.uplink.follow(`${text}\nuplink-rate 20kb`);
+  expect(tool.signals).toEqual(["SIGKILL"]);
+  expect(box.act("run").words).toContain("--rate=20kb");
+});
+
+test("its reports reach the status and the nodes, and its log lines the log, as text", async () => {
+  using box = pretendedBox();
+  expect([box.uplink.lines, await box.tell()]).toEqual([[], []]);
+  box.uplink.follow(text);
+  expect(box.uplink.lines).toEqual(["Uplink           to redis://centre; starting"]);
+  const tool = box.act("run");
+  tool.onOutput("no JSON\n");
+  tool.say(standingOf("offline", { reason: "refusé\x1b" }));
+  tool.onErrorOutput("cut\x1b[2J\n");
+  expect(box.uplink.lines[0]).toMatch(/; offline for .*: refusé_; 2 keys$/);
+  expect(box.log).toEqual(["cut_[2J"]);
+  expect(await box.tell()).toEqual(["REPORT state offline"]);
+  box.uplink.follow("");
+  box.node.failure = new CallFailure("lost", "closed");
+  expect(await box.tell()).toEqual(["FORGET"]);
+  box.node.failure = new CallFailure("refused", "unknown command");
+  expect([await box.tell(), await box.tell()]).toEqual([["FORGET"], []]);
+});
+
+test("a tool that cannot start says why, and the log has that once", async () => {
+  using box = pretendedBox();
+  box.uplink.follow(text);
+  for (let tries = 0; tries < 2; tries++) {
+    const tool = box.act("run");
+    tool.onErrorOutput("atoll uplink: cannot read /word\nSee its help.\n");
+    tool.exit(1);
+    await until(() => tool.signals.length > 0);
+  }
+  expect(box.log).toEqual(["The uplink has stopped: cannot read /word."]);
+  expect(box.uplink.lines[0]).toMatch(/; stopped for .*: cannot read \/word;/);
+});
+
+test("a tool that says nothing is killed", () => {
+  jest.useFakeTimers();
+  using box = pretendedBox();
+  box.uplink.follow(text);
+  const tool = box.act("run");
+  jest.advanceTimersByTime(uplinkSilenceMs - 1);
+  tool.say(standingOf("current"));
+  jest.advanceTimersByTime(uplinkSilenceMs - 1);
+  expect(tool.signals).toEqual([]);
+  jest.advanceTimersByTime(1);
+  expect(tool.signals).toEqual(["SIGKILL"]);
+  expect(box.uplink.lines[0]).toContain("its process has stopped reporting");
+});
