@@ -12,11 +12,13 @@ export function writeContents(
   prefix: "/usr" | "/usr/local",
   executable: string,
 ): void {
+  const SANDBOX = filledIn("system/sandbox-settings", {});
   const blanks = {
     PREFIX: prefix,
     SUBCOMMANDS: ["server", "sentinel", ...toolNames].join(" "),
     DIRECTIVES: directiveNames.join(" "),
-    SERVICE: filledIn("system/service-settings", {}),
+    SERVICE: filledIn("system/service-settings", { SANDBOX }),
+    SANDBOX,
   };
   const fill = (name: string): string => filledIn(name, blanks);
   // Debian keeps the functions of packages apart from those that zsh finds in /usr/local.
@@ -31,6 +33,8 @@ export function writeContents(
     "lib/systemd/system/atoll-site-cleanup.service": fill("system/atoll-site-cleanup.service"),
     "lib/systemd/system/atoll-backup.service": fill("system/atoll-backup.service"),
     "lib/systemd/system/atoll-backup.timer": fill("system/atoll-backup.timer"),
+    "lib/systemd/system/atoll-uplink.service": fill("system/atoll-uplink.service"),
+    "share/atoll/atoll-uplink.default": fill("system/atoll-uplink.default"),
     "share/atoll/atoll-backup.default": fill("system/atoll-backup.default"),
     "share/atoll/atoll-site.default": fill("system/atoll-site.default"),
     "share/atoll/atoll.conf": fill("system/atoll.conf"),

@@ -80,6 +80,8 @@ describeWith({ programs: ["dpkg-deb"] }, "npm run release", () => {
     ["restore --nu", "--number"],
     ["restart --di", "--dir"],
     ["server --appendon", "--appendonly"],
+    ["upl", "uplink"],
+    ["uplink --centre-pa", "--centre-password-file"],
     ["sen", "sentinel"],
     ["sentinel ch", "check"],
     ["sentinel s.conf --requirep", "--requirepass"],
@@ -189,14 +191,17 @@ function lifeOfPackage(): void {
       expect(
         await system.sh("stat -c '%U %a' /etc/atoll /etc/atoll/atoll.conf /usr/bin/atoll"),
       ).toBe("atoll 750\natoll 640\nroot 755");
-      expect(await system.sh("stat -c '%U:%G %a' /etc/default/atoll-site")).toBe("root:root 640");
+      for (const name of ["site", "uplink"])
+        expect(await system.sh(`stat -c '%U:%G %a' /etc/default/atoll-${name}`)).toBe(
+          "root:root 640",
+        );
     },
     SLOW_MS,
   );
 
   test("systemd accepts the units", async () => {
     const run = await system.run(
-      "systemd-analyze verify --man=no atoll-server.service atoll-server@7000.service atoll-sentinel.service atoll-site.service atoll-site-cleanup.service atoll-backup.timer atoll-backup.service",
+      "systemd-analyze verify --man=no atoll-server.service atoll-server@7000.service atoll-sentinel.service atoll-site.service atoll-site-cleanup.service atoll-backup.timer atoll-backup.service atoll-uplink.service",
     );
     expect(run).toMatchObject({ code: 0 });
     expect(run.errors).not.toContain("atoll");
@@ -226,6 +231,23 @@ function lifeOfPackage(): void {
       await system.sh("atoll cli -p 7000 config rewrite; grep -l ^maxmemory /etc/atoll/*"),
     ).toBe("OK\n/etc/atoll/atoll.conf");
     for (const server of servers) expect(await server.stop()).toMatchObject({ code: 0 });
+  });
+
+  test("the uplink's unit sends a stream, with the centre's password from its file", async () => {
+    const serve = (port: number, login: string, options: string) =>
+      system.serve(
+        `atoll ping -p ${port} ${login}`,
+        `exec atoll server --port ${port} --save '' ${options}`,
+      );
+    const servers = [await serve(6379, "", ""), await serve(7001, "-a word", "--requirepass word")];
+    await system.sh("atoll cli -e xadd readings:1 1-1 celsius 20");
+    const uplink = await system.serve(
+      "atoll cli -p 7001 -a word xrange plant7:readings:1 - + | grep celsius",
+      `set -af; eval "$(sed 's/^#ATOLL_UPLINK_PASSWORD=$/ATOLL_UPLINK_PASSWORD=word/' /etc/default/atoll-uplink)"
+      ATOLL_CENTRE=redis://127.0.0.1:7001 ATOLL_KEYS='readings:*' ATOLL_PREFIX=plant7:
+      eval "exec setpriv --reuid atoll --regid atoll --clear-groups $(sed -n s/^ExecStart=//p /usr/lib/systemd/system/atoll-uplink.service)"`,
+    );
+    for (const each of [uplink, ...servers]) expect(await each.stop()).toMatchObject({ code: 0 });
   });
 
   test("the sentinel's unit listens only locally, and writes its ID into its file", async () => {
@@ -296,7 +318,7 @@ function lifeOfPackage(): void {
       await system.sh("grep ^maxmemory /etc/atoll/atoll.conf; grep a,b,c /etc/default/atoll-site");
       await system.sh("grep '^sentinel myid' /etc/atoll/sentinel.conf");
       expect(await calls()).toBe(
-        "try-restart atoll-server.service\ntry-restart atoll-server@7000.service\ntry-restart atoll-sentinel.service",
+        "try-restart atoll-server.service\ntry-restart atoll-server@7000.service\ntry-restart atoll-sentinel.service\ntry-restart atoll-uplink.service",
       );
     },
     SLOW_MS,
@@ -307,7 +329,7 @@ function lifeOfPackage(): void {
       "dpkg -r atoll; test ! -e /usr/bin/atoll; grep ^maxmemory /etc/atoll/atoll.conf",
     );
     expect(await calls()).toBe(
-      "stop atoll-server.service\nstop atoll-server@7000.service\nstop atoll-sentinel.service\nstop atoll-site.service\nstop atoll-backup.timer\nstop atoll-backup.service",
+      "stop atoll-server.service\nstop atoll-server@7000.service\nstop atoll-sentinel.service\nstop atoll-site.service\nstop atoll-backup.timer\nstop atoll-backup.service\nstop atoll-uplink.service",
     );
   });
 
@@ -316,6 +338,7 @@ function lifeOfPackage(): void {
     async () => {
       await system.sh(`touch /etc/atoll/node.key /etc/atoll/site.key /etc/atoll/7000-more.conf
       ln -s nowhere /etc/systemd/system/multi-user.target.wants/atoll-site.service
+      ln -s nowhere /etc/systemd/system/multi-user.target.wants/atoll-uplink.service
       ln -s nowhere /etc/systemd/system/multi-user.target.wants/atoll-server@7000.service
       ln -s nowhere /etc/systemd/system/multi-user.target.wants/atoll-sentinel.service`);
       expect(await system.sh("dpkg -P atoll")).toContain("Your files in /var/lib/atoll are kept");
