@@ -322,6 +322,8 @@ export enum Command {
   TsMGet,
   TsQueryIndex,
   TsInfo,
+  TsMark,
+  TsMarks,
   // Bloom filters.
   BfReserve,
   BfAdd,
