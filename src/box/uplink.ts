@@ -76,7 +76,7 @@ export class BoxUplink {
       run.tool = this.startTool({
         words: [
           ...["uplink", addressText(bind, port()), ...this.words],
-          ...[`--secret-file=${resolve(secretFile)}`, task === "run" ? "--progress" : "--check"],
+          ...["--secret-file", resolve(secretFile), task === "run" ? "--progress" : "--check"],
         ],
         input: "",
         variables: /^(?:NODE_EXTRA_CA_CERTS|ATOLL_UPLINK_PASSWORD)$/,

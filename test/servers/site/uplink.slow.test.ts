@@ -9,7 +9,7 @@ import { orSoak } from "../../support/effort.ts";
 import { freePorts } from "../../support/ports.ts";
 import { outputOf } from "../../support/programs.ts";
 import { startServer, until } from "../../support/server.ts";
-import { SITE_TIMEOUT_MS, TestSite } from "../../support/site.ts";
+import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site.ts";
 import { pace } from "../../support/time.ts";
 
 const PASSWORD = "the-word-of-plant-7";
@@ -41,11 +41,23 @@ function untilNodesSay(site: TestSite, state: string | undefined): Promise<void>
   return until(agree, 60_000, () => `${state} on all nodes\n${site.history}`);
 }
 
-for (const mode of orSoak(["--durable"], ["--durable", ""])) {
+/** Moves most slots of one shard away. The keeper then evens the shards out, which moves slots again. */
+async function moveSlots(site: TestSite): Promise<void> {
+  const [giver, taker] = ownersOf(await site.untilHealthy());
+  const { first, last } = giver.slots[0];
+  await giver.node.must("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", first, last - 1, "NODE", taker.id);
+  await until(
+    () => site.steps.some((step) => /slots/.test(step)),
+    60_000,
+    () => site.history,
+  );
+}
+
+for (const isDurable of [true, false]) {
   test(
-    `all arrives through an outage of the centre, the loss of a box and moves of slots ${mode}`,
+    `all arrives through an outage of the centre and the loss of a box, ${isDurable ? "once in a durable site" : "and while slots move"}`,
     async () => {
-      await using site = await TestSite.create({ args: mode ? [mode] : [], boxes: 4 });
+      await using site = await TestSite.create({ args: isDurable ? ["--durable"] : [] });
       const host = site.network?.address(-1) ?? "127.0.0.1";
       const args = [
         "--bind",
@@ -136,7 +148,7 @@ for (const mode of orSoak(["--durable"], ["--durable", ""])) {
       await runner.kill();
       await untilMoreArrives();
       runner.start();
-      site.box(3).start();
+      if (!isDurable) await moveSlots(site);
       await site.untilHealthy();
       await untilMoreArrives();
       isLoaded = false;
@@ -159,7 +171,7 @@ for (const mode of orSoak(["--durable"], ["--durable", ""])) {
           return !lacks(fields(entries), fields(sentEntries)) && !lacks(samples, sentSamples);
         };
         await until(isWhole, 60_000, () => `all of ${name}\n${site.history}`);
-        if (mode) expect(await read()).toEqual([entries, samples]);
+        if (isDurable) expect(await read()).toEqual([entries, samples]);
       }
       await untilStatus(site, /^Uplink .*; current; 12 keys$/m);
       expect(shown.join() + site.history).not.toContain(PASSWORD);

@@ -49,7 +49,7 @@ test("the tool gets the settings, and ends with its task or their change", () =>
   const check = box.act("check");
   const tool = box.act("run");
   const words =
-    "uplink 127.0.0.1:7000 redis://centre --keys=a:* --keys=-b --prefix=p: --secret-file=/key";
+    "uplink 127.0.0.1:7000 redis://centre --keys=a:* --keys=-b --prefix=p: --secret-file /key";
   expect([check.words.join(" "), check.signals]).toEqual([`${words} --check`, ["SIGKILL"]]);
   box.uplink.follow(`hz 20\n${text}`);
   expect(box.act("run")).toBe(tool);

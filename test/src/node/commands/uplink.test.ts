@@ -94,8 +94,9 @@ test.each([
   const primary = await serve("--requirepass unknown");
   const client = await server.connect();
   if (name.includes("replica")) await client.must("REPLICAOF", "127.0.0.1", `${primary.port}`);
+  const written = async () => (await client.must("INFO")).match(/^disk_written_aof:\d+/m)[0];
+  const before = await written();
   await client.must("UPLINK", "REPORT", "state", "current");
-  const info = await client.must("INFO");
-  for (const line of ["uplink_state:current", "aof_current_size:0", "master_repl_offset:0"])
-    expect(info).toContain(`\n${line}\r`);
+  expect(await client.must("INFO", "uplink")).toContain("uplink_state:current");
+  expect(await written()).toBe(before);
 });
