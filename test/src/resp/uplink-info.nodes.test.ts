@@ -1,0 +1,15 @@
+import { expect, test } from "bun:test";
+import { readUplinkInfo, uplinkAmong } from "../../../src/resp/uplink-info.ts";
+import { standingOf } from "../../support/uplink-standing.ts";
+
+test("INFO without a known state has no uplink", () => {
+  for (const info of ["role:master\r\n", "uplink_state:asleep\r\n"])
+    expect(readUplinkInfo(info)).toBeUndefined();
+});
+
+test("a node that gets the reports counts before one that does not", () => {
+  const [stopped, behind] = [standingOf("stopped"), standingOf("behind")];
+  expect(uplinkAmong([undefined, stopped, behind])).toBe(behind);
+  expect(uplinkAmong([undefined, stopped])).toBe(stopped);
+  expect(uplinkAmong([undefined])).toBeUndefined();
+});
