@@ -1,39 +1,34 @@
 /** The values of `atoll uplink`, which the `uplink-*` lines of a site's text have, too. Problems are clauses that quote no value. */
 import { type Address, isHostName, withoutBrackets } from "../base/address.ts";
-import { attempt } from "../base/attempt.ts";
 import { ipBytes, PORT_MAX } from "../base/ip.ts";
 
 export interface Centre extends Address {
   readonly hasTls: boolean;
-  readonly user: string | undefined;
   readonly database: number;
 }
 
-const urlPattern =
-  /^(rediss?):\/\/(?:([^:@/]+)@)?(\[[^\]]+\]|[^:@/[\]]+)(?::(\d{1,5}))?(?:\/(\d{1,4})?)?$/;
+const urlPattern = /^(rediss?):\/\/(\[[^\]]+\]|[^:@/[\]]+)(?::(\d{1,5}))?(?:\/(\d{1,4})?)?$/;
 
-/** Returns undefined unless the text is such as `rediss://user@host:port/database`. */
+/** Returns undefined unless the text is such as `rediss://host:port/database`. */
 export function parseCentre(text: string): Centre | undefined {
-  const [, scheme, encodedUser, name = "", port = 6379, database = 0] = urlPattern.exec(text) ?? [];
+  const [, scheme, name = "", port = 6379, database = 0] = urlPattern.exec(text) ?? [];
   const host = withoutBrackets(name);
-  const user = encodedUser && attempt(() => decodeURIComponent(encodedUser));
   const isValid =
     (isHostName(host) || ipBytes(host) !== null) && Number(port) >= 1 && Number(port) <= PORT_MAX;
-  if (scheme === undefined || !isValid || (encodedUser && user === undefined)) return undefined;
-  return {
-    host,
-    port: Number(port),
-    hasTls: scheme === "rediss",
-    user,
-    database: Number(database),
-  };
+  if (scheme === undefined || !isValid) return undefined;
+  return { host, port: Number(port), hasTls: scheme === "rediss", database: Number(database) };
 }
 
 export function centreProblem(text: string): string | undefined {
   if (parseCentre(text) !== undefined) return undefined;
-  return /\/\/.*:.*@|password=/i.test(text)
-    ? "must not have a password, which others could read there. That belongs in a file"
-    : "must be such as rediss://user@centre.example.org:6380, or redis:// without TLS";
+  // To redis-cli, one word before the @ is a password. So a user cannot stand there either.
+  return /@|password=/i.test(text)
+    ? "must not have a password, which others could read there, or a user. Each has a setting of its own"
+    : "must be such as rediss://centre.example.org:6380, or redis:// without TLS";
+}
+
+export function userProblem(text: string): string | undefined {
+  return /^[!-~]{1,256}$/.test(text) ? undefined : "needs a user's name in ASCII, without spaces";
 }
 
 /** The prefix must be usable in an ACL pattern and as a label, and may have one hash tag. */

@@ -8,6 +8,7 @@ import {
   prefixProblem,
   rateProblem,
   timeProblem,
+  userProblem,
 } from "../../uplink/settings.ts";
 
 type Settings = ReadonlyMap<string, string>;
@@ -26,6 +27,7 @@ function keysProblem(text: string): string | undefined {
 const uplinkOptions: readonly (readonly [name: string, option: string, check: Check])[] = [
   [KEYS, "keys", keysProblem],
   ["uplink-prefix", "prefix", prefixProblem],
+  ["uplink-user", "centre-user", userProblem],
   ["uplink-password-file", "centre-password-file", pathProblem],
   ["uplink-cacert-file", "centre-cacert", pathProblem],
   ["uplink-cert-file", "centre-cert", pathProblem],

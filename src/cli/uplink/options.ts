@@ -50,6 +50,7 @@ const table = {
   keys: { ...word, multiple: true },
   ...{ prefix: word, rate: word, db: word, user: word, progress: flag, check: flag },
   ...{
+    "centre-user": word,
     "centre-password-file": word,
     "centre-cacert": word,
     "centre-cert": word,
@@ -61,7 +62,7 @@ const table = {
   help: { ...flag, short: "h" },
 } as const;
 
-type CentreFiles = { readonly [Name in keyof typeof table & `centre-${string}`]?: string };
+type CentreValues = { readonly [Name in keyof typeof table & `centre-${string}`]?: string };
 
 /** Returns "help" for `--help`. Throws what is wrong. */
 export function readUplinkOptions(argv: readonly string[]): UplinkOptions | "help" {
@@ -140,18 +141,22 @@ function loginOf(
 }
 
 /** A node's certificate must have the name in the URL, or the one by which the centre has named that node. */
-function centreAccess(centre: Centre, node: Address, files: CentreFiles): Access {
+function centreAccess(centre: Centre, node: Address, values: CentreValues): Access {
   const given = (["cacert", "cert", "key"] as const).flatMap((name) => {
-    const path = files[`centre-${name}`];
+    const path = values[`centre-${name}`];
     return path === undefined ? [] : [`--${name}`, path];
   });
   const name = isIpAddress(centre.host) ? [] : ["--sni", centre.host];
   const words = ["--tls", "--peer-name", `${centre.host} ${node.host}`, ...name, ...given];
   const { tls } = TlsOptions.extract(centre.hasTls ? words : []);
-  const path = files["centre-password-file"];
+  const path = values["centre-password-file"];
   const password =
     path === undefined ? toByteText(process.env[passwordVariable] ?? "") : passwordIn(path);
-  return { tls, login: loginOf(centre.user, password, centre.database), wishes: [clientName] };
+  return {
+    tls,
+    login: loginOf(values["centre-user"], password, centre.database),
+    wishes: [clientName],
+  };
 }
 
 /** No message has the path, because a user may have put the password in its place. */

@@ -10,7 +10,7 @@ import { type End, passwordVariable, readUplinkOptions, type UplinkOptions } fro
 import { Peer } from "./peer.ts";
 import { Reporter } from "./reporter.ts";
 
-const HELP = `usage: atoll uplink HOST:PORT rediss://[USER@]CENTRE[:PORT][/DB] --keys PATTERN --prefix PREFIX
+const HELP = `usage: atoll uplink HOST:PORT rediss://CENTRE[:PORT][/DB] --keys PATTERN --prefix PREFIX
 
 Sends the streams and time series of a server or a cluster to a centre: each entry once, in order,
 also after the line or either end has failed. It runs until it is stopped. The centre is Redis,
@@ -18,6 +18,7 @@ Valkey or Atoll, single or a cluster. With redis:// there is no TLS.
 
   --keys PATTERN               which keys, such as 'readings:*'; may be repeated
   --prefix PREFIX              begins their names at the centre, such as plant7:
+  --centre-user NAME           the site's user at the centre (default: default)
   --centre-password-file FILE  or the variable ${passwordVariable}
   --centre-cacert FILE         the centre's authority (default: those of the system)
   --centre-cert FILE, --centre-key FILE   if the centre asks for a certificate

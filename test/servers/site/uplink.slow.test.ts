@@ -91,7 +91,8 @@ for (const isDurable of [true, false]) {
       const passwordFile = join(site.directory, "centre.password");
       await apply(
         site,
-        `uplink-target redis://plant7@${host}:${centre.port}`,
+        `uplink-target redis://${host}:${centre.port}`,
+        "uplink-user plant7",
         "uplink-keys events:* readings:*",
         "uplink-prefix plant7:",
         "uplink-interval 200ms",

@@ -66,21 +66,19 @@ test("old stamps are thinned out, but not the first, the last, or the one in use
   expect(numbers.filter((number) => number > 500 && number < 990).length).toBeGreaterThan(2);
 });
 
-test("a centre's URL has a user, a port and a database, but never a password", () => {
-  expect(parseCentre("rediss://plant%207@centre.example.org:6380/2")).toEqual({
-    ...{ host: "centre.example.org", port: 6380, hasTls: true, user: "plant 7", database: 2 },
+test("a centre's URL has a port and a database, but never a password", () => {
+  expect(parseCentre("rediss://centre.example.org:6380/2")).toEqual({
+    ...{ host: "centre.example.org", port: 6380, hasTls: true, database: 2 },
   });
   expect(parseCentre("redis://[::1]")).toMatchObject({ host: "::1", port: 6379, hasTls: false });
-  for (const url of ["redis://:hunter2@c", "rediss://u:hunter2@c:1", "redis://c?password=hunter2"])
-    expect(centreProblem(url)).toStartWith("must not have a password");
   for (const url of [
-    "c:6379",
-    "http://c",
-    "redis://c:0",
-    "redis://c:65536",
-    "redis://a b",
-    "redis://%@c",
+    "redis://hunter2@c",
+    "redis://:hunter2@c",
+    "rediss://u:hunter2@c:1",
+    "redis://c?password=hunter2",
   ])
+    expect(centreProblem(url)).toStartWith("must not have a password");
+  for (const url of ["c:6379", "http://c", "redis://c:0", "redis://c:65536", "redis://a b"])
     expect(centreProblem(url)).toStartWith("must be such as");
 });
 

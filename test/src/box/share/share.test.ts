@@ -166,14 +166,14 @@ test("a target that has more backups than stay, and the end of encryption, need 
 });
 
 const uplink =
-  "uplink-target rediss://plant@centre\nuplink-keys a:* \xc3\xa9:*\nuplink-prefix p:\n";
+  "uplink-target rediss://centre\nuplink-keys a:* \xc3\xa9:*\nuplink-prefix p:\n";
 
 test("the lines of an uplink become options of its tool, and reach no node", async () => {
   const files = ["password", "cacert", "cert", "key"].map((name) => `uplink-${name}-file /${name}`);
   const more = ["uplink-rate 20kb", "UPLINK-interval 5s", "uplink-db 3", "hz 20"];
   expect((await apply(uplink + [...files, ...more].join("\n"))).refusal).toBeUndefined();
   expect(uplinkWords(parseText(text).settings)).toEqual([
-    ...["rediss://plant@centre", "--keys=a:*", "--keys=é:*", "--prefix=p:"],
+    ...["rediss://centre", "--keys=a:*", "--keys=é:*", "--prefix=p:"],
     ...["--centre-password-file=/password", "--centre-cacert=/cacert", "--centre-cert=/cert"],
     ...["--centre-key=/key", "--rate=20kb", "--interval=5s", "--db=3"],
   ]);

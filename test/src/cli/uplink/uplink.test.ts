@@ -90,7 +90,13 @@ test("it sends what matches, over TLS, as a user who has only the prefix, and fi
     "--centre-cacert",
     authority.path("ca.crt"),
   ];
-  const uplink = start(`rediss://plant7@127.0.0.1:${tlsPort}`, [...files, "--keys", "s:*"]);
+  const uplink = start(`rediss://127.0.0.1:${tlsPort}`, [
+    ...files,
+    "--centre-user",
+    "plant7",
+    "--keys",
+    "s:*",
+  ]);
   await untilArrived("r:1");
   await add("r:2", 2);
   await site("TS.ADD", "s:1", 1000, 21.5);
@@ -107,7 +113,8 @@ test("it refuses a certificate of another authority or for another name, and a w
   const check = async (host: string, password: string, ...args: string[]) => {
     const words = [
       "127.0.0.1:1",
-      `rediss://plant7@${host}:${tlsPort}`,
+      `rediss://${host}:${tlsPort}`,
+      "--centre-user=plant7",
       "--keys",
       "*",
       "--prefix",
