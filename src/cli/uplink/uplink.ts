@@ -1,6 +1,7 @@
 /** `atoll uplink`: sends streams and time series to a centre, until it is stopped. `src/uplink/` has the protocol. */
 import { messageOf } from "../../base/attempt.ts";
 import { printableUnicode } from "../../base/printable.ts";
+import { compileHostCode } from "../../io/process/compiler-policy.ts";
 import { IdleGarbage } from "../../io/process/garbage-collection.ts";
 import { uplinkReportMs } from "../../resp/uplink-info.ts";
 import { writeText } from "../../terminal/visible.ts";
@@ -64,6 +65,7 @@ async function check(centre: End): Promise<number> {
 }
 
 function run(options: UplinkOptions): void {
+  compileHostCode();
   const forwarder = new Forwarder(options);
   const reporter = new Reporter(forwarder, options);
   const garbage = new IdleGarbage({ youngEveryMs: 5000, allEveryMs: 300_000 });
