@@ -58,10 +58,8 @@ function saveName(name: Name): void {
 
 function saveHead(series: Series): void {
   let version = IGNORE_VERSION;
-  let rules: u32 = 0;
   for (let at = series.rules; at != 0; at = Rule.at(at).next) {
     if (needsNanVersion(Rule.at(at))) version = NAN_VERSION;
-    rules++;
   }
   RdbWriter.length64(SERIES_MODULE + version);
   saveName(series.key);
@@ -80,7 +78,7 @@ function saveHead(series: Series): void {
   WriteItem.unsigned(countLabels(labels) + <u32>(series.marks != 0));
   for (let each = Name.at(labels.bytes); each.ptr < labels.end; each = each.next) saveName(each);
   if (series.marks != 0) saveMarks(Marks.at(series.marks));
-  WriteItem.unsigned(rules);
+  WriteItem.unsigned(series.ruleCount);
   for (let at = series.rules; at != 0; at = Rule.at(at).next) saveRule(Rule.at(at), version);
   WriteItem.unsigned(max<u32>(series.chunkCount, 1));
 }

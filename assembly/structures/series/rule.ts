@@ -49,9 +49,19 @@ export class Rule {
     return Summary.at(this.ptr + offsetof<Rule>());
   }
 
-  /** The summary as it was before the newest sample. Valid while `isWhole`. */
+  /** The summary as it was before the newest sample. Valid while `canReplace`. */
   @inline get earlier(): Summary {
     return Summary.at(this.ptr + offsetof<Rule>() + offsetof<Summary>());
+  }
+
+  /** Whether the newest sample can be replaced without reading the others. A line also depends on its neighbours. */
+  @inline get canReplace(): bool {
+    return this.isWhole && this.aggregator != Aggregator.Twa;
+  }
+
+  /** Must be called before the newest sample is added to `summary`. */
+  keepEarlier(summary: Summary): void {
+    if (this.aggregator != Aggregator.Twa) this.earlier.copyFrom(summary);
   }
 
   bucketOf(time: i64): i64 {

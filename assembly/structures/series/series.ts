@@ -70,6 +70,10 @@ export class Series {
   @inline get ptr(): usize {
     return changetype<usize>(this);
   }
+  /** `newest` and `newestValue`, which have the layout of a `Sample`. */
+  @inline get newestPtr(): usize {
+    return this.ptr + offsetof<Series>("newest");
+  }
   @inline chunkAt(index: u32): Chunk {
     return load<Chunk>(this.chunks + (index << 2));
   }

@@ -2,6 +2,7 @@
 
 import { Arg, argc, commandId, resp3 } from "../../base/frame";
 import { Command } from "../../command-ids";
+import { isReplayed } from "../../keyspace/import-mode";
 import { parseInt64 } from "../../protocol/number";
 import { replyInt, replyNull } from "../../protocol/reply";
 import { compareJson, Order } from "../../structures/json/compare";
@@ -17,7 +18,6 @@ import {
   Given,
   hasAtMost,
   integerArgument,
-  isReplayed,
   pathArgument,
   readMatches,
 } from "./common";

@@ -1,8 +1,9 @@
 /** What the JSON commands share. They report an error as a `Fault`, which replaces the reply that they have begun. */
-import { ClientFlag, Encoding, Notify, ValueType } from "../../abi";
+import { Encoding, Notify, ValueType } from "../../abi";
 import { compareBytes } from "../../base/bytes";
-import { Arg, argc, clientFlags, dropReply, replyLost, slot } from "../../base/frame";
+import { Arg, argc, dropReply, replyLost, slot } from "../../base/frame";
 import { Entry, setPointer } from "../../keyspace/entry";
+import { isReplayed } from "../../keyspace/import-mode";
 import { Journal } from "../../keyspace/journal";
 import {
   addEntry,
@@ -40,11 +41,6 @@ import { DirtyCount } from "../dirty";
 export const NO_KEY = "ERR could not perform this operation on a key that doesn't exist";
 export const NO_PATH = "ERR Path does not exist";
 export const ANY_KIND: i32 = -1;
-
-/** A write that a primary or a file has accepted is not refused for its cost. */
-export function isReplayed(): bool {
-  return (clientFlags & ClientFlag.Primary) != 0;
-}
 
 /** Compiles the path in this argument. A missing one is the old path of the root. */
 export function pathArgument(index: u32): bool {

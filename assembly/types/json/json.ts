@@ -1,12 +1,12 @@
 /** The JSON commands, as the documentation of Redis 8.8 describes them. Replicas and files get them unchanged. */
 import { dropReply, replyLost } from "../../base/frame";
 import { Command } from "../../command-ids";
+import { isReplayed } from "../../keyspace/import-mode";
 import { writeInt64 } from "../../protocol/number";
 import { beginError, endError, errorBytes, errorText } from "../../protocol/reply";
 import { Fault, resetScratch, Work } from "../../structures/json/scratch";
 import { Kind } from "../../structures/json/value";
 import { jsonArrAppend, jsonArrIndex, jsonArrInsert, jsonArrPop, jsonArrTrim } from "./arrays";
-import { isReplayed } from "./common";
 import { jsonGet, jsonMGet } from "./get";
 import { jsonDebug, jsonLength, jsonObjKeys, jsonResp, jsonType } from "./inspect";
 import { jsonMerge } from "./merge";
@@ -17,6 +17,7 @@ import { jsonMSet, jsonSet } from "./set";
 const offsetText: usize = memory.data(16, 16);
 
 export function runJson(id: u32): void {
+  // A write that a primary or a file has accepted is not refused for its cost.
   if (isReplayed()) Work.left = i64.MAX_VALUE >> 1;
   runCommand(id);
   if (Fault.any) replyFault();

@@ -1,7 +1,9 @@
 /** JSON.SET and JSON.MSET. */
+
 import { Arg, argc, commandId } from "../../base/frame";
 import { canAllocate } from "../../base/memory";
 import { Command } from "../../command-ids";
+import { isReplayed } from "../../keyspace/import-mode";
 import { Journal } from "../../keyspace/journal";
 import { currentDatabase } from "../../keyspace/keyspace";
 import { largestTable } from "../../keyspace/slot-table";
@@ -13,7 +15,7 @@ import { findMatches, Match } from "../../structures/json/find";
 import { Op, Path, PathNode } from "../../structures/json/path";
 import { Fault, Scratch, sortedTable, Work } from "../../structures/json/scratch";
 import { Json } from "../../structures/json/value";
-import { compareArguments, Doc, Given, isReplayed, NO_PATH, pathArgument } from "./common";
+import { compareArguments, Doc, Given, NO_PATH, pathArgument } from "./common";
 
 const ONLY_AT_ROOT = "ERR new objects must be created at the root";
 

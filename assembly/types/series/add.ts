@@ -1,10 +1,10 @@
 /** The commands that add and delete samples. The journal gets real times, and only samples that were stored. */
 
 import { Notify } from "../../abi";
-import { Arg, argc, commandFailed, now, replyAt, replyMark, Settings } from "../../base/frame";
+import { Arg, argc, commandFailed, now, replyAt, replyMark } from "../../base/frame";
 import { alloc, free } from "../../base/memory";
 import { TimeSlice } from "../../base/time-slices";
-import { isImportSource, isReplayed } from "../../keyspace/import-mode";
+import { isReplayed } from "../../keyspace/import-mode";
 import { Journal } from "../../keyspace/journal";
 import { currentDatabase } from "../../keyspace/keyspace";
 import { parseInt64 } from "../../protocol/number";
@@ -16,7 +16,6 @@ import {
   replyOutOfMemory,
 } from "../../protocol/reply";
 import { LABELS_BYTES_MAX } from "../../rdb/series";
-import { Setting } from "../../settings";
 import { deleteSamples, putSample, visibleFrom } from "../../structures/series/change";
 import { Sample } from "../../structures/series/chunk";
 import { Registry } from "../../structures/series/registry";
@@ -24,6 +23,7 @@ import { Rule } from "../../structures/series/rule";
 import { CHANGE_BYTES, Policy, Series } from "../../structures/series/series";
 import { countSamples, firstSample } from "../../structures/series/walk";
 import { DirtyCount } from "../dirty";
+import { takesTime } from "./clock-guard";
 import {
   boundAt,
   changeSeries,
@@ -36,7 +36,6 @@ import {
   refuse,
   requireSeries,
   seriesOf,
-  shorterRetention,
   shownFrom,
   valueAt,
 } from "./common";
@@ -48,11 +47,9 @@ import {
   countDefaultRules,
   shortestDefaultRetention,
 } from "./default-rules";
-import { prepareLinks, targetOf } from "./links";
+import { prepareLinks } from "./links";
 import { has, Option, Options } from "./options";
 
-const MINUTE_MS: i64 = 60_000;
-const HOUR_MS: i64 = 3_600_000;
 const NOT_A_SERIES = "the key is not a TSDB key";
 
 /** Returns the time in an argument; -1 after an error reply. */
@@ -97,41 +94,6 @@ function createForSample(time: i64): usize {
   return e;
 }
 
-/**
- * Returns whether a sample comes from a clock that is far ahead, and would put most of the series out of its retention.
- * A series whose times are ahead of our clock anyway may count in other units, or our clock may be wrong.
- */
-function isFarAhead(series: Series, time: i64, planned: i64): bool {
-  const retention = time <= now ? <i64>0 : shorterRetention(shortestRetention(series), planned);
-  if (retention == 0) return false;
-  const isOnClock = series.count > 0 && series.newest - now <= max(retention, HOUR_MS);
-  if (!isOnClock && !Settings.isOn(Setting.SeriesFollowClock)) return false;
-  // A sensor that is only a little ahead must get in again when the series has nothing left to lose.
-  const least = series.newest >= now - retention ? MINUTE_MS : HOUR_MS;
-  return time - max(now, series.newest) > max(retention >> 1, least);
-}
-
-/** Of the series and its destinations; 0 if none has one. */
-function shortestRetention(series: Series): i64 {
-  let shortest = series.retention;
-  for (let at = series.rules; at != 0; at = Rule.at(at).next) {
-    const target = targetOf(currentDatabase(), series, Rule.at(at), false);
-    if (target != 0) shortest = shorterRetention(shortest, seriesOf(target).retention);
-  }
-  return shortest;
-}
-
-/** Returns false after an error reply. `planned` is the retention of destinations that do not exist yet, or 0. Our clock has no say in what a primary or a file has stored. */
-function takesTime(series: Series, time: i64, planned: i64): bool {
-  const usesClock = !isReplayed() && !isImportSource();
-  const oldest = usesClock ? shownFrom(series) : visibleFrom(series);
-  if (time < oldest) return refuse("Timestamp is older than retention");
-  if (!usesClock || !isFarAhead(series, time, planned)) return true;
-  return refuse(
-    "Timestamp is far ahead of the server's clock, and would put the series' samples out of retention",
-  );
-}
-
 function isIgnored(series: Series, time: i64, value: f64): bool {
   if (series.count == 0 || time < series.newest || time - series.newest > series.ignoredTime)
     return false;
@@ -162,7 +124,8 @@ function addSample(e: usize, time: i64, value: f64, chosen: Policy, journaled: u
     return false;
   }
   const isNewest = known.count == 0 || time > known.newest;
-  const old: usize = isNewest ? 0 : firstSample(known, time, time);
+  let old: usize = 0;
+  if (!isNewest) old = time == known.newest ? known.newestPtr : firstSample(known, time, time);
   if (old != 0) {
     if (!mayMerge(policy, Sample.at(old).value, value))
       return refuse(

@@ -22,7 +22,7 @@ export function compactNewest(series: Series, time: i64, value: f64): void {
     }
     if (rule.aggregator == Aggregator.Twa && !F64.isNaN(value)) finishLine(series, rule);
     rule.open = bucket;
-    rule.earlier.copyFrom(rule.summary);
+    rule.keepEarlier(rule.summary);
     rule.add(rule.summary, bucket, time, value);
   }
 }
@@ -40,7 +40,7 @@ export function compactAgain(series: Series, from: i64, to: i64, isNewestReplace
   for (let at = series.rules; at != 0; at = Rule.at(at).next) {
     const rule = Rule.at(at);
     // A counter replaces its newest sample all the time.
-    if (isNewestReplaced && rule.isWhole && rule.aggregator != Aggregator.Twa) {
+    if (isNewestReplaced && rule.canReplace) {
       rule.summary.copyFrom(rule.earlier);
       rule.add(rule.summary, rule.open, from, series.newestValue);
       // The effect must be that of `sumAgain`, which a replica takes after it has loaded the rule.
@@ -89,7 +89,7 @@ function sumAgain(series: Series, rule: Rule, bucket: i64): void {
   if (before != 0) summary.endLineAt(Sample.at(before).time, Sample.at(before).value);
   Walk.begin(series, bucket, end);
   for (let at = Walk.next(); at != 0; at = Walk.next()) {
-    if (Sample.at(at).time == series.newest) rule.earlier.copyFrom(summary);
+    if (Sample.at(at).time == series.newest) rule.keepEarlier(summary);
     rule.add(summary, bucket, Sample.at(at).time, Sample.at(at).value);
   }
   const after = hasLine ? numberAfter(series, end) : 0;

@@ -38,7 +38,7 @@ export function openSample(database: Database, series: Series): usize {
 /** Returns the newest sample that reads show, or 0. */
 export function newestSample(series: Series): usize {
   if (series.count == 0 || series.newest < shownFrom(series)) return 0;
-  return series.ptr + offsetof<Series>("newest");
+  return series.newestPtr;
 }
 
 export function get(): void {

@@ -1,0 +1,51 @@
+/** Refuses a sample that is older than the retention, or that comes from a wrong clock. The commands that add samples ask here. */
+import { now, Settings } from "../../base/frame";
+import { isImportSource, isReplayed } from "../../keyspace/import-mode";
+import { currentDatabase } from "../../keyspace/keyspace";
+import { Setting } from "../../settings";
+import { visibleFrom } from "../../structures/series/change";
+import { Rule } from "../../structures/series/rule";
+import { Series } from "../../structures/series/series";
+import { refuse, seriesOf, shorterRetention, shownFrom } from "./common";
+import { targetOf } from "./links";
+
+const MINUTE_MS: i64 = 60_000;
+const HOUR_MS: i64 = 3_600_000;
+
+/**
+ * Returns whether a sample comes from a clock that is far ahead, and would put most of the series out of its retention.
+ * A series whose times are ahead of our clock anyway may count in other units, or our clock may be wrong.
+ */
+function isFarAhead(series: Series, time: i64, planned: i64): bool {
+  const retention = time <= now ? <i64>0 : shorterRetention(shortestRetention(series), planned);
+  if (retention == 0) return false;
+  const isOnClock = series.count > 0 && series.newest - now <= max(retention, HOUR_MS);
+  if (!isOnClock && !Settings.isOn(Setting.SeriesFollowClock)) return false;
+  // A sensor that is only a little ahead must get in again when the series has nothing left to lose.
+  const least = series.newest >= now - retention ? MINUTE_MS : HOUR_MS;
+  return time - max(now, series.newest) > max(retention >> 1, least);
+}
+
+/** Of the series and its destinations; 0 if none has one. */
+function shortestRetention(series: Series): i64 {
+  let shortest = series.retention;
+  for (let at = series.rules; at != 0; at = Rule.at(at).next) {
+    const target = targetOf(currentDatabase(), series, Rule.at(at), false);
+    if (target != 0) shortest = shorterRetention(shortest, seriesOf(target).retention);
+  }
+  return shortest;
+}
+
+/**
+ * Returns false after an error reply. `planned` is the retention of destinations that do not exist yet, or 0.
+ * Our clock has no say in what a primary or a file has stored.
+ */
+export function takesTime(series: Series, time: i64, planned: i64): bool {
+  const usesClock = !isReplayed() && !isImportSource();
+  const oldest = usesClock ? shownFrom(series) : visibleFrom(series);
+  if (time < oldest) return refuse("Timestamp is older than retention");
+  if (!usesClock || !isFarAhead(series, time, planned)) return true;
+  return refuse(
+    "Timestamp is far ahead of the server's clock, and would put the series' samples out of retention",
+  );
+}
