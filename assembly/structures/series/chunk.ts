@@ -9,7 +9,7 @@
 
 import { alloc, free, roundedSize, smallerSize, usableSize } from "../../base/memory";
 import { timesPowerOfTen } from "../../protocol/double";
-import { BITS_SLACK, Bits, PEEKED_BITS } from "./bits";
+import { BITS_SLACK, Bits, lowBits, PEEKED_BITS } from "./bits";
 import { CODE_BITS_MAX, Code, Column, LARGE_ZEROS, writeException } from "./column";
 import { choosePlaces, Decimal, RAW } from "./decimals";
 
@@ -20,6 +20,13 @@ export class Sample {
 
   @inline static at(ptr: usize): Sample {
     return changetype<Sample>(ptr);
+  }
+
+  /** With a scale of 0, the integer is the value's bits. */
+  @inline set(time: i64, integer: i64, scale: f64): void {
+    this.time = time;
+    if (scale == 0) this.value = reinterpret<f64>(integer);
+    else this.value = <f64>integer / scale;
   }
 }
 
@@ -126,55 +133,49 @@ export class Chunk {
     this.bitCount = Bits.at;
   }
 
-  /** Writes all samples to `target`. Returns their end. Queries spend their time here, so all that the loop needs is in locals. */
+  /**
+   * Writes all samples to `target`. Returns their end. Queries spend their time in the inner loop, which reads usual codes.
+   * It has no calls, so that the compiler keeps its values in registers.
+   */
   decode(target: usize): usize {
     const times = this.times;
     const values = this.values;
     const base = this.ptr + HEADER;
     const end = target + <u32>this.count * SAMPLE;
-    const isRaw = this.places == RAW;
-    const scale = isRaw ? 1 : timesPowerOfTen(1, this.places);
-    const timeStep = times.step;
-    const timeUnit = times.unit;
-    const timeWidth = <u64>times.width;
-    const valueStep = values.step;
-    const valueUnit = values.unit;
-    const valueWidth = <u64>values.width;
+    const scale = this.places == RAW ? 0 : timesPowerOfTen(1, this.places);
+    // A column without bits reads as if each code began with a one, and had no length.
+    const timeOne = <u64>(times.unit == 0);
+    const valueOne = <u64>(values.unit == 0);
+    const timeBitsMin: u64 = times.unit == 0 ? 0 : <u64>times.width + 1;
+    const valueBitsMin: u64 = values.unit == 0 ? 0 : <u64>values.width + 1;
+    const timeMask = lowBits(times.width);
+    const valueMask = lowBits(values.width);
     let time = times.origin;
     let integer = values.origin;
     let position: u32 = 0;
     for (let at = target; at < end; at += SAMPLE) {
-      const timeBits = load<u64>(base + (position >> 3)) >> (position & 7);
-      const timeZeros: u64 = timeUnit == 0 ? 0 : ctz(timeBits);
-      const timeLength: u64 = timeUnit == 0 ? 0 : timeZeros + 1 + timeWidth;
-      const valueBits = timeBits >> timeLength;
-      const valueZeros: u64 = valueUnit == 0 ? 0 : ctz(valueBits);
-      const length = timeLength + (valueUnit == 0 ? 0 : valueZeros + 1 + valueWidth);
-      let isException = false;
-      if ((timeZeros | valueZeros) < LARGE_ZEROS && length <= PEEKED_BITS) {
-        time += Column.difference(
-          Column.usualMiss(timeBits, timeZeros, timeWidth),
-          timeStep,
-          timeUnit,
-        );
-        integer += Column.difference(
-          Column.usualMiss(valueBits, valueZeros, valueWidth),
-          valueStep,
-          valueUnit,
-        );
+      for (; at < end; at += SAMPLE) {
+        const timeBits = load<u64>(base + (position >> 3)) >> (position & 7);
+        const timeZeros = ctz(timeBits | timeOne);
+        const timeLength = timeZeros + timeBitsMin;
+        const valueBits = timeBits >> timeLength;
+        const valueZeros = ctz(valueBits | valueOne);
+        const length = timeLength + valueZeros + valueBitsMin;
+        if ((timeZeros | valueZeros) >= LARGE_ZEROS) break;
+        if (length > PEEKED_BITS) break;
         position += <u32>length;
-      } else {
-        Bits.begin(base, position);
-        time = times.read(time);
-        integer = values.read(integer);
-        position = Bits.at;
-        isException = Code.isException;
-        Code.isException = false;
+        time += times.difference(Column.usualMiss(timeBits, timeZeros, timeMask));
+        integer += values.difference(Column.usualMiss(valueBits, valueZeros, valueMask));
+        Sample.at(at).set(time, integer, scale);
       }
-      store<i64>(at, time);
-      if (isException) store<u64>(at, Code.miss, 8);
-      else if (isRaw) store<i64>(at, integer, 8);
-      else store<f64>(at, <f64>integer / scale, 8);
+      if (at == end) break;
+      Bits.begin(base, position);
+      time = times.read(time);
+      integer = values.read(integer);
+      position = Bits.at;
+      Sample.at(at).set(time, integer, scale);
+      if (Code.isException) store<u64>(at, Code.miss, 8);
+      Code.isException = false;
     }
     return end;
   }

@@ -74,16 +74,16 @@ export class Column {
   read(before: i64): i64 {
     if (this.unit == 0) return before + this.step;
     const miss = readMiss(<u32>ctz(Bits.peek()), this.width);
-    return Code.isException ? before : before + Column.difference(miss, this.step, this.unit);
+    return Code.isException ? before : before + this.difference(miss);
   }
 
-  /** Returns the miss in a usual code, which is at the start of `bits` and begins with so many zeros. */
-  @inline static usualMiss(bits: u64, zeros: u64, width: u64): u64 {
-    return (zeros << width) | ((bits >> (zeros + 1)) & (((<u64>1) << width) - 1));
+  /** Returns the miss in a usual code, which is at the start of `bits` and begins with so many zeros. `mask` has `width` ones. */
+  @inline static usualMiss(bits: u64, zeros: u64, mask: u64): u64 {
+    return zeros * mask + zeros + ((bits >> (zeros + 1)) & mask);
   }
 
-  @inline static difference(miss: u64, step: i64, unit: u64): i64 {
-    return step + <i64>(((miss >> 1) ^ (0 - (miss & 1))) * unit);
+  @inline difference(miss: u64): i64 {
+    return this.step + <i64>(((miss >> 1) ^ (0 - (miss & 1))) * this.unit);
   }
 
   /** Chooses the code for `count` integers at `ptr`, and makes the column empty. Returns about how many bits they will take. */

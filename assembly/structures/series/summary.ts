@@ -1,4 +1,5 @@
 /** What the samples of one bucket add up to. Queries and rules use it. */
+import { Sample } from "./chunk";
 
 /** The numbers are those in files. */
 export enum Aggregator {
@@ -93,13 +94,66 @@ export class Summary {
     }
   }
 
+  /**
+   * Does what `add` does, and with `hasLine` what `addInnerArea` and `endLineAt` do, for the decoded samples from `at` to `end`.
+   * Stops at a time outside of `from` to `to`, at NaN, and before the sum overflows. Returns where it has stopped.
+   * The summary must have a value, and no overflow. Queries spend their time here, so the sums are in locals.
+   */
+  addRun(
+    at: usize,
+    end: usize,
+    step: isize,
+    from: i64,
+    to: i64,
+    hasVariance: bool,
+    hasLine: bool,
+  ): usize {
+    const start = at;
+    let count = this.count;
+    let sum = this.sum;
+    let least = this.min;
+    let most = this.max;
+    for (; at != end; at += step) {
+      const value = Sample.at(at).value;
+      const time = Sample.at(at).time;
+      if (time < from || time > to || !(abs(sum + value) < Infinity)) break;
+      sum += value;
+      count++;
+      if (value < least) least = value;
+      if (value > most) most = value;
+    }
+    if (at == start) return at;
+    if (hasVariance) this.addRunToSpread(start, at, step);
+    if (hasLine) this.addRunToLine(start, at, step);
+    this.count = count;
+    this.sum = sum;
+    this.min = least;
+    this.max = most;
+    this.last = Sample.at(at - step).value;
+    return at;
+  }
+
+  private addRunToSpread(at: usize, end: usize, step: isize): void {
+    for (; at != end; at += step) {
+      this.count++;
+      this.addToSpread(Sample.at(at).value);
+    }
+  }
+
+  private addRunToLine(at: usize, end: usize, step: isize): void {
+    for (; at != end; at += step) {
+      this.addInnerArea(Sample.at(at).time, Sample.at(at).value);
+      this.endLineAt(Sample.at(at).time, Sample.at(at).value);
+    }
+  }
+
   private addToMean(value: f64): void {
     if (!this.hasOverflowed) this.mean = this.count == 1 ? 0 : this.sum / (this.count - 1);
     this.hasOverflowed = true;
     this.mean += value / this.count - this.mean / this.count;
   }
 
-  private addToSpread(value: f64): void {
+  @inline private addToSpread(value: f64): void {
     const distance = value - this.center;
     this.center += distance / this.count;
     this.spread += distance * (value - this.center);

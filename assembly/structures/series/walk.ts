@@ -1,6 +1,7 @@
 /** Reads the samples of a series in a span of time. There is one walk at a time. */
 import { SAMPLE, SAMPLES_BYTES, Sample } from "./chunk";
 import { Series } from "./series";
+import { Summary } from "./summary";
 
 /** The samples of the current chunk. Changes of a series use the buffer, too. */
 export const decoded: usize = memory.data(SAMPLES_BYTES, 16);
@@ -34,6 +35,13 @@ export class Walk {
     const at = Walk.at;
     Walk.at = at + Walk.step;
     return at;
+  }
+
+  /** Passes the next samples of the current chunk, as far as `Summary.addRun` takes them. Returns their count. */
+  static addRunTo(summary: Summary, from: i64, to: i64, hasVariance: bool, hasLine: bool): i32 {
+    const start = Walk.at;
+    Walk.at = summary.addRun(start, Walk.end, Walk.step, from, to, hasVariance, hasLine);
+    return abs(<i32>(Walk.at - start)) / SAMPLE;
   }
 
   private static decodeNext(): bool {

@@ -78,6 +78,7 @@ function sumUp(job: Job): bool {
   const summary = job.summary;
   const hasVariance = Query.hasVariance;
   const followsLine = Query.hasLine || Query.showsEmpty;
+  const hasFilter = Query.hasValues || Query.timeCount != 0;
   let first = job.bucket;
   let last = first == NO_BUCKET ? -1 : laterBy(first, Query.length - 1);
   for (let at = Walk.next(); at != 0; at = Walk.next()) {
@@ -91,10 +92,14 @@ function sumUp(job: Job): bool {
       if (!moveTo(job, first, time, value)) return pauseAt(job, time);
     }
     summary.add(value, hasVariance);
-    if (!followsLine || F64.isNaN(value)) continue;
-    if (summary.count == 1) extendLine(job, time, value);
-    else summary.addInnerArea(time, value);
-    summary.endLineAt(time, value);
+    if (F64.isNaN(value)) continue;
+    if (followsLine) {
+      if (summary.count == 1) extendLine(job, time, value);
+      else summary.addInnerArea(time, value);
+      summary.endLineAt(time, value);
+    }
+    if (!hasFilter && !summary.hasOverflowed)
+      Work.left -= Walk.addRunTo(summary, first, last, hasVariance, followsLine);
   }
   job.restFrom = i64.MAX_VALUE;
   job.restTo = 0;
