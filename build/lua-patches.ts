@@ -3,6 +3,7 @@
  * another C library. Each patch replaces a few instructions of one function; `wasm-dis` shows the functions by the
  * numbers used here. The encoding is that of the WebAssembly specification, "Binary Format".
  */
+import { headerBytes, signed, sizedAt, unsigned, unsignedAt, withSize } from "./wasm-bytes.ts";
 
 type Code = readonly number[];
 
@@ -96,7 +97,6 @@ const patches: readonly Patch[] = [
 
 /** The patches, and the bridge's knowledge of Lua's structures, hold for this build only. */
 const luaSha256 = "cba969b97e8a319eba8996b5df488aed5cdd22a56f2de53b42598e474014e610";
-const headerBytes = 8;
 const codeSection = 10;
 
 /** Returns the module with all patches. Throws if it is not the expected one, or a patch does not fit. */
@@ -136,36 +136,7 @@ function functionsIn(section: Buffer): Buffer[] {
   return functions;
 }
 
-/** Reads bytes that follow their number. */
-function sizedAt(source: Buffer, at: number): { bytes: Buffer; end: number } {
-  const size = unsignedAt(source, at);
-  const end = size.end + size.value;
-  return { bytes: source.subarray(size.end, end), end };
-}
-
-function withSize(bytes: Buffer): Buffer {
-  return Buffer.concat([Buffer.from(unsigned(bytes.length)), bytes]);
-}
-
 /** Returns the 8 bytes of a short text with zeros after it. */
 function textWord(text: string): bigint {
   return Buffer.from(text.padEnd(8, "\0")).readBigInt64LE();
-}
-
-// Integers are in LEB128: 7 bits in each byte, the lowest first.
-
-function unsignedAt(source: Buffer, at: number): { value: number; end: number } {
-  const byte = source.readUInt8(at);
-  if (byte < 128) return { value: byte, end: at + 1 };
-  const { value, end } = unsignedAt(source, at + 1);
-  return { value: value * 128 + (byte & 127), end };
-}
-
-function unsigned(value: number): Code {
-  return value < 128 ? [value] : [(value & 127) | 128, ...unsigned(value >>> 7)];
-}
-
-function signed(value: bigint): Code {
-  const low = Number(value & 127n);
-  return value >= -64n && value < 64n ? [low] : [low | 128, ...signed(value >> 7n)];
 }

@@ -10,9 +10,18 @@
  *
  * Another module, lua.wasm, runs scripts. It is scalar on every processor: see `lua.ts`.
  */
-import { mkdirSync, readFileSync, renameSync, rmSync, statSync, utimesSync } from "node:fs";
+import {
+  mkdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  utimesSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import { hasSimd } from "../src/engine/simd.ts";
+import { withJoinedSegments } from "./data-segments.ts";
 import { linkLua } from "./lua.ts";
 import { root, runTool } from "./tools.ts";
 
@@ -97,6 +106,7 @@ async function compileEngine(flavour: Flavour, output: string): Promise<void> {
   if (text !== undefined) flags.push("-t", text);
   const errors = await runTool("assemblyscript", "asc.js", ...flags);
   if (errors.includes("WARNING")) process.stderr.write(errors);
+  writeFileSync(output, withJoinedSegments(readFileSync(output)));
   // Without SIMD, the runtime cannot read `engine`. Its twin has the same imports.
   if (flavour !== "engine" || hasSimd()) checkImports(flavour, readFileSync(output));
   if (text !== undefined) checkRuntime(flavour, readFileSync(text, "utf8"));
@@ -143,7 +153,7 @@ export function modifiedAt(path: string): number {
 
 function newestSource(name: WasmModule): number {
   const paths = ["build/wasm.ts", "build/lua.ts", ...new Bun.Glob("assembly/**").scanSync(root)];
-  paths.push("build/lua-patches.ts");
+  paths.push("build/lua-patches.ts", "build/data-segments.ts", "build/wasm-bytes.ts");
   // The bridge uses parts of the engine, but not the other way round.
   const used = paths.filter((path) => name === "lua" || !path.includes("/lua"));
   return Math.max(...used.map((path) => modifiedAt(join(root, path))));
