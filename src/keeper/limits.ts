@@ -85,8 +85,9 @@ export const backupProofMs = 3_600_000;
 
 /** If no box claims the uplink for this long, another takes it. */
 export const uplinkVacancyMs = 5000;
-/** When it has been offline for the first time, the other boxes try the centre. They repeat that after the second. */
+/** When the uplink has been offline for this long, the other boxes try the centre. */
 export const uplinkOfflineMs = 60_000;
+/** They repeat that so often. */
 export const uplinkCheckEveryMs = 300_000;
 /** After another box has reached the centre, the runner has so long to do the same. */
 export const uplinkGraceMs = 45_000;

@@ -80,7 +80,8 @@ export class UplinkDuty {
   }
 
   /** The tool of this box has reported. */
-  onStanding(standing: UplinkStanding, nowMs: number): void {
+  onStanding(told: UplinkStanding, nowMs: number): void {
+    const standing = continued(told, this.standingAt(nowMs));
     this.report = { ...this.report, standing };
     this.note(standing, nowMs);
   }
@@ -98,8 +99,7 @@ export class UplinkDuty {
     const pauseMs = hasLasted ? uplinkRetryMsMin : Math.min(2 * retry.pauseMs, uplinkRetryMsMax);
     this.retry = { atMs: nowMs + pauseMs, pauseMs };
     const before = this.standingAt(nowMs) ?? neverStarted;
-    const state_seconds = before.state === "stopped" ? before.state_seconds : 0;
-    this.onStanding({ ...before, state: "stopped", reason: cause, state_seconds }, nowMs);
+    this.onStanding({ ...before, state: "stopped", reason: cause, state_seconds: 0 }, nowMs);
   }
 
   private claim(term: number): void {
@@ -132,6 +132,18 @@ export class UplinkDuty {
     if (nowMs >= this.outage.takeoverMs) this.claim(termOf(runner) + 1);
     else this.task = nowMs >= this.outage.checkMs ? "check" : undefined;
   }
+}
+
+/** A tool counts from its own start. Without this, restarts and takeovers would hide a long outage. */
+function continued(told: UplinkStanding, before: UplinkStanding | undefined): UplinkStanding {
+  if (before === undefined || told.state === "current") return told;
+  const stateSeconds = told.state === before.state ? before.state_seconds : 0;
+  const lagSeconds = told.sent === 0 && told.waiting > 0 ? before.lag_seconds : 0;
+  return {
+    ...told,
+    state_seconds: Math.max(told.state_seconds, stateSeconds),
+    lag_seconds: Math.max(told.lag_seconds, lagSeconds),
+  };
 }
 
 function termOf({ report }: Box): number {

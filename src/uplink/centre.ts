@@ -69,7 +69,7 @@ ${after}`;
 
 /**
  * The argument for the type is the number of words of the labels, which come first. A sample is its time and its value. One
- * that is outside of the centre's retention would be refused for ever, so it is dropped.
+ * that is outside of the centre's retention, or has a value that it cannot store, would be refused for ever. So it is dropped.
  */
 const seriesScript = `${before}
 local first, isNew = 6 + ARGV[5], redis.call('EXISTS', key) == 0
@@ -79,7 +79,7 @@ for at = first, #ARGV, 2 do
     and redis.pcall('TS.ADD', key, ARGV[at], ARGV[at + 1], 'DUPLICATE_POLICY', 'LAST', 'LABELS', unpack(ARGV, 6, first - 1))
     or redis.pcall('TS.ADD', key, ARGV[at], ARGV[at + 1], 'ON_DUPLICATE', 'LAST')
   if type(reply) ~= 'table' or not reply.err then isNew = false
-  elseif string.find(reply.err, 'retention') then dropped = dropped + 1
+  elseif string.find(reply.err, 'retention') or string.find(reply.err, 'invalid value') then dropped = dropped + 1
   else return reply end
 end
 ${after}`;

@@ -20,6 +20,7 @@ import {
   surplusOf,
 } from "./marks.ts";
 import type { Command, Entry, Look, Source, Wanted } from "./source.ts";
+import { Tally } from "./tally.ts";
 
 export interface TrackOptions {
   readonly prefix: string;
@@ -27,6 +28,7 @@ export interface TrackOptions {
   readonly batchBytes: number;
   /** Returns letters and digits that no other process chooses. */
   randomName(): string;
+  onLoss(items: number): void;
 }
 
 export interface Batch {
@@ -35,6 +37,8 @@ export interface Batch {
   readonly items: number;
   /** Nothing else was waiting. */
   readonly isLast: boolean;
+  /** The centre may have had these samples before, so it loses nothing if it drops them. */
+  readonly isRepeat: boolean;
   readonly epoch: number;
 }
 
@@ -58,6 +62,8 @@ export type Verdict =
 /** Keeps one reading of the site to about a millisecond. */
 const itemsMax = 1000;
 const itemsFirst = 64;
+/** Lua cannot pass on many more. An entry with more fails, so it goes alone: a script is not undone. */
+const wordsMax = 7900;
 /** A quiet stream gets a full look in one of so many visits, and a probe in the others. */
 const probesPerLook = 12;
 /** What RESP adds to an argument, about. */
@@ -75,21 +81,23 @@ export class Track {
   hasBacklog = true;
   /** What the centre has once it has taken all batches. Undefined until it has answered. */
   private cursors: Map<string, Mark> | undefined;
-  private head = "";
+  /** The last batch, by the same rule. */
+  head = "";
   private batches = 0;
   /** Changes whenever the cursors are doubted or replaced. Older batches and readings then mean nothing. */
   private epoch = 0;
-  private unconfirmed = { batches: 0, items: 0 };
+  private unconfirmedBatches = 0;
   private own: Entry | undefined;
   /** What the next visit reads. */
   private next: Pick<Wanted, "from" | "to"> | undefined;
   private itemsPerRead = itemsFirst;
   private needsLabels = false;
   private quiet: { readonly last: Position; probes: number } | undefined;
-  private unsent = 0;
-  private lostOfKey = 0;
-  /** Of earlier keys with this name, and what the centre has dropped. */
-  private lostBesides = 0;
+  private readonly tally: Tally;
+  /** The connection to the site on which the key last had stamps. */
+  private stampedOn: unknown;
+  /** The key was created again. If its stamps went with a connection, it may also be an older copy of the same. */
+  private isOtherKey = false;
 
   /** `isNew`: the key has appeared while the uplink ran, so all that it was ever given should arrive. */
   constructor(
@@ -98,55 +106,69 @@ export class Track {
     private isNew: boolean,
   ) {
     this.stateKey = stateKeyOf(options.prefix, source.key);
+    this.tally = new Tally(options.onLoss);
   }
 
   /** How many items the centre has not confirmed. */
   get waiting(): number {
-    return this.unsent + this.unconfirmed.items;
+    return this.tally.waiting;
   }
 
-  get lost(): number {
-    return this.lostOfKey + this.lostBesides;
-  }
-
-  *visit(): Visit {
+  /** `connection` stands for the one to the site. Without `hasRoom` on the line, the visit only counts. */
+  *visit(connection: unknown, hasRoom: boolean): Visit {
     const { source, quiet, epoch } = this;
-    if (source.probe && quiet && ++quiet.probes < probesPerLook) {
+    const maySend = hasRoom && this.isVerified;
+    const isQuiet = quiet !== undefined && !(maySend && this.hasBacklog);
+    if (source.probe && isQuiet && ++quiet.probes < probesPerLook) {
       const [reply] = yield [source.probe(quiet.last)];
       if (reply?.type === "array" && reply.items.length === 0) return { kind: "rest" };
     }
     this.quiet = undefined;
-    const { next, itemsPerRead: count, needsLabels: withLabels } = this;
-    const maySend = this.isVerified && (quiet === undefined || source.probe !== undefined);
-    const wanted = maySend && next ? { ...next, count, withLabels } : undefined;
+    const expectsItems = maySend && (!isQuiet || source.probe !== undefined);
+    const wanted = expectsItems && this.next ? this.wantedFor(this.next) : undefined;
     const reading = source.parse(yield source.read(wanted));
     if (reading.kind === "gone") this.forgetKey();
     if (reading.kind !== "look") return reading;
     // A cursor that came after the look may be ahead of its stamp, if another process is at work.
     if (epoch !== this.epoch) return { kind: "again" };
-    return yield* this.onLook(reading.look, wanted);
-  }
-
-  private *onLook(look: Look, wanted: Wanted | undefined): Visit {
+    const { look } = reading;
     if (look.stamps.length === 0) {
+      this.isOtherKey = this.stampedOn === undefined ? this.isNew : this.stampedOn === connection;
       this.forgetKey();
       return yield* this.openBranch(look, undefined);
     }
-    this.isNew = true;
+    [this.isNew, this.stampedOn] = [true, connection];
+    return yield* this.onLook(look, wanted, maySend);
+  }
+
+  private *onLook(look: Look, wanted: Wanted | undefined, maySend: boolean): Visit {
     this.checkOwn(look);
     // Until the centre answers, the stamps are the best guess of what it has.
     const cursors: Cursors =
       this.cursors ?? new Map(look.stamps.map(({ branch, mark }) => [branch, mark]));
     const start = startOf(cursors, look.stamps, this.own?.branch);
     this.continueFrom(start.mark, look);
-    if (!this.hasBacklog || !this.isVerified) {
+    if (!this.hasBacklog || !maySend) {
       this.quiet = { last: look.last, probes: 0 };
       return { kind: "rest" };
     }
-    if (this.own === undefined) return yield* this.openBranch(look, start.branch);
-    const { from, to } = nextAfter(start.mark);
-    if (wanted?.from !== from || wanted.to !== to) return { kind: "again" };
-    return yield* this.makeBatch(look, start, wanted, this.own);
+    const { own, source, epoch } = this;
+    if (own === undefined) return yield* this.openBranch(look, start.branch);
+    const needed = this.wantedFor(nextAfter(start.mark));
+    if (wanted?.from === needed.from && wanted.to === needed.to)
+      return yield* this.makeBatch(look, start, wanted, own);
+    // The start stays, or a hole that keeps growing would never be read. Our own stamp notes what is late from now on.
+    const second = source.parse(yield source.read(needed));
+    if (second.kind === "refused") return second;
+    if (second.kind === "gone" || epoch !== this.epoch) return { kind: "again" };
+    this.checkOwn(second.look);
+    const hasItems = start.mark.hole !== undefined || second.look.last > start.mark.through;
+    if (this.own === undefined || !hasItems) return { kind: "again" };
+    return yield* this.makeBatch(second.look, start, needed, own);
+  }
+
+  private wantedFor(range: Pick<Wanted, "from" | "to">): Wanted {
+    return { ...range, count: this.itemsPerRead, withLabels: this.needsLabels };
   }
 
   /** Gives up the branch by rule 4. Late samples need a new branch, too, but wait until the others are sent. */
@@ -161,13 +183,12 @@ export class Track {
     const { count, lost, hole } = withLosses(mark, look.added - (hasMore ? look.length : 0));
     this.next = nextAfter(mark);
     this.hasBacklog = hasMore || hole !== undefined;
-    this.unsent = Math.max(look.added - count, this.hasBacklog ? 1 : 0);
-    this.lostOfKey = Math.max(this.lostOfKey, lost);
+    this.tally.onMark(Math.max(look.added - count, this.hasBacklog ? 1 : 0), lost);
   }
 
   private forgetKey(): void {
-    this.lostBesides += this.lostOfKey + this.unsent;
-    this.lostOfKey = this.unsent = 0;
+    this.tally.onKeyGone();
+    if (!this.isVerified) this.tally.onDoubt();
     this.own = undefined;
   }
 
@@ -198,7 +219,7 @@ export class Track {
       this.own = { branch: own.branch, note };
       if (epoch !== this.epoch) return { kind: "again" };
     }
-    const isOtherKey = start.branch === undefined && cursors.size > 0;
+    const isOtherKey = this.isOtherKey && start.branch === undefined;
     const ofType =
       source.type === "stream"
         ? [isOtherKey ? "1" : "0"]
@@ -209,11 +230,16 @@ export class Track {
     const state = [expected, this.head, markText(mark, source.textOf), forgetOne(cursors, look)];
     this.continueFrom(mark, look);
     if (taken > 0) this.needsLabels = false;
-    this.unconfirmed.batches++;
-    this.unconfirmed.items += taken;
+    this.unconfirmedBatches++;
+    this.tally.onSent(taken);
     const keys = [this.options.prefix + source.key, this.stateKey];
-    const all = keys.concat(state, ofType, words);
-    return { kind: "send", batch: { words: all, items: taken, isLast: !this.hasBacklog, epoch } };
+    const facts = {
+      items: taken,
+      isLast: !this.hasBacklog,
+      isRepeat: wanted.to !== undefined,
+      epoch,
+    };
+    return { kind: "send", batch: { words: keys.concat(state, ofType, words), ...facts } };
   }
 
   /** Returns the first items that fill a batch, and fits the next reading to their size. */
@@ -222,7 +248,9 @@ export class Track {
     const words: string[] = [];
     let [taken, bytes] = [0, 0];
     while (taken < items.length && bytes < batchBytes) {
-      const more = this.source.wordsOf(items[taken++]!);
+      const more = this.source.wordsOf(items[taken]!);
+      if (taken > 0 && more.length > wordsMax) break;
+      taken++;
       for (const word of more) words.push(word);
       bytes += bytesOf(more);
     }
@@ -245,6 +273,7 @@ export class Track {
   doubt(): void {
     this.isVerified = false;
     this.epoch++;
+    this.tally.onDoubt();
   }
 
   /** Returns the next question that verifies the cursors. One word tells that they are unchanged. */
@@ -267,10 +296,10 @@ export class Track {
       this.quiet = undefined;
     } else if (reply.text !== this.head) {
       this.head = unknownHead;
-      return { kind: this.unconfirmed.batches === 0 ? "surprise" : "stale" };
+      return { kind: this.unconfirmedBatches === 0 ? "surprise" : "stale" };
     }
-    if (this.hasBacklog) this.quiet = undefined;
-    this.unconfirmed = { batches: 0, items: 0 };
+    this.unconfirmedBatches = 0;
+    this.tally.onVerified();
     this.isVerified = true;
     this.epoch++;
     return { kind: "taken" };
@@ -279,9 +308,8 @@ export class Track {
   onReply(batch: Batch, reply: Reply): Verdict {
     if (batch.epoch !== this.epoch) return { kind: "stale" };
     if (reply.type === "integer" && Number(reply.text) >= 0) {
-      this.lostBesides += Number(reply.text);
-      this.unconfirmed.batches--;
-      this.unconfirmed.items -= batch.items;
+      this.unconfirmedBatches--;
+      this.tally.onConfirmed(batch.items, batch.isRepeat ? 0 : Number(reply.text));
       return { kind: "taken" };
     }
     this.doubt();

@@ -7,6 +7,8 @@ import type { Source } from "../../uplink/source.ts";
 import { StreamSource } from "../../uplink/stream.ts";
 import { type Batch, type Outcome, Track, type Verdict } from "../../uplink/track.ts";
 import { Discovery } from "./discovery.ts";
+import { keysToAsk } from "./heartbeat.ts";
+import type { Failure, Key } from "./key.ts";
 import { Line } from "./line.ts";
 import type { UplinkOptions } from "./options.ts";
 import type { Connection, Peer } from "./peer.ts";
@@ -22,30 +24,6 @@ const pauseRoundsMax = 12;
 /** All keys are verified at least so often. */
 const sweepMs = 86_400_000;
 
-export interface Failure {
-  readonly end: "site" | "centre";
-  readonly reason: string;
-  /** In a row. One is usual after a slot has moved. */
-  readonly count: number;
-  untilMs: number;
-}
-
-export interface Key {
-  readonly track: Track;
-  readonly siteSlot: number;
-  readonly centreSlot: number;
-  /** On which the centre has told its cursors. */
-  connection?: Connection | undefined;
-  isAsking: boolean;
-  isVisited: boolean;
-  readings: number;
-  failure?: Failure | undefined;
-  /** When the centre last took a batch. */
-  writtenMs: number;
-  /** Since when the centre has lacked something. */
-  behindMs?: number | undefined;
-}
-
 export class Forwarder {
   readonly site: Servers;
   readonly centre: Servers;
@@ -53,11 +31,16 @@ export class Forwarder {
   readonly discovery: Discovery;
   /** By type and name. */
   readonly keys = new Map<string, Key>();
-  hasTooManyKeys = false;
   sent = 0;
-  /** By keys that no longer exist. */
-  lostWithKeys = 0;
+  lost = 0;
+  /** Of the last loss. */
+  lossyKey = "";
   private readonly due = new Set<Key>();
+  /** Keys that have waited a round for room on the line. They are looked at meanwhile, so that the figures stay true. */
+  private readonly overdue = new Set<Key>();
+  /** Why keys were refused that have got in since. Others with these reasons need not wait any longer. */
+  private readonly mended = new Set<string>();
+  private beatMs = 0;
   private visits = 0;
   /** The centre has surprised us, so all keys must be verified, though not more often than the heartbeat. */
   private isSuspect = false;
@@ -75,18 +58,21 @@ export class Forwarder {
     void this.centre.refresh();
     void this.discovery.run();
     setInterval(() => this.round(), this.options.intervalMs);
-    setInterval(() => this.keepAlive(), this.options.centre.timeoutMs / 2);
+    setInterval(() => this.beat(), this.heartbeatMs);
   }
 
   private add(name: string, type: Source["type"]): void {
     const { prefix } = this.options;
     // If the centre is the site itself, copies would be copied for ever.
     if (this.keys.has(`${type} ${name}`) || name.startsWith(prefix + prefix)) return;
-    this.hasTooManyKeys = this.keys.size >= keysMax;
-    if (this.hasTooManyKeys) return;
+    if (this.keys.size > keysMax) return;
     const source =
       type === "stream" ? new StreamSource(name, prefix) : new SeriesSource(name, prefix);
-    const options = { prefix, batchBytes: this.line.batchBytes, randomName };
+    const onLoss = (items: number): void => {
+      this.lost += items;
+      if (items > 0) this.lossyKey = name;
+    };
+    const options = { prefix, batchBytes: this.line.batchBytes, randomName, onLoss };
     const key: Key = {
       track: new Track(source, options, this.discovery.hasPassed),
       ...{ siteSlot: keyHashSlot(name), centreSlot: keyHashSlot(prefix + name) },
@@ -103,8 +89,10 @@ export class Forwarder {
     for (const peer of this.centre.primaries) void peer.open();
     for (const key of this.keys.values()) {
       if (sweeps) key.track.doubt();
-      this.due.add(key);
+      if (key.failure && this.mended.has(key.failure.reason)) key.failure.untilMs = 0;
+      (this.due.has(key) ? this.overdue : this.due).add(key);
     }
+    this.mended.clear();
     this.pump();
   }
 
@@ -112,22 +100,23 @@ export class Forwarder {
     return 2 * this.options.centre.timeoutMs;
   }
 
-  /**
-   * An idle connection asks for one key, which keeps it open in routers, and finds a dead one. The key is the last that was
-   * written, because a centre that has lost writes has lost that one.
-   */
-  private keepAlive(): void {
-    for (const { connection } of this.centre.openPeers) {
-      if (!connection || performance.now() < connection.heardMs + this.heartbeatMs) continue;
-      const keys = [...this.keys.values()].filter(
-        (each) => each.connection === connection && !each.failure,
-      );
-      const [key] = keys.sort((one, other) => other.writtenMs - one.writtenMs);
-      if (key !== undefined) {
-        key.track.doubt();
-        this.wake(key);
-      } else void this.line.send(connection, ["PING"]);
+  private beat(): void {
+    for (const peer of this.centre.openPeers) {
+      const connection = peer.connection!;
+      const keys = keysToAsk(this.keys.values(), connection, this.beatMs);
+      if (keys.length === 0) void this.line.send(connection, ["PING"]);
+      for (const key of keys) void this.recheck(key, peer, connection);
     }
+    this.beatMs = performance.now();
+  }
+
+  /** The question follows the key's batches, so the answer must name the last of them. */
+  private async recheck({ track }: Key, peer: Peer, connection: Connection): Promise<void> {
+    const { head } = track;
+    const reply = await this.line.send(connection, track.question());
+    if (reply === undefined || reply.text === head) return;
+    this.centre.note(peer, reply);
+    this.isSuspect = true;
   }
 
   private onCentreNews(): void {
@@ -144,15 +133,18 @@ export class Forwarder {
 
   /** A key with a backlog goes to the end of the queue, so that each gets its share of the line. */
   private pump(): void {
-    for (const key of this.due) {
-      if (this.visits >= visitsMax || this.line.isFull) return;
+    for (const key of this.line.isFull ? this.overdue : this.due) {
+      if (this.visits >= visitsMax) return;
       if (key.isVisited) continue;
-      this.due.delete(key);
-      void this.serve(key);
+      const hasRoom = !this.line.isFull;
+      if (!hasRoom && !this.overdue.has(key)) return;
+      if (hasRoom) this.due.delete(key);
+      this.overdue.delete(key);
+      void this.serve(key, hasRoom);
     }
   }
 
-  private async serve(key: Key): Promise<void> {
+  private async serve(key: Key, hasRoom: boolean): Promise<void> {
     const { track, failure } = key;
     const isPaused = failure !== undefined && performance.now() < failure.untilMs;
     if (isPaused && failure.end === "site") return;
@@ -162,8 +154,9 @@ export class Forwarder {
     const connection = peer?.connection;
     if (key.connection !== connection) track.doubt();
     key.connection = connection;
-    if (peer && connection && !track.isVerified && !isPaused) void this.ask(key, peer, connection);
-    const outcome = await performVisit(track.visit(), this.site, key.siteSlot);
+    if (peer && connection && !track.isVerified && !isPaused && hasRoom)
+      void this.ask(key, peer, connection);
+    const outcome = await performVisit(key, this.site, hasRoom);
     key.isVisited = false;
     this.visits--;
     if (outcome.kind === "send") void this.send(key, outcome.batch, peer, connection);
@@ -191,9 +184,8 @@ export class Forwarder {
         this.fail(key, "site", outcome.reason);
         break;
       case "gone":
-        this.lostWithKeys += track.lost;
         this.keys.delete(`${track.source.type} ${track.source.key}`);
-        this.due.delete(key);
+        for (const queue of [this.due, this.overdue]) queue.delete(key);
         key.connection = undefined;
         break;
       default:
@@ -218,21 +210,18 @@ export class Forwarder {
       connection && (await this.line.run(connection, scripts[track.source.type], batch.words));
     if (!peer || !connection || !reply) return track.doubt();
     this.centre.note(peer, reply);
+    if (reply.type === "integer" && Number(reply.text) >= 0) this.sent += batch.items;
     const verdict = track.onReply(batch, reply);
     this.onVerdict(key, verdict);
     if (verdict.kind !== "taken") {
       if (key.connection === connection) this.wake(key);
       return;
     }
-    this.sent += batch.items;
     key.writtenMs = performance.now();
     if (batch.isLast) key.behindMs = track.waiting > 0 ? performance.now() : undefined;
     if (key.failure?.end !== "centre") return;
-    // What has kept this key out, such as a full centre, may have kept others out.
-    const { reason } = key.failure;
+    this.mended.add(key.failure.reason);
     key.failure = undefined;
-    for (const { failure } of this.keys.values())
-      if (failure?.reason === reason) failure.untilMs = 0;
   }
 
   private onVerdict(key: Key, verdict: Verdict): void {

@@ -8,7 +8,8 @@ import {
   wordsOfUplink,
 } from "../../resp/uplink-info.ts";
 import { writeText } from "../../terminal/visible.ts";
-import { type Forwarder, type Key, keysMax } from "./forwarder.ts";
+import { type Forwarder, keysMax } from "./forwarder.ts";
+import type { Key } from "./key.ts";
 import type { UplinkOptions } from "./options.ts";
 
 /** An item that was read less long ago is on its usual way. */
@@ -69,12 +70,18 @@ export class Reporter {
     this.told = standing;
     if (this.options.hasProgress) return writeText(1, `${JSON.stringify(standing)}\n`);
     // A server without this command is no trouble.
-    const command = ["UPLINK", "REPORT", ...wordsOfUplink(standing).map(toByteText)];
+    const command = [
+      "UPLINK",
+      "REPORT",
+      "name",
+      this.options.prefix,
+      ...wordsOfUplink(standing).map(toByteText),
+    ];
     return Promise.all(this.forwarder.site.primaries.map((peer) => peer.connection?.call(command)));
   }
 
   private verdict(nowMs: number): Verdict {
-    const { centre, site, discovery, keys, hasTooManyKeys } = this.forwarder;
+    const { centre, site, discovery, keys } = this.forwarder;
     const all = [...keys.values()];
     const siteProblem = site.problem ?? discovery.problem;
     const ofSite = siteProblem && `the site cannot be read: ${siteProblem}`;
@@ -91,7 +98,7 @@ export class Reporter {
       const name = first.track.source.key.slice(0, shownKeyLengthMax);
       return troubled("failing", `${name}${others}: ${this.troubleOf(first)}`);
     }
-    if (hasTooManyKeys) return troubled("failing", `more than ${keysMax} keys match`);
+    if (keys.size > keysMax) return troubled("failing", `more than ${keysMax} keys match`);
     const lateMs = nowMs - graceMs;
     const isBehind = ({ track, behindMs = nowMs }: Key): boolean =>
       behindMs < lateMs || (this.state !== "current" && (track.hasBacklog || !track.isVerified));
@@ -107,11 +114,10 @@ export class Reporter {
   }
 
   private standing(verdict: Verdict, nowMs: number): UplinkStanding {
-    const { keys, sent, line, lostWithKeys } = this.forwarder;
-    let [waiting, lost, failing, behindMs] = [0, lostWithKeys, 0, nowMs];
+    const { keys, sent, line, lost } = this.forwarder;
+    let [waiting, failing, behindMs] = [0, 0, nowMs];
     for (const key of keys.values()) {
       waiting += key.track.waiting;
-      lost += key.track.lost;
       if (this.troubleOf(key) !== undefined) failing++;
       behindMs = Math.min(behindMs, key.behindMs ?? nowMs);
     }
@@ -143,12 +149,8 @@ export class Reporter {
     }
     if (lost > logged.lost && nowMs > logged.lostAtMs + logPauseMs) {
       Object.assign(logged, { lost, lostAtMs: nowMs });
-      const worst = [...this.forwarder.keys.values()].find(({ track }) => track.lost > 0)?.track;
-      const example = worst && printableUnicode(worst.source.key.slice(0, shownKeyLengthMax));
-      writeText(
-        2,
-        `So far, ${lost} entries and samples were lost unsent${example ? `, such as of ${example}` : ""}.\n`,
-      );
+      const key = printableUnicode(this.forwarder.lossyKey.slice(0, shownKeyLengthMax));
+      writeText(2, `So far, ${lost} entries and samples were lost unsent, the last of ${key}.\n`);
     }
   }
 }

@@ -8,8 +8,8 @@ import { writeText } from "../../terminal/visible.ts";
 import { reportError } from "../shared/own-options.ts";
 import { Forwarder } from "./forwarder.ts";
 import { type End, passwordVariable, readUplinkOptions, type UplinkOptions } from "./options.ts";
-import { Peer } from "./peer.ts";
 import { Reporter } from "./reporter.ts";
+import { Servers } from "./servers.ts";
 
 const HELP = `usage: atoll uplink HOST:PORT rediss://CENTRE[:PORT][/DB] --keys PATTERN --prefix PREFIX
 
@@ -33,6 +33,7 @@ Valkey or Atoll, single or a cluster. With redis:// there is no TLS.
 `;
 
 const endWithinMs = 1000;
+const checkEveryMs = 20;
 
 /** Returns an exit code, or undefined while it runs. */
 export async function uplink(argv: readonly string[]): Promise<number | undefined> {
@@ -54,12 +55,20 @@ export async function uplink(argv: readonly string[]): Promise<number | undefine
   return undefined;
 }
 
+/** A cluster may answer at its first address, and name only nodes that cannot be reached. So this waits for a primary. */
 async function check(centre: End): Promise<number> {
-  const peer = new Peer(centre.address, centre, () => undefined);
-  // The link's timers keep no process alive.
-  setInterval(() => undefined, centre.timeoutMs);
-  await peer.open();
-  if (peer.connection === undefined) return reportError("uplink", printableUnicode(peer.problem));
+  const servers = new Servers(centre.address, centre, () => undefined);
+  let hasSlots = false;
+  void servers.refresh().then(() => {
+    hasSlots = true;
+  });
+  while (
+    servers.problem === undefined &&
+    !(hasSlots && servers.primaries.some(({ connection }) => connection))
+  )
+    await Bun.sleep(checkEveryMs);
+  if (servers.problem !== undefined)
+    return reportError("uplink", printableUnicode(servers.problem));
   writeText(1, "The centre accepts the login.\n");
   return 0;
 }

@@ -1,12 +1,14 @@
 /** Runs the commands of a visit at the site, all on one connection. */
-import type { Outcome, Visit } from "../../uplink/track.ts";
+import type { Outcome } from "../../uplink/track.ts";
+import type { Key } from "./key.ts";
 import type { Servers } from "./servers.ts";
 
-export async function performVisit(visit: Visit, site: Servers, slot: number): Promise<Outcome> {
-  const peer = site.peerFor(slot);
+export async function performVisit(key: Key, site: Servers, hasRoom: boolean): Promise<Outcome> {
+  const peer = site.peerFor(key.siteSlot);
   const connection = peer?.connection;
   const broken = (): Outcome => ({ kind: "refused", reason: peer?.problem ?? "no node answers" });
   if (peer === undefined || connection === undefined) return broken();
+  const visit = key.track.visit(connection, hasRoom);
   for (let step = visit.next(); ; ) {
     if (step.done) return step.value;
     const isAlone = step.value.length === 1;

@@ -8,7 +8,7 @@ import { KeeperNews } from "./keeper-news.ts";
 import { Recorder } from "./recorder.ts";
 import { ReplicationEvents } from "./replication-events.ts";
 
-/** The last UPLINK REPORT. */
+/** The last UPLINK REPORT of one uplink. */
 interface UplinkNews {
   readonly standing: UplinkStanding;
   /** By the steady clock. */
@@ -21,7 +21,8 @@ export interface History {
   readonly recorder: Recorder;
   readonly events: EventLog;
   readonly keeper: KeeperNews;
-  uplink?: UplinkNews | undefined;
+  /** By name, the one that has reported last at the end. */
+  readonly uplinks: Map<string, UplinkNews>;
 }
 
 export function startHistory(node: DataNode, cluster: ClusterRuntime | undefined): History {
@@ -37,5 +38,5 @@ export function startHistory(node: DataNode, cluster: ClusterRuntime | undefined
     node.cron.add(ofCluster);
     node.cron.add(keeper);
   }
-  return { recorder, events, keeper };
+  return { recorder, events, keeper, uplinks: new Map() };
 }

@@ -10,7 +10,6 @@ import {
   reportsAtLeast,
 } from "../../config/reported-version.ts";
 import { escapeSeparators } from "../../resp/keeper-info.ts";
-import { agedUplink, uplinkFigures, uplinkSilenceMs } from "../../resp/uplink-info.ts";
 import { noNews } from "../history/keeper-news.ts";
 import type { AnyNode, Node } from "../node.ts";
 import { commandStatistics, errorStatistics, latencyStatistics } from "./commands.ts";
@@ -18,6 +17,7 @@ import { fields, textOf } from "./fields.ts";
 import { memory } from "./memory.ts";
 import { persistence } from "./persistence.ts";
 import { statistics } from "./statistics.ts";
+import { uplink } from "./uplink.ts";
 
 export interface Section<Parts = Node> {
   readonly name: string;
@@ -261,20 +261,6 @@ function durable(node: Node): string {
     cluster_durable_closed_clients:${facts.closedClients}
     cluster_durable_missing_disk_bytes:${facts.missingDiskBytes}
   `;
-}
-
-function uplink({ history, clock, replication }: Node): string {
-  if (history.uplink === undefined) return "";
-  const elapsedMs = clock.steadyMs() - history.uplink.toldMs;
-  // The tool reports to primaries, so its silence after a failover does not mean that it has stopped.
-  const isDemoted = replication.isReplica && !history.uplink.wasReplica;
-  if (isDemoted && elapsedMs >= uplinkSilenceMs) return "";
-  const standing = agedUplink(history.uplink.standing, elapsedMs);
-  return textOf([
-    `uplink_state:${standing.state}`,
-    `uplink_reason:${escapeSeparators(standing.reason)}`,
-    ...uplinkFigures.map((name) => `uplink_${name}:${standing[name]}`),
-  ]);
 }
 
 function keyspace(node: Node): string {

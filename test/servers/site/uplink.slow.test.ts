@@ -136,7 +136,7 @@ for (const isDurable of [true, false]) {
       ];
       expect(shown[1]).toContain('uplink-keys "events:* readings:*"');
       const commandLines = await outputOf(["ps", "-eww", "-o", "args"]);
-      expect(commandLines.split(`@${host}:${centre.port} `)).toHaveLength(2);
+      expect(commandLines.split(`//${host}:${centre.port} `)).toHaveLength(2);
       const url = `http://${site.box(2).host}:${httpPort}/metrics`;
       const metrics = await outputOf(["curl", "-sS", "--noproxy", "*", url]);
       expect(metrics).toContain('atoll_uplink_state{state="offline"} 1');

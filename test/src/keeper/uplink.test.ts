@@ -140,3 +140,14 @@ test("new settings leave the uplink with its box, and their removal ends it", ()
     undefined,
   ]);
 });
+
+test("a new tool continues the ages of an outage, until it sends", () => {
+  const { round, a, b } = siteWith("offline");
+  const told = (state, figures) => ({ ...standingOf(state), waiting: 5, sent: 0, ...figures });
+  a.onStanding(told("offline", { state_seconds: 4000, lag_seconds: 3900 }), 11_000);
+  for (const second of [11, 12, 17]) round(second, second > 11 ? gone : {});
+  b.onStanding(told("offline", {}), 21_000);
+  expect(b.standingAt(21_000)).toMatchObject({ state_seconds: 4010, lag_seconds: 3910 });
+  b.onStanding(told("behind", { sent: 1, lag_seconds: 2 }), 22_000);
+  expect(b.standingAt(22_000)).toMatchObject({ state_seconds: 0, lag_seconds: 2 });
+});

@@ -43,18 +43,30 @@ class Sender {
   /** Batches that have not reached the centre yet. */
   flying: Batch[] = [];
   sent = 0;
+  lost = 0;
+  /** Stands for the connection to the site. */
+  connection = {};
   refusal = "";
 
   constructor(key: string, type: "stream" | "series", isNew = false) {
     const source =
       type === "stream" ? new StreamSource(key, PREFIX) : new SeriesSource(key, PREFIX);
-    const options = { prefix: PREFIX, batchBytes: 200, randomName: () => `n${++names}` };
+    const options = {
+      prefix: PREFIX,
+      batchBytes: 200,
+      randomName: () => `n${++names}`,
+      onLoss: (items) => (this.lost += items),
+    };
     this.track = new Track(source, options, isNew);
+  }
+
+  get waiting() {
+    return this.track.waiting;
   }
 
   /** `between` runs before each step at the site. */
   async visit(between?: () => Promise<unknown>) {
-    const visit = this.track.visit();
+    const visit = this.track.visit(this.connection, true);
     for (let step = visit.next(); ; ) {
       if (step.done) {
         if (step.value.kind === "send") this.flying.push(step.value.batch);
@@ -146,7 +158,7 @@ describe("a stream", () => {
     const entries = await entriesOf(centre, `${PREFIX}again`);
     expect(entries.map(([id]) => id)).toEqual("1-0 2-0 3-0 3-1 3-2 3-3 4-0 5-0".split(" "));
     expect(await valuesAt("again")).toEqual([...counting(1, 3), ...counting(1, 5)]);
-    expect(sender.track.lost).toBe(0);
+    expect(sender.lost).toBe(0);
   });
 
   test("after a failover that uses sent IDs again, loses none and repeats none that is equal", async () => {
@@ -162,6 +174,48 @@ describe("a stream", () => {
     expect(await valuesAt("failover")).toEqual([...counting(1, 8), "new6", "new7", "8"]);
   });
 
+  test("is not repeated when the site returns to a copy from before the uplink", async () => {
+    await add("older", 1, 30);
+    const loseWrites = await siteCopy("older");
+    const sender = await new Sender("older", "stream").settle();
+    await loseWrites();
+    sender.connection = {};
+    await sender.settle();
+    expect(await valuesAt("older")).toEqual(counting(1, 30));
+  });
+
+  test("stops at an entry with too many fields, and repeats none before it", async () => {
+    await centre("XADD", `${PREFIX}wide`, "99-0", "v", "0");
+    await add("wide", 1, 5);
+    await site("XADD", "wide", "6-0", ...counting(1, 8200));
+    const sender = new Sender("wide", "stream");
+    for (let tries = 0; tries < 8; tries++) {
+      await sender.ask();
+      await sender.visit();
+      await sender.deliver();
+    }
+    expect(sender.refusal).toContain("unpack");
+    expect(await valuesAt("wide")).toEqual(counting(0, 5));
+  });
+
+  test.each([
+    ["confirmed", 0],
+    ["cut off", 3],
+  ])(
+    "that is deleted while its batch is under way, which is then %s, has lost %d",
+    async (name, lost) => {
+      await add(name, 1, 3);
+      const sender = new Sender(name, "stream");
+      await sender.ask();
+      while (sender.flying.length === 0) await sender.visit();
+      await site("DEL", name);
+      expect(await sender.visit()).toBe("gone");
+      if (name === "confirmed") await sender.deliver();
+      sender.cut();
+      expect(sender).toMatchObject({ lost, waiting: 0 });
+    },
+  );
+
   test("is not repeated when the centre has evicted only its cursor", async () => {
     await add("evicted", 1, 30);
     const sender = await new Sender("evicted", "stream").settle();
@@ -175,28 +229,28 @@ describe("a stream", () => {
     await add("lossy", 1, 10);
     await site("XTRIM", "lossy", "MAXLEN", 5);
     const first = await new Sender("lossy", "stream").settle();
-    expect(first.track).toMatchObject({ lost: 0, waiting: 0 });
+    expect(first).toMatchObject({ lost: 0, waiting: 0 });
     await add("lossy", 11, 40);
     await site("XTRIM", "lossy", "MAXLEN", 20);
     const second = new Sender("lossy", "stream");
     await second.visit();
-    expect(second.track).toMatchObject({ lost: 10, waiting: 20 });
+    expect(second).toMatchObject({ lost: 10, waiting: 20 });
     await site("XDEL", "lossy", "30-0", "40-0");
     await second.settle();
-    expect(second.track).toMatchObject({ lost: 12, waiting: 0 });
-    expect((await new Sender("lossy", "stream").settle()).track.lost).toBe(12);
+    expect(second).toMatchObject({ lost: 12, waiting: 0 });
+    expect((await new Sender("lossy", "stream").settle()).lost).toBe(12);
     await add("lossy", 41, 43);
     second.cut();
     await second.visit();
     await site("PEXPIREAT", "lossy", 1);
     await second.settle();
-    expect(second.track.lost).toBe(15);
+    expect(second.lost).toBe(15);
   });
 
   test("that appears while the uplink runs has lost what was trimmed before it was found", async () => {
     await add("young", 1, 10);
     await site("XTRIM", "young", "MAXLEN", 4);
-    expect((await new Sender("young", "stream", true).settle()).track.lost).toBe(6);
+    expect((await new Sender("young", "stream", true).settle()).lost).toBe(6);
   });
 
   test("keeps the application's groups as they are, and holds back no entry from ACKED", async () => {
@@ -276,6 +330,25 @@ describe("a series", () => {
     expect([first.sent, second.sent]).toEqual([52, 1]);
   });
 
+  test("moves on while every reading finds another late sample", async () => {
+    await put("restless", [5000]);
+    const sender = await new Sender("restless", "series").settle();
+    let [earliest, latest] = [2000, 2000];
+    for (let visits = 0; visits < 4; visits++) {
+      await sender.visit(() => put("restless", [earliest--, ++latest]));
+      await sender.deliver();
+    }
+    expect((await samplesOf(centre, `${PREFIX}restless`)).get(2000)).toBe("1");
+  });
+
+  test("drops a value that the centre cannot store, and goes on", async () => {
+    for (const key of ["large", "sums"]) await site("TS.CREATE", key);
+    await site("TS.CREATERULE", "large", "sums", "AGGREGATION", "sum", 10);
+    await put("large", [1, 2, 11, 21], 1.7e308);
+    const sender = await new Sender("sums", "series").settle();
+    expect([sender.lost, ...(await samplesOf(centre, `${PREFIX}sums`)).keys()]).toEqual([1, 10]);
+  });
+
   test("of averages is sent again where a late sample has changed it", async () => {
     await site("TS.CREATE", "raw");
     await site("TS.CREATE", "mean");
@@ -290,17 +363,17 @@ describe("a series", () => {
     ]);
   });
 
-  test("counts what has left its retention unsent, and what is older than the centre's", async () => {
+  test("counts what has left its retention unsent, and passes a late sample that is too old for the centre", async () => {
     await site("TS.CREATE", "short", "RETENTION", 10);
     await put("short", [100]);
     const sender = await new Sender("short", "series").settle();
     await put("short", [101, 102, 103, 120, 121]);
     await sender.settle();
-    expect(sender.track.lost).toBe(3);
+    expect(sender.lost).toBe(3);
     await centre("TS.ALTER", `${PREFIX}short`, "RETENTION", 2);
     await put("short", [115, 122]);
     await sender.settle();
-    expect(sender.track.lost).toBe(4);
+    expect(sender.lost).toBe(3);
     expect([...(await samplesOf(centre, `${PREFIX}short`)).keys()]).toEqual([120, 121, 122]);
   });
 });
@@ -357,7 +430,7 @@ describe("random faults", () => {
       };
       const senders = await run(random, key, "stream", write, false);
       expect(await valuesAt(key)).toEqual([...first, ...counting(1, count)]);
-      for (const { track } of senders) expect(track).toMatchObject({ lost: 0, waiting: 0 });
+      for (const sender of senders) expect(sender).toMatchObject({ lost: 0, waiting: 0 });
     });
 
     test(`no entry is skipped when the site loses writes, and uses their IDs again; seed ${seed}`, async () => {

@@ -165,8 +165,7 @@ test("a target that has more backups than stay, and the end of encryption, need 
   expect((await apply("backup-target /backups")).refusal).toContain("not encrypted");
 });
 
-const uplink =
-  "uplink-target rediss://centre\nuplink-keys a:* \xc3\xa9:*\nuplink-prefix p:\n";
+const uplink = "uplink-target rediss://centre\nuplink-keys a:* \xc3\xa9:*\nuplink-prefix p:\n";
 
 test("the lines of an uplink become options of its tool, and reach no node", async () => {
   const files = ["password", "cacert", "cert", "key"].map((name) => `uplink-${name}-file /${name}`);

@@ -166,7 +166,9 @@ test("while the line is down it reports why, what waits and what is lost, and th
   line.isDown = false;
   await uplink.untilReported({ state: "current", waiting: 0, lost: 20, sent: 15 });
   expect(await centre("XLEN", `${PREFIX}r:1`)).toBe(15);
-  await until(() => /is offline: .*were lost unsent, such as of r:1.*is current/s.test(uplink.log));
+  await until(() =>
+    /is offline: .*were lost unsent, the last of r:1.*is current/s.test(uplink.log),
+  );
 });
 
 test("a key that the centre refuses stops no other, and follows when it may", async () => {
@@ -218,4 +220,46 @@ test("a centre that has become a replica is left, so that its name can lead to t
   );
   line.targetPort = servers[1]!.port;
   await untilArrived("r:1");
+});
+
+test("the heartbeat finds an emptied centre also when another key is written first", async () => {
+  await add("r:old", 2);
+  const uplink = start(newLine().url, ["--timeout", "500ms"]);
+  await uplink.untilReported({ state: "current", keys: 1 });
+  await centre("FLUSHALL");
+  await add("r:new", 1);
+  for (const key of ["r:new", "r:old"]) await untilArrived(key);
+});
+
+test("while the line is full, the figures still follow the site", async () => {
+  const line = newLine();
+  await add("r:other", 1);
+  const uplink = start(line.url);
+  await uplink.untilReported({ state: "current", keys: 1 });
+  await add("r:large", 1);
+  await untilArrived("r:large");
+  line.stall();
+  const before = line.bytesUp;
+  await site("XADD", "r:large", "*", "v", "x".repeat(300_000));
+  await until(() => line.bytesUp > before + 300_000);
+  await add("r:other", 9, "MAXLEN", 2);
+  await uplink.untilReported({ lost: 7 });
+});
+
+test("--check fails for a cluster that names only a node which cannot be reached", async () => {
+  const args = ["--cluster-enabled", "yes", "--cluster-announce-port", `${freePort()}`];
+  const node = await startServer({ args, cluster: true });
+  ends.push(() => node.stop());
+  const client = await node.connect();
+  await client.must("CLUSTER", "ADDSLOTSRANGE", 0, 16_383).finally(() => client.close());
+  const url = `redis://127.0.0.1:${node.port}`;
+  const { code, errors } = await tool("127.0.0.1:1", url, "--keys=*", "--prefix=p:", "--check");
+  expect([code, errors]).toEqual([1, expect.stringContaining(`:${args[3]}: Connection refused`)]);
+});
+
+test("without --progress it tells the site's node, also that it has stopped", async () => {
+  const uplink = start(newLine().url, [], {}, "site");
+  await until(async () => `${await site("INFO", "uplink")}`.includes("uplink_state:current"));
+  await uplink.kill("SIGTERM");
+  expect(await site("INFO", "uplink")).toContain("uplink_state:stopped");
 });

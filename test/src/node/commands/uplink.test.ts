@@ -100,3 +100,12 @@ test.each([
   expect(await client.must("INFO", "uplink")).toContain("uplink_state:current");
   expect(await written()).toBe(before);
 });
+
+test("of several uplinks it shows the worst, and it keeps only the last eight", () => {
+  const { say, read } = start();
+  say("UPLINK REPORT name one state offline waiting 3 lost 1");
+  say("UPLINK REPORT name two state current lost 2");
+  expect(read()).toMatchObject({ state: "offline", waiting: 3, lost: 3 });
+  for (let name = 0; name < 7; name++) say(`UPLINK REPORT name ${name} state current`);
+  expect(read()).toMatchObject({ state: "current", lost: 2 });
+});
