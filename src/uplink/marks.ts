@@ -83,7 +83,7 @@ export function parseStamp(branch: string, note: string, late?: Span): Stamp | u
   return mark && { branch, note, mark: { ...mark, hole: late }, base: Number(base) };
 }
 
-/** A branch is named `number.random`. The numbers of a key's branches grow. */
+/** A branch is named `number.` with a tag of the key's name and a random part. The numbers of a key's branches grow. */
 export function numberOf(branch: string): number {
   return Number.parseInt(branch, 10);
 }

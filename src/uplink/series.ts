@@ -58,7 +58,7 @@ export class SeriesSource implements Source {
 
   open({ branch, note }: Entry, surplus: readonly Entry[]): Command[] {
     const deletions = surplus.map((each) => this.mark("DEL", each.branch));
-    return [...deletions, [...this.mark("ADD", branch), note]];
+    return [[...this.mark("ADD", branch), note], ...deletions];
   }
 
   extend({ branch }: Entry, note: string): Command {

@@ -42,7 +42,7 @@ export interface Source {
   /** The commands run as one transaction. `parse` gets their replies. */
   read(wanted: Wanted | undefined): Command[];
   parse(replies: readonly Reply[]): Reading;
-  /** Creates a stamp, and deletes others. */
+  /** Creates a stamp, and deletes others. The first reply is 1. */
   open(stamp: Entry, surplus: readonly Entry[]): Command[];
   /** Gives a stamp another note. The reply is 1, unless the key has lost its stamps. */
   extend(stamp: Entry, note: string): Command;
@@ -52,6 +52,6 @@ export interface Source {
 
 /** Returns what the error of a reading means. */
 export function failureOf({ text }: Reply): Reading {
-  const isGone = /^WRONGTYPE|no such key|key does not exist|not a TSDB key/.test(text);
+  const isGone = /WRONGTYPE|no such key|key does not exist|not a TSDB key/.test(text);
   return isGone ? { kind: "gone" } : { kind: "refused", reason: text };
 }

@@ -45,8 +45,9 @@ export class Tally {
     this.orphans = 0;
   }
 
-  /** The centre's cursors now tell what waits. */
-  onVerified(): void {
+  /** Until the next look, batches that the centre may lack count as unsent. */
+  onVerified(hasAllBatches: boolean): void {
+    if (!hasAllBatches) this.unsent += this.unconfirmed;
     this.unconfirmed = 0;
   }
 }

@@ -3,6 +3,8 @@
  * the centre come later, as events. `marks.ts` has the rules, and `centre.ts` the other end.
  */
 import { assert } from "../base/assert.ts";
+import { latin1 } from "../base/bytes.ts";
+import { crc32 } from "../base/crc32.ts";
 import { fieldsOf, type Reply } from "../resp/reply.ts";
 import { lacksLabels, otherHead, stateKeyOf } from "./centre.ts";
 import {
@@ -14,6 +16,7 @@ import {
   type Position,
   parseMark,
   parsePosition,
+  type Stamp,
   type Start,
   stampsMax,
   startOf,
@@ -77,7 +80,7 @@ export class Track {
   readonly stateKey: string;
   /** The centre has told its cursors, and has done nothing unexpected since. Only then batches are made. */
   isVerified = false;
-  /** The last visit has left something to send, or there was none yet. */
+  /** The last visit has left something to send, or there was none since the cursors came. */
   hasBacklog = true;
   /** What the centre has once it has taken all batches. Undefined until it has answered. */
   private cursors: Map<string, Mark> | undefined;
@@ -93,6 +96,8 @@ export class Track {
   private itemsPerRead = itemsFirst;
   private needsLabels = false;
   private quiet: { readonly last: Position; probes: number } | undefined;
+  /** Tells our stamps from those that the key has brought along from another name. */
+  private readonly nameTag: string;
   private readonly tally: Tally;
   /** The connection to the site on which the key last had stamps. */
   private stampedOn: unknown;
@@ -106,6 +111,7 @@ export class Track {
     private isNew: boolean,
   ) {
     this.stateKey = stateKeyOf(options.prefix, source.key);
+    this.nameTag = (crc32(latin1(source.key), 0) & 0xffff).toString(16).padStart(4, "0");
     this.tally = new Tally(options.onLoss);
   }
 
@@ -121,7 +127,8 @@ export class Track {
     const isQuiet = quiet !== undefined && !(maySend && this.hasBacklog);
     if (source.probe && isQuiet && ++quiet.probes < probesPerLook) {
       const [reply] = yield [source.probe(quiet.last)];
-      if (reply?.type === "array" && reply.items.length === 0) return { kind: "rest" };
+      if (reply?.type === "array" && reply.items.length === 0 && epoch === this.epoch)
+        return { kind: "rest" };
     }
     this.quiet = undefined;
     const expectsItems = maySend && (!isQuiet || source.probe !== undefined);
@@ -132,10 +139,17 @@ export class Track {
     // A cursor that came after the look may be ahead of its stamp, if another process is at work.
     if (epoch !== this.epoch) return { kind: "again" };
     const { look } = reading;
+    if (look.stamps.some((stamp) => this.isVoid(stamp, look))) {
+      // All is sent again, and the centre passes over what it has.
+      this.tally.onMark(0, 0);
+      this.forgetKey();
+      this.isNew = this.isOtherKey = false;
+      return yield* this.openBranch({ ...look, stamps: [] }, look.stamps);
+    }
     if (look.stamps.length === 0) {
       this.isOtherKey = this.stampedOn === undefined ? this.isNew : this.stampedOn === connection;
       this.forgetKey();
-      return yield* this.openBranch(look, undefined);
+      return yield* this.openBranch(look, []);
     }
     [this.isNew, this.stampedOn] = [true, connection];
     return yield* this.onLook(look, wanted, maySend);
@@ -153,7 +167,8 @@ export class Track {
       return { kind: "rest" };
     }
     const { own, source, epoch } = this;
-    if (own === undefined) return yield* this.openBranch(look, start.branch);
+    if (own === undefined)
+      return yield* this.openBranch(look, surplusOf(look.stamps, start.branch));
     const needed = this.wantedFor(nextAfter(start.mark));
     if (wanted?.from === needed.from && wanted.to === needed.to)
       return yield* this.makeBatch(look, start, wanted, own);
@@ -165,6 +180,13 @@ export class Track {
     const hasItems = start.mark.hole !== undefined || second.look.last > start.mark.through;
     if (this.own === undefined || !hasItems) return { kind: "again" };
     return yield* this.makeBatch(second.look, start, needed, own);
+  }
+
+  /** True after RENAME or COPY, and after an XSETID that lets new entries have IDs which were passed already. */
+  private isVoid({ branch, mark }: Stamp, { last }: Look): boolean {
+    return (
+      !branch.includes(`.${this.nameTag}`) || (this.source.type === "stream" && mark.through > last)
+    );
   }
 
   private wantedFor(range: Pick<Wanted, "from" | "to">): Wanted {
@@ -193,13 +215,13 @@ export class Track {
   }
 
   /** The key is then read again: a late sample that came after the look is noted only in the older stamps. */
-  private *openBranch({ stamps, added, length }: Look, needed: string | undefined): Visit {
+  private *openBranch({ stamps, added, length }: Look, surplus: readonly Stamp[]): Visit {
     const number = Math.max(0, ...stamps.map(({ branch }) => numberOf(branch))) + 1;
     const base = stamps[0]?.base ?? (this.isNew ? 0 : added - length);
     const note = this.noteOf(base, { through: nowhere, count: base, lost: 0 });
-    const own = { branch: `${number}.${this.options.randomName()}`, note };
-    const replies = yield this.source.open(own, surplusOf(stamps, needed));
-    if (replies.at(-1)?.text !== "1") return refusalOf(replies.at(-1));
+    const own = { branch: `${number}.${this.nameTag}${this.options.randomName()}`, note };
+    const [reply] = yield this.source.open(own, surplus);
+    if (reply?.text !== "1") return refusalOf(reply);
     this.own = own;
     this.hasBacklog = true;
     return { kind: "again" };
@@ -293,13 +315,13 @@ export class Track {
         if (mark !== undefined) this.cursors.set(branch, mark);
       }
       this.needsLabels ||= this.head === "";
-      this.quiet = undefined;
+      this.hasBacklog = true;
     } else if (reply.text !== this.head) {
       this.head = unknownHead;
       return { kind: this.unconfirmedBatches === 0 ? "surprise" : "stale" };
     }
     this.unconfirmedBatches = 0;
-    this.tally.onVerified();
+    this.tally.onVerified(reply.type !== "array");
     this.isVerified = true;
     this.epoch++;
     return { kind: "taken" };

@@ -11,6 +11,7 @@ import {
   willChange,
 } from "../../keyspace/keyspace";
 import { notify } from "../../keyspace/notify";
+import { beforeQuietWrite } from "../../keyspace/watch";
 import { parseDouble, parsedDouble } from "../../protocol/double";
 import { parsedInt64, parseInt64 } from "../../protocol/number";
 import {
@@ -77,6 +78,16 @@ export function requireSeries(e: usize): bool {
 /** Must be called before a series changes. Returns it, or the copy that has taken its place because a query uses it. */
 export function changeSeries(e: usize): Series {
   willChange(currentDatabase(), slotOf(Entry.keyPtr(e), Entry.keyLength(e)), e);
+  return unshared(e);
+}
+
+/** As `changeSeries`, for a change that WATCH and tracking ignore. */
+export function changeQuietly(e: usize): Series {
+  beforeQuietWrite(currentDatabase(), slotOf(Entry.keyPtr(e), Entry.keyLength(e)), e);
+  return unshared(e);
+}
+
+function unshared(e: usize): Series {
   const series = seriesOf(e);
   if (series.users == 1) return series;
   const copy = series.copy();

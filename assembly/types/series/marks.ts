@@ -11,7 +11,7 @@ import { Series } from "../../structures/series/series";
 import { countSamples, firstSample } from "../../structures/series/walk";
 import { DirtyCount } from "../dirty";
 import {
-  changeSeries,
+  changeQuietly,
   ensureRoom,
   findSeries,
   naturalAt,
@@ -45,7 +45,7 @@ export function mark(): void {
     return;
   }
   if (!ensureRoom(MARKS_BYTES_MAX, known.copyBytes)) return;
-  const series = changeSeries(e);
+  const series = changeQuietly(e);
   if (series.marks == 0) beginMarks(series);
   else Journal.verbatim(currentDatabase().index);
   const marks = Marks.at(series.marks);

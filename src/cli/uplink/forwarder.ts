@@ -5,7 +5,7 @@ import { scripts } from "../../uplink/centre.ts";
 import { SeriesSource } from "../../uplink/series.ts";
 import type { Source } from "../../uplink/source.ts";
 import { StreamSource } from "../../uplink/stream.ts";
-import { type Batch, type Outcome, Track, type Verdict } from "../../uplink/track.ts";
+import { type Batch, bytesOf, type Outcome, Track, type Verdict } from "../../uplink/track.ts";
 import { Discovery } from "./discovery.ts";
 import { keysToAsk } from "./heartbeat.ts";
 import type { Failure, Key } from "./key.ts";
@@ -21,6 +21,8 @@ const visitsMax = 32;
 const readingsMax = 20;
 /** The pause of a key that the centre refuses doubles up to so many rounds. */
 const pauseRoundsMax = 12;
+/** A batch of this size has one large entry. */
+const largeBytes = 64 * 1024;
 /** All keys are verified at least so often. */
 const sweepMs = 86_400_000;
 
@@ -176,7 +178,10 @@ export class Forwarder {
         break;
       case "send":
       case "rest":
-        if (key.failure?.end === "site" || (track.isVerified && track.waiting === 0))
+        if (
+          key.failure?.end === "site" ||
+          (track.isVerified && !track.hasBacklog && track.waiting === 0)
+        )
           key.failure = undefined;
         if (outcome.kind === "send" && track.hasBacklog) this.due.add(key);
         break;
@@ -208,7 +213,13 @@ export class Forwarder {
     const { track } = key;
     const reply =
       connection && (await this.line.run(connection, scripts[track.source.type], batch.words));
-    if (!peer || !connection || !reply) return track.doubt();
+    if (!peer || !connection || !reply) {
+      // A server or a proxy may close the connection for that size. Without a pause, this key would keep the others out.
+      const bytes = bytesOf(batch.words);
+      if (bytes > largeBytes)
+        this.fail(key, "centre", `the connection has ended at an entry of ${bytes} bytes`);
+      return track.doubt();
+    }
     this.centre.note(peer, reply);
     if (reply.type === "integer" && Number(reply.text) >= 0) this.sent += batch.items;
     const verdict = track.onReply(batch, reply);

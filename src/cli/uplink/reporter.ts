@@ -25,6 +25,7 @@ type Verdict = Pick<UplinkStanding, "state" | "reason">;
 
 export class Reporter {
   private state: UplinkStanding["state"] | undefined;
+  private isCut = false;
   private sinceMs = performance.now();
   private told: UplinkStanding | undefined;
   private toldMs = performance.now();
@@ -45,6 +46,10 @@ export class Reporter {
     if (this.state === undefined && !isDue && !(knowsCentre && knowsSite)) return;
     const verdict = this.verdict(nowMs);
     const before = this.state;
+    // A proxy may close an idle connection, which is back at once. So it takes two checks to be offline.
+    const wasCut = this.isCut;
+    this.isCut = verdict.state === "offline";
+    if (this.isCut && !wasCut && before !== undefined) return;
     if (verdict.state !== before) [this.state, this.sinceMs] = [verdict.state, nowMs];
     const standing = this.standing(verdict, nowMs);
     this.log(standing, before, nowMs);
@@ -107,7 +112,7 @@ export class Reporter {
 
   private troubleOf({ failure, connection, centreSlot }: Key): string | undefined {
     if (failure !== undefined && failure.count >= failuresMin)
-      return `the ${failure.end} says: ${failure.reason}`;
+      return `at the ${failure.end}: ${failure.reason}`;
     const { centre } = this.forwarder;
     if (centre.problem !== undefined || (connection && !connection.loss)) return undefined;
     return centre.peerFor(centreSlot)?.trouble;

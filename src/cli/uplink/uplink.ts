@@ -75,6 +75,8 @@ async function check(centre: End): Promise<number> {
 
 function run(options: UplinkOptions): void {
   compileHostCode();
+  // Data is worth more than its log, whose reader may have ended.
+  process.stderr.on("error", () => undefined);
   const forwarder = new Forwarder(options);
   const reporter = new Reporter(forwarder, options);
   const garbage = new IdleGarbage({ youngEveryMs: 5000, allEveryMs: 300_000 });

@@ -184,6 +184,34 @@ describe("a stream", () => {
     expect(await valuesAt("older")).toEqual(counting(1, 30));
   });
 
+  test("goes on after XSETID has taken back an ID from a wrong clock", async () => {
+    await add("repaired", 1, 3);
+    await add("repaired", 9999, 9999);
+    const sender = await new Sender("repaired", "stream").settle();
+    await site("XTRIM", "repaired", "MAXLEN", 0);
+    await site("XSETID", "repaired", "3-0");
+    await add("repaired", 4, 5);
+    await sender.settle();
+    expect([sender.lost, ...(await valuesAt("repaired"))]).toEqual([
+      0,
+      "1",
+      "2",
+      "3",
+      "9999",
+      "4",
+      "5",
+    ]);
+  });
+
+  test("that is renamed arrives under its new name, and has lost nothing", async () => {
+    await add("today", 1, 9);
+    await new Sender("today", "stream").settle();
+    await site("XTRIM", "today", "MAXLEN", 2);
+    await site("RENAME", "today", "yesterday");
+    const sender = await new Sender("yesterday", "stream", true).settle();
+    expect([sender.lost, ...(await valuesAt("yesterday"))]).toEqual([0, "8", "9"]);
+  });
+
   test("stops at an entry with too many fields, and repeats none before it", async () => {
     await centre("XADD", `${PREFIX}wide`, "99-0", "v", "0");
     await add("wide", 1, 5);

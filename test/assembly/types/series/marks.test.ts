@@ -21,6 +21,14 @@ const marksOf = (session, key = "k") => session.call("TS.MARKS", key);
 const dump = (session) => Buffer.from(session.call("DUMP", "k"), "latin1");
 
 describe("the commands", () => {
+  testEngines("a mark aborts no transaction that watches its series", (session) => {
+    const watcher = new Session(session.instance);
+    run(session, "TS.CREATE k");
+    run(watcher, "WATCH k", "MULTI");
+    run(session, "TS.MARK k ADD a x", "TS.MARK k SET a y", "TS.MARK k DEL a");
+    expect(watcher.call("EXEC")).toEqual([]);
+  });
+
   testJournaled("only a change is journaled", (session) => {
     run(session, "TS.CREATE k");
     session.journalText();

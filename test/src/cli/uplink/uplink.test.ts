@@ -176,7 +176,7 @@ test("a key that the centre refuses stops no other, and follows when it may", as
   await add("r:bad\x1b", 3);
   const uplink = start(newLine().url);
   const { reason } = await uplink.untilReported({ state: "failing", failing_keys: 1 });
-  expect(reason).toMatch(/^r:bad_: the centre says: WRONGTYPE .*kind of value$/);
+  expect(reason).toMatch(/^r:bad_: at the centre: WRONGTYPE .*kind of value$/);
   await add("r:good", 3);
   await untilArrived("r:good");
   await centre("DEL", `${PREFIX}r:bad\x1b`);
@@ -190,7 +190,7 @@ test("a full site still forwards, and a full centre loses nothing", async () => 
   for (const call of [site, centre]) await call("CONFIG", "SET", "maxmemory", 1);
   const uplink = start(newLine().url);
   const { reason } = await uplink.untilReported({ state: "failing", failing_keys: 2 });
-  expect(reason).toContain("the centre says: OOM");
+  expect(reason).toContain("at the centre: OOM");
   await centre("CONFIG", "SET", "maxmemory", 0);
   await untilArrived("r:1");
   await until(async () => (await samplesOf(centre, `${PREFIX}r:2`)).size === 1);
@@ -258,8 +258,52 @@ test("--check fails for a cluster that names only a node which cannot be reached
 });
 
 test("without --progress it tells the site's node, also that it has stopped", async () => {
+  await site("UPLINK", "FORGET");
   const uplink = start(newLine().url, [], {}, "site");
   await until(async () => `${await site("INFO", "uplink")}`.includes("uplink_state:current"));
   await uplink.kill("SIGTERM");
   expect(await site("INFO", "uplink")).toContain("uplink_state:stopped");
+});
+
+test("an entry for which the centre closes the connection stops only its own stream", async () => {
+  await centre("CONFIG", "SET", "proto-max-bulk-len", "1mb");
+  ends.push(() => centre("CONFIG", "SET", "proto-max-bulk-len", "512mb"));
+  await site("XADD", "r:huge", "*", "v", "x".repeat(8 << 20));
+  const uplink = start(newLine().url);
+  await uplink.untilReported({ state: "failing", failing_keys: 1, waiting: 1 });
+  await add("r:small", 3);
+  await untilArrived("r:small");
+});
+
+test("a series that is replaced by a stream is forgotten", async () => {
+  await site("TS.ADD", "r:1", 1, 1);
+  await add("r:2", 1);
+  const uplink = start(newLine().url);
+  await uplink.untilReported({ state: "current", keys: 2 });
+  await site("DEL", "r:2");
+  await site(
+    "EVAL",
+    "redis.call('DEL', KEYS[1]) redis.call('XADD', KEYS[1], '*', 'v', 1)",
+    1,
+    "r:1",
+  );
+  await centre("DEL", `${PREFIX}r:1`);
+  await uplink.untilReported({ state: "current", keys: 1 });
+});
+
+test("it goes on when nobody reads its log", async () => {
+  const words = [
+    `127.0.0.1:${servers[0]!.port}`,
+    newLine().url,
+    "--keys=r:*",
+    `--prefix=${PREFIX}`,
+  ];
+  const command = [...atollCommand(), "uplink", ...words, "--interval=20ms"];
+  const child = Bun.spawn(command, { stdio: ["ignore", "ignore", "pipe"] });
+  ends.push(() => child.kill("SIGKILL"));
+  await child.stderr.cancel();
+  await site("UPLINK", "FORGET");
+  await until(async () => `${await site("INFO", "uplink")}`.includes("uplink_state:current"));
+  await add("r:1", 1);
+  await untilArrived("r:1");
 });
