@@ -1,6 +1,7 @@
 /** Performs what the tracks of all keys ask for: visits each key once in a round, and again while it has a backlog. */
 import { unreachable } from "../../base/assert.ts";
 import { keyHashSlot } from "../../base/hash-slot.ts";
+import { TrafficGarbage } from "../../io/process/garbage-collection.ts";
 import { scripts } from "../../uplink/centre.ts";
 import { SeriesSource } from "../../uplink/series.ts";
 import type { Source } from "../../uplink/source.ts";
@@ -21,6 +22,8 @@ const visitsMax = 32;
 const readingsMax = 20;
 /** The pause of a key that the centre refuses doubles up to so many rounds. */
 const pauseRoundsMax = 12;
+/** About what a visit and an item leave, of which one part in so many outlives a collection. The runtime alone collects too late. */
+const [visitGarbageBytes, itemGarbageBytes, oldGarbageShare] = [16_000, 1000, 4];
 /** A batch of this size has one large entry. */
 const largeBytes = 64 * 1024;
 /** All keys are verified at least so often. */
@@ -43,6 +46,7 @@ export class Forwarder {
   /** Why keys were refused that have got in since. Others with these reasons need not wait any longer. */
   private readonly mended = new Set<string>();
   private beatMs = 0;
+  private readonly garbage = new TrafficGarbage(setImmediate);
   private visits = 0;
   /** The centre has surprised us, so all keys must be verified, though not more often than the heartbeat. */
   private isSuspect = false;
@@ -162,6 +166,9 @@ export class Forwarder {
     key.isVisited = false;
     this.visits--;
     if (outcome.kind === "send") void this.send(key, outcome.batch, peer, connection);
+    const garbageBytes =
+      visitGarbageBytes + (outcome.kind === "send" ? outcome.batch.items : 0) * itemGarbageBytes;
+    this.garbage.add(garbageBytes, garbageBytes / oldGarbageShare);
     this.afterVisit(key, outcome);
     this.pump();
   }

@@ -2,7 +2,6 @@
 import { messageOf } from "../../base/attempt.ts";
 import { printableUnicode } from "../../base/printable.ts";
 import { compileHostCode } from "../../io/process/compiler-policy.ts";
-import { IdleGarbage } from "../../io/process/garbage-collection.ts";
 import { uplinkReportMs } from "../../resp/uplink-info.ts";
 import { writeText } from "../../terminal/visible.ts";
 import { reportError } from "../shared/own-options.ts";
@@ -79,18 +78,12 @@ function run(options: UplinkOptions): void {
   process.stderr.on("error", () => undefined);
   const forwarder = new Forwarder(options);
   const reporter = new Reporter(forwarder, options);
-  const garbage = new IdleGarbage({ youngEveryMs: 5000, allEveryMs: 300_000 });
-  let checks = 0;
   const everyMs = Math.min(options.intervalMs, uplinkReportMs / 3);
-  const look = (): void => {
-    reporter.check();
-    garbage.check(++checks, performance.now());
-  };
-  // Halfway between two rounds, the last one has mostly ended.
+  // Between two rounds, the last one has mostly ended.
   setTimeout(
     () => {
-      look();
-      setInterval(look, everyMs);
+      reporter.check();
+      setInterval(() => reporter.check(), everyMs);
     },
     Math.min(everyMs / 2, 1000),
   );
