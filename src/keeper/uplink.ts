@@ -28,6 +28,11 @@ interface Outage {
   takeoverMs: number;
 }
 
+interface Heard {
+  readonly standing: UplinkStanding;
+  readonly atMs: number;
+}
+
 const noRetry = { atMs: -Infinity, pauseMs: 0 };
 const neverStarted: UplinkStanding = {
   ...{ state: "stopped", reason: "", state_seconds: 0, lag_seconds: 0, keys: 0 },
@@ -41,7 +46,9 @@ export class UplinkDuty {
   task: "run" | "check" | undefined;
   /** The name of the box whose claim has won. */
   runner: string | undefined;
-  private latest: { readonly standing: UplinkStanding; readonly atMs: number } | undefined;
+  private latest: Heard | undefined;
+  /** From the tool before ours, until ours has sent something. */
+  private inherited: Heard | undefined;
   private vacantMs: number | undefined;
   private outage: Outage | undefined;
   private retry = noRetry;
@@ -49,7 +56,7 @@ export class UplinkDuty {
   /** The settings have changed, and the box has ended its task. A claim stays, so that the same box continues. */
   follow(hasUplink: boolean): void {
     this.report = hasUplink ? (this.report ?? {}) : undefined;
-    if (!hasUplink) this.latest = this.runner = undefined;
+    if (!hasUplink) this.latest = this.inherited = this.runner = undefined;
     this.task = this.outage = this.vacantMs = undefined;
     this.retry = noRetry;
   }
@@ -81,7 +88,8 @@ export class UplinkDuty {
 
   /** The tool of this box has reported. */
   onStanding(told: UplinkStanding, nowMs: number): void {
-    const standing = continued(told, this.standingAt(nowMs));
+    if (told.state === "current" || told.sent > 0) this.inherited = undefined;
+    const standing = continued(told, this.inherited, nowMs);
     this.report = { ...this.report, standing };
     this.note(standing, nowMs);
   }
@@ -99,11 +107,16 @@ export class UplinkDuty {
     const pauseMs = hasLasted ? uplinkRetryMsMin : Math.min(2 * retry.pauseMs, uplinkRetryMsMax);
     this.retry = { atMs: nowMs + pauseMs, pauseMs };
     const before = this.standingAt(nowMs) ?? neverStarted;
-    this.onStanding({ ...before, state: "stopped", reason: cause, state_seconds: 0 }, nowMs);
+    const state_seconds = before.state === "stopped" ? before.state_seconds : 0;
+    const standing = { ...before, state: "stopped", reason: cause, state_seconds } as const;
+    this.inherited ??= this.latest;
+    this.report = { ...this.report, standing };
+    this.note(standing, nowMs);
   }
 
   private claim(term: number): void {
     this.report = { term };
+    this.inherited = this.latest;
     this.task = "run";
     this.outage = undefined;
     this.retry = noRetry;
@@ -135,14 +148,15 @@ export class UplinkDuty {
 }
 
 /** A tool counts from its own start. Without this, restarts and takeovers would hide a long outage. */
-function continued(told: UplinkStanding, before: UplinkStanding | undefined): UplinkStanding {
-  if (before === undefined || told.state === "current") return told;
-  const stateSeconds = told.state === before.state ? before.state_seconds : 0;
-  const lagSeconds = told.sent === 0 && told.waiting > 0 ? before.lag_seconds : 0;
+function continued(told: UplinkStanding, heard: Heard | undefined, nowMs: number): UplinkStanding {
+  if (heard === undefined) return told;
+  const { state, state_seconds, lag_seconds, waiting } = heard.standing;
+  const seconds = Math.floor((nowMs - heard.atMs) / 1000);
+  const isLagging = waiting > 0 && told.waiting > 0;
   return {
     ...told,
-    state_seconds: Math.max(told.state_seconds, stateSeconds),
-    lag_seconds: Math.max(told.lag_seconds, lagSeconds),
+    state_seconds: Math.max(told.state_seconds, told.state === state ? state_seconds + seconds : 0),
+    lag_seconds: Math.max(told.lag_seconds, isLagging ? lag_seconds + seconds : 0),
   };
 }
 

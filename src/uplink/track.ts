@@ -67,6 +67,8 @@ const itemsMax = 1000;
 const itemsFirst = 64;
 /** Lua cannot pass on many more. An entry with more fails, so it goes alone: a script is not undone. */
 const wordsMax = 7900;
+/** The ID of an entry from September 2001. */
+const firstRealTime = parsePosition("1000000000000-0");
 /** A quiet stream gets a full look in one of so many visits, and a probe in the others. */
 const probesPerLook = 12;
 /** What RESP adds to an argument, about. */
@@ -99,10 +101,6 @@ export class Track {
   /** Tells our stamps from those that the key has brought along from another name. */
   private readonly nameTag: string;
   private readonly tally: Tally;
-  /** The connection to the site on which the key last had stamps. */
-  private stampedOn: unknown;
-  /** The key was created again. If its stamps went with a connection, it may also be an older copy of the same. */
-  private isOtherKey = false;
 
   /** `isNew`: the key has appeared while the uplink ran, so all that it was ever given should arrive. */
   constructor(
@@ -120,8 +118,8 @@ export class Track {
     return this.tally.waiting;
   }
 
-  /** `connection` stands for the one to the site. Without `hasRoom` on the line, the visit only counts. */
-  *visit(connection: unknown, hasRoom: boolean): Visit {
+  /** Without `hasRoom` on the line, the visit only counts. */
+  *visit(hasRoom: boolean): Visit {
     const { source, quiet, epoch } = this;
     const maySend = hasRoom && this.isVerified;
     const isQuiet = quiet !== undefined && !(maySend && this.hasBacklog);
@@ -139,19 +137,20 @@ export class Track {
     // A cursor that came after the look may be ahead of its stamp, if another process is at work.
     if (epoch !== this.epoch) return { kind: "again" };
     const { look } = reading;
-    if (look.stamps.some((stamp) => this.isVoid(stamp, look))) {
-      // All is sent again, and the centre passes over what it has.
-      this.tally.onMark(0, 0);
+    const isRenamed = look.stamps.some(({ branch }) => !branch.includes(`.${this.nameTag}`));
+    // After XSETID, new entries can have IDs that were passed already.
+    const isSetBack =
+      source.type === "stream" && look.stamps.some(({ mark }) => mark.through > look.last);
+    if (isRenamed || isSetBack) {
       this.forgetKey();
-      this.isNew = this.isOtherKey = false;
+      this.isNew = false;
       return yield* this.openBranch({ ...look, stamps: [] }, look.stamps);
     }
     if (look.stamps.length === 0) {
-      this.isOtherKey = this.stampedOn === undefined ? this.isNew : this.stampedOn === connection;
       this.forgetKey();
       return yield* this.openBranch(look, []);
     }
-    [this.isNew, this.stampedOn] = [true, connection];
+    this.isNew = true;
     return yield* this.onLook(look, wanted, maySend);
   }
 
@@ -180,13 +179,6 @@ export class Track {
     const hasItems = start.mark.hole !== undefined || second.look.last > start.mark.through;
     if (this.own === undefined || !hasItems) return { kind: "again" };
     return yield* this.makeBatch(second.look, start, needed, own);
-  }
-
-  /** True after RENAME or COPY, and after an XSETID that lets new entries have IDs which were passed already. */
-  private isVoid({ branch, mark }: Stamp, { last }: Look): boolean {
-    return (
-      !branch.includes(`.${this.nameTag}`) || (this.source.type === "stream" && mark.through > last)
-    );
   }
 
   private wantedFor(range: Pick<Wanted, "from" | "to">): Wanted {
@@ -241,7 +233,10 @@ export class Track {
       this.own = { branch: own.branch, note };
       if (epoch !== this.epoch) return { kind: "again" };
     }
-    const isOtherKey = this.isOtherKey && start.branch === undefined;
+    // Without a common branch, the stream was created again, or is a copy from before its first stamp. An entry with the
+    // same time and content is the same in both cases. But a counter or a clock at 1970 gives equal IDs to different ones.
+    const isStranger = start.branch === undefined && cursors.size > 0;
+    const isOtherKey = isStranger && parsePosition(words[0] ?? "0-0") < firstRealTime;
     const ofType =
       source.type === "stream"
         ? [isOtherKey ? "1" : "0"]

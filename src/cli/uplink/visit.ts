@@ -8,7 +8,7 @@ export async function performVisit(key: Key, site: Servers, hasRoom: boolean): P
   const connection = peer?.connection;
   const broken = (): Outcome => ({ kind: "refused", reason: peer?.problem ?? "no node answers" });
   if (peer === undefined || connection === undefined) return broken();
-  const visit = key.track.visit(connection, hasRoom);
+  const visit = key.track.visit(hasRoom);
   for (let step = visit.next(); ; ) {
     if (step.done) return step.value;
     const isAlone = step.value.length === 1;

@@ -148,6 +148,9 @@ test("a new tool continues the ages of an outage, until it sends", () => {
   for (const second of [11, 12, 17]) round(second, second > 11 ? gone : {});
   b.onStanding(told("offline", {}), 21_000);
   expect(b.standingAt(21_000)).toMatchObject({ state_seconds: 4010, lag_seconds: 3910 });
-  b.onStanding(told("behind", { sent: 1, lag_seconds: 2 }), 22_000);
-  expect(b.standingAt(22_000)).toMatchObject({ state_seconds: 0, lag_seconds: 2 });
+  b.onEnded(false, "killed", 21_500);
+  for (let ms = 22_000; ms <= 31_000; ms += 500) b.onStanding(told("offline", { waiting: ms }), ms);
+  expect(b.standingAt(31_000)).toMatchObject({ state_seconds: 4020, lag_seconds: 3920 });
+  b.onStanding(told("behind", { sent: 1, lag_seconds: 2 }), 32_000);
+  expect(b.standingAt(32_000)).toMatchObject({ state_seconds: 0, lag_seconds: 2 });
 });

@@ -44,8 +44,6 @@ class Sender {
   flying: Batch[] = [];
   sent = 0;
   lost = 0;
-  /** Stands for the connection to the site. */
-  connection = {};
   refusal = "";
 
   constructor(key: string, type: "stream" | "series", isNew = false) {
@@ -66,7 +64,7 @@ class Sender {
 
   /** `between` runs before each step at the site. */
   async visit(between?: () => Promise<unknown>) {
-    const visit = this.track.visit(this.connection, true);
+    const visit = this.track.visit(true);
     for (let step = visit.next(); ; ) {
       if (step.done) {
         if (step.value.kind === "send") this.flying.push(step.value.batch);
@@ -151,10 +149,10 @@ describe("a stream", () => {
 
   test("that is created again with the same IDs and values follows the old one", async () => {
     await add("again", 1, 3);
-    const sender = await new Sender("again", "stream").settle();
+    await new Sender("again", "stream").settle();
     await site("DEL", "again");
     await add("again", 1, 5);
-    await sender.settle();
+    const sender = await new Sender("again", "stream").settle();
     const entries = await entriesOf(centre, `${PREFIX}again`);
     expect(entries.map(([id]) => id)).toEqual("1-0 2-0 3-0 3-1 3-2 3-3 4-0 5-0".split(" "));
     expect(await valuesAt("again")).toEqual([...counting(1, 3), ...counting(1, 5)]);
@@ -175,11 +173,10 @@ describe("a stream", () => {
   });
 
   test("is not repeated when the site returns to a copy from before the uplink", async () => {
-    await add("older", 1, 30);
+    await add("older", 1.8e12 + 1, 1.8e12 + 30, (n) => `${n - 1.8e12}`);
     const loseWrites = await siteCopy("older");
     const sender = await new Sender("older", "stream").settle();
     await loseWrites();
-    sender.connection = {};
     await sender.settle();
     expect(await valuesAt("older")).toEqual(counting(1, 30));
   });
@@ -210,6 +207,15 @@ describe("a stream", () => {
     await site("RENAME", "today", "yesterday");
     const sender = await new Sender("yesterday", "stream", true).settle();
     expect([sender.lost, ...(await valuesAt("yesterday"))]).toEqual([0, "8", "9"]);
+  });
+
+  test("that another is renamed to has lost what was waiting", async () => {
+    for (const key of ["target", "origin"]) await add(key, 1, 4);
+    await new Sender("origin", "stream").settle();
+    const sender = new Sender("target", "stream");
+    while (sender.waiting === 0) await sender.visit();
+    await site("RENAME", "origin", "target");
+    expect((await sender.settle()).lost).toBe(4);
   });
 
   test("stops at an entry with too many fields, and repeats none before it", async () => {
@@ -246,7 +252,7 @@ describe("a stream", () => {
 
   test("is not repeated when the centre has evicted only its cursor", async () => {
     await add("evicted", 1, 30);
-    const sender = await new Sender("evicted", "stream").settle();
+    const sender = await new Sender("evicted", "stream", true).settle();
     await centre("DEL", sender.track.stateKey);
     await add("evicted", 31, 32);
     await sender.settle();

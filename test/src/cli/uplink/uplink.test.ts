@@ -155,7 +155,7 @@ test("while the line is down it reports why, what waits and what is lost, and th
   await add("r:1", 5);
   const uplink = start(line.url);
   await untilArrived("r:1");
-  await uplink.untilReported({ state: "current" });
+  await uplink.untilReported({ state: "current", waiting: 0 });
   line.isDown = true;
   line.cut();
   await uplink.untilReported({ state: "offline" });
@@ -199,7 +199,7 @@ test("a full site still forwards, and a full centre loses nothing", async () => 
 test("a centre that is emptied under an open, idle connection gets all keys again", async () => {
   for (const key of ["r:1", "r:2", "r:3"]) await add(key, 2);
   const uplink = start(newLine().url, ["--timeout", "200ms"]);
-  await uplink.untilReported({ state: "current", keys: 3 });
+  await uplink.untilReported({ state: "current", keys: 3, waiting: 0 });
   await centre("FLUSHALL");
   for (const key of ["r:1", "r:2", "r:3"]) await untilArrived(key);
 });
@@ -225,7 +225,7 @@ test("a centre that has become a replica is left, so that its name can lead to t
 test("the heartbeat finds an emptied centre also when another key is written first", async () => {
   await add("r:old", 2);
   const uplink = start(newLine().url, ["--timeout", "500ms"]);
-  await uplink.untilReported({ state: "current", keys: 1 });
+  await uplink.untilReported({ state: "current", keys: 1, waiting: 0 });
   await centre("FLUSHALL");
   await add("r:new", 1);
   for (const key of ["r:new", "r:old"]) await untilArrived(key);
@@ -235,7 +235,7 @@ test("while the line is full, the figures still follow the site", async () => {
   const line = newLine();
   await add("r:other", 1);
   const uplink = start(line.url);
-  await uplink.untilReported({ state: "current", keys: 1 });
+  await uplink.untilReported({ state: "current", keys: 1, waiting: 0 });
   await add("r:large", 1);
   await untilArrived("r:large");
   line.stall();
@@ -279,7 +279,7 @@ test("a series that is replaced by a stream is forgotten", async () => {
   await site("TS.ADD", "r:1", 1, 1);
   await add("r:2", 1);
   const uplink = start(newLine().url);
-  await uplink.untilReported({ state: "current", keys: 2 });
+  await uplink.untilReported({ state: "current", keys: 2, waiting: 0 });
   await site("DEL", "r:2");
   await site(
     "EVAL",
@@ -288,7 +288,8 @@ test("a series that is replaced by a stream is forgotten", async () => {
     "r:1",
   );
   await centre("DEL", `${PREFIX}r:1`);
-  await uplink.untilReported({ state: "current", keys: 1 });
+  await untilArrived("r:1");
+  await uplink.untilReported({ state: "current", keys: 1, waiting: 0 });
 });
 
 test("it goes on when nobody reads its log", async () => {
