@@ -18,12 +18,14 @@ import { performVisit } from "./visit.ts";
 
 export const keysMax = 100_000;
 const visitsMax = 32;
+/** A visit that reads a whole batch counts as so many, because its items take memory. */
+const backlogWeight = 4;
 /** A visit needs a few readings after a change. Many in a row mean that something undoes our writes. */
 const readingsMax = 20;
 /** The pause of a key that the centre refuses doubles up to so many rounds. */
 const pauseRoundsMax = 12;
 /** About what a visit and an item leave, of which one part in so many outlives a collection. The runtime alone collects too late. */
-const [visitGarbageBytes, itemGarbageBytes, oldGarbageShare] = [16_000, 1000, 4];
+const [visitGarbageBytes, itemGarbageBytes, oldGarbageShare] = [16_000, 2000, 2];
 /** A batch of this size has one large entry. */
 const largeBytes = 64 * 1024;
 /** All keys are verified at least so often. */
@@ -155,7 +157,8 @@ export class Forwarder {
     const isPaused = failure !== undefined && performance.now() < failure.untilMs;
     if (isPaused && failure.end === "site") return;
     key.isVisited = true;
-    this.visits++;
+    const weight = track.hasBacklog ? backlogWeight : 1;
+    this.visits += weight;
     const peer = this.centre.peerFor(key.centreSlot);
     const connection = peer?.connection;
     if (key.connection !== connection) track.doubt();
@@ -164,7 +167,7 @@ export class Forwarder {
       void this.ask(key, peer, connection);
     const outcome = await performVisit(key, this.site, hasRoom);
     key.isVisited = false;
-    this.visits--;
+    this.visits -= weight;
     if (outcome.kind === "send") void this.send(key, outcome.batch, peer, connection);
     const garbageBytes =
       visitGarbageBytes + (outcome.kind === "send" ? outcome.batch.items : 0) * itemGarbageBytes;
