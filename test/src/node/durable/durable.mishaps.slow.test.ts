@@ -319,10 +319,12 @@ test.each([
   const figure = async (field: string) =>
     Number(new RegExp(`${field}:(\\d+)`).exec(String(await watcher.call("INFO")))![1]);
   await until(async () => (await figure("held_clients")) === 1);
+  // From here on only the reads of READONLY clients run. Before, the others would race with that moment.
+  await until(async () => String(await watcher.call("INFO")).includes("durable_state:waiting"));
   const connected = await figure("connected_clients");
   for (let count = 2; count <= 40; count++) {
     const client = await primary.running.connect();
-    client.send("GET large\r\n");
+    client.send("READONLY\r\nGET large\r\n");
     await until(async () => (await figure("keyspace_hits")) >= count - 1);
     client.close();
     await until(async () => (await figure("connected_clients")) === connected);
