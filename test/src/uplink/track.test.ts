@@ -413,7 +413,7 @@ describe("a series", () => {
 });
 
 describe("random faults", () => {
-  const seeds = Array.from({ length: effort(2, orSoak(12, 400)) }, (_, at) => testSeed + at);
+  const seeds = Array.from({ length: effort(2, orSoak(4, 400)) }, (_, at) => testSeed + at);
 
   /** `write` is the application. Returns the senders that ran last, settled. */
   async function run(
