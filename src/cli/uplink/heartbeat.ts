@@ -13,7 +13,7 @@ export function keysToAsk(keys: Iterable<Key>, connection: Connection, lastBeatM
   let lastBefore: Key | undefined;
   for (const key of keys) {
     if (key.connection !== connection || !key.track.isVerified) continue;
-    if (key.writtenMs >= lastBeatMs) asked.push(key);
+    if (key.writtenMs > lastBeatMs) asked.push(key);
     else if (key.writtenMs >= (lastBefore?.writtenMs ?? 0)) lastBefore = key;
   }
   return lastBefore === undefined ? asked : [...asked, lastBefore];

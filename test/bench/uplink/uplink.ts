@@ -140,8 +140,9 @@ async function idle(rig: Rig): Promise<Row[]> {
   await fill(site, "entries", 1000, 1);
   const { pid } = start();
   await untilAllHave(centre, "entries", 1000, 1);
-  await elapse(60_000);
-  const [before, beforeMs, seconds] = [await line.bytes(), cpuMsOf(pid), 600];
+  // The first heartbeat asks for each key that was written.
+  await elapse(130_000);
+  const [before, beforeMs, seconds] = [await line.bytes(), cpuMsOf(pid), 360];
   await elapse(seconds * 1000);
   const after = await line.bytes();
   const kb =
