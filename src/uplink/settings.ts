@@ -40,7 +40,11 @@ export function prefixProblem(text: string): string | undefined {
     : "may have braces only around one hash tag, such as {plant7}:";
 }
 
-export const patternsMax = 16;
+export function databaseProblem(text: string): string | undefined {
+  return /^\d{1,4}$/.test(text) ? undefined : "needs the number of a database";
+}
+
+const patternsMax = 16;
 
 export function patternsProblem(patterns: readonly string[]): string | undefined {
   return patterns.length >= 1 && patterns.length <= patternsMax && !patterns.includes("")

@@ -2,7 +2,7 @@
 
 export class Tally {
   /** At the site, and in no batch. */
-  unsent = 0;
+  private unsent = 0;
   /** In batches that the centre has not confirmed. */
   private unconfirmed = 0;
   /** Those of them whose key is gone, so that they cannot be sent again. */

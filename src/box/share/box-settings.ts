@@ -4,6 +4,7 @@ import { didYouMean } from "../../base/spelling.ts";
 import { backupSettings, pathProblem } from "../../keeper/backup-plan.ts";
 import {
   centreProblem,
+  databaseProblem,
   patternsProblem,
   prefixProblem,
   rateProblem,
@@ -34,7 +35,7 @@ const uplinkOptions: readonly (readonly [name: string, option: string, check: Ch
   ["uplink-key-file", "centre-key", pathProblem],
   ["uplink-rate", "rate", rateProblem],
   ["uplink-interval", "interval", timeProblem],
-  ["uplink-db", "db", (text) => (/^\d{1,4}$/.test(text) ? undefined : "needs a database's number")],
+  ["uplink-db", "db", databaseProblem],
 ];
 
 const checks: ReadonlyMap<string, Check> = new Map([

@@ -8,6 +8,7 @@ import { clientVariable } from "../../terminal/environment.ts";
 import {
   type Centre,
   centreProblem,
+  databaseProblem,
   parseCentre,
   parseRate,
   parseTime,
@@ -83,7 +84,7 @@ export function readUplinkOptions(argv: readonly string[]): UplinkOptions | "hel
   refuse("--rate", rate !== undefined && rateProblem(rate));
   refuse("--interval", timeProblem(interval));
   refuse("--timeout", timeProblem(timeout));
-  refuse("--db", !/^\d{1,4}$/.test(db) && "needs the number of a database");
+  refuse("--db", databaseProblem(db));
   const [centre, intervalMs, timeoutMs] = [
     parseCentre(url)!,
     parseTime(interval)!,

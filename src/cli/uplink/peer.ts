@@ -39,7 +39,7 @@ interface Request {
 
 export class Connection {
   /** When the last reply came, or the wait for one began. */
-  heardMs = performance.now();
+  private heardMs = performance.now();
   /** The scripts that the server has got on this connection. */
   readonly scripts = new Set<string>();
   private unsent: Request[] = [];

@@ -2,6 +2,7 @@
 import { messageOf } from "../../base/attempt.ts";
 import { printableUnicode } from "../../base/printable.ts";
 import { compileHostCode } from "../../io/process/compiler-policy.ts";
+import { poll } from "../../remote/poll.ts";
 import { uplinkReportMs } from "../../resp/uplink-info.ts";
 import { writeText } from "../../terminal/visible.ts";
 import { reportError } from "../shared/own-options.ts";
@@ -61,11 +62,10 @@ async function check(centre: End): Promise<number> {
   void servers.refresh().then(() => {
     hasSlots = true;
   });
-  while (
-    servers.problem === undefined &&
-    !(hasSlots && servers.primaries.some(({ connection }) => connection))
-  )
-    await Bun.sleep(checkEveryMs);
+  const isReached = (): boolean =>
+    hasSlots && servers.primaries.some(({ connection }) => connection);
+  // The attempts have their own timeouts.
+  await poll(async () => servers.problem !== undefined || isReached(), Infinity, checkEveryMs);
   if (servers.problem !== undefined)
     return reportError("uplink", printableUnicode(servers.problem));
   writeText(1, "The centre accepts the login.\n");
