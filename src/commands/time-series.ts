@@ -128,7 +128,7 @@ export const timeSeriesCommands = family(
       ...ofMarks,
     },
     {
-      ...row("marks", 2, "readonly fast", reads, "Returns the marks of a series", "key#0"),
+      ...row("marks", -2, "readonly fast", reads, "Returns the marks of a series", "key#0 [after:integer]"),
       ...ofMarks,
     },
     row(

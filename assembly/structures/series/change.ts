@@ -42,14 +42,16 @@ export function dropOutdated(series: Series): void {
 
 /** Adds a sample, or replaces the one with this time. */
 export function putSample(series: Series, time: i64, value: f64): void {
-  if (series.marks != 0) Marks.at(series.marks).record(time);
-  if (series.count == 0 || time > series.newest) append(series, time, value);
+  const count = series.count;
+  const isNewest = count == 0 || time > series.newest;
+  if (isNewest) append(series, time, value);
   else {
     const index = series.chunkFrom(time);
     const chunk = series.chunkAt(index);
     const isInPlace = time == chunk.lastTime && chunk.users == 1 && chunk.replaceLast(value);
     if (!isInPlace) insert(series, index, time, value);
   }
+  if (series.marks != 0) Marks.at(series.marks).record(time, isNewest || series.count > count);
   if (time < series.newest) return;
   series.newest = time;
   series.newestValue = value;

@@ -41,7 +41,7 @@ export class Mark {
 export class Marks {
   /** The highest time that was written, also if it is deleted; -1: none. */
   high: i64;
-  /** Grows with each sample that raises `high`. */
+  /** Grows with each new sample, but not with a new value for an old one. */
   added: i64;
   size: u32;
   count: u32;
@@ -70,10 +70,10 @@ export class Marks {
   }
 
   /** Called for each sample that is stored. */
-  record(time: i64): void {
+  record(time: i64, isNew: bool): void {
+    if (isNew) this.added++;
     if (time > this.high) {
       this.high = time;
-      this.added++;
       return;
     }
     for (let mark = this.first; mark.ptr < this.end; mark = mark.next) {

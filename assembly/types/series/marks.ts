@@ -20,7 +20,7 @@ import {
   shownFrom,
 } from "./common";
 
-/** Counts the few samples that are hidden, so that the length of the series does not matter. */
+/** Counts the samples before `from`, which are mostly few, so that the length of the series does not matter. */
 function countFrom(series: Series, from: i64): i64 {
   return series.count - countSamples(series, 0, from - 1);
 }
@@ -72,12 +72,14 @@ function beginMarks(series: Series): void {
 }
 
 export function listMarks(): void {
+  const after: i64 = argc == 2 ? -1 : naturalAt(2);
+  if (argc > 3 || (argc == 3 && after < 0)) return replySyntaxError();
   const e = findSeries(1, false);
   if (e == 0) return;
   const series = seriesOf(e);
   const marks = Marks.at(series.marks);
-  const from = shownFrom(series);
-  const count = countFrom(series, from);
+  const from = max(shownFrom(series), after + 1);
+  const count = after == i64.MAX_VALUE ? 0 : countFrom(series, from);
   replyArray(5);
   replyInt(series.marks == 0 ? count : marks.added);
   replyInt(count);

@@ -18,5 +18,5 @@ export async function expectSeries(server, key: string): Promise<void> {
   const samples = async (each) => (await server.must("TS.RANGE", each, "-", "+")).join(" ");
   expect(await samples(key)).toBe("1,21.37 5,NaN 12,2 14,1 20,0");
   expect(await samples(`${key}:max`)).toBe("0,21.37 10,2");
-  expect(await server.must("TS.MARKS", key)).toEqual([4, 5, 1, 20, [["site", "note", 5, 5]]]);
+  expect(await server.must("TS.MARKS", key)).toEqual([5, 5, 1, 20, [["site", "note", 5, 5]]]);
 }

@@ -86,6 +86,7 @@ describe("the commands", () => {
     verbatim("SET k 1", "OK"),
     ["TS.MARK k ADD a x", wrongType],
     ["TS.MARKS k", wrongType],
+    ...["-1", "x", "1 2"].map((rest) => [`TS.MARKS k ${rest}`, err("syntax error")] as const),
     ...["ADD a", "ADD a x 5", "SET a", "SET a x 5", "DEL a x", "GET a x"].map(
       (rest) => [`TS.MARK k ${rest}`, err("syntax error")] as const,
     ),
@@ -109,29 +110,34 @@ describe("the commands", () => {
 });
 
 describe("what marks record", () => {
-  testEngines("each command that stores a sample counts it, or widens all intervals", (session) => {
-    run(session, "TS.ADD k 10 1 DUPLICATE_POLICY last", "TS.ADD k 20 1", "TS.MARK k ADD a x");
-    run(session, "TS.ADD k 30 1", "TS.INCRBY k 1 TIMESTAMP 40", "TS.MADD k 50 1 k 15 1");
-    expect(marksOf(session)).toEqual([5, 6, 10, 50, [["a", "x", 15, 15]]]);
-    run(session, "TS.MARK k ADD b y", "TS.DECRBY k 1 TIMESTAMP 50", "TS.ADD k 25 1");
-    expect(message(session.call("TS.ADD", "k", 10, 2, "ON_DUPLICATE", "block"))).toContain("BLOCK");
-    expect(marksOf(session)).toEqual([
-      5,
-      7,
-      10,
-      50,
-      [
-        ["a", "x", 15, 50],
-        ["b", "y", 25, 50],
-      ],
-    ]);
-  });
+  testEngines(
+    "each command that stores a sample counts a new one, and widens all intervals for a late one",
+    (session) => {
+      run(session, "TS.ADD k 10 1 DUPLICATE_POLICY last", "TS.ADD k 20 1", "TS.MARK k ADD a x");
+      run(session, "TS.ADD k 30 1", "TS.INCRBY k 1 TIMESTAMP 40", "TS.MADD k 50 1 k 15 1");
+      expect(marksOf(session)).toEqual([6, 6, 10, 50, [["a", "x", 15, 15]]]);
+      run(session, "TS.MARK k ADD b y", "TS.DECRBY k 1 TIMESTAMP 50", "TS.ADD k 25 1");
+      expect(message(session.call("TS.ADD", "k", 10, 2, "ON_DUPLICATE", "block"))).toContain(
+        "BLOCK",
+      );
+      expect(marksOf(session)).toEqual([
+        7,
+        7,
+        10,
+        50,
+        [
+          ["a", "x", 15, 50],
+          ["b", "y", 25, 50],
+        ],
+      ]);
+    },
+  );
 
   testEngines("a time stays the highest when its sample is deleted", (session) => {
     run(session, "TS.ADD k 10 1", "TS.MARK k ADD a x", "TS.ADD k 90 1", "TS.DEL k 90 90");
     expect(marksOf(session)).toEqual([2, 1, 10, 10, [["a", "x", -1, -1]]]);
     run(session, "TS.ADD k 20 1");
-    expect(marksOf(session)).toEqual([2, 2, 10, 20, [["a", "x", 20, 20]]]);
+    expect(marksOf(session)).toEqual([3, 2, 10, 20, [["a", "x", 20, 20]]]);
   });
 
   testEngines("a rule writes and rewrites its destination", (session) => {
@@ -149,6 +155,12 @@ describe("what marks record", () => {
     run(session, "TS.MARK k ADD a x");
     fill(session, "k", 2000, 5000);
     expect(marksOf(session)).toEqual([4501, 2501, 4_499_000, 6_999_000, [["a", "x", -1, -1]]]);
+    const after = (time) => session.call("TS.MARKS", "k", time).slice(0, 4);
+    expect([0, 5_000_000, "9223372036854775807"].map(after)).toEqual([
+      [4501, 2501, 4_499_000, 6_999_000],
+      [4501, 1999, 5_001_000, 6_999_000],
+      [4501, 0, -1, -1],
+    ]);
   });
 
   testJournaled("the journal has the first count if the clock hides samples", (session) => {
@@ -176,7 +188,7 @@ describe("marks are data", () => {
     "TS.DEL k 90 90",
   ];
   const expected = [
-    2,
+    4,
     3,
     5,
     10,
@@ -191,10 +203,10 @@ describe("marks are data", () => {
 
   testEngines("a file has them as a label, which no client sees", (session) => {
     run(session, ...marked);
-    expect(dump(session).toString("latin1")).toContain("90/2/a/x/5/7/b//-1/-1/");
+    expect(dump(session).toString("latin1")).toContain("90/4/a/x/5/7/b//-1/-1/");
     const digest = session.engine.debug.digest();
     run(session, "FLUSHALL");
-    expect(restore(session, [LABEL, "90/2/a/x/5/7/b//-1/-1/", "a", "b"])).toBe("OK");
+    expect(restore(session, [LABEL, "90/4/a/x/5/7/b//-1/-1/", "a", "b"])).toBe("OK");
     loadAll(session.engine, snapshotOf(session.engine));
     expect([marksOf(session), session.engine.debug.digest()]).toEqual([expected, digest]);
     expect(infoOf(session, "k").labels).toEqual([["a", "b"]]);
@@ -256,7 +268,7 @@ describe("marks are data", () => {
   testEngines("samples that Redis has appended are counted", (session) => {
     restore(session, [LABEL, "5/1/a/x/-1/-1/"]);
     run(session, "TS.ADD k 8 1");
-    expect(marksOf(session)).toEqual([3, 4, 5, 10, [["a", "x", 8, 8]]]);
+    expect(marksOf(session)).toEqual([4, 4, 5, 10, [["a", "x", 8, 8]]]);
   });
 
   testEngines("a write during a long query keeps them", (session) => {
