@@ -12,7 +12,7 @@
  * 3. So the centre has this copy up to the lower of a branch's two positions. The branch with the highest one decides.
  * 4. A process extends only its own branch, and only while the stamp is as it has left it. So no name covers two histories.
  *
- * In a time series, a stamp also has the span of the samples that were written late. That span is sent again.
+ * In a time series, a stamp also has the span of the samples that were written late. That span is sent again, as a hole.
  */
 
 /** The time of a sample, or the ID of an entry as one number. */
@@ -42,6 +42,10 @@ export interface Stamp {
   readonly mark: Mark;
   /** How many items were gone before an uplink first saw the key. They do not count as lost. */
   readonly base: number;
+  /** How many items the key had been given when the stamp was written. */
+  readonly added: number;
+  /** Has the samples that were written late since the branch was opened. */
+  readonly late: Span | undefined;
 }
 
 /** By branch. */
@@ -76,11 +80,11 @@ export function parseMark(text: string): Mark | undefined {
   return { through: parsePosition(through), count: Number(count), lost: Number(lost), hole };
 }
 
-/** A note is `base:mark`. `late` becomes the mark's hole. */
+/** A note is `base:added:mark`. */
 export function parseStamp(branch: string, note: string, late?: Span): Stamp | undefined {
-  const [, base, text = ""] = /^(\d{1,15}):(.*)/.exec(note) ?? [];
+  const [, base, added, text = ""] = /^(\d{1,15}):(\d{1,15}):(.*)/.exec(note) ?? [];
   const mark = /^\d{1,15}\.\w+$/.test(branch) ? parseMark(text) : undefined;
-  return mark && { branch, note, mark: { ...mark, hole: late }, base: Number(base) };
+  return mark && { branch, note, mark, base: Number(base), added: Number(added), late };
 }
 
 /** A branch is named `number.` with a tag of the key's name and a random part. The numbers of a key's branches grow. */
@@ -98,11 +102,14 @@ export interface Start {
 export function startOf(cursors: Cursors, stamps: readonly Stamp[], own?: string): Start {
   const count = Math.min(...stamps.map(({ base }) => base));
   let best: Start = { mark: { through: nowhere, count, lost: 0 }, branch: undefined };
-  for (const { branch, mark: seen } of stamps) {
+  for (const { branch, mark: seen, late } of stamps) {
     const cursor = cursors.get(branch);
     if (cursor === undefined) continue;
     const lower = cursor.through <= seen.through ? cursor : seen;
-    const hole = joined(cursor.hole, branch === own ? undefined : seen.hole, lower.through);
+    const hole = joined(
+      [cursor.hole, lower.hole, branch === own ? undefined : late],
+      lower.through,
+    );
     const ahead = lower.through - best.mark.through;
     if (ahead > 0n || (ahead === 0n && widthOf(hole) < widthOf(best.mark.hole)))
       best = { mark: { ...lower, hole }, branch };
@@ -110,16 +117,13 @@ export function startOf(cursors: Cursors, stamps: readonly Stamp[], own?: string
   return best;
 }
 
-/** Returns the smallest span with both, without what follows `through`: that is sent anyway. */
-function joined(
-  one: Span | undefined,
-  other: Span | undefined,
-  through: Position,
-): Span | undefined {
-  const [first, second] = [one ?? other, other ?? one];
-  if (first === undefined || second === undefined) return undefined;
-  const from = first.from < second.from ? first.from : second.from;
-  const to = first.to > second.to ? first.to : second.to;
+/** Returns the smallest span with all, without what follows `through`: that is sent anyway. */
+function joined(spans: readonly (Span | undefined)[], through: Position): Span | undefined {
+  let [from, to] = [through + 1n, nowhere];
+  for (const span of spans) {
+    if (span !== undefined && span.from < from) from = span.from;
+    if (span !== undefined && span.to > to) to = span.to;
+  }
   return from > through ? undefined : { from, to: to < through ? to : through };
 }
 

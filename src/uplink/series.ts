@@ -35,25 +35,35 @@ export class SeriesSource implements Source {
     const { key } = this;
     const commands = [["TS.MARKS", key]];
     if (wanted === undefined) return commands;
-    const { from, to = "+", count, withLabels } = wanted;
+    const { through, hole, count, withLabels } = wanted;
+    const { from, to } = hole ?? { from: through + 1n, to: "+" };
     commands.push(["TS.RANGE", key, `${from}`, `${to}`, "COUNT", `${count}`]);
+    if (hole !== undefined) commands.push(["TS.MARKS", key, `${through}`]);
     return withLabels ? [...commands, ["TS.INFO", key]] : commands;
   }
 
-  parse(replies: readonly Reply[]): Reading {
+  parse(replies: readonly Reply[], wanted: Wanted | undefined): Reading {
     const error = replies.find(({ type }) => type === "error");
     if (error !== undefined) return failureOf(error);
-    const [state, range, info] = replies;
-    const [added, length, , newest, marks] = state!.items;
+    const [state, range, rest] = replies;
+    const [added, length, first, newest, marks] = state!.items;
     const stamps = marks!.items.flatMap(({ items }) => {
       const [name = "", note = "", from = "", to = ""] = items.map(({ text }) => text);
       if (!name.startsWith(this.owner)) return [];
       const late = from === "-1" ? undefined : { from: BigInt(from), to: BigInt(to) };
       return parseStamp(name.slice(this.owner.length), note, late) ?? [];
     });
-    const counts = { added: Number(added!.text), length: Number(length!.text) };
-    const read = { items: range?.items ?? [], labels: info ? this.labelsIn(info) : [] };
-    return { kind: "look", look: { ...counts, last: BigInt(newest!.text), stamps, ...read } };
+    const look = {
+      added: Number(added!.text),
+      length: Number(length!.text),
+      last: BigInt(newest!.text),
+      stamps,
+      isSetBack: false,
+      around: wanted?.hole && { first: BigInt(first!.text), ahead: Number(rest!.items[1]!.text) },
+      items: range?.items ?? [],
+      labels: wanted?.withLabels ? this.labelsIn(replies.at(-1)!) : [],
+    };
+    return { kind: "look", look };
   }
 
   open({ branch, note }: Entry, surplus: readonly Entry[]): Command[] {

@@ -1,6 +1,6 @@
 /** What an uplink needs of a key at the site. `stream.ts` and `series.ts` provide it for their types. */
 import type { Reply } from "../resp/reply.ts";
-import type { Position, Stamp } from "./marks.ts";
+import type { Mark, Position, Stamp } from "./marks.ts";
 
 /** Strings have one character for each byte. */
 export type Command = readonly string[];
@@ -12,16 +12,18 @@ export interface Look {
   readonly length: number;
   readonly last: Position;
   readonly stamps: readonly Stamp[];
+  /** It has, or may get, new items at positions that a stamp has passed, and no stamp notes them. */
+  readonly isSetBack: boolean;
+  /** Only with a hole: the position of the key's first item, and how many items follow `through`. */
+  readonly around?: { readonly first: Position; readonly ahead: number } | undefined;
   /** Those that were asked for, in order. Each begins with its position. */
   readonly items: readonly Reply[];
   /** Names and values, if they were asked for. */
   readonly labels: readonly string[];
 }
 
-export interface Wanted {
-  readonly from: Position;
-  /** Undefined: up to the end. */
-  readonly to: Position | undefined;
+/** The items in the hole, or without one, those after `through`. */
+export interface Wanted extends Pick<Mark, "through" | "hole"> {
   readonly count: number;
   readonly withLabels: boolean;
 }
@@ -41,7 +43,7 @@ export interface Source {
   probe?(last: Position): Command;
   /** The commands run as one transaction. `parse` gets their replies. */
   read(wanted: Wanted | undefined): Command[];
-  parse(replies: readonly Reply[]): Reading;
+  parse(replies: readonly Reply[], wanted: Wanted | undefined): Reading;
   /** Creates a stamp, and deletes others. The first reply is 1. */
   open(stamp: Entry, surplus: readonly Entry[]): Command[];
   /** Gives a stamp another note. The reply is 1, unless the key has lost its stamps. */

@@ -3,7 +3,7 @@
  * highest possible ID and never reads, so it holds back no entry from trimming or deletion with ACKED.
  */
 import { fieldsOf, isError, type Reply } from "../resp/reply.ts";
-import { nowhere, type Position, parsePosition, parseStamp } from "./marks.ts";
+import { nowhere, type Position, parsePosition, parseStamp, type Stamp } from "./marks.ts";
 import {
   type Command,
   type Entry,
@@ -51,11 +51,11 @@ export class StreamSource implements Source {
     if (wanted === undefined) return commands;
     return [
       ...commands,
-      ["XRANGE", key, this.textOf(wanted.from), "+", "COUNT", `${wanted.count}`],
+      ["XRANGE", key, this.textOf(wanted.through + 1n), "+", "COUNT", `${wanted.count}`],
     ];
   }
 
-  parse(replies: readonly Reply[]): Reading {
+  parse(replies: readonly Reply[], wanted: Wanted | undefined): Reading {
     const error = replies.find((each) => each.type === "error" && !isError(each, /^NOGROUP/));
     if (error !== undefined) return failureOf(error);
     const [info, consumers, range] = replies;
@@ -69,9 +69,15 @@ export class StreamSource implements Source {
     const length = Number(fields.get("length")?.text);
     const last = parsePosition(fields.get("last-generated-id")?.text ?? "0-0") || nowhere;
     const items = range?.items ?? [];
+    const isWhole = wanted !== undefined && items.length < wanted.count;
+    const isSetBack = stamps.some((stamp) => {
+      const { through } = stamp.mark;
+      const ahead = isWhole && wanted.through <= through ? items.length : length - 1;
+      return through > last || hidesEntries(fields, stamp, ahead);
+    });
     return {
       kind: "look",
-      look: { added: Number(added), length, last, stamps, items, labels: [] },
+      look: { added: Number(added), length, last, stamps, isSetBack, items, labels: [] },
     };
   }
 
@@ -93,4 +99,17 @@ export class StreamSource implements Source {
     const names = stamps.map(({ branch, note }) => `${branch} ${note}`);
     return ["EVAL", stampScript, "1", this.key, this.group, opens, ...names];
   }
+}
+
+/**
+ * Finds an XSETID that went back, after the IDs have passed the stamp again. At most `ahead` entries follow the stamp. If more
+ * were added since, and none of those can have been removed, the others are before it. Trimming takes the first entry first,
+ * except with ACKED and a group of the application. XDEL leaves its highest ID.
+ */
+function hidesEntries(info: Map<string, Reply>, { mark, added }: Stamp, ahead: number): boolean {
+  if (Number(info.get("entries-added")?.text) - added <= ahead) return false;
+  const ids = [info.get("first-entry")?.items[0], info.get("max-deleted-entry-id")];
+  const isPassed = (id?: Reply): boolean =>
+    id !== undefined && parsePosition(id.text) <= mark.through;
+  return info.get("groups")?.text === "1" && ids.every(isPassed);
 }

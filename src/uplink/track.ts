@@ -6,7 +6,9 @@ import { assert } from "../base/assert.ts";
 import { latin1 } from "../base/bytes.ts";
 import { crc32 } from "../base/crc32.ts";
 import { fieldsOf, type Reply } from "../resp/reply.ts";
+import { markAfter, markAt } from "./advance.ts";
 import { lacksLabels, otherHead, stateKeyOf } from "./centre.ts";
+import type { Ledger } from "./ledger.ts";
 import {
   type Cursors,
   type Mark,
@@ -31,7 +33,7 @@ export interface TrackOptions {
   readonly batchBytes: number;
   /** Returns letters and digits that no other process chooses. */
   randomName(): string;
-  onLoss(items: number): void;
+  readonly ledger: Ledger;
 }
 
 export interface Batch {
@@ -94,7 +96,7 @@ export class Track {
   private unconfirmedBatches = 0;
   private own: Entry | undefined;
   /** What the next visit reads. */
-  private next: Pick<Wanted, "from" | "to"> | undefined;
+  private next: Mark | undefined;
   private itemsPerRead = itemsFirst;
   private needsLabels = false;
   private quiet: { readonly last: Position; probes: number } | undefined;
@@ -110,7 +112,7 @@ export class Track {
   ) {
     this.stateKey = stateKeyOf(options.prefix, source.key);
     this.nameTag = (crc32(latin1(source.key), 0) & 0xffff).toString(16).padStart(4, "0");
-    this.tally = new Tally(options.onLoss);
+    this.tally = new Tally(options.ledger, source.key);
   }
 
   /** How many items the centre has not confirmed. */
@@ -131,27 +133,24 @@ export class Track {
     this.quiet = undefined;
     const expectsItems = maySend && (!isQuiet || source.probe !== undefined);
     const wanted = expectsItems && this.next ? this.wantedFor(this.next) : undefined;
-    const reading = source.parse(yield source.read(wanted));
+    const reading = source.parse(yield source.read(wanted), wanted);
     if (reading.kind === "gone") this.forgetKey();
     if (reading.kind !== "look") return reading;
     // A cursor that came after the look may be ahead of its stamp, if another process is at work.
     if (epoch !== this.epoch) return { kind: "again" };
     const { look } = reading;
     const isRenamed = look.stamps.some(({ branch }) => !branch.includes(`.${this.nameTag}`));
-    // After XSETID, new entries can have IDs that were passed already.
-    const isSetBack =
-      source.type === "stream" && look.stamps.some(({ mark }) => mark.through > look.last);
-    if (isRenamed || isSetBack) {
-      this.forgetKey();
-      this.isNew = false;
-      return yield* this.openBranch({ ...look, stamps: [] }, look.stamps);
-    }
-    if (look.stamps.length === 0) {
-      this.forgetKey();
-      return yield* this.openBranch(look, []);
-    }
+    if (isRenamed || look.isSetBack || look.stamps.length === 0) return yield* this.startOver(look);
     this.isNew = true;
     return yield* this.onLook(look, wanted, maySend);
+  }
+
+  /** The key has no stamp that holds, so it is sent from its start. */
+  private *startOver(look: Look): Visit {
+    this.forgetKey();
+    this.options.ledger.restart(look);
+    if (look.stamps.length > 0) this.isNew = false;
+    return yield* this.openBranch({ ...look, stamps: [] }, look.stamps);
   }
 
   private *onLook(look: Look, wanted: Wanted | undefined, maySend: boolean): Visit {
@@ -168,36 +167,41 @@ export class Track {
     const { own, source, epoch } = this;
     if (own === undefined)
       return yield* this.openBranch(look, surplusOf(look.stamps, start.branch));
-    const needed = this.wantedFor(nextAfter(start.mark));
-    if (wanted?.from === needed.from && wanted.to === needed.to)
+    if (wanted !== undefined && isSameRange(wanted, start.mark))
       return yield* this.makeBatch(look, start, wanted, own);
+    const needed = this.wantedFor(start.mark);
     // The start stays, or a hole that keeps growing would never be read. Our own stamp notes what is late from now on.
-    const second = source.parse(yield source.read(needed));
+    const second = source.parse(yield source.read(needed), needed);
     if (second.kind === "refused") return second;
-    if (second.kind === "gone" || epoch !== this.epoch) return { kind: "again" };
+    if (second.kind === "gone" || second.look.isSetBack || epoch !== this.epoch)
+      return { kind: "again" };
     this.checkOwn(second.look);
     const hasItems = start.mark.hole !== undefined || second.look.last > start.mark.through;
     if (this.own === undefined || !hasItems) return { kind: "again" };
     return yield* this.makeBatch(second.look, start, needed, own);
   }
 
-  private wantedFor(range: Pick<Wanted, "from" | "to">): Wanted {
-    return { ...range, count: this.itemsPerRead, withLabels: this.needsLabels };
+  private wantedFor({ through, hole }: Mark): Wanted {
+    return { through, hole, count: this.itemsPerRead, withLabels: this.needsLabels };
   }
 
   /** Gives up the branch by rule 4. Late samples need a new branch, too, but wait until the others are sent. */
   private checkOwn({ stamps }: Look): void {
     const stamp = stamps.find(({ branch }) => branch === this.own?.branch);
     const isIntact = stamp !== undefined && stamp.note === this.own?.note;
-    if (!isIntact || (stamp.mark.hole && !this.hasBacklog)) this.own = undefined;
+    if (!isIntact || (stamp.late && !this.hasBacklog)) this.own = undefined;
   }
 
   private continueFrom(mark: Mark, look: Look): void {
-    const hasMore = look.last > mark.through;
-    const { count, lost, hole } = withLosses(mark, look.added - (hasMore ? look.length : 0));
-    this.next = nextAfter(mark);
-    this.hasBacklog = hasMore || hole !== undefined;
-    this.tally.onMark(Math.max(look.added - count, this.hasBacklog ? 1 : 0), lost);
+    this.next = mark;
+    this.hasBacklog = look.last > mark.through || mark.hole !== undefined;
+    this.tally.onMark(this.withLosses(mark, look), look, this.hasBacklog);
+  }
+
+  /** The late samples of our own branch are in no hole yet. */
+  private withLosses(mark: Mark, look: Look): Mark {
+    const hasLate = look.stamps.some(({ branch, late }) => late && branch === this.own?.branch);
+    return markAt(mark, look, hasLate);
   }
 
   private forgetKey(): void {
@@ -210,7 +214,7 @@ export class Track {
   private *openBranch({ stamps, added, length }: Look, surplus: readonly Stamp[]): Visit {
     const number = Math.max(0, ...stamps.map(({ branch }) => numberOf(branch))) + 1;
     const base = stamps[0]?.base ?? (this.isNew ? 0 : added - length);
-    const note = this.noteOf(base, { through: nowhere, count: base, lost: 0 });
+    const note = this.noteOf(base, added, { through: nowhere, count: base, lost: 0 });
     const own = { branch: `${number}.${this.nameTag}${this.options.randomName()}`, note };
     const [reply] = yield this.source.open(own, surplus);
     if (reply?.text !== "1") return refusalOf(reply);
@@ -224,10 +228,10 @@ export class Track {
     assert(cursors !== undefined, "a verified track has cursors");
     const { words, taken } = this.take(look.items);
     const isWhole = taken === look.items.length && taken < wanted.count;
-    const mark = markAfter(start.mark, look, taken, isWhole);
+    const mark = this.withLosses(markAfter(start.mark, look, taken, isWhole), look);
     const stamp = look.stamps.find(({ branch }) => branch === own.branch)!;
-    if (mark.through > stamp.mark.through) {
-      const note = this.noteOf(stamp.base, mark);
+    const note = this.noteOf(stamp.base, look.added, mark);
+    if (mark.through >= stamp.mark.through && note !== own.note) {
       const [reply] = yield [source.extend(own, note)];
       if (reply?.text !== "1") return refusalOf(reply);
       this.own = { branch: own.branch, note };
@@ -253,7 +257,7 @@ export class Track {
     const facts = {
       items: taken,
       isLast: !this.hasBacklog,
-      isRepeat: wanted.to !== undefined,
+      isRepeat: wanted.hole !== undefined,
       epoch,
     };
     return { kind: "send", batch: { words: keys.concat(state, ofType, words), ...facts } };
@@ -276,8 +280,8 @@ export class Track {
     return { words, taken };
   }
 
-  private noteOf(base: number, mark: Mark): string {
-    return `${base}:${markText({ ...mark, hole: undefined }, this.source.textOf)}`;
+  private noteOf(base: number, added: number, mark: Mark): string {
+    return `${base}:${added}:${markText(mark, this.source.textOf)}`;
   }
 
   /** After a failure that one item may have caused. Those before it then pass alone. */
@@ -346,26 +350,8 @@ function refusalOf(reply: Reply | undefined): Outcome {
   return isReplaced ? { kind: "again" } : { kind: "refused", reason: reply.text };
 }
 
-function nextAfter({ through, hole }: Mark): Pick<Wanted, "from" | "to"> {
-  return hole ?? { from: through + 1n, to: undefined };
-}
-
-/** `count` items were sent or are gone. Those beyond the mark's count were never sent. */
-function withLosses(mark: Mark, count: number): Mark {
-  return count <= mark.count ? mark : { ...mark, count, lost: mark.lost + count - mark.count };
-}
-
-/** Returns the mark after the first `taken` items of the look. `isWhole`: no more were in the range that was read. */
-function markAfter(start: Mark, look: Look, taken: number, isWhole: boolean): Mark {
-  const last = isWhole ? look.last : parsePosition(look.items[taken - 1]!.items[0]!.text);
-  if (start.hole !== undefined) {
-    const { to } = start.hole;
-    return { ...start, hole: isWhole || last >= to ? undefined : { from: last + 1n, to } };
-  }
-  assert(last > start.through, "a batch moves forward");
-  const isAtEnd = last === look.last;
-  const { count, lost } = withLosses(start, look.added - (isAtEnd ? taken : look.length));
-  return { through: last, count: isAtEnd ? look.added : count + taken, lost };
+function isSameRange({ through, hole }: Wanted, mark: Mark): boolean {
+  return through === mark.through && hole?.from === mark.hole?.from && hole?.to === mark.hole?.to;
 }
 
 /** Bounds the centre's hash. Returns the oldest branch without a stamp here, or "" while there is room. */

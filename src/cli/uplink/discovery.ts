@@ -16,6 +16,8 @@ export interface DiscoveryOptions {
   readonly patterns: readonly string[];
   readonly intervalMs: number;
   onKey(key: string, type: Source["type"]): void;
+  /** After each pass that has missed nothing. */
+  onSearch(): void;
 }
 
 export class Discovery {
@@ -37,6 +39,7 @@ export class Discovery {
       const problems = await Promise.all(this.site.primaries.map((peer) => this.search(peer)));
       this.problem = problems.find(Boolean) ?? this.site.slotsRefusal;
       this.hasPassed ||= this.problem === undefined;
+      if (this.problem === undefined) this.options.onSearch();
       await Bun.sleep(Math.max(this.options.intervalMs, this.extraSteps * pauseMsPerStep));
     }
   }

@@ -3,6 +3,7 @@ import { unreachable } from "../../base/assert.ts";
 import { keyHashSlot } from "../../base/hash-slot.ts";
 import { TrafficGarbage } from "../../io/process/garbage-collection.ts";
 import { scripts } from "../../uplink/centre.ts";
+import { Ledger } from "../../uplink/ledger.ts";
 import { SeriesSource } from "../../uplink/series.ts";
 import type { Source } from "../../uplink/source.ts";
 import { StreamSource } from "../../uplink/stream.ts";
@@ -38,10 +39,8 @@ export class Forwarder {
   readonly discovery: Discovery;
   /** By type and name. */
   readonly keys = new Map<string, Key>();
+  readonly ledger = new Ledger();
   sent = 0;
-  lost = 0;
-  /** Of the last loss. */
-  lossyKey = "";
   private readonly due = new Set<Key>();
   /** Keys that have waited a round for room on the line. They are looked at meanwhile, so that the figures stay true. */
   private readonly overdue = new Set<Key>();
@@ -59,7 +58,8 @@ export class Forwarder {
     this.centre = new Servers(options.centre.address, options.centre, () => this.onCentreNews());
     this.line = new Line(options.rate, () => this.pump());
     const onKey = (key: string, type: Source["type"]): void => this.add(key, type);
-    this.discovery = new Discovery(this.site, { ...options, onKey });
+    const onSearch = (): void => this.ledger.onSearch();
+    this.discovery = new Discovery(this.site, { ...options, onKey, onSearch });
   }
 
   start(): void {
@@ -76,11 +76,7 @@ export class Forwarder {
     if (this.keys.size > keysMax) return;
     const source =
       type === "stream" ? new StreamSource(name, prefix) : new SeriesSource(name, prefix);
-    const onLoss = (items: number): void => {
-      this.lost += items;
-      if (items > 0) this.lossyKey = name;
-    };
-    const options = { prefix, batchBytes: this.line.batchBytes, randomName, onLoss };
+    const options = { prefix, batchBytes: this.line.batchBytes, randomName, ledger: this.ledger };
     const key: Key = {
       track: new Track(source, options, this.discovery.hasPassed),
       ...{ siteSlot: keyHashSlot(name), centreSlot: keyHashSlot(prefix + name) },

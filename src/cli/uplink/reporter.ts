@@ -119,8 +119,8 @@ export class Reporter {
   }
 
   private standing(verdict: Verdict, nowMs: number): UplinkStanding {
-    const { keys, sent, line, lost } = this.forwarder;
-    let [waiting, failing, behindMs] = [0, 0, nowMs];
+    const { keys, sent, line, ledger } = this.forwarder;
+    let [waiting, failing, behindMs] = [ledger.waiting, 0, nowMs];
     for (const key of keys.values()) {
       waiting += key.track.waiting;
       if (this.troubleOf(key) !== undefined) failing++;
@@ -134,7 +134,7 @@ export class Reporter {
         keys: keys.size,
         failing_keys: failing,
         waiting,
-        lost,
+        lost: ledger.lost,
         sent,
         sent_bytes: line.sentBytes,
       },
@@ -154,7 +154,7 @@ export class Reporter {
     }
     if (lost > logged.lost && nowMs > logged.lostAtMs + logPauseMs) {
       Object.assign(logged, { lost, lostAtMs: nowMs });
-      const key = printableUnicode(this.forwarder.lossyKey.slice(0, shownKeyLengthMax));
+      const key = printableUnicode(this.forwarder.ledger.lossyKey.slice(0, shownKeyLengthMax));
       writeText(2, `So far, ${lost} entries and samples were lost unsent, the last of ${key}.\n`);
     }
   }

@@ -4,6 +4,7 @@ import { Prng } from "../../../src/base/prng.ts";
 import { RespClient } from "../../../src/remote/resp-client.ts";
 import type { Reply } from "../../../src/resp/reply.ts";
 import { scripts } from "../../../src/uplink/centre.ts";
+import { Ledger, searchesToWait } from "../../../src/uplink/ledger.ts";
 import { stampsMax } from "../../../src/uplink/marks.ts";
 import { SeriesSource } from "../../../src/uplink/series.ts";
 import { StreamSource } from "../../../src/uplink/stream.ts";
@@ -43,23 +44,44 @@ class Sender {
   /** Batches that have not reached the centre yet. */
   flying: Batch[] = [];
   sent = 0;
-  lost = 0;
   refusal = "";
 
-  constructor(key: string, type: "stream" | "series", isNew = false) {
+  constructor(
+    key: string,
+    type: "stream" | "series",
+    isNew = false,
+    readonly ledger = new Ledger(),
+  ) {
     const source =
       type === "stream" ? new StreamSource(key, PREFIX) : new SeriesSource(key, PREFIX);
     const options = {
       prefix: PREFIX,
       batchBytes: 200,
       randomName: () => `n${++names}`,
-      onLoss: (items) => (this.lost += items),
+      ledger,
     };
     this.track = new Track(source, options, isNew);
   }
 
   get waiting() {
-    return this.track.waiting;
+    return this.track.waiting + this.ledger.waiting;
+  }
+
+  get lost() {
+    return this.ledger.lost;
+  }
+
+  /** Ends the wait for keys that are gone. */
+  search() {
+    for (let left = searchesToWait; left > 0; left--) this.ledger.onSearch();
+    return this;
+  }
+
+  /** Looks without a line, also at a quiet stream. */
+  async look() {
+    this.cut();
+    for (let left = 14; left > 0; left--) await this.visit();
+    return this;
   }
 
   /** `between` runs before each step at the site. */
@@ -110,7 +132,7 @@ class Sender {
       rests = kind === "rest" || kind === "gone" ? rests + 1 : 0;
       await this.deliver();
     }
-    return this;
+    return this.search();
   }
 }
 
@@ -200,6 +222,111 @@ describe("a stream", () => {
     ]);
   });
 
+  test.each([
+    ["few", 5],
+    ["more than one reading has", 300],
+  ])(
+    "skips nothing when its IDs go back and pass the sent one between two looks: %s",
+    async (key, last) => {
+      await add(key, 1, 3);
+      const sender = await new Sender(key, "stream").settle();
+      await add(key, 4, 4, () => "unsent");
+      await sender.look();
+      await site("XTRIM", key, "MAXLEN", 0);
+      await site("XSETID", key, "1-0");
+      await add(key, 2, last);
+      await sender.settle();
+      expect([sender.lost, ...(await valuesAt(key))]).toEqual([
+        1,
+        ...counting(1, 3),
+        ...counting(2, last),
+      ]);
+    },
+  );
+
+  test("skips nothing when only its last entry is taken back, and its ID is passed again", async () => {
+    const [key, now] = ["ahead", 1.8e12];
+    const write = (from, to) => add(key, now + from, now + to, (n) => `${n - now}`);
+    await write(1, 3);
+    await write(6, 6);
+    const sender = await new Sender(key, "stream").settle();
+    await site("XDEL", key, `${now + 6}-0`);
+    await site("XSETID", key, `${now + 6}-0`, "MAXDELETEDID", "0-1");
+    await site("XSETID", key, `${now + 3}-0`);
+    await write(4, 5);
+    await write(7, 7);
+    await sender.settle();
+    expect([sender.lost, ...(await valuesAt(key))].join(" ")).toBe("0 1 2 3 6 4 5 7");
+  });
+
+  test.each(["XDEL", "XTRIM"])(
+    "repeats nothing when %s removes unsent entries behind a sent one",
+    async (key) => {
+      await add(key, 1, 2);
+      const sender = await new Sender(key, "stream").settle();
+      await add(key, 3, 6);
+      if (key === "XDEL") await site("XDEL", key, ...counting(2, 5));
+      else {
+        await site("XGROUP", "CREATE", key, "app", "0");
+        await site("XREADGROUP", "GROUP", "app", "one", "STREAMS", key, ">");
+        await site("XACK", key, "app", ...counting(2, 6));
+        await site("XTRIM", key, "MAXLEN", 2, "ACKED");
+      }
+      await sender.settle();
+      expect([sender.lost, ...(await valuesAt(key))]).toEqual([3, "1", "2", "6"]);
+    },
+  );
+
+  test.each(["old", "new"])(
+    "that is renamed has lost only what it no longer has, if the %s name is seen first",
+    async (first) => {
+      const [from, to] = [`from:${first}`, `to:${first}`];
+      await add(from, 1, 2);
+      const old = await new Sender(from, "stream").settle();
+      await add(from, 3, 4);
+      await old.visit();
+      await add(from, 5, 9);
+      await site("XTRIM", from, "MAXLEN", 6);
+      await site("RENAME", from, to);
+      const heir = new Sender(to, "stream", true, old.ledger);
+      for (const sender of first === "old" ? [old, heir] : [heir, old]) await sender.look();
+      await heir.settle();
+      expect([heir.lost, heir.waiting, ...(await valuesAt(to))]).toEqual([1, 0, ...counting(4, 9)]);
+    },
+  );
+
+  test("that is copied, and then deleted with a new backlog, has lost that", async () => {
+    await add("original", 1, 2);
+    const sender = await new Sender("original", "stream").settle();
+    await site("COPY", "original", "copy");
+    await new Sender("copy", "stream", true, sender.ledger).settle();
+    await add("original", 3, 5);
+    await sender.look();
+    await site("DEL", "original");
+    expect((await sender.settle()).lost).toBe(3);
+  });
+
+  test.each([
+    ["soon", 3],
+    ["late", 5],
+  ])("that leaves and returns %s does not count its losses again", async (key, lost) => {
+    await add(key, 1, 1);
+    const sender = await new Sender(key, "stream").settle();
+    await add(key, 2, 6);
+    await site("XTRIM", key, "MAXLEN", 2);
+    await sender.look();
+    const putBack = await siteCopy(key);
+    await site("DEL", key);
+    expect(await sender.look()).toMatchObject({ lost: 3, waiting: 2 });
+    if (key === "late") sender.search();
+    await putBack();
+    expect(await new Sender(key, "stream", true, sender.ledger).settle()).toMatchObject({
+      lost,
+      waiting: 0,
+    });
+    expect(await valuesAt(key)).toEqual(["1", "5", "6"]);
+  });
+
   test("that is renamed arrives under its new name, and has lost nothing", async () => {
     await add("today", 1, 9);
     await new Sender("today", "stream").settle();
@@ -246,7 +373,7 @@ describe("a stream", () => {
       expect(await sender.visit()).toBe("gone");
       if (name === "confirmed") await sender.deliver();
       sender.cut();
-      expect(sender).toMatchObject({ lost, waiting: 0 });
+      expect(sender.search()).toMatchObject({ lost, waiting: 0 });
     },
   );
 
@@ -362,6 +489,53 @@ describe("a series", () => {
     const second = await new Sender("clock", "series").settle();
     await expectEqual("clock");
     expect([first.sent, second.sent]).toEqual([52, 1]);
+  });
+
+  test("after a sample from the far future is deleted, counts what waits and what expires", async () => {
+    await site("TS.CREATE", "future", "RETENTION", 100);
+    await put("future", [9e12]);
+    const sender = await new Sender("future", "series").settle();
+    await site("TS.DEL", "future", 9e12, 9e12);
+    await put("future", [1000, 1001]);
+    await sender.settle();
+    await put("future", [...counting(1002, 1006), ...counting(1200, 1229)].map(Number));
+    expect(await sender.look()).toMatchObject({ lost: 5, waiting: 30 });
+    expect(await sender.settle()).toMatchObject({ lost: 5, waiting: 0 });
+    expect(await new Sender("future", "series").look()).toMatchObject({ lost: 5, waiting: 0 });
+    expect((await samplesOf(centre, `${PREFIX}future`)).size).toBe(33);
+  });
+
+  test.each([
+    ["none", 150, 0],
+    ["all", 240, 3],
+    ["the first", 210, 1],
+  ])(
+    "counts late samples between sent ones, of which %s have expired",
+    async (key, newest, lost) => {
+      await site("TS.CREATE", key, "RETENTION", 100);
+      await put(key, [100, 110, 120, 130, 140]);
+      const sender = await new Sender(key, "series").settle();
+      await put(key, [105, 115, 135]);
+      await put(key, [120], 2);
+      expect(await sender.look()).toMatchObject({ lost: 0, waiting: 3 });
+      await put(key, [newest]);
+      expect(await sender.settle()).toMatchObject({ lost, waiting: 0 });
+      expect((await samplesOf(centre, PREFIX + key)).size).toBe(9 - lost);
+    },
+  );
+
+  test("does not take samples that it sends again for newer ones, which then expire", async () => {
+    await site("TS.CREATE", "masked", "RETENTION", 100);
+    await put("masked", [10, 11, 12, 13]);
+    await new Sender("masked", "series").settle();
+    await put("masked", [10, 13, 14, 15], 2);
+    const sender = new Sender("masked", "series");
+    await sender.ask();
+    while (sender.flying.length === 0) await sender.visit();
+    await sender.deliver();
+    expect(sender).toMatchObject({ sent: 4, waiting: 2 });
+    await put("masked", [200]);
+    expect((await sender.settle()).lost).toBe(2);
   });
 
   test("moves on while every reading finds another late sample", async () => {
@@ -491,7 +665,10 @@ describe("random faults", () => {
         }
       };
       const failsOver = seed % 2 === 0;
-      await run(random, key, "series", write, failsOver);
+      const senders = await run(random, key, "series", write, failsOver);
+      // A return to a copy without stamps does lose the backlog. Only the senders of that time know it.
+      for (const sender of failsOver ? [await new Sender(key, "series").settle()] : senders)
+        expect([sender.lost, sender.waiting]).toEqual([0, 0]);
       // Values grow. The centre keeps a later change that the site has lost.
       const isRight = (found, value) =>
         found === value || (failsOver && Number(found) > Number(value));

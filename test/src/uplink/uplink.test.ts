@@ -40,13 +40,13 @@ test("the start is the lower of a branch's two positions, with the late samples 
     ["1.a", parseMark("90:9:0")!],
     ["2.b", parseMark("70:7:0:5:8")!],
   ]);
-  const second = stamp("2.b", "0:80:8:0", { from: 20n, to: 75n });
-  expect(startOf(cursors, [stamp("1.a", "0:60:6:0"), second]).mark).toMatchObject({
+  const second = stamp("2.b", "0:8:80:8:0", { from: 20n, to: 75n });
+  expect(startOf(cursors, [stamp("1.a", "0:6:60:6:0"), second]).mark).toMatchObject({
     through: 70n,
     hole: { from: 5n, to: 70n },
   });
   expect(startOf(cursors, [second], "2.b").mark.hole).toEqual({ from: 5n, to: 8n });
-  expect(startOf(cursors, [stamp("3.c", "4:99:9:0")])).toEqual({
+  expect(startOf(cursors, [stamp("3.c", "4:9:99:9:0")])).toEqual({
     mark: { through: -1n, count: 4, lost: 0 },
     branch: undefined,
   });
@@ -58,7 +58,7 @@ test("old stamps are thinned out, but not the first, the last, or the one in use
     const surplus = surplusOf(stamps, "500.a");
     stamps = [
       ...stamps.filter((each) => !surplus.includes(each)),
-      parseStamp(`${number}.a`, "0:1:1:0"),
+      parseStamp(`${number}.a`, "0:1:1:1:0"),
     ];
   }
   const numbers = stamps.map(({ branch }) => Number.parseInt(branch, 10));

@@ -308,3 +308,17 @@ test("it goes on when nobody reads its log", async () => {
   await add("r:1", 1);
   await untilArrived("r:1");
 });
+
+test("a backlog is lost with its key, but not by a new name", async () => {
+  const line = newLine();
+  line.isDown = true;
+  await add("r:today", 5);
+  await add("r:doomed", 3);
+  const uplink = start(line.url, ["--interval", "100ms"]);
+  await uplink.untilReported({ state: "offline", waiting: 8 });
+  await site("RENAME", "r:today", "r:yesterday");
+  await site("DEL", "r:doomed");
+  await uplink.untilReported({ keys: 1, waiting: 5, lost: 3 });
+  line.isDown = false;
+  await uplink.untilReported({ state: "current", waiting: 0, lost: 3, sent: 5 });
+});

@@ -1,0 +1,38 @@
+/**
+ * How a mark moves, and what it counts. Each item that the key was given is sent, is lost, or still waits. So those beyond
+ * the mark's count are lost as soon as the key cannot have them any more.
+ */
+import { assert } from "../base/assert.ts";
+import { type Mark, parsePosition } from "./marks.ts";
+import type { Look } from "./source.ts";
+
+/** Returns the mark with the losses that the look proves. `hasLate`: late samples wait outside of the mark's hole. */
+export function markAt(mark: Mark, look: Look, hasLate: boolean): Mark {
+  const mayWait = look.last > mark.through || mark.hole !== undefined || hasLate;
+  return withLosses(mark, look.added - (mayWait ? look.length : 0));
+}
+
+/** Returns the mark after the first `taken` items of the look. `isWhole`: no more were in the range that was read. */
+export function markAfter(start: Mark, look: Look, taken: number, isWhole: boolean): Mark {
+  const last = isWhole ? look.last : parsePosition(look.items[taken - 1]!.items[0]!.text);
+  const known = markAt(start, look, true);
+  if (start.hole === undefined) {
+    assert(last > start.through, "a batch moves forward");
+    return { through: last, count: Math.min(known.count + taken, look.added), lost: known.lost };
+  }
+  // Only a second queue could tell the late samples of a hole from those that were sent before. So all count as late ones,
+  // as far as there are any. That can hide losses, but not the first one: a stamp has its time.
+  assert(look.around !== undefined, "a hole is read with its surroundings");
+  const { from, to } = start.hole;
+  const most = look.added - look.around.ahead;
+  const hasExpired =
+    from < look.around.first && look.stamps.some(({ late }) => late?.from === from);
+  const { count, lost } = hasExpired ? withLosses(known, Math.min(start.count + 1, most)) : known;
+  const hole = isWhole || last >= to ? undefined : { from: last + 1n, to };
+  return { ...start, count: Math.max(count, Math.min(count + taken, most)), lost, hole };
+}
+
+/** `count` items were sent or are gone. Those beyond the mark's count were never sent. */
+function withLosses(mark: Mark, count: number): Mark {
+  return count <= mark.count ? mark : { ...mark, count, lost: mark.lost + count - mark.count };
+}
