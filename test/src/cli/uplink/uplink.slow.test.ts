@@ -253,6 +253,31 @@ testWithLater(
   LONG_MS,
 );
 
+test("a key waits while its slot moves at the centre, says why, and arrives once", async () => {
+  const site = await new End().start();
+  const cluster = await TestCluster.start({ kinds: Array(2).fill("atoll") });
+  ends.push(() => cluster.stop());
+  await cluster.form(2);
+  const centre: Call = (...args) => cluster.callCluster(...args);
+  const application = new Application(site, true);
+  const uplink = startUplink(site, `redis://127.0.0.1:${cluster.member(0).port}`);
+  await application.write();
+  await application.expectAll(centre, uplink);
+  const slot = keyHashSlot(`${PREFIX}r:x0`);
+  const [from, to] = (slot < 8192 ? [0, 1] : [1, 0]).map((at) => cluster.member(at));
+  await to.must("CLUSTER", "SETSLOT", slot, "IMPORTING", from.id);
+  await from.must("CLUSTER", "SETSLOT", slot, "MIGRATING", to.id);
+  // The key and its hash leave one by one.
+  for (const key of await from.must("CLUSTER", "GETKEYSINSLOT", slot, 10)) {
+    await from.must("MIGRATE", "127.0.0.1", to.port, key, 0, LONG_MS);
+    await application.write();
+    const { reason } = await uplink.untilReported({ state: "failing", failing_keys: 1 });
+    expect(reason).toMatch(/^r:x0: at the centre: (ASK|TRYAGAIN)/);
+  }
+  for (const member of [to, from]) await member.must("CLUSTER", "SETSLOT", slot, "NODE", to.id);
+  await application.expectAll(centre, uplink);
+});
+
 testWithLater(
   ["redis8"],
   "from Redis 8.8 to Redis 7.0, a stream that is created again at 1970 follows the old one",
