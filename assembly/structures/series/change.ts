@@ -139,10 +139,21 @@ function rewrite(series: Series, index: u32, end: usize): void {
 export function deleteSamples(series: Series, from: i64, to: i64): void {
   if (from > series.newest) return;
   dropOutdated(series);
+  const wasVisible = visibleFrom(series);
   removeSamples(series, from, to);
   const newest = firstSample(series, 0, i64.MAX_VALUE, true);
   series.newest = newest == 0 ? 0 : Sample.at(newest).time;
   series.newestValue = newest == 0 ? 0 : Sample.at(newest).value;
+  markUncovered(series, wasVisible);
+}
+
+/** Samples that retention hides no longer are late: a reader of the marks may have passed them. */
+export function markUncovered(series: Series, wasVisible: i64): void {
+  if (series.marks == 0 || series.count == 0 || visibleFrom(series) >= wasVisible) return;
+  for (let end = 0; end < 2; end++) {
+    const at = firstSample(series, visibleFrom(series), wasVisible - 1, end == 1);
+    if (at != 0) Marks.at(series.marks).record(Sample.at(at).time, false);
+  }
 }
 
 function removeSamples(series: Series, from: i64, to: i64): void {

@@ -11,7 +11,7 @@ import { addEntry, currentDatabase, slotOf } from "../../keyspace/keyspace";
 import { writeDouble17 } from "../../protocol/double";
 import { replyOk } from "../../protocol/reply";
 import { noteModuleType } from "../../rdb/later-values";
-import { dropOutdated } from "../../structures/series/change";
+import { dropOutdated, markUncovered, visibleFrom } from "../../structures/series/change";
 import { countLabels, Name } from "../../structures/series/names";
 import { Registry } from "../../structures/series/registry";
 import { Series } from "../../structures/series/series";
@@ -103,7 +103,9 @@ export function alter(): void {
   if (e == 0 || !ensureRoom(0, seriesOf(e).changeBytes + Options.labelsBytes)) return;
   const series = changeSeries(e);
   dropOutdated(series);
+  const wasVisible = visibleFrom(series);
   Options.apply(series);
+  markUncovered(series, wasVisible);
   notifyOf(series, "ts.alter");
   DirtyCount.increment();
   Journal.verbatim(currentDatabase().index);

@@ -140,6 +140,16 @@ describe("what marks record", () => {
     expect(marksOf(session)).toEqual([3, 2, 10, 20, [["a", "x", 20, 20]]]);
   });
 
+  for (const change of ["TS.DEL k 900 +", "TS.ALTER k RETENTION 0"]) {
+    testEngines(`samples that ${change} uncovers are late`, (session) => {
+      run(session, "TS.CREATE k RETENTION 100", "TS.MADD k 10 1 k 20 1 k 30 1 k 900 1");
+      run(session, "TS.MARK k ADD a x", "TS.ALTER k RETENTION 200");
+      expect(marksOf(session)).toEqual([1, 1, 900, 900, [["a", "x", -1, -1]]]);
+      run(session, change);
+      expect(marksOf(session)[4]).toEqual([["a", "x", 10, 30]]);
+    });
+  }
+
   testEngines("a rule writes and rewrites its destination", (session) => {
     run(session, "TS.CREATE k", "TS.CREATE r", "TS.CREATERULE k r AGGREGATION sum 10");
     run(session, "TS.MARK r ADD a x", "TS.MADD k 1 1 k 11 1 k 12 1 k 21 1 k 31 1");
