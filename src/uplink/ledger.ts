@@ -20,10 +20,10 @@ export interface Account {
   goneAtRestart: number | undefined;
 }
 
-/** A renamed key is found by the next whole search, and looked at within two rounds. */
-export const searchesToWait = 4;
+/** A renamed key is found by the next whole search, but a quiet stream that it replaces is looked at only in one of 12 rounds. */
+export const searchesToWait = 15;
 /** Of data that is gone, and had losses. */
-const closedMax = 10_000;
+export const closedMax = 10_000;
 
 export class Ledger {
   lost = 0;

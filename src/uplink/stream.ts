@@ -69,12 +69,13 @@ export class StreamSource implements Source {
     const length = Number(fields.get("length")?.text);
     const last = parsePosition(fields.get("last-generated-id")?.text ?? "0-0") || nowhere;
     const items = range?.items ?? [];
-    const isWhole = wanted !== undefined && items.length < wanted.count;
-    const isSetBack = stamps.some((stamp) => {
-      const { through } = stamp.mark;
-      const ahead = isWhole && wanted.through <= through ? items.length : length - 1;
-      return through > last || hidesEntries(fields, stamp, ahead);
-    });
+    const stamp = stamps.reduce(furtherOf, undefined);
+    const through = stamp?.mark.through ?? nowhere;
+    const isWhole =
+      wanted !== undefined && wanted.through <= through && items.length < wanted.count;
+    const isSetBack =
+      stamp !== undefined &&
+      (through > last || hidesEntries(fields, stamp, isWhole ? items.length : length - 1));
     return {
       kind: "look",
       look: { added: Number(added), length, last, stamps, isSetBack, items, labels: [] },
@@ -99,6 +100,10 @@ export class StreamSource implements Source {
     const names = stamps.map(({ branch, note }) => `${branch} ${note}`);
     return ["EVAL", stampScript, "1", this.key, this.group, opens, ...names];
   }
+}
+
+function furtherOf(one: Stamp | undefined, other: Stamp): Stamp | undefined {
+  return one !== undefined && one.mark.through >= other.mark.through ? one : other;
 }
 
 /**

@@ -21,10 +21,15 @@ export class Tally {
     return (this.account?.unsent ?? 0) + this.unconfirmed;
   }
 
+  /** The key has other stamps than before, as after SWAPDB. */
+  isOfOtherData({ stamps }: Look): boolean {
+    const { account } = this;
+    return account !== undefined && !stamps.some(({ branch }) => branch === account.name);
+  }
+
   /** Without `hasBacklog`, nothing is left to send. With it, that may be a changed value, which is no new item. */
   onMark({ count, lost }: Mark, { stamps, added }: Look, hasBacklog: boolean): void {
     const { ledger, key } = this;
-    if (!stamps.some(({ branch }) => branch === this.account?.name)) this.onKeyGone();
     this.account ??= ledger.claim(key, stamps);
     const { account } = this;
     ledger.lose(key, Math.max(0, lost - account.lost));
@@ -61,7 +66,6 @@ export class Tally {
 
   /** Until the next look, batches that the centre may lack count as unsent. */
   onVerified(hasAllBatches: boolean): void {
-    this.onDoubt();
     if (!hasAllBatches && this.account) this.account.unsent += this.unconfirmed;
     this.unconfirmed = 0;
   }

@@ -42,8 +42,8 @@ export interface Batch {
   readonly items: number;
   /** Nothing else was waiting. */
   readonly isLast: boolean;
-  /** The centre may have had these samples before, so it loses nothing if it drops them. */
-  readonly isRepeat: boolean;
+  /** The centre has had the other items before, so it loses nothing if it drops them. */
+  readonly newItems: number;
   readonly epoch: number;
 }
 
@@ -141,6 +141,7 @@ export class Track {
     const { look } = reading;
     const isRenamed = look.stamps.some(({ branch }) => !branch.includes(`.${this.nameTag}`));
     if (isRenamed || look.isSetBack || look.stamps.length === 0) return yield* this.startOver(look);
+    if (this.tally.isOfOtherData(look)) this.forgetKey();
     this.isNew = true;
     return yield* this.onLook(look, wanted, maySend);
   }
@@ -195,13 +196,12 @@ export class Track {
   private continueFrom(mark: Mark, look: Look): void {
     this.next = mark;
     this.hasBacklog = look.last > mark.through || mark.hole !== undefined;
-    this.tally.onMark(this.withLosses(mark, look), look, this.hasBacklog);
+    this.tally.onMark(markAt(mark, look, this.hasLate(look)), look, this.hasBacklog);
   }
 
   /** The late samples of our own branch are in no hole yet. */
-  private withLosses(mark: Mark, look: Look): Mark {
-    const hasLate = look.stamps.some(({ branch, late }) => late && branch === this.own?.branch);
-    return markAt(mark, look, hasLate);
+  private hasLate({ stamps }: Look): boolean {
+    return stamps.some(({ branch, late }) => late && branch === this.own?.branch);
   }
 
   private forgetKey(): void {
@@ -213,7 +213,7 @@ export class Track {
   /** The key is then read again: a late sample that came after the look is noted only in the older stamps. */
   private *openBranch({ stamps, added, length }: Look, surplus: readonly Stamp[]): Visit {
     const number = Math.max(0, ...stamps.map(({ branch }) => numberOf(branch))) + 1;
-    const base = stamps[0]?.base ?? (this.isNew ? 0 : added - length);
+    const base = stamps[0]?.base ?? (this.isNew ? 0 : Math.max(0, added - length));
     const note = this.noteOf(base, added, { through: nowhere, count: base, lost: 0 });
     const own = { branch: `${number}.${this.nameTag}${this.options.randomName()}`, note };
     const [reply] = yield this.source.open(own, surplus);
@@ -228,7 +228,7 @@ export class Track {
     assert(cursors !== undefined, "a verified track has cursors");
     const { words, taken } = this.take(look.items);
     const isWhole = taken === look.items.length && taken < wanted.count;
-    const mark = this.withLosses(markAfter(start.mark, look, taken, isWhole), look);
+    const mark = markAfter(start.mark, look, taken, isWhole, this.hasLate(look));
     const stamp = look.stamps.find(({ branch }) => branch === own.branch)!;
     const note = this.noteOf(stamp.base, look.added, mark);
     if (mark.through >= stamp.mark.through && note !== own.note) {
@@ -237,9 +237,9 @@ export class Track {
       this.own = { branch: own.branch, note };
       if (epoch !== this.epoch) return { kind: "again" };
     }
-    // Without a common branch, the stream was created again, or is a copy from before its first stamp. An entry with the
+    // Without a common branch, the stream was created again, or is a copy from before its first batch. An entry with the
     // same time and content is the same in both cases. But a counter or a clock at 1970 gives equal IDs to different ones.
-    const isStranger = start.branch === undefined && cursors.size > 0;
+    const isStranger = cursors.size > 0 && !look.stamps.some(({ branch }) => cursors.has(branch));
     const isOtherKey = isStranger && parsePosition(words[0] ?? "0-0") < firstRealTime;
     const ofType =
       source.type === "stream"
@@ -257,7 +257,7 @@ export class Track {
     const facts = {
       items: taken,
       isLast: !this.hasBacklog,
-      isRepeat: wanted.hole !== undefined,
+      newItems: wanted.hole ? mark.count - mark.lost - (start.mark.count - start.mark.lost) : taken,
       epoch,
     };
     return { kind: "send", batch: { words: keys.concat(state, ofType, words), ...facts } };
@@ -330,7 +330,7 @@ export class Track {
     if (batch.epoch !== this.epoch) return { kind: "stale" };
     if (reply.type === "integer" && Number(reply.text) >= 0) {
       this.unconfirmedBatches--;
-      this.tally.onConfirmed(batch.items, batch.isRepeat ? 0 : Number(reply.text));
+      this.tally.onConfirmed(batch.items, Math.min(batch.newItems, Number(reply.text)));
       return { kind: "taken" };
     }
     this.doubt();

@@ -160,6 +160,14 @@ const valuesAt = async (key: string) =>
 const counting = (from: number, to: number) =>
   Array.from({ length: to - from + 1 }, (_, at) => `${from + at}`);
 
+/** Of six entries, the first stays pending, and the last stays, too. */
+async function trimAcked(key: string) {
+  await site("XGROUP", "CREATE", key, "app", "0");
+  await site("XREADGROUP", "GROUP", "app", "one", "STREAMS", key, ">");
+  await site("XACK", key, "app", ...counting(2, 6));
+  await site("XTRIM", key, "MAXLEN", 2, "ACKED");
+}
+
 describe("a stream", () => {
   test("arrives with its IDs, also those beyond 53 bits, and its words", async () => {
     await site("XADD", "ids", "9007199254740993-1", "a", "", "a", "x y");
@@ -203,9 +211,47 @@ describe("a stream", () => {
     expect(await valuesAt("older")).toEqual(counting(1, 30));
   });
 
+  test("with counted IDs is not repeated when the site returns to a copy from before the first batch", async () => {
+    await add("counted", 1, 5);
+    const sender = await new Sender("counted", "stream").look();
+    const loseWrites = await siteCopy("counted");
+    await sender.settle();
+    await loseWrites();
+    await sender.settle();
+    expect(await valuesAt("counted")).toEqual(counting(1, 5));
+  });
+
+  test("skips nothing when its IDs go back between the two readings of a visit", async () => {
+    await add("between", 1, 3);
+    const sender = await new Sender("between", "stream").settle();
+    await add("between", 4, 4);
+    sender.track.slowDown();
+    let steps = 0;
+    await sender.visit(async () => {
+      if (++steps !== 3) return;
+      await site("XTRIM", "between", "MAXLEN", 0);
+      await site("XSETID", "between", "1-0");
+      await add("between", 2, 5);
+    });
+    await sender.settle();
+    expect(await valuesAt("between")).toEqual([...counting(1, 3), ...counting(2, 5)]);
+  });
+
+  test("is not repeated for a gap that ACKED has left behind an older stamp", async () => {
+    await add("gap", 1, 2);
+    await new Sender("gap", "stream").settle();
+    await add("gap", 3, 6);
+    const sender = await new Sender("gap", "stream").settle();
+    await trimAcked("gap");
+    await site("XGROUP", "DESTROY", "gap", "app");
+    await sender.settle();
+    expect(await valuesAt("gap")).toEqual(counting(1, 6));
+  });
+
   test("goes on after XSETID has taken back an ID from a wrong clock", async () => {
     await add("repaired", 1, 3);
     await add("repaired", 9999, 9999);
+    await site("XGROUP", "CREATE", "repaired", "app", "0");
     const sender = await new Sender("repaired", "stream").settle();
     await site("XTRIM", "repaired", "MAXLEN", 0);
     await site("XSETID", "repaired", "3-0");
@@ -244,20 +290,23 @@ describe("a stream", () => {
     },
   );
 
-  test("skips nothing when only its last entry is taken back, and its ID is passed again", async () => {
-    const [key, now] = ["ahead", 1.8e12];
-    const write = (from, to) => add(key, now + from, now + to, (n) => `${n - now}`);
-    await write(1, 3);
-    await write(6, 6);
-    const sender = await new Sender(key, "stream").settle();
-    await site("XDEL", key, `${now + 6}-0`);
-    await site("XSETID", key, `${now + 6}-0`, "MAXDELETEDID", "0-1");
-    await site("XSETID", key, `${now + 3}-0`);
-    await write(4, 5);
-    await write(7, 7);
-    await sender.settle();
-    expect([sender.lost, ...(await valuesAt(key))].join(" ")).toBe("0 1 2 3 6 4 5 7");
-  });
+  test.each([false, true])(
+    "skips nothing when only its last entry is taken back, and its ID is passed again; restart: %p",
+    async (isRestarted) => {
+      const [key, now] = [`ahead:${isRestarted}`, 1.8e12];
+      const write = (from, to) => add(key, now + from, now + to, (n) => `${n - now}`);
+      await write(1, 3);
+      await write(6, 6);
+      const sender = await new Sender(key, "stream").settle();
+      await site("XDEL", key, `${now + 6}-0`);
+      await site("XSETID", key, `${now + 6}-0`, "MAXDELETEDID", "0-1");
+      await site("XSETID", key, `${now + 3}-0`);
+      await write(4, 5);
+      await write(7, 7);
+      await (isRestarted ? new Sender(key, "stream", false, sender.ledger) : sender).settle();
+      expect([sender.lost, ...(await valuesAt(key))].join(" ")).toBe("0 1 2 3 6 4 5 7");
+    },
+  );
 
   test.each(["XDEL", "XTRIM"])(
     "repeats nothing when %s removes unsent entries behind a sent one",
@@ -266,12 +315,7 @@ describe("a stream", () => {
       const sender = await new Sender(key, "stream").settle();
       await add(key, 3, 6);
       if (key === "XDEL") await site("XDEL", key, ...counting(2, 5));
-      else {
-        await site("XGROUP", "CREATE", key, "app", "0");
-        await site("XREADGROUP", "GROUP", "app", "one", "STREAMS", key, ">");
-        await site("XACK", key, "app", ...counting(2, 6));
-        await site("XTRIM", key, "MAXLEN", 2, "ACKED");
-      }
+      else await trimAcked(key);
       await sender.settle();
       expect([sender.lost, ...(await valuesAt(key))]).toEqual([3, "1", "2", "6"]);
     },
@@ -294,6 +338,50 @@ describe("a stream", () => {
       expect([heir.lost, heir.waiting, ...(await valuesAt(to))]).toEqual([1, 0, ...counting(4, 9)]);
     },
   );
+
+  test("that replaces a quiet one with higher IDs has lost nothing", async () => {
+    await add("busy", 1, 5);
+    await add("calm", 100, 101);
+    const calm = await new Sender("calm", "stream").settle();
+    const busy = await new Sender("busy", "stream", false, calm.ledger).look();
+    await site("RENAME", "busy", "calm");
+    await busy.look();
+    for (let round = 0; round < 14; round++) {
+      await calm.visit();
+      calm.ledger.onSearch();
+    }
+    expect((await calm.settle()).lost).toBe(0);
+  });
+
+  test("that is swapped for another of its name counts the losses of both", async () => {
+    const sender = new Sender("swapped", "stream", true);
+    const lose = async (first: number, items: number) => {
+      await add("swapped", first, first + items);
+      await site("XTRIM", "swapped", "MAXLEN", 1);
+      await sender.settle();
+    };
+    await lose(1, 2);
+    const swapBack = await siteCopy("swapped");
+    await site("DEL", "swapped");
+    await lose(10, 5);
+    await swapBack();
+    await lose(20, 1);
+    expect(sender.lost).toBe(8);
+  });
+
+  test("that leaves and returns while its batch gets no reply has lost nothing", async () => {
+    await add("absent", 1, 3);
+    const sender = new Sender("absent", "stream");
+    await sender.ask();
+    while (sender.flying.length === 0) await sender.visit();
+    const putBack = await siteCopy("absent");
+    await site("DEL", "absent");
+    await sender.visit();
+    await putBack();
+    const next = await new Sender("absent", "stream", true, sender.ledger).settle();
+    sender.cut();
+    expect([next.search().lost, ...(await valuesAt("absent"))]).toEqual([0, "1", "2", "3"]);
+  });
 
   test("that is copied, and then deleted with a new backlog, has lost that", async () => {
     await add("original", 1, 2);
@@ -538,6 +626,44 @@ describe("a series", () => {
     expect((await sender.settle()).lost).toBe(2);
   });
 
+  test.each(["sent", "unsent"])(
+    "sends samples that a %s one from ahead has hidden, when they return",
+    async (state) => {
+      const key = `hidden:${state}`;
+      await site("TS.CREATE", key, "RETENTION", 100);
+      await put(key, [1, 2, 3, 9000]);
+      const sender = new Sender(key, "series");
+      await (state === "sent" ? sender.settle() : sender.look());
+      await site("TS.DEL", key, 9000, "+");
+      await sender.settle();
+      expect([...(await samplesOf(centre, PREFIX + key)).keys()].slice(0, 3)).toEqual([1, 2, 3]);
+      await site("RENAME", key, `${key}:new`);
+      const heir = await new Sender(`${key}:new`, "series").settle();
+      await expectEqual(`${key}:new`);
+      await put(`${key}:new`, [4, 5, 500]);
+      expect((await heir.settle()).lost).toBe(2);
+    },
+  );
+
+  test.each([
+    ["late", [101, 102, 103], 1104, 1],
+    ["sent", [], 1300, 0],
+  ])("while it sends a long hole, %s samples expire", async (state, late, newest, lost) => {
+    const key = `long:${state}`;
+    await site("TS.CREATE", key, "RETENTION", 1000);
+    await put(
+      key,
+      counting(10, 60).map((n) => 10 * Number(n)),
+    );
+    const sender = await new Sender(key, "series").settle();
+    await put(key, [105, ...counting(571, 599).map(Number)]);
+    while (sender.flying.length === 0) await sender.visit();
+    await put(key, late);
+    while (state === "late" && sender.track.hasBacklog) await sender.visit();
+    await put(key, [newest]);
+    expect((await sender.settle()).lost).toBe(lost);
+  });
+
   test("moves on while every reading finds another late sample", async () => {
     await put("restless", [5000]);
     const sender = await new Sender("restless", "series").settle();
@@ -571,7 +697,7 @@ describe("a series", () => {
     ]);
   });
 
-  test("counts what has left its retention unsent, and passes a late sample that is too old for the centre", async () => {
+  test("counts what has left its retention unsent, and a late sample that is too old for the centre", async () => {
     await site("TS.CREATE", "short", "RETENTION", 10);
     await put("short", [100]);
     const sender = await new Sender("short", "series").settle();
@@ -581,7 +707,10 @@ describe("a series", () => {
     await centre("TS.ALTER", `${PREFIX}short`, "RETENTION", 2);
     await put("short", [115, 122]);
     await sender.settle();
-    expect(sender.lost).toBe(3);
+    expect(sender.lost).toBe(4);
+    // Only the first is new.
+    await put("short", [114, 115], 2);
+    expect((await sender.settle()).lost).toBe(5);
     expect([...(await samplesOf(centre, `${PREFIX}short`)).keys()]).toEqual([120, 121, 122]);
   });
 });

@@ -1,6 +1,7 @@
 import { expect, test } from "bun:test";
 import { keyHashSlot } from "../../../src/base/hash-slot.ts";
 import { stateKeyOf } from "../../../src/uplink/centre.ts";
+import { closedMax, Ledger, searchesToWait } from "../../../src/uplink/ledger.ts";
 import { parseMark, parseStamp, startOf, surplusOf } from "../../../src/uplink/marks.ts";
 import {
   centreProblem,
@@ -46,6 +47,11 @@ test("the start is the lower of a branch's two positions, with the late samples 
     hole: { from: 5n, to: 70n },
   });
   expect(startOf(cursors, [second], "2.b").mark.hole).toEqual({ from: 5n, to: 8n });
+  // The site has returned to the middle of a hole, whose samples its count lacks.
+  expect(startOf(cursors, [stamp("1.a", "0:9:60:6:0:3:4")]).mark.hole).toEqual({
+    from: 3n,
+    to: 4n,
+  });
   expect(startOf(cursors, [stamp("3.c", "4:9:99:9:0")])).toEqual({
     mark: { through: -1n, count: 4, lost: 0 },
     branch: undefined,
@@ -64,6 +70,37 @@ test("old stamps are thinned out, but not the first, the last, or the one in use
   const numbers = stamps.map(({ branch }) => Number.parseInt(branch, 10));
   expect(numbers).toEqual(expect.arrayContaining([1, 500, 999, 1000]));
   expect(numbers.filter((number) => number > 500 && number < 990).length).toBeGreaterThan(2);
+});
+
+test("the ledger remembers a bounded number of keys that are gone, and only those with losses", () => {
+  const ledger = new Ledger();
+  const claim = (number) => ledger.claim("k", [parseStamp(`${number}.a`, "0:1:1:1:0")!]);
+  const accounts = Array.from({ length: closedMax + 2 }, (_, number) => {
+    const account = Object.assign(claim(number), { lost: number === 5 ? 0 : 1 });
+    ledger.release(account, 0);
+    return account;
+  });
+  for (let left = searchesToWait; left > 0; left--) ledger.onSearch();
+  expect([0, 1, 5, 6].map((number) => claim(number) === accounts[number])).toEqual([
+    false,
+    true,
+    false,
+    true,
+  ]);
+});
+
+test("a key that has returned is not among those that the ledger may forget", () => {
+  const ledger = new Ledger();
+  const claim = (number) => ledger.claim("k", [parseStamp(`${number}.a`, "0:1:1:1:0")!]);
+  const close = (count, first) => {
+    for (let at = 0; at < count; at++)
+      ledger.release(Object.assign(claim(first + at), { lost: 1 }), 0);
+    for (let left = searchesToWait; left > 0; left--) ledger.onSearch();
+  };
+  close(1, 0);
+  claim(0);
+  close(closedMax + 1, 1);
+  expect(claim(0).lost).toBe(1);
 });
 
 test("a centre's URL has a port and a database, but never a password", () => {
