@@ -128,7 +128,14 @@ export const timeSeriesCommands = family(
       ...ofMarks,
     },
     {
-      ...row("marks", -2, "readonly fast", reads, "Returns the marks of a series", "key#0 [after:integer]"),
+      ...row(
+        "marks",
+        -2,
+        "readonly fast",
+        reads,
+        "Returns the marks of a series",
+        "key#0 [after:integer]",
+      ),
       ...ofMarks,
     },
     row(

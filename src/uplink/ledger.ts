@@ -22,8 +22,8 @@ export interface Account {
 
 /** A renamed key is found by the next whole search, but a quiet stream that it replaces is looked at only in one of 12 rounds. */
 export const searchesToWait = 15;
-/** Of data that is gone, and had losses. */
-export const closedMax = 10_000;
+/** Of the accounts that are missing, and of the closed ones that had losses. */
+export const goneMax = 10_000;
 
 export class Ledger {
   lost = 0;
@@ -58,6 +58,8 @@ export class Ledger {
     account.unsent += orphans;
     account.count -= orphans;
     this.missing.set(account, 0);
+    const [oldest] = this.missing.keys();
+    if (this.missing.size > goneMax) this.close(oldest!);
   }
 
   /** This data loses its stamps, and is sent from its start. */
@@ -83,7 +85,7 @@ export class Ledger {
     this.closed.add(account);
     const [oldest] = this.closed;
     if (account.lost === 0) this.forget(account);
-    else if (this.closed.size > closedMax) this.forget(oldest!);
+    else if (this.closed.size > goneMax) this.forget(oldest!);
   }
 
   private forget(account: Account): void {

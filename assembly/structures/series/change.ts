@@ -147,7 +147,7 @@ export function deleteSamples(series: Series, from: i64, to: i64): void {
   markUncovered(series, wasVisible);
 }
 
-/** Samples that retention hides no longer are late: a reader of the marks may have passed them. */
+/** Marks the samples that a change has brought back into retention as late: a reader may have passed them. */
 export function markUncovered(series: Series, wasVisible: i64): void {
   if (series.marks == 0 || series.count == 0 || visibleFrom(series) >= wasVisible) return;
   for (let end = 0; end < 2; end++) {

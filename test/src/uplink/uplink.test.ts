@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { keyHashSlot } from "../../../src/base/hash-slot.ts";
 import { stateKeyOf } from "../../../src/uplink/centre.ts";
-import { closedMax, Ledger, searchesToWait } from "../../../src/uplink/ledger.ts";
+import { goneMax, Ledger, searchesToWait } from "../../../src/uplink/ledger.ts";
 import { parseMark, parseStamp, startOf, surplusOf } from "../../../src/uplink/marks.ts";
 import {
   centreProblem,
@@ -75,11 +75,12 @@ test("old stamps are thinned out, but not the first, the last, or the one in use
 test("the ledger remembers a bounded number of keys that are gone, and only those with losses", () => {
   const ledger = new Ledger();
   const claim = (number) => ledger.claim("k", [parseStamp(`${number}.a`, "0:1:1:1:0")!]);
-  const accounts = Array.from({ length: closedMax + 2 }, (_, number) => {
-    const account = Object.assign(claim(number), { lost: number === 5 ? 0 : 1 });
+  const accounts = Array.from({ length: goneMax + 2 }, (_, number) => {
+    const account = Object.assign(claim(number), { lost: number === 5 ? 0 : 1, unsent: 1 });
     ledger.release(account, 0);
     return account;
   });
+  expect([ledger.waiting, ledger.lost]).toEqual([goneMax, 2]);
   for (let left = searchesToWait; left > 0; left--) ledger.onSearch();
   expect([0, 1, 5, 6].map((number) => claim(number) === accounts[number])).toEqual([
     false,
@@ -99,7 +100,7 @@ test("a key that has returned is not among those that the ledger may forget", ()
   };
   close(1, 0);
   claim(0);
-  close(closedMax + 1, 1);
+  close(goneMax + 1, 1);
   expect(claim(0).lost).toBe(1);
 });
 
