@@ -664,6 +664,18 @@ describe("a series", () => {
     expect((await sender.settle()).lost).toBe(lost);
   });
 
+  test("has lost nothing when a late sample joins the unsent ones while a hole is sent", async () => {
+    await put("joined", [10, 20]);
+    const sender = await new Sender("joined", "series").settle();
+    await put("joined", [15, 40]);
+    await sender.visit();
+    await put("joined", [30]);
+    await sender.visit();
+    await sender.deliver();
+    expect((await new Sender("joined", "series").settle()).lost).toBe(0);
+    await expectEqual("joined");
+  });
+
   test("moves on while every reading finds another late sample", async () => {
     await put("restless", [5000]);
     const sender = await new Sender("restless", "series").settle();
