@@ -13,32 +13,25 @@ export function markAt(mark: Mark, look: Look, hasLate: boolean): Mark {
 }
 
 /** Returns the mark after the first `taken` items of the look. `isWhole`: no more were in the range that was read. */
-export function markAfter(
-  start: Mark,
-  look: Look,
-  taken: number,
-  isWhole: boolean,
-  hasLate: boolean,
-): Mark {
+export function markAfter(start: Mark, look: Look, taken: number, isWhole: boolean): Mark {
   const last = isWhole ? look.last : parsePosition(look.items[taken - 1]!.items[0]!.text);
   const known = markAt(start, look, true);
   if (start.hole === undefined) {
     assert(last > start.through, "a batch moves forward");
     const count = Math.min(known.count + taken, look.added);
-    return markAt({ through: last, count, lost: known.lost }, look, hasLate);
+    return { through: last, count, lost: known.lost };
   }
   // Only a second queue could tell the late samples of a hole from those that were sent before. So all count as late ones,
-  // as far as there are any. One is left for the next hole. That can hide some of those that have expired, but not the
-  // earliest: a stamp has its time.
+  // as far as there are any. That can hide some that have expired, but not the earliest: a stamp has its time.
   assert(look.around !== undefined, "a hole is read with its surroundings");
   const { from, to } = start.hole;
-  const most = look.added - look.around.ahead - (hasLate ? 1 : 0);
+  const most = look.added - look.around.ahead;
   const hasExpired =
     from < look.around.first && look.stamps.some(({ late }) => late?.from === from);
   const { count, lost } = hasExpired ? withLosses(known, Math.min(start.count + 1, most)) : known;
   const hole = isWhole || last >= to ? undefined : { from: last + 1n, to };
   const sent = Math.max(0, Math.min(taken, most - count));
-  return markAt({ ...start, count: count + sent, lost, hole }, look, hasLate);
+  return { ...start, count: count + sent, lost, hole };
 }
 
 /** `count` items were sent or are gone. Those beyond the mark's count were never sent. */

@@ -98,7 +98,10 @@ export interface Start {
   readonly branch: string | undefined;
 }
 
-/** Applies rule 3. The late samples of `own` are left for the next branch, because their span never shrinks. */
+/**
+ * Applies rule 3. Of equal branches, the one with less to repeat wins, and then the one that has sent more.
+ * The late samples of `own` are left for the next branch, because their span never shrinks.
+ */
 export function startOf(cursors: Cursors, stamps: readonly Stamp[], own?: string): Start {
   const count = Math.min(...stamps.map(({ base }) => base));
   let best: Start = { mark: { through: nowhere, count, lost: 0 }, branch: undefined };
@@ -111,7 +114,8 @@ export function startOf(cursors: Cursors, stamps: readonly Stamp[], own?: string
       lower.through,
     );
     const ahead = lower.through - best.mark.through;
-    if (ahead > 0n || (ahead === 0n && widthOf(hole) < widthOf(best.mark.hole)))
+    const narrower = widthOf(best.mark.hole) - widthOf(hole);
+    if ((ahead || narrower || lower.count - best.mark.count) > 0)
       best = { mark: { ...lower, hole }, branch };
   }
   return best;

@@ -196,13 +196,12 @@ export class Track {
   private continueFrom(mark: Mark, look: Look): void {
     this.next = mark;
     this.hasBacklog = look.last > mark.through || mark.hole !== undefined;
-    this.tally.onMark(markAt(mark, look, this.hasLate(mark, look)), look, this.hasBacklog);
+    this.tally.onMark(markAt(mark, look, this.hasLate(look)), look, this.hasBacklog);
   }
 
-  /** The late samples of our own branch are in no hole yet. Those after the mark need none. */
-  private hasLate({ through }: Mark, { stamps }: Look): boolean {
-    const late = stamps.find(({ branch }) => branch === this.own?.branch)?.late;
-    return late !== undefined && late.from <= through;
+  /** The late samples of our own branch are in no hole yet. */
+  private hasLate({ stamps }: Look): boolean {
+    return stamps.some(({ branch, late }) => late && branch === this.own?.branch);
   }
 
   private forgetKey(): void {
@@ -229,7 +228,7 @@ export class Track {
     assert(cursors !== undefined, "a verified track has cursors");
     const { words, taken } = this.take(look.items);
     const isWhole = taken === look.items.length && taken < wanted.count;
-    const mark = markAfter(start.mark, look, taken, isWhole, this.hasLate(start.mark, look));
+    const mark = markAt(markAfter(start.mark, look, taken, isWhole), look, this.hasLate(look));
     const stamp = look.stamps.find(({ branch }) => branch === own.branch)!;
     const note = this.noteOf(stamp.base, look.added, mark);
     if (mark.through >= stamp.mark.through && note !== own.note) {

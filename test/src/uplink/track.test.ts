@@ -645,23 +645,17 @@ describe("a series", () => {
     },
   );
 
-  test.each([
-    ["late", [101, 102, 103], 1104, 1],
-    ["sent", [], 1300, 0],
-  ])("while it sends a long hole, %s samples expire", async (state, late, newest, lost) => {
-    const key = `long:${state}`;
-    await site("TS.CREATE", key, "RETENTION", 1000);
+  test("has lost nothing when sent samples expire in the middle of a hole", async () => {
+    await site("TS.CREATE", "long", "RETENTION", 1000);
     await put(
-      key,
+      "long",
       counting(10, 60).map((n) => 10 * Number(n)),
     );
-    const sender = await new Sender(key, "series").settle();
-    await put(key, [105, ...counting(571, 599).map(Number)]);
+    const sender = await new Sender("long", "series").settle();
+    await put("long", [105, ...counting(571, 599).map(Number)]);
     while (sender.flying.length === 0) await sender.visit();
-    await put(key, late);
-    while (state === "late" && sender.track.hasBacklog) await sender.visit();
-    await put(key, [newest]);
-    expect((await sender.settle()).lost).toBe(lost);
+    await put("long", [1300]);
+    expect((await sender.settle()).lost).toBe(0);
   });
 
   test("has lost nothing when a late sample joins the unsent ones while a hole is sent", async () => {

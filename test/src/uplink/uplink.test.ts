@@ -47,6 +47,13 @@ test("the start is the lower of a branch's two positions, with the late samples 
     hole: { from: 5n, to: 70n },
   });
   expect(startOf(cursors, [second], "2.b").mark.hole).toEqual({ from: 5n, to: 8n });
+  // Both holes begin with the same late sample, but the second branch has sent more of them.
+  const twins = new Map([
+    ["1.a", parseMark("90:9:0")!],
+    ["2.b", parseMark("90:12:0")!],
+  ]);
+  const stamps = [...twins.keys()].map((name) => stamp(name, "0:9:90:9:0", { from: 3n, to: 7n }));
+  expect(startOf(twins, stamps).branch).toBe("2.b");
   // The site has returned to the middle of a hole, whose samples its count lacks.
   expect(startOf(cursors, [stamp("1.a", "0:9:60:6:0:3:4")]).mark.hole).toEqual({
     from: 3n,
