@@ -6,9 +6,13 @@ import { assert } from "../base/assert.ts";
 import { type Mark, parsePosition } from "./marks.ts";
 import type { Look } from "./source.ts";
 
+export function hasUnsent(mark: Mark, look: Look): boolean {
+  return look.last > mark.through || mark.hole !== undefined;
+}
+
 /** Returns the mark with the losses that the look proves. `hasLate`: late samples wait outside of the mark's hole. */
 export function markAt(mark: Mark, look: Look, hasLate: boolean): Mark {
-  const mayWait = look.last > mark.through || mark.hole !== undefined || hasLate;
+  const mayWait = hasUnsent(mark, look) || hasLate;
   return withLosses(mark, look.added - (mayWait ? look.length : 0));
 }
 

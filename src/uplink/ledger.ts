@@ -2,7 +2,7 @@
  * The losses of all keys. They belong to a key's data, which its stamps identify, and not to its name. So a backlog is not
  * lost when its key is renamed, and a key that returns does not lose its old losses again.
  */
-import { numberOf, type Stamp } from "./marks.ts";
+import { oldestOf, type Stamp } from "./marks.ts";
 import type { Look } from "./source.ts";
 
 export interface Account {
@@ -98,8 +98,7 @@ export class Ledger {
   }
 
   private open(stamps: readonly Stamp[]): Account {
-    const branches = stamps.map(({ branch }) => branch);
-    const [name = ""] = branches.sort((one, other) => numberOf(one) - numberOf(other));
+    const name = oldestOf(stamps.map(({ branch }) => branch));
     const counts = { count: 0, unsent: 0, lost: 0, goneAtRestart: undefined };
     const account = { name, key: "", isHeld: false, ...counts };
     this.accounts.set(name, account);

@@ -92,6 +92,11 @@ export function numberOf(branch: string): number {
   return Number.parseInt(branch, 10);
 }
 
+/** Returns "" if there is none. */
+export function oldestOf(branches: readonly string[]): string {
+  return branches.toSorted((one, other) => numberOf(one) - numberOf(other))[0] ?? "";
+}
+
 export interface Start {
   readonly mark: Mark;
   /** The branch that proves it. Undefined: the centre has nothing of this copy. */

@@ -6,7 +6,7 @@ import { assert } from "../base/assert.ts";
 import { latin1 } from "../base/bytes.ts";
 import { crc32 } from "../base/crc32.ts";
 import { fieldsOf, type Reply } from "../resp/reply.ts";
-import { markAfter, markAt } from "./advance.ts";
+import { hasUnsent, markAfter, markAt } from "./advance.ts";
 import { lacksLabels, otherHead, stateKeyOf } from "./centre.ts";
 import type { Ledger } from "./ledger.ts";
 import {
@@ -15,6 +15,7 @@ import {
   markText,
   nowhere,
   numberOf,
+  oldestOf,
   type Position,
   parseMark,
   parsePosition,
@@ -177,8 +178,7 @@ export class Track {
     if (second.kind === "gone" || second.look.isSetBack || epoch !== this.epoch)
       return { kind: "again" };
     this.checkOwn(second.look);
-    const hasItems = start.mark.hole !== undefined || second.look.last > start.mark.through;
-    if (this.own === undefined || !hasItems) return { kind: "again" };
+    if (this.own === undefined || !hasUnsent(start.mark, second.look)) return { kind: "again" };
     return yield* this.makeBatch(second.look, start, needed, own);
   }
 
@@ -195,7 +195,7 @@ export class Track {
 
   private continueFrom(mark: Mark, look: Look): void {
     this.next = mark;
-    this.hasBacklog = look.last > mark.through || mark.hole !== undefined;
+    this.hasBacklog = hasUnsent(mark, look);
     this.tally.onMark(markAt(mark, look, this.hasLate(look)), look, this.hasBacklog);
   }
 
@@ -360,7 +360,7 @@ function forgetOne(cursors: Map<string, Mark>, { stamps }: Look): string {
   const strangers = [...cursors.keys()].filter(
     (name) => !stamps.some(({ branch }) => branch === name),
   );
-  const [oldest = ""] = strangers.sort((one, other) => numberOf(one) - numberOf(other));
+  const oldest = oldestOf(strangers);
   cursors.delete(oldest);
   return oldest;
 }
