@@ -304,6 +304,16 @@ groups:
             The field uplink_reason of INFO says why. If you have stopped "atoll uplink" for good, send UPLINK FORGET to
             this node.
 
+      - alert: AtollUplinkWarns
+        expr: atoll_uplink_warnings > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "The uplink has warnings, says {{ $labels.instance }}"
+          description: >-
+            The data at the centre may differ from what you expect. While the uplink is current or behind, the field
+            uplink_reason of INFO shows the first warning.
+
       # A tool that starts again counts the old losses again. So the figure is compared with the highest of an hour ago.
       - alert: AtollUplinkLostData
         expr: |

@@ -17,6 +17,7 @@ import { uplinkWords } from "./share/box-settings.ts";
 import { parseText } from "./share/text.ts";
 
 const LINE_BYTES_MAX = 4096;
+const EARLY_LINES_MAX = 50;
 /** Nodes get a new state at once, and new figures so often. That also reaches a node that has restarted. */
 const TELL_EVERY_MS = 5000;
 
@@ -26,6 +27,8 @@ interface Run {
   tool?: RunningTool;
   /** What the tool has said about its arguments or files. */
   refusal?: string;
+  /** Log lines are held until the first report, so that a tool that cannot start does not log the same error at each attempt. */
+  earlyLines: string[] | undefined;
 }
 
 export class BoxUplink {
@@ -69,7 +72,7 @@ export class BoxUplink {
     this.stop();
     if (task === undefined) return;
     const silence = (): void => this.end(run, null, "its process has stopped reporting");
-    const run: Run = { task, watchdog: setTimeout(silence, uplinkSilenceMs) };
+    const run: Run = { task, earlyLines: [], watchdog: setTimeout(silence, uplinkSilenceMs) };
     this.run = run;
     const { bind = "127.0.0.1", secretFile } = this.options;
     try {
@@ -119,19 +122,30 @@ export class BoxUplink {
   private onStanding(run: Run, line: string): void {
     const standing = attempt(() => standingSchema.parse(JSON.parse(fromByteText(line))));
     if (run !== this.run || run.task !== "run" || standing === undefined) return;
+    if (standing.state === "stopped" && run.earlyLines !== undefined) {
+      run.refusal = standing.reason;
+      return;
+    }
+    this.logEarlyLines(run);
     run.watchdog.refresh();
     this.duty.onStanding(standing, performance.now());
   }
 
   private onLog(run: Run, line: string): void {
-    const [, refusal] = /^atoll uplink: (.*?)\.?$/.exec(line) ?? [];
-    if (refusal !== undefined) run.refusal = refusal;
-    else if (run.task === "run" && run.refusal === undefined) this.log(line);
+    if (run.task !== "run") return;
+    if (run.earlyLines === undefined) this.log(line);
+    else if (run.earlyLines.length < EARLY_LINES_MAX) run.earlyLines.push(line);
+  }
+
+  private logEarlyLines(run: Run): void {
+    for (const line of run.earlyLines ?? []) this.log(line);
+    run.earlyLines = undefined;
   }
 
   private end(run: Run, code: number | null, cause: string): void {
     if (run !== this.run) return;
     this.stop();
+    if (run.refusal === undefined) this.logEarlyLines(run);
     const nowMs = performance.now();
     if (run.task === "run" && cause !== this.duty.standingAt(nowMs)?.reason)
       this.log(`The uplink has stopped: ${cause}.`);

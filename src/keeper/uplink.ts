@@ -9,7 +9,7 @@
  * This needs no majority and no disk. Boxes that cannot hear each other may both run the tool, which only wastes bytes.
  */
 
-import { agedUplink, type UplinkStanding } from "../resp/uplink-info.ts";
+import { agedUplink, type UplinkStanding, unstartedUplink } from "../resp/uplink-info.ts";
 import {
   uplinkCheckEveryMs,
   uplinkGraceMs,
@@ -34,10 +34,6 @@ interface Heard {
 }
 
 const noRetry = { atMs: -Infinity, pauseMs: 0 };
-const neverStarted: UplinkStanding = {
-  ...{ state: "stopped", reason: "", state_seconds: 0, lag_seconds: 0, keys: 0 },
-  ...{ failing_keys: 0, waiting: 0, lost: 0, sent: 0, sent_bytes: 0 },
-};
 
 export class UplinkDuty {
   /** Undefined while the site has no uplink. */
@@ -106,7 +102,7 @@ export class UplinkDuty {
     const hasLasted = nowMs - retry.atMs > 2 * uplinkRetryMsMax;
     const pauseMs = hasLasted ? uplinkRetryMsMin : Math.min(2 * retry.pauseMs, uplinkRetryMsMax);
     this.retry = { atMs: nowMs + pauseMs, pauseMs };
-    const before = this.standingAt(nowMs) ?? neverStarted;
+    const before = this.standingAt(nowMs) ?? unstartedUplink(cause);
     const state_seconds = before.state === "stopped" ? before.state_seconds : 0;
     const standing = { ...before, state: "stopped", reason: cause, state_seconds } as const;
     this.inherited ??= this.latest;

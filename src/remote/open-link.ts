@@ -15,6 +15,8 @@ export interface LinkTarget extends Address {
   readonly opensEarly?: boolean;
   /** The kernel sends no probes, which would cost 600 KB a day. The caller notices a dead connection by itself. */
   readonly isMetered?: boolean;
+  /** Called when the other side has accepted the connection, before any TLS handshake. */
+  readonly onAccepted?: () => void;
 }
 
 export const closedByServer = "Server closed the connection";
@@ -70,7 +72,12 @@ class ToolSocket {
   private async connect(address: LinkTarget, tls: OpenSession | undefined): Promise<void> {
     const { host, port, socketPath, opensEarly, isMetered } = address;
     const { events } = this;
-    const socket = socketHandler(() => tls, {
+    const onAccepted = (): OpenSession | undefined => {
+      address.onAccepted?.();
+      // If the link has given up meanwhile, its certificates may be freed. The socket is then closed without a byte.
+      return this.isClosed ? undefined : tls;
+    };
+    const socket = socketHandler(onAccepted, {
       open: (raw, channel) => {
         if (socketPath === undefined && !isMetered) raw.setKeepAlive(true, keepAliveMs);
         this.channel = channel;
@@ -96,7 +103,7 @@ class ToolSocket {
   }
 
   private flush(): void {
-    if (this.channel !== undefined) this.unsent.flush(this.channel);
+    if (this.channel !== undefined && !this.isClosed) this.unsent.flush(this.channel);
     if (this.unsent.bytes === 0) this.events.onDrained?.();
   }
 }

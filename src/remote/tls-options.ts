@@ -44,6 +44,8 @@ export const tlsOptionNames: readonly string[] = [
 
 export class TlsOptions {
   isOn = false;
+  /** Replaces the error for a certificate that has none of the names of `--peer-name`. */
+  wrongNameFault: string | undefined;
   private isInsecure = false;
   private readonly settings: TlsSettings & {
     [name in "serverName" | "peerNames" | "protocols" | "loginSecret" | "trustedSecret"]?: string;
@@ -121,7 +123,13 @@ export class TlsOptions {
     const names = this.settings.peerNames?.match(/[^ ]+/g);
     if (!names) return open;
     const peers: typeof import("../tls/peer-names.ts") = require("../tls/peer-names.ts");
-    return peers.expectingNames(open, names);
+    return peers.expectingNames(open, names, this.wrongNameFault);
+  }
+
+  /** Frees the certificates. Open sessions continue, but earlier results of `load` must not be used again. */
+  unload(): void {
+    this.context?.close();
+    this.context = undefined;
   }
 }
 

@@ -72,6 +72,8 @@ export class Link {
   /** True from the moment when the connection is made, also after its loss. */
   hasOpened = false;
   loss: Loss | undefined;
+  /** When the last byte was received, or else when the link was created. */
+  receivedMs: number;
   private readonly socket: LinkSocket;
   private readonly reader: ReplyReader;
   /** Oldest first, which is the order of their replies. */
@@ -91,7 +93,7 @@ export class Link {
     connect: OpenSocket,
   ) {
     this.reader = new ReplyReader(options);
-    this.createdMs = this.activeMs = modules.clock.monotonicMs();
+    this.createdMs = this.activeMs = this.receivedMs = modules.clock.monotonicMs();
     this.socket = connect({
       onOpen: () => {
         if (this.loss !== undefined) return;
@@ -177,7 +179,7 @@ export class Link {
 
   private onData(bytes: Uint8Array): void {
     if (this.loss !== undefined) return;
-    this.activeMs = this.modules.clock.monotonicMs();
+    this.activeMs = this.receivedMs = this.modules.clock.monotonicMs();
     if (this.onBytes !== undefined) this.onBytes(bytes);
     else for (const reply of this.reader.read(bytes)) this.onReply(this.cleaned(reply));
     const { fault } = this.reader;

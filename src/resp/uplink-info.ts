@@ -25,6 +25,7 @@ export const uplinkSilenceMs = 4 * uplinkReportMs;
  *   waiting         entries and samples that the centre lacks
  *   lost            entries and samples that were trimmed, were deleted or have expired unsent
  *   sent, sent_bytes   since the tool has started
+ *   warnings        problems that need attention, although they do not stop the data
  */
 export const uplinkFigures = [
   "state_seconds",
@@ -35,17 +36,37 @@ export const uplinkFigures = [
   "lost",
   "sent",
   "sent_bytes",
+  "warnings",
 ] as const;
 
-export type UplinkStanding = Readonly<Record<(typeof uplinkFigures)[number], number>> & {
+type Figures = Readonly<Record<(typeof uplinkFigures)[number], number>>;
+
+export type UplinkStanding = Figures & {
   readonly state: (typeof uplinkStates)[number];
-  /** Why it is offline, failing or stopped, as one printable line without a full stop. Otherwise empty. */
+  /** One printable line without a full stop: why it is offline, failing or stopped. In the other states, the first warning or "". */
   readonly reason: string;
 };
 
-/** The arguments of UPLINK REPORT: names and values. */
+/** True in the states whose reason is a warning, and not a failure. */
+export function isSending({ state }: UplinkStanding): boolean {
+  return state === "current" || state === "behind";
+}
+
+/** The standing of an uplink that could not start. */
+export function unstartedUplink(reason: string): UplinkStanding {
+  return {
+    state: "stopped",
+    ...readFigures(() => undefined),
+    reason: reason.replace(/\.?(?:\n.*)?$/s, ""),
+  };
+}
+
+/** The arguments of UPLINK REPORT. A warning has a name of its own, because a node of 0.3.0 takes any reason for a failure. */
 export function wordsOfUplink(standing: UplinkStanding): string[] {
-  return Object.entries(standing).flatMap(([name, value]) => [name, String(value)]);
+  return Object.entries(standing).flatMap(([name, value]) => [
+    name === "reason" && isSending(standing) ? "warning" : name,
+    String(value),
+  ]);
 }
 
 /** `textOf` returns the value of a field. Returns undefined without a known state. */
@@ -53,10 +74,14 @@ export function readUplink(
   textOf: (name: string) => string | undefined,
 ): UplinkStanding | undefined {
   const state = uplinkStates.find((each) => each === textOf("state"));
-  const figures = Object.fromEntries(
+  const reason = textOf("reason") || textOf("warning") || "";
+  return state && { state, ...readFigures(textOf), reason };
+}
+
+function readFigures(textOf: (name: string) => string | undefined): Figures {
+  return Object.fromEntries(
     uplinkFigures.map((name) => [name, Number(/^\d{1,15}$/.exec(textOf(name) ?? "")?.[0] ?? 0)]),
-  ) as Record<(typeof uplinkFigures)[number], number>;
-  return state && { state, ...figures, reason: textOf("reason") ?? "" };
+  ) as Figures;
 }
 
 /** Returns undefined for a node that knows of no uplink. */
@@ -87,13 +112,18 @@ export function uplinkAmong(
 
 /** "offline for 2 hours: Connection refused; 100 keys; 7200 waiting, 2 hours behind; 50 lost unsent". */
 export function uplinkText(standing: UplinkStanding): string {
-  const { state, state_seconds, lag_seconds, keys, waiting, lost, reason } = standing;
+  const { state, state_seconds, lag_seconds, keys, waiting, lost, reason, warnings } = standing;
+  const detail = reason && `: ${reason}`;
+  const warningCount = warnings === 1 ? "1 warning" : `${warnings} warnings`;
+  const firstWarning =
+    isSending(standing) && reason ? `${warnings > 1 ? ", the first" : ""}${detail}` : "";
   const since = state === "current" ? "" : ` for ${durationText(state_seconds)}`;
   return [
-    `${state}${since}${reason && `: ${reason}`}`,
+    `${state}${since}${firstWarning && warnings > 0 ? "" : detail}`,
     keys === 1 ? "1 key" : `${keys} keys`,
     state !== "current" && waiting > 0 && `${waiting} waiting, ${durationText(lag_seconds)} behind`,
     lost > 0 && `${lost} lost unsent`,
+    warnings > 0 && warningCount + firstWarning,
   ]
     .filter(Boolean)
     .join("; ");

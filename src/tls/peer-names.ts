@@ -16,13 +16,17 @@ function parse(der: Uint8Array | undefined): X509Certificate | undefined {
  * Returns sessions that end right after the handshake, unless the certificate is for one of `names`. No data passes
  * before the check. Unlike a check within the handshake, this also applies to a session that is resumed.
  */
-export function expectingNames(open: OpenSession, names: readonly string[]): OpenSession {
+export function expectingNames(
+  open: OpenSession,
+  names: readonly string[],
+  wrongNameFault = "the peer's certificate has no name of tls-expected-peer-name",
+): OpenSession {
   return (events) => {
     const session = open({
       onEstablished() {
         const certificate = parse(session.peerCertificate());
         if (certificate && names.some((name) => isFor(certificate, name))) events.onEstablished();
-        else events.onSessionEnd("the peer's certificate has no name of tls-expected-peer-name");
+        else events.onSessionEnd(wrongNameFault);
       },
       onPlaintext: (bytes) => events.onPlaintext(bytes),
       onCiphertext: (bytes, length) => events.onCiphertext(bytes, length),

@@ -184,6 +184,8 @@ export const standingSchema: z.ZodMiniType<UplinkStanding> = fields<UplinkStandi
   lost: count,
   sent: count,
   sent_bytes: count,
+  // A box of release 0.3.0 does not send this figure.
+  warnings: z.catch(count, 0),
 });
 
 // A report that is refused silences its box, and no figure of the uplink is worth that.

@@ -8,13 +8,15 @@ import { SeriesSource } from "../../uplink/series.ts";
 import type { Source } from "../../uplink/source.ts";
 import { StreamSource } from "../../uplink/stream.ts";
 import { type Batch, bytesOf, type Outcome, Track, type Verdict } from "../../uplink/track.ts";
+import type { Connection } from "./connection.ts";
 import { Discovery } from "./discovery.ts";
+import { openEnds } from "./ends.ts";
 import { keysToAsk } from "./heartbeat.ts";
 import type { Failure, Key } from "./key.ts";
 import { Line } from "./line.ts";
 import type { UplinkOptions } from "./options.ts";
-import type { Connection, Peer } from "./peer.ts";
-import { Servers } from "./servers.ts";
+import type { Peer } from "./peer.ts";
+import type { Servers } from "./servers.ts";
 import { performVisit } from "./visit.ts";
 
 export const keysMax = 100_000;
@@ -54,8 +56,9 @@ export class Forwarder {
   private sweptMs = 0;
 
   constructor(private readonly options: UplinkOptions) {
-    this.site = new Servers(options.site.address, options.site, () => undefined);
-    this.centre = new Servers(options.centre.address, options.centre, () => this.onCentreNews());
+    const ends = openEnds(options, () => this.onCentreNews());
+    this.site = ends.site;
+    this.centre = ends.centre;
     this.line = new Line(options.rate, () => this.pump());
     const onKey = (key: string, type: Source["type"]): void => this.add(key, type);
     const onSearch = (): void => this.ledger.onSearch();
@@ -163,6 +166,7 @@ export class Forwarder {
       void this.ask(key, peer, connection);
     const outcome = await performVisit(key, this.site, hasRoom);
     key.isVisited = false;
+    if (track.waiting > 0) peer?.wake();
     this.visits -= weight;
     if (outcome.kind === "send") void this.send(key, outcome.batch, peer, connection);
     const garbageBytes =
@@ -217,6 +221,7 @@ export class Forwarder {
 
   private async send(key: Key, batch: Batch, peer?: Peer, connection?: Connection): Promise<void> {
     const { track } = key;
+    if (connection) connection.hasCarriedData = true;
     const reply =
       connection && (await this.line.run(connection, scripts[track.source.type], batch.words));
     if (!peer || !connection || !reply) {

@@ -5,8 +5,9 @@
  * A centre that loses writes loses the last ones before that moment. That write is either of a key that was written since the
  * last beat, or the last before that beat. So these keys are enough to ask for.
  */
+
+import type { Connection } from "./connection.ts";
 import type { Key } from "./key.ts";
-import type { Connection } from "./peer.ts";
 
 export function keysToAsk(keys: Iterable<Key>, connection: Connection, lastBeatMs: number): Key[] {
   const asked: Key[] = [];

@@ -1,6 +1,6 @@
 /** What the tool keeps for each key, beside its track. */
 import type { Track } from "../../uplink/track.ts";
-import type { Connection } from "./peer.ts";
+import type { Connection } from "./connection.ts";
 
 export interface Failure {
   readonly end: "site" | "centre";

@@ -2,7 +2,7 @@
 import type { Reply } from "../../resp/reply.ts";
 import type { Command } from "../../uplink/source.ts";
 import { bytesOf } from "../../uplink/track.ts";
-import type { Connection } from "./peer.ts";
+import type { Connection } from "./connection.ts";
 
 /** Fills a line of 1 Mbit/s with a round trip of two seconds. */
 const windowBytesMax = 256 * 1024;
@@ -19,6 +19,7 @@ export class Line {
   /** When the rate allows the next request. */
   private freeMs = 0;
   private lastTurn: Promise<void> = Promise.resolve();
+  private readonly scripts = new WeakMap<Connection, Set<string>>();
   private readonly digests = new Map<string, string>();
 
   /** `rate` is in bytes a second. */
@@ -54,11 +55,13 @@ export class Line {
   async run(connection: Connection, script: string, words: Command): Promise<Reply | undefined> {
     const digest = this.digests.get(script) ?? Bun.SHA1.hash(script, "hex");
     this.digests.set(script, digest);
-    const start = connection.scripts.has(script) ? ["EVALSHA", digest, "2"] : ["EVAL", script, "2"];
-    connection.scripts.add(script);
+    const scripts = this.scripts.get(connection) ?? new Set();
+    this.scripts.set(connection, scripts);
+    const start = scripts.has(script) ? ["EVALSHA", digest, "2"] : ["EVAL", script, "2"];
+    scripts.add(script);
     const reply = await this.send(connection, start.concat(words));
     // A refused EVAL may not have been stored either.
-    if (reply?.type === "error") connection.scripts.delete(script);
+    if (reply?.type === "error") scripts.delete(script);
     return reply;
   }
 

@@ -49,14 +49,17 @@ const word = { type: "string" } as const;
 const flag = { type: "boolean" } as const;
 const table = {
   keys: { ...word, multiple: true },
-  ...{ prefix: word, rate: word, db: word, user: word, progress: flag, check: flag },
-  ...{
-    "centre-user": word,
-    "centre-password-file": word,
-    "centre-cacert": word,
-    "centre-cert": word,
-    "centre-key": word,
-  },
+  prefix: word,
+  rate: word,
+  db: word,
+  user: word,
+  progress: flag,
+  check: flag,
+  "centre-user": word,
+  "centre-password-file": word,
+  "centre-cacert": word,
+  "centre-cert": word,
+  "centre-key": word,
   interval: { ...word, default: "5s" },
   timeout: { ...word, default: "60s" },
   pass: { ...word, short: "a" },
@@ -85,11 +88,9 @@ export function readUplinkOptions(argv: readonly string[]): UplinkOptions | "hel
   refuse("--interval", timeProblem(interval));
   refuse("--timeout", timeProblem(timeout));
   refuse("--db", databaseProblem(db));
-  const [centre, intervalMs, timeoutMs] = [
-    parseCentre(url)!,
-    parseTime(interval)!,
-    parseTime(timeout)!,
-  ];
+  const centre = parseCentre(url)!;
+  const intervalMs = parseTime(interval)!;
+  const timeoutMs = parseTime(timeout)!;
   const hasTlsFile = values["centre-cacert"] ?? values["centre-cert"] ?? values["centre-key"];
   refuse(
     "a certificate for the centre",
@@ -106,21 +107,25 @@ export function readUplinkOptions(argv: readonly string[]): UplinkOptions | "hel
   };
   return {
     site: {
-      ...{ address: address!, accessTo: siteAccess },
-      ...{
-        timeoutMs: Math.min(timeoutMs, siteTimeoutMsMax),
-        pauseMsMax: Math.min(pauseMsMax, intervalMs),
-      },
+      address: address!,
+      accessTo: siteAccess,
+      timeoutMs: Math.min(timeoutMs, siteTimeoutMsMax),
+      pauseMsMax: Math.min(pauseMsMax, intervalMs),
+      isMetered: false,
     },
     centre: {
       address: centre,
       accessTo: (node) => centreAccess(centre, node, values),
       timeoutMs,
       pauseMsMax,
+      isMetered: true,
     },
-    ...{ patterns: keys.map(toByteText), prefix, intervalMs },
+    patterns: keys.map(toByteText),
+    prefix,
+    intervalMs,
     rate: rate === undefined ? Infinity : parseRate(rate)!,
-    ...{ hasProgress: values.progress === true, isCheck: values.check === true },
+    hasProgress: values.progress === true,
+    isCheck: values.check === true,
   };
 }
 
@@ -150,6 +155,7 @@ function centreAccess(centre: Centre, node: Address, values: CentreValues): Acce
   const name = isIpAddress(centre.host) ? [] : ["--sni", centre.host];
   const words = ["--tls", "--peer-name", `${centre.host} ${node.host}`, ...name, ...given];
   const { tls } = TlsOptions.extract(centre.hasTls ? words : []);
+  tls.wrongNameFault = "the peer's certificate has another name";
   const path = values["centre-password-file"];
   const password =
     path === undefined ? toByteText(process.env[passwordVariable] ?? "") : passwordIn(path);
@@ -157,6 +163,7 @@ function centreAccess(centre: Centre, node: Address, values: CentreValues): Acce
     tls,
     login: loginOf(values["centre-user"], password, centre.database),
     wishes: [clientName],
+    release: () => tls.unload(),
   };
 }
 

@@ -1,14 +1,13 @@
-/** One server at either end of an uplink: a connection that logs in, notices silence, and is opened again after a pause. */
+/** One server at either end of an uplink. A peer connects and logs in, and decides when to do so again after a failure. */
 import { type Address, addressText } from "../../base/address.ts";
 import { messageOf } from "../../base/attempt.ts";
 import { toByteText } from "../../base/bytes.ts";
 import { shortReplyLimits } from "../../base/limits.ts";
 import { openLink } from "../../remote/open-link.ts";
 import type { TlsOptions } from "../../remote/tls-options.ts";
-import type { Link, Loss } from "../../resp/link.ts";
-import type { Reply } from "../../resp/reply.ts";
 import type { Command } from "../../uplink/source.ts";
-import { bytesOf } from "../../uplink/track.ts";
+import { Backoff, longPauseFactor } from "./backoff.ts";
+import { Connection, idleShareOfTimeout } from "./connection.ts";
 
 export interface Access {
   readonly tls: TlsOptions;
@@ -16,6 +15,8 @@ export interface Access {
   readonly login: readonly Command[];
   /** These may fail. */
   readonly wishes: readonly Command[];
+  /** Frees what was loaded for this one connection. */
+  release?(): void;
 }
 
 export interface PeerOptions {
@@ -24,180 +25,215 @@ export interface PeerOptions {
   /** For connecting, and of silence while a reply is due. */
   readonly timeoutMs: number;
   readonly pauseMsMax: number;
+  /** True for the centre, where each connection may cost money. */
+  readonly isMetered: boolean;
 }
 
-const pauseMsMin = 100;
-/** A refused login costs a whole handshake on a metered line, and is seldom mended soon. */
-const refusedPauseFactor = 10;
-/** A longer request gets a longer timeout, in proportion. */
-const bytesPerTimeout = 32 * 1024;
+/** `recovered` is a login after failed attempts. `lost` is the end of an open connection, and `failed` that of an attempt. */
+export type PeerEvent = "opened" | "recovered" | "lost" | "failed";
 
-interface Request {
-  readonly command: Command;
-  readonly done: (reply: Reply | undefined) => void;
+/** What a peer needs from the end that it belongs to. Each check returns the reason why the server must not be used. */
+export interface PeerOwner {
+  onEvent(peer: Peer, event: PeerEvent): void;
+  /** Runs before anything is sent. */
+  checkAddress?(peer: Peer): Promise<string | undefined>;
+  /** Also runs after a refused login, which it may be able to explain. */
+  checkServer?(
+    peer: Peer,
+    connection: Connection,
+    isLoggedIn: boolean,
+  ): Promise<string | undefined>;
+  /** Returns advice for a peer that has never been usable. */
+  adviceFor?(peer: Peer): string | undefined;
+  /** Returns the factor by which the peer's longest pause is extended. */
+  pauseFactorOf?(peer: Peer): number;
 }
 
-export class Connection {
-  /** When the last reply came, or the wait for one began. */
-  private heardMs = performance.now();
-  /** The scripts that the server has got on this connection. */
-  readonly scripts = new Set<string>();
-  private unsent: Request[] = [];
-  /** The sizes of the requests that wait for their replies. */
-  private readonly sizes: number[] = [];
-  private watchdog: ReturnType<typeof setTimeout> | undefined;
-  private hasBlamed = false;
-
-  constructor(
-    private readonly link: Link,
-    private readonly timeoutMs: number,
-    private readonly onSilence: () => void,
-  ) {}
-
-  get loss(): Loss | undefined {
-    return this.link.loss;
-  }
-
-  /** Resolves with undefined if the connection ends first. The requests of one turn leave in one write. */
-  call(command: Command): Promise<Reply | undefined> {
-    return new Promise((done) => {
-      if (this.unsent.push({ command, done }) === 1) setImmediate(() => this.flush());
-    });
-  }
-
-  close(): void {
-    this.link.close();
-  }
-
-  private flush(): void {
-    const requests = this.unsent;
-    this.unsent = [];
-    if (this.sizes.length === 0) this.heardMs = performance.now();
-    this.link.together(() => {
-      for (const { command, done } of requests) {
-        this.sizes.push(bytesOf(command));
-        this.link.request(command, (outcome) => done(this.replyOf(outcome)));
-      }
-    });
-    this.watch();
-  }
-
-  private replyOf(outcome: Reply | Loss): Reply | undefined {
-    this.sizes.shift();
-    this.heardMs = performance.now();
-    if (outcome.type !== "loss") return outcome;
-    // Only the oldest request has caused this.
-    if (outcome.code !== "tooLong" || this.hasBlamed) return undefined;
-    this.hasBlamed = true;
-    return { type: "error", text: "an entry is too large", items: [] };
-  }
-
-  /** The link's own deadlines do not fit: on a slow line a request may wait long, as long as earlier ones get replies. */
-  private watch(): void {
-    const [size] = this.sizes;
-    if (size === undefined || this.watchdog !== undefined) return;
-    const patienceMs = this.timeoutMs * Math.max(1, size / bytesPerTimeout);
-    const leftMs = this.heardMs + patienceMs - performance.now();
-    if (leftMs <= 0) {
-      this.link.close(`no reply in ${Math.round(patienceMs) / 1000} s`);
-      this.onSilence();
-    } else {
-      const again = (): void => {
-        this.watchdog = undefined;
-        this.watch();
-      };
-      this.watchdog = setTimeout(again, Math.min(leftMs, this.timeoutMs));
-    }
-  }
+interface Failure {
+  readonly reason: string;
+  readonly isCostly: boolean;
 }
+
+const idleLossesBeforeRest = 2;
+const restTimeoutsMin = 2;
+const restTimeoutsMax = 30;
 
 export class Peer {
   /** Why the last connection or attempt has failed, until the next one succeeds. One character for each byte. */
   trouble: string | undefined;
   /** Undefined unless it is open and logged in. */
   connection: Connection | undefined;
+  /**
+   * The peer stays disconnected on purpose, because something keeps ending its idle connections. This remains true until
+   * the next attempt has ended, so that the server does not seem unreachable during the handshake.
+   */
+  isResting = false;
   private opening: Promise<void> | undefined;
-  private openedMs = 0;
-  private retryMs = 0;
-  private pauseMs = 0;
+  private reopening: ReturnType<typeof setTimeout> | undefined;
+  private hasOpened = false;
+  private hasFailed = false;
+  private idleLosses = 0;
+  private readonly pause = new Backoff();
+  private readonly rest: Backoff;
 
-  /** `onChange` is called when a connection is ready, has ended, or could not be made. */
   constructor(
     readonly address: Address,
     private readonly options: PeerOptions,
-    private readonly onChange: () => void,
-  ) {}
+    private readonly owner: PeerOwner,
+  ) {
+    this.rest = new Backoff(restTimeoutsMin * options.timeoutMs);
+  }
 
   /** Why there is no connection. */
   get problem(): string {
     return this.trouble ?? "not connected yet";
   }
 
-  /** Resolves when the attempt has ended, or at once during the pause after a failure. */
+  get isReached(): boolean {
+    return this.connection !== undefined || this.isResting;
+  }
+
+  get isOpening(): boolean {
+    return this.opening !== undefined;
+  }
+
+  /** Resolves when the attempt has ended. No attempt is made during a rest, or during the pause after a failure. */
   open(): Promise<void> | undefined {
-    if (this.connection === undefined && performance.now() >= this.retryMs) {
+    if (this.connection === undefined && this.pause.leftMs <= 0 && this.rest.leftMs <= 0) {
       this.opening ??= this.connect()
-        .catch((error: unknown) => this.fail(toByteText(messageOf(error))))
-        .then(() => {
-          this.opening = undefined;
-          this.onChange();
-        });
+        .catch((error: unknown) => ({ reason: toByteText(messageOf(error)), isCostly: false }))
+        .then((outcome) => this.afterAttempt(outcome));
     }
     return this.opening;
   }
 
+  /** Ends a rest and connects, because data is waiting. It does not shorten the pause after a failure. */
+  wake(): void {
+    if (!this.isResting) return;
+    this.rest.skip();
+    this.openAfterPause();
+  }
+
+  /** Allows the next attempt at once, because the cause of the last failure may be gone. */
+  skipPause(): void {
+    this.pause.skip();
+  }
+
+  /** Closes a connection that is not needed. */
   close(): void {
+    clearTimeout(this.reopening);
     this.connection?.close();
     this.connection = undefined;
   }
 
+  /** Closes the connection to a server that has turned out to be unusable. */
   drop(reason: string): void {
     if (this.connection === undefined) return;
+    if (this.connection.workedMs > longPauseFactor * this.options.pauseMsMax) this.pause.reset();
     this.close();
-    this.fail(reason, true);
-    this.onChange();
+    this.fail({ reason, isCostly: true });
+    this.owner.onEvent(this, "failed");
   }
 
-  private async connect(): Promise<void> {
-    const { timeoutMs } = this.options;
-    const { tls, login, wishes } = this.options.accessTo(this.address);
+  private async connect(): Promise<Connection | Failure> {
+    const objection = await this.owner.checkAddress?.(this);
+    if (objection !== undefined) return { reason: objection, isCostly: false };
+    const { timeoutMs, isMetered } = this.options;
+    const access = this.options.accessTo(this.address);
+    let isAccepted = false;
+    const onAccepted = (): void => {
+      isAccepted = true;
+    };
     const onLoss = (): void => this.noticeLoss();
     const link = await openLink(
-      { ...this.address, tls, isMetered: true },
+      { ...this.address, tls: access.tls, isMetered: true, onAccepted },
       { ...shortReplyLimits, connectMsMax: timeoutMs, onLoss },
-    );
+    ).finally(() => access.release?.());
     const connection = new Connection(link, timeoutMs, onLoss);
-    const replies = await Promise.all([...login, ...wishes].map((each) => connection.call(each)));
-    const refusal = replies.find(
-      (reply, at) =>
-        reply?.type === "error" && (at < login.length || /^(?:NOAUTH|DENIED)/.test(reply.text)),
-    );
-    if (refusal === undefined && link.loss === undefined) {
-      this.connection = connection;
-      this.trouble = undefined;
-      this.openedMs = performance.now();
-      return;
-    }
-    const reason = refusal?.text ?? link.loss?.text ?? "";
+    const loginRefusal = await logIn(connection, access);
+    const refusal =
+      (await this.owner.checkServer?.(this, connection, loginRefusal === undefined)) ??
+      loginRefusal;
+    const reason = refusal ?? link.loss?.text;
+    if (reason === undefined) return connection;
     link.close();
-    const isRefused = refusal !== undefined || reason.includes("certificate");
-    this.fail(reason.replace("no name of tls-expected-peer-name", "another name"), isRefused);
+    return { reason, isCostly: refusal !== undefined || (isMetered && isAccepted) };
+  }
+
+  private afterAttempt(outcome: Connection | Failure): void {
+    this.opening = undefined;
+    this.isResting = false;
+    if (outcome instanceof Connection) {
+      const event = this.hasFailed ? "recovered" : "opened";
+      this.connection = outcome;
+      this.trouble = undefined;
+      this.hasOpened = true;
+      this.hasFailed = false;
+      this.owner.onEvent(this, event);
+    } else {
+      this.hasFailed = true;
+      this.idleLosses = 0;
+      this.fail(outcome);
+      this.owner.onEvent(this, "failed");
+    }
   }
 
   private noticeLoss(): void {
-    const loss = this.connection?.loss;
-    if (loss === undefined) return;
+    const { connection } = this;
+    if (connection?.loss === undefined) return;
+    const { timeoutMs, isMetered } = this.options;
     this.connection = undefined;
-    // A connection that always ends at once must not be opened as fast as possible.
-    if (performance.now() > this.openedMs + this.pauseMs) this.pauseMs = 0;
-    this.fail(loss.text);
-    this.onChange();
+    if (isMetered) this.countIdleLoss(connection);
+    if (this.wasSound(connection)) this.pause.reset();
+    this.fail({ reason: connection.loss.text, isCostly: isMetered });
+    if (this.idleLosses >= idleLossesBeforeRest) {
+      this.isResting = true;
+      this.trouble = undefined;
+      this.rest.begin(restTimeoutsMax * timeoutMs);
+    } else this.openAfterPause();
+    this.owner.onEvent(this, "lost");
   }
 
-  private fail(reason: string, isRefused = false): void {
-    const pauseMsMax = this.options.pauseMsMax * (isRefused ? refusedPauseFactor : 1);
-    this.trouble = `${addressText(this.address)}: ${reason.replace(/\.$/, "")}`;
-    this.pauseMs = Math.min(Math.max(2 * this.pauseMs, pauseMsMin), pauseMsMax);
-    this.retryMs = performance.now() + this.pauseMs;
+  private countIdleLoss({ workedMs, wasIdle, hasCarriedData }: Connection): void {
+    // A connection that has outlasted the longest rest shows that the heartbeat keeps connections alive here.
+    if (workedMs > restTimeoutsMax * this.options.timeoutMs) {
+      this.idleLosses = 0;
+      this.rest.reset();
+    }
+    this.idleLosses = wasIdle && !hasCarriedData ? this.idleLosses + 1 : 0;
   }
+
+  /** Connections that keep ending before they are of any use must not be opened as fast as possible. */
+  private wasSound({ hasDelivered, workedMs, wasIdle, openedMs }: Connection): boolean {
+    const { timeoutMs, isMetered } = this.options;
+    const hasLasted = performance.now() - openedMs >= idleShareOfTimeout * timeoutMs;
+    return hasDelivered || workedMs > timeoutMs || (hasLasted && (wasIdle || !isMetered));
+  }
+
+  private openAfterPause(): void {
+    clearTimeout(this.reopening);
+    const { leftMs } = this.pause;
+    if (leftMs <= 0) void this.open();
+    else this.reopening = setTimeout(() => this.openAfterPause(), leftMs);
+  }
+
+  private fail({ reason, isCostly }: Failure): void {
+    const advice = this.hasOpened ? undefined : this.owner.adviceFor?.(this);
+    this.trouble = `${addressText(this.address)}: ${reason.replace(/\.$/, "")}`;
+    if (advice !== undefined) this.trouble += `. ${advice}`;
+    const factor = (isCostly ? longPauseFactor : 1) * (this.owner.pauseFactorOf?.(this) ?? 1);
+    this.pause.begin(factor * this.options.pauseMsMax);
+  }
+}
+
+/** Returns the server's refusal, if there is one. */
+async function logIn(
+  connection: Connection,
+  { login, wishes }: Access,
+): Promise<string | undefined> {
+  const replies = await Promise.all([...login, ...wishes].map((each) => connection.call(each)));
+  return replies.find(
+    (reply, at) =>
+      reply?.type === "error" && (at < login.length || /^(?:NOAUTH|DENIED)/.test(reply.text)),
+  )?.text;
 }

@@ -41,7 +41,7 @@ export class Reporter {
     const { centre, site, discovery } = this.forwarder;
     const nowMs = performance.now();
     const isDue = nowMs >= this.toldMs + uplinkReportMs - 1000;
-    const knowsCentre = centre.problem !== undefined || centre.openPeers.length > 0;
+    const knowsCentre = centre.problem !== undefined || centre.isReached;
     const knowsSite = discovery.hasPassed || (site.problem ?? discovery.problem) !== undefined;
     if (this.state === undefined && !isDue && !(knowsCentre && knowsSite)) return;
     const verdict = this.verdict(nowMs);
@@ -90,7 +90,7 @@ export class Reporter {
     const all = [...keys.values()];
     const siteProblem = site.problem ?? discovery.problem;
     const ofSite = siteProblem && `the site cannot be read: ${siteProblem}`;
-    if (centre.problem !== undefined || centre.openPeers.length === 0)
+    if (centre.problem !== undefined || !centre.isReached)
       return troubled(
         "offline",
         [centre.problem ?? "no reply yet", ofSite].filter(Boolean).join("; "),
@@ -128,6 +128,7 @@ export class Reporter {
     }
     return {
       ...verdict,
+      warnings: 0,
       state_seconds: Math.floor((nowMs - this.sinceMs) / 1000),
       lag_seconds: Math.floor((nowMs - behindMs) / 1000),
       ...{

@@ -1,56 +1,76 @@
-/** One end of an uplink: a server, or the nodes of a cluster and their slots. It finds them again after each failure. */
+/**
+ * One end of an uplink: a server, or the nodes of a cluster and their slots. It finds them again after each failure.
+ * `SiteServers` and `CentreServers` add what only one of the two ends needs.
+ */
 import { type Address, addressText, splitAddress } from "../../base/address.ts";
 import { SLOT_COUNT } from "../../base/hash-slot.ts";
 import type { Reply } from "../../resp/reply.ts";
-import { Peer, type PeerOptions } from "./peer.ts";
+import type { End } from "./options.ts";
+import { Peer, type PeerEvent, type PeerOwner } from "./peer.ts";
 
 const peersMax = 2000;
-/** While nothing answers, the next known node is tried so often. */
-const searchMs = 250;
+/** While nothing answers, the next known node is tried after this time. */
+export const searchMs = 250;
 
-export class Servers {
-  /** Why no node answers. Undefined if one does, and until the first attempt has ended. */
-  problem: string | undefined;
+export abstract class Servers implements PeerOwner {
   /** Set if the user may not ask for the slots. Only redirections then tell of other nodes. */
   slotsRefusal: string | undefined;
-  /** Those that the last answer about the slots has named, or the one server. */
+  /** The primaries of a cluster, or the one server that is in use. */
   primaries: readonly Peer[];
-  private readonly seed: Peer;
-  private readonly peers = new Map<string, Peer>();
+  /** The node at the address that the user has given. */
+  protected readonly seed: Peer;
+  protected isKnown = false;
+  protected search: Promise<void> | undefined;
   /** By slot. Empty for a single server. */
-  private owners: (Peer | undefined)[] = [];
-  private isKnown = false;
-  private isStale = true;
-  private search: Promise<void> | undefined;
+  protected owners: (Peer | undefined)[] = [];
+  private readonly byAddress = new Map<string, Peer>();
+  private isClosed = false;
 
   /** `onNews` is called when a node can be used, or no longer. */
   constructor(
-    address: Address,
-    private readonly options: PeerOptions,
+    protected readonly options: End,
     private readonly onNews: () => void,
   ) {
-    this.seed = this.peerAt(address);
+    this.seed = this.peerAt(options.address);
     this.primaries = [this.seed];
   }
 
+  /** Why no primary can be used. Undefined if one can, and until the first attempts have ended. */
+  get problem(): string | undefined {
+    const { usable } = this;
+    if (usable.some((peer) => peer.isReached || (peer.isOpening && !peer.trouble)))
+      return undefined;
+    return usable.find(({ trouble }) => trouble)?.trouble;
+  }
+
+  /** The slots are known, and a primary is open or resting. */
+  get isReached(): boolean {
+    return this.isKnown && this.usable.some((peer) => peer.isReached);
+  }
+
   get openPeers(): Peer[] {
-    return [...this.peers.values()].filter((peer) => peer.connection !== undefined);
+    return this.peers.filter((peer) => peer.connection !== undefined);
   }
 
   /** Returns the node for a slot, and begins to connect to it. Undefined until the slots are known. */
   peerFor(slot: number): Peer | undefined {
     if (!this.isKnown) return undefined;
     const peer =
-      this.owners[slot] ?? (this.seed.connection ? this.seed : this.openPeers[0]) ?? this.seed;
+      this.owners[slot] ?? this.usable.find((each) => each.isReached) ?? this.primaries[0]!;
     void peer.open();
     return peer;
+  }
+
+  /** Returns one of the slots that `peer` owns, or undefined for a single server. */
+  slotOf(peer: Peer): number | undefined {
+    const slot = this.owners.indexOf(peer);
+    return slot < 0 ? undefined : slot;
   }
 
   /** Learns from an error of `peer`. */
   note(peer: Peer, { type, text }: Reply): void {
     if (type !== "error") return;
-    // After a failover behind a name or a proxy, only a new connection leads to the primary.
-    if (/^(?:READONLY|MASTERDOWN)/.test(text)) peer.drop(text);
+    if (/^(?:READONLY|MASTERDOWN)/.test(text)) this.leaveReplica(peer, text);
     const [, slot, target] = /^MOVED (\d{1,5}) (\S*:\d{1,5})$/.exec(text) ?? [];
     if (target !== undefined && Number(slot) < SLOT_COUNT)
       this.owners[Number(slot)] = this.peerAt(splitAddress(target), peer);
@@ -58,9 +78,8 @@ export class Servers {
     if (hasMoved && this.slotsRefusal === undefined) void this.refresh();
   }
 
-  /** Asks for the slots. Resolves when a node has answered. */
+  /** Asks for the slots. Resolves when a node has answered, or at once if all primaries are resting. */
   refresh(): Promise<void> {
-    this.isStale = true;
     this.search ??= this.findSlots().then(() => {
       this.search = undefined;
       this.onNews();
@@ -68,24 +87,40 @@ export class Servers {
     return this.search;
   }
 
-  private async findSlots(): Promise<void> {
-    for (let turn = 0; this.isStale; turn++) {
-      const [open] = this.openPeers;
-      const peer = open ?? [...this.peers.values()][turn % this.peers.size]!;
-      // A node that is slow to fail does not hold up the others.
-      if (open === undefined)
-        await Promise.race([peer.open() ?? Bun.sleep(searchMs), Bun.sleep(searchMs)]);
-      const reply = await peer.connection?.call(["CLUSTER", "SLOTS"]);
-      if (reply !== undefined) this.learnSlots(peer, reply);
-    }
+  /** Ends all connections, and the search for nodes. */
+  close(): void {
+    this.isClosed = true;
+    for (const peer of this.peers) this.forget(peer);
   }
 
-  private learnSlots(asked: Peer, reply: Reply): void {
-    this.slotsRefusal = reply.text.startsWith("NOPERM") ? reply.text : undefined;
+  onEvent(peer: Peer, event: PeerEvent): void {
+    // The node may have left the cluster while we were connecting.
+    if (this.isClosed || this.byAddress.get(addressText(peer.address)) !== peer) peer.close();
+    else if (event === "failed") void this.refresh();
+    this.closeSpares();
+    this.onNews();
+  }
+
+  /** The seed comes first. */
+  protected get peers(): Peer[] {
+    return [...this.byAddress.values()];
+  }
+
+  /** Asks an open peer which servers there are. Returns false if the question must be asked again. */
+  protected abstract survey(peer: Peer): Promise<boolean>;
+
+  /** After a failover behind a name or a proxy, only a new connection leads to the primary. */
+  protected leaveReplica(peer: Peer, error: string): void {
+    peer.drop(error);
+  }
+
+  /** Takes a reply to CLUSTER SLOTS. Without any slots in it, the seed counts as a single server. */
+  protected learnSlots(asked: Peer, reply: Reply): void {
+    this.slotsRefusal = isForbidden(reply) ? reply.text : undefined;
     this.isKnown = true;
-    this.isStale = false;
     this.owners = [];
-    const [members, primaries] = [new Set([this.seed]), new Set<Peer>()];
+    const members = new Set([this.seed]);
+    const primaries = new Set<Peer>();
     for (const { items } of reply.items) {
       const [first, last, ...nodes] = items;
       const peers = nodes.map(({ items: [host, port] }) =>
@@ -97,32 +132,59 @@ export class Servers {
       this.owners.length = SLOT_COUNT;
       this.owners.fill(peers[0], Number(first?.text), Number(last?.text) + 1);
     }
-    this.primaries = primaries.size === 0 ? [asked] : [...primaries];
-    if (this.primaries.some(({ connection }) => connection)) this.problem = undefined;
+    this.primaries = primaries.size === 0 ? [this.seed] : [...primaries];
+    for (const peer of this.primaries) void peer.open();
     if (primaries.size === 0) return;
-    for (const [name, peer] of this.peers) {
-      if (primaries.has(peer)) void peer.open();
-      else peer.close();
-      if (!members.has(peer)) this.peers.delete(name);
-    }
+    for (const peer of this.peers) if (!members.has(peer)) this.forget(peer);
+    this.closeSpares();
   }
 
   /** A node without a known host has that of the node that names it. */
-  private peerAt({ host, port }: Address, asked?: Peer): Peer {
+  protected peerAt({ host, port }: Address, asked?: Peer): Peer {
     const address = { host: /^\??$/.test(host) ? (asked?.address.host ?? host) : host, port };
-    const known = this.peers.get(addressText(address));
-    if (known !== undefined || this.peers.size >= peersMax) return known ?? this.seed;
-    const peer: Peer = new Peer(address, this.options, () => this.onChange(peer));
-    this.peers.set(addressText(address), peer);
+    const known = this.byAddress.get(addressText(address));
+    if (known !== undefined || this.byAddress.size >= peersMax) return known ?? this.seed;
+    const peer = new Peer(address, this.options, this);
+    this.byAddress.set(addressText(address), peer);
     return peer;
   }
 
-  private onChange(peer: Peer): void {
-    // The first node may answer where the addresses that it names cannot be reached.
-    const usable = this.slotsRefusal === undefined ? this.primaries : this.openPeers;
-    if (usable.some(({ connection }) => connection)) this.problem = undefined;
-    else if (peer.connection === undefined) this.problem = peer.problem;
-    if (peer.connection === undefined) void this.refresh();
-    this.onNews();
+  protected forget(peer: Peer): void {
+    peer.close();
+    this.byAddress.delete(addressText(peer.address));
   }
+
+  /** The seed alone is not enough: it may answer although the addresses that it names cannot be reached. */
+  private get usable(): readonly Peer[] {
+    return this.slotsRefusal === undefined ? this.primaries : this.peers;
+  }
+
+  private async findSlots(): Promise<void> {
+    for (let turn = 0; !this.isClosed; turn++) {
+      if (this.isKnown && this.usable.every((peer) => peer.isResting)) return;
+      const { peers } = this;
+      const peer = this.openPeers[0] ?? peers[turn % peers.length]!;
+      // A node that is slow to fail does not hold up the others.
+      if (peer.connection === undefined)
+        await Promise.race([peer.open() ?? Bun.sleep(searchMs), Bun.sleep(searchMs)]);
+      if (peer.connection !== undefined && (await this.survey(peer))) return;
+    }
+  }
+
+  /** Nodes without slots stay connected while a primary is missing. Otherwise each search would cost a handshake. */
+  private closeSpares(): void {
+    if (this.owners.length === 0 || this.slotsRefusal !== undefined) return;
+    if (!this.primaries.every((peer) => peer.isReached)) return;
+    const needed = new Set([...this.primaries, ...this.owners]);
+    for (const peer of this.peers) if (!needed.has(peer)) peer.close();
+  }
+}
+
+export function isForbidden({ type, text }: Reply): boolean {
+  return type === "error" && text.startsWith("NOPERM");
+}
+
+/** Such an error passes by itself, and says nothing about the kind of server. */
+export function isTemporary({ type, text }: Reply): boolean {
+  return type === "error" && /^(?:LOADING|BUSY)/.test(text);
 }

@@ -3,13 +3,13 @@ import { messageOf } from "../../base/attempt.ts";
 import { printableUnicode } from "../../base/printable.ts";
 import { compileHostCode } from "../../io/process/compiler-policy.ts";
 import { poll } from "../../remote/poll.ts";
-import { uplinkReportMs } from "../../resp/uplink-info.ts";
+import { unstartedUplink, uplinkReportMs } from "../../resp/uplink-info.ts";
 import { writeText } from "../../terminal/visible.ts";
 import { reportError } from "../shared/own-options.ts";
+import { openEnds } from "./ends.ts";
 import { Forwarder } from "./forwarder.ts";
-import { type End, passwordVariable, readUplinkOptions, type UplinkOptions } from "./options.ts";
+import { passwordVariable, readUplinkOptions, type UplinkOptions } from "./options.ts";
 import { Reporter } from "./reporter.ts";
-import { Servers } from "./servers.ts";
 
 const HELP = `usage: atoll uplink HOST:PORT rediss://CENTRE[:PORT][/DB] --keys PATTERN --prefix PREFIX
 
@@ -44,20 +44,22 @@ export async function uplink(argv: readonly string[]): Promise<number | undefine
     for (const end of options === "help" ? [] : [options.site, options.centre])
       end.accessTo(end.address).tls.load();
   } catch (error) {
+    if (argv.includes("--progress"))
+      writeText(1, `${JSON.stringify(unstartedUplink(messageOf(error)))}\n`);
     return reportError("uplink", messageOf(error));
   }
   if (options === "help") {
     writeText(1, HELP);
     return 0;
   }
-  if (options.isCheck) return check(options.centre);
+  if (options.isCheck) return check(options);
   run(options);
   return undefined;
 }
 
 /** A cluster may answer at its first address, and name only nodes that cannot be reached. So this waits for a primary. */
-async function check(centre: End): Promise<number> {
-  const servers = new Servers(centre.address, centre, () => undefined);
+async function check(options: UplinkOptions): Promise<number> {
+  const servers = openEnds(options, () => undefined).centre;
   let hasSlots = false;
   void servers.refresh().then(() => {
     hasSlots = true;

@@ -13,7 +13,7 @@ import {
   readBackup,
   unescaped,
 } from "../../resp/keeper-info.ts";
-import { readUplink, uplinkFigures, uplinkStates } from "../../resp/uplink-info.ts";
+import { isSending, readUplink, uplinkFigures, uplinkStates } from "../../resp/uplink-info.ts";
 import { counterNames, gaugeNames } from "./exporter-names.ts";
 import { type Exposition, labelsOf, type MetricType } from "./exposition.ts";
 
@@ -141,7 +141,7 @@ function addUplink(output: Exposition, fields: Fields): void {
   const reason = printable(
     uplink.reason.replace(/\d{6,}(?:-\d+)?/g, "N").slice(0, reasonLengthMax),
   );
-  if (reason !== "")
+  if (reason !== "" && !isSending(uplink))
     output.gauge("atoll_uplink_failure", "Why the uplink does not send.")(1, labelsOf({ reason }));
 }
 

@@ -2,6 +2,7 @@
 import { escapeSeparators } from "../../resp/keeper-info.ts";
 import {
   agedUplink,
+  isSending,
   uplinkFigures,
   uplinkSilenceMs,
   uplinkStates,
@@ -20,10 +21,14 @@ export function uplink({ history, clock, replication }: Node): string {
     (a, b) => uplinkStates.indexOf(b.state) - uplinkStates.indexOf(a.state),
   );
   if (worst === undefined) return "";
-  const lost = standings.reduce((sum, each) => sum + each.lost, 0);
+  const total = (name: "lost" | "warnings"): number =>
+    standings.reduce((sum, each) => sum + each[name], 0);
+  const figures = { ...worst, lost: total("lost"), warnings: total("warnings") };
+  // An uplink that is merely behind must not hide the warning of another one.
+  const explained = isSending(worst) ? standings.find(({ reason }) => reason !== "") : worst;
   return textOf([
     `uplink_state:${worst.state}`,
-    `uplink_reason:${escapeSeparators(worst.reason)}`,
-    ...uplinkFigures.map((name) => `uplink_${name}:${name === "lost" ? lost : worst[name]}`),
+    `uplink_reason:${escapeSeparators(explained?.reason ?? "")}`,
+    ...uplinkFigures.map((name) => `uplink_${name}:${figures[name]}`),
   ]);
 }

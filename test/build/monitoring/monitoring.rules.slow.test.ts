@@ -71,6 +71,7 @@ const uplink = (state: string, figures: Series = {}) => ({
   atoll_uplink_state_seconds: day,
   atoll_uplink_lag_seconds: 0,
   atoll_uplink_lost: 0,
+  atoll_uplink_warnings: 0,
   ...figures,
 });
 const unsaved = { ...single, redis_rdb_changes_since_last_save: 1 };
@@ -168,6 +169,7 @@ const cases: [string, string[], Series, minute?: number][] = [
     uplink("current", { atoll_uplink_lost: "9x49 0 10x20" }),
     65,
   ],
+  ["an uplink with a warning", ["UplinkWarns"], uplink("current", { atoll_uplink_warnings: 1 })],
   ["a long outage", ["UplinkBehind"], uplink("offline")],
   ["a slow line", ["UplinkBehind"], uplink("behind", { atoll_uplink_lag_seconds: 4000 })],
   ["a key that the centre refuses", ["UplinkFails"], uplink("failing")],

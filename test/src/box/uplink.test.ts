@@ -3,7 +3,7 @@ import { toByteText } from "../../../src/base/bytes.ts";
 import { BoxUplink } from "../../../src/box/uplink.ts";
 import { UplinkDuty } from "../../../src/keeper/uplink.ts";
 import { CallFailure } from "../../../src/remote/call-failure.ts";
-import { uplinkSilenceMs } from "../../../src/resp/uplink-info.ts";
+import { unstartedUplink, uplinkSilenceMs } from "../../../src/resp/uplink-info.ts";
 import { until } from "../../support/server.ts";
 import { standingOf } from "../../support/uplink-standing.ts";
 
@@ -84,11 +84,26 @@ test("a tool that cannot start says why, and the log has that once", async () =>
   for (let tries = 0; tries < 2; tries++) {
     const tool = box.act("run");
     tool.onErrorOutput("atoll uplink: cannot read /word\nSee its help.\n");
+    tool.say(unstartedUplink("cannot read /word.\nSee its help."));
     tool.exit(1);
     await until(() => tool.signals.length > 0);
   }
   expect(box.log).toEqual(["The uplink has stopped: cannot read /word."]);
   expect(box.uplink.lines[0]).toMatch(/; stopped for .*: cannot read \/word;/);
+});
+
+test("the log has the last words of a tool that crashes, but not the warnings of a check", async () => {
+  using box = pretendedBox();
+  box.uplink.follow(text);
+  box.act("check").onErrorOutput("atoll uplink: a warning\n");
+  const tool = box.act("run");
+  tool.onErrorOutput("atoll uplink: a crash\n");
+  tool.exit(3);
+  await until(() => tool.signals.length > 0);
+  expect(box.log).toEqual([
+    "atoll uplink: a crash",
+    "The uplink has stopped: its process has ended with 3.",
+  ]);
 });
 
 test("a tool that says nothing is killed", () => {

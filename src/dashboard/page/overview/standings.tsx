@@ -1,7 +1,7 @@
 /** The lines about a site's backups and about the uplink. */
 import type { JSX } from "preact";
 import { type BackupStanding, backupText } from "../../../resp/keeper-info.ts";
-import { type UplinkStanding, uplinkText } from "../../../resp/uplink-info.ts";
+import { isSending, type UplinkStanding, uplinkText } from "../../../resp/uplink-info.ts";
 import { Badge, type Tone } from "../parts/parts.tsx";
 
 type Look = readonly [Tone, string];
@@ -26,8 +26,10 @@ export function Backups({ standing }: { standing: BackupStanding }): JSX.Element
 
 export function Uplink({ standing }: { standing: UplinkStanding }): JSX.Element {
   // The badge has the state.
-  const text = uplinkText(standing).replace(/^\w+;? /, "");
-  return <Line title="Uplink" look={uplinkLooks[standing.state]} text={text} />;
+  const text = uplinkText(standing).replace(/^\w+[;:]? /, "");
+  const [tone, label] = uplinkLooks[standing.state];
+  const warns = isSending(standing) && standing.warnings > 0;
+  return <Line title="Uplink" look={[warns ? "warning" : tone, label]} text={text} />;
 }
 
 function Line({ title, look, text }: { title: string; look: Look; text: string }): JSX.Element {

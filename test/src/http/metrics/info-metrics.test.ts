@@ -81,6 +81,8 @@ test("an uplink has its state and figures, and a short reason without IDs", () =
   };
   expect(metricsOf()).toBeNull();
   expect(metricsOf("state:current", "reason:")!.join()).not.toContain("failure");
+  for (const state of ["state:current", "state:behind"])
+    expect(metricsOf(state, "reason:evicted", "warnings:2")!.at(-1)).toBe("warnings 2");
   const figures = ["lag_seconds:70", "keys:3", "failing_keys:1", "waiting:9", "lost:2", "sent:5"];
   const reason = `reason:"a"%3A 1767225600000-12 is refused${"!".repeat(300)}`;
   expect(metricsOf("state:failing", reason, ...figures)).toEqual([
@@ -90,7 +92,7 @@ test("an uplink has its state and figures, and a short reason without IDs", () =
     'state{state="failing"} 1',
     'state{state="stopped"} 0',
     ...["state_seconds 0", "lag_seconds 70", "keys 3", "failing_keys 1", "waiting 9", "lost 2"],
-    ...["sent_total 5", "sent_bytes_total 0"],
+    ...["sent_total 5", "sent_bytes_total 0", "warnings 0"],
     `failure{reason="\\"a\\": N is refused${"!".repeat(183)}"} 1`,
   ]);
 });

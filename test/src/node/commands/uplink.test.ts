@@ -1,8 +1,14 @@
 import { expect, test } from "bun:test";
 import { Gate } from "../../../../assembly/settings.ts";
-import { readUplinkInfo, uplinkSilenceMs } from "../../../../src/resp/uplink-info.ts";
+import {
+  readUplinkInfo,
+  uplinkSilenceMs,
+  uplinkText,
+  wordsOfUplink,
+} from "../../../../src/resp/uplink-info.ts";
 import { linkClient, wholeNode } from "../../../support/bare-node.ts";
 import { startServer } from "../../../support/server.ts";
+import { standingOf } from "../../../support/uplink-standing.ts";
 
 function start() {
   const node = wholeNode();
@@ -21,10 +27,24 @@ test("INFO has the section only between a report and FORGET", () => {
   expect(titles()).toEqual([true, true, true]);
   expect(say("INFO uplink").match(/(?<=^uplink_).*/gm)).toEqual([
     ...["state:behind", "reason:", "state_seconds:0", "lag_seconds:0", "keys:2"],
-    ...["failing_keys:0", "waiting:7", "lost:0", "sent:0", "sent_bytes:0"],
+    ...["failing_keys:0", "waiting:7", "lost:0", "sent:0", "sent_bytes:0", "warnings:0"],
   ]);
   expect(say("UPLINK FORGET")).toBe("+OK\r\n");
   expect(titles()).toEqual([false, false, false]);
+});
+
+test("the warnings of all uplinks are counted, and the first is shown unless one fails", () => {
+  const { say, read } = start();
+  const words = wordsOfUplink(standingOf("current", { warnings: 1, reason: "evicted" }));
+  // A node of 0.3.0 would export a reason as a failure.
+  expect(words).not.toContain("reason");
+  say(`UPLINK REPORT ${words.join(" ")}`);
+  expect(uplinkText(read())).toBe("current; 2 keys; 1 warning: evicted");
+  say("UPLINK REPORT name two state behind");
+  say("UPLINK REPORT name three state current warnings 2 warning other");
+  expect(uplinkText(read())).toBe("behind for 0 s; 0 keys; 3 warnings, the first: evicted");
+  say("UPLINK REPORT name two state offline reason cut");
+  expect(uplinkText(read())).toBe("offline for 0 s: cut; 0 keys; 3 warnings");
 });
 
 test("a wrong report changes nothing", () => {

@@ -267,6 +267,10 @@ describeWithBrowser("the overview", () => {
     expect(await line.innerText()).toMatch(/Offline\s+for 2 h/);
     expect(await sentence.innerText()).toBe(before);
     await tab.expectSound("uplink");
+    const warned = standingOf("current", { warnings: 1, reason: "r:1 was evicted" });
+    await client.must("UPLINK", "REPORT", ...wordsOfUplink(warned));
+    await tab.untilText("2 keys; 1 warning: r:1 was evicted");
+    expect(await line.getByText("Current").getAttribute("class")).toContain("warning");
     await client.must("UPLINK", "FORGET");
     await line.waitFor({ state: "detached" });
   });

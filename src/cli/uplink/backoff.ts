@@ -1,0 +1,31 @@
+/** A pause that doubles each time, for the attempts that an uplink repeats. */
+
+/** After an attempt that costs many bytes, the pause may grow to this multiple of the usual maximum. */
+export const longPauseFactor = 10;
+
+export class Backoff {
+  private pauseMs = 0;
+  private endMs = 0;
+
+  constructor(private readonly firstMs = 100) {}
+
+  /** Negative once the pause is over. */
+  get leftMs(): number {
+    return this.endMs - performance.now();
+  }
+
+  begin(pauseMsMax: number): void {
+    this.pauseMs = Math.min(Math.max(2 * this.pauseMs, this.firstMs), pauseMsMax);
+    this.endMs = performance.now() + this.pauseMs;
+  }
+
+  /** Ends the present pause. The next one still doubles. */
+  skip(): void {
+    this.endMs = 0;
+  }
+
+  /** Makes the next pause as short as the first. */
+  reset(): void {
+    this.pauseMs = 0;
+  }
+}

@@ -1,0 +1,103 @@
+/** The servers of the centre. Each node must prove that it belongs to the centre, and retries are spaced out to save traffic. */
+import type { Reply } from "../../resp/reply.ts";
+import { Backoff, longPauseFactor } from "./backoff.ts";
+import type { Connection } from "./connection.ts";
+import type { End } from "./options.ts";
+import type { Peer, PeerEvent } from "./peer.ts";
+import { leadsToSite } from "./same-server.ts";
+import { isForbidden, isTemporary, Servers, searchMs } from "./servers.ts";
+import type { SiteServers } from "./site-servers.ts";
+
+/** Bounds the time to find a large cluster again if the node of the URL never returns. */
+const pauseFactorMax = 12;
+
+export class CentreServers extends Servers {
+  /** From the last reply of the URL's node, or of a node that has proved itself. */
+  private nodeIds = new Set<string>();
+  private lastSlots: Reply | undefined;
+  /** Grows while errors keep making us ask for slots that have not changed. */
+  private readonly surveyPause = new Backoff();
+
+  constructor(
+    options: End,
+    private readonly site: SiteServers,
+    onNews: () => void,
+  ) {
+    super(options, onNews);
+  }
+
+  async checkAddress(peer: Peer): Promise<string | undefined> {
+    if (peer === this.seed) return undefined;
+    const isOwn = await leadsToSite(peer.address, await this.site.addresses(), this.seed.address);
+    return isOwn ? "this is a node of the site itself" : undefined;
+  }
+
+  async checkServer(
+    peer: Peer,
+    connection: Connection,
+    isLoggedIn: boolean,
+  ): Promise<string | undefined> {
+    if (peer === this.seed || !isLoggedIn) return undefined;
+    const reply = await connection.call(["CLUSTER", "SLOTS"]);
+    if (reply === undefined || nodeIdsIn(reply).some((id) => this.nodeIds.has(id)))
+      return undefined;
+    // If the user may not see the IDs, the only evidence is that this node accepts the same login with the same restriction.
+    if (isForbidden(reply) && this.slotsRefusal !== undefined) return undefined;
+    if (isForbidden(reply) || isTemporary(reply)) return reply.text;
+    // The centre may have been rebuilt with new IDs, which only the node of the URL can confirm.
+    void this.seed.open();
+    return "this server does not belong to the centre's cluster";
+  }
+
+  adviceFor(peer: Peer): string | undefined {
+    if (peer === this.seed) return undefined;
+    return "The centre announces this address; if it is wrong, set cluster-announce-ip there, or cluster-announce-hostname and cluster-preferred-endpoint-type";
+  }
+
+  /** Together, the announced nodes that fail are tried about as often as a single server. */
+  pauseFactorOf(peer: Peer): number {
+    if (peer === this.seed) return 1;
+    const tried = this.openPeers.length > 0 ? this.primaries : this.peers;
+    const others = tried.filter((each) => each !== peer && each !== this.seed && each.trouble);
+    return Math.min(1 + others.length, pauseFactorMax);
+  }
+
+  override onEvent(peer: Peer, event: PeerEvent): void {
+    // The line is back, so the other nodes need not wait for the end of their pauses.
+    if (event === "recovered" && this.openPeers.length === 1) this.skipPauses();
+    super.onEvent(peer, event);
+  }
+
+  protected async survey(peer: Peer): Promise<boolean> {
+    const { leftMs } = this.surveyPause;
+    if (leftMs > 0) {
+      await Bun.sleep(Math.min(leftMs, searchMs));
+      return false;
+    }
+    const reply = await peer.connection?.call(["CLUSTER", "SLOTS"]);
+    if (reply === undefined) return false;
+    const pauseMsMax = longPauseFactor * this.options.pauseMsMax;
+    const isUsable = !this.isKnown || !isTemporary(reply);
+    const hasChanged = isUsable && !Bun.deepEquals(reply, this.lastSlots);
+    if (hasChanged || -leftMs > pauseMsMax) this.surveyPause.reset();
+    this.surveyPause.begin(pauseMsMax);
+    if (!isUsable) return true;
+    const ids = nodeIdsIn(reply);
+    if (ids.some((id) => !this.nodeIds.has(id))) this.skipPauses();
+    this.nodeIds = new Set(ids);
+    this.lastSlots = reply;
+    this.learnSlots(peer, reply);
+    return true;
+  }
+
+  private skipPauses(): void {
+    for (const peer of this.peers) peer.skipPause();
+  }
+}
+
+/** Some proxies answer CLUSTER SLOTS without IDs. The addresses then stand in for them. */
+function nodeIdsIn(slots: Reply): string[] {
+  return slots.items
+    .flatMap((range) => range.items.slice(2))
+    .map(({ items: [host, port, id] }) => id?.text || `${host?.text}:${port?.text}`);
+}

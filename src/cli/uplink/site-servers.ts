@@ -1,0 +1,128 @@
+/** The servers of the site. If the site is a primary with replicas, as under Sentinel, this follows its failovers. */
+import { type Address, addressText } from "../../base/address.ts";
+import { poll } from "../../remote/poll.ts";
+import type { Connection } from "./connection.ts";
+import type { End } from "./options.ts";
+import type { Peer, PeerEvent } from "./peer.ts";
+import { askHello, askRole, type Role } from "./role.ts";
+import { isForbidden, isTemporary, Servers, searchMs } from "./servers.ts";
+
+/** The longest chain of replicas that is followed to its primary. */
+const hopsMax = 8;
+/** A replica leaves its primary's list when it is promoted, so it is remembered for this long afterwards. */
+const rememberMs = 600_000;
+
+export class SiteServers extends Servers {
+  /** When each node was last named as a primary or a replica. */
+  private readonly namedMs = new WeakMap<Peer, number>();
+  /** These are not asked for their role again, because each refusal counts as a security event at the server. */
+  private readonly refusing = new WeakSet<Connection>();
+  /** Set while the server is a replica whose primary we may not ask for. */
+  private missingRight: string | undefined;
+
+  constructor(options: End) {
+    super(options, () => undefined);
+  }
+
+  override get problem(): string | undefined {
+    return this.missingRight ?? super.problem;
+  }
+
+  /** Returns the addresses of all known nodes. If the first search is under way, it waits for that, up to the timeout. */
+  async addresses(): Promise<Address[]> {
+    const isSettled = async (): Promise<boolean> =>
+      this.isKnown || this.search === undefined || this.problem !== undefined;
+    await poll(isSettled, this.options.timeoutMs);
+    return this.peers.map(({ address }) => address);
+  }
+
+  async checkServer(_peer: Peer, connection: Connection): Promise<string | undefined> {
+    if ((await askHello(connection, "mode")) !== "sentinel") return undefined;
+    return "this is a sentinel; give the address of the primary or of one of its replicas instead";
+  }
+
+  override onEvent(peer: Peer, event: PeerEvent): void {
+    super.onEvent(peer, event);
+    // Sentinel closes the connections of a server whose role it changes.
+    if (event === "lost") void this.refresh();
+  }
+
+  protected override leaveReplica(peer: Peer, error: string): void {
+    if (peer.connection !== undefined && this.refusing.has(peer.connection))
+      this.missingRight = `${addressText(peer.address)} is a replica; to find its primary, the site's user needs the right +role`;
+    super.leaveReplica(peer, error);
+  }
+
+  protected async survey(peer: Peer): Promise<boolean> {
+    const reply = await peer.connection?.call(["CLUSTER", "SLOTS"]);
+    if (reply === undefined) return false;
+    if (this.isKnown && isTemporary(reply)) return true;
+    if (reply.type === "error" && !isForbidden(reply)) await this.followPrimary();
+    else this.learnSlots(peer, reply);
+    return true;
+  }
+
+  private async followPrimary(): Promise<void> {
+    const primary = await this.findPrimary();
+    this.primaries = [primary];
+    this.owners = [];
+    this.slotsRefusal = undefined;
+    this.isKnown = true;
+    const { connection } = primary;
+    // If the seed is a proxy or a moving name, a new connection may reach a primary that we cannot reach directly.
+    if (connection === undefined && primary !== this.seed) this.seed.close();
+    if (connection === undefined) return;
+    for (const peer of this.peers) {
+      if (peer === primary || peer === this.seed) continue;
+      const namedMs = this.namedMs.get(peer) ?? -Infinity;
+      if (performance.now() > namedMs + rememberMs) this.forget(peer);
+      else peer.close();
+    }
+    if (this.missingRight === undefined) return;
+    const role = await askHello(connection, "role");
+    if (role !== "replica" && connection.loss === undefined) this.missingRight = undefined;
+  }
+
+  /** The seed's answer decides. Without one, the present primary is asked, and then the other remembered nodes. */
+  private async findPrimary(): Promise<Peer> {
+    const fromSeed = await this.climb(this.seed);
+    if (fromSeed.peer !== this.seed || fromSeed.role !== undefined) return fromSeed.peer;
+    for (const start of new Set([...this.primaries, ...this.peers])) {
+      if (start === this.seed) continue;
+      const { peer, role } = await this.climb(start);
+      if (role?.kind === "primary") return peer;
+    }
+    return this.primaries[0]!;
+  }
+
+  /** Goes from replica to primary, and returns the last node on that way. */
+  private async climb(peer: Peer, hops = 0): Promise<{ peer: Peer; role: Role | undefined }> {
+    const role = await this.roleOf(peer);
+    if (role?.kind === "replica" && hops < hopsMax)
+      return this.climb(this.remember(role.primary), hops + 1);
+    if (role?.kind === "primary") {
+      // Backup tools appear as replicas with port 0.
+      for (const node of [peer.address, ...role.replicas]) if (node.port > 0) this.remember(node);
+    }
+    return { peer, role };
+  }
+
+  private async roleOf(peer: Peer): Promise<Role | undefined> {
+    // A node that has failed before must not hold up every search for a whole timeout.
+    await (peer.trouble ? Promise.race([peer.open(), Bun.sleep(searchMs)]) : peer.open());
+    const { connection } = peer;
+    if (connection === undefined) return undefined;
+    if (this.refusing.has(connection) && this.missingRight === undefined)
+      return { kind: "refused" };
+    const role = await askRole(connection);
+    if (role?.kind === "refused") this.refusing.add(connection);
+    else this.refusing.delete(connection);
+    return role;
+  }
+
+  private remember(address: Address): Peer {
+    const peer = this.peerAt(address);
+    this.namedMs.set(peer, performance.now());
+    return peer;
+  }
+}
