@@ -1,4 +1,4 @@
-/** Tells, without connecting, whether an address that the centre announces leads to one of the site's own nodes. */
+/** Tells, without connecting, where an address that a server announces leads from this machine. */
 import { networkInterfaces } from "node:os";
 import type { Address } from "../../base/address.ts";
 import { attempt } from "../../base/attempt.ts";
@@ -19,6 +19,12 @@ export async function leadsToSite(
   if (overlap(ips, siteIps)) return true;
   // A server usually listens on all addresses of its machine. Only a centre on the same machine could share the port.
   return ips.some(isLocal) && siteIps.some(isLocal) && !centreIps.some(isLocal);
+}
+
+/** A loopback address means the machine of the server that names it, which need not be ours. */
+export function asSeenFromHere(named: Address, namedBy: Address): Address {
+  const isRelative = isLoopback(named.host) || named.host === "localhost";
+  return isRelative && !isLocal(namedBy.host) ? { host: namedBy.host, port: named.port } : named;
 }
 
 function overlap(some: readonly string[], others: readonly string[]): boolean {

@@ -5,6 +5,7 @@ import type { Connection } from "./connection.ts";
 import type { End } from "./options.ts";
 import type { Peer, PeerEvent } from "./peer.ts";
 import { askHello, askRole, type Role } from "./role.ts";
+import { asSeenFromHere } from "./same-server.ts";
 import { isForbidden, isTemporary, Servers, searchMs } from "./servers.ts";
 
 /** The longest chain of replicas that is followed to its primary. */
@@ -99,10 +100,11 @@ export class SiteServers extends Servers {
   private async climb(peer: Peer, hops = 0): Promise<{ peer: Peer; role: Role | undefined }> {
     const role = await this.roleOf(peer);
     if (role?.kind === "replica" && hops < hopsMax)
-      return this.climb(this.remember(role.primary), hops + 1);
+      return this.climb(this.remember(role.primary, peer), hops + 1);
     if (role?.kind === "primary") {
       // Backup tools appear as replicas with port 0.
-      for (const node of [peer.address, ...role.replicas]) if (node.port > 0) this.remember(node);
+      for (const node of [peer.address, ...role.replicas])
+        if (node.port > 0) this.remember(node, peer);
     }
     return { peer, role };
   }
@@ -120,8 +122,8 @@ export class SiteServers extends Servers {
     return role;
   }
 
-  private remember(address: Address): Peer {
-    const peer = this.peerAt(address);
+  private remember(address: Address, namedBy: Peer): Peer {
+    const peer = this.peerAt(asSeenFromHere(address, namedBy.address));
     this.namedMs.set(peer, performance.now());
     return peer;
   }
