@@ -2,18 +2,33 @@
  * The marks of a time series in files. Redis's format has no place for them, so they are the value of one more label:
  *
  *   high/added/   and for each mark   name/note/from/to/
+ *
+ * If there are late intervals, a second label follows, whose name is the same in upper case:
+ *
+ *   late/count/   and for each interval   from/to/generation/
+ *
+ * Release 0.3.0 takes the second label for a repetition of the first, and drops it. So a file that it saves again never
+ * has outdated intervals.
  */
-import { copyBytes, writeText } from "../base/bytes";
+import { copyBytes, equalsWord, writeText } from "../base/bytes";
 import { free } from "../base/memory";
 import { parsedInt64, parseInt64, writeInt64 } from "../protocol/number";
-import { isMark, MARKS_LABEL, MARKS_MAX, Marks } from "../structures/series/marks";
+import { deriveLate } from "../structures/series/late";
+import { isMark, LATE_MAX, MARKS_LABEL, MARKS_MAX, Marks } from "../structures/series/marks";
 import { Series } from "../structures/series/series";
 import { countSamples, decoded } from "../structures/series/walk";
 import { WriteItem } from "./module-items";
 
+const LATE_LABEL = "__ATOLL_MARKS__";
 const SLASH: u8 = 47;
 /** In place of a field that is no integer. */
 const INVALID: i64 = -2;
+
+/** Returns how many labels the marks of a series take in a file. */
+export function countMarkLabels(series: Series): u32 {
+  if (series.marks == 0) return 0;
+  return Marks.at(series.marks).lateCount == 0 ? 1 : 2;
+}
 
 /** The longest text has 17 KB, so it fits the buffer for a chunk's samples. */
 export function saveMarks(marks: Marks): void {
@@ -22,6 +37,18 @@ export function saveMarks(marks: Marks): void {
   for (let mark = marks.first; mark.ptr < marks.end; mark = mark.next) {
     at = writeField(writeField(at, mark.name, mark.nameLength), mark.note, mark.noteLength);
     at = writeNumber(writeNumber(at, mark.from), mark.to);
+  }
+  WriteItem.string(decoded, <u32>(at - decoded));
+  if (marks.lateCount > 0) saveLate(marks);
+}
+
+function saveLate(marks: Marks): void {
+  WriteItem.string(decoded, writeText(decoded, LATE_LABEL));
+  let at = writeNumber(decoded + writeText(decoded, "late/"), marks.lateCount);
+  for (let index = 0; index < <i32>marks.lateCount; index++) {
+    const interval = marks.lateAt(index);
+    at = writeNumber(writeNumber(at, interval.from), interval.to);
+    at = writeNumber(at, interval.generation);
   }
   WriteItem.string(decoded, <u32>(at - decoded));
 }
@@ -77,9 +104,30 @@ export function parseMarks(text: usize, length: u32): usize {
     marks.markAt(offset).from = from;
     marks.markAt(offset).to = to;
   }
-  if (isValid) return marks.ptr;
+  if (isValid) return deriveLate(marks).ptr;
   free(marks.ptr);
   return 0;
+}
+
+/** Reads the second label, and returns the new address of the marks. If it is malformed, each mark keeps its one interval. */
+export function parseLate(marks: Marks, text: usize, length: u32): usize {
+  field = text;
+  textEnd = text + length;
+  if (!equalsWord(text, skipField(), "late")) return marks.ptr;
+  const count = readNumber();
+  if (count < 1 || count > <i64>LATE_MAX) return marks.ptr;
+  marks.lateCount = 0;
+  let previous: i64 = 0;
+  for (let index = 0; index < <i32>count; index++) {
+    const from = readNumber();
+    const to = readNumber();
+    const generation = readNumber();
+    if (from < previous || to < from || generation < 1 || generation > <i64>marks.count)
+      return deriveLate(marks).ptr;
+    marks = marks.insertLate(index, from, to, <u8>generation);
+    previous = from;
+  }
+  return field == textEnd ? marks.ptr : deriveLate(marks).ptr;
 }
 
 /** Called when the samples are loaded. A Redis keeps the label as it is while it adds samples. */

@@ -28,7 +28,7 @@ import { Loading } from "./read-value-state";
 import { RdbReader, RdbString } from "./reader";
 import { SaveCursor, StepLimits } from "./save-cursor";
 import { readChunk, saveChunk } from "./series-chunks";
-import { parseMarks, resumeMarks, saveMarks } from "./series-marks";
+import { countMarkLabels, parseLate, parseMarks, resumeMarks, saveMarks } from "./series-marks";
 import { NAN_VERSION, needsNanVersion, readRule, resumeRule, saveRule } from "./series-rules";
 import { RdbWriter } from "./writer";
 
@@ -75,7 +75,7 @@ function saveHead(series: Series): void {
   WriteItem.unsigned(series.ignoredTime);
   WriteItem.double(series.ignoredValue);
   const labels = series.labels;
-  WriteItem.unsigned(countLabels(labels) + <u32>(series.marks != 0));
+  WriteItem.unsigned(countLabels(labels) + countMarkLabels(series));
   for (let each = Name.at(labels.bytes); each.ptr < labels.end; each = each.next) saveName(each);
   if (series.marks != 0) saveMarks(Marks.at(series.marks));
   WriteItem.unsigned(series.ruleCount);
@@ -181,6 +181,8 @@ function readMarks(series: Series): void {
   ReadItem.isOk = hasRoom(2 * MARKS_BYTES_MAX) || RdbReader.outOfMemory();
   if (ReadItem.isOk && series.marks == 0)
     series.marks = parseMarks(RdbString.ptr, RdbString.length);
+  else if (ReadItem.isOk)
+    series.marks = parseLate(Marks.at(series.marks), RdbString.ptr, RdbString.length);
   free(RdbString.owned);
 }
 
@@ -191,7 +193,7 @@ export function digestSeries(sum: usize, ptr: usize): void {
   mix(sum, options, offsetof<Series>("users") - offsetof<Series>("retention"));
   mix(sum, ptr + offsetof<Series>("policy"), 1);
   mix(sum, series.labels.ptr, series.labels.size);
-  if (series.marks != 0) mix(sum, series.marks, Marks.at(series.marks).size);
+  if (series.marks != 0) digestMarks(sum, Marks.at(series.marks));
   if (series.source != 0) mix(sum, series.source, Name.at(series.source).size);
   for (let at = series.rules; at != 0; at = Rule.at(at).next) {
     mix(sum, at, offsetof<Rule>("next"));
@@ -199,4 +201,12 @@ export function digestSeries(sum: usize, ptr: usize): void {
   }
   Walk.begin(series, visibleFrom(series), i64.MAX_VALUE);
   for (let at = Walk.next(); at != 0; at = Walk.next()) mix(sum, at, SAMPLE);
+}
+
+/** Leaves out the late intervals, so that the digest equals that of a node of release 0.3.0, which has none. */
+function digestMarks(sum: usize, marks: Marks): void {
+  const lateCount = marks.lateCount;
+  marks.lateCount = 0;
+  mix(sum, marks.ptr, marks.size);
+  marks.lateCount = lateCount;
 }

@@ -12,6 +12,7 @@
  */
 import { resize, usableSize } from "../../base/memory";
 import { Appended, Chunk, encodeChunk, SAMPLE, SAMPLES_MAX, Sample } from "./chunk";
+import { recordLate } from "./late";
 import { Marks } from "./marks";
 import { Rule } from "./rule";
 import { Series } from "./series";
@@ -51,7 +52,8 @@ export function putSample(series: Series, time: i64, value: f64): void {
     const isInPlace = time == chunk.lastTime && chunk.users == 1 && chunk.replaceLast(value);
     if (!isInPlace) insert(series, index, time, value);
   }
-  if (series.marks != 0) Marks.at(series.marks).record(time, isNewest || series.count > count);
+  if (series.marks != 0 && Marks.at(series.marks).record(time, isNewest || series.count > count))
+    recordLate(series, time, time, visibleFrom(series));
   if (time < series.newest) return;
   series.newest = time;
   series.newestValue = value;
@@ -150,10 +152,11 @@ export function deleteSamples(series: Series, from: i64, to: i64): void {
 /** Marks the samples that a change has brought back into retention as late: a reader may have passed them. */
 export function markUncovered(series: Series, wasVisible: i64): void {
   if (series.marks == 0 || series.count == 0 || visibleFrom(series) >= wasVisible) return;
-  for (let end = 0; end < 2; end++) {
-    const at = firstSample(series, visibleFrom(series), wasVisible - 1, end == 1);
-    if (at != 0) Marks.at(series.marks).record(Sample.at(at).time, false);
-  }
+  const first = firstSample(series, visibleFrom(series), wasVisible - 1);
+  if (first == 0) return;
+  const from = Sample.at(first).time;
+  const to = Sample.at(firstSample(series, from, wasVisible - 1, true)).time;
+  recordLate(series, from, to, visibleFrom(series));
 }
 
 function removeSamples(series: Series, from: i64, to: i64): void {

@@ -1,16 +1,22 @@
 /**
  * The marks of a series. Each has the span of times that were written late since it was made. All are in one allocation:
  *
- *   │ Marks │ Mark │ name │ note │ Mark │ name │ note │ ...
+ *   │ Marks │ Mark │ name │ note │ Mark │ name │ note │ ... │ LateInterval │ LateInterval │ ...
+ *
+ * The marks are in the order of their creation. `late.ts` maintains the intervals, which describe the spans in more detail.
  */
 import { bytesEqual, copyBytes } from "../../base/bytes";
-import { alloc, free } from "../../base/memory";
+import { alloc, free, usableSize } from "../../base/memory";
 
 export const MARKS_MAX: u32 = 64;
 export const MARK_NAME_MAX: u32 = 64;
 export const NOTE_MAX: u32 = 160;
+/** The most late intervals of a series. It must be at least `MARKS_MAX`. One more exists while a write is recorded. */
+export const LATE_MAX: u32 = 64;
+const LATE_BYTES: u32 = offsetof<LateInterval>();
+export const LATE_BYTES_MAX: u32 = (LATE_MAX + 1) * LATE_BYTES;
 export const MARKS_BYTES_MAX: u32 =
-  offsetof<Marks>() + MARKS_MAX * (offsetof<Mark>() + MARK_NAME_MAX + NOTE_MAX);
+  offsetof<Marks>() + MARKS_MAX * (offsetof<Mark>() + MARK_NAME_MAX + NOTE_MAX) + LATE_BYTES_MAX;
 /** Files have the marks as a label with this name. No series has such a label. */
 export const MARKS_LABEL = "__atoll_marks__";
 
@@ -36,6 +42,15 @@ export class Mark {
   }
 }
 
+@unmanaged
+export class LateInterval {
+  /** Both ends are included. */
+  from: i64;
+  to: i64;
+  /** How many of the marks are older than the interval. It applies to those marks only. */
+  generation: u8;
+}
+
 /** A method that returns `Marks` may have moved them. Its caller has checked for `MARKS_BYTES_MAX`. */
 @unmanaged
 export class Marks {
@@ -43,8 +58,10 @@ export class Marks {
   high: i64;
   /** Grows with each new sample, but not with a new value for an old one. */
   added: i64;
+  /** The size without the late intervals, in bytes. */
   size: u32;
-  count: u32;
+  count: u16;
+  lateCount: u16;
 
   @inline static at(ptr: usize): Marks {
     return changetype<Marks>(ptr);
@@ -56,6 +73,7 @@ export class Marks {
     marks.added = added;
     marks.size = offsetof<Marks>();
     marks.count = 0;
+    marks.lateCount = 0;
     return marks;
   }
 
@@ -68,17 +86,26 @@ export class Marks {
   @inline get end(): usize {
     return this.ptr + this.size;
   }
+  @inline get totalSize(): u32 {
+    return this.size + <u32>this.lateCount * LATE_BYTES;
+  }
+  @inline lateAt(index: i32): LateInterval {
+    return changetype<LateInterval>(this.end + <u32>index * LATE_BYTES);
+  }
 
-  /** Called for each sample that is stored. */
-  record(time: i64, isNew: bool): void {
+  /** Called for each sample that is stored. Returns whether it is late. */
+  record(time: i64, isNew: bool): bool {
     if (isNew) this.added++;
-    if (time > this.high) {
-      this.high = time;
-      return;
-    }
+    if (time <= this.high) return true;
+    this.high = time;
+    return false;
+  }
+
+  /** Extends the span of every mark to include these times. */
+  widen(from: i64, to: i64): void {
     for (let mark = this.first; mark.ptr < this.end; mark = mark.next) {
-      mark.from = mark.from < 0 ? time : min(mark.from, time);
-      mark.to = max(mark.to, time);
+      mark.from = mark.from < 0 ? from : min(mark.from, from);
+      mark.to = max(mark.to, to);
     }
   }
 
@@ -93,6 +120,13 @@ export class Marks {
 
   @inline markAt(offset: u32): Mark {
     return changetype<Mark>(this.ptr + offset);
+  }
+
+  /** Returns how many marks are older than the one at this offset. */
+  countBefore(offset: u32): u8 {
+    let count: u8 = 0;
+    for (let mark = this.first; mark.ptr < this.ptr + offset; mark = mark.next) count++;
+    return count;
   }
 
   /** The new mark is the last one, and has an empty interval. */
@@ -118,23 +152,51 @@ export class Marks {
   }
 
   remove(offset: u32): Marks {
+    const older = this.countBefore(offset);
+    for (let index = <i32>this.lateCount - 1; index >= 0; index--) {
+      const interval = this.lateAt(index);
+      if (interval.generation > older) interval.generation--;
+      if (interval.generation == 0) this.removeLate(index);
+    }
     this.count--;
     return this.splice(offset, <u32>(this.markAt(offset).next.ptr - this.ptr) - offset, 0);
   }
 
-  copy(): Marks {
-    const copy = alloc(this.size);
-    memory.copy(copy, this.ptr, this.size);
+  insertLate(index: i32, from: i64, to: i64, generation: u8): Marks {
+    let marks = Marks.at(this.ptr);
+    if (usableSize(this.ptr) < this.totalSize + LATE_BYTES) {
+      marks = this.copy(LATE_BYTES);
+      free(this.ptr);
+    }
+    const interval = marks.lateAt(index);
+    const at = changetype<usize>(interval);
+    memory.copy(at + LATE_BYTES, at, marks.ptr + marks.totalSize - at);
+    marks.lateCount++;
+    interval.from = from;
+    interval.to = to;
+    interval.generation = generation;
+    return marks;
+  }
+
+  removeLate(index: i32): void {
+    const at = changetype<usize>(this.lateAt(index));
+    this.lateCount--;
+    memory.copy(at, at + LATE_BYTES, this.ptr + this.totalSize - at);
+  }
+
+  copy(spareBytes: u32 = 0): Marks {
+    const copy = alloc(this.totalSize + spareBytes);
+    memory.copy(copy, this.ptr, this.totalSize);
     return Marks.at(copy);
   }
 
   /** Replaces `removed` bytes at `offset` by room for `inserted`. */
   private splice(offset: u32, removed: u32, inserted: u32): Marks {
     const size = this.size - removed + inserted;
-    const marks = Marks.at(alloc(size));
+    const marks = Marks.at(alloc(this.totalSize - removed + inserted));
     const rest = offset + removed;
     memory.copy(marks.ptr, this.ptr, offset);
-    memory.copy(marks.ptr + offset + inserted, this.ptr + rest, this.size - rest);
+    memory.copy(marks.ptr + offset + inserted, this.ptr + rest, this.totalSize - rest);
     marks.size = size;
     free(this.ptr);
     return marks;

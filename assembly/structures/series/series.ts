@@ -6,7 +6,7 @@
  */
 import { alloc, canAllocateAll, free, resize, usableSize } from "../../base/memory";
 import { CHUNK_BYTES_MAX, Chunk } from "./chunk";
-import { Marks } from "./marks";
+import { LATE_BYTES_MAX, Marks } from "./marks";
 import { bitsOfLabels, NAME_HEADER, Name } from "./names";
 import { Registry } from "./registry";
 import { RULE_BYTES, Rule } from "./rule";
@@ -160,7 +160,7 @@ export class Series {
   get ownBytes(): usize {
     let bytes: usize =
       offsetof<Series>() + this.key.size + this.labels.size + (this.chunkCount << 2);
-    if (this.marks != 0) bytes += Marks.at(this.marks).size;
+    if (this.marks != 0) bytes += Marks.at(this.marks).totalSize;
     if (this.source != 0) bytes += Name.at(this.source).size;
     for (let at = this.rules; at != 0; at = Rule.at(at).next) {
       bytes += RULE_BYTES + Rule.at(at).target.size;
@@ -176,7 +176,8 @@ export class Series {
   /** Returns how much one command may allocate when it copies the series and changes its samples. */
   get changeBytes(): usize {
     const directory = this.chunkCount << 3;
-    return this.copyBytes + CHANGE_BYTES + directory;
+    const marks: u32 = this.marks == 0 ? 0 : Marks.at(this.marks).size + LATE_BYTES_MAX;
+    return this.copyBytes + CHANGE_BYTES + directory + marks;
   }
 
   /** Returns a copy that shares the chunks. The caller has checked for `ownBytes`, and for the growth of the registry. */

@@ -115,3 +115,10 @@ export function countSamples(series: Series, from: i64, to: i64): i64 {
   }
   return count;
 }
+
+/** Both ends are included. Decodes at most one chunk. */
+export function hasSamples(series: Series, from: i64, to: i64): bool {
+  const index = series.chunkFrom(from);
+  if (index == series.chunkCount) return false;
+  return series.chunkAt(index).lastTime <= to || countSamples(series, from, to) > 0;
+}

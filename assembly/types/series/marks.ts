@@ -1,11 +1,12 @@
 /** TS.MARK and TS.MARKS, with which a tool that forwards a series learns which samples were written late. */
-import { Arg, argc } from "../../base/frame";
+import { Arg, argc, closeReplyGap, openReplyGap } from "../../base/frame";
 import { isImportSource, isReplayed } from "../../keyspace/import-mode";
 import { Journal } from "../../keyspace/journal";
 import { currentDatabase } from "../../keyspace/keyspace";
-import { replyArray, replyBulk, replyInt, replySyntaxError } from "../../protocol/reply";
+import { replyArray, replyBulk, replyInt, replyNull, replySyntaxError } from "../../protocol/reply";
 import { visibleFrom } from "../../structures/series/change";
 import { Sample } from "../../structures/series/chunk";
+import { isAdjacent } from "../../structures/series/late";
 import { isMark, MARKS_BYTES_MAX, MARKS_MAX, Marks } from "../../structures/series/marks";
 import { Series } from "../../structures/series/series";
 import { countSamples, firstSample } from "../../structures/series/walk";
@@ -25,6 +26,11 @@ function countFrom(series: Series, from: i64): i64 {
   return series.count - countSamples(series, 0, from - 1);
 }
 
+/** Returns the offset of the mark that argument 3 names, or 0. */
+function findNamedMark(series: Series): u32 {
+  return series.marks == 0 ? 0 : Marks.at(series.marks).find(Arg.ptr(3), Arg.length(3));
+}
+
 export function mark(): void {
   const isAdd = Arg.is(2, "add");
   const isDel = Arg.is(2, "del");
@@ -38,7 +44,7 @@ export function mark(): void {
   const e = findSeries(1, true);
   if (e == 0) return;
   const known = seriesOf(e);
-  const offset: u32 = known.marks == 0 ? 0 : Marks.at(known.marks).find(Arg.ptr(3), Arg.length(3));
+  const offset = findNamedMark(known);
   if (isAdd == (offset != 0)) return replyInt(0);
   if (isAdd && known.marks != 0 && Marks.at(known.marks).count == MARKS_MAX) {
     refuse("a series can have at most 64 marks");
@@ -72,6 +78,7 @@ function beginMarks(series: Series): void {
 }
 
 export function listMarks(): void {
+  if (argc == 4 && Arg.is(2, "late")) return listLate();
   const after: i64 = argc == 2 ? -1 : naturalAt(2);
   if (argc > 3 || (argc == 3 && after < 0)) return replySyntaxError();
   const e = findSeries(1, false);
@@ -96,4 +103,30 @@ export function listMarks(): void {
     replyInt(each.from);
     replyInt(each.to);
   }
+}
+
+/** Replies the intervals that were written late since a mark was made, and joins those with no sample between them. */
+function listLate(): void {
+  const e = findSeries(1, false);
+  if (e == 0) return;
+  const series = seriesOf(e);
+  const offset = findNamedMark(series);
+  if (offset == 0) return replyNull();
+  const marks = Marks.at(series.marks);
+  const older = marks.countBefore(offset);
+  const gap = openReplyGap();
+  let count: u32 = 0;
+  let end: i64 = -1;
+  for (let index = 0; index < <i32>marks.lateCount; index++) {
+    const interval = marks.lateAt(index);
+    if (interval.generation <= older) continue;
+    if (count == 0 || !isAdjacent(series, end, interval.from, shownFrom(series))) {
+      if (count > 0) replyInt(end);
+      replyInt(interval.from);
+      count++;
+    }
+    end = max(end, interval.to);
+  }
+  if (count > 0) replyInt(end);
+  closeReplyGap(gap, 2 * count);
 }

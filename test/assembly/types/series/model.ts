@@ -6,6 +6,7 @@ import { Prng } from "../../../../src/base/prng.ts";
 import { type Instance, Session, sound } from "../../../support/engine/harness.ts";
 import { loadAll, snapshotOf } from "../../../support/engine/rdb.ts";
 import { message } from "../../../support/engine/transcript.ts";
+import { covers } from "./support.ts";
 
 const sum = (values) => values.reduce((total, value) => total + value, 0);
 const spread = (values) => {
@@ -258,6 +259,36 @@ export function runModel(primary: Instance, replica: Instance, seed: number, ste
   const someTime = () =>
     Math.max(model.newest + 20 - prng.below(prng.pick([50, 2000, model.newest + 50])), 0);
 
+  /** The times that were written late or uncovered since each mark was made. */
+  const lateTimes = new Map<string, Set<number>>();
+  let highest = -1;
+  const noteLate = (time) => {
+    for (const times of lateTimes.values()) times.add(time);
+  };
+  const add = (time, value, policy) => {
+    // The series ignores a repetition of its newest sample.
+    const isIgnored =
+      policy === "last" && time === model.newest && value === model.samples.at(-1)?.[1];
+    const reply = model.add(time, value, policy);
+    if (reply !== time || isIgnored) return reply;
+    if (time <= highest) noteLate(time);
+    highest = Math.max(highest, time);
+    return reply;
+  };
+  const noteUncovered = (wasVisible) => {
+    for (const [time] of model.shown) if (time < wasVisible) noteLate(time);
+  };
+  const compareLate = () => {
+    const reader = new Session(replica);
+    for (const [name, times] of lateTimes) {
+      const reply = call("TS.MARKS", "k", "LATE", name);
+      expect(reader.call("TS.MARKS", "k", "LATE", name)).toEqual(reply);
+      expect([...times].filter((time) => !covers(reply, time))).toEqual([]);
+      expect(model.shown.filter(([time]) => covers(reply, time) && !times.has(time))).toEqual([]);
+    }
+    reader.free();
+  };
+
   const append = () => {
     const [step, jitter] = [prng.pick([1, 10, 10]), prng.pick([1, 1, 5])];
     const words = ["TS.MADD"];
@@ -268,7 +299,7 @@ export function runModel(primary: Instance, replica: Instance, seed: number, ste
         next(),
       ];
       words.push("k", time, value);
-      replies.push(model.add(time, value, "block"));
+      replies.push(add(time, value, "block"));
     }
     expectReply(words, replies);
   };
@@ -278,25 +309,29 @@ export function runModel(primary: Instance, replica: Instance, seed: number, ste
       next(),
       prng.pick(["block", "first", "last", "min", "max", "sum"]),
     ];
-    expectReply(
-      ["TS.ADD", "k", time, value, "ON_DUPLICATE", policy],
-      model.add(time, value, policy),
-    );
+    expectReply(["TS.ADD", "k", time, value, "ON_DUPLICATE", policy], add(time, value, policy));
   };
   const remove = () => {
     const from = prng.chance(0.2) ? model.newest : someTime();
     const to = from + prng.pick([0, 30, 30, 500, 20_000]);
+    const wasVisible = model.visibleFrom;
     expectReply(["TS.DEL", "k", from, to], model.delete(from, to));
+    noteUncovered(wasVisible);
   };
   const alter = () => {
     if (model.retention === 0) return;
     model.dropOutdated();
+    const wasVisible = model.visibleFrom;
     model.retention = prng.pick([300, 5000, 30_000]);
+    noteUncovered(wasVisible);
     call("TS.ALTER", "k", "RETENTION", model.retention);
   };
   // The digests show whether the replica has the same intervals.
   const renewMarks = () => {
     const name = prng.pick(["a", "b"]);
+    lateTimes.delete(name);
+    if (lateTimes.size === 0) highest = model.samples.at(-1)?.[0] ?? -1;
+    lateTimes.set(name, new Set());
     for (const key of ["k", ...model.rules.map((rule) => rule.key)]) {
       call("TS.MARK", key, "DEL", name);
       expectReply(["TS.MARK", key, "ADD", name, "note"], 1);
@@ -353,6 +388,7 @@ export function runModel(primary: Instance, replica: Instance, seed: number, ste
     }
     expect(follower.feed(Buffer.from(session.journalText(), "latin1")).raw()).toBe("");
     expect(replica.engine.debug.digest()).toEqual(primary.engine.debug.digest());
+    compareLate();
   };
   const synchronize = () => {
     compareAll();

@@ -34,3 +34,8 @@ export function fill(session: Session, key: string, count: number, first = 0): v
   for (let at = 0; at < words.length; at += 30_000)
     session.call("TS.MADD", ...words.slice(at, at + 30_000));
 }
+
+/** Returns whether a reply of TS.MARKS LATE includes the time. */
+export function covers(intervals: number[], time: number): boolean {
+  return intervals.some((from, at) => at % 2 === 0 && from <= time && time <= intervals[at + 1]);
+}
