@@ -174,6 +174,7 @@ export function scriptBegin(callerPtr: usize, clientPtr: usize, flags: u32, nowM
     ClientFlag.Plain |
     ClientFlag.AnySlots |
     ClientFlag.Forwarded |
+    ClientFlag.NoTouch |
     ClientFlag.ImportSource;
   const tracking = from.flags & (ClientFlag.Tracking | ClientFlag.TracksReads | ClientFlag.Caching);
   hasUntrackedKeys = tracking != 0;

@@ -153,10 +153,10 @@ export function lookupWrite(database: Database, slot: u32, key: usize, length: u
   return e;
 }
 
-/** Deletes a key that a command will write, if it has expired. Does not update the access clock. */
-export function expireForWrite(database: Database, slot: u32, key: usize, length: u32): void {
+/** As `lookupWrite`, but does not update the access clock. */
+export function lookupWriteNoTouch(database: Database, slot: u32, key: usize, length: u32): usize {
   const e = find(database, slot, key, length);
-  if (e != 0 && Entry.expires(e)) expireNow(database, slot, e, true);
+  return e == 0 || (Entry.expires(e) && expireNow(database, slot, e, true)) ? 0 : e;
 }
 
 /**

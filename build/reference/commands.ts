@@ -40,6 +40,7 @@ const fromValkey = [
 ];
 /** What is Atoll's own in a command that others have, too. */
 const ownParts: Readonly<Record<string, string>> = {
+  "xinfo|stream": "`BRIEF`",
   debug: "`TURN-LENGTH`",
   "cluster|syncslots": "the arguments, which only Atoll nodes send to each other",
 };

@@ -261,7 +261,7 @@ SETID <key> <groupname> <id|$> [ENTRIESREAD entries_read]
           "8.6.0: The settings and counters of idempotent producers, if the stream has any.",
           "8.8.0: `nacked-count`, if the group has released entries.",
         ],
-        syntax: "key#0 [FULL full([COUNT count:integer])]",
+        syntax: "key#0 [FULL full([COUNT count:integer])] [BRIEF@255.255.255]",
       },
     ],
     help: `

@@ -1,4 +1,5 @@
 /** Consumer groups and their consumers. `stream/deliveries.ts` changes their pending entries. */
+import { bytesEqual, writeText } from "../../base/bytes";
 import { alloc, free } from "../../base/memory";
 import { treePop } from "../id-tree/change";
 import { treeInit } from "../id-tree/id-tree";
@@ -28,6 +29,8 @@ export class Group {
   /** Whether the group was ever read with CLAIM, and whether `byTime` is up to date, which only CLAIM needs. */
   claimed: bool;
   timed: bool;
+  /** See `isHiddenName`. */
+  isHidden: bool;
 
   @inline static at(ptr: usize): Group {
     return changetype<Group>(ptr);
@@ -87,6 +90,27 @@ if (offsetof<Group>("pendingCount") != offsetof<Group>("pendingRoot") + 4)
 
 // Groups.
 
+const hiddenPrefix: usize = memory.data(16, 16);
+
+/**
+ * The uplink stores its progress in groups with such names. They are saved and replicated like any other group, but only
+ * a command that names one can see it.
+ */
+export function isHiddenName(ptr: usize, length: u32): bool {
+  const prefixLength = writeText(hiddenPrefix, "atoll-uplink:");
+  return length >= prefixLength && bytesEqual(ptr, hiddenPrefix, prefixLength);
+}
+
+/**
+ * Sets the last delivered ID. A hidden group gets 0-0 instead of the highest ID, which the uplink of 0.3.0 uses. A Redis
+ * that loads our files shows the group, and that ID would break Java clients and make cleanup jobs trim the whole stream.
+ */
+export function setGroupId(group: Group, ms: u64, seq: u64): void {
+  const isReplaced = group.isHidden && ms == u64.MAX_VALUE && seq == u64.MAX_VALUE;
+  group.lastMs = isReplaced ? 0 : ms;
+  group.lastSeq = isReplaced ? 0 : seq;
+}
+
 export function findGroup(stream: Stream, ptr: usize, length: u32): usize {
   return findName(stream.names, ptr, length);
 }
@@ -104,8 +128,8 @@ export function addGroup(
   memory.fill(changetype<usize>(group), 0, offsetof<Group>());
   group.nameLength = length;
   group.name = nameCopy(ptr, length);
-  group.lastMs = ms;
-  group.lastSeq = seq;
+  group.isHidden = isHiddenName(ptr, length);
+  setGroupId(group, ms, seq);
   group.entriesRead = entriesRead;
   insertName(stream.names, changetype<usize>(group));
   return group;

@@ -4,7 +4,12 @@ import { Arg, argc, now, slot } from "../../base/frame";
 import { signalReady } from "../../keyspace/blocking";
 import { Database } from "../../keyspace/database";
 import { Journal } from "../../keyspace/journal";
-import { currentDatabase, lookupWrite, rejectType } from "../../keyspace/keyspace";
+import {
+  currentDatabase,
+  lookupWrite,
+  lookupWriteNoTouch,
+  rejectType,
+} from "../../keyspace/keyspace";
 import { notify } from "../../keyspace/notify";
 import { beforeQuietWrite, beforeQuietWriteTo } from "../../keyspace/watch";
 import { ParseArg } from "../../protocol/arguments";
@@ -19,12 +24,15 @@ import {
   findConsumer,
   findGroup,
   Group,
+  isHiddenName,
   removeConsumer,
   removeGroup,
+  setGroupId,
 } from "../../structures/stream/group";
 import { Stream } from "../../structures/stream/stream";
 import { DirtyCount } from "../dirty";
 import { createStream } from "./add";
+import { journalId } from "./effects";
 import { isMark, ParsedId, parseAnyId, parseId } from "./ids";
 import { groupOf, refused, replyNoGroup, replyWrongSubcommand, streamOf } from "./lookup";
 
@@ -38,6 +46,7 @@ enum Sub {
 
 const DOLLAR: u32 = 36;
 
+let isHidden: bool = false;
 let makeStream: bool = false;
 let entriesRead: i64 = -1;
 
@@ -78,7 +87,10 @@ export function xGroup(): void {
   const sub = subcommand();
   if (!parseOptions(sub)) return;
   const database = currentDatabase();
-  const e = lookupWrite(database, slot, Arg.ptr(2), Arg.length(2));
+  isHidden = isHiddenName(Arg.ptr(3), Arg.length(3));
+  const e = isHidden
+    ? lookupWriteNoTouch(database, slot, Arg.ptr(2), Arg.length(2))
+    : lookupWrite(database, slot, Arg.ptr(2), Arg.length(2));
   if (rejectType(e, ValueType.Stream)) return;
   let group: usize = 0;
   if (!makeStream) {
@@ -116,8 +128,19 @@ export function xGroup(): void {
 /** Completes a change: counts it, sends the notification and journals the command. `event` must be a literal. */
 function done(database: Database, event: string): void {
   DirtyCount.increment();
-  notify(Notify.Stream, event, database.index, Arg.ptr(2), Arg.length(2));
+  if (!isHidden) notify(Notify.Stream, event, database.index, Arg.ptr(2), Arg.length(2));
   Journal.verbatim(database.index);
+}
+
+/** As `done`, for a command with an ID. If `setGroupId` has replaced that ID, the journal gets the replacement. */
+function doneWithId(database: Database, group: Group, event: string): void {
+  if (group.lastMs == ParsedId.ms) return done(database, event);
+  DirtyCount.increment();
+  if (!Journal.begin(database.index, argc)) return;
+  for (let i: u32 = 0; i < argc; i++) {
+    if (i == 4) journalId(group.lastMs, group.lastSeq);
+    else Journal.bytes(Arg.ptr(i), Arg.length(i));
+  }
 }
 
 function create(database: Database, e: usize): void {
@@ -134,9 +157,9 @@ function create(database: Database, e: usize): void {
     replyError("BUSYGROUP Consumer Group name already exists");
     return;
   }
-  addGroup(stream, Arg.ptr(3), Arg.length(3), ParsedId.ms, ParsedId.seq, entriesRead);
+  const group = addGroup(stream, Arg.ptr(3), Arg.length(3), ParsedId.ms, ParsedId.seq, entriesRead);
   replyOk();
-  done(database, "xgroup-create");
+  doneWithId(database, group, "xgroup-create");
   if (e == 0) signalReady(database.index, ValueType.Stream, Arg.ptr(2), Arg.length(2));
 }
 
@@ -147,11 +170,10 @@ function setId(database: Database, stream: Stream, group: Group): void {
   }
   if (isMark(4, DOLLAR)) ParsedId.set(stream.lastMs, stream.lastSeq);
   else if (!parseAnyId(4)) return;
-  group.lastMs = ParsedId.ms;
-  group.lastSeq = ParsedId.seq;
+  setGroupId(group, ParsedId.ms, ParsedId.seq);
   group.entriesRead = entriesRead;
   replyOk();
-  done(database, "xgroup-setid");
+  doneWithId(database, group, "xgroup-setid");
 }
 
 function destroy(database: Database, stream: Stream, group: usize): void {
@@ -162,8 +184,8 @@ function destroy(database: Database, stream: Stream, group: usize): void {
   removeGroup(stream, Group.at(group));
   replyInt(1);
   done(database, "xgroup-destroy");
-  // Clients that are blocked on the group must receive an error.
-  signalReady(database.index, ValueType.Stream, Arg.ptr(2), Arg.length(2));
+  // Clients that are blocked on the group must receive an error. A hidden group must not wake the readers of others.
+  if (!isHidden) signalReady(database.index, ValueType.Stream, Arg.ptr(2), Arg.length(2));
 }
 
 function createConsumer(database: Database, group: Group): void {

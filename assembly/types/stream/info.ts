@@ -5,7 +5,7 @@
 import { ValueType } from "../../abi";
 import { Arg, argc, closeReplyGap, now, openReplyGap, replyLost, slot } from "../../base/frame";
 import { reportsAtLeast } from "../../base/reported-version";
-import { currentDatabase, lookupRead, rejectType } from "../../keyspace/keyspace";
+import { currentDatabase, lookupNoTouch, lookupRead, rejectType } from "../../keyspace/keyspace";
 import { ParseArg } from "../../protocol/arguments";
 import { parsedInt64 } from "../../protocol/number";
 import {
@@ -20,7 +20,7 @@ import {
 } from "../../protocol/reply";
 import { Redis } from "../../settings";
 import { TreeCursor, treeFirst, treeNext } from "../../structures/id-tree/id-tree";
-import { Consumer, findGroup, Group, Nack } from "../../structures/stream/group";
+import { Consumer, findGroup, Group, isHiddenName, Nack } from "../../structures/stream/group";
 import { entriesUpTo, hasNoGaps, hasTombstones } from "../../structures/stream/group-lag";
 import { idBelow, replyId } from "../../structures/stream/id";
 import { Names } from "../../structures/stream/names";
@@ -31,6 +31,7 @@ import { replyWalk, walkAll } from "./entries";
 import { replyNoGroup, replyWrongSubcommand, streamOf } from "./lookup";
 import { replyOwner } from "./pending";
 import { radixNodes } from "./radix-nodes";
+import { groupAt } from "./references";
 
 /** Default number of entries and deliveries that XINFO STREAM FULL shows. */
 const FULL_COUNT: i64 = 10;
@@ -40,7 +41,10 @@ export function xInfo(): void {
     help();
     return;
   }
-  const e = lookupRead(currentDatabase(), slot, Arg.ptr(2), Arg.length(2));
+  const isHidden = Arg.is(1, "consumers") && isHiddenName(Arg.ptr(3), Arg.length(3));
+  const e = isHidden
+    ? lookupNoTouch(currentDatabase(), slot, Arg.ptr(2), Arg.length(2))
+    : lookupRead(currentDatabase(), slot, Arg.ptr(2), Arg.length(2));
   if (e == 0) {
     replyError("ERR no such key");
     return;
@@ -75,11 +79,20 @@ function consumers(stream: Stream): void {
   }
 }
 
+function countVisibleGroups(stream: Stream): u32 {
+  let count: u32 = 0;
+  for (let i: u32 = 0; i < stream.groupsCount; i++) {
+    if (!groupAt(stream, i).isHidden) count++;
+  }
+  return count;
+}
+
 function groups(stream: Stream): void {
   const names = Names.at(stream.names);
-  replyArray(names.count);
+  replyArray(countVisibleGroups(stream));
   for (let i: u32 = 0; i < names.count && !replyLost; i++) {
     const group = Group.at(names.item(i));
+    if (group.isHidden) continue;
     replyMap(6);
     replyBulkText("name");
     replyBulk(group.name, group.nameLength);
@@ -127,7 +140,8 @@ function replyLag(stream: Stream, group: Group): void {
 
 function streamInfo(stream: Stream): void {
   let count = FULL_COUNT;
-  const full = argc > 3;
+  const isBrief = argc == 4 && Arg.is(3, "brief");
+  const full = argc > 3 && !isBrief;
   if (full) {
     const shaped =
       (argc == 4 || argc == 6) && Arg.is(3, "full") && (argc == 4 || Arg.is(4, "count"));
@@ -167,11 +181,11 @@ function streamInfo(stream: Stream): void {
     return;
   }
   replyBulkText("groups");
-  replyInt(stream.groupsCount);
+  replyInt(countVisibleGroups(stream));
   replyBulkText("first-entry");
-  replyEdge(stream, true);
+  replyEdge(stream, true, isBrief);
   replyBulkText("last-entry");
-  replyEdge(stream, false);
+  replyEdge(stream, false, isBrief);
 }
 
 function replyProducers(producers: Producers): void {
@@ -189,16 +203,20 @@ function replyProducers(producers: Producers): void {
   replyInt(<i64>producers.duplicates);
 }
 
-function replyEdge(stream: Stream, first: bool): void {
-  if (edgeEntry(stream, first, false)) StreamWalk.reply();
-  else replyNull();
+function replyEdge(stream: Stream, first: bool, isBrief: bool): void {
+  if (!edgeEntry(stream, first, false)) return replyNull();
+  if (!isBrief) return StreamWalk.reply();
+  replyArray(2);
+  replyId(StreamWalk.ms, StreamWalk.seq);
+  replyArray(0);
 }
 
 function fullGroups(stream: Stream, count: i64): void {
   const names = Names.at(stream.names);
-  replyArray(names.count);
+  replyArray(countVisibleGroups(stream));
   for (let i: u32 = 0; i < names.count && !replyLost; i++) {
     const group = Group.at(names.item(i));
+    if (group.isHidden) continue;
     const showsReleased = group.releasedCount != 0 && reportsAtLeast(Redis.V7_4);
     replyMap(showsReleased ? 8 : 7);
     replyBulkText("name");

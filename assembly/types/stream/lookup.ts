@@ -111,7 +111,8 @@ export function consumerOf(
   }
   const consumer = addConsumer(group, ptr, length, now);
   DirtyCount.increment();
-  notify(Notify.Stream, "xgroup-createconsumer", database.index, key, keyLength);
+  if (!group.isHidden)
+    notify(Notify.Stream, "xgroup-createconsumer", database.index, key, keyLength);
   return consumer;
 }
 

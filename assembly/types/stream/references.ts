@@ -1,6 +1,6 @@
 /**
  * What a deletion does about the consumer groups that still refer to an entry: KEEPREF, DELREF and ACKED. Behaviour:
- * Redis 8.8 t_stream.c.
+ * Redis 8.8 t_stream.c. Hidden groups are ignored.
  */
 import { Arg } from "../../base/frame";
 import { Database } from "../../keyspace/database";
@@ -38,14 +38,18 @@ export function groupAt(stream: Stream, index: u32): Group {
 export function isUnread(stream: Stream, ms: u64, seq: u64): bool {
   for (let i: u32 = 0; i < stream.groupsCount; i++) {
     const group = groupAt(stream, i);
-    if (idBelow(group.lastMs, group.lastSeq, ms, seq)) return true;
+    if (!group.isHidden && idBelow(group.lastMs, group.lastSeq, ms, seq)) return true;
   }
   return false;
 }
 
+function refersTo(group: Group, ms: u64, seq: u64): bool {
+  return !group.isHidden && treeFind(group.pending, ms, seq) != 0;
+}
+
 export function isPending(stream: Stream, ms: u64, seq: u64): bool {
   for (let i: u32 = 0; i < stream.groupsCount; i++) {
-    if (treeFind(groupAt(stream, i).pending, ms, seq) != 0) return true;
+    if (refersTo(groupAt(stream, i), ms, seq)) return true;
   }
   return false;
 }
@@ -55,7 +59,7 @@ export function referencesBytes(stream: Stream, ms: u64, seq: u64): u64 {
   let bytes: u64 = 0;
   for (let i: u32 = 0; i < stream.groupsCount; i++) {
     const group = groupAt(stream, i);
-    if (treeFind(group.pending, ms, seq) != 0) bytes += removalBytes(group.nameLength);
+    if (refersTo(group, ms, seq)) bytes += removalBytes(group.nameLength);
   }
   return bytes;
 }
@@ -64,7 +68,7 @@ export function referencesBytes(stream: Stream, ms: u64, seq: u64): u64 {
 export function deleteReferences(database: Database, stream: Stream, ms: u64, seq: u64): void {
   for (let i: u32 = 0; i < stream.groupsCount; i++) {
     const group = groupAt(stream, i);
-    if (!removeNack(group, ms, seq)) continue;
+    if (group.isHidden || !removeNack(group, ms, seq)) continue;
     journalAck(database, group, ms, seq);
     DirtyCount.increment();
   }

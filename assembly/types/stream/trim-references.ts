@@ -64,6 +64,7 @@ export function trimInSteps(database: Database, stream: Stream): i64 {
 function forgetDeleted(database: Database, stream: Stream, byLength: bool): void {
   const hasEntries = edgeEntry(stream, true, false);
   for (let i: u32 = 0; i < stream.groupsCount; i++) {
+    if (groupAt(stream, i).isHidden) continue;
     while (treeFirst(groupAt(stream, i).pending)) {
       const ms = TreeCursor.high;
       const seq = TreeCursor.low;

@@ -4,11 +4,11 @@ import { Arg, argc, journalOn, slot } from "../../base/frame";
 import { Journal } from "../../keyspace/journal";
 import {
   currentDatabase,
-  expireForWrite,
   expiryOf,
   isString,
   lookupRead,
   lookupWrite,
+  lookupWriteNoTouch,
   slotOf,
 } from "../../keyspace/keyspace";
 import { notify } from "../../keyspace/notify";
@@ -61,7 +61,7 @@ export function mSet(onlyNew: bool): void {
     // The DEL of an expired key must precede the MSET in the journal.
     for (let i: u32 = 1; i < argc; i += 2) {
       const key = Arg.ptr(i);
-      expireForWrite(database, slotOf(key, Arg.length(i)), key, Arg.length(i));
+      lookupWriteNoTouch(database, slotOf(key, Arg.length(i)), key, Arg.length(i));
     }
   }
   // The command is journaled first, because running it takes over values that were received in their own allocations.

@@ -66,7 +66,9 @@ function asOfSeven(reply: ReplyValue): ReplyValue {
   if (reply.kind !== "array" && reply.kind !== "set") return reply;
   const isLater = (item: ReplyValue): boolean => {
     const parts = item.kind === "map" ? item.pairs.flat() : item.kind === "array" ? item.items : [];
-    return parts.some((part) => /^\$5\r\n(7\.[1-9]|[89]\.\d)\.0\r\n$/.test(wire(part, 2)));
+    return parts.some((part) =>
+      /^\$\d+\r\n((7\.[1-9]|[89]\.\d)\.0|255\.255\.255)\r\n$/.test(wire(part, 2)),
+    );
   };
   return { ...reply, items: reply.items.filter((item) => !isLater(item)).map(asOfSeven) };
 }

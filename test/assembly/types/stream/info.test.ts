@@ -40,3 +40,15 @@ testStream("with the version set back, XINFO has no field of Redis 8.8", (sessio
   expect(run(session, "XINFO STREAM s")).toHaveLength(20);
   expect(String(run(session, "XINFO STREAM s FULL"))).not.toMatch(/idmp|ids-|nacked|active/);
 });
+
+testStream("BRIEF leaves out the fields of the first and the last entry", (session) => {
+  expect(fieldsOf(run(session, "XINFO STREAM s brief"))).toEqual({
+    ...fieldsOf(run(session, "XINFO STREAM s")),
+    "first-entry": ["1-0", []],
+    "last-entry": ["9-0", []],
+  });
+  run(session, "XTRIM s MAXLEN 0");
+  expect(run(session, "XINFO STREAM s BRIEF")).toEqual(run(session, "XINFO STREAM s"));
+  for (const options of ["BRIEF FULL", "FULL BRIEF", "BRIEF COUNT 1"])
+    expect(run(session, `XINFO STREAM s ${options}`)).toHaveProperty("error");
+});
