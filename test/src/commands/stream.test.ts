@@ -24,7 +24,10 @@ testWithLater(["redis8"], "COMMAND has the stream commands of Redis 8.8", async 
     const later =
       "xackdel xadd xcfgset xdelex xidmprecord xinfo|consumers xinfo|stream xnack xread xreadgroup xtrim";
     for (const name of later.split(" ")) {
-      expect(await factsOf(ours, name)).toEqual(await factsOf(theirs, name));
+      const [info, syntax] = await factsOf(theirs, name);
+      // Only Atoll has this option.
+      if (name === "xinfo|stream") syntax.push('"token","BRIEF"');
+      expect(await factsOf(ours, name)).toEqual([info, syntax]);
     }
   } finally {
     await Promise.all(servers.map((server) => server.stop()));
