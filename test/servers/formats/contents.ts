@@ -11,6 +11,8 @@ const readers: Record<string, (key: string) => string[]> = {
   hash: (key) => ["HKEYS", key],
   stream: (key) => ["XRANGE", key, "-", "+"],
   "ReJSON-RL": (key) => ["JSON.GET", key],
+  "TSDB-TYPE": (key) => ["TS.RANGE", key, "-", "+"],
+  "MBbloom--": (key) => ["BF.MEXISTS", key, ..."abcdefghijklmnop"],
 };
 
 /** Returns the keys of the selected database. */
@@ -35,10 +37,34 @@ async function detailsOf(client: Client, key: string, type: string, fields: stri
       fieldsExpireAt: await client.must("HPEXPIRETIME", key, "FIELDS", fields.length, ...fields),
     };
   }
+  if (type === "MBbloom--") {
+    const names = ["Capacity", "Number of filters", "Number of items inserted", "Expansion rate"];
+    return { info: valuesOf(await client.must("BF.INFO", key), names) };
+  }
+  if (type === "TSDB-TYPE") {
+    const names = ["retentionTime", "chunkType", "duplicatePolicy", "labels", "sourceKey", "rules"];
+    return {
+      info: valuesOf(await client.must("TS.INFO", key), names),
+      marks: await client.must("TS.MARKS", key),
+    };
+  }
   if (type !== "stream") return {};
   const groups = (await client.must("XINFO", "GROUPS", key)) as string[][];
   const pending = await Promise.all(groups.map((group) => client.must("XPENDING", key, group[1]!)));
   return { groups: groups.map((group) => group.slice(0, 8)), pending };
+}
+
+function valuesOf(fields, names: string[]): unknown[] {
+  return names.map((name) => fields[fields.indexOf(name) + 1]);
+}
+
+/** Returns the data that the recorded uplink forwards. At the centre, the keys have a prefix. */
+export async function forwardedOf(client: RespClient, prefix = "") {
+  return {
+    counted: await client.call("XRANGE", `${prefix}r:counted`, "-", "+"),
+    timed: await client.call("XRANGE", `${prefix}r:timed`, "-", "+"),
+    series: await client.call("TS.RANGE", `${prefix}r:series`, "-", "+"),
+  };
 }
 
 /** Returns the keys of databases 0 and 1 of a single server. */

@@ -1,9 +1,10 @@
 /** The archive of one release: the folders that it wrote, and in `expected.json` what it reported of them. */
 import { mkdirSync, readFileSync, utimesSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { wholenessOf, withChecksum, withJsonChecksum } from "../../../src/base/checksums.ts";
 import { BUS_PORT_OFFSET } from "../../support/ports.ts";
 
-export const RELEASES = ["fff0257", "b6f76dc", "969dec3a", "cbae3cab"];
+export const RELEASES = ["fff0257", "b6f76dc", "969dec3a", "cbae3cab", "b9b582d1"];
 
 /** Stands for the folder in which the files were written. */
 const HOME = "/recorded";
@@ -53,7 +54,7 @@ export class Fixture {
       if (!name.startsWith(`${folder}/`)) continue;
       const path = join(target, change(name.slice(folder.length), name));
       const content = TEXT_FILE.test(name)
-        ? change(await file.text(), name).replaceAll(HOME, target)
+        ? edit(await file.text(), (text) => change(text, name).replaceAll(HOME, target))
         : await file.bytes();
       mkdirSync(dirname(path), { recursive: true });
       // A file with a secret must be private.
@@ -61,6 +62,17 @@ export class Fixture {
       utimesSync(path, WRITTEN_AT, WRITTEN_AT);
     }
   }
+}
+
+/** Changes a text file and renews its checksum, if it has one. Otherwise new ports and paths would look like damage. */
+function edit(original: string, change: (text: string) => string): string {
+  const text = change(original);
+  if (text === original) return text;
+  if (wholenessOf(original, "vars") === "whole")
+    return withChecksum(text.replace(/^vars (hasChecksum|checksum) .*\n/gm, ""), "vars");
+  if (!text.startsWith("{")) return text;
+  const { checksum, ...value } = JSON.parse(text);
+  return checksum === undefined ? text : JSON.stringify(withJsonChecksum(value));
 }
 
 function archiveOf(release: string): string {

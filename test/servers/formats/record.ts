@@ -12,6 +12,7 @@ import { backups, folders, home } from "./recording/release.ts";
 import { recordServers } from "./recording/servers.ts";
 import { recordSites, sites } from "./recording/sites.ts";
 import { recordCluster, recordSentinel } from "./recording/up.ts";
+import { recordUplink } from "./recording/uplink.ts";
 
 try {
   await Fixture.write(process.argv[3]!, folders, {
@@ -19,6 +20,7 @@ try {
     ...(await recordCluster()),
     sentinel: await recordSentinel(),
     sites: await recordSites(),
+    uplink: await recordUplink(),
     backups,
   });
 } finally {

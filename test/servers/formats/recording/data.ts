@@ -30,6 +30,11 @@ function everyType(tag: string): Argument[][] {
     ...[1, 2, 3].map((id) => ["XADD", "stream", `${id}-0`, "n", id]),
     ["XDEL", "stream", "2-0"],
     ...documents(many),
+    ...timeSeries(tag),
+    ["BF.ADD", "filter", "a"],
+    ["BF.RESERVE", "grown-filter", 0.001, 2, "EXPANSION", 3],
+    ["BF.MADD", "grown-filter", ..."abcdefghij"],
+    ["BF.INSERT", "fixed-filter", "CAPACITY", 10, "NONSCALING", "ITEMS", "b", "c"],
   ];
   return [
     ...commands.map(([name, key, ...rest]) => [name!, `{${tag}}${key}`, ...rest]),
@@ -47,6 +52,19 @@ function documents(many: string[]): Argument[][] {
     ["JSON.SET", "long-document", "$", JSON.stringify({ many })],
     ["JSON.ARRAPPEND", "long-document", "$.many", "{}"],
     ["PEXPIREAT", "long-document", farMs],
+  ];
+}
+
+function timeSeries(tag: string): Argument[][] {
+  return [
+    ["TS.CREATE", "series", "CHUNK_SIZE", 48, "DUPLICATE_POLICY", "max", "LABELS", "room", "hall"],
+    ["TS.CREATE", "averages", "ENCODING", "UNCOMPRESSED", "RETENTION", farMs],
+    ["TS.CREATERULE", "series", `{${tag}}averages`, "AGGREGATION", "avg", 10_000],
+    ...Array.from({ length: 25 }, (_, at) => ["TS.ADD", "series", at * 1000, 20 + (at % 7) / 10]),
+    ["TS.MARK", "series", "ADD", "reader", "note"],
+    ["TS.ADD", "series", 1500, -3],
+    ["TS.ADD", "series", 22_500, 4],
+    ["TS.DEL", "series", 5000, 6000],
   ];
 }
 
