@@ -12,6 +12,7 @@ import { until } from "../support/server.ts";
 import { TestSite, type TestSiteOptions } from "../support/site.ts";
 import { Machine, missingWeather } from "../support/weather.ts";
 import { durableFaultNames, soakDurableSite, upgradeDurableSite } from "./durable-days.ts";
+import { whileForwarding } from "./upgrade-uplink.ts";
 
 const usage = `npm run bad-days -- [options]
   --faults N           so many faults (default 200)
@@ -26,6 +27,7 @@ const usage = `npm run bad-days -- [options]
   --upgrade-from FILE  no faults: found a site with this executable, and under load upgrade it and change its secret;
                        with --durable: upgrade it box by box, with power cuts while the releases are mixed
   --in-1970            with that: one box has this year
+  --uplink             with --upgrade-from, but not --durable: the site sends to a centre, which must get everything once
 ATOLL_BINARY names the executable to test. Without it, one is built.`;
 
 function fail(text: string): never {
@@ -40,7 +42,9 @@ async function upgrade(options: TestSiteOptions): Promise<void> {
   await site.found();
   const next = await useExecutable();
   const count = await underLoad(site, 0, async (writes) => {
-    await replaceAndRestart(site, next, writes, isEarly);
+    const replace = (afterEachBox?: () => Promise<void>) =>
+      replaceAndRestart(site, next, writes, isEarly, afterEachBox);
+    await (values.uplink ? whileForwarding(site, replace) : replace());
     const isEncrypted = async () => /Encryption +on/.test((await site.box(0).run("status")).text);
     await until(isEncrypted, site.waitMs, () => `encryption\n${site.history}`);
     await changeSecret(site, writes);
@@ -70,6 +74,7 @@ const { values } = parseArgs({
     "keep-going": { type: "boolean", default: false },
     "upgrade-from": { type: "string" },
     "in-1970": { type: "boolean", default: false },
+    uplink: { type: "boolean", default: false },
     help: { type: "boolean" },
   },
 });
@@ -80,6 +85,7 @@ const [seed, shards] = [number(values.seed), number(values.shards)];
 if (values.help || ![1, 3].includes(shards) || names.some((name) => !known.includes(name)))
   fail(usage);
 if (values["without-mode"] && !values.durable) fail(usage);
+if (values.uplink && (values.durable || values["upgrade-from"] === undefined)) fail(usage);
 const missing = missingWeather();
 if (missing !== undefined) fail(`cannot run: ${missing}`);
 

@@ -63,6 +63,7 @@ export async function replaceAndRestart(
   executable: string,
   writes: ConfirmedWrites,
   isAtRisk = false,
+  afterEachBox?: () => Promise<void>,
 ): Promise<void> {
   const next = join(site.directory, "next");
   copyFileSync(executable, next);
@@ -70,6 +71,7 @@ export async function replaceAndRestart(
   for (const box of site.boxes) {
     await box.must("restart");
     await untilMoreWrites(writes);
+    await afterEachBox?.();
   }
   await (isAtRisk ? site.untilCopied() : site.untilHealthy());
 }
