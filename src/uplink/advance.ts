@@ -3,7 +3,7 @@
  * the mark's count are lost as soon as the key cannot have them any more.
  */
 import { assert } from "../base/assert.ts";
-import { type Mark, parsePosition } from "./marks.ts";
+import type { Mark } from "./marks.ts";
 import type { Look } from "./source.ts";
 
 export function hasUnsent(mark: Mark, look: Look): boolean {
@@ -16,24 +16,24 @@ export function markAt(mark: Mark, look: Look, hasLate: boolean): Mark {
   return withLosses(mark, look.added - (mayWait ? look.length : 0));
 }
 
-/** Returns the mark after the first `taken` items of the look. `isWhole`: no more were in the range that was read. */
-export function markAfter(start: Mark, look: Look, taken: number, isWhole: boolean): Mark {
-  const last = isWhole ? look.last : parsePosition(look.items[taken - 1]!.items[0]!.text);
+/** Returns the mark after the look's page. */
+export function markAfter(start: Mark, look: Look): Mark {
+  const { count: taken, next } = look.page;
   const known = markAt(start, look, true);
   if (start.hole === undefined) {
+    const last = next === undefined ? look.last : next - 1n;
     assert(last > start.through, "a batch moves forward");
     const count = Math.min(known.count + taken, look.added);
     return { through: last, count, lost: known.lost };
   }
   // Only a second queue could tell the late samples of a hole from those that were sent before. So all count as late ones,
   // as far as there are any. That can hide some that have expired, but not the earliest: a stamp has its time.
-  assert(look.around !== undefined, "a hole is read with its surroundings");
+  assert(look.ahead !== undefined, "a hole is read with its surroundings");
   const { from, to } = start.hole;
-  const most = look.added - look.around.ahead;
-  const hasExpired =
-    from < look.around.first && look.stamps.some(({ late }) => late?.from === from);
+  const most = look.added - look.ahead;
+  const hasExpired = from < look.first && look.stamps.some(({ late }) => late?.from === from);
   const { count, lost } = hasExpired ? withLosses(known, Math.min(start.count + 1, most)) : known;
-  const hole = isWhole || last >= to ? undefined : { from: last + 1n, to };
+  const hole = next === undefined ? undefined : { from: next, to };
   const sent = Math.max(0, Math.min(taken, most - count));
   return { ...start, count: count + sent, lost, hole };
 }

@@ -2,86 +2,220 @@
  * What an uplink keeps and runs at the centre. Beside each key is a hash in the same slot:
  *
  *   <branch>   the cursor of that branch: see `marks.ts`
- *   head       names the last batch
- *   moved      of a stream: up to this ID, entries may have other IDs than at the site, or be of an earlier stream
+ *   head       names the last write, as `branch/number`. The numbers grow
+ *   rival      a branch of another site that uses the same prefix, and must stop
+ *   dropped    how many samples the centre could not store
+ *   evicted    the cursor at which the key was found missing, on a centre that may evict keys
+ *   accepted   set by the user, who deletes the key on purpose or accepts its loss. `evicted` is then ignored
+ *   foreign    of a stream: ranges of IDs under which the centre has other entries than the site
+ *   moved      the end of the last range. Release 0.3.0 knows only this field, and distrusts all IDs up to it
+ *   parts      names a large entry, and says how many of its parts have arrived. They are in `part:1` and so on
  *
- * A batch is one script, which does nothing unless `head` is what the sender expects. So batches can follow each other
+ * A request is one script, which writes nothing unless `head` is what the sender expects. So batches can follow each other
  * without waiting for replies: after one that was refused, all later ones fail, too. So does a batch that arrives late on an
  * old connection, or from a second uplink.
  */
-import { keyHashSlot } from "../base/hash-slot.ts";
 import type { Source } from "./source.ts";
 
-/** The replies of a script, beside errors. A number from 0 on says that it is done, and has dropped so many samples. */
+/** The first argument of a request. The second is the expected head, and the others are listed here. */
+export const actions = {
+  /** Replies 0 if all is as expected, and otherwise the fields of the hash. */
+  check: "c",
+  /** The new head, and the value for `rival`. */
+  touch: "t",
+  /** The name of a large entry, the number of the part, and its bytes. */
+  part: "p",
+  /** The new head, the cursor, a branch to forget, and the arguments for the key's type. */
+  batch: "b",
+  /** As `batch`, but with the expected value of `parts` in place of the entries. */
+  join: "j",
+} as const;
+
+/** A write replies 0, or a list of the fields that the sender should know about, or one of these. */
 export const otherHead = "-1";
 export const lacksLabels = "-2";
+export const lacksSeries = "-3";
+
+/** `policy` returns nothing if the site's user may not ask. */
+const helpers = `local function has(...) return (pcall(redis.acl_check_cmd, ...)) end
+local function info(section, pattern)
+  local text = has('INFO') and redis.acl_check_cmd('INFO') and redis.pcall('INFO', section)
+  return type(text) == 'string' and text:match(pattern)
+end
+local function policy() return info('memory', 'maxmemory_policy:(%S+)') end`;
+
+/** Replies the centre's `maxmemory-policy`, or nil. */
+export const policyScript = `${helpers}
+return policy()`;
+
+/** The HSET before the items changes nothing. It makes a full centre or a missing right fail while nothing is written yet. */
+const before = `${helpers}
+local key, state, action, news = KEYS[1], KEYS[2], ARGV[1], {}
+local function get(field) return redis.call('HGET', state, field) or '' end
+local function set(field, value)
+  if value == '' then redis.call('HDEL', state, field) else redis.call('HSET', state, field, value) end
+end
+local function tell(field, value) news[#news + 1] = field news[#news + 1] = value end
+local function publish(field, value) set(field, value) tell(field, value) end
+local head, isMissing = get('head'), redis.call('EXISTS', key) == 0
+local isAccepted = get('accepted') ~= ''
+local evicted = isMissing and head ~= '' and not isAccepted
+  and ((policy() or 'allkeys'):find('allkeys') or info('stats', 'evicted_keys:[1-9]')) and get(head:match('[^/]*'))
+if action == '${actions.check}' then
+  if head == ARGV[2] and not evicted and not isAccepted then return 0 end
+  local fields = redis.call('HGETALL', state)
+  for at = 1, #fields, 2 do if not fields[at]:find('^part:') then tell(fields[at], fields[at + 1]) end end
+  if evicted then tell('evicted', evicted) end
+  return news
+end
+if head ~= ARGV[2] then return ${otherHead} end
+redis.call('HSET', state, 'head', head)
+if action == '${actions.touch}' then set('head', ARGV[3]) set('rival', ARGV[4]) return 0 end`;
+
+const after = `redis.call('HSET', state, 'head', ARGV[3], ARGV[3]:match('[^/]+'), ARGV[4])
+if ARGV[5] ~= '' then set(ARGV[5], '') end
+if evicted then publish('evicted', evicted) end
+return #news > 0 and news or 0`;
+
+/** The parts together are the words of an entry, each as `length:bytes`. */
+const parts = `local parts = get('parts')
+local partCount = tonumber(parts:match(' (%d+)$') or 0)
+local function deleteParts()
+  for at = 1, partCount do set('part:' .. at, '') end
+  if partCount > 0 then set('parts', '') end
+end
+if action == '${actions.part}' then
+  if ARGV[4] == '1' then deleteParts() elseif parts ~= ARGV[3] .. ' ' .. ARGV[4] - 1 then return ${otherHead} end
+  redis.call('HSET', state, 'part:' .. ARGV[4], ARGV[5], 'parts', ARGV[3] .. ' ' .. ARGV[4])
+  return 0
+end
+local words, first = ARGV, 7
+if action == '${actions.join}' then
+  if parts ~= ARGV[7] then return ${otherHead} end
+  local text, at = {}, 1
+  for number = 1, partCount do text[number] = get('part:' .. number) end
+  text, words, first = table.concat(text), {}, 1
+  while at <= #text do
+    local length, start = text:match('^(%d+):()', at)
+    at = start + length
+    words[#words + 1] = text:sub(start, at - 1)
+  end
+end`;
 
 /**
- * Arguments: the expected head, the new head (`branch/number`), the cursor, a branch to forget, one for the type, the items.
- * The first HSET changes nothing. It makes a full centre or a missing right fail before the first item.
- */
-const before = `local key, state = KEYS[1], KEYS[2]
-if (redis.call('HGET', state, 'head') or '') ~= ARGV[1] then return ${otherHead} end
-redis.call('HSET', state, 'head', ARGV[1])
-local dropped = 0`;
-
-const after = `redis.call('HSET', state, 'head', ARGV[2], string.match(ARGV[2], '[^/]+'), ARGV[3])
-if ARGV[4] ~= '' then redis.call('HDEL', state, ARGV[4]) end
-return dropped`;
-
-/**
- * The argument for the type is 1 if the centre's entries are of an earlier stream. An entry is its ID, the number of its words,
- * and these. One that is not above the last gets the next free ID, unless it is there already. IDs are compared as text,
- * because Lua's numbers have only 53 bits.
+ * The arguments for a stream are 1 if the centre's entries are of an earlier stream, and the entries. An entry is its ID, the
+ * number of its words, and these. IDs are compared as text, because Lua's numbers have only 53 bits.
+ *
+ * An entry whose ID is not above the centre's last may have been sent before. These rules decide:
+ *
+ * 1. It is skipped if the centre has the same ID and content, outside of the foreign ranges.
+ * 2. It is skipped if the centre may have deleted it, and has a later entry of the batch whose ID is a time after 2001.
+ * 3. Otherwise it gets the next free ID, which becomes foreign.
+ * 4. If it shows that the site has used its IDs again, all higher IDs become foreign: equal content there is chance.
  */
 const streamScript = `${before}
+${parts}
 local function isAbove(one, other)
   local a, b, c, d = string.match(one .. ' ' .. other, '(%d+)-(%d+) (%d+)-(%d+)')
   if a == c then a, c = b, d end
   return #a > #c or (#a == #c and a > c)
 end
-local function isThere(at, last)
-  local entry = redis.call('XRANGE', key, ARGV[at], ARGV[at])[1]
-  if not entry or #entry[2] ~= last - at - 1 then return false end
-  for index, word in ipairs(entry[2]) do if word ~= ARGV[at + 1 + index] then return false end end
-  return true
+local stream, ranges, moved, isChanged = {}, {}, get('moved'), false
+if not isMissing then
+  local list = redis.call('XINFO', 'STREAM', key)
+  for at = 1, #list, 2 do stream[list[at]] = list[at + 1] end
+  for id in get('foreign'):gmatch('%S+') do ranges[#ranges + 1] = id end
+  if moved ~= '' and moved ~= ranges[#ranges] then ranges = {'0-0', moved} end
 end
-local top = '0-0'
-if redis.call('EXISTS', key) == 1 then
-  local info = redis.call('XINFO', 'STREAM', key)
-  for at = 1, #info, 2 do if info[at] == 'last-generated-id' then top = info[at + 1] end end
+local top = stream['last-generated-id'] or '0-0'
+local function isForeign(id)
+  for at = 1, #ranges, 2 do if isAbove(id, ranges[at]) and not isAbove(id, ranges[at + 1]) then return true end end
 end
-local movedBefore = redis.call('HGET', state, 'moved') or '0-0'
-local moved, at, hasPassed = ARGV[5] == '1' and top or movedBefore, 6, false
-while at <= #ARGV do
-  local id, last = ARGV[at], at + 1 + ARGV[at + 1]
+local function makeForeignAbove(from)
+  while #ranges > 0 and not isAbove(from, ranges[#ranges]) do
+    table.remove(ranges)
+    local start = table.remove(ranges)
+    if isAbove(from, start) then from = start end
+  end
+  if #ranges == 16 then table.remove(ranges, 2) table.remove(ranges, 2) end
+  ranges[#ranges + 1] = from ranges[#ranges + 1] = top
+  isChanged = true
+end
+local function isTime(id) return id:find('-', 1, true) > 13 end
+local function compare(at)
+  local id, oldest = words[at], stream['first-entry']
+  if isForeign(id) then return 'absent' end
+  local entry = redis.call('XRANGE', key, id, id)[1]
+  if not entry then
+    local mayBeDeleted = not oldest or isAbove(oldest[1], id) or not isAbove(id, stream['max-deleted-entry-id'])
+    return mayBeDeleted and 'deleted' or 'absent'
+  end
+  for index, word in ipairs(entry[2]) do if word ~= words[at + 1 + index] then return 'other' end end
+  return #entry[2] == words[at + 1] + 0 and 'same' or 'other'
+end
+if ARGV[6] == '1' and not isMissing then makeForeignAbove('0-0') end
+local at, lastSame, hasPassed = first, 0, false
+while at <= #words and not isAbove(words[at], top) do
+  local found = compare(at)
+  if found == 'other' then break elseif found == 'same' and isTime(words[at]) then lastSame = at end
+  at = at + 2 + words[at + 1]
+end
+at = first
+while at <= #words do
+  local id, last = words[at], at + 1 + words[at + 1]
   hasPassed = hasPassed or isAbove(id, top)
+  local found = not hasPassed and compare(at)
   if hasPassed then
-    redis.call('XADD', key, id, unpack(ARGV, at + 2, last))
-  elseif not (isAbove(id, moved) and isThere(at, last)) then
-    top = redis.call('XADD', key, string.match(top, '%d+') .. '-*', unpack(ARGV, at + 2, last))
-    moved = top
+    redis.call('XADD', key, id, unpack(words, at + 2, last))
+  elseif found ~= 'same' and not (found == 'deleted' and at < lastSame) then
+    local from = (found == 'other' or found == 'absent' and not isTime(id)) and id or top
+    top = redis.call('XADD', key, top:match('%d+') .. '-*', unpack(words, at + 2, last))
+    makeForeignAbove(from)
   end
   at = last + 1
 end
-if moved ~= movedBefore then redis.call('HSET', state, 'moved', moved) end
+if isChanged or isMissing and moved ~= '' then
+  set('foreign', table.concat(ranges, ' '))
+  publish('moved', ranges[#ranges] or '')
+end
+deleteParts()
 ${after}`;
 
 /**
- * The argument for the type is the number of words of the labels, which come first. A sample is its time and its value. One
- * that is outside of the centre's retention, or has a value that it cannot store, would be refused for ever. So it is dropped.
+ * The arguments for a series are the number of samples that are sent for the first time, the number of words of the labels,
+ * these words, and the samples. The last label names the site. A sample is its time and its value. One that is outside of the
+ * centre's retention, or has a value that it cannot store, would be refused for ever. So it is dropped.
+ *
+ * Redis takes a word such as `retention` for an option wherever it stands, and Atoll does so with a label's name in capitals.
+ * Such a word gets an underscore. So does a name that is taken, such as the user's own label `uplink`.
  */
 const seriesScript = `${before}
-local first, isNew = 6 + ARGV[5], redis.call('EXISTS', key) == 0
-if isNew and first == 6 then return ${lacksLabels} end
+local first, dropped, labels = 8 + ARGV[7], 0, {}
+if isMissing then
+  if not has('TS.ADD', key, 1, 1) then return ${lacksSeries} end
+  if first == 8 then return ${lacksLabels} end
+  local isAtoll, owners = has('UPLINK', 'FORGET'), {}
+  local options = ' RETENTION CHUNK_SIZE ENCODING UNCOMPRESSED IGNORE ON_DUPLICATE DUPLICATE_POLICY '
+    .. (isAtoll and 'TIMESTAMP LABELS ' or 'COMPRESSED ')
+  for at = 8, first - 1, 2 do owners[ARGV[at]] = at end
+  for at = 8, first - 1 do
+    local word, isName = ARGV[at], at % 2 == 0
+    if (isName or not isAtoll) and options:find(' ' .. (isAtoll and word or word:upper()) .. ' ', 1, true) then word = word .. '_' end
+    while isName and (owners[word] or at) ~= at do word = word .. '_' end
+    if word ~= ARGV[at] then tell('label', word) end
+    labels[#labels + 1] = word
+  end
+end
 for at = first, #ARGV, 2 do
-  local reply = isNew
-    and redis.pcall('TS.ADD', key, ARGV[at], ARGV[at + 1], 'DUPLICATE_POLICY', 'LAST', 'LABELS', unpack(ARGV, 6, first - 1))
+  local reply = isMissing
+    and redis.pcall('TS.ADD', key, ARGV[at], ARGV[at + 1], 'DUPLICATE_POLICY', 'LAST', 'LABELS', unpack(labels))
     or redis.pcall('TS.ADD', key, ARGV[at], ARGV[at + 1], 'ON_DUPLICATE', 'LAST')
-  if type(reply) ~= 'table' or not reply.err then isNew = false
-  elseif string.find(reply.err, 'retention') or string.find(reply.err, 'invalid value') then dropped = dropped + 1
+  if type(reply) ~= 'table' or not reply.err then isMissing = false
+  elseif reply.err:find('retention') or reply.err:find('invalid value') then dropped = dropped + 1
   else return reply end
 end
+dropped = math.min(dropped, ARGV[6])
+if dropped > 0 then publish('dropped', (tonumber(get('dropped')) or 0) + dropped) end
 ${after}`;
 
 export const scripts: Readonly<Record<Source["type"], string>> = {
@@ -89,15 +223,21 @@ export const scripts: Readonly<Record<Source["type"], string>> = {
   series: seriesScript,
 };
 
-/** Returns the name of the hash for a key. It has the prefix, for the site's user, and the slot of the key at the centre. */
-export function stateKeyOf(prefix: string, key: string): string {
-  const slot = keyHashSlot(prefix + key);
-  const start = `${prefix}atoll-uplink:`;
-  const usual = [`${start}:${key}`, `${start}{${prefix}${key}}`];
-  const found = usual.find((name) => keyHashSlot(name) === slot);
-  if (found !== undefined) return found;
-  // The key has braces that are no hash tag.
-  for (let tag = 0; ; tag++) {
-    if (keyHashSlot(`{${tag}}`) === slot) return `${start}#{${tag}}${key}`;
-  }
-}
+/**
+ * For `--check`. Replies the commands that the user may not run with these two keys, whether time series can be sent, and the
+ * eviction policy. The write fails on a replica, and on a centre that is full or has a broken disk. It leaves nothing behind.
+ */
+export const rightsScript = `${helpers}
+local key, state, denied = KEYS[1], KEYS[2], {}
+for _, command in ipairs({
+  {'EVALSHA', '', 0}, {'EXISTS', key}, {'XADD', key, '*', '', ''}, {'XINFO', 'STREAM', key}, {'XRANGE', key, '-', '+'},
+  {'HGET', state, ''}, {'HGETALL', state}, {'HSET', state, '', ''}, {'HDEL', state, ''},
+}) do
+  if not redis.acl_check_cmd(unpack(command)) then denied[#denied + 1] = command[1] end
+end
+if redis.acl_check_cmd('HSET', state, '', '') and redis.acl_check_cmd('HDEL', state, '') then
+  redis.call('HSET', state, 'check', '')
+  redis.call('HDEL', state, 'check')
+end
+local series = not has('TS.ADD', key, 1, 1) and 'absent' or redis.acl_check_cmd('TS.ADD', key, 1, 1) and 'allowed' or 'denied'
+return {denied, series, policy() or ''}`;

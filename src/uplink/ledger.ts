@@ -1,112 +1,122 @@
 /**
- * The losses of all keys. They belong to a key's data, which its stamps identify, and not to its name. So a backlog is not
- * lost when its key is renamed, and a key that returns does not lose its old losses again.
+ * Estimates how many items will never arrive. The estimate is 0 when nothing was lost, and above 0 when something was.
+ * The marks count the losses within a key (`advance.ts`). This file adds them up, and decides about keys that are gone.
  */
-import { oldestOf, type Stamp } from "./marks.ts";
+import { oldestOf, type Position } from "./marks.ts";
 import type { Look } from "./source.ts";
 
+/** The figures of one key's data. */
 export interface Account {
-  /** The oldest branch, whose stamp stays. */
+  /** The oldest branch of the data, whose stamp is never deleted. */
   readonly name: string;
-  /** Of the key that has the data, or had it last. */
-  key: string;
-  isHeld: boolean;
-  /** Items that are sent or lost, and those at the site that are in no batch. */
-  count: number;
+  readonly key: string;
+  added: number;
+  last: Position;
+  /** Items that are in no batch, and those in batches that the centre has not confirmed. */
   unsent: number;
-  /** The most that a mark has said. A mark that goes back must not count its losses twice. */
-  lost: number;
-  /** Set if the data is sent anew, as after RENAME: how many of its items were gone by then. */
-  goneAtRestart: number | undefined;
+  unconfirmed: number;
 }
 
-/** A renamed key is found by the next whole search, but a quiet stream that it replaces is looked at only in one of 12 rounds. */
+/** Data that is sent from its start, and may be what another key had before RENAME. */
+interface Arrival extends Pick<Look, "added" | "length" | "first" | "last"> {
+  readonly key: string;
+  /** The name of its former account. Unknown on Redis and Valkey, where the stamps do not follow a renamed stream. */
+  readonly origin: string | undefined;
+}
+
+/** A renamed key is found by the next search for keys, but a quiet stream is read in full only in one of 12 rounds. */
 export const searchesToWait = 15;
-/** Of the accounts that are missing, and of the closed ones that had losses. */
-export const goneMax = 10_000;
+/** Of the keys that are gone, and of the arrivals. */
+export const goneMax = 1000;
+const totalsMax = 200_000;
 
 export class Ledger {
   lost = 0;
-  /** Of the last loss. */
+  /** The key of the last loss. */
   lossyKey = "";
-  private readonly accounts = new Map<string, Account>();
-  /** Accounts without a key, and how many searches have missed them. */
-  private readonly missing = new Map<Account, number>();
-  private readonly closed = new Set<Account>();
+  private readonly totals = new Map<string, number>();
+  private searches = 0;
+  /** Both have the number of the search at which they were added. */
+  private readonly gone = new Map<Account, number>();
+  private readonly arrivals = new Map<Arrival, number>();
 
   /** The backlogs of keys that were there a moment ago. */
   get waiting(): number {
-    return this.missing.keys().reduce((sum, account) => sum + debtOf(account), 0);
+    return this.gone.keys().reduce((sum, account) => sum + backlogOf(account), 0);
   }
 
-  lose(key: string, items: number): void {
-    this.lost += items;
-    if (items > 0) this.lossyKey = key;
+  /** Takes a running total of losses. Only its growth counts, so a total that goes back and returns is not counted twice. */
+  noteTotal(name: string, key: string, total: number): void {
+    const growth = total - (this.totals.get(name) ?? 0);
+    if (growth <= 0) return;
+    this.totals.set(name, total);
+    if (this.totals.size > totalsMax) this.totals.delete(this.totals.keys().next().value!);
+    this.lose(key, growth);
   }
 
-  /** Returns the account of the data with these stamps, which `key` has. */
-  claim(key: string, stamps: readonly Stamp[]): Account {
-    const account = this.find(stamps) ?? this.open(stamps);
-    this.missing.delete(account);
-    this.closed.delete(account);
-    return Object.assign(account, { key, isHeld: true });
+  open(key: string, look: Look): Account {
+    const name = accountNameOf(look);
+    for (const account of this.gone.keys()) if (account.name === name) this.gone.delete(account);
+    return { name, key, added: look.added, last: look.last, unsent: 0, unconfirmed: 0 };
   }
 
-  /** The key no longer has this data, and cannot send `orphans` more items again. */
-  release(account: Account, orphans: number): void {
-    account.isHeld = false;
-    account.unsent += orphans;
-    account.count -= orphans;
-    this.missing.set(account, 0);
-    const [oldest] = this.missing.keys();
-    if (this.missing.size > goneMax) this.close(oldest!);
+  /** The key no longer has this data. Its backlog is lost, unless the data turns up again soon. */
+  close(account: Account): void {
+    this.gone.set(account, this.searches);
+    if (this.gone.size > goneMax) this.settle();
   }
 
-  /** This data loses its stamps, and is sent from its start. */
-  restart({ stamps, added, length }: Look): void {
-    const account = this.find(stamps);
-    if (account !== undefined) account.goneAtRestart = added - length;
+  noteArrival(key: string, { added, length, first, last }: Look, origin: string | undefined): void {
+    this.arrivals.set({ key, added, length, first, last, origin }, this.searches);
+    if (this.arrivals.size > goneMax) this.settle();
   }
 
   /** The whole site was searched for keys once more. */
   onSearch(): void {
-    for (const [account, searches] of this.missing) {
-      if (searches + 1 < searchesToWait) this.missing.set(account, searches + 1);
-      else this.close(account);
+    this.searches++;
+    this.settle();
+  }
+
+  private settle(): void {
+    const { gone, arrivals } = this;
+    const isOverdue = (since: number, waiting: number): boolean =>
+      this.searches - since >= searchesToWait || waiting > 0.9 * goneMax;
+    for (const [account, since] of gone) {
+      const heir = arrivals.keys().find((arrival) => isHeirOf(arrival, account));
+      if (heir === undefined && !isOverdue(since, gone.size)) continue;
+      // The heir sends what it has of the former items.
+      const saved = heir ? Math.max(0, heir.length - (heir.added - account.added)) : 0;
+      this.lose(account.key, backlogOf(account) - saved);
+      gone.delete(account);
+      if (heir !== undefined) arrivals.delete(heir);
+    }
+    for (const [arrival, since] of arrivals) {
+      if (!isOverdue(since, arrivals.size)) continue;
+      // It was a new key after all, and has lost what was trimmed before it was found.
+      if (arrival.origin === undefined) this.lose(arrival.key, arrival.added - arrival.length);
+      arrivals.delete(arrival);
     }
   }
 
-  private close(account: Account): void {
-    const debt = debtOf(account);
-    this.lose(account.key, debt);
-    account.count += debt;
-    account.unsent = 0;
-    this.missing.delete(account);
-    this.closed.add(account);
-    const [oldest] = this.closed;
-    if (account.lost === 0) this.forget(account);
-    else if (this.closed.size > goneMax) this.forget(oldest!);
-  }
-
-  private forget(account: Account): void {
-    this.closed.delete(account);
-    this.accounts.delete(account.name);
-  }
-
-  private find(stamps: readonly Stamp[]): Account | undefined {
-    return stamps.map(({ branch }) => this.accounts.get(branch)).find(Boolean);
-  }
-
-  private open(stamps: readonly Stamp[]): Account {
-    const name = oldestOf(stamps.map(({ branch }) => branch));
-    const counts = { count: 0, unsent: 0, lost: 0, goneAtRestart: undefined };
-    const account = { name, key: "", isHeld: false, ...counts };
-    this.accounts.set(name, account);
-    return account;
+  private lose(key: string, items: number): void {
+    if (items <= 0) return;
+    this.lost += items;
+    this.lossyKey = key;
   }
 }
 
-/** Returns how many items are lost, unless their key returns. */
-function debtOf({ count, unsent, goneAtRestart }: Account): number {
-  return goneAtRestart === undefined ? unsent : Math.max(0, goneAtRestart - count);
+export function accountNameOf({ stamps }: Look): string {
+  return oldestOf(stamps.map(({ branch }) => branch));
+}
+
+export function backlogOf({ unsent, unconfirmed }: Account): number {
+  return unsent + unconfirmed;
+}
+
+function isHeirOf(arrival: Arrival, account: Account): boolean {
+  if (arrival.added < account.added) return false;
+  if (arrival.origin !== undefined) return arrival.origin === account.name;
+  return (
+    arrival.key !== account.key && arrival.first <= account.last && account.last <= arrival.last
+  );
 }

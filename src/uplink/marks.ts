@@ -3,16 +3,18 @@
  * believed alone:
  *
  *   branch    one process's run over one unbroken history of the key, with a random name
- *   stamp     at the site, inside the key: "this copy is the one that the branch has read, up to this position"
+ *   stamp     at the site, with the key: "this copy is the one that the branch has read, up to this position"
  *   cursor    at the centre, for each branch: "all that the branch has read up to this position is here"
  *
  * 1. A stamp is written before its items are sent, and a cursor in one step with them.
  * 2. A stamp is replicated and saved with the items, so a copy that has lost items has lost their stamp, too. A key that
- *    was created again has none.
+ *    was created again has none. Where the stamps are beside a stream, `stream.ts` checks that they still describe it.
  * 3. So the centre has this copy up to the lower of a branch's two positions. The branch with the highest one decides.
  * 4. A process extends only its own branch, and only while the stamp is as it has left it. So no name covers two histories.
+ * 5. By rule 1, a branch that writes to the centre now, and has no stamp here, reads another site's key. The site that
+ *    notices this first names the branch at the centre, and the site that has its stamp stops.
  *
- * In a time series, a stamp also has the span of the samples that were written late. That span is sent again, as a hole.
+ * In a time series, a stamp also has the span of the samples that were written late. Until they are sent, it is a hole.
  */
 
 /** The time of a sample, or the ID of an entry as one number. */
@@ -87,6 +89,11 @@ export function parseStamp(branch: string, note: string, late?: Span): Stamp | u
   return mark && { branch, note, mark, base: Number(base), added: Number(added), late };
 }
 
+/** Returns the note of a stamp that has read nothing yet. */
+export function openingNote(base: number, added: number): string {
+  return `${base}:${added}:none:${base}:0`;
+}
+
 /** A branch is named `number.` with a tag of the key's name and a random part. The numbers of a key's branches grow. */
 export function numberOf(branch: string): number {
   return Number.parseInt(branch, 10);
@@ -124,6 +131,22 @@ export function startOf(cursors: Cursors, stamps: readonly Stamp[], own?: string
       best = { mark: { ...lower, hole }, branch };
   }
   return best;
+}
+
+/**
+ * Returns the newest branch that has sent the whole range of this hole. By rule 3, the centre lacks only those samples in it
+ * that the branch's stamp has recorded as late.
+ */
+export function witnessOf(
+  cursors: Cursors,
+  stamps: readonly Stamp[],
+  hole: Span,
+): string | undefined {
+  const covers = (mark: Mark | undefined): boolean =>
+    mark !== undefined && mark.hole === undefined && mark.through >= hole.to;
+  return stamps
+    .filter(({ branch, mark }) => covers(mark) && covers(cursors.get(branch)))
+    .sort((one, other) => numberOf(other.branch) - numberOf(one.branch))[0]?.branch;
 }
 
 /** Returns the smallest span with all, without what follows `through`: that is sent anyway. */

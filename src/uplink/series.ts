@@ -1,91 +1,116 @@
-/** A time series at the site. Its stamps are marks of the series (TS.MARK), which note the span of late samples. */
-import { latin1 } from "../base/bytes.ts";
-import { crc32 } from "../base/crc32.ts";
+/** A time series at the site. Its stamps are marks of the series (TS.MARK), which record the times of late samples. */
 import { fieldsOf, type Reply } from "../resp/reply.ts";
-import { type Position, parseStamp } from "./marks.ts";
+import { type Position, parseStamp, type Span, type Stamp } from "./marks.ts";
+import { checksumOf } from "./names.ts";
 import {
   type Command,
-  type Entry,
+  type CompleteStamps,
   failureOf,
+  type Look,
   type Reading,
+  type SiteSteps,
   type Source,
+  type StampChange,
   type Wanted,
 } from "./source.ts";
 
-/** At the centre, this label has the prefix, so that a search can tell the sites apart. */
-const siteLabel = "uplink";
+/** Of a usual sample in a reply or a request. The longest has about twice as many. */
+const sampleBytes = 32;
 
 export class SeriesSource implements Source {
   readonly type = "series";
+  readonly place = "hidden";
   /** Begins the names of our marks. A prefix may have characters that those cannot. */
   private readonly owner: string;
 
   constructor(
     readonly key: string,
-    private readonly prefix: string,
+    prefix: string,
   ) {
-    this.owner = `uplink-${crc32(latin1(prefix), 0).toString(16)}:`;
+    this.owner = `uplink-${checksumOf(prefix)}:`;
   }
 
   textOf(position: Position): string {
     return String(position);
   }
 
-  read(wanted: Wanted | undefined): Command[] {
+  *read(wanted: Wanted | undefined, complete: CompleteStamps): SiteSteps<Reading> {
     const { key } = this;
+    const [span, nextSpan] = wanted?.hole ? yield* this.spansIn(wanted.hole, wanted.lateSince) : [];
+    const countMax = Math.ceil((wanted?.bytes ?? 1) / sampleBytes);
     const commands = [["TS.MARKS", key]];
-    if (wanted === undefined) return commands;
-    const { through, hole, count, withLabels } = wanted;
-    const { from, to } = hole ?? { from: through + 1n, to: "+" };
-    commands.push(["TS.RANGE", key, `${from}`, `${to}`, "COUNT", `${count}`]);
-    if (hole !== undefined) commands.push(["TS.MARKS", key, `${through}`]);
-    return withLabels ? [...commands, ["TS.INFO", key]] : commands;
-  }
-
-  parse(replies: readonly Reply[], wanted: Wanted | undefined): Reading {
+    if (wanted !== undefined) {
+      const { from, to } = span ?? { from: wanted.through + 1n, to: "+" };
+      commands.push(["TS.RANGE", key, `${from}`, `${to}`, "COUNT", `${countMax}`]);
+      if (span !== undefined) commands.push(["TS.MARKS", key, `${wanted.through}`]);
+      if (wanted.withLabels) commands.push(["TS.INFO", key]);
+    }
+    const replies = yield commands;
     const error = replies.find(({ type }) => type === "error");
+    if (error?.text.startsWith("ERR unknown command"))
+      return { kind: "refused", reason: "time series can only be sent from Atoll" };
     if (error !== undefined) return failureOf(error);
     const [state, range, rest] = replies;
     const [added, length, first, newest, marks] = state!.items;
-    const stamps = marks!.items.flatMap(({ items }) => {
+    const words: string[] = [];
+    for (const { items } of range?.items ?? []) words.push(items[0]!.text, items[1]!.text);
+    const count = words.length / 2;
+    const last = BigInt(newest!.text);
+    const lastRead = BigInt(words.at(-2) ?? 0);
+    const isCutShort = count === countMax && lastRead < (span?.to ?? last);
+    const look: Look = {
+      added: Number(added!.text),
+      length: Number(length!.text),
+      first: BigInt(first!.text),
+      last,
+      stamps: complete(this.stampsIn(marks!), Number(added!.text)),
+      history: "unbroken",
+      isMisplaced: false,
+      ahead: span && Number(rest!.items[1]!.text),
+      page: {
+        words,
+        count,
+        next: isCutShort ? lastRead + 1n : nextSpan?.from,
+        labels: wanted?.withLabels ? labelsIn(replies.at(-1)!) : [],
+      },
+    };
+    return { kind: "look", look };
+  }
+
+  write({ kind, stamps, obsolete }: StampChange): Command[] {
+    const { key, owner } = this;
+    const action = kind === "create" ? "ADD" : "SET";
+    return [
+      ...stamps.map(({ branch, note }) => ["TS.MARK", key, action, owner + branch, note]),
+      ...obsolete.map(({ branch }) => ["TS.MARK", key, "DEL", owner + branch]),
+    ];
+  }
+
+  /** Returns the parts of the hole that have late samples, or the whole hole if the site cannot tell, as Atoll 0.3.0 cannot. */
+  private *spansIn(hole: Span, lateSince: string | undefined): SiteSteps<Span[]> {
+    if (lateSince === undefined) return [hole];
+    const [reply] = yield [["TS.MARKS", this.key, "LATE", this.owner + lateSince]];
+    const ends = reply!.items.map(({ text }) => BigInt(text));
+    const spans: Span[] = [];
+    for (let at = 0; at < ends.length; at += 2) {
+      const from = ends[at]! > hole.from ? ends[at]! : hole.from;
+      const to = ends[at + 1]! < hole.to ? ends[at + 1]! : hole.to;
+      if (from <= to) spans.push({ from, to });
+    }
+    return spans.length > 0 ? spans : [hole];
+  }
+
+  private stampsIn(marks: Reply): Stamp[] {
+    return marks.items.flatMap(({ items }) => {
       const [name = "", note = "", from = "", to = ""] = items.map(({ text }) => text);
       if (!name.startsWith(this.owner)) return [];
       const late = from === "-1" ? undefined : { from: BigInt(from), to: BigInt(to) };
       return parseStamp(name.slice(this.owner.length), note, late) ?? [];
     });
-    const look = {
-      added: Number(added!.text),
-      length: Number(length!.text),
-      last: BigInt(newest!.text),
-      stamps,
-      isSetBack: false,
-      around: wanted?.hole && { first: BigInt(first!.text), ahead: Number(rest!.items[1]!.text) },
-      items: range?.items ?? [],
-      labels: wanted?.withLabels ? this.labelsIn(replies.at(-1)!) : [],
-    };
-    return { kind: "look", look };
   }
+}
 
-  open({ branch, note }: Entry, surplus: readonly Entry[]): Command[] {
-    const deletions = surplus.map((each) => this.mark("DEL", each.branch));
-    return [[...this.mark("ADD", branch), note], ...deletions];
-  }
-
-  extend({ branch }: Entry, note: string): Command {
-    return [...this.mark("SET", branch), note];
-  }
-
-  wordsOf({ items: [time, value] }: Reply): string[] {
-    return [time!.text, value!.text];
-  }
-
-  private mark(action: "ADD" | "SET" | "DEL", branch: string): Command {
-    return ["TS.MARK", this.key, action, this.owner + branch];
-  }
-
-  private labelsIn(info: Reply): string[] {
-    const pairs = fieldsOf(info).get("labels")?.items ?? [];
-    const labels = pairs.map(({ items }) => items.map(({ text }) => text));
-    return [...labels.filter(([name]) => name !== siteLabel).flat(), siteLabel, this.prefix];
-  }
+function labelsIn(info: Reply): string[] {
+  const pairs = fieldsOf(info).get("labels")?.items ?? [];
+  return pairs.flatMap(({ items }) => items.map(({ text }) => text));
 }

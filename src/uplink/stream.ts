@@ -1,120 +1,168 @@
 /**
- * A stream at the site. Its stamps are the names of the consumers in a group of the uplink. That group stands at the
- * highest possible ID and never reads, so it holds back no entry from trimming or deletion with ACKED.
+ * A stream at the site. On Atoll its stamps are the names of the consumers in a hidden group. Redis and Valkey cannot hide a
+ * group, and applications act on the groups that they see. So there the stamps are in a hash beside the stream.
  */
-import { fieldsOf, isError, type Reply } from "../resp/reply.ts";
+import type { Reply } from "../resp/reply.ts";
 import { nowhere, type Position, parsePosition, parseStamp, type Stamp } from "./marks.ts";
+import { namePart, stampsKeyOf } from "./names.ts";
+import {
+  cleanScript,
+  collectScript,
+  placeScript,
+  probeScript,
+  readScript,
+  writeScript,
+} from "./site-scripts.ts";
 import {
   type Command,
-  type Entry,
+  type CompleteStamps,
   failureOf,
+  type Look,
+  type Page,
   type Reading,
+  type SiteSteps,
   type Source,
+  type StampChange,
+  type StampPlace,
   type Wanted,
 } from "./source.ts";
 
 const partMax = (1n << 64n) - 1n;
+/** Lua's copy of a larger entry is collected at once. */
+const collectedBytesMin = 128 * 1024;
 
-/** A script, because a full server refuses XGROUP to clients, and must still forward. Arguments: group, open, new, old... */
-const stampScript = `#!lua flags=allow-oom
-local function group(word, name) return redis.pcall('XGROUP', word, KEYS[1], ARGV[1], name) end
-if ARGV[2] == '1' then group('CREATE', '${partMax}-${partMax}') end
-local made = group('CREATECONSUMER', ARGV[3])
-if made == 1 then for at = 4, #ARGV do group('DELCONSUMER', ARGV[at]) end end
-return made`;
+/** From XINFO STREAM. */
+interface Counters extends Pick<Look, "added" | "length" | "first" | "last"> {
+  readonly highestDeleted: Position;
+  /** Of the applications. */
+  readonly groups: number;
+}
 
 export class StreamSource implements Source {
   readonly type = "stream";
+  place: StampPlace | undefined;
   private readonly group: string;
+  private readonly hash: string;
+  /** From the last read: see `readScript`. */
+  private fingerprints = "";
 
   constructor(
     readonly key: string,
     prefix: string,
   ) {
-    this.group = `atoll-uplink:${prefix}`;
+    this.group = namePart + prefix;
+    this.hash = stampsKeyOf(prefix, key);
   }
 
   textOf(position: Position): string {
     return `${position >> 64n}-${position & partMax}`;
   }
 
+  onNewConnection(): void {
+    this.place = undefined;
+    this.fingerprints = "";
+  }
+
   probe(last: Position): Command {
-    return ["XRANGE", this.key, this.textOf(last + 1n), "+", "COUNT", "1"];
+    return ["EVAL", probeScript, "1", this.key, this.textOf(last + 1n)];
   }
 
-  read(wanted: Wanted | undefined): Command[] {
-    const { key } = this;
-    const commands = [
-      ["XINFO", "STREAM", key],
-      ["XINFO", "CONSUMERS", key, this.group],
-    ];
-    if (wanted === undefined) return commands;
-    return [
-      ...commands,
-      ["XRANGE", key, this.textOf(wanted.through + 1n), "+", "COUNT", `${wanted.count}`],
-    ];
+  *read(wanted: Wanted | undefined, complete: CompleteStamps): SiteSteps<Reading> {
+    if (this.place === undefined) {
+      const [reply] = yield [this.script(placeScript)];
+      if (reply!.type === "error") return failureOf(reply!);
+      this.place = reply!.text as StampPlace;
+    }
+    const range = wanted
+      ? [this.textOf(wanted.through + 1n), `${wanted.bytes}`, `${wanted.entryBytes}`]
+      : [];
+    const commands = [this.script(readScript, range)];
+    if (wanted && wanted.entryBytes > collectedBytesMin) commands.push(this.script(collectScript));
+    const [reply] = yield commands;
+    if (reply!.type !== "error")
+      return { kind: "look", look: this.lookIn(reply!, wanted, complete) };
+    const failure = failureOf(reply!);
+    if (failure.kind === "gone") yield [this.script(cleanScript)];
+    this.place = undefined;
+    return failure;
   }
 
-  parse(replies: readonly Reply[], wanted: Wanted | undefined): Reading {
-    const error = replies.find((each) => each.type === "error" && !isError(each, /^NOGROUP/));
-    if (error !== undefined) return failureOf(error);
-    const [info, consumers, range] = replies;
-    const fields = fieldsOf(info!);
-    const added = fields.get("entries-added")?.text;
-    if (added === undefined) return { kind: "refused", reason: "it is older than Redis 7" };
-    const stamps = consumers!.items.flatMap(({ items: [, name] }) => {
-      const [branch = "", note = ""] = name?.text.split(" ") ?? [];
+  write({ kind, stamps, obsolete }: StampChange): Command[] {
+    const written = stamps.map(({ branch, note }) => `${branch} ${note}`);
+    return [this.script(writeScript, [kind, ...written, ...obsolete.map(({ branch }) => branch)])];
+  }
+
+  private script(text: string, more: readonly string[] = []): Command {
+    const { key, group, hash, place = "", fingerprints } = this;
+    return ["EVAL", text, "1", key, group, hash, place, fingerprints, ...more];
+  }
+
+  private lookIn(reply: Reply, wanted: Wanted | undefined, complete: CompleteStamps): Look {
+    const [info, marks, entries] = reply.items;
+    const counters = countersIn(info!);
+    const page = pageIn(entries!);
+    const [names, foundIn, fingerprints, differs] = marks!.items;
+    this.fingerprints = fingerprints!.text;
+    const stored = names!.items.flatMap(({ text }) => {
+      const [branch = "", note = ""] = text.split(" ");
       return parseStamp(branch, note) ?? [];
     });
-    const length = Number(fields.get("length")?.text);
-    const last = parsePosition(fields.get("last-generated-id")?.text ?? "0-0") || nowhere;
-    const items = range?.items ?? [];
+    const stamps = complete(stored, counters.added);
     const stamp = stamps.reduce(furtherOf, undefined);
-    const through = stamp?.mark.through ?? nowhere;
-    const isWhole =
-      wanted !== undefined && wanted.through <= through && items.length < wanted.count;
-    const isSetBack =
-      stamp !== undefined &&
-      (through > last || hidesEntries(fields, stamp, isWhole ? items.length : length - 1));
-    return {
-      kind: "look",
-      look: { added: Number(added), length, last, stamps, isSetBack, items, labels: [] },
-    };
+    let history: Look["history"] = "unbroken";
+    if (stamp !== undefined) {
+      const hasReadAll = wanted && wanted.through <= stamp.mark.through && page.next === undefined;
+      const ahead = hasReadAll ? page.count : counters.length - 1;
+      if (foundIn!.text !== "group" && (differs!.text === "1" || isYounger(counters, stamp)))
+        history = "replaced";
+      else if (isSetBack(counters, stamp, ahead)) history = "setBack";
+    }
+    const isMisplaced = foundIn!.text === (this.place === "hash" ? "group" : "hash");
+    return { ...counters, stamps, history, isMisplaced, page };
   }
+}
 
-  open(stamp: Entry, surplus: readonly Entry[]): Command[] {
-    return [this.replace("1", stamp, ...surplus)];
-  }
+function countersIn({ items: [added, length, first, last, deleted, groups] }: Reply): Counters {
+  return {
+    added: Number(added!.text),
+    length: Number(length!.text),
+    first: parsePosition(first!.text),
+    last: parsePosition(last!.text) || nowhere,
+    highestDeleted: parsePosition(deleted!.text),
+    groups: Number(groups!.text),
+  };
+}
 
-  extend(stamp: Entry, note: string): Command {
-    return this.replace("0", { branch: stamp.branch, note }, stamp);
-  }
-
-  wordsOf({ items: [id, fields] }: Reply): string[] {
-    const words = [id!.text, `${fields!.items.length}`];
-    for (const { text } of fields!.items) words.push(text);
-    return words;
-  }
-
-  private replace(opens: "0" | "1", ...stamps: Entry[]): Command {
-    const names = stamps.map(({ branch, note }) => `${branch} ${note}`);
-    return ["EVAL", stampScript, "1", this.key, this.group, opens, ...names];
-  }
+/** `from` is the start of the next XRANGE, in which a parenthesis excludes the ID. */
+function pageIn({ items: [words, count, from, large] }: Reply): Page {
+  const id = from!.text.replace("(", "");
+  return {
+    words: words!.items.map(({ text }) => text),
+    count: Number(count!.text),
+    next: id === "" ? undefined : parsePosition(id) + (id === from!.text ? 0n : 1n),
+    largeBytes: Number(large!.text) || undefined,
+    labels: [],
+  };
 }
 
 function furtherOf(one: Stamp | undefined, other: Stamp): Stamp | undefined {
   return one !== undefined && one.mark.through >= other.mark.through ? one : other;
 }
 
+/** The stream was given fewer entries than the stamp has seen, in total or before its present first entry. */
+function isYounger({ added, length, first }: Counters, stamp: Stamp): boolean {
+  return added < stamp.added || (first > stamp.mark.through && added - length < stamp.mark.count);
+}
+
 /**
- * Finds an XSETID that went back, after the IDs have passed the stamp again. At most `ahead` entries follow the stamp. If more
- * were added since, and none of those can have been removed, the others are before it. Trimming takes the first entry first,
- * except with ACKED and a group of the application. XDEL leaves its highest ID.
+ * Finds an XSETID that went back, also after the IDs have passed the stamp again. At most `ahead` entries follow the stamp. If
+ * more were added since, and none of those can have been removed, the others are before it. Trimming takes the first entry
+ * first, except with ACKED and a group of the application. XDEL leaves its highest ID.
  */
-function hidesEntries(info: Map<string, Reply>, { mark, added }: Stamp, ahead: number): boolean {
-  if (Number(info.get("entries-added")?.text) - added <= ahead) return false;
-  const ids = [info.get("first-entry")?.items[0], info.get("max-deleted-entry-id")];
-  const isPassed = (id?: Reply): boolean =>
-    id !== undefined && parsePosition(id.text) <= mark.through;
-  return info.get("groups")?.text === "1" && ids.every(isPassed);
+function isSetBack(counters: Counters, { mark, added }: Stamp, ahead: number): boolean {
+  const { length, first, last, highestDeleted, groups } = counters;
+  if (mark.through > last) return true;
+  const hasRemovedNone =
+    groups === 0 && length > 0 && first <= mark.through && highestDeleted <= mark.through;
+  return hasRemovedNone && counters.added - added > ahead;
 }

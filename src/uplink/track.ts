@@ -1,109 +1,94 @@
 /**
  * The protocol of an uplink for one key. It reads the site in visits, and returns what to send to the centre. The replies of
- * the centre come later, as events. `marks.ts` has the rules, and `centre.ts` the other end.
+ * the centre come later, as events. `marks.ts` has the rules, and `copy.ts` the dialogue with the centre.
  */
-import { assert } from "../base/assert.ts";
-import { latin1 } from "../base/bytes.ts";
-import { crc32 } from "../base/crc32.ts";
-import { fieldsOf, type Reply } from "../resp/reply.ts";
+import type { Reply } from "../resp/reply.ts";
 import { hasUnsent, markAfter, markAt } from "./advance.ts";
-import { lacksLabels, otherHead, stateKeyOf } from "./centre.ts";
-import type { Ledger } from "./ledger.ts";
+import { CentreCopy, type Request, type Verdict } from "./copy.ts";
+import { entryProblem, LargeEntry, partBytes } from "./large-entry.ts";
+import { type Account, accountNameOf, backlogOf, type Ledger } from "./ledger.ts";
 import {
   type Cursors,
   type Mark,
   markText,
-  nowhere,
   numberOf,
-  oldestOf,
+  openingNote,
   type Position,
-  parseMark,
   parsePosition,
   type Stamp,
-  type Start,
-  stampsMax,
   startOf,
   surplusOf,
+  witnessOf,
 } from "./marks.ts";
-import type { Command, Entry, Look, Source, Wanted } from "./source.ts";
-import { Tally } from "./tally.ts";
+import { checksumOf } from "./names.ts";
+import {
+  bytesOf,
+  type Entry,
+  failureOf,
+  type Look,
+  type SiteSteps,
+  type Source,
+  type Wanted,
+} from "./source.ts";
+import { Stamps } from "./stamps.ts";
 
 export interface TrackOptions {
   readonly prefix: string;
-  /** A batch ends with the item that reaches this size. */
+  /** At most `partBytes`. */
   readonly batchBytes: number;
   /** Returns letters and digits that no other process chooses. */
   randomName(): string;
   readonly ledger: Ledger;
 }
 
-export interface Batch {
-  /** The keys and arguments of the script for this type. */
-  readonly words: readonly string[];
+export interface Batch extends Request {
   readonly items: number;
   /** Nothing else was waiting. */
   readonly isLast: boolean;
-  /** The centre has had the other items before, so it loses nothing if it drops them. */
-  readonly newItems: number;
-  readonly epoch: number;
+  /** It is a part of a large entry. */
+  readonly isPart?: boolean;
+  /** Set if it moves a cursor. */
+  readonly account?: Account | undefined;
 }
 
 export type Outcome =
   /** `again`: the key must be read once more. `rest`: there is nothing to do for now. */
   | { readonly kind: "again" | "rest" | "gone" }
   | { readonly kind: "refused"; readonly reason: string }
-  | { readonly kind: "send"; readonly batch: Batch };
+  /** The next entry is read only by a visit that is allowed this many bytes. */
+  | { readonly kind: "large"; readonly bytes: number }
+  | { readonly kind: "send"; readonly batch: Batch }
+  /** Another site writes to the same key at the centre. With `claim`, the batch tells it to stop. With `outranked`, it has told us. */
+  | { readonly kind: "claim"; readonly batch: Batch }
+  | { readonly kind: "outranked" };
 
-/**
- * Yields commands for the site, and gets their replies. Several commands are one transaction. All of a visit must use one
- * connection, or a stamp could reach a copy that has not had the items.
- */
-export type Visit = Generator<readonly Command[], Outcome, readonly Reply[]>;
+/** All of a visit must use one connection, or a stamp could reach a copy that has not had the items. */
+export type Visit = SiteSteps<Outcome>;
 
-/** `surprise`: the centre has changed, although it had confirmed all batches. Other keys may have changed, too. */
-export type Verdict =
-  | { readonly kind: "taken" | "stale" | "surprise" }
-  | { readonly kind: "refused"; readonly reason: string };
-
-/** Keeps one reading of the site to about a millisecond. */
-const itemsMax = 1000;
-const itemsFirst = 64;
-/** Lua cannot pass on many more. An entry with more fails, so it goes alone: a script is not undone. */
-const wordsMax = 7900;
 /** The ID of an entry from September 2001. */
 const firstRealTime = parsePosition("1000000000000-0");
 /** A quiet stream gets a full look in one of so many visits, and a probe in the others. */
 const probesPerLook = 12;
-/** What RESP adds to an argument, about. */
-const wordOverhead = 7;
-
-export function bytesOf(words: readonly string[]): number {
-  return words.reduce((sum, word) => sum + word.length + wordOverhead, 0);
-}
+/** At the centre, this label has the prefix, so that a search can tell the sites apart. */
+const siteLabel = "uplink";
 
 export class Track {
-  readonly stateKey: string;
-  /** The centre has told its cursors, and has done nothing unexpected since. Only then batches are made. */
-  isVerified = false;
+  readonly copy: CentreCopy;
+  readonly stamps: Stamps;
   /** The last visit has left something to send, or there was none since the cursors came. */
   hasBacklog = true;
-  /** What the centre has once it has taken all batches. Undefined until it has answered. */
-  private cursors: Map<string, Mark> | undefined;
-  /** The last batch, by the same rule. */
-  head = "";
-  private batches = 0;
-  /** Changes whenever the cursors are doubted or replaced. Older batches and readings then mean nothing. */
-  private epoch = 0;
-  private unconfirmedBatches = 0;
+  /** How many items the centre had when its copy of the key vanished. */
+  evicted = 0;
   private own: Entry | undefined;
-  /** What the next visit reads. */
-  private next: Mark | undefined;
-  private itemsPerRead = itemsFirst;
-  private needsLabels = false;
+  /** The next visit expects to read the items after this position. */
+  private next: Position | undefined;
+  private batchBytes: number;
   private quiet: { readonly last: Position; probes: number } | undefined;
+  private upload: { readonly entry: LargeEntry; readonly finish: () => Batch } | undefined;
+  private account: Account | undefined;
+  private base = 0;
   /** Tells our stamps from those that the key has brought along from another name. */
   private readonly nameTag: string;
-  private readonly tally: Tally;
 
   /** `isNew`: the key has appeared while the uplink ran, so all that it was ever given should arrive. */
   constructor(
@@ -111,79 +96,118 @@ export class Track {
     private readonly options: TrackOptions,
     private isNew: boolean,
   ) {
-    this.stateKey = stateKeyOf(options.prefix, source.key);
-    this.nameTag = (crc32(latin1(source.key), 0) & 0xffff).toString(16).padStart(4, "0");
-    this.tally = new Tally(options.ledger, source.key);
+    this.copy = new CentreCopy(options.prefix, source.key);
+    this.stamps = new Stamps(source);
+    this.batchBytes = options.batchBytes;
+    this.nameTag = checksumOf(source.key).slice(-4).padStart(4, "0");
   }
 
   /** How many items the centre has not confirmed. */
   get waiting(): number {
-    return this.tally.waiting;
+    return this.account ? backlogOf(this.account) : 0;
   }
 
-  /** Without `hasRoom` on the line, the visit only counts. */
-  *visit(hasRoom: boolean): Visit {
-    const { source, quiet, epoch } = this;
-    const maySend = hasRoom && this.isVerified;
+  /** The size of the large entry that is being sent. */
+  get heldBytes(): number {
+    return this.upload?.entry.bytes ?? 0;
+  }
+
+  /** Without `hasRoom` on the line, the visit only counts. It reads no entry of more than `entryBytes`. */
+  *visit(hasRoom: boolean, entryBytes = partBytes): Visit {
+    const { source, copy, quiet, next } = this;
+    const { epoch } = copy;
+    const maySend = hasRoom && copy.isVerified;
+    if (maySend && this.upload) return this.continueUpload(this.upload);
     const isQuiet = quiet !== undefined && !(maySend && this.hasBacklog);
     if (source.probe && isQuiet && ++quiet.probes < probesPerLook) {
       const [reply] = yield [source.probe(quiet.last)];
-      if (reply?.type === "array" && reply.items.length === 0 && epoch === this.epoch)
-        return { kind: "rest" };
+      if (reply?.text === "0" && epoch === copy.epoch) return { kind: "rest" };
     }
     this.quiet = undefined;
-    const expectsItems = maySend && (!isQuiet || source.probe !== undefined);
-    const wanted = expectsItems && this.next ? this.wantedFor(this.next) : undefined;
-    const reading = source.parse(yield source.read(wanted), wanted);
+    const expectsItems = maySend && next !== undefined && (!isQuiet || source.probe !== undefined);
+    const wanted = expectsItems ? this.wantedAfter(next, entryBytes) : undefined;
+    const reading = yield* source.read(wanted, this.stamps.complete);
     if (reading.kind === "gone") this.forgetKey();
     if (reading.kind !== "look") return reading;
-    // A cursor that came after the look may be ahead of its stamp, if another process is at work.
-    if (epoch !== this.epoch) return { kind: "again" };
     const { look } = reading;
     const isRenamed = look.stamps.some(({ branch }) => !branch.includes(`.${this.nameTag}`));
-    if (isRenamed || look.isSetBack || look.stamps.length === 0) return yield* this.startOver(look);
-    if (this.tally.isOfOtherData(look)) this.forgetKey();
+    if (isRenamed || look.history !== "unbroken" || look.stamps.length === 0)
+      return yield* this.startOver(look);
+    // A cursor that came after the look may be ahead of its stamp, if another process is at work.
+    if ((yield* this.stamps.save(look)) || epoch !== copy.epoch) return { kind: "again" };
+    // After SWAPDB, for example, the key has other data.
+    if (this.account && !hasStamp(look, this.account.name)) this.forgetKey();
     this.isNew = true;
-    return yield* this.onLook(look, wanted, maySend);
+    return yield* this.onLook(look, wanted, maySend ? entryBytes : undefined);
   }
 
   /** The key has no stamp that holds, so it is sent from its start. */
   private *startOver(look: Look): Visit {
     this.forgetKey();
-    this.options.ledger.restart(look);
-    if (look.stamps.length > 0) this.isNew = false;
-    return yield* this.openBranch({ ...look, stamps: [] }, look.stamps);
+    const hasOrigin = look.stamps.length > 0 && look.history !== "replaced";
+    const mayBeRenamed = hasOrigin || (this.isNew && this.source.place === "hash");
+    const base = this.isNew && !mayBeRenamed ? 0 : Math.max(0, look.added - look.length);
+    const outcome = yield* this.openBranch(1, openingNote(base, look.added), look.stamps);
+    const { refusal } = this.stamps;
+    if (refusal !== undefined && look.stamps.length > 0)
+      return { kind: "refused", reason: refusal };
+    const origin = hasOrigin ? accountNameOf(look) : undefined;
+    if (mayBeRenamed && this.own) this.options.ledger.noteArrival(this.source.key, look, origin);
+    return outcome;
   }
 
-  private *onLook(look: Look, wanted: Wanted | undefined, maySend: boolean): Visit {
+  /** `entryBytes` is undefined if nothing may be sent. */
+  private *onLook(look: Look, wanted: Wanted | undefined, entryBytes: number | undefined): Visit {
+    const { copy, source } = this;
+    const { stamps } = look;
     this.checkOwn(look);
     // Until the centre answers, the stamps are the best guess of what it has.
     const cursors: Cursors =
-      this.cursors ?? new Map(look.stamps.map(({ branch, mark }) => [branch, mark]));
-    const start = startOf(cursors, look.stamps, this.own?.branch);
+      copy.cursors ?? new Map(stamps.map((each) => [each.branch, each.mark]));
+    const start = startOf(cursors, stamps, this.own?.branch);
     this.continueFrom(start.mark, look);
-    if (!this.hasBacklog || !maySend) {
+    const dispute = entryBytes === undefined ? undefined : this.findRival(look);
+    if (dispute !== undefined) return dispute;
+    if (!this.hasBacklog || entryBytes === undefined) {
       this.quiet = { last: look.last, probes: 0 };
       return { kind: "rest" };
     }
-    const { own, source, epoch } = this;
-    if (own === undefined)
-      return yield* this.openBranch(look, surplusOf(look.stamps, start.branch));
-    if (wanted !== undefined && isSameRange(wanted, start.mark))
-      return yield* this.makeBatch(look, start, wanted, own);
-    const needed = this.wantedFor(start.mark);
+    const { own } = this;
+    if (own === undefined) {
+      const number = Math.max(...stamps.map(({ branch }) => numberOf(branch))) + 1;
+      const note = openingNote(this.base, look.added);
+      return yield* this.openBranch(number, note, surplusOf(stamps, start.branch));
+    }
+    const { through, hole } = start.mark;
+    if (wanted?.through === through && hole === undefined)
+      return yield* this.makeBatch(look, start.mark, own);
+    const { epoch } = copy;
+    const lateSince = hole && witnessOf(cursors, stamps, hole);
+    const needed = { ...this.wantedAfter(through, entryBytes), hole, lateSince };
     // The start stays, or a hole that keeps growing would never be read. Our own stamp notes what is late from now on.
-    const second = source.parse(yield source.read(needed), needed);
+    const second = yield* source.read(needed, this.stamps.complete);
     if (second.kind === "refused") return second;
-    if (second.kind === "gone" || second.look.isSetBack || epoch !== this.epoch)
+    if (second.kind === "gone" || second.look.history !== "unbroken" || epoch !== copy.epoch)
       return { kind: "again" };
     this.checkOwn(second.look);
     if (this.own === undefined || !hasUnsent(start.mark, second.look)) return { kind: "again" };
-    return yield* this.makeBatch(second.look, start, needed, own);
+    return yield* this.makeBatch(second.look, start.mark, own);
   }
 
-  private wantedFor({ through, hole }: Mark): Wanted {
-    return { through, hole, count: this.itemsPerRead, withLabels: this.needsLabels };
+  /** Applies rule 5. */
+  private findRival(look: Look): Outcome | undefined {
+    const { rival, otherWriter } = this.copy;
+    this.copy.otherWriter = undefined;
+    if (hasStamp(look, rival)) return { kind: "outranked" };
+    if (otherWriter === undefined || hasStamp(look, otherWriter)) return undefined;
+    // A site that has sent nothing yet must not stop the one that was there first.
+    if (!look.stamps.some(({ branch }) => this.copy.cursors?.has(branch))) return undefined;
+    return { kind: "claim", batch: this.touch(otherWriter) };
+  }
+
+  private wantedAfter(through: Position, entryBytes: number): Wanted {
+    const withLabels = this.copy.needsLabels;
+    return { through, bytes: this.batchBytes, entryBytes, withLabels, lateSince: undefined };
   }
 
   /** Gives up the branch by rule 4. Late samples need a new branch, too, but wait until the others are sent. */
@@ -193,10 +217,20 @@ export class Track {
     if (!isIntact || (stamp.late && !this.hasBacklog)) this.own = undefined;
   }
 
-  private continueFrom(mark: Mark, look: Look): void {
-    this.next = mark;
-    this.hasBacklog = hasUnsent(mark, look);
-    this.tally.onMark(markAt(mark, look, this.hasLate(look)), look, this.hasBacklog);
+  private continueFrom(mark: Mark, look: Look): Account {
+    const { ledger } = this.options;
+    const { count, lost } = markAt(mark, look, this.hasLate(look));
+    const hasMore = hasUnsent(mark, look);
+    this.next = mark.hole === undefined ? mark.through : undefined;
+    this.hasBacklog = hasMore || this.upload !== undefined;
+    this.base = look.stamps[0]!.base;
+    this.account ??= ledger.open(this.source.key, look);
+    this.account.added = look.added;
+    this.account.last = look.last;
+    // A changed value waits, although it is no new item.
+    this.account.unsent = Math.max(look.added - count, hasMore ? 1 : 0);
+    ledger.noteTotal(this.account.name, this.source.key, lost);
+    return this.account;
   }
 
   /** The late samples of our own branch are in no hole yet. */
@@ -205,162 +239,143 @@ export class Track {
   }
 
   private forgetKey(): void {
-    this.tally.onKeyGone();
-    if (!this.isVerified) this.tally.onDoubt();
+    if (this.account !== undefined) this.options.ledger.close(this.account);
+    this.account = undefined;
     this.own = undefined;
+    this.copy.otherWriter = undefined;
+    this.stamps.forget();
   }
 
   /** The key is then read again: a late sample that came after the look is noted only in the older stamps. */
-  private *openBranch({ stamps, added, length }: Look, surplus: readonly Stamp[]): Visit {
-    const number = Math.max(0, ...stamps.map(({ branch }) => numberOf(branch))) + 1;
-    const base = stamps[0]?.base ?? (this.isNew ? 0 : Math.max(0, added - length));
-    const note = this.noteOf(base, added, { through: nowhere, count: base, lost: 0 });
+  private *openBranch(number: number, note: string, obsolete: readonly Stamp[]): Visit {
     const own = { branch: `${number}.${this.nameTag}${this.options.randomName()}`, note };
-    const [reply] = yield this.source.open(own, surplus);
-    if (reply?.text !== "1") return refusalOf(reply);
+    const failure = yield* this.stamps.write({ kind: "create", stamps: [own], obsolete });
+    if (failure !== undefined) return refusalOf(failure);
     this.own = own;
     this.hasBacklog = true;
     return { kind: "again" };
   }
 
-  private *makeBatch(look: Look, start: Start, wanted: Wanted, own: Entry): Visit {
-    const { source, epoch, cursors } = this;
-    assert(cursors !== undefined, "a verified track has cursors");
-    const { words, taken } = this.take(look.items);
-    const isWhole = taken === look.items.length && taken < wanted.count;
-    const mark = markAt(markAfter(start.mark, look, taken, isWhole), look, this.hasLate(look));
+  private *makeBatch(look: Look, start: Mark, own: Entry): Visit {
+    const { source, copy } = this;
+    const { epoch } = copy;
+    const { page } = look;
+    const problem = source.type === "stream" ? entryProblem(page) : undefined;
+    if (problem !== undefined) return { kind: "refused", reason: problem };
+    if (page.largeBytes !== undefined) return { kind: "large", bytes: page.largeBytes };
+    const mark = markAt(markAfter(start, look), look, this.hasLate(look));
+    const cursor = markText(mark, source.textOf);
     const stamp = look.stamps.find(({ branch }) => branch === own.branch)!;
-    const note = this.noteOf(stamp.base, look.added, mark);
-    if (mark.through >= stamp.mark.through && note !== own.note) {
-      const [reply] = yield [source.extend(own, note)];
-      if (reply?.text !== "1") return refusalOf(reply);
-      this.own = { branch: own.branch, note };
-      if (epoch !== this.epoch) return { kind: "again" };
+    const extended = { branch: own.branch, note: `${stamp.base}:${look.added}:${cursor}` };
+    if (mark.through >= stamp.mark.through && extended.note !== own.note) {
+      const failure = yield* this.stamps.write({
+        kind: "extend",
+        stamps: [extended],
+        obsolete: [],
+      });
+      if (failure !== undefined) return refusalOf(failure);
+      this.own = extended;
+      if (epoch !== copy.epoch) return { kind: "again" };
+    }
+    const ofType = this.argumentsOfType(look, start, mark);
+    const state = [cursor, copy.moveCursor(own.branch, mark, look.stamps), ...ofType];
+    const account = this.continueFrom(mark, look);
+    account.unconfirmed += page.count;
+    if (page.count > 0) copy.needsLabels = false;
+    const facts = { items: page.count, isLast: !this.hasBacklog, account };
+    if (page.count !== 1 || bytesOf(page.words) <= partBytes) {
+      const request = copy.batch("batch", own.branch, state.concat(page.words));
+      return { kind: "send", batch: { ...request, ...facts } };
+    }
+    const entry = new LargeEntry(page.words, copy);
+    const words = [...state, entry.whenComplete];
+    this.upload = { entry, finish: () => ({ ...copy.batch("join", own.branch, words), ...facts }) };
+    this.hasBacklog = true;
+    return this.continueUpload(this.upload);
+  }
+
+  private argumentsOfType({ stamps, page }: Look, start: Mark, mark: Mark): string[] {
+    const { cursors = new Map(), needsLabels } = this.copy;
+    if (this.source.type === "series") {
+      const labels = needsLabels ? [...page.labels, siteLabel, this.options.prefix] : [];
+      const fresh = start.hole ? mark.count - mark.lost - (start.count - start.lost) : page.count;
+      return [`${fresh}`, `${labels.length}`, ...labels];
     }
     // Without a common branch, the stream was created again, or is a copy from before its first batch. An entry with the
     // same time and content is the same in both cases. But a counter or a clock at 1970 gives equal IDs to different ones.
-    const isStranger = cursors.size > 0 && !look.stamps.some(({ branch }) => cursors.has(branch));
-    const isOtherKey = isStranger && parsePosition(words[0] ?? "0-0") < firstRealTime;
-    const ofType =
-      source.type === "stream"
-        ? [isOtherKey ? "1" : "0"]
-        : [`${look.labels.length}`, ...look.labels];
-    const expected = this.head;
-    this.head = `${own.branch}/${++this.batches}`;
-    cursors.set(own.branch, mark);
-    const state = [expected, this.head, markText(mark, source.textOf), forgetOne(cursors, look)];
-    this.continueFrom(mark, look);
-    if (taken > 0) this.needsLabels = false;
-    this.unconfirmedBatches++;
-    this.tally.onSent(taken);
-    const keys = [this.options.prefix + source.key, this.stateKey];
-    const facts = {
-      items: taken,
-      isLast: !this.hasBacklog,
-      newItems: wanted.hole ? mark.count - mark.lost - (start.mark.count - start.mark.lost) : taken,
-      epoch,
-    };
-    return { kind: "send", batch: { words: keys.concat(state, ofType, words), ...facts } };
+    const isStranger = cursors.size > 0 && !stamps.some(({ branch }) => cursors.has(branch));
+    return [isStranger && parsePosition(page.words[0] ?? "0-0") < firstRealTime ? "1" : "0"];
   }
 
-  /** Returns the first items that fill a batch, and fits the next reading to their size. */
-  private take(items: readonly Reply[]): { words: string[]; taken: number } {
-    const { batchBytes } = this.options;
-    const words: string[] = [];
-    let [taken, bytes] = [0, 0];
-    while (taken < items.length && bytes < batchBytes) {
-      const more = this.source.wordsOf(items[taken]!);
-      if (taken > 0 && more.length > wordsMax) break;
-      taken++;
-      for (const word of more) words.push(word);
-      bytes += bytesOf(more);
-    }
-    const fitting = taken === 0 ? itemsMax : Math.ceil((batchBytes * taken) / bytes);
-    this.itemsPerRead = Math.min(fitting, 2 * this.itemsPerRead, itemsMax);
-    return { words, taken };
+  private continueUpload({ entry, finish }: NonNullable<Track["upload"]>): Outcome {
+    const part = entry.nextPart();
+    if (part !== undefined)
+      return { kind: "send", batch: { ...part, isPart: true, items: 0, isLast: false } };
+    this.upload = undefined;
+    return { kind: "send", batch: finish() };
   }
 
-  private noteOf(base: number, added: number, mark: Mark): string {
-    return `${base}:${added}:${markText(mark, this.source.textOf)}`;
+  /** Returns a write without items. `rival` is a branch that must stop, or "". */
+  touch(rival = this.copy.rival): Batch {
+    return { ...this.copy.touch(this.options.randomName(), rival), items: 0, isLast: false };
   }
 
-  /** After a failure that one item may have caused. Those before it then pass alone. */
+  /** After a refusal, a batch has one item until the centre takes one. That keeps retries cheap. */
   slowDown(): void {
-    this.itemsPerRead = 1;
+    this.batchBytes = 1;
     this.next = undefined;
   }
 
-  /** The connection to the centre has ended, or the centre may have changed. */
+  onNewSiteConnection(): void {
+    this.source.onNewConnection?.();
+    this.stamps.forget();
+    this.quiet = undefined;
+  }
+
+  /** A request has got no reply, or the centre may have changed. */
   doubt(): void {
-    this.isVerified = false;
-    this.epoch++;
-    this.tally.onDoubt();
+    this.copy.doubt();
+    this.upload = undefined;
   }
 
-  /** Returns the next question that verifies the cursors. One word tells that they are unchanged. */
-  question(): Command {
-    const isKnown = this.cursors !== undefined && this.head !== unknownHead;
-    return isKnown ? ["HGET", this.stateKey, "head"] : ["HGETALL", this.stateKey];
-  }
-
-  onAnswer(reply: Reply): Verdict {
-    if (reply.type === "error") return { kind: "refused", reason: reply.text };
-    if (reply.type === "array") {
-      const fields = fieldsOf(reply);
-      this.head = fields.get("head")?.text ?? "";
-      this.cursors = new Map();
-      for (const [branch, { text }] of fields) {
-        const mark = /^\d/.test(branch) ? parseMark(text) : undefined;
-        if (mark !== undefined) this.cursors.set(branch, mark);
-      }
-      this.needsLabels ||= this.head === "";
+  onAnswer(question: Request, reply: Reply): Verdict {
+    const { copy, account } = this;
+    const wasVerified = copy.isVerified;
+    const verdict = copy.onAnswer(question, reply);
+    if (copy.isVerified && !wasVerified) {
       this.hasBacklog = true;
-    } else if (reply.text !== this.head) {
-      this.head = unknownHead;
-      return { kind: this.unconfirmedBatches === 0 ? "surprise" : "stale" };
+      // Until the next look, the batches without a reply count as unsent.
+      if (account) Object.assign(account, { unsent: backlogOf(account), unconfirmed: 0 });
     }
-    this.unconfirmedBatches = 0;
-    this.tally.onVerified(reply.type !== "array");
-    this.isVerified = true;
-    this.epoch++;
-    return { kind: "taken" };
+    this.afterReply();
+    return verdict;
   }
 
   onReply(batch: Batch, reply: Reply): Verdict {
-    if (batch.epoch !== this.epoch) return { kind: "stale" };
-    if (reply.type === "integer" && Number(reply.text) >= 0) {
-      this.unconfirmedBatches--;
-      this.tally.onConfirmed(batch.items, Math.min(batch.newItems, Number(reply.text)));
-      return { kind: "taken" };
+    const verdict = this.copy.onReply(batch, reply);
+    if (verdict.kind === "taken" && batch.account !== undefined) {
+      batch.account.unconfirmed -= batch.items;
+      this.batchBytes = this.options.batchBytes;
     }
-    this.doubt();
-    this.head = unknownHead;
-    if (reply.text === otherHead) return { kind: "surprise" };
-    if (reply.text !== lacksLabels) return { kind: "refused", reason: reply.text };
-    this.needsLabels = true;
-    return { kind: "stale" };
+    this.afterReply();
+    return verdict;
+  }
+
+  private afterReply(): void {
+    const { isVerified, dropped, evictedAt, stateKey } = this.copy;
+    if (!isVerified) this.upload = undefined;
+    const hadItems = evictedAt ? evictedAt.count - evictedAt.lost - this.base - dropped : 0;
+    this.evicted = Math.max(0, hadItems);
+    this.options.ledger.noteTotal(stateKey, this.source.key, dropped + this.evicted);
   }
 }
 
-/** No batch has this name. */
-const unknownHead = "?";
-
-function refusalOf(reply: Reply | undefined): Outcome {
-  const isReplaced = reply?.type !== "error" || reply.text.startsWith("NOGROUP");
-  return isReplaced ? { kind: "again" } : { kind: "refused", reason: reply.text };
+function hasStamp({ stamps }: Look, name: string): boolean {
+  return stamps.some(({ branch }) => branch === name);
 }
 
-function isSameRange({ through, hole }: Wanted, mark: Mark): boolean {
-  return through === mark.through && hole?.from === mark.hole?.from && hole?.to === mark.hole?.to;
-}
-
-/** Bounds the centre's hash. Returns the oldest branch without a stamp here, or "" while there is room. */
-function forgetOne(cursors: Map<string, Mark>, { stamps }: Look): string {
-  if (cursors.size <= 2 * stampsMax) return "";
-  const strangers = [...cursors.keys()].filter(
-    (name) => !stamps.some(({ branch }) => branch === name),
-  );
-  const oldest = oldestOf(strangers);
-  cursors.delete(oldest);
-  return oldest;
+/** A stamp that cannot be written because its key was deleted or replaced is no failure. */
+function refusalOf(reply: Reply): Outcome {
+  const isRefused = reply.type === "error" && failureOf(reply).kind === "refused";
+  return isRefused ? { kind: "refused", reason: reply.text } : { kind: "again" };
 }

@@ -69,6 +69,9 @@ export class FaultyLine {
   bytesUp = 0;
   bytesDown = 0;
   connections = 0;
+  connectionsMax = Infinity;
+  /** Each connection ends when the centre has got this many bytes, and has replied to them. */
+  bytesPerConnection = Infinity;
   private readonly pairs = new Set<Pair>();
   private readonly server = createServer({ noDelay: true }, (near) => this.accept(near));
 
@@ -86,15 +89,18 @@ export class FaultyLine {
 
   private accept(near: Socket) {
     near.on("error", () => undefined);
-    if (this.isDown) return near.destroy();
+    if (this.isDown || this.connections >= this.connectionsMax) return near.destroy();
     this.connections++;
     const far = connect({ port: this.targetPort, host: "127.0.0.1", noDelay: true });
     const pair: Pair = { near, far };
     this.pairs.add(pair);
+    let allowance = this.bytesPerConnection;
     near.on("data", (bytes: Buffer) => {
       this.bytesUp += bytes.length;
       if (pair.held) pair.held.push(Buffer.from(bytes));
-      else far.write(bytes);
+      else if (bytes.length < allowance) far.write(bytes);
+      else if (allowance > 0) far.end(bytes.subarray(0, allowance));
+      allowance -= bytes.length;
     });
     far.on("data", (bytes: Buffer) => {
       this.bytesDown += bytes.length;

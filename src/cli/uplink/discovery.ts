@@ -1,5 +1,6 @@
 /** Finds the streams and time series of a site that match, again and again. */
 import { globMatch } from "../../base/glob.ts";
+import { namePart, streamOfStampsKey } from "../../uplink/names.ts";
 import type { Source } from "../../uplink/source.ts";
 import type { Peer } from "./peer.ts";
 import type { Servers } from "./servers.ts";
@@ -11,10 +12,14 @@ const typeNames = [
 const keysPerStep = "1000";
 /** The pause after a pass grows with its steps, so that a large keyspace costs the site no larger share of its time. */
 const pauseMsPerStep = 100;
+/** Of the keys that may be in a loop, and of the prefixes of other sites. */
+const namesMax = 100_000;
 
 export interface DiscoveryOptions {
   readonly patterns: readonly string[];
+  readonly prefix: string;
   readonly intervalMs: number;
+  has(key: string, type: Source["type"]): boolean;
   onKey(key: string, type: Source["type"]): void;
   /** After each pass that has missed nothing. */
   onSearch(): void;
@@ -25,19 +30,24 @@ export class Discovery {
   hasPassed = false;
   /** Why the last pass has missed a part of the site. */
   problem: string | undefined;
+  /** The patterns that have never matched. */
+  readonly unmatched: Set<string>;
+  /** Copies of the site's own keys that another uplink has sent back. */
+  looped = new Set<string>();
   private extraSteps = 0;
 
   constructor(
     private readonly site: Servers,
     private readonly options: DiscoveryOptions,
-  ) {}
+  ) {
+    this.unmatched = new Set(options.patterns);
+  }
 
   async run(): Promise<never> {
     for (;;) {
       await this.site.refresh();
       this.extraSteps = 0;
-      const problems = await Promise.all(this.site.primaries.map((peer) => this.search(peer)));
-      this.problem = problems.find(Boolean) ?? this.site.slotsRefusal;
+      this.problem = (await this.search()) ?? this.site.slotsRefusal;
       this.hasPassed ||= this.problem === undefined;
       if (this.problem === undefined) this.options.onSearch();
       await Bun.sleep(Math.max(this.options.intervalMs, this.extraSteps * pauseMsPerStep));
@@ -45,26 +55,84 @@ export class Discovery {
   }
 
   /** Returns a problem. */
-  private async search(peer: Peer): Promise<string | undefined> {
-    const { patterns, onKey } = this.options;
-    const match = patterns.length === 1 ? ["MATCH", ...patterns] : [];
-    await peer.open();
-    const { connection } = peer;
+  private async search(): Promise<string | undefined> {
+    const { patterns, prefix, has, onKey } = this.options;
+    /** New keys with our prefix in their names. */
+    const suspects = new Map<string, Source["type"]>();
+    let problem: string | undefined;
     for (const [type, name] of typeNames) {
+      const found = await this.scan(patterns.length === 1 ? patterns[0]! : "*", name, (key) => {
+        if (has(key, type) || !this.matches(key)) return;
+        for (const each of this.unmatched) if (globMatch(each, key)) this.unmatched.delete(each);
+        if (!key.includes(prefix)) onKey(key, type);
+        else if (suspects.size < namesMax) suspects.set(key, type);
+      });
+      problem ??= found;
+    }
+    const senders = new Set<string>();
+    if (!this.hasPassed || suspects.keys().some((key) => !this.looped.has(key))) {
+      const found = await this.scan(`*${namePart}*`, "hash", (name) => this.onHash(name, senders));
+      problem ??= found;
+    }
+    const looped = new Set<string>();
+    for (const [key, type] of suspects) {
+      if (this.looped.has(key) || this.isOwnCopy(key, type, senders, suspects)) looped.add(key);
+      else onKey(key, type);
+    }
+    this.looped = looped;
+    return problem;
+  }
+
+  /** The hashes of uplinks show which prefixes send to this server, and which streams were deleted while we did not run. */
+  private onHash(name: string, senders: Set<string>): void {
+    const sender = name.slice(0, name.indexOf(namePart));
+    if (sender !== "" && senders.size < namesMax) senders.add(sender);
+    const stream = streamOfStampsKey(this.options.prefix, name);
+    // A visit deletes the hash if it finds no stream.
+    if (stream !== undefined && this.matches(stream)) this.options.onKey(stream, "stream");
+  }
+
+  /** Such a key begins with the prefix of a sender, and ends with our prefix and the name of one of our keys. */
+  private isOwnCopy(
+    key: string,
+    type: Source["type"],
+    senders: ReadonlySet<string>,
+    suspects: ReadonlyMap<string, unknown>,
+  ): boolean {
+    const { prefix, has } = this.options;
+    if (!senders.values().some((sender) => key.startsWith(sender))) return false;
+    for (let at = key.indexOf(prefix); at >= 0; at = key.indexOf(prefix, at + 1)) {
+      const original = key.slice(at + prefix.length);
+      if (has(original, type) || suspects.has(original)) return true;
+    }
+    return false;
+  }
+
+  private matches(key: string): boolean {
+    return this.options.patterns.some((each) => globMatch(each, key));
+  }
+
+  /** Scans all primaries, and returns a problem. */
+  private async scan(
+    pattern: string,
+    type: string,
+    onKey: (key: string) => void,
+  ): Promise<string | undefined> {
+    const options = ["MATCH", pattern, "COUNT", keysPerStep, "TYPE", type];
+    const scanOne = async (peer: Peer): Promise<string | undefined> => {
+      await peer.open();
+      const { connection } = peer;
       for (let cursor = "0"; ; this.extraSteps++) {
-        const words = ["SCAN", cursor, ...match, "COUNT", keysPerStep, "TYPE", name];
-        const reply = await connection?.call(words);
+        const reply = await connection?.call(["SCAN", cursor, ...options]);
         if (reply === undefined) return peer.problem;
-        if (reply.text.includes("unknown type")) break;
+        if (reply.text.includes("unknown type")) return undefined;
         const [next, keys] = reply.items;
         if (next === undefined || keys === undefined) return reply.text;
-        for (const { text } of keys.items) {
-          if (match.length > 0 || patterns.some((each) => globMatch(each, text))) onKey(text, type);
-        }
+        for (const { text } of keys.items) onKey(text);
         cursor = next.text;
-        if (cursor === "0") break;
+        if (cursor === "0") return undefined;
       }
-    }
-    return undefined;
+    };
+    return (await Promise.all(this.site.primaries.map(scanOne))).find(Boolean);
   }
 }

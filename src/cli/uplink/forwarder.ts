@@ -1,89 +1,123 @@
 /** Performs what the tracks of all keys ask for: visits each key once in a round, and again while it has a backlog. */
+import { addressText } from "../../base/address.ts";
 import { unreachable } from "../../base/assert.ts";
 import { keyHashSlot } from "../../base/hash-slot.ts";
 import { TrafficGarbage } from "../../io/process/garbage-collection.ts";
 import { scripts } from "../../uplink/centre.ts";
+import type { Verdict } from "../../uplink/copy.ts";
 import { Ledger } from "../../uplink/ledger.ts";
 import { SeriesSource } from "../../uplink/series.ts";
-import type { Source } from "../../uplink/source.ts";
+import { bytesOf, type Source } from "../../uplink/source.ts";
 import { StreamSource } from "../../uplink/stream.ts";
-import { type Batch, bytesOf, type Outcome, Track, type Verdict } from "../../uplink/track.ts";
-import type { Connection } from "./connection.ts";
+import { type Batch, type Outcome, Track } from "../../uplink/track.ts";
 import { Discovery } from "./discovery.ts";
 import { openEnds } from "./ends.ts";
-import { keysToAsk } from "./heartbeat.ts";
-import type { Failure, Key } from "./key.ts";
+import type { Key } from "./key.ts";
+import { LargeReads } from "./large-reads.ts";
 import { Line } from "./line.ts";
+import { reasons } from "./messages.ts";
 import type { UplinkOptions } from "./options.ts";
-import type { Peer } from "./peer.ts";
+import { Retries } from "./retries.ts";
 import type { Servers } from "./servers.ts";
+import { questionBytes, Verifier } from "./verifier.ts";
 import { performVisit } from "./visit.ts";
 
 export const keysMax = 100_000;
-const visitsMax = 32;
-/** A visit that reads a whole batch counts as so many, because its items take memory. */
-const backlogWeight = 4;
+/** Each may read one batch, so this bounds the replies that the site holds. */
+const visitsMax = 16;
 /** A visit needs a few readings after a change. Many in a row mean that something undoes our writes. */
 const readingsMax = 20;
-/** The pause of a key that the centre refuses doubles up to so many rounds. */
-const pauseRoundsMax = 12;
-/** About what a visit and an item leave, of which one part in so many outlives a collection. The runtime alone collects too late. */
-const [visitGarbageBytes, itemGarbageBytes, oldGarbageShare] = [16_000, 2000, 2];
-/** A batch of this size has one large entry. */
-const largeBytes = 64 * 1024;
-/** All keys are verified at least so often. */
-const sweepMs = 86_400_000;
+/** Backlogs are counted at least this often, however long the interval between batches is. */
+const roundMsMax = 5000;
+/** An hour by default. A site that has told us to stop counts as gone when it has not written for this long. */
+const rivalRounds = 720;
+/** Estimated garbage per visit and per item. Half of it survives a collection. The runtime alone collects too late. */
+const visitGarbageBytes = 16_000;
+const itemGarbageBytes = 2000;
+
+/** The cause of failures that any successful visit ends. */
+const unreadable = "unreadable";
 
 export class Forwarder {
   readonly site: Servers;
   readonly centre: Servers;
   readonly line: Line;
   readonly discovery: Discovery;
+  readonly verifier: Verifier;
   /** By type and name. */
   readonly keys = new Map<string, Key>();
   readonly ledger = new Ledger();
   sent = 0;
+  /** Gets events that belong in the log, but change no state. */
+  onNotice: (key: Key, text: string) => void = () => undefined;
+  /** Keys that may send, and keys whose backlog only has to be counted, because the line is full or it is not time to send. */
   private readonly due = new Set<Key>();
-  /** Keys that have waited a round for room on the line. They are looked at meanwhile, so that the figures stay true. */
-  private readonly overdue = new Set<Key>();
-  /** Why keys were refused that have got in since. Others with these reasons need not wait any longer. */
-  private readonly mended = new Set<string>();
-  private beatMs = 0;
+  private readonly toCount = new Set<Key>();
+  /** Keys with a backlog that have just got a connection or their cursors. Their first batches go before all routine work. */
+  private readonly urgent = new Set<Key>();
+  private readonly retries: Retries;
+  private readonly largeReads = new LargeReads();
   private readonly garbage = new TrafficGarbage(setImmediate);
+  private readonly roundsPerInterval: number;
+  private readonly roundMs: number;
+  private readonly heartbeatMs: number;
+  private rounds = 0;
   private visits = 0;
-  /** The centre has surprised us, so all keys must be verified, though not more often than the heartbeat. */
-  private isSuspect = false;
-  private sweptMs = 0;
 
   constructor(private readonly options: UplinkOptions) {
-    const ends = openEnds(options, () => this.onCentreNews());
-    this.site = ends.site;
-    this.centre = ends.centre;
+    this.roundsPerInterval = Math.ceil(options.intervalMs / roundMsMax);
+    this.roundMs = options.intervalMs / this.roundsPerInterval;
+    this.heartbeatMs = 2 * options.centre.timeoutMs;
+    const { site, centre } = openEnds(options, () => this.onCentreNews());
+    this.site = site;
+    this.centre = centre;
     this.line = new Line(options.rate, () => this.pump());
-    const onKey = (key: string, type: Source["type"]): void => this.add(key, type);
-    const onSearch = (): void => this.ledger.onSearch();
-    this.discovery = new Discovery(this.site, { ...options, onKey, onSearch });
+    this.retries = new Retries(this.roundMs);
+    this.verifier = new Verifier(this.heartbeatMs, {
+      keys: this.keys,
+      centre,
+      line: this.line,
+      onVerdict: (key, verdict, isNews) => {
+        this.onVerdict(key, verdict, questionBytes);
+        if (isNews && key.track.waiting > 0) this.urgent.add(key);
+        if (isNews) this.wake(key);
+      },
+      hasUrgentKeys: () => this.urgent.size > 0,
+      touch: (key) => void this.send(key, key.track.touch()),
+    });
+    this.discovery = new Discovery(site, {
+      patterns: options.patterns,
+      prefix: options.prefix,
+      intervalMs: this.roundMs,
+      has: (name, type) => this.keys.has(`${type} ${name}`),
+      onKey: (name, type) => this.add(name, type),
+      onSearch: () => this.ledger.onSearch(),
+    });
   }
 
   start(): void {
     void this.centre.refresh();
     void this.discovery.run();
-    setInterval(() => this.round(), this.options.intervalMs);
-    setInterval(() => this.beat(), this.heartbeatMs);
+    setInterval(() => this.round(), this.roundMs);
+    setInterval(() => this.verifier.beat(), this.heartbeatMs);
   }
 
   private add(name: string, type: Source["type"]): void {
     const { prefix } = this.options;
-    // If the centre is the site itself, copies would be copied for ever.
-    if (this.keys.has(`${type} ${name}`) || name.startsWith(prefix + prefix)) return;
-    if (this.keys.size > keysMax) return;
+    if (this.keys.has(`${type} ${name}`) || this.keys.size > keysMax) return;
     const source =
       type === "stream" ? new StreamSource(name, prefix) : new SeriesSource(name, prefix);
     const options = { prefix, batchBytes: this.line.batchBytes, randomName, ledger: this.ledger };
     const key: Key = {
       track: new Track(source, options, this.discovery.hasPassed),
-      ...{ siteSlot: keyHashSlot(name), centreSlot: keyHashSlot(prefix + name) },
-      ...{ isAsking: false, isVisited: false, readings: 0, writtenMs: 0 },
+      siteSlot: keyHashSlot(name),
+      centreSlot: keyHashSlot(prefix + name),
+      isAsking: false,
+      isVisited: false,
+      isGone: false,
+      readings: 0,
+      writtenMs: 0,
+      checkedMs: 0,
     };
     this.keys.set(`${type} ${name}`, key);
     this.wake(key);
@@ -91,175 +125,187 @@ export class Forwarder {
 
   private round(): void {
     const nowMs = performance.now();
-    const sweeps = nowMs > this.sweptMs + (this.isSuspect ? this.heartbeatMs : sweepMs);
-    if (sweeps) [this.isSuspect, this.sweptMs] = [false, nowMs];
+    const isTimeToSend = ++this.rounds % this.roundsPerInterval === 0;
     for (const peer of this.centre.primaries) void peer.open();
-    for (const key of this.keys.values()) {
-      if (sweeps) key.track.doubt();
-      if (key.failure && this.mended.has(key.failure.reason)) key.failure.untilMs = 0;
-      (this.due.has(key) ? this.overdue : this.due).add(key);
-    }
-    this.mended.clear();
+    this.verifier.sweepIfDue(nowMs);
+    for (const key of this.keys.values())
+      (isTimeToSend && !this.due.has(key) ? this.due : this.toCount).add(key);
+    for (const key of this.retries.release(this.keys.values(), nowMs)) this.due.add(key);
     this.pump();
-  }
-
-  private get heartbeatMs(): number {
-    return 2 * this.options.centre.timeoutMs;
-  }
-
-  private beat(): void {
-    for (const peer of this.centre.openPeers) {
-      const connection = peer.connection!;
-      const keys = keysToAsk(this.keys.values(), connection, this.beatMs);
-      if (keys.length === 0) void this.line.send(connection, ["PING"]);
-      for (const key of keys) void this.recheck(key, peer, connection);
-    }
-    this.beatMs = performance.now();
-  }
-
-  /** The question follows the key's batches, so the answer must name the last of them. */
-  private async recheck({ track }: Key, peer: Peer, connection: Connection): Promise<void> {
-    const { head } = track;
-    const reply = await this.line.send(connection, track.question());
-    if (reply === undefined || reply.text === head) return;
-    this.centre.note(peer, reply);
-    this.isSuspect = true;
   }
 
   private onCentreNews(): void {
+    const waiting: Key[] = [];
     for (const key of this.keys.values()) {
-      if (key.connection !== this.centre.peerFor(key.centreSlot)?.connection) this.due.add(key);
+      // A key that has no node yet is read first, because only that tells whether its question is urgent.
+      if (key.siteConnection !== undefined) this.assignPeer(key);
+      if (
+        key.peer?.connection !== undefined &&
+        (key.track.hasBacklog || !key.track.copy.isVerified)
+      )
+        waiting.push(key);
     }
+    // Keys that the last connection has not reached come first.
+    for (const key of waiting.sort((one, other) => one.writtenMs - other.writtenMs)) {
+      if (key.track.waiting === 0) this.due.add(key);
+      else if (key.track.copy.isVerified) this.urgent.add(key);
+      else this.verifier.consider(key);
+    }
+    this.verifier.onCentreNews();
     this.pump();
   }
 
+  private assignPeer(key: Key): void {
+    const peer = this.centre.peerFor(key.centreSlot);
+    if (peer === key.peer) return;
+    key.peer = peer;
+    key.writtenMs = 0;
+    key.track.doubt();
+  }
+
   private wake(key: Key): void {
-    this.due.add(key);
+    if (!key.isGone) this.due.add(key);
     this.pump();
   }
 
   /** A key with a backlog goes to the end of the queue, so that each gets its share of the line. */
   private pump(): void {
-    for (const key of this.line.isFull ? this.overdue : this.due) {
-      if (this.visits >= visitsMax) return;
-      if (key.isVisited) continue;
-      const hasRoom = !this.line.isFull;
-      if (!hasRoom && !this.overdue.has(key)) return;
-      if (hasRoom) this.due.delete(key);
-      this.overdue.delete(key);
-      void this.serve(key, hasRoom);
+    const reader = this.largeReads.next;
+    if (reader !== undefined) this.due.add(reader);
+    for (const key of this.toCount) {
+      if (this.visits >= visitsMax / 2) break;
+      if (!key.isVisited) void this.serve(key, false);
+    }
+    for (const key of this.urgent.size > 0 ? this.urgent : this.due) {
+      if (this.visits >= visitsMax || this.line.isFull) break;
+      if (!key.isVisited) void this.serve(key, true);
     }
   }
 
-  private async serve(key: Key, hasRoom: boolean): Promise<void> {
-    const { track, failure } = key;
-    const isPaused = failure !== undefined && performance.now() < failure.untilMs;
-    if (isPaused && failure.end === "site") return;
-    key.isVisited = true;
-    const weight = track.hasBacklog ? backlogWeight : 1;
-    this.visits += weight;
-    const peer = this.centre.peerFor(key.centreSlot);
-    const connection = peer?.connection;
-    if (key.connection !== connection) track.doubt();
-    key.connection = connection;
-    if (peer && connection && !track.isVerified && !isPaused && hasRoom)
-      void this.ask(key, peer, connection);
-    const outcome = await performVisit(key, this.site, hasRoom);
-    key.isVisited = false;
-    if (track.waiting > 0) peer?.wake();
-    this.visits -= weight;
-    if (outcome.kind === "send") void this.send(key, outcome.batch, peer, connection);
-    const garbageBytes =
-      visitGarbageBytes + (outcome.kind === "send" ? outcome.batch.items : 0) * itemGarbageBytes;
-    this.garbage.add(garbageBytes, garbageBytes / oldGarbageShare);
-    this.afterVisit(key, outcome);
-    this.pump();
-  }
-
-  private afterVisit(key: Key, outcome: Outcome): void {
+  private async serve(key: Key, isDue: boolean): Promise<void> {
     const { track } = key;
+    (isDue ? this.due : this.toCount).delete(key);
+    key.isVisited = true;
+    this.visits++;
+    this.assignPeer(key);
+    const entryBytes = isDue ? this.largeReads.begin(key) : undefined;
+    const maySend = isDue && !key.failure?.isPaused && !this.largeReads.isWaiting(key);
+    const hasRoom = maySend && key.peer?.connection !== undefined;
+    const isTrial = hasRoom && track.copy.isVerified;
+    const outcome = await performVisit(key, this.site, track.visit(hasRoom, entryBytes));
+    this.largeReads.end(key);
+    key.isVisited = false;
+    this.visits--;
+    const items = outcome.kind === "send" ? outcome.batch.items : 0;
+    const garbageBytes = visitGarbageBytes + items * itemGarbageBytes + 4 * (entryBytes ?? 0);
+    this.garbage.add(garbageBytes, garbageBytes / 2);
     key.readings = outcome.kind === "again" ? key.readings + 1 : 0;
     if (track.waiting > 0) key.behindMs ??= performance.now();
     else if (!track.hasBacklog) key.behindMs = undefined;
+    if (isDue && outcome.kind !== "again") this.urgent.delete(key);
+    this.afterVisit(key, outcome, isTrial);
+    if (maySend && (track.hasBacklog || !track.copy.isVerified)) key.peer?.wake();
+    if (outcome.kind === "rest" || outcome.kind === "send") this.verifier.consider(key);
+    this.pump();
+  }
+
+  /** `isTrial`: the visit was allowed to send. */
+  private afterVisit(key: Key, outcome: Outcome, isTrial: boolean): void {
+    const { track } = key;
     switch (outcome.kind) {
       case "again":
         if (key.readings < readingsMax) this.due.add(key);
-        else this.fail(key, "site", "the uplink's marks in it keep changing");
+        else this.failAtSite(key, reasons.restless, true);
+        break;
+      case "rest":
+        if (key.failure?.cause === unreadable) this.due.add(key);
+        else if (!isTrial || track.waiting > 0) break;
+        this.retries.succeed(key);
         break;
       case "send":
-      case "rest":
-        if (
-          key.failure?.end === "site" ||
-          (track.isVerified && !track.hasBacklog && track.waiting === 0)
-        )
-          key.failure = undefined;
-        if (outcome.kind === "send" && track.hasBacklog) this.due.add(key);
+        if (key.failure?.end === "site") this.retries.succeed(key);
+        if (track.hasBacklog) this.due.add(key);
+        void this.send(key, outcome.batch);
+        break;
+      case "large":
+        this.largeReads.enqueue(key, outcome.bytes);
+        break;
+      case "claim":
+        key.rivalUntilMs = performance.now() + rivalRounds * this.roundMs;
+        this.due.add(key);
+        void this.send(key, outcome.batch);
+        break;
+      case "outranked":
+        this.standBack(key);
         break;
       case "refused":
-        this.fail(key, "site", outcome.reason);
+        this.failAtSite(key, outcome.reason, isTrial);
         break;
       case "gone":
+        key.isGone = true;
         this.keys.delete(`${track.source.type} ${track.source.key}`);
-        for (const queue of [this.due, this.overdue]) queue.delete(key);
-        key.connection = undefined;
+        for (const queue of [this.urgent, this.due, this.toCount]) queue.delete(key);
         break;
       default:
         unreachable(outcome);
     }
   }
 
-  private async ask(key: Key, peer: Peer, connection: Connection): Promise<void> {
-    if (key.isAsking) return;
-    key.isAsking = true;
-    const reply = await this.line.send(connection, key.track.question());
-    key.isAsking = false;
-    if (reply === undefined || key.connection !== connection) return;
-    this.centre.note(peer, reply);
-    this.onVerdict(key, key.track.onAnswer(reply));
-    this.wake(key);
+  /** Waits while the other site writes. It may have been a box that was replaced, so the wait ends when it falls silent. */
+  private standBack(key: Key): void {
+    const { track } = key;
+    const { head } = track.copy;
+    const nowMs = performance.now();
+    if (key.outranked?.head !== head) key.outranked = { head, sinceMs: nowMs };
+    if (nowMs < key.outranked.sinceMs + rivalRounds * this.roundMs) {
+      this.retries.fail(key, { end: "centre", reason: reasons.outranked, cause: "rival" }, 0);
+      track.doubt();
+    } else if (track.copy.isVerified) {
+      void this.send(key, track.touch(""));
+    }
   }
 
-  private async send(key: Key, batch: Batch, peer?: Peer, connection?: Connection): Promise<void> {
-    const { track } = key;
-    if (connection) connection.hasCarriedData = true;
-    const reply =
-      connection && (await this.line.run(connection, scripts[track.source.type], batch.words));
-    if (!peer || !connection || !reply) {
-      // A server or a proxy may close the connection for that size. Without a pause, this key would keep the others out.
-      const bytes = bytesOf(batch.words);
-      if (bytes > largeBytes)
-        this.fail(key, "centre", `the connection has ended at an entry of ${bytes} bytes`);
-      return track.doubt();
-    }
-    this.centre.note(peer, reply);
-    if (reply.type === "integer" && Number(reply.text) >= 0) this.sent += batch.items;
-    const verdict = track.onReply(batch, reply);
-    this.onVerdict(key, verdict);
-    if (verdict.kind !== "taken") {
-      if (key.connection === connection) this.wake(key);
+  private async send(key: Key, batch: Batch): Promise<void> {
+    const { track, peer } = key;
+    if (peer?.connection) peer.connection.hasCarriedData = true;
+    const reply = peer && (await this.line.run(peer, scripts[track.source.type], batch.words));
+    if (!peer || !reply) {
+      if (batch.epoch === track.copy.epoch) track.doubt();
       return;
     }
-    key.writtenMs = performance.now();
+    this.centre.note(peer, reply);
+    const verdict = track.onReply(batch, reply);
+    if (verdict.kind !== "taken") {
+      this.onVerdict(key, verdict, 2 * questionBytes + bytesOf(batch.words));
+      return this.wake(key);
+    }
+    this.onVerdict(key, verdict, 0);
+    this.sent += batch.items;
     if (batch.isLast) key.behindMs = track.waiting > 0 ? performance.now() : undefined;
-    if (key.failure?.end !== "centre") return;
-    this.mended.add(key.failure.reason);
-    key.failure = undefined;
+    // The parts of a large entry leave the head as it is.
+    if (!batch.isPart) key.writtenMs = performance.now();
+    if (batch.account !== undefined && key.failure?.end === "centre") this.retries.succeed(key);
   }
 
-  private onVerdict(key: Key, verdict: Verdict): void {
-    if (verdict.kind === "surprise") this.isSuspect = true;
-    if (verdict.kind === "refused") this.fail(key, "centre", verdict.reason);
-  }
-
-  private fail(key: Key, end: Failure["end"], reason: string): void {
-    const count = (key.failure?.count ?? 0) + 1;
-    const isCheap = end === "site" && !reason.includes("too large");
-    const rounds = isCheap ? 1 : Math.min(2 ** (count - 1), pauseRoundsMax);
-    // Half a round less, or the pause would end just after the round that should find it ended.
-    const untilMs = performance.now() + (rounds - 0.5) * this.options.intervalMs;
-    key.failure = { end, reason, count, untilMs };
-    key.readings = 0;
+  private onVerdict(key: Key, verdict: Verdict, wastedBytes: number): void {
+    if (verdict.kind === "taken" && verdict.labels?.length)
+      this.onNotice(key, reasons.labels(verdict.labels));
+    if (verdict.kind === "rolledBack" || verdict.kind === "erased")
+      this.onNotice(key, reasons.resent);
+    if (verdict.kind === "erased") this.retries.onErased(key, reasons.erased);
+    if (verdict.kind !== "refused") return;
+    // The first word of an error is its code.
+    const cause = `${key.peer && addressText(key.peer.address)} ${verdict.reason.split(" ")[0]}`;
+    this.retries.fail(key, { end: "centre", reason: verdict.reason, cause }, wastedBytes);
     key.track.slowDown();
+  }
+
+  /** A visit that only counts cannot show that a failure to send is over, but it can for a failure to read. */
+  private failAtSite(key: Key, reason: string, isOfSending: boolean): void {
+    key.readings = 0;
+    this.urgent.delete(key);
+    if (key.failure?.end === "centre" && key.failure.isPaused) return;
+    this.retries.fail(key, { end: "site", reason, cause: isOfSending ? undefined : unreadable }, 0);
   }
 }
 

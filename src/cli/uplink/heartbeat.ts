@@ -1,21 +1,28 @@
 /**
- * Asks the centre now and then whether it still has what it has confirmed. That also keeps an idle connection open in
- * routers, and finds a dead one.
+ * Chooses the keys that show whether a node of the centre still has what it has confirmed.
  *
- * A centre that loses writes loses the last ones before that moment. That write is either of a key that was written since the
- * last beat, or the last before that beat. So these keys are enough to ask for.
+ * A server that loses writes loses the last ones before that moment. The very last one went to a key that was written since
+ * the previous heartbeat, or to the last key written before it. So it is enough to ask for these keys, however many are idle.
  */
 
-import type { Connection } from "./connection.ts";
 import type { Key } from "./key.ts";
 
-export function keysToAsk(keys: Iterable<Key>, connection: Connection, lastBeatMs: number): Key[] {
+export function keysToAsk(keys: readonly Key[], lastBeatMs: number): Key[] {
   const asked: Key[] = [];
   let lastBefore: Key | undefined;
   for (const key of keys) {
-    if (key.connection !== connection || !key.track.isVerified) continue;
     if (key.writtenMs > lastBeatMs) asked.push(key);
     else if (key.writtenMs >= (lastBefore?.writtenMs ?? 0)) lastBefore = key;
   }
   return lastBefore === undefined ? asked : [...asked, lastBefore];
+}
+
+const dayMs = 86_400_000;
+
+/** Eviction can take any key. So each heartbeat also checks those whose last check is oldest, enough to reach all in a day. */
+export function keysInTurn(keys: readonly Key[], heartbeatMs: number): Key[] {
+  return keys
+    .filter(({ check }) => check !== "full")
+    .sort((one, other) => one.checkedMs - other.checkedMs)
+    .slice(0, Math.ceil((keys.length * heartbeatMs) / dayMs));
 }

@@ -1,27 +1,45 @@
 /** What the tool keeps for each key, beside its track. */
 import type { Track } from "../../uplink/track.ts";
 import type { Connection } from "./connection.ts";
+import type { Peer } from "./peer.ts";
 
 export interface Failure {
   readonly end: "site" | "centre";
   readonly reason: string;
+  /** Keys with the same cause take turns in trying again. Undefined if the cause is the key's own. */
+  readonly cause: string | undefined;
   /** In a row. One is usual after a slot has moved. */
   readonly count: number;
-  untilMs: number;
+  readonly pauseMs: number;
+  readonly untilMs: number;
+  /** Nothing is sent or asked for the key, but its backlog is still counted. */
+  isPaused: boolean;
 }
 
 export interface Key {
   readonly track: Track;
   readonly siteSlot: number;
   readonly centreSlot: number;
-  /** On which the centre has told its cursors. */
-  connection?: Connection | undefined;
+  siteConnection?: Connection | undefined;
+  /** The node of the centre that has told the cursors. */
+  peer?: Peer | undefined;
+  /** What the centre must be asked although the key is verified: only for its head, or also whether the key exists. */
+  check?: "head" | "full" | undefined;
   isAsking: boolean;
   isVisited: boolean;
+  isGone: boolean;
+  /** Visits in a row that had to be repeated. */
   readings: number;
   failure?: Failure | undefined;
-  /** When the centre last took a batch. */
+  /** When the centre last took a write, and when it last passed a full check. 0: never. */
   writtenMs: number;
+  checkedMs: number;
   /** Since when the centre has lacked something. */
   behindMs?: number | undefined;
+  /** How often in a row the centre has lost the key with its hash, and when that is forgotten. */
+  erasures?: { readonly count: number; readonly untilMs: number };
+  /** While another site has told us to stop: its last write, and when we first saw that. */
+  outranked?: { readonly head: string; readonly sinceMs: number } | undefined;
+  /** We have told another site to stop. Until this time the key counts as failing, although it moves. */
+  rivalUntilMs?: number;
 }

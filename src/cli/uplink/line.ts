@@ -1,15 +1,16 @@
 /** What an uplink sends to the centre leaves in order, within the rate, and with a bounded amount under way. */
-import type { Reply } from "../../resp/reply.ts";
-import type { Command } from "../../uplink/source.ts";
-import { bytesOf } from "../../uplink/track.ts";
+import { isError, type Reply } from "../../resp/reply.ts";
+import { partBytes } from "../../uplink/large-entry.ts";
+import { bytesOf, type Command } from "../../uplink/source.ts";
 import type { Connection } from "./connection.ts";
+import type { Peer } from "./peer.ts";
 
 /** Fills a line of 1 Mbit/s with a round trip of two seconds. */
 const windowBytesMax = 256 * 1024;
-/** Takes 14 s at 9600 bit/s, so even such a line makes progress between its failures. */
-const batchBytesMax = 16 * 1024;
 /** With a rate, the window has what leaves in so many seconds. */
 const windowSeconds = 4;
+/** A request that has got NOSCRIPT this often sends the script's text, even if another request has just done so. */
+const missesMax = 4;
 
 export class Line {
   sentBytes = 0;
@@ -19,15 +20,15 @@ export class Line {
   /** When the rate allows the next request. */
   private freeMs = 0;
   private lastTurn: Promise<void> = Promise.resolve();
-  private readonly scripts = new WeakMap<Connection, Set<string>>();
-  private readonly digests = new Map<string, string>();
+  /** By a script's text: its digest, and how often the text was sent. */
+  private readonly scripts = new Map<string, { readonly digest: string; loads: number }>();
 
   /** `rate` is in bytes a second. */
   constructor(
     private readonly rate: number,
     private readonly onRoom: () => void,
   ) {
-    this.batchBytes = Math.min(rate, batchBytesMax);
+    this.batchBytes = Math.min(rate, partBytes);
     this.windowBytes = Math.min(windowSeconds * rate, windowBytesMax);
   }
 
@@ -51,18 +52,22 @@ export class Line {
     return reply;
   }
 
-  /** Runs a script with two keys. Its text is sent once on each connection, and again if the centre has forgotten it. */
-  async run(connection: Connection, script: string, words: Command): Promise<Reply | undefined> {
-    const digest = this.digests.get(script) ?? Bun.SHA1.hash(script, "hex");
-    this.digests.set(script, digest);
-    const scripts = this.scripts.get(connection) ?? new Set();
-    this.scripts.set(connection, scripts);
-    const start = scripts.has(script) ? ["EVALSHA", digest, "2"] : ["EVAL", script, "2"];
-    scripts.add(script);
-    const reply = await this.send(connection, start.concat(words));
-    // A refused EVAL may not have been stored either.
-    if (reply?.type === "error") scripts.delete(script);
-    return reply;
+  /**
+   * Runs a script with two keys. Behind one connection, a proxy may have several servers. So the script's text is sent by a
+   * request that has got NOSCRIPT, because only that one is sure to reach the server that lacks it.
+   */
+  async run({ connection }: Peer, text: string, words: Command): Promise<Reply | undefined> {
+    if (connection === undefined) return undefined;
+    const script = this.scripts.get(text) ?? { digest: Bun.SHA1.hash(text, "hex"), loads: 0 };
+    this.scripts.set(text, script);
+    for (let misses = 0; misses < missesMax && script.loads > 0; misses++) {
+      const { loads } = script;
+      const reply = await this.send(connection, ["EVALSHA", script.digest, "2"].concat(words));
+      if (reply === undefined || !isError(reply, /^NOSCRIPT/)) return reply;
+      if (loads === script.loads) break;
+    }
+    script.loads++;
+    return this.send(connection, ["EVAL", text, "2"].concat(words));
   }
 
   private async turnFor(connection: Connection, bytes: number): Promise<void> {

@@ -200,7 +200,9 @@ export class Peer {
       this.idleLosses = 0;
       this.rest.reset();
     }
-    this.idleLosses = wasIdle && !hasCarriedData ? this.idleLosses + 1 : 0;
+    // Once the pattern is known, each rare reading costs one handshake, and not three.
+    const counts = !hasCarriedData || this.idleLosses >= idleLossesBeforeRest;
+    this.idleLosses = wasIdle && counts ? this.idleLosses + 1 : 0;
   }
 
   /** Connections that keep ending before they are of any use must not be opened as fast as possible. */

@@ -8,16 +8,17 @@ import {
   wordsOfUplink,
 } from "../../resp/uplink-info.ts";
 import { writeText } from "../../terminal/visible.ts";
-import { type Forwarder, keysMax } from "./forwarder.ts";
+import { aboutKeys, type Findings, findingsOf, shownKey } from "./findings.ts";
+import type { Forwarder } from "./forwarder.ts";
 import type { Key } from "./key.ts";
+import { withoutScriptPlace } from "./messages.ts";
 import type { UplinkOptions } from "./options.ts";
 
 /** An item that was read less long ago is on its usual way. */
 const graceMs = 10_000;
-/** A key is failing from so many failures in a row. */
-const failuresMin = 2;
-const reasonLengthMax = 300;
-const shownKeyLengthMax = 80;
+const reasonLengthMax = 400;
+/** Of the different notices that wait for the log. */
+const noticesMax = 16;
 /** Between lines about losses, and about a new reason for the same state. */
 const logPauseMs = 60_000;
 
@@ -30,11 +31,21 @@ export class Reporter {
   private told: UplinkStanding | undefined;
   private toldMs = performance.now();
   private logged = { trouble: "", atMs: -Infinity, lost: 0, lostAtMs: -Infinity };
+  /** By text: the first key, and how often it has happened. */
+  private readonly notices = new Map<string, { readonly key: string; readonly count: number }>();
+  private loggedWarnings: readonly string[] = [];
+  private noticedMs = -Infinity;
 
   constructor(
     private readonly forwarder: Forwarder,
     private readonly options: UplinkOptions,
-  ) {}
+  ) {
+    forwarder.onNotice = ({ track }, text) => {
+      const { key = track.source.key, count = 0 } = this.notices.get(text) ?? {};
+      if (count > 0 || this.notices.size < noticesMax)
+        this.notices.set(text, { key, count: count + 1 });
+    };
+  }
 
   /** Must be called regularly. It is silent in the first moments, until there is something to say. */
   check(): void {
@@ -44,15 +55,17 @@ export class Reporter {
     const knowsCentre = centre.problem !== undefined || centre.isReached;
     const knowsSite = discovery.hasPassed || (site.problem ?? discovery.problem) !== undefined;
     if (this.state === undefined && !isDue && !(knowsCentre && knowsSite)) return;
-    const verdict = this.verdict(nowMs);
+    const findings = findingsOf(this.forwarder, this.options, nowMs);
+    const verdict = this.verdict(findings, nowMs);
     const before = this.state;
     // A proxy may close an idle connection, which is back at once. So it takes two checks to be offline.
     const wasCut = this.isCut;
     this.isCut = verdict.state === "offline";
     if (this.isCut && !wasCut && before !== undefined) return;
     if (verdict.state !== before) [this.state, this.sinceMs] = [verdict.state, nowMs];
-    const standing = this.standing(verdict, nowMs);
+    const standing = this.standing(verdict, findings, nowMs);
     this.log(standing, before, nowMs);
+    this.logNotices(findings.warnings.map(shortened), standing.reason, nowMs);
     if (verdict.state === before && !isDue && !this.isNews(standing)) return;
     this.toldMs = nowMs;
     void this.tell(standing);
@@ -60,7 +73,10 @@ export class Reporter {
 
   tellEnd(): Promise<unknown> {
     this.sinceMs = performance.now();
-    return this.tell(this.standing({ state: "stopped", reason: "it was stopped" }, this.sinceMs));
+    const findings = findingsOf(this.forwarder, this.options, this.sinceMs);
+    return this.tell(
+      this.standing({ state: "stopped", reason: "it was stopped" }, findings, this.sinceMs),
+    );
   }
 
   /** The figures of an uplink that is current change all the time, and can wait for the next report. */
@@ -68,7 +84,7 @@ export class Reporter {
     const { told } = this;
     if (told === undefined || reason !== told.reason || keys !== told.keys || lost !== told.lost)
       return true;
-    return waiting !== told.waiting && (state !== "current" || waiting === 0);
+    return waiting !== told.waiting && (state !== "current" || waiting === 0 || told.waiting === 0);
   }
 
   private async tell(standing: UplinkStanding): Promise<unknown> {
@@ -85,9 +101,8 @@ export class Reporter {
     return Promise.all(this.forwarder.site.primaries.map((peer) => peer.connection?.call(command)));
   }
 
-  private verdict(nowMs: number): Verdict {
+  private verdict({ troubles, warnings }: Findings, nowMs: number): Verdict {
     const { centre, site, discovery, keys } = this.forwarder;
-    const all = [...keys.values()];
     const siteProblem = site.problem ?? discovery.problem;
     const ofSite = siteProblem && `the site cannot be read: ${siteProblem}`;
     if (centre.problem !== undefined || !centre.isReached)
@@ -96,57 +111,55 @@ export class Reporter {
         [centre.problem ?? "no reply yet", ofSite].filter(Boolean).join("; "),
       );
     if (ofSite) return troubled("failing", ofSite);
-    const failing = all.filter((key) => this.troubleOf(key) !== undefined);
-    const [first] = failing;
-    if (first !== undefined) {
-      const others = failing.length > 1 ? `, and ${failing.length - 1} more` : "";
-      const name = first.track.source.key.slice(0, shownKeyLengthMax);
-      return troubled("failing", `${name}${others}: ${this.troubleOf(first)}`);
-    }
-    if (keys.size > keysMax) return troubled("failing", `more than ${keysMax} keys match`);
+    if (troubles[0] !== undefined) return troubled("failing", troubles[0]);
     const lateMs = nowMs - graceMs;
     const isBehind = ({ track, behindMs = nowMs }: Key): boolean =>
-      behindMs < lateMs || (this.state !== "current" && (track.hasBacklog || !track.isVerified));
-    return { state: !discovery.hasPassed || all.some(isBehind) ? "behind" : "current", reason: "" };
+      behindMs < lateMs ||
+      (this.state !== "current" && (track.hasBacklog || !track.copy.isVerified));
+    const state = !discovery.hasPassed || keys.values().some(isBehind) ? "behind" : "current";
+    return troubled(state, warnings[0] ?? "");
   }
 
-  private troubleOf({ failure, connection, centreSlot }: Key): string | undefined {
-    if (failure !== undefined && failure.count >= failuresMin)
-      return `at the ${failure.end}: ${failure.reason}`;
-    const { centre } = this.forwarder;
-    if (centre.problem !== undefined || (connection && !connection.loss)) return undefined;
-    return centre.peerFor(centreSlot)?.trouble;
-  }
-
-  private standing(verdict: Verdict, nowMs: number): UplinkStanding {
+  private standing(verdict: Verdict, findings: Findings, nowMs: number): UplinkStanding {
     const { keys, sent, line, ledger } = this.forwarder;
-    let [waiting, failing, behindMs] = [ledger.waiting, 0, nowMs];
+    let { waiting } = ledger;
+    let behindMs = nowMs;
     for (const key of keys.values()) {
       waiting += key.track.waiting;
-      if (this.troubleOf(key) !== undefined) failing++;
       behindMs = Math.min(behindMs, key.behindMs ?? nowMs);
     }
     return {
       ...verdict,
-      warnings: 0,
       state_seconds: Math.floor((nowMs - this.sinceMs) / 1000),
       lag_seconds: Math.floor((nowMs - behindMs) / 1000),
-      ...{
-        keys: keys.size,
-        failing_keys: failing,
-        waiting,
-        lost: ledger.lost,
-        sent,
-        sent_bytes: line.sentBytes,
-      },
+      keys: keys.size,
+      failing_keys: findings.failingKeys,
+      waiting,
+      lost: ledger.lost,
+      sent,
+      sent_bytes: line.sentBytes,
+      warnings: findings.warnings.length,
     };
+  }
+
+  /** The state has room for one reason. The log also gets the other warnings, once each. */
+  private logNotices(warnings: readonly string[], reason: string, nowMs: number): void {
+    if (nowMs < this.noticedMs + logPauseMs) return;
+    const lines = warnings.filter((each) => each !== reason && !this.loggedWarnings.includes(each));
+    for (const [text, { key, count }] of this.notices)
+      lines.push(shortened(aboutKeys(key, count, text)));
+    for (const line of lines) writeText(2, `Warning: ${line}.\n`);
+    if (lines.length > 0) this.noticedMs = nowMs;
+    this.loggedWarnings = warnings;
+    this.notices.clear();
   }
 
   private log(standing: UplinkStanding, before: Verdict["state"] | undefined, nowMs: number): void {
     const { state, reason, lost } = standing;
     const { logged } = this;
     // Each burst puts an uplink behind, so that is logged only on the way from trouble.
-    const trouble = state === "behind" && logged.trouble === "current" ? "current" : state + reason;
+    const isBurst = state === "behind" && logged.trouble.startsWith("current");
+    const trouble = (isBurst ? "current" : state) + reason;
     const isNew =
       trouble !== logged.trouble && (state !== before || nowMs > logged.atMs + logPauseMs);
     if (isNew) {
@@ -155,14 +168,16 @@ export class Reporter {
     }
     if (lost > logged.lost && nowMs > logged.lostAtMs + logPauseMs) {
       Object.assign(logged, { lost, lostAtMs: nowMs });
-      const key = printableUnicode(this.forwarder.ledger.lossyKey.slice(0, shownKeyLengthMax));
+      const key = printableUnicode(shownKey(this.forwarder.ledger.lossyKey));
       writeText(2, `So far, ${lost} entries and samples were lost unsent, the last of ${key}.\n`);
     }
   }
 }
 
 function troubled(state: Verdict["state"], reason: string): Verdict {
-  // An error in a script ends with its place, which tells a user nothing.
-  const short = reason.replace(/\.? script: \w+, on @.*/, "").replace(/\.$/, "");
-  return { state, reason: printableUnicode(short.slice(0, reasonLengthMax)) };
+  return { state, reason: shortened(reason) };
+}
+
+function shortened(reason: string): string {
+  return printableUnicode(withoutScriptPlace(reason).slice(0, reasonLengthMax));
 }

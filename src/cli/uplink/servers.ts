@@ -61,12 +61,6 @@ export abstract class Servers implements PeerOwner {
     return peer;
   }
 
-  /** Returns one of the slots that `peer` owns, or undefined for a single server. */
-  slotOf(peer: Peer): number | undefined {
-    const slot = this.owners.indexOf(peer);
-    return slot < 0 ? undefined : slot;
-  }
-
   /** Learns from an error of `peer`. */
   note(peer: Peer, { type, text }: Reply): void {
     if (type !== "error") return;

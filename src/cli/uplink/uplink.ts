@@ -1,12 +1,10 @@
 /** `atoll uplink`: sends streams and time series to a centre, until it is stopped. `src/uplink/` has the protocol. */
 import { messageOf } from "../../base/attempt.ts";
-import { printableUnicode } from "../../base/printable.ts";
 import { compileHostCode } from "../../io/process/compiler-policy.ts";
-import { poll } from "../../remote/poll.ts";
 import { unstartedUplink, uplinkReportMs } from "../../resp/uplink-info.ts";
 import { writeText } from "../../terminal/visible.ts";
 import { reportError } from "../shared/own-options.ts";
-import { openEnds } from "./ends.ts";
+import { check } from "./check.ts";
 import { Forwarder } from "./forwarder.ts";
 import { passwordVariable, readUplinkOptions, type UplinkOptions } from "./options.ts";
 import { Reporter } from "./reporter.ts";
@@ -17,23 +15,22 @@ Sends the streams and time series of a server or a cluster to a centre: each ent
 also after the line or either end has failed. It runs until it is stopped. The centre is Redis,
 Valkey or Atoll, single or a cluster. With redis:// there is no TLS.
 
-  --keys PATTERN               which keys, such as 'readings:*'; may be repeated
+  --keys PATTERN               which keys, such as 'readings:*'; repeat it for each pattern
   --prefix PREFIX              begins their names at the centre, such as plant7:
   --centre-user NAME           the site's user at the centre (default: default)
   --centre-password-file FILE  or the variable ${passwordVariable}
   --centre-cacert FILE         the centre's authority (default: those of the system)
   --centre-cert FILE, --centre-key FILE   if the centre asks for a certificate
   --rate BYTES                 send at most so much in a second, such as 20kb (default: no limit)
-  --interval TIME              look for new data so often (default 5s)
+  --interval TIME              send new data this often (default 5s)
   --timeout TIME               connect again after so long without a reply (default 60s)
   --db N                       the site's database (default 0)
-  --check                      only test the connection to the centre, and the login
+  --check                      only test the login at the centre, and that the user can write
   --progress                   print the state as lines of JSON, instead of telling the site's nodes
   -a PASSWORD, --user NAME, --secret-file FILE, --tls ...   log in at the site, as atoll cli does
 `;
 
 const endWithinMs = 1000;
-const checkEveryMs = 20;
 
 /** Returns an exit code, or undefined while it runs. */
 export async function uplink(argv: readonly string[]): Promise<number | undefined> {
@@ -55,23 +52,6 @@ export async function uplink(argv: readonly string[]): Promise<number | undefine
   if (options.isCheck) return check(options);
   run(options);
   return undefined;
-}
-
-/** A cluster may answer at its first address, and name only nodes that cannot be reached. So this waits for a primary. */
-async function check(options: UplinkOptions): Promise<number> {
-  const servers = openEnds(options, () => undefined).centre;
-  let hasSlots = false;
-  void servers.refresh().then(() => {
-    hasSlots = true;
-  });
-  const isReached = (): boolean =>
-    hasSlots && servers.primaries.some(({ connection }) => connection);
-  // The attempts have their own timeouts.
-  await poll(async () => servers.problem !== undefined || isReached(), Infinity, checkEveryMs);
-  if (servers.problem !== undefined)
-    return reportError("uplink", printableUnicode(servers.problem));
-  writeText(1, "The centre accepts the login.\n");
-  return 0;
 }
 
 function run(options: UplinkOptions): void {

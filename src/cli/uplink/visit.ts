@@ -1,14 +1,15 @@
 /** Runs the commands of a visit at the site, all on one connection. */
-import type { Outcome } from "../../uplink/track.ts";
+import type { Outcome, Visit } from "../../uplink/track.ts";
 import type { Key } from "./key.ts";
 import type { Servers } from "./servers.ts";
 
-export async function performVisit(key: Key, site: Servers, hasRoom: boolean): Promise<Outcome> {
+export async function performVisit(key: Key, site: Servers, visit: Visit): Promise<Outcome> {
   const peer = site.peerFor(key.siteSlot);
   const connection = peer?.connection;
   const broken = (): Outcome => ({ kind: "refused", reason: peer?.problem ?? "no node answers" });
   if (peer === undefined || connection === undefined) return broken();
-  const visit = key.track.visit(hasRoom);
+  if (connection !== key.siteConnection) key.track.onNewSiteConnection();
+  key.siteConnection = connection;
   for (let step = visit.next(); ; ) {
     if (step.done) return step.value;
     const isAlone = step.value.length === 1;
@@ -16,10 +17,11 @@ export async function performVisit(key: Key, site: Servers, hasRoom: boolean): P
     const outcomes = await Promise.all(commands.map((command) => connection.call(command)));
     const replies = outcomes.filter((reply) => reply !== undefined);
     const error = replies.find(({ type }) => type === "error");
-    if (error !== undefined) site.note(peer, error);
-    // Such a transaction has not run.
-    if (error !== undefined && !isAlone) return { kind: "refused", reason: error.text };
-    if (replies.length < commands.length) return broken();
-    step = visit.next(isAlone ? replies : replies.at(-1)!.items);
+    if (error !== undefined) {
+      site.note(peer, error);
+      // A transaction with such an error has not run.
+      step = visit.next([error]);
+    } else if (replies.length < commands.length) return broken();
+    else step = visit.next(isAlone ? replies : replies.at(-1)!.items);
   }
 }

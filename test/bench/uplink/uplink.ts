@@ -151,6 +151,24 @@ async function idle(rig: Rig): Promise<Row[]> {
   return [["1000 idle streams", figure, verdict(kb < 1000, "1 MB")]];
 }
 
+/** Each reading is a batch of its own. The time includes one heartbeat. */
+async function slowSensor(rig: Rig): Promise<Row[]> {
+  const { line, site, centre, start } = await rig.farApart(300);
+  await fill(site, "samples", 1, 1);
+  start();
+  await untilAllHave(centre, "samples", 1, 1);
+  await elapse(2000);
+  const before = await line.bytes();
+  const readings = 12;
+  for (let count = 1; count <= readings; count++) {
+    await fill(site, "samples", 1, 1, 10 * count);
+    await elapse(10_000);
+  }
+  const after = await line.bytes();
+  const each = (way: "sent" | "received") => Math.round((after[way] - before[way]) / readings);
+  return [["one sample every 10 s", `${each("sent")} bytes up, ${each("received")} down`, ""]];
+}
+
 /** A day in fast motion: each round finds the readings of five seconds. */
 async function outage(rig: Rig): Promise<Row[]> {
   const [site, centre] = [await rig.server(), await rig.server()];
@@ -239,6 +257,7 @@ const MEASUREMENTS: Readonly<Record<string, (rig: Rig) => Promise<Row[]>>> = {
   "backlog: series": (rig) => backlog(rig, "samples", SENSORS, 300),
   "backlog: 600 ms each way": (rig) => backlog(rig, "entries", SENSORS, 600),
   idle,
+  "slow sensor": slowSensor,
   outage,
   "cost: site, entries": (rig) => cost(rig, "entries", true),
   "cost: site, samples": (rig) => cost(rig, "samples", true),

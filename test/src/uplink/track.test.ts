@@ -1,164 +1,23 @@
-/** The protocol between two real servers, with the test as its line: it loses, delays and repeats what a track sends. */
-import { afterAll, beforeAll, describe, expect, test } from "bun:test";
+import { describe, expect, test } from "bun:test";
 import { Prng } from "../../../src/base/prng.ts";
-import { RespClient } from "../../../src/remote/resp-client.ts";
-import type { Reply } from "../../../src/resp/reply.ts";
-import { scripts } from "../../../src/uplink/centre.ts";
-import { Ledger, searchesToWait } from "../../../src/uplink/ledger.ts";
 import { stampsMax } from "../../../src/uplink/marks.ts";
-import { SeriesSource } from "../../../src/uplink/series.ts";
-import { StreamSource } from "../../../src/uplink/stream.ts";
-import { type Batch, Track } from "../../../src/uplink/track.ts";
+import type { Batch } from "../../../src/uplink/track.ts";
 import { effort, orSoak } from "../../support/effort.ts";
 import { testSeed } from "../../support/seed.ts";
-import { startServer, type TestServer } from "../../support/server.ts";
-import { type Call, entriesOf, PREFIX, samplesOf } from "../../support/uplink.ts";
+import { entriesOf, PREFIX, samplesOf } from "../../support/uplink.ts";
+import {
+  add,
+  centre,
+  centreCopy,
+  counting,
+  Sender,
+  site,
+  siteCopy,
+  useServers,
+  valuesAt,
+} from "./sender.ts";
 
-let servers: TestServer[];
-let siteLink: RespClient;
-let centreLink: RespClient;
-let site: Call;
-let centre: Call;
-const closers: (() => void)[] = [];
-
-beforeAll(async () => {
-  servers = await Promise.all([0, 1].map(() => startServer({ args: ["--save", ""] })));
-  const links = await Promise.all(
-    servers.map(({ port }) => RespClient.connect({ host: "127.0.0.1", port, timeoutMs: 60_000 })),
-  );
-  const clients = await Promise.all(servers.map((server) => server.connect()));
-  [siteLink, centreLink] = links as [RespClient, RespClient];
-  [site, centre] = clients.map((client): Call => client.must.bind(client)) as [Call, Call];
-  closers.push(...[...links, ...clients].map((each) => () => each.close()));
-});
-afterAll(async () => {
-  for (const close of closers) close();
-  await Promise.all(servers.map((server) => server.stop()));
-});
-
-let names = 0;
-
-/** One process of an uplink, for one key. */
-class Sender {
-  readonly track: Track;
-  /** Batches that have not reached the centre yet. */
-  flying: Batch[] = [];
-  sent = 0;
-  refusal = "";
-
-  constructor(
-    key: string,
-    type: "stream" | "series",
-    isNew = false,
-    readonly ledger = new Ledger(),
-  ) {
-    const source =
-      type === "stream" ? new StreamSource(key, PREFIX) : new SeriesSource(key, PREFIX);
-    const options = {
-      prefix: PREFIX,
-      batchBytes: 200,
-      randomName: () => `n${++names}`,
-      ledger,
-    };
-    this.track = new Track(source, options, isNew);
-  }
-
-  get waiting() {
-    return this.track.waiting + this.ledger.waiting;
-  }
-
-  get lost() {
-    return this.ledger.lost;
-  }
-
-  /** Ends the wait for keys that are gone. */
-  search() {
-    for (let left = searchesToWait; left > 0; left--) this.ledger.onSearch();
-    return this;
-  }
-
-  /** Looks without a line, also at a quiet stream. */
-  async look() {
-    this.cut();
-    for (let left = 14; left > 0; left--) await this.visit();
-    return this;
-  }
-
-  /** `between` runs before each step at the site. */
-  async visit(between?: () => Promise<unknown>) {
-    const visit = this.track.visit(true);
-    for (let step = visit.next(); ; ) {
-      if (step.done) {
-        if (step.value.kind === "send") this.flying.push(step.value.batch);
-        return step.value.kind;
-      }
-      await between?.();
-      const replies = await Promise.all(step.value.map((command) => siteLink.send(command)));
-      step = visit.next(replies);
-    }
-  }
-
-  async ask() {
-    while (!this.track.isVerified)
-      this.track.onAnswer(await centreLink.send(this.track.question()));
-  }
-
-  arrive(batch: Batch): Promise<Reply> {
-    this.sent += batch.items;
-    return centreLink.send(["EVAL", scripts[this.track.source.type], "2", ...batch.words]);
-  }
-
-  async deliver(count = Infinity) {
-    for (const batch of this.flying.splice(0, count)) {
-      const verdict = this.track.onReply(batch, await this.arrive(batch));
-      if (verdict.kind === "refused") this.refusal = verdict.reason;
-    }
-  }
-
-  /** A new connection. Returns what was under way on the old one. */
-  cut() {
-    this.track.doubt();
-    return this.flying.splice(0);
-  }
-
-  /** Runs until two visits in a row find nothing. */
-  async settle() {
-    await this.deliver();
-    this.track.doubt();
-    for (let rests = 0, turns = 0; rests < 13; turns++) {
-      if (turns > 5000) throw new Error(`it does not settle: ${this.refusal}`);
-      await this.ask();
-      const kind = await this.visit();
-      rests = kind === "rest" || kind === "gone" ? rests + 1 : 0;
-      await this.deliver();
-    }
-    return this.search();
-  }
-}
-
-/** Returns a function that puts these keys back as they are now. */
-async function copyOf(server: TestServer, ...keys: string[]) {
-  const client = await server.connect({ binary: true });
-  closers.push(() => client.close());
-  const dumps = await Promise.all(keys.map((key) => client.must("DUMP", key)));
-  return async () => {
-    for (const [at, key] of keys.entries()) {
-      await client.must("DEL", key);
-      if (dumps[at] !== null) await client.must("RESTORE", key, 0, dumps[at] as Uint8Array);
-    }
-  };
-}
-const siteCopy = (key: string) => copyOf(servers[0]!, key);
-const centreCopy = ({ track }: Sender) =>
-  copyOf(servers[1]!, PREFIX + track.source.key, track.stateKey);
-
-async function add(key: string, from: number, to: number, value = (n: number) => `${n}`) {
-  for (let n = from; n <= to; n++) await site("XADD", key, `${n}-0`, "v", value(n));
-}
-const valuesAt = async (key: string) =>
-  (await entriesOf(centre, PREFIX + key)).map(([, words]) => words.slice(2));
-const counting = (from: number, to: number) =>
-  Array.from({ length: to - from + 1 }, (_, at) => `${from + at}`);
+useServers();
 
 /** Of six entries, the first stays pending, and the last stays, too. */
 async function trimAcked(key: string) {
@@ -443,7 +302,7 @@ describe("a stream", () => {
       await sender.visit();
       await sender.deliver();
     }
-    expect(sender.refusal).toContain("unpack");
+    expect(sender.refusal).toContain("the entry 6-0 has more than 3950 fields");
     expect(await valuesAt("wide")).toEqual(counting(0, 5));
   });
 
@@ -468,7 +327,7 @@ describe("a stream", () => {
   test("is not repeated when the centre has evicted only its cursor", async () => {
     await add("evicted", 1, 30);
     const sender = await new Sender("evicted", "stream", true).settle();
-    await centre("DEL", sender.track.stateKey);
+    await centre("DEL", sender.track.copy.stateKey);
     await add("evicted", 31, 32);
     await sender.settle();
     expect(await valuesAt("evicted")).toEqual(counting(1, 32));
@@ -530,7 +389,7 @@ describe("a stream", () => {
     expect(await site("XINFO", "CONSUMERS", "restarts", `atoll-uplink:${PREFIX}`)).toHaveLength(
       stampsMax,
     );
-    expect(await centre("HLEN", sender.track.stateKey)).toBe(2 * stampsMax + 1);
+    expect(await centre("HLEN", sender.track.copy.stateKey)).toBe(2 * stampsMax + 1);
     await restore();
     await sender.settle();
     expect(await valuesAt("restarts")).toEqual(counting(1, 40));
@@ -554,6 +413,7 @@ describe("a series", () => {
     const info = (await centre("TS.INFO", `${PREFIX}bits`)) as unknown[];
     expect(info[info.indexOf("labels") + 1]).toEqual([
       ["room", "hall"],
+      ["uplink_", "other"],
       ["uplink", PREFIX],
     ]);
     expect(info[info.indexOf("retentionTime") + 1]).toBe(0);
@@ -616,7 +476,7 @@ describe("a series", () => {
     await site("TS.CREATE", "masked", "RETENTION", 100);
     await put("masked", [10, 11, 12, 13]);
     await new Sender("masked", "series").settle();
-    await put("masked", [10, 13, 14, 15], 2);
+    await put("masked", [10, 11, 12, 13, 14, 15], 2);
     const sender = new Sender("masked", "series");
     await sender.ask();
     while (sender.flying.length === 0) await sender.visit();
@@ -670,6 +530,22 @@ describe("a series", () => {
     await expectEqual("joined");
   });
 
+  test("sends only the late samples, however far apart, also through restarts", async () => {
+    await put(
+      "apart",
+      counting(1, 200).map((n) => 10 * Number(n)),
+    );
+    await new Sender("apart", "series").settle();
+    await put("apart", [15, 1005, 1985]);
+    const first = new Sender("apart", "series");
+    await first.ask();
+    while (first.flying.length === 0) await first.visit();
+    await first.deliver();
+    const second = await new Sender("apart", "series").settle();
+    await expectEqual("apart");
+    expect([first.sent, second.sent, second.lost]).toEqual([1, 2, 0]);
+  });
+
   test("moves on while every reading finds another late sample", async () => {
     await put("restless", [5000]);
     const sender = await new Sender("restless", "series").settle();
@@ -718,6 +594,7 @@ describe("a series", () => {
     await put("short", [114, 115], 2);
     expect((await sender.settle()).lost).toBe(5);
     expect([...(await samplesOf(centre, `${PREFIX}short`)).keys()]).toEqual([120, 121, 122]);
+    expect((await new Sender("short", "series").settle()).lost).toBe(5);
   });
 });
 

@@ -1,8 +1,8 @@
 import { expect, test } from "bun:test";
 import { keyHashSlot } from "../../../src/base/hash-slot.ts";
-import { stateKeyOf } from "../../../src/uplink/centre.ts";
 import { goneMax, Ledger, searchesToWait } from "../../../src/uplink/ledger.ts";
 import { parseMark, parseStamp, startOf, surplusOf } from "../../../src/uplink/marks.ts";
+import { stampsKeyOf, stateKeyOf, streamOfStampsKey } from "../../../src/uplink/names.ts";
 import {
   centreProblem,
   parseCentre,
@@ -31,6 +31,9 @@ test("the hash of a key has the prefix and the key's slot, and no two keys share
     expect(names.map(keyHashSlot)).toEqual(keys.map((key) => keyHashSlot(prefix + key)));
     expect(names.filter((name) => !name.startsWith(prefix))).toEqual([]);
     expect(new Set(names).size).toBe(keys.length);
+    const atSite = keys.map((key) => stampsKeyOf(prefix, key));
+    expect(atSite.map(keyHashSlot)).toEqual(keys.map(keyHashSlot));
+    expect(atSite.map((name) => streamOfStampsKey(prefix, name))).toEqual(keys);
   }
   expect(stateKeyOf("plant7:", "r:1")).toBe("plant7:atoll-uplink:{plant7:r:1}");
 });
@@ -79,36 +82,15 @@ test("old stamps are thinned out, but not the first, the last, or the one in use
   expect(numbers.filter((number) => number > 500 && number < 990).length).toBeGreaterThan(2);
 });
 
-test("the ledger remembers a bounded number of keys that are gone, and only those with losses", () => {
+test("the ledger waits for a bounded number of keys that are gone, and counts the backlogs of all", () => {
   const ledger = new Ledger();
-  const claim = (number) => ledger.claim("k", [parseStamp(`${number}.a`, "0:1:1:1:0")!]);
-  const accounts = Array.from({ length: goneMax + 2 }, (_, number) => {
-    const account = Object.assign(claim(number), { lost: number === 5 ? 0 : 1, unsent: 1 });
-    ledger.release(account, 0);
-    return account;
-  });
-  expect([ledger.waiting, ledger.lost]).toEqual([goneMax, 2]);
+  for (let number = 0; number < 3 * goneMax; number++) {
+    const look = { added: 1, last: 1n, stamps: [parseStamp(`${number}.a`, "0:1:1:1:0")] };
+    ledger.close(Object.assign(ledger.open("k", look), { unsent: 1 }));
+  }
+  expect(ledger.waiting).toBeLessThanOrEqual(goneMax);
   for (let left = searchesToWait; left > 0; left--) ledger.onSearch();
-  expect([0, 1, 5, 6].map((number) => claim(number) === accounts[number])).toEqual([
-    false,
-    true,
-    false,
-    true,
-  ]);
-});
-
-test("a key that has returned is not among those that the ledger may forget", () => {
-  const ledger = new Ledger();
-  const claim = (number) => ledger.claim("k", [parseStamp(`${number}.a`, "0:1:1:1:0")!]);
-  const close = (count, first) => {
-    for (let at = 0; at < count; at++)
-      ledger.release(Object.assign(claim(first + at), { lost: 1 }), 0);
-    for (let left = searchesToWait; left > 0; left--) ledger.onSearch();
-  };
-  close(1, 0);
-  claim(0);
-  close(goneMax + 1, 1);
-  expect(claim(0).lost).toBe(1);
+  expect([ledger.waiting, ledger.lost]).toEqual([0, 3 * goneMax]);
 });
 
 test("a centre's URL has a port and a database, but never a password", () => {

@@ -80,7 +80,7 @@ test.each([true, false])(
     };
     expect((await redirected(stranger)).trouble).toContain("does not belong");
     const peer = await redirected(member);
-    expect([peer.isReached, centre.slotOf(peer)]).toEqual([true, 100]);
+    expect([peer.isReached, centre.peerFor(100) === peer]).toEqual([true, true]);
   },
 );
 

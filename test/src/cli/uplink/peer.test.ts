@@ -58,21 +58,21 @@ test("after two idle connections have ended, the peer rests for 2 to 30 timeouts
     expect(peer.isResting).toBe(false);
   }
   expect(server.commands).toEqual(["CLIENT", "CLUSTER", ...Array(7).fill("CLIENT")]);
-  expect(centre.slotOf(peer)).toBeUndefined();
 });
 
 test("data ends a rest, and a centre that is down is then reported", async () => {
   await using rig = new Rig();
   const { server, centre, peer, cutWhenIdle } = await connected(rig);
-  await cutWhenIdle();
-  await cutWhenIdle();
-  peer.wake();
-  await until(() => peer.connection !== undefined);
   peer.connection.hasCarriedData = true;
   for (const rests of [false, false, true]) {
     await cutWhenIdle();
     expect(peer.isResting).toBe(rests);
   }
+  peer.wake();
+  await until(() => peer.connection !== undefined);
+  peer.connection.hasCarriedData = true;
+  await cutWhenIdle();
+  expect(peer.isResting).toBe(true);
   server.answer = hangingUp;
   peer.wake();
   await until(() => centre.problem !== undefined);

@@ -8,72 +8,27 @@ import { Prng } from "../../../../src/base/prng.ts";
 import { TestCluster, useExecutable } from "../../../support/cluster/cluster.ts";
 import { orSoak } from "../../../support/effort.ts";
 import { testWithLater } from "../../../support/later-servers.ts";
-import { scaled } from "../../../support/machine-speed.ts";
-import { freePort } from "../../../support/ports.ts";
-import type { Argument, RespClient } from "../../../support/resp-client.ts";
+import type { Argument } from "../../../support/resp-client.ts";
 import { testSeed } from "../../../support/seed.ts";
-import {
-  type ServerOptions,
-  startServer,
-  type TestServer,
-  until,
-} from "../../../support/server.ts";
+import { until } from "../../../support/server.ts";
 import { expectAtLeast, randomMoment } from "../../../support/time.ts";
 import {
   type Call,
   entriesOf,
-  FaultyLine,
   PREFIX,
   samplesOf,
-  TestUplink,
+  type TestUplink,
 } from "../../../support/uplink.ts";
+import { End, endAll, ends, lineTo, startUplink } from "./tool-rig.ts";
 
 await useExecutable();
+afterEach(endAll);
 
 const FAULTS = orSoak(16, 200);
 const KEYS = 10;
 /** For each key, before each fault. */
 const ITEMS = orSoak(100, 500);
 const LONG_MS = orSoak(120_000, 1_800_000);
-const QUICK = ["--timeout", `${scaled(500)}ms`];
-
-const ends: (() => unknown)[] = [];
-afterEach(async () => {
-  for (const end of ends.splice(0).reverse()) await end();
-});
-
-/** A server that keeps its port and its files. */
-class End {
-  readonly port = freePort();
-  readonly directory = mkdtempSync(join(tmpdir(), "atoll-uplink-"));
-  server!: TestServer;
-  client!: RespClient;
-  readonly call: Call = (...args) => this.client.must(...args);
-
-  constructor(private readonly options: ServerOptions = {}) {
-    ends.push(async () => {
-      await this.kill();
-      rmSync(this.directory, { recursive: true });
-    });
-  }
-
-  async start() {
-    const { port, directory } = this;
-    this.server = await startServer({ args: ["--save", ""], ...this.options, port, directory });
-    this.client = await this.server.connect();
-    return this;
-  }
-
-  async kill() {
-    this.client.close();
-    await this.server.signal("SIGKILL");
-  }
-
-  async restart() {
-    await this.kill();
-    await this.start();
-  }
-}
 
 const withFile = { args: ["--save", "", "--appendonly", "yes"] };
 
@@ -124,18 +79,6 @@ class Application {
     }
     await uplink.untilReported({ state: "current", lost: 0, waiting: 0 }, LONG_MS);
   }
-}
-
-function startUplink(site: End, url: string, ...args: string[]) {
-  const uplink = new TestUplink(site.port, url, [...QUICK, ...args]);
-  ends.push(() => uplink.kill());
-  return uplink;
-}
-
-function lineTo(port: number) {
-  const line = new FaultyLine(port);
-  ends.push(() => line.close());
-  return line;
 }
 
 test(

@@ -13,7 +13,7 @@ import {
   TestUplink,
 } from "../../../support/uplink.ts";
 
-/** The rule that the guide gives a site's user. */
+/** The rule that the guide of release 0.3.0 gives a site's user. */
 const RIGHTS = `~${PREFIX}* +eval +evalsha +exists +hget +hgetall +hset +hdel +xadd +xinfo +xrange +ts.add +ping +cluster|slots +client|setname`;
 
 const authority = new TestAuthority();
@@ -118,7 +118,7 @@ test("it refuses a certificate of another authority or for another name, and a w
       "--keys",
       "*",
       "--prefix",
-      "p:",
+      PREFIX,
     ];
     const env = { ATOLL_UPLINK_PASSWORD: password };
     const run = await runProgram([...atollCommand(), "uplink", ...words, "--check", ...args], {
@@ -241,7 +241,7 @@ test("while the line is full, the figures still follow the site", async () => {
   line.stall();
   const before = line.bytesUp;
   await site("XADD", "r:large", "*", "v", "x".repeat(300_000));
-  await until(() => line.bytesUp > before + 300_000);
+  await until(() => line.bytesUp > before + 256 * 1024);
   await add("r:other", 9, "MAXLEN", 2);
   await uplink.untilReported({ lost: 7 });
 });
@@ -265,14 +265,38 @@ test("without --progress it tells the site's node, also that it has stopped", as
   expect(await site("INFO", "uplink")).toContain("uplink_state:stopped");
 });
 
-test("an entry for which the centre closes the connection stops only its own stream", async () => {
+test("an entry that is too long for one request to the centre arrives in parts", async () => {
   await centre("CONFIG", "SET", "proto-max-bulk-len", "1mb");
   ends.push(() => centre("CONFIG", "SET", "proto-max-bulk-len", "512mb"));
-  await site("XADD", "r:huge", "*", "v", "x".repeat(8 << 20));
-  const uplink = start(newLine().url);
-  await uplink.untilReported({ state: "failing", failing_keys: 1, waiting: 1 });
+  await site("XADD", "r:huge", "*", "v", "x".repeat(1_200_000));
   await add("r:small", 3);
-  await untilArrived("r:small");
+  const line = newLine();
+  start(line.url);
+  for (const key of ["r:small", "r:huge"]) await untilArrived(key);
+  expect([line.connections, line.bytesUp < 1_250_000]).toEqual([1, true]);
+});
+
+test("--check fails for a centre that would refuse the data, and warns of one that evicts", async () => {
+  const check = async (...args: string[]) => {
+    const url = `redis://127.0.0.1:${servers[1]!.port}`;
+    const run = await tool(
+      "127.0.0.1:1",
+      url,
+      "--keys=r:*",
+      `--prefix=${PREFIX}`,
+      "--check",
+      ...args,
+    );
+    return `${run.code} ${run.errors}`;
+  };
+  await centre("ACL", "SETUSER", "reader", "on", "nopass", ...RIGHTS.split(" "), "-xadd");
+  expect(await check("--centre-user=reader")).toMatch(/^1 .*may not run XADD for plant7:r:1/);
+  await centre("REPLICAOF", "127.0.0.1", freePort());
+  expect(await check().finally(() => centre("REPLICAOF", "NO", "ONE"))).toMatch(/^1 .*READONLY/);
+  await centre("CONFIG", "SET", "maxmemory-policy", "allkeys-lru");
+  ends.push(() => centre("CONFIG", "SET", "maxmemory-policy", "noeviction"));
+  expect(await check()).toMatch(/^0 Warning: .*allkeys-lru/);
+  expect(await centre("DBSIZE")).toBe(0);
 });
 
 test("a series that is replaced by a stream is forgotten", async () => {

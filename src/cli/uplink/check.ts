@@ -1,0 +1,89 @@
+/** `atoll uplink --check`: tests whether the centre would take the site's data. */
+import { addressText } from "../../base/address.ts";
+import { keyHashSlot } from "../../base/hash-slot.ts";
+import { printableUnicode } from "../../base/printable.ts";
+import { poll } from "../../remote/poll.ts";
+import type { Reply } from "../../resp/reply.ts";
+import { writeText } from "../../terminal/visible.ts";
+import { rightsScript } from "../../uplink/centre.ts";
+import { stateKeyOf } from "../../uplink/names.ts";
+import { reportError } from "../shared/own-options.ts";
+import { openEnds } from "./ends.ts";
+import { evictsAnyKey, reasons, withoutScriptPlace } from "./messages.ts";
+import type { UplinkOptions } from "./options.ts";
+import type { Peer } from "./peer.ts";
+import type { Servers } from "./servers.ts";
+
+const pollEveryMs = 20;
+/** Made-up names for each pattern. They reach every node that has a share of the slots worth mentioning. */
+const namesPerPattern = 1000;
+
+const seriesWarnings: Readonly<Record<string, string>> = {
+  absent: "the centre has no time series, so only streams can be sent",
+  denied: "the user may not run TS.ADD, so only streams can be sent",
+};
+
+/** Returns the exit code. */
+export async function check(options: UplinkOptions): Promise<number> {
+  const { centre } = openEnds(options, () => undefined);
+  const warnings = new Set<string>();
+  let hasSlots = false;
+  void centre.refresh().then(() => {
+    hasSlots = true;
+  });
+  // The attempts have their own timeouts.
+  await poll(async () => centre.problem !== undefined || hasSlots, Infinity, pollEveryMs);
+  let { problem } = centre;
+  for (const pattern of problem === undefined ? options.patterns : []) {
+    for (const key of examplesOf(pattern, options.prefix, centre))
+      problem ??= await tryKey(centre, options.prefix, key, warnings);
+  }
+  if (problem !== undefined) return reportError("uplink", printableUnicode(problem));
+  for (const warning of warnings) writeText(2, `Warning: ${printableUnicode(warning)}.\n`);
+  writeText(1, "The centre accepts the login.\n");
+  return 0;
+}
+
+/** Returns a key that matches the pattern for each node that such keys go to. */
+function examplesOf(pattern: string, prefix: string, centre: Servers): Iterable<string> {
+  const examples = new Map<Peer | undefined, string>();
+  for (let number = namesPerPattern; number > 0; number--) {
+    const key = pattern.replace(
+      /\\(.)|\[([^^\]])[^\]]*\]|\[[^\]]*\]|[*?]/gs,
+      (whole, escaped?: string, first?: string) =>
+        escaped ?? first ?? (whole === "*" ? `${number}` : "_"),
+    );
+    examples.set(centre.peerFor(keyHashSlot(prefix + key)), key);
+  }
+  return examples.values();
+}
+
+/** Returns a problem. */
+async function tryKey(
+  centre: Servers,
+  prefix: string,
+  key: string,
+  warnings: Set<string>,
+): Promise<string | undefined> {
+  const keys = [prefix + key, stateKeyOf(prefix, key)];
+  let peer: Peer;
+  let reply: Reply | undefined;
+  let redirections = 0;
+  do {
+    peer = centre.peerFor(keyHashSlot(prefix + key))!;
+    await peer.open();
+    reply = await peer.connection?.call(["EVAL", rightsScript, "2", ...keys]);
+    if (reply === undefined) return peer.problem;
+    centre.note(peer, reply);
+  } while (reply.text.startsWith("MOVED") && redirections++ === 0);
+  const node = addressText(peer.address);
+  const [denied, series, policy] = reply.items;
+  if (!denied || !series || !policy)
+    return `${node} refuses to write ${keys[0]}: ${withoutScriptPlace(reply.text)}`;
+  if (denied.items.length > 0)
+    return `${node}: the user may not run ${denied.items.map(({ text }) => text).join(", ")} for ${keys[0]}`;
+  const ofSeries = seriesWarnings[series.text];
+  if (ofSeries !== undefined) warnings.add(ofSeries);
+  if (evictsAnyKey(policy.text)) warnings.add(reasons.policy(policy.text));
+  return undefined;
+}

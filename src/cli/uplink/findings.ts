@@ -1,0 +1,69 @@
+/** Collects what is wrong with an uplink. A trouble makes its state `failing`. A warning is shown beside any state. */
+import { addressText } from "../../base/address.ts";
+import { type Forwarder, keysMax } from "./forwarder.ts";
+import type { Key } from "./key.ts";
+import { evictsAnyKey, isList, reasons } from "./messages.ts";
+import type { UplinkOptions } from "./options.ts";
+import type { Servers } from "./servers.ts";
+
+/** A key is failing from this many failures in a row. */
+const failuresMin = 2;
+const shownKeyLengthMax = 80;
+
+export interface Findings {
+  /** The most important comes first. All keys share one message. */
+  readonly troubles: readonly string[];
+  readonly warnings: readonly string[];
+  readonly failingKeys: number;
+}
+
+export function findingsOf(forwarder: Forwarder, options: UplinkOptions, nowMs: number): Findings {
+  const { centre, discovery, verifier } = forwarder;
+  const keys = [...forwarder.keys.values()];
+  const about = (reasonOf: (key: Key) => string | false | undefined): string[] => {
+    const found = keys.filter(reasonOf);
+    const [first] = found;
+    return first ? [aboutKeys(first.track.source.key, found.length, `${reasonOf(first)}`)] : [];
+  };
+  const unmatched = discovery.hasPassed ? [...discovery.unmatched] : [];
+  const [looped] = discovery.looped;
+  const policy = verifier.policies.find(evictsAnyKey);
+  const isSameServer = addressText(options.site.address) === addressText(options.centre.address);
+  const troubles = [
+    ...about((key) => troubleOf(key, centre, nowMs)),
+    ...(keys.length > keysMax ? [`more than ${keysMax} keys match`] : []),
+    ...unmatched.filter(isList).map(reasons.unmatched),
+  ];
+  const warnings = [
+    ...about(({ track: { stamps } }) => stamps.refusal && reasons.unsaved(stamps.refusal)),
+    ...about(({ track: { copy } }) => copy.renumberedTo && reasons.renumbered(copy)),
+    ...about(
+      ({ erasures }) =>
+        erasures && erasures.count > 1 && nowMs < erasures.untilMs && reasons.erased,
+    ),
+    ...(policy === undefined ? [] : [reasons.policy(policy)]),
+    ...(isSameServer ? [reasons.sameServer] : []),
+    ...(looped === undefined ? [] : [aboutKeys(looped, discovery.looped.size, reasons.loop)]),
+    ...about(({ track }) => track.source.place === "denied" && reasons.visibleGroup),
+    ...unmatched.filter((pattern) => !isList(pattern)).map(reasons.unmatched),
+  ];
+  const failingKeys = troubles.length && keys.filter((key) => troubleOf(key, centre, nowMs)).length;
+  return { troubles, warnings, failingKeys };
+}
+
+export function aboutKeys(first: string, count: number, reason: string): string {
+  return `${shownKey(first)}${count > 1 ? `, and ${count - 1} more` : ""}: ${reason}`;
+}
+
+export function shownKey(name: string): string {
+  return name.slice(0, shownKeyLengthMax);
+}
+
+function troubleOf(key: Key, centre: Servers, nowMs: number): string | undefined {
+  const { track, failure, peer, rivalUntilMs = 0 } = key;
+  if (failure !== undefined && failure.count >= failuresMin)
+    return `at the ${failure.end}: ${failure.reason}`;
+  if (nowMs < rivalUntilMs) return `at the centre: ${reasons.rival}`;
+  if (track.evicted > 0) return `at the centre: ${reasons.evicted(track.copy)}`;
+  return centre.problem === undefined ? peer?.trouble : undefined;
+}

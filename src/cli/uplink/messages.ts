@@ -1,0 +1,45 @@
+/** What an uplink tells its user about a key or its settings. Each message is a clause without a full stop. */
+import type { CentreCopy } from "../../uplink/copy.ts";
+
+const sharedPrefix =
+  "another site writes to this key: two sites have the same prefix, or one is a clone";
+const ownPrefix = "Give each site its own prefix";
+const noEviction = "Set maxmemory-policy noeviction at the centre";
+
+export const reasons = {
+  restless: "the uplink's marks in it keep changing",
+  outranked: `${sharedPrefix}. This site holds its data back. ${ownPrefix}`,
+  rival: `${sharedPrefix}. The centre has data of both. ${ownPrefix}`,
+  resent: "the centre has lost data that it had confirmed, and gets again what the site still has",
+  erased: `the key keeps vanishing, probably by eviction, so it is sent again less and less often. ${noEviction}`,
+  visibleGroup:
+    "applications can see the uplink's consumer group. To replace it by a hash, give the site's user ~atoll-uplink:* +hgetall +hset +hdel +touch",
+  loop: "it is a copy of this site's own data that has come back, and is not sent again. Choose patterns that leave out the keys of other sites",
+  sameServer: "the centre has the address of the site, so the copies do not leave it",
+  labels: (words: readonly string[]): string =>
+    `at the centre, its labels have an underscore after a word that is reserved there: ${words.join(" ")}`,
+  evicted: ({ stateKey }: CentreCopy): string =>
+    `the key was evicted or deleted. ${noEviction}. To send it again, delete it there together with the hash ${stateKey}. To accept the loss, set that hash's field accepted to 1`,
+  renumbered: ({ renumberedTo = "", stateKey }: CentreCopy): string =>
+    `its entries get other IDs at the centre, which is already at the time ${renumberedTo.split("-")[0]}. If a clock was wrong, rename the stream there, and delete ${stateKey}`,
+  unsaved: (refusal: string): string =>
+    `the site refuses writes, so the uplink keeps its progress only in memory: ${refusal}`,
+  policy: (policy: string): string =>
+    `the centre has maxmemory-policy ${policy}, and evicts the site's data when it is full. ${noEviction}`,
+  unmatched: (pattern: string): string =>
+    `no stream or time series matches '${pattern}'${isList(pattern) ? ". For several patterns, give --keys once for each" : ""}`,
+};
+
+/** Such a pattern is taken as it is, because a key may have spaces, and splitting `room *` would send every key. */
+export function isList(pattern: string): boolean {
+  return /\S\s+\S/.test(pattern);
+}
+
+export function evictsAnyKey(policy: string): boolean {
+  return policy.startsWith("allkeys");
+}
+
+/** An error in a script ends with its place, which tells a user nothing. */
+export function withoutScriptPlace(error: string): string {
+  return error.replace(/\.? script: \w+, on @.*/, "").replace(/\.$/, "");
+}

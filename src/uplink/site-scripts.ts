@@ -1,0 +1,151 @@
+/**
+ * The scripts that `stream.ts` runs at the site. XRANGE can only be limited by a number of entries, and XINFO STREAM returns
+ * two whole ones. A server counts unsent replies towards `maxmemory`, and evicts keys for them. A script keeps the reply small.
+ */
+import { wordOverhead } from "./source.ts";
+
+/** Redis counts Lua's garbage as used memory, too. So a script that has handled large entries collects it before it ends. */
+function readOnly(body: string): string {
+  return `#!lua flags=no-writes
+local kilobytes = collectgarbage('count')
+local reply = (function() ${body} end)()
+if collectgarbage('count') > kilobytes + 256 then collectgarbage() end
+return reply`;
+}
+
+/** Follows a script that has returned a large entry, in the same transaction. */
+export const collectScript = "#!lua flags=no-writes\ncollectgarbage()";
+
+export const probeScript = readOnly(
+  "return #redis.call('XRANGE', KEYS[1], ARGV[1], '+', 'COUNT', 1)",
+);
+
+/**
+ * All further scripts get the names of the group and of the hash, the `StampPlace`, and the fingerprints. The hash is not
+ * declared as a key, because a user who may not use it could then not run the script at all.
+ */
+const stamps = `local key, group, hash, place, prints = KEYS[1], ARGV[1], ARGV[2], ARGV[3], ARGV[4]
+local function mayUseHash()
+  local may = redis.acl_check_cmd
+  return may('HGETALL', hash) and may('HSET', hash, '', '') and may('HDEL', hash, '') and may('TOUCH', hash)
+end
+local function inGroup()
+  local found = redis.pcall('XINFO', 'CONSUMERS', key, group)
+  if found.err then return not found.err:find('^NOGROUP') and error(found) end
+  for at, consumer in ipairs(found) do found[at] = consumer[2] end
+  return found
+end
+local function inHash()
+  local fields, found = redis.pcall('HGETALL', hash), {}
+  if fields.err and place == 'hash' then error(fields) end
+  for at = 1, #fields, 2 do
+    if fields[at] == 'prints' then found.prints = fields[at + 1]
+    else found[#found + 1] = fields[at] .. ' ' .. fields[at + 1] end
+  end
+  return #fields > 0 and found
+end
+local function branchOf(stamp) return stamp:match('%S*') end
+local function deleteHash()
+  for _, stamp in ipairs(inHash() or {}) do redis.call('HDEL', hash, branchOf(stamp), 'prints') end
+end`;
+
+/** Replies the `StampPlace`. Only Atoll has the command UPLINK, and only a release that hides the group knows BRIEF. */
+export const placeScript = `#!lua flags=no-writes
+${stamps}
+if not pcall(redis.acl_check_cmd, 'UPLINK', 'FORGET') then return mayUseHash() and 'hash' or 'denied' end
+local fault = redis.pcall('XINFO', 'STREAM', key, 'BRIEF').err
+return fault and fault:find('subcommand') and 'group' or 'hidden'`;
+
+/**
+ * Further arguments, if entries are wanted: the first ID, the bytes of the page, and the bytes that its first entry may have.
+ *
+ * A hash outlives its stream. So it has fingerprints of the last entries that were read, as `ID=digest`. If the stream has
+ * other content under one of these IDs, it is not the same stream.
+ */
+export const readScript = readOnly(`${stamps}
+local list = place == 'hidden' and redis.pcall('XINFO', 'STREAM', key, 'BRIEF') or redis.pcall('XINFO', 'STREAM', key)
+if list.err then return list end
+local info = {}
+for at = 1, #list, 2 do info[list[at]] = list[at + 1] end
+local last, groups = info['last-generated-id'], info.groups
+local hashed = place == 'hash' and redis.call('TOUCH', hash) == 1 and inHash()
+local grouped = not hashed and (place == 'hidden' or groups > 0) and inGroup()
+if place ~= 'hash' and not grouped then hashed = mayUseHash() and inHash() end
+if grouped and place ~= 'hidden' then groups = groups - 1 end
+local function sizeOf(entry)
+  local size = #entry[1] + ${2 * wordOverhead + 1}
+  for _, word in ipairs(entry[2]) do size = size + #word + ${wordOverhead} end
+  return size
+end
+local page, words, bytes, from, large = {}, {}, 0, ARGV[5], 0
+while from do
+  local entry = redis.call('XRANGE', key, from, '+', 'COUNT', 1)[1]
+  if not entry then from = nil break end
+  bytes = bytes + sizeOf(entry)
+  if #page == 0 and bytes > ARGV[7] + 0 then large = bytes break end
+  if #page > 0 and bytes > ARGV[6] + 0 then break end
+  page[#page + 1] = entry
+  words[#words + 1] = entry[1]
+  words[#words + 1] = #entry[2]
+  for _, word in ipairs(entry[2]) do words[#words + 1] = word end
+  from = entry[1] ~= last and '(' .. entry[1]
+  if bytes >= ARGV[6] + 0 then break end
+end
+local kept, keptBytes, differs = {}, 0, 0
+local function fingerprint(entry)
+  local digest = ''
+  for _, word in ipairs(entry[2]) do digest = redis.sha1hex(digest .. redis.sha1hex(word)) end
+  local text = entry[1] .. '=' .. digest:sub(1, 8)
+  keptBytes = keptBytes + sizeOf(entry)
+  if #kept == 0 or #kept < 8 and keptBytes < 16384 then kept[#kept + 1] = text end
+  return text
+end
+if hashed or place == 'hash' then
+  for at = #page, math.max(1, #page - 7), -1 do fingerprint(page[at]) end
+  for text, id in (hashed and hashed.prints or prints):gmatch('((%d+%-%d+)=%x+)') do
+    local entry = redis.call('XRANGE', key, id, id)[1]
+    if entry and fingerprint(entry) ~= text then differs = 1 end
+  end
+end
+local first = info['first-entry'] and info['first-entry'][1] or 'none'
+return {
+  {info['entries-added'], info.length, first, last, info['max-deleted-entry-id'], groups},
+  {hashed or grouped or {}, hashed and 'hash' or grouped and 'group' or '', table.concat(kept, ' '), differs},
+  {words, #page, from or '', large}}`);
+
+const highestId = "18446744073709551615-18446744073709551615";
+
+/**
+ * Further arguments: `create` or `extend`, then stamps to write as `branch note`, and branches to delete. Stamps that are in
+ * the wrong place move in the same step. It runs on a full server, too, which must still forward.
+ * A visible group stands at the highest ID, so that it holds back no entry from deletion with ACKED.
+ */
+export const writeScript = `#!lua flags=allow-oom
+${stamps}
+local isHash = place == 'hash'
+local here, elsewhere = (isHash and inHash or inGroup)()
+if not here then
+  if isHash then elsewhere = inGroup() else elsewhere = mayUseHash() and inHash() end
+end
+local old, new = {}, {}
+for _, stamp in ipairs(here or {}) do old[branchOf(stamp)] = stamp end
+if ARGV[5] == 'extend' and not old[branchOf(ARGV[6])] then return 0 end
+for _, stamp in ipairs(elsewhere or {}) do new[branchOf(stamp)] = stamp end
+for at = 6, #ARGV do new[branchOf(ARGV[at])] = ARGV[at] end
+if isHash then redis.call('HSET', hash, 'prints', prints)
+elseif not here then redis.call('XGROUP', 'CREATE', key, group, place == 'hidden' and '0-0' or '${highestId}') end
+for branch, stamp in pairs(new) do
+  if not isHash then
+    if old[branch] then redis.call('XGROUP', 'DELCONSUMER', key, group, old[branch]) end
+    if stamp ~= branch then redis.call('XGROUP', 'CREATECONSUMER', key, group, stamp) end
+  elseif stamp == branch then redis.call('HDEL', hash, branch)
+  else redis.call('HSET', hash, branch, stamp:sub(#branch + 2)) end
+end
+if elsewhere and isHash then redis.call('XGROUP', 'DESTROY', key, group)
+elseif elsewhere then deleteHash() end
+return 1`;
+
+/** Deletes the hash of a stream that is gone. */
+export const cleanScript = `#!lua flags=allow-oom
+${stamps}
+if mayUseHash() and redis.pcall('XINFO', 'GROUPS', key).err then deleteHash() end`;
