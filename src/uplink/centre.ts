@@ -5,8 +5,9 @@
  *   head       names the last write, as `branch/number`. The numbers grow
  *   rival      a branch of another site that uses the same prefix, and must stop
  *   dropped    how many samples the centre could not store
- *   evicted    the cursor at which the key was found missing, on a centre that may evict keys
- *   accepted   set by the user, who deletes the key on purpose or accepts its loss. `evicted` is then ignored
+ *   evicted    the cursor at which the key was found missing, on a centre that evicts keys
+ *   vanished   the same on a centre that does not tell whether it evicts
+ *   accepted   set by the user, who deletes the key on purpose or accepts its loss. Both fields are then ignored
  *   foreign    of a stream: ranges of IDs under which the centre has other entries than the site
  *   moved      the end of the last range. Release 0.3.0 knows only this field, and distrusts all IDs up to it
  *   parts      names a large entry, and says how many of its parts have arrived. They are in `part:1` and so on
@@ -23,7 +24,7 @@ export const actions = {
   check: "c",
   /** The new head, and the value for `rival`. */
   touch: "t",
-  /** The name of a large entry, the number of the part, and its bytes. */
+  /** The name of a large entry, the number of the part, and its bytes. Number 0 deletes all parts. */
   part: "p",
   /** The new head, the cursor, a branch to forget, and the arguments for the key's type. */
   batch: "b",
@@ -48,7 +49,10 @@ local function policy() return info('memory', 'maxmemory_policy:(%S+)') end`;
 export const policyScript = `${helpers}
 return policy()`;
 
-/** The HSET before the items changes nothing. It makes a full centre or a missing right fail while nothing is written yet. */
+/**
+ * The HSET before the items changes nothing. It makes a full centre or a missing right fail while nothing is written yet.
+ * The parts of an entry that does not fit are then deleted, or they would keep the centre full for everyone.
+ */
 const before = `${helpers}
 local key, state, action, news = KEYS[1], KEYS[2], ARGV[1], {}
 local function get(field) return redis.call('HGET', state, field) or '' end
@@ -59,32 +63,38 @@ local function tell(field, value) news[#news + 1] = field news[#news + 1] = valu
 local function publish(field, value) set(field, value) tell(field, value) end
 local head, isMissing = get('head'), redis.call('EXISTS', key) == 0
 local isAccepted = get('accepted') ~= ''
-local evicted = isMissing and head ~= '' and not isAccepted
-  and ((policy() or 'allkeys'):find('allkeys') or info('stats', 'evicted_keys:[1-9]')) and get(head:match('[^/]*'))
+local loss = isMissing and head ~= '' and not isAccepted
+  and (not policy() and 'vanished' or (policy():find('allkeys') or info('stats', 'evicted_keys:[1-9]')) and 'evicted')
+local lostAt = loss and get(head:match('[^/]*'))
 if action == '${actions.check}' then
-  if head == ARGV[2] and not evicted and not isAccepted then return 0 end
+  if head == ARGV[2] and not loss and not isAccepted then return 0 end
   local fields = redis.call('HGETALL', state)
   for at = 1, #fields, 2 do if not fields[at]:find('^part:') then tell(fields[at], fields[at + 1]) end end
-  if evicted then tell('evicted', evicted) end
+  if loss then tell(loss, lostAt) end
   return news
 end
 if head ~= ARGV[2] then return ${otherHead} end
-redis.call('HSET', state, 'head', head)
-if action == '${actions.touch}' then set('head', ARGV[3]) set('rival', ARGV[4]) return 0 end`;
-
-const after = `redis.call('HSET', state, 'head', ARGV[3], ARGV[3]:match('[^/]+'), ARGV[4])
-if ARGV[5] ~= '' then set(ARGV[5], '') end
-if evicted then publish('evicted', evicted) end
-return #news > 0 and news or 0`;
-
-/** The parts together are the words of an entry, each as `length:bytes`. */
-const parts = `local parts = get('parts')
+local parts = get('parts')
 local partCount = tonumber(parts:match(' (%d+)$') or 0)
 local function deleteParts()
   for at = 1, partCount do set('part:' .. at, '') end
   if partCount > 0 then set('parts', '') end
 end
-if action == '${actions.part}' then
+local refusal = redis.pcall('HSET', state, 'head', head)
+if type(refusal) == 'table' then
+  if refusal.err:find('^OOM') then deleteParts() end
+  return refusal
+end
+if action == '${actions.touch}' then set('head', ARGV[3]) set('rival', ARGV[4]) return 0 end`;
+
+const after = `redis.call('HSET', state, 'head', ARGV[3], ARGV[3]:match('[^/]+'), ARGV[4])
+if ARGV[5] ~= '' then set(ARGV[5], '') end
+if loss then publish(loss, lostAt) end
+return #news > 0 and news or 0`;
+
+/** The parts together are the words of an entry, each as `length:bytes`. */
+const parts = `if action == '${actions.part}' then
+  if ARGV[4] == '0' then deleteParts() return 0 end
   if ARGV[4] == '1' then deleteParts() elseif parts ~= ARGV[3] .. ' ' .. ARGV[4] - 1 then return ${otherHead} end
   redis.call('HSET', state, 'part:' .. ARGV[4], ARGV[5], 'parts', ARGV[3] .. ' ' .. ARGV[4])
   return 0

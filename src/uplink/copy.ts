@@ -11,6 +11,8 @@ export interface Request {
   /** The centre's head after the request, if all goes well. */
   readonly head: string;
   readonly epoch: number;
+  /** It carries a part of a large entry. */
+  readonly isPart?: boolean;
 }
 
 export type Verdict =
@@ -18,8 +20,8 @@ export type Verdict =
   | { readonly kind: "taken"; readonly labels?: readonly string[] }
   /** The centre must be asked again. */
   | { readonly kind: "stale" }
-  /** The centre has lost writes that it had confirmed: the last ones, or the whole hash. */
-  | { readonly kind: "rolledBack" | "erased" }
+  /** The centre has lost writes that it had confirmed: the last ones, the whole hash, or the parts of a large entry. */
+  | { readonly kind: "rolledBack" | "erased" | "partsLost" }
   | { readonly kind: "refused"; readonly reason: string };
 
 /** No write has this name. */
@@ -37,8 +39,10 @@ export class CentreCopy {
   /** Changes whenever the cursors are doubted or replaced. Older requests and readings then mean nothing. */
   epoch = 0;
   needsLabels = false;
-  /** A branch of another process that has written since the centre last answered. */
-  otherWriter: string | undefined;
+  /** The branch of another process that has written last. `isLive`: it has done so while we ran. */
+  otherWriter: { readonly branch: string; readonly isLive: boolean } | undefined;
+  /** The centre has confirmed parts of a large entry, but not the entry itself. */
+  hasParts = false;
   /** The fields of the hash that are no cursors. */
   private readonly facts = new Map<string, string>();
   private confirmedHead = "";
@@ -57,8 +61,9 @@ export class CentreCopy {
     return Number(this.facts.get("dropped")) || 0;
   }
 
-  get evictedAt(): Mark | undefined {
-    return this.facts.get("accepted") ? undefined : parseMark(this.facts.get("evicted") ?? "");
+  /** Returns the cursor at which the key was found missing. */
+  lostAt(field: "evicted" | "vanished"): Mark | undefined {
+    return this.facts.get("accepted") ? undefined : parseMark(this.facts.get(field) ?? "");
   }
 
   /** The centre's last ID, while entries get other IDs because it is above the site's. */
@@ -94,7 +99,12 @@ export class CentreCopy {
   }
 
   part(name: string, number: number, bytes: string): Request {
-    return this.request(actions.part, this.head, [name, `${number}`, bytes]);
+    return { ...this.request(actions.part, this.head, [name, `${number}`, bytes]), isPart: true };
+  }
+
+  discardParts(): Request {
+    this.hasParts = false;
+    return this.request(actions.part, this.head, ["", "0"]);
   }
 
   /** `words` are those that follow the new head. */
@@ -126,7 +136,8 @@ export class CentreCopy {
     if (!this.isVerified) return this.adopt(head, fields);
     // Later batches may be under way, so these cursors cannot be used.
     if (head !== question.head) return this.onFailure(reply);
-    for (const name of ["evicted", "accepted"]) this.facts.set(name, fields.get(name)?.text ?? "");
+    for (const name of ["evicted", "vanished", "accepted"])
+      this.facts.set(name, fields.get(name)?.text ?? "");
     return { kind: "taken" };
   }
 
@@ -134,6 +145,7 @@ export class CentreCopy {
     if (request.epoch !== this.epoch) return { kind: "stale" };
     if (reply.type !== "array" && reply.text !== "0") return this.onFailure(reply);
     this.confirmedHead = request.head;
+    this.hasParts = request.isPart === true;
     const labels: string[] = [];
     for (let at = 0; at + 1 < reply.items.length; at += 2) {
       const name = reply.items[at]!.text;
@@ -163,7 +175,11 @@ export class CentreCopy {
     const hasGoneBack = numberIn(head) < numberIn(this.confirmedHead);
     const known = this.cursors?.get(writer);
     const isAhead = known === undefined || known.through < (cursors.get(writer) ?? known).through;
-    if (isAhead && cursors.has(branchOf(this.confirmedHead))) this.otherWriter = writer;
+    const isLive = cursors.has(branchOf(this.confirmedHead));
+    if (isAhead && head !== "" && (isLive || this.cursors === undefined))
+      this.otherWriter = { branch: writer, isLive };
+    const hasLostParts = this.hasParts && head === this.confirmedHead && !fields.has("parts");
+    this.hasParts = fields.has("parts");
     this.cursors = cursors;
     this.head = head;
     this.confirmedHead = head;
@@ -171,7 +187,7 @@ export class CentreCopy {
     this.needsLabels ||= head === "";
     this.isVerified = true;
     this.epoch++;
-    if (!hasGoneBack) return { kind: "taken" };
+    if (!hasGoneBack) return { kind: hasLostParts ? "partsLost" : "taken" };
     return { kind: head === "" ? "erased" : "rolledBack" };
   }
 

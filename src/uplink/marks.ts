@@ -12,7 +12,8 @@
  * 3. So the centre has this copy up to the lower of a branch's two positions. The branch with the highest one decides.
  * 4. A process extends only its own branch, and only while the stamp is as it has left it. So no name covers two histories.
  * 5. By rule 1, a branch that writes to the centre now, and has no stamp here, reads another site's key. The site that
- *    notices this first names the branch at the centre, and the site that has its stamp stops.
+ *    notices this first names the branch at the centre, and the site that has its stamp stops. A branch that wrote before our start
+ *    is named, too. If it was our own, before a restore, nobody has its stamp, and nobody stops.
  *
  * In a time series, a stamp also has the span of the samples that were written late. Until they are sent, it is a hole.
  */

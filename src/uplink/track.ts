@@ -45,8 +45,6 @@ export interface Batch extends Request {
   readonly items: number;
   /** Nothing else was waiting. */
   readonly isLast: boolean;
-  /** It is a part of a large entry. */
-  readonly isPart?: boolean;
   /** Set if it moves a cursor. */
   readonly account?: Account | undefined;
 }
@@ -59,7 +57,7 @@ export type Outcome =
   | { readonly kind: "large"; readonly bytes: number }
   | { readonly kind: "send"; readonly batch: Batch }
   /** Another site writes to the same key at the centre. With `claim`, the batch tells it to stop. With `outranked`, it has told us. */
-  | { readonly kind: "claim"; readonly batch: Batch }
+  | { readonly kind: "claim"; readonly batch: Batch; readonly isLive: boolean }
   | { readonly kind: "outranked" };
 
 /** All of a visit must use one connection, or a stamp could reach a copy that has not had the items. */
@@ -77,8 +75,10 @@ export class Track {
   readonly stamps: Stamps;
   /** The last visit has left something to send, or there was none since the cursors came. */
   hasBacklog = true;
-  /** How many items the centre had when its copy of the key vanished. */
+  /** How many items the centre had when it evicted the key. */
   evicted = 0;
+  /** The copy has vanished, and the centre does not tell whether it evicts. */
+  hasVanished = false;
   private own: Entry | undefined;
   /** The next visit expects to read the items after this position. */
   private next: Position | undefined;
@@ -127,7 +127,7 @@ export class Track {
     const expectsItems = maySend && next !== undefined && (!isQuiet || source.probe !== undefined);
     const wanted = expectsItems ? this.wantedAfter(next, entryBytes) : undefined;
     const reading = yield* source.read(wanted, this.stamps.complete);
-    if (reading.kind === "gone") this.forgetKey();
+    if (reading.kind === "gone") return this.onGone(maySend);
     if (reading.kind !== "look") return reading;
     const { look } = reading;
     const isRenamed = look.stamps.some(({ branch }) => !branch.includes(`.${this.nameTag}`));
@@ -139,6 +139,15 @@ export class Track {
     if (this.account && !hasStamp(look, this.account.name)) this.forgetKey();
     this.isNew = true;
     return yield* this.onLook(look, wanted, maySend ? entryBytes : undefined);
+  }
+
+  /** A large entry that is under way is completed if we still hold it. Otherwise its parts must not stay at the centre. */
+  private onGone(maySend: boolean): Outcome {
+    if (this.upload !== undefined) return { kind: "rest" };
+    this.forgetKey();
+    if (!this.copy.hasParts) return { kind: "gone" };
+    if (!maySend) return { kind: "rest" };
+    return { kind: "send", batch: { ...this.copy.discardParts(), items: 0, isLast: true } };
   }
 
   /** The key has no stamp that holds, so it is sent from its start. */
@@ -199,10 +208,10 @@ export class Track {
     const { rival, otherWriter } = this.copy;
     this.copy.otherWriter = undefined;
     if (hasStamp(look, rival)) return { kind: "outranked" };
-    if (otherWriter === undefined || hasStamp(look, otherWriter)) return undefined;
+    if (otherWriter === undefined || hasStamp(look, otherWriter.branch)) return undefined;
     // A site that has sent nothing yet must not stop the one that was there first.
     if (!look.stamps.some(({ branch }) => this.copy.cursors?.has(branch))) return undefined;
-    return { kind: "claim", batch: this.touch(otherWriter) };
+    return { kind: "claim", batch: this.touch(otherWriter.branch), isLive: otherWriter.isLive };
   }
 
   private wantedAfter(through: Position, entryBytes: number): Wanted {
@@ -309,8 +318,7 @@ export class Track {
 
   private continueUpload({ entry, finish }: NonNullable<Track["upload"]>): Outcome {
     const part = entry.nextPart();
-    if (part !== undefined)
-      return { kind: "send", batch: { ...part, isPart: true, items: 0, isLast: false } };
+    if (part !== undefined) return { kind: "send", batch: { ...part, items: 0, isLast: false } };
     this.upload = undefined;
     return { kind: "send", batch: finish() };
   }
@@ -362,10 +370,12 @@ export class Track {
   }
 
   private afterReply(): void {
-    const { isVerified, dropped, evictedAt, stateKey } = this.copy;
+    const { isVerified, dropped, stateKey } = this.copy;
     if (!isVerified) this.upload = undefined;
-    const hadItems = evictedAt ? evictedAt.count - evictedAt.lost - this.base - dropped : 0;
-    this.evicted = Math.max(0, hadItems);
+    const itemsAt = (mark: Mark | undefined): number =>
+      mark ? Math.max(0, mark.count - mark.lost - this.base - dropped) : 0;
+    this.evicted = itemsAt(this.copy.lostAt("evicted"));
+    this.hasVanished = itemsAt(this.copy.lostAt("vanished")) > 0;
     this.options.ledger.noteTotal(stateKey, this.source.key, dropped + this.evicted);
   }
 }

@@ -4,6 +4,7 @@ import type { UplinkStanding } from "../../src/resp/uplink-info.ts";
 import { freePort } from "./ports.ts";
 import type { Argument, Reply } from "./resp-client.ts";
 import { atollCommand, until } from "./server.ts";
+import { elapse } from "./time.ts";
 
 export const PREFIX = "plant7:";
 
@@ -69,6 +70,7 @@ export class FaultyLine {
   bytesUp = 0;
   bytesDown = 0;
   connections = 0;
+  replyDelayMs = 0;
   connectionsMax = Infinity;
   /** Each connection ends when the centre has got this many bytes, and has replied to them. */
   bytesPerConnection = Infinity;
@@ -104,7 +106,10 @@ export class FaultyLine {
     });
     far.on("data", (bytes: Buffer) => {
       this.bytesDown += bytes.length;
-      if (!pair.held) near.write(bytes);
+      if (pair.held) return;
+      const copy = Buffer.from(bytes);
+      if (this.replyDelayMs === 0) near.write(copy);
+      else void elapse(this.replyDelayMs).then(() => near.write(copy));
     });
     far.on("error", () => undefined);
     for (const socket of [near, far]) socket.on("close", () => pair.held ?? this.end(pair));

@@ -100,8 +100,10 @@ export class Discovery {
     suspects: ReadonlyMap<string, unknown>,
   ): boolean {
     const { prefix, has } = this.options;
-    if (!senders.values().some((sender) => key.startsWith(sender))) return false;
-    for (let at = key.indexOf(prefix); at >= 0; at = key.indexOf(prefix, at + 1)) {
+    const sender = senders.values().find((each) => key.startsWith(each));
+    if (sender === undefined) return false;
+    const start = sender === prefix ? 0 : sender.length;
+    for (let at = key.indexOf(prefix, start); at >= 0; at = key.indexOf(prefix, at + 1)) {
       const original = key.slice(at + prefix.length);
       if (has(original, type) || suspects.has(original)) return true;
     }

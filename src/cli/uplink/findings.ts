@@ -35,11 +35,13 @@ export function findingsOf(forwarder: Forwarder, options: UplinkOptions, nowMs: 
     ...unmatched.filter(isList).map(reasons.unmatched),
   ];
   const warnings = [
+    ...about(({ track }) => track.hasVanished && reasons.vanished(track.copy)),
+    ...about(({ rival }) => rival && !rival.isLive && nowMs < rival.untilMs && reasons.formerRival),
     ...about(({ track: { stamps } }) => stamps.refusal && reasons.unsaved(stamps.refusal)),
     ...about(({ track: { copy } }) => copy.renumberedTo && reasons.renumbered(copy)),
     ...about(
       ({ erasures }) =>
-        erasures && erasures.count > 1 && nowMs < erasures.untilMs && reasons.erased,
+        erasures && erasures.count > 1 && nowMs < erasures.untilMs && erasures.reason,
     ),
     ...(policy === undefined ? [] : [reasons.policy(policy)]),
     ...(isSameServer ? [reasons.sameServer] : []),
@@ -60,10 +62,10 @@ export function shownKey(name: string): string {
 }
 
 function troubleOf(key: Key, centre: Servers, nowMs: number): string | undefined {
-  const { track, failure, peer, rivalUntilMs = 0 } = key;
+  const { track, failure, peer, rival } = key;
   if (failure !== undefined && failure.count >= failuresMin)
     return `at the ${failure.end}: ${failure.reason}`;
-  if (nowMs < rivalUntilMs) return `at the centre: ${reasons.rival}`;
+  if (rival?.isLive && nowMs < rival.untilMs) return `at the centre: ${reasons.rival}`;
   if (track.evicted > 0) return `at the centre: ${reasons.evicted(track.copy)}`;
   return centre.problem === undefined ? peer?.trouble : undefined;
 }

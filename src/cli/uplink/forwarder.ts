@@ -61,6 +61,7 @@ export class Forwarder {
   private readonly roundsPerInterval: number;
   private readonly roundMs: number;
   private readonly heartbeatMs: number;
+  private readonly rivalMs: number;
   private rounds = 0;
   private visits = 0;
 
@@ -68,6 +69,7 @@ export class Forwarder {
     this.roundsPerInterval = Math.ceil(options.intervalMs / roundMsMax);
     this.roundMs = options.intervalMs / this.roundsPerInterval;
     this.heartbeatMs = 2 * options.centre.timeoutMs;
+    this.rivalMs = Math.max(rivalRounds * this.roundMs, 3 * options.intervalMs);
     const { site, centre } = openEnds(options, () => this.onCentreNews());
     this.site = site;
     this.centre = centre;
@@ -189,9 +191,10 @@ export class Forwarder {
     this.visits++;
     this.assignPeer(key);
     const entryBytes = isDue ? this.largeReads.begin(key) : undefined;
-    const maySend = isDue && !key.failure?.isPaused && !this.largeReads.isWaiting(key);
+    const isHeld = key.failure?.isPaused || key.trial === "sent" || this.largeReads.isWaiting(key);
+    const maySend = isDue && !isHeld;
     const hasRoom = maySend && key.peer?.connection !== undefined;
-    const isTrial = hasRoom && track.copy.isVerified;
+    const couldSend = hasRoom && track.copy.isVerified;
     const outcome = await performVisit(key, this.site, track.visit(hasRoom, entryBytes));
     this.largeReads.end(key);
     key.isVisited = false;
@@ -203,14 +206,14 @@ export class Forwarder {
     if (track.waiting > 0) key.behindMs ??= performance.now();
     else if (!track.hasBacklog) key.behindMs = undefined;
     if (isDue && outcome.kind !== "again") this.urgent.delete(key);
-    this.afterVisit(key, outcome, isTrial);
+    this.afterVisit(key, outcome, couldSend);
     if (maySend && (track.hasBacklog || !track.copy.isVerified)) key.peer?.wake();
     if (outcome.kind === "rest" || outcome.kind === "send") this.verifier.consider(key);
     this.pump();
   }
 
-  /** `isTrial`: the visit was allowed to send. */
-  private afterVisit(key: Key, outcome: Outcome, isTrial: boolean): void {
+  /** `couldSend`: the visit was allowed to send. */
+  private afterVisit(key: Key, outcome: Outcome, couldSend: boolean): void {
     const { track } = key;
     switch (outcome.kind) {
       case "again":
@@ -219,7 +222,7 @@ export class Forwarder {
         break;
       case "rest":
         if (key.failure?.cause === unreadable) this.due.add(key);
-        else if (!isTrial || track.waiting > 0) break;
+        else if (!couldSend || track.waiting > 0) break;
         this.retries.succeed(key);
         break;
       case "send":
@@ -231,7 +234,7 @@ export class Forwarder {
         this.largeReads.enqueue(key, outcome.bytes);
         break;
       case "claim":
-        key.rivalUntilMs = performance.now() + rivalRounds * this.roundMs;
+        key.rival = { untilMs: performance.now() + this.rivalMs, isLive: outcome.isLive };
         this.due.add(key);
         void this.send(key, outcome.batch);
         break;
@@ -239,7 +242,7 @@ export class Forwarder {
         this.standBack(key);
         break;
       case "refused":
-        this.failAtSite(key, outcome.reason, isTrial);
+        this.failAtSite(key, outcome.reason, couldSend);
         break;
       case "gone":
         key.isGone = true;
@@ -257,7 +260,7 @@ export class Forwarder {
     const { head } = track.copy;
     const nowMs = performance.now();
     if (key.outranked?.head !== head) key.outranked = { head, sinceMs: nowMs };
-    if (nowMs < key.outranked.sinceMs + rivalRounds * this.roundMs) {
+    if (nowMs < key.outranked.sinceMs + this.rivalMs) {
       this.retries.fail(key, { end: "centre", reason: reasons.outranked, cause: "rival" }, 0);
       track.doubt();
     } else if (track.copy.isVerified) {
@@ -268,7 +271,10 @@ export class Forwarder {
   private async send(key: Key, batch: Batch): Promise<void> {
     const { track, peer } = key;
     if (peer?.connection) peer.connection.hasCarriedData = true;
+    const isAlone = key.trial === "due";
+    if (isAlone) key.trial = "sent";
     const reply = peer && (await this.line.run(peer, scripts[track.source.type], batch.words));
+    if (isAlone) key.trial = "due";
     if (!peer || !reply) {
       if (batch.epoch === track.copy.epoch) track.doubt();
       return;
@@ -285,6 +291,9 @@ export class Forwarder {
     // The parts of a large entry leave the head as it is.
     if (!batch.isPart) key.writtenMs = performance.now();
     if (batch.account !== undefined && key.failure?.end === "centre") this.retries.succeed(key);
+    if (!isAlone) return;
+    key.trial = undefined;
+    this.wake(key);
   }
 
   private onVerdict(key: Key, verdict: Verdict, wastedBytes: number): void {
@@ -293,10 +302,12 @@ export class Forwarder {
     if (verdict.kind === "rolledBack" || verdict.kind === "erased")
       this.onNotice(key, reasons.resent);
     if (verdict.kind === "erased") this.retries.onErased(key, reasons.erased);
+    if (verdict.kind === "partsLost") this.retries.onErased(key, reasons.noRoom);
     if (verdict.kind !== "refused") return;
     // The first word of an error is its code.
     const cause = `${key.peer && addressText(key.peer.address)} ${verdict.reason.split(" ")[0]}`;
     this.retries.fail(key, { end: "centre", reason: verdict.reason, cause }, wastedBytes);
+    key.trial ??= "due";
     key.track.slowDown();
   }
 

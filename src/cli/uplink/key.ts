@@ -31,15 +31,17 @@ export interface Key {
   /** Visits in a row that had to be repeated. */
   readings: number;
   failure?: Failure | undefined;
+  /** After a refusal, only one request is sent until the centre takes it. */
+  trial?: "due" | "sent" | undefined;
   /** When the centre last took a write, and when it last passed a full check. 0: never. */
   writtenMs: number;
   checkedMs: number;
   /** Since when the centre has lacked something. */
   behindMs?: number | undefined;
-  /** How often in a row the centre has lost the key with its hash, and when that is forgotten. */
-  erasures?: { readonly count: number; readonly untilMs: number };
+  /** How often in a row the centre has lost the key with its hash or a large entry, and when that is forgotten. */
+  erasures?: { readonly reason: string; readonly count: number; readonly untilMs: number };
   /** While another site has told us to stop: its last write, and when we first saw that. */
   outranked?: { readonly head: string; readonly sinceMs: number } | undefined;
-  /** We have told another site to stop. Until this time the key counts as failing, although it moves. */
-  rivalUntilMs?: number;
+  /** We have told another site to stop, which is reported until this time. Unless it `isLive`, it may have been our own past. */
+  rival?: { readonly untilMs: number; readonly isLive: boolean };
 }

@@ -10,6 +10,9 @@ export const reasons = {
   restless: "the uplink's marks in it keep changing",
   outranked: `${sharedPrefix}. This site holds its data back. ${ownPrefix}`,
   rival: `${sharedPrefix}. The centre has data of both. ${ownPrefix}`,
+  formerRival: `the centre has data from another copy of this key. That is usual after a restore; otherwise two sites have the same prefix. ${ownPrefix}`,
+  noRoom:
+    "the centre has had no room for a large entry, which is sent again less and less often. Raise its maxmemory, or delete the entry",
   resent: "the centre has lost data that it had confirmed, and gets again what the site still has",
   erased: `the key keeps vanishing, probably by eviction, so it is sent again less and less often. ${noEviction}`,
   visibleGroup:
@@ -20,6 +23,8 @@ export const reasons = {
     `at the centre, its labels have an underscore after a word that is reserved there: ${words.join(" ")}`,
   evicted: ({ stateKey }: CentreCopy): string =>
     `the key was evicted or deleted. ${noEviction}. To send it again, delete it there together with the hash ${stateKey}. To accept the loss, set that hash's field accepted to 1`,
+  vanished: ({ stateKey }: CentreCopy): string =>
+    `the key was evicted or deleted at the centre; with the right +info, the uplink could tell which. If it was on purpose, run HSET ${stateKey} accepted 1`,
   renumbered: ({ renumberedTo = "", stateKey }: CentreCopy): string =>
     `its entries get other IDs at the centre, which is already at the time ${renumberedTo.split("-")[0]}. If a clock was wrong, rename the stream there, and delete ${stateKey}`,
   unsaved: (refusal: string): string =>

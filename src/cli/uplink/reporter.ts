@@ -102,7 +102,7 @@ export class Reporter {
   }
 
   private verdict({ troubles, warnings }: Findings, nowMs: number): Verdict {
-    const { centre, site, discovery, keys } = this.forwarder;
+    const { centre, site, discovery, keys, verifier } = this.forwarder;
     const siteProblem = site.problem ?? discovery.problem;
     const ofSite = siteProblem && `the site cannot be read: ${siteProblem}`;
     if (centre.problem !== undefined || !centre.isReached)
@@ -116,7 +116,10 @@ export class Reporter {
     const isBehind = ({ track, behindMs = nowMs }: Key): boolean =>
       behindMs < lateMs ||
       (this.state !== "current" && (track.hasBacklog || !track.copy.isVerified));
-    const state = !discovery.hasPassed || keys.values().some(isBehind) ? "behind" : "current";
+    const state =
+      !discovery.hasPassed || keys.values().some((key) => isBehind(key) || verifier.isInDoubt(key))
+        ? "behind"
+        : "current";
     return troubled(state, warnings[0] ?? "");
   }
 

@@ -25,12 +25,12 @@ export class Retries {
     this.pause(key, why, count, pauseMs);
   }
 
-  /** The centre has lost the key with its hash. The first time, it gets the key again at once. */
+  /** The centre has lost the key with its hash, or a large entry. The first time, it gets the data again at once. */
   onErased(key: Key, reason: string): void {
     const nowMs = performance.now();
     const count = key.erasures && nowMs < key.erasures.untilMs ? key.erasures.count + 1 : 1;
     const pauseMs = Math.min(pauseRoundsMax * this.roundMs * resendFactor ** (count - 2), dayMs);
-    key.erasures = { count, untilMs: nowMs + pauseMs + 2 * dayMs };
+    key.erasures = { reason, count, untilMs: nowMs + pauseMs + 2 * dayMs };
     if (count > 1) this.pause(key, { end: "centre", reason, cause: undefined }, count, pauseMs);
   }
 

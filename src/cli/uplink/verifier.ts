@@ -42,7 +42,7 @@ export class Verifier {
   private readonly routine = new Set<Key>();
   private questions = 0;
   private readonly nodes = new WeakMap<Peer, NodeState>();
-  /** The centre has lost writes, so all keys must be checked. If that keeps happening, the pause between such sweeps doubles. */
+  /** The centre has lost writes, so all keys must be checked. If it keeps evicting keys, the pause between such sweeps doubles. */
   private isSuspect = false;
   private sweptMs = 0;
   private sweepPauseMs = 0;
@@ -55,6 +55,11 @@ export class Verifier {
   /** The `maxmemory-policy` of each node that has told it. */
   get policies(): string[] {
     return this.modules.centre.primaries.map((peer) => this.stateOf(peer).policy);
+  }
+
+  /** The centre has lost writes, and this key has not been checked since. */
+  isInDoubt({ checkedMs }: Key): boolean {
+    return this.isSuspect || (checkedMs > 0 && checkedMs < this.sweptMs);
   }
 
   /** Queues a question for the key, if it needs one. */
@@ -158,7 +163,7 @@ export class Verifier {
 
   private async askFully(key: Key, peer: Peer): Promise<Verdict | undefined> {
     const { track } = key;
-    const { evicted } = track;
+    const wasMissing = isMissing(key);
     const question = track.copy.question();
     const reply = await this.modules.line.run(peer, scripts[track.source.type], question.words);
     if (reply === undefined) return undefined;
@@ -167,9 +172,10 @@ export class Verifier {
     const hasLost =
       verdict.kind === "rolledBack" ||
       verdict.kind === "erased" ||
-      (track.evicted > evicted && key.checkedMs > 0);
+      (isMissing(key) && !wasMissing && key.checkedMs > 0);
     // A loss that the present sweep has found needs no further sweep.
     this.isSuspect ||= hasLost && key.checkedMs >= this.sweptMs;
+    if (verdict.kind === "rolledBack") this.sweepPauseMs = 0;
     if (verdict.kind !== "stale") key.checkedMs = performance.now();
     return verdict;
   }
@@ -182,6 +188,10 @@ export class Verifier {
     }
     return state;
   }
+}
+
+function isMissing({ track }: Key): boolean {
+  return track.evicted > 0 || track.hasVanished;
 }
 
 function needsQuestion({ track, peer, check, isAsking, isGone, failure }: Key): boolean {

@@ -85,3 +85,13 @@ test.each([
   const info = await centre("TS.INFO", PREFIX + key);
   expect(info[info.indexOf("labels") + 1].flat().join(" ")).toBe(labels);
 });
+
+test("the parts of an entry do not stay at the centre when its stream is deleted", async () => {
+  await site("XADD", "abandoned", "1-0", "v", "x".repeat(90_000));
+  const sender = new Sender("abandoned", "stream");
+  await sender.ask();
+  while (sender.flying.length < 2) await sender.visit();
+  await site("DEL", "abandoned");
+  expect((await sender.settle()).lost).toBe(1);
+  expect(await centre("HKEYS", sender.track.copy.stateKey)).toEqual(["head"]);
+});

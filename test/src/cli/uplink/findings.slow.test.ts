@@ -2,6 +2,7 @@
 import { afterEach, expect, test } from "bun:test";
 import { copyFileSync } from "node:fs";
 import { join } from "node:path";
+import { stateKeyOf } from "../../../../src/uplink/names.ts";
 import { useExecutable } from "../../../support/cluster/cluster.ts";
 import { testWithLater } from "../../../support/later-servers.ts";
 import { until } from "../../../support/server.ts";
@@ -122,4 +123,40 @@ testWithLater(["valkey9"], "it says that Valkey has no time series", async () =>
   const { site, centre } = await startPair({}, { real: "valkey9" });
   await site.call("TS.ADD", "r:1", 1, 1);
   await untilSays(startUplink(site, centre.url), /^failing: r:1: .*need Redis 8 or Atoll/);
+});
+
+test("a relay forwards the keys of a site whose prefix ends with its own", async () => {
+  const { site: relay, centre } = await startPair();
+  for (const key of ["r:1", `sub${PREFIX}r:1`]) await relay.call("XADD", key, "*", "v", 1);
+  await relay.call("HSET", stateKeyOf(`sub${PREFIX}`, "r:1"), "head", "");
+  await untilLength(centre, `sub${PREFIX}r:1`, 1, startUplink(relay, centre.url, "--keys", "*"));
+});
+
+test("two sites with one prefix are noticed when they never run at the same time", async () => {
+  const { site, centre } = await startPair();
+  const twin = await new End().start();
+  for (const [end, report] of [
+    [site, /^current: $/],
+    [twin, /^current: $/],
+    [site, /^current: r:1: the centre has data from another copy/],
+    [twin, /^failing: r:1: .*holds its data back/],
+  ]) {
+    await end.call("XADD", "r:1", "*", "v", 1);
+    const uplink = startUplink(end, centre.url);
+    await untilSays(uplink, report);
+    if (uplink.standing.state === "current") await uplink.untilReported({ waiting: 0 });
+    await uplink.kill();
+  }
+  expect(await centre.call("XLEN", `${PREFIX}r:1`)).toBe(3);
+});
+
+test("a key that vanishes from a centre which refuses INFO is only a warning", async () => {
+  const { site, centre } = await startPair();
+  await centre.call("ACL", "SETUSER", "default", "-info");
+  await site.call("XADD", "r:1", "*", "v", 1);
+  const uplink = startUplink(site, centre.url);
+  await untilLength(centre, "r:1", 1, uplink);
+  await centre.call("DEL", `${PREFIX}r:1`);
+  await untilSays(uplink, /^current: r:1: the key was evicted or deleted/);
+  expect(uplink.standing.lost).toBe(0);
 });

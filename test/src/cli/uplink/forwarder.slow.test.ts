@@ -217,3 +217,54 @@ testWithLater(
     await until(async () => (await site.call("DBSIZE")) === 0);
   },
 );
+
+test.each(["noeviction", "allkeys-lru"])(
+  "an entry that does not fit a centre with %s pauses, and leaves the centre its room",
+  async (policy) => {
+    const { site, centre } = await startPair();
+    await centre.call("SET", "other", 1);
+    const limit = (await figureOf(centre, "used_memory")) + 1e6;
+    await centre.call("CONFIG", "SET", "maxmemory-policy", policy, "maxmemory", limit);
+    await site.call("XADD", "r:1", "*", "v", "x".repeat(3e6));
+    const uplink = startUplink(site, centre.url, ...PATIENT, "--interval", "200ms");
+    await until(() => /no room for a large entry/.test(uplink.standing?.reason));
+    await until(async () => (await figureOf(centre, "used_memory")) < limit - 5e5);
+  },
+);
+
+test("each retry at a full centre is one small request", async () => {
+  const { site, centre } = await startPair();
+  await centre.call("CONFIG", "SET", "maxmemory", 1);
+  await site.client.pipeline(Array(3000).fill(["XADD", "r:1", "*", "v", "x".repeat(200)]));
+  const line = lineTo(centre.port);
+  line.replyDelayMs = 100;
+  await startUplink(site, line.url, ...PATIENT).untilReported({ state: "failing" });
+  const refusals = await figureOf(centre, "errorstat_OOM");
+  const before = line.bytesUp;
+  await until(async () => (await figureOf(centre, "errorstat_OOM")) >= refusals + 4);
+  expect(line.bytesUp - before).toBeLessThan(5000);
+});
+
+test("a centre that is restored twice gets all idle keys again each time", async () => {
+  const { site, centre } = await startPair();
+  const uplink = startUplink(site, centre.url, ...PATIENT);
+  const untilAll = async (length) => {
+    for (let at = 0; at < 5; at++) await untilLength(centre, `r:${at}`, length, uplink);
+    await uplink.untilReported({ state: "current", waiting: 0 });
+  };
+  await addIdleKeys(site, 5);
+  await untilAll(1);
+  await centre.call("SAVE");
+  await addIdleKeys(site, 5);
+  for (let restores = 0; restores < 2; restores++) {
+    await untilAll(2);
+    // The heartbeat of a new connection makes the keys idle ones.
+    const before = await figureOf(centre, "total_connections_received");
+    await centre.call("CLIENT", "KILL", "TYPE", "normal");
+    await until(async () => (await figureOf(centre, "total_connections_received")) > before);
+    await site.call("XADD", `r:new${restores}`, "*", "v", 1);
+    await untilLength(centre, `r:new${restores}`, 1, uplink);
+    await centre.restart();
+  }
+  await untilAll(2);
+});
