@@ -116,6 +116,7 @@ end`;
  * The arguments for a stream are 1 if the centre's entries are of an earlier stream, and the entries. An entry is its ID, the
  * number of its words, and these. IDs are compared as text, because Lua's numbers have only 53 bits.
  *
+ * The first entry is simply tried, because XINFO STREAM copies two whole entries, which may be large.
  * An entry whose ID is not above the centre's last may have been sent before. These rules decide:
  *
  * 1. It is skipped if the centre has the same ID and content, outside of the foreign ranges.
@@ -131,7 +132,10 @@ local function isAbove(one, other)
   return #a > #c or (#a == #c and a > c)
 end
 local stream, ranges, moved, isChanged = {}, {}, get('moved'), false
-if not isMissing then
+local hasPassed = ARGV[6] == '0' and words[first]
+  and type(redis.pcall('XADD', key, words[first], unpack(words, first + 2, first + 1 + words[first + 1]))) == 'string'
+if hasPassed then first = first + 2 + words[first + 1]
+elseif not isMissing then
   local list = redis.call('XINFO', 'STREAM', key)
   for at = 1, #list, 2 do stream[list[at]] = list[at + 1] end
   for id in get('foreign'):gmatch('%S+') do ranges[#ranges + 1] = id end
@@ -164,7 +168,7 @@ local function compare(at)
   return #entry[2] == words[at + 1] + 0 and 'same' or 'other'
 end
 if ARGV[6] == '1' and not isMissing then makeForeignAbove('0-0') end
-local at, lastSame, hasPassed = first, 0, false
+local at, lastSame = first, 0
 while at <= #words and not isAbove(words[at], top) do
   local found = compare(at)
   if found == 'other' then break elseif found == 'same' and isTime(words[at]) then lastSame = at end

@@ -2,6 +2,7 @@
  * The scripts that `stream.ts` runs at the site. XRANGE can only be limited by a number of entries, and XINFO STREAM returns
  * two whole ones. A server counts unsent replies towards `maxmemory`, and evicts keys for them. A script keeps the reply small.
  */
+import { fieldsMax } from "./large-entry.ts";
 import { wordOverhead } from "./source.ts";
 
 /** Redis counts Lua's garbage as used memory, too. So a script that has handled large entries collects it before it ends. */
@@ -13,8 +14,19 @@ if collectgarbage('count') > kilobytes + 256 then collectgarbage() end
 return reply`;
 }
 
-/** Follows a script that has returned a large entry, in the same transaction. */
-export const collectScript = "#!lua flags=no-writes\ncollectgarbage()";
+/** Of an entry above this size, `readScript` returns only the lengths of the words, and `sliceScript` their bytes. */
+export const sliceBytesMin = 128 * 1024;
+
+/** Arguments: an ID, and the range of bytes to return of that entry's joined words. Replies nil if the entry is gone. */
+export const sliceScript = readOnly(`
+local entry = redis.call('XRANGE', KEYS[1], ARGV[1], ARGV[1])[1]
+if not entry then return nil end
+local pieces, from, to = {}, ARGV[2] + 0, ARGV[3] + 0
+for _, word in ipairs(entry[2]) do
+  if to > 0 and from < #word then pieces[#pieces + 1] = word:sub(math.max(from, 0) + 1, to) end
+  from, to = from - #word, to - #word
+end
+return table.concat(pieces)`);
 
 export const probeScript = readOnly(
   "return #redis.call('XRANGE', KEYS[1], ARGV[1], '+', 'COUNT', 1)",
@@ -29,7 +41,11 @@ local function mayUseHash()
   local may = redis.acl_check_cmd
   return may('HGETALL', hash) and may('HSET', hash, '', '') and may('HDEL', hash, '') and may('TOUCH', hash)
 end
+local function isListed()
+  for _, fields in ipairs(redis.call('XINFO', 'GROUPS', key)) do if fields[2] == group then return true end end
+end
 local function inGroup()
+  if place ~= 'hidden' and not isListed() then return false end
   local found = redis.pcall('XINFO', 'CONSUMERS', key, group)
   if found.err then return not found.err:find('^NOGROUP') and error(found) end
   for at, consumer in ipairs(found) do found[at] = consumer[2] end
@@ -68,26 +84,30 @@ if list.err then return list end
 local info = {}
 for at = 1, #list, 2 do info[list[at]] = list[at + 1] end
 local last, groups = info['last-generated-id'], info.groups
-local hashed = place == 'hash' and redis.call('TOUCH', hash) == 1 and inHash()
-local grouped = not hashed and (place == 'hidden' or groups > 0) and inGroup()
-if place ~= 'hash' and not grouped then hashed = mayUseHash() and inHash() end
+local grouped = (place == 'hidden' or groups > 0) and inGroup()
+local hashed = not grouped and (place == 'hash' or mayUseHash()) and inHash()
+if hashed then redis.call('TOUCH', hash) end
 if grouped and place ~= 'hidden' then groups = groups - 1 end
 local function sizeOf(entry)
   local size = #entry[1] + ${2 * wordOverhead + 1}
   for _, word in ipairs(entry[2]) do size = size + #word + ${wordOverhead} end
   return size
 end
-local page, words, bytes, from, large = {}, {}, 0, ARGV[5], 0
+local page, words, bytes, from, large, sliced = {}, {}, 0, ARGV[5], 0, 0
 while from do
   local entry = redis.call('XRANGE', key, from, '+', 'COUNT', 1)[1]
   if not entry then from = nil break end
   bytes = bytes + sizeOf(entry)
-  if #page == 0 and bytes > ARGV[7] + 0 then large = bytes break end
+  if #page == 0 and (bytes > ARGV[7] + 0 or #entry[2] > ${2 * fieldsMax}) then
+    words, large = {entry[1], #entry[2]}, bytes
+    break
+  end
   if #page > 0 and bytes > ARGV[6] + 0 then break end
   page[#page + 1] = entry
   words[#words + 1] = entry[1]
   words[#words + 1] = #entry[2]
-  for _, word in ipairs(entry[2]) do words[#words + 1] = word end
+  if bytes > ${sliceBytesMin} then sliced = 1 end
+  for _, word in ipairs(entry[2]) do words[#words + 1] = sliced == 1 and #word or word end
   from = entry[1] ~= last and '(' .. entry[1]
   if bytes >= ARGV[6] + 0 then break end
 end
@@ -111,22 +131,23 @@ local first = info['first-entry'] and info['first-entry'][1] or 'none'
 return {
   {info['entries-added'], info.length, first, last, info['max-deleted-entry-id'], groups},
   {hashed or grouped or {}, hashed and 'hash' or grouped and 'group' or '', table.concat(kept, ' '), differs},
-  {words, #page, from or '', large}}`);
+  {words, #page, from or '', large, sliced}}`);
 
 const highestId = "18446744073709551615-18446744073709551615";
 
 /**
  * Further arguments: `create` or `extend`, then stamps to write as `branch note`, and branches to delete. Stamps that are in
- * the wrong place move in the same step. It runs on a full server, too, which must still forward.
+ * the wrong place move in the same step; if there is a group, any hash is outdated. It runs on a full server, too, which must still forward.
  * A visible group stands at the highest ID, so that it holds back no entry from deletion with ACKED.
  */
 export const writeScript = `#!lua flags=allow-oom
 ${stamps}
 local isHash = place == 'hash'
-local here, elsewhere = (isHash and inHash or inGroup)()
-if not here then
-  if isHash then elsewhere = inGroup() else elsewhere = mayUseHash() and inHash() end
-end
+local grouped = inGroup()
+if grouped and isHash then deleteHash() end
+local hashed = not grouped and (isHash or mayUseHash()) and inHash()
+local here, elsewhere = grouped, hashed
+if isHash then here, elsewhere = hashed, grouped end
 local old, new = {}, {}
 for _, stamp in ipairs(here or {}) do old[branchOf(stamp)] = stamp end
 if ARGV[5] == 'extend' and not old[branchOf(ARGV[6])] then return 0 end

@@ -15,7 +15,7 @@ export interface Page {
   readonly count: number;
   /** Where the next read begins. Undefined if nothing is left of the range that was asked for. */
   readonly next: Position | undefined;
-  /** Set if the first entry was left out because of its size. */
+  /** Set if the first entry was left out because of its size. `words` then has only its ID and its number of words. */
   readonly largeBytes?: number | undefined;
   /** Names and values of a series' labels, if they were asked for. */
   readonly labels: readonly string[];
@@ -53,7 +53,8 @@ export interface Wanted extends Pick<Mark, "through" | "hole"> {
 
 export type Reading =
   | { readonly kind: "look"; readonly look: Look }
-  | { readonly kind: "gone" }
+  /** `again`: the key has changed in the middle of the reading. */
+  | { readonly kind: "gone" | "again" }
   | { readonly kind: "refused"; readonly reason: string };
 
 export type Entry = Pick<Stamp, "branch" | "note">;

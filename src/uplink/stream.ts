@@ -7,10 +7,11 @@ import { nowhere, type Position, parsePosition, parseStamp, type Stamp } from ".
 import { namePart, stampsKeyOf } from "./names.ts";
 import {
   cleanScript,
-  collectScript,
   placeScript,
   probeScript,
   readScript,
+  sliceBytesMin,
+  sliceScript,
   writeScript,
 } from "./site-scripts.ts";
 import {
@@ -28,8 +29,8 @@ import {
 } from "./source.ts";
 
 const partMax = (1n << 64n) - 1n;
-/** Lua's copy of a larger entry is collected at once. */
-const collectedBytesMin = 128 * 1024;
+/** The site copies the whole entry for each slice, so there must not be many. */
+const slicesMax = 32;
 
 /** From XINFO STREAM. */
 interface Counters extends Pick<Look, "added" | "length" | "first" | "last"> {
@@ -76,11 +77,12 @@ export class StreamSource implements Source {
     const range = wanted
       ? [this.textOf(wanted.through + 1n), `${wanted.bytes}`, `${wanted.entryBytes}`]
       : [];
-    const commands = [this.script(readScript, range)];
-    if (wanted && wanted.entryBytes > collectedBytesMin) commands.push(this.script(collectScript));
-    const [reply] = yield commands;
-    if (reply!.type !== "error")
-      return { kind: "look", look: this.lookIn(reply!, wanted, complete) };
+    const [reply] = yield [this.script(readScript, range)];
+    if (reply!.type !== "error") {
+      const look = this.lookIn(reply!, wanted, complete);
+      const isSliced = reply!.items.at(-1)!.items.at(-1)!.text === "1";
+      return isSliced ? yield* this.readSlices(look) : { kind: "look", look };
+    }
     const failure = failureOf(reply!);
     if (failure.kind === "gone") yield [this.script(cleanScript)];
     this.place = undefined;
@@ -90,6 +92,29 @@ export class StreamSource implements Source {
   write({ kind, stamps, obsolete }: StampChange): Command[] {
     const written = stamps.map(({ branch, note }) => `${branch} ${note}`);
     return [this.script(writeScript, [kind, ...written, ...obsolete.map(({ branch }) => branch)])];
+  }
+
+  /** Replaces the lengths in the look's page by the words. */
+  private *readSlices(look: Look): SiteSteps<Reading> {
+    const [id = "", count = "", ...lengths] = look.page.words;
+    const bytes = lengths.reduce((sum, length) => sum + Number(length), 0);
+    const sliceBytes = Math.max(sliceBytesMin, Math.ceil(bytes / slicesMax));
+    let text = "";
+    for (let from = 0; from < bytes; from += sliceBytes) {
+      const [reply] = yield [
+        ["EVAL", sliceScript, "1", this.key, id, `${from}`, `${from + sliceBytes}`],
+      ];
+      if (reply!.type === "error") return failureOf(reply!);
+      text += reply!.text;
+    }
+    if (text.length !== bytes) return { kind: "again" };
+    const words = [id, count];
+    let start = 0;
+    for (const length of lengths.map(Number)) {
+      words.push(text.slice(start, start + length));
+      start += length;
+    }
+    return { kind: "look", look: { ...look, page: { ...look.page, words } } };
   }
 
   private script(text: string, more: readonly string[] = []): Command {

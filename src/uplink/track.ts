@@ -196,7 +196,7 @@ export class Track {
     // The start stays, or a hole that keeps growing would never be read. Our own stamp notes what is late from now on.
     const second = yield* source.read(needed, this.stamps.complete);
     if (second.kind === "refused") return second;
-    if (second.kind === "gone" || second.look.history !== "unbroken" || epoch !== copy.epoch)
+    if (second.kind !== "look" || second.look.history !== "unbroken" || epoch !== copy.epoch)
       return { kind: "again" };
     this.checkOwn(second.look);
     if (this.own === undefined || !hasUnsent(start.mark, second.look)) return { kind: "again" };

@@ -231,7 +231,14 @@ export class Forwarder {
         void this.send(key, outcome.batch);
         break;
       case "large":
-        this.largeReads.enqueue(key, outcome.bytes);
+        // The key keeps being read, so that it continues as soon as someone deletes the entry.
+        if (key.erasures && performance.now() < key.erasures.resendMs)
+          this.retries.fail(
+            key,
+            { end: "centre", reason: key.erasures.reason, cause: undefined },
+            0,
+          );
+        else this.largeReads.enqueue(key, outcome.bytes);
         break;
       case "claim":
         key.rival = { untilMs: performance.now() + this.rivalMs, isLive: outcome.isLive };
@@ -302,7 +309,7 @@ export class Forwarder {
     if (verdict.kind === "rolledBack" || verdict.kind === "erased")
       this.onNotice(key, reasons.resent);
     if (verdict.kind === "erased") this.retries.onErased(key, reasons.erased);
-    if (verdict.kind === "partsLost") this.retries.onErased(key, reasons.noRoom);
+    if (verdict.kind === "partsLost") this.retries.noteErasure(key, reasons.noRoom);
     if (verdict.kind !== "refused") return;
     // The first word of an error is its code.
     const cause = `${key.peer && addressText(key.peer.address)} ${verdict.reason.split(" ")[0]}`;

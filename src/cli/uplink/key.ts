@@ -16,6 +16,16 @@ export interface Failure {
   isPaused: boolean;
 }
 
+/** The centre has lost the key with its hash, or the parts of a large entry. */
+export interface Erasures {
+  readonly reason: string;
+  /** In a row. */
+  readonly count: number;
+  /** When the data may be sent again, and when all this is forgotten. */
+  readonly resendMs: number;
+  readonly untilMs: number;
+}
+
 export interface Key {
   readonly track: Track;
   readonly siteSlot: number;
@@ -38,8 +48,7 @@ export interface Key {
   checkedMs: number;
   /** Since when the centre has lacked something. */
   behindMs?: number | undefined;
-  /** How often in a row the centre has lost the key with its hash or a large entry, and when that is forgotten. */
-  erasures?: { readonly reason: string; readonly count: number; readonly untilMs: number };
+  erasures?: Erasures;
   /** While another site has told us to stop: its last write, and when we first saw that. */
   outranked?: { readonly head: string; readonly sinceMs: number } | undefined;
   /** We have told another site to stop, which is reported until this time. Unless it `isLive`, it may have been our own past. */

@@ -14,7 +14,7 @@ export const reasons = {
   noRoom:
     "the centre has had no room for a large entry, which is sent again less and less often. Raise its maxmemory, or delete the entry",
   resent: "the centre has lost data that it had confirmed, and gets again what the site still has",
-  erased: `the key keeps vanishing, probably by eviction, so it is sent again less and less often. ${noEviction}`,
+  erased: `the key keeps vanishing, so it is sent again less and less often. Check whether the centre evicts keys, is flushed, or restarts without its data`,
   visibleGroup:
     "applications can see the uplink's consumer group. To replace it by a hash, give the site's user ~atoll-uplink:* +hgetall +hset +hdel +touch",
   loop: "it is a copy of this site's own data that has come back, and is not sent again. Choose patterns that leave out the keys of other sites",

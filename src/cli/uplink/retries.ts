@@ -1,5 +1,5 @@
 /** Decides when a key that has failed tries again, so that a lasting failure costs a metered line little. */
-import type { Failure, Key } from "./key.ts";
+import type { Erasures, Failure, Key } from "./key.ts";
 
 /** A pause doubles up to this many rounds, or to this long for each byte that a retry wastes, which is 1.4 MB a day. */
 const pauseRoundsMax = 12;
@@ -25,13 +25,21 @@ export class Retries {
     this.pause(key, why, count, pauseMs);
   }
 
-  /** The centre has lost the key with its hash, or a large entry. The first time, it gets the data again at once. */
+  /** The centre has lost the key with its hash. The first time, it gets the key again at once. */
   onErased(key: Key, reason: string): void {
+    const { count, resendMs } = this.noteErasure(key, reason);
+    const why = { end: "centre", reason, cause: undefined } as const;
+    if (count > 1) this.pause(key, why, count, resendMs - performance.now());
+  }
+
+  /** Sets the time before which the key's large entries are not sent. */
+  noteErasure(key: Key, reason: string): Erasures {
     const nowMs = performance.now();
     const count = key.erasures && nowMs < key.erasures.untilMs ? key.erasures.count + 1 : 1;
     const pauseMs = Math.min(pauseRoundsMax * this.roundMs * resendFactor ** (count - 2), dayMs);
-    key.erasures = { reason, count, untilMs: nowMs + pauseMs + 2 * dayMs };
-    if (count > 1) this.pause(key, { end: "centre", reason, cause: undefined }, count, pauseMs);
+    const resendMs = count > 1 ? nowMs + pauseMs : nowMs;
+    key.erasures = { reason, count, resendMs, untilMs: resendMs + 2 * dayMs };
+    return key.erasures;
   }
 
   succeed(key: Key): void {

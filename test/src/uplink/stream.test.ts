@@ -3,8 +3,18 @@ import { expect, test } from "bun:test";
 import { stampsKeyOf } from "../../../src/uplink/names.ts";
 import { firstOf } from "../../support/effort.ts";
 import { describeWithLater, laterServers, laterTitles } from "../../support/later-servers.ts";
-import { PREFIX } from "../../support/uplink.ts";
-import { add, counting, Sender, site, siteCopy, siteLink, useServers, valuesAt } from "./sender.ts";
+import { entriesOf, PREFIX } from "../../support/uplink.ts";
+import {
+  add,
+  centre,
+  counting,
+  Sender,
+  site,
+  siteCopy,
+  siteLink,
+  useServers,
+  valuesAt,
+} from "./sender.ts";
 
 const hashOf = (key: string) => stampsKeyOf(PREFIX, key);
 
@@ -37,8 +47,31 @@ for (const real of firstOf(1, laterServers)) {
       await siteLink.send(["AUTH", "default", ""]);
       expect([first.sent, first.track.source.place]).toEqual([5, "denied"]);
       expect(await site("XINFO", "GROUPS", "rights")).toHaveLength(1);
+      await site("HSET", hashOf("rights"), "1.outdated", "0:1:1-0:1:0");
       expect((await new Sender("rights", "stream").settle()).sent).toBe(0);
       expect(await site("XINFO", "GROUPS", "rights")).toEqual([]);
+    });
+
+    test("arrives whole when an entry is read in slices, and stops at one above 32 MB", async () => {
+      await site(
+        "XADD",
+        "slices",
+        "1-0",
+        "a",
+        counting(1, 60_000).join(),
+        "",
+        "",
+        "b",
+        counting(1, 9000).join(),
+      );
+      const entries = await entriesOf(site, "slices");
+      await site("XADD", "slices", "2-0", "v", "x".repeat(2 ** 25));
+      const sender = new Sender("slices", "stream");
+      await sender.ask();
+      while (sender.refusal === "") await sender.visit();
+      await sender.deliver();
+      expect(await entriesOf(centre, `${PREFIX}slices`)).toEqual(entries);
+      expect(sender.refusal).toStartWith("the entry 2-0 is larger than 32 MB");
     });
 
     test.each([

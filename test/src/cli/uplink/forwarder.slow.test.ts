@@ -48,6 +48,8 @@ for (const real of [undefined, "redis8"]) {
         ];
         await site.client.pipeline(sizes.map((size) => ["XADD", key, "*", "v", "x".repeat(size)]));
       }
+      // This entry is larger than the free memory.
+      await site.call("XADD", "r:video", "*", "v", "x".repeat(8e6));
       const limit = Math.round((await figureOf(site, "used_memory")) / 0.95);
       await site.call("CONFIG", "SET", "maxmemory-policy", "allkeys-lru", "maxmemory", limit);
       const uplink = startUplink(site, centre.url, ...PATIENT, "--interval", "1s");
@@ -58,6 +60,7 @@ for (const real of [undefined, "redis8"]) {
         return uplink.standing?.state === "current";
       }, 100_000);
       expect(await centre.call("XLEN", `${PREFIX}r:photos`)).toBe(64);
+      expect(await centre.call("XLEN", `${PREFIX}r:video`)).toBe(1);
       for (const key of streams) expect(await centre.call("XLEN", PREFIX + key)).toBe(110);
     },
     200_000,
@@ -229,6 +232,8 @@ test.each(["noeviction", "allkeys-lru"])(
     const uplink = startUplink(site, centre.url, ...PATIENT, "--interval", "200ms");
     await until(() => /no room for a large entry/.test(uplink.standing?.reason));
     await until(async () => (await figureOf(centre, "used_memory")) < limit - 5e5);
+    await site.call("XADD", "r:1", "MAXLEN", 1, "*", "v", "small");
+    await untilLength(centre, "r:1", 1, uplink);
   },
 );
 
