@@ -11,7 +11,7 @@ export interface Request {
   /** The centre's head after the request, if all goes well. */
   readonly head: string;
   readonly epoch: number;
-  /** It carries a part of a large entry. */
+  /** True for a part of a large entry, false for a batch, and undefined for a request without data. */
   readonly isPart?: boolean;
 }
 
@@ -111,7 +111,7 @@ export class CentreCopy {
   batch(action: "batch" | "join", branch: string, words: readonly string[]): Request {
     const expected = this.advance(branch, "");
     this.facts.delete("parts");
-    return this.request(actions[action], expected, [this.head].concat(words));
+    return { ...this.request(actions[action], expected, [this.head].concat(words)), isPart: false };
   }
 
   /** Sets a cursor for the next batch. To bound the hash, it returns the oldest branch without a stamp, or "" while there is room. */
@@ -145,7 +145,7 @@ export class CentreCopy {
     if (request.epoch !== this.epoch) return { kind: "stale" };
     if (reply.type !== "array" && reply.text !== "0") return this.onFailure(reply);
     this.confirmedHead = request.head;
-    this.hasParts = request.isPart === true;
+    this.hasParts = request.isPart ?? this.hasParts;
     const labels: string[] = [];
     for (let at = 0; at + 1 < reply.items.length; at += 2) {
       const name = reply.items[at]!.text;
@@ -178,7 +178,8 @@ export class CentreCopy {
     const isLive = cursors.has(branchOf(this.confirmedHead));
     if (isAhead && head !== "" && (isLive || this.cursors === undefined))
       this.otherWriter = { branch: writer, isLive };
-    const hasLostParts = this.hasParts && head === this.confirmedHead && !fields.has("parts");
+    const hasLostParts =
+      this.hasParts && [this.confirmedHead, ""].includes(head) && !fields.has("parts");
     this.hasParts = fields.has("parts");
     this.cursors = cursors;
     this.head = head;
@@ -187,7 +188,8 @@ export class CentreCopy {
     this.needsLabels ||= head === "";
     this.isVerified = true;
     this.epoch++;
-    if (!hasGoneBack) return { kind: hasLostParts ? "partsLost" : "taken" };
+    if (hasLostParts) return { kind: "partsLost" };
+    if (!hasGoneBack) return { kind: "taken" };
     return { kind: head === "" ? "erased" : "rolledBack" };
   }
 

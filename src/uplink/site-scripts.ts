@@ -14,7 +14,7 @@ if collectgarbage('count') > kilobytes + 256 then collectgarbage() end
 return reply`;
 }
 
-/** Of an entry above this size, `readScript` returns only the lengths of the words, and `sliceScript` their bytes. */
+/** Of an entry above this size, `readScript` returns only the length and digest of each word, and `sliceScript` their bytes. */
 export const sliceBytesMin = 128 * 1024;
 
 /** Arguments: an ID, and the range of bytes to return of that entry's joined words. Replies nil if the entry is gone. */
@@ -107,7 +107,7 @@ while from do
   words[#words + 1] = entry[1]
   words[#words + 1] = #entry[2]
   if bytes > ${sliceBytesMin} then sliced = 1 end
-  for _, word in ipairs(entry[2]) do words[#words + 1] = sliced == 1 and #word or word end
+  for _, word in ipairs(entry[2]) do words[#words + 1] = sliced == 1 and #word .. ' ' .. redis.sha1hex(word) or word end
   from = entry[1] ~= last and '(' .. entry[1]
   if bytes >= ARGV[6] + 0 then break end
 end

@@ -2,6 +2,7 @@
  * A stream at the site. On Atoll its stamps are the names of the consumers in a hidden group. Redis and Valkey cannot hide a
  * group, and applications act on the groups that they see. So there the stamps are in a hash beside the stream.
  */
+import { latin1 } from "../base/bytes.ts";
 import type { Reply } from "../resp/reply.ts";
 import { nowhere, type Position, parsePosition, parseStamp, type Stamp } from "./marks.ts";
 import { namePart, stampsKeyOf } from "./names.ts";
@@ -94,10 +95,11 @@ export class StreamSource implements Source {
     return [this.script(writeScript, [kind, ...written, ...obsolete.map(({ branch }) => branch)])];
   }
 
-  /** Replaces the lengths in the look's page by the words. */
+  /** Replaces the lengths and digests in the look's page by the words. */
   private *readSlices(look: Look): SiteSteps<Reading> {
-    const [id = "", count = "", ...lengths] = look.page.words;
-    const bytes = lengths.reduce((sum, length) => sum + Number(length), 0);
+    const [id = "", count = "", ...summaries] = look.page.words;
+    const lengths = summaries.map((summary) => Number.parseInt(summary, 10));
+    const bytes = lengths.reduce((sum, length) => sum + length, 0);
     const sliceBytes = Math.max(sliceBytesMin, Math.ceil(bytes / slicesMax));
     let text = "";
     for (let from = 0; from < bytes; from += sliceBytes) {
@@ -107,11 +109,13 @@ export class StreamSource implements Source {
       if (reply!.type === "error") return failureOf(reply!);
       text += reply!.text;
     }
-    if (text.length !== bytes) return { kind: "again" };
     const words = [id, count];
     let start = 0;
-    for (const length of lengths.map(Number)) {
-      words.push(text.slice(start, start + length));
+    for (const [at, length] of lengths.entries()) {
+      const word = text.slice(start, start + length);
+      if (summaries[at] !== `${length} ${Bun.SHA1.hash(latin1(word), "hex")}`)
+        return { kind: "again" };
+      words.push(word);
       start += length;
     }
     return { kind: "look", look: { ...look, page: { ...look.page, words } } };

@@ -206,9 +206,12 @@ export class Track {
   /** Applies rule 5. */
   private findRival(look: Look): Outcome | undefined {
     const { rival, otherWriter } = this.copy;
-    this.copy.otherWriter = undefined;
     if (hasStamp(look, rival)) return { kind: "outranked" };
-    if (otherWriter === undefined || hasStamp(look, otherWriter.branch)) return undefined;
+    const isStranger = otherWriter !== undefined && !hasStamp(look, otherWriter.branch);
+    // A restored copy that has nothing to send, as in a drill, must not stop the real site.
+    if (isStranger && !this.hasBacklog && this.own === undefined) return undefined;
+    this.copy.otherWriter = undefined;
+    if (!isStranger) return undefined;
     // A site that has sent nothing yet must not stop the one that was there first.
     if (!look.stamps.some(({ branch }) => this.copy.cursors?.has(branch))) return undefined;
     return { kind: "claim", batch: this.touch(otherWriter.branch), isLive: otherWriter.isLive };

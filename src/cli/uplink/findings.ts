@@ -44,6 +44,7 @@ export function findingsOf(forwarder: Forwarder, options: UplinkOptions, nowMs: 
         erasures && erasures.count > 1 && nowMs < erasures.untilMs && erasures.reason,
     ),
     ...(policy === undefined ? [] : [reasons.policy(policy)]),
+    ...(verifier.isSweepDelayed ? [reasons.unchecked] : []),
     ...(isSameServer ? [reasons.sameServer] : []),
     ...(looped === undefined ? [] : [aboutKeys(looped, discovery.looped.size, reasons.loop)]),
     ...about(({ track }) => track.source.place === "denied" && reasons.visibleGroup),

@@ -191,6 +191,7 @@ export class Forwarder {
     this.visits++;
     this.assignPeer(key);
     const entryBytes = isDue ? this.largeReads.begin(key) : undefined;
+    if (entryBytes !== undefined) key.largeBytes = entryBytes;
     const isHeld = key.failure?.isPaused || key.trial === "sent" || this.largeReads.isWaiting(key);
     const maySend = isDue && !isHeld;
     const hasRoom = maySend && key.peer?.connection !== undefined;
@@ -232,7 +233,11 @@ export class Forwarder {
         break;
       case "large":
         // The key keeps being read, so that it continues as soon as someone deletes the entry.
-        if (key.erasures && performance.now() < key.erasures.resendMs)
+        if (
+          key.erasures &&
+          outcome.bytes >= key.erasures.entryBytes &&
+          performance.now() < key.erasures.resendMs
+        )
           this.retries.fail(
             key,
             { end: "centre", reason: key.erasures.reason, cause: undefined },
@@ -299,7 +304,7 @@ export class Forwarder {
     if (!batch.isPart) key.writtenMs = performance.now();
     if (batch.account !== undefined && key.failure?.end === "centre") this.retries.succeed(key);
     if (!isAlone) return;
-    key.trial = undefined;
+    if (batch.isPart !== undefined) key.trial = undefined;
     this.wake(key);
   }
 

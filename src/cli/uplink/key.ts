@@ -19,6 +19,8 @@ export interface Failure {
 /** The centre has lost the key with its hash, or the parts of a large entry. */
 export interface Erasures {
   readonly reason: string;
+  /** Smaller entries need not wait. */
+  readonly entryBytes: number;
   /** In a row. */
   readonly count: number;
   /** When the data may be sent again, and when all this is forgotten. */
@@ -49,6 +51,8 @@ export interface Key {
   /** Since when the centre has lacked something. */
   behindMs?: number | undefined;
   erasures?: Erasures;
+  /** The size of the last large entry that was read. */
+  largeBytes?: number;
   /** While another site has told us to stop: its last write, and when we first saw that. */
   outranked?: { readonly head: string; readonly sinceMs: number } | undefined;
   /** We have told another site to stop, which is reported until this time. Unless it `isLive`, it may have been our own past. */

@@ -12,7 +12,9 @@ export const reasons = {
   rival: `${sharedPrefix}. The centre has data of both. ${ownPrefix}`,
   formerRival: `the centre has data from another copy of this key. That is usual after a restore; otherwise two sites have the same prefix. ${ownPrefix}`,
   noRoom:
-    "the centre has had no room for a large entry, which is sent again less and less often. Raise its maxmemory, or delete the entry",
+    "the centre has had no room for a large entry, which is sent again less and less often. Delete the entry, or raise maxmemory there and restart the uplink",
+  unchecked:
+    "the centre keeps losing keys, and may lack idle ones that have not been checked since. Restart the uplink to check them now",
   resent: "the centre has lost data that it had confirmed, and gets again what the site still has",
   erased: `the key keeps vanishing, so it is sent again less and less often. Check whether the centre evicts keys, is flushed, or restarts without its data`,
   visibleGroup:

@@ -38,7 +38,13 @@ export class Retries {
     const count = key.erasures && nowMs < key.erasures.untilMs ? key.erasures.count + 1 : 1;
     const pauseMs = Math.min(pauseRoundsMax * this.roundMs * resendFactor ** (count - 2), dayMs);
     const resendMs = count > 1 ? nowMs + pauseMs : nowMs;
-    key.erasures = { reason, count, resendMs, untilMs: resendMs + 2 * dayMs };
+    key.erasures = {
+      reason,
+      entryBytes: (key.largeBytes ?? 0) / 2,
+      count,
+      resendMs,
+      untilMs: resendMs + 2 * dayMs,
+    };
     return key.erasures;
   }
 

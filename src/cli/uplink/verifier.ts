@@ -57,9 +57,13 @@ export class Verifier {
     return this.modules.centre.primaries.map((peer) => this.stateOf(peer).policy);
   }
 
+  get isSweepDelayed(): boolean {
+    return this.isSuspect && performance.now() < this.sweptMs + this.sweepPauseMs;
+  }
+
   /** The centre has lost writes, and this key has not been checked since. */
   isInDoubt({ checkedMs }: Key): boolean {
-    return this.isSuspect || (checkedMs > 0 && checkedMs < this.sweptMs);
+    return (this.isSuspect && !this.isSweepDelayed) || (checkedMs > 0 && checkedMs < this.sweptMs);
   }
 
   /** Queues a question for the key, if it needs one. */
@@ -144,7 +148,9 @@ export class Verifier {
     if (verdict === undefined) key.check ??= check;
     else this.modules.onVerdict(key, verdict, epoch !== copy.epoch);
     const state = this.stateOf(peer);
-    if (verdict !== undefined && state.needsWrite && copy.isVerified && copy.head !== "") {
+    // In a disputed key, our write would look like a sign of life from the other site.
+    const isSuitable = copy.isVerified && copy.head !== "" && copy.rival === "";
+    if (verdict !== undefined && state.needsWrite && isSuitable) {
       state.needsWrite = false;
       this.modules.touch(key);
     }
@@ -172,6 +178,7 @@ export class Verifier {
     const hasLost =
       verdict.kind === "rolledBack" ||
       verdict.kind === "erased" ||
+      verdict.kind === "partsLost" ||
       (isMissing(key) && !wasMissing && key.checkedMs > 0);
     // A loss that the present sweep has found needs no further sweep.
     this.isSuspect ||= hasLost && key.checkedMs >= this.sweptMs;

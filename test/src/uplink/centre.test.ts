@@ -95,3 +95,14 @@ test("the parts of an entry do not stay at the centre when its stream is deleted
   expect((await sender.settle()).lost).toBe(1);
   expect(await centre("HKEYS", sender.track.copy.stateKey)).toEqual(["head"]);
 });
+
+test("an old copy of the site that has nothing to send does not stop the real one", async () => {
+  await add("drill", 1, 1);
+  await new Sender("drill", "stream").settle();
+  const restore = await siteCopy("drill");
+  await add("drill", 2, 2);
+  await new Sender("drill", "stream").settle();
+  await restore();
+  const { track } = await new Sender("drill", "stream").settle();
+  expect(await centre("HGET", track.copy.stateKey, "rival")).toBeNull();
+});

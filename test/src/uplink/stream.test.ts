@@ -74,6 +74,21 @@ for (const real of firstOf(1, laterServers)) {
       expect(sender.refusal).toStartWith("the entry 2-0 is larger than 32 MB");
     });
 
+    test("does not join the slices of two entries with one ID", async () => {
+      const create = async (letter) => {
+        await site("DEL", "joined");
+        await site("XADD", "joined", "1-0", "v", letter.repeat(500_000));
+      };
+      await create("a");
+      const sender = await new Sender("joined", "stream").look();
+      await sender.ask();
+      let steps = 0;
+      await sender.visit(async () => ++steps === 4 && create("b"));
+      for (let left = 40; left > 0; left--) await sender.visit();
+      await sender.settle();
+      expect((await valuesAt("joined")).map((value) => value[0] + value.at(-1))).toEqual(["bb"]);
+    });
+
     test.each([
       ["fewer entries", 2, (n) => `${n}`],
       ["more entries, of which an early one differs", 9, (n) => `${n === 2 ? 0 : n}`],

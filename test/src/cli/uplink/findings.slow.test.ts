@@ -7,7 +7,7 @@ import { useExecutable } from "../../../support/cluster/cluster.ts";
 import { testWithLater } from "../../../support/later-servers.ts";
 import { until } from "../../../support/server.ts";
 import { PREFIX, samplesOf, type TestUplink } from "../../../support/uplink.ts";
-import { End, endAll, startPair, startUplink, untilLength } from "./tool-rig.ts";
+import { End, endAll, lineTo, startPair, startUplink, untilLength } from "./tool-rig.ts";
 
 await useExecutable();
 afterEach(endAll);
@@ -54,8 +54,14 @@ test.each(["the same prefix", "a cloned disk"])(
     // The first was a box that has been replaced.
     await Promise.all([first.kill(), second.kill()]);
     if (kind === "a cloned disk") {
-      startUplink(twin, centre.url, "--interval", "10ms");
-      await until(async () => (await valueAt(3)) === "2");
+      const line = lineTo(centre.port);
+      line.replyDelayMs = 20;
+      const heir = startUplink(twin, line.url, "--interval", "10ms");
+      await until(
+        async () => (await valueAt(3)) === "2",
+        undefined,
+        () => heir.log,
+      );
     }
   },
 );

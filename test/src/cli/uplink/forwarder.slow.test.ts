@@ -228,12 +228,12 @@ test.each(["noeviction", "allkeys-lru"])(
     await centre.call("SET", "other", 1);
     const limit = (await figureOf(centre, "used_memory")) + 1e6;
     await centre.call("CONFIG", "SET", "maxmemory-policy", policy, "maxmemory", limit);
-    await site.call("XADD", "r:1", "*", "v", "x".repeat(3e6));
+    for (const size of [1, 3e6]) await site.call("XADD", "r:1", "*", "v", "x".repeat(size));
     const uplink = startUplink(site, centre.url, ...PATIENT, "--interval", "200ms");
     await until(() => /no room for a large entry/.test(uplink.standing?.reason));
     await until(async () => (await figureOf(centre, "used_memory")) < limit - 5e5);
-    await site.call("XADD", "r:1", "MAXLEN", 1, "*", "v", "small");
-    await untilLength(centre, "r:1", 1, uplink);
+    const id = await site.call("XADD", "r:1", "MAXLEN", 1, "*", "v", "x".repeat(20_000));
+    await until(async () => (await centre.call("XRANGE", `${PREFIX}r:1`, id, id)).length === 1);
   },
 );
 
