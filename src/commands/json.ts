@@ -67,7 +67,7 @@ export const jsonCommands = family({ group: "json", categories: "json", host: fa
   ),
   row(
     "json.merge",
-    4,
+    -4,
     "write denyoom",
     "Applies a merge patch (RFC 7396) to values",
     "key#0 path value",

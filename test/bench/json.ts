@@ -83,6 +83,17 @@ async function measureMaps(client: RespClient): Promise<void> {
     rows[lines.length + 1].push(
       ((await timed([["JSON.MSET", ...triples.flat()]])) / 5000).toFixed(2),
     );
+    const document = { front: Array(size).fill(0), rest: "x".repeat(8e6) };
+    await client.must("JSON.SET", "large", "$", JSON.stringify(document));
+    const changes = Array.from({ length: 8000 }, (_, at) => [
+      "large",
+      `$.front[${at % size}]`,
+      "1000",
+    ]);
+    rows[lines.length + 2] ??= ["JSON.MSET of 8000 at the front of 8 MB"];
+    rows[lines.length + 2].push(
+      ((await timed([["JSON.MSET", ...changes.flat()]])) / 8000).toFixed(2),
+    );
   }
   say(`\n${table(rows)}`);
 }

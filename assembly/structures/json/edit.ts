@@ -44,6 +44,7 @@ const TIGHT_BYTES_MAX: u32 = 64 << 10;
 
 let document: usize = 0;
 let order: u32 = 0;
+let dropsRepeats: bool = true;
 let nextEdit: u32 = 0;
 let growth: i64 = 0;
 let nextSplice: u32 = 0;
@@ -94,7 +95,7 @@ function addEdit(
   edit.addedCount = count;
 }
 
-function editAt(index: u32): Edit {
+export function editAt(index: u32): Edit {
   return changetype<Edit>(Scratch.edits.base + index * offsetof<Edit>());
 }
 
@@ -107,7 +108,8 @@ function compareEdits(leftIndex: u32, rightIndex: u32): i32 {
   const left = editAt(leftIndex);
   const right = editAt(rightIndex);
   if (left.start != right.start) return <i32>(left.start - right.start);
-  return <i32>(left.owner != right.owner ? right.owner - left.owner : left.end - right.end);
+  if (left.owner != right.owner) return <i32>(right.owner - left.owner);
+  return left.end != right.end ? <i32>(left.end - right.end) : <i32>(leftIndex - rightIndex);
 }
 
 /** Returns the offset of the new splice. */
@@ -149,7 +151,8 @@ function planInside(value: usize): i64 {
     if (edit.owner < value || edit.owner >= end) break;
     const isOwn = edit.owner == value;
     const place = isOwn ? edit.start : edit.owner;
-    if (place < doneUpTo || (isOwn && edit.start == doneFrom && edit.end == doneUpTo)) {
+    const isRepeat = dropsRepeats && isOwn && edit.start == doneFrom && edit.end == doneUpTo;
+    if (place < doneUpTo || isRepeat) {
       assert(edit.end <= doneUpTo);
       nextEdit++;
       continue;
@@ -188,8 +191,12 @@ function planInside(value: usize): i64 {
   return length + spliceAt(header).length - <i64>(end - value);
 }
 
-/** Needs at least one edit. Returns false after a fault. */
-export function planEdits(root: usize): bool {
+/**
+ * Needs at least one edit. Returns false after a fault. With `areDistinct`, several insertions at one place are all kept,
+ * in their order.
+ */
+export function planEdits(root: usize, areDistinct: bool = false): bool {
+  dropsRepeats = !areDistinct;
   document = root;
   nextEdit = 0;
   Edits.plannedCount = 0;

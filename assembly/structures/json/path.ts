@@ -64,6 +64,13 @@ export class PathNode {
   @inline static at(ptr: usize): PathNode {
     return changetype<PathNode>(ptr);
   }
+
+  /** Whether this segment selects one child, by its name or its index. */
+  get isStatic(): bool {
+    const selector = PathNode.at(this.child);
+    if (this.op != Op.Children || selector.next != 0) return false;
+    return selector.op == Op.Name || selector.op == Op.Index;
+  }
 }
 
 /** The path that was compiled last. */

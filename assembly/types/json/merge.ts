@@ -1,5 +1,7 @@
 /** JSON.MERGE, after RFC 7396. */
 
+import { Arg, argc } from "../../base/frame";
+import { SYNTAX } from "../../protocol/reply";
 import { Build } from "../../structures/json/build";
 import { memberOf, outlineOf } from "../../structures/json/document";
 import { Edits } from "../../structures/json/edit";
@@ -8,7 +10,7 @@ import { Names } from "../../structures/json/names";
 import { Fault, Scratch, sortedTable, Work } from "../../structures/json/scratch";
 import { Json, Kind, Tag } from "../../structures/json/value";
 import { Doc, Given, pathArgument } from "./common";
-import { replaceMatches, setOrAdd } from "./set";
+import { checkValueFormat, replaceMatches, setOrAdd } from "./set";
 
 /** A smaller object is written anew. */
 const EDITED_BYTES_MIN: u32 = 4096;
@@ -16,6 +18,10 @@ const EDITED_BYTES_MIN: u32 = 4096;
 const SCANNED_NAMES_MAX: u32 = 64;
 
 export function jsonMerge(): void {
+  for (let i: u32 = 4; i < argc; i += 2) {
+    if (Arg.is(i, "format") && i + 1 < argc) checkValueFormat(i + 1);
+    else Fault.set(SYNTAX);
+  }
   if (!pathArgument(2) || !Given.parse(3, 1)) return;
   setOrAdd(true, Json.isObject(Given.value) ? mergeMatches : replaceMatches, "json.merge");
 }

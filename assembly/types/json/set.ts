@@ -15,6 +15,7 @@ import { findMatches, Match } from "../../structures/json/find";
 import { Op, Path, PathNode } from "../../structures/json/path";
 import { Fault, Scratch, sortedTable, Work } from "../../structures/json/scratch";
 import { Json } from "../../structures/json/value";
+import { Batch } from "./batch";
 import { compareArguments, Doc, Given, NO_PATH, pathArgument } from "./common";
 
 const ONLY_AT_ROOT = "ERR new objects must be created at the root";
@@ -33,7 +34,7 @@ export function jsonSet(): void {
     setOrAdd(mayAdd, mayReplace ? replaceMatches : keepMatches, "json.set");
 }
 
-function checkValueFormat(argument: u32): void {
+export function checkValueFormat(argument: u32): void {
   if (Arg.is(argument, "bson")) Fault.set("ERR values in BSON are not supported");
   else if (!Arg.is(argument, "json") && !Arg.is(argument, "string")) Fault.set("ERR wrong format");
 }
@@ -60,9 +61,17 @@ export function setOrAdd(mayAdd: bool, change: () => void, event: string): void 
     if (isChanged) Doc.put(document);
   }
   if (isChanged) {
-    Doc.record(event);
+    Doc.announce(event);
+    journalSetOrMerge();
     replyOk();
   } else replyNull();
+}
+
+/** The FORMAT of JSON.MERGE has no effect, and is left out because a replica of release 0.3.0 would refuse it. */
+function journalSetOrMerge(): void {
+  const count: u32 = commandId == Command.JsonMerge ? 4 : argc;
+  if (!Journal.begin(currentDatabase().index, count)) return;
+  for (let i: u32 = 0; i < count; i++) Journal.bytes(Arg.ptr(i), Arg.length(i));
 }
 
 function editOrAdd(root: usize, mayAdd: bool, change: () => void): void {
@@ -97,9 +106,7 @@ function cutLastSegment(): PathNode {
   let before: usize = 0;
   let segment = PathNode.at(Path.first);
   while (true) {
-    const selector = PathNode.at(segment.child);
-    const isSingle = selector.next == 0 && (selector.op == Op.Name || selector.op == Op.Index);
-    if (!isSingle || segment.op != Op.Children) Fault.set("ERR wrong static path");
+    if (!segment.isStatic) Fault.set("ERR wrong static path");
     if (segment.next == 0) break;
     before = changetype<usize>(segment);
     segment = PathNode.at(segment.next);
@@ -149,24 +156,24 @@ export function jsonMSet(): void {
   if (Fault.any || tables.take(count << 2) == 0) return;
   memory.fill(tables.base, 0, count << 2);
   const order = sortedTable(count, compareTriples);
-  let previous: u32 = 0;
+  Batch.begin(count);
+  let draft: usize = 0;
   let keyBytes: usize = 0;
   for (let i: u32 = 0; i < count && !Fault.any; i++) {
     const triple = load<u32>(tables.word(order, i));
-    let draft: usize = 0;
-    if (i > 0 && compareKeys(previous, triple) == 0) {
-      draft = load<usize>(tables.word(0, previous));
-      store<usize>(tables.word(0, previous), 0);
-    }
     draft = setInDraft(draft, keyOfTriple(triple));
-    store<usize>(tables.word(0, triple), draft);
     keyBytes += Arg.length(keyOfTriple(triple)) * 2 + 128;
-    previous = triple;
+    const isLastOfKey =
+      i + 1 == count || compareKeys(triple, load<u32>(tables.word(order, i + 1))) != 0;
+    if (!isLastOfKey && !Fault.any) continue;
+    draft = Batch.apply(draft);
+    store<usize>(tables.word(0, triple), draft);
+    draft = 0;
   }
   // The drafts may have taken the memory that was checked for entries and tables.
   if (!canAllocate(keyBytes + largestTable * 2)) Fault.set(NO_MEMORY);
   for (let i: u32 = 0; i < count; i++) {
-    const draft = load<usize>(tables.word(0, i));
+    draft = load<usize>(tables.word(0, i));
     if (Fault.any) jsonFree(draft);
     else if (draft != 0) {
       Doc.lookUp(keyOfTriple(i), true);
@@ -179,14 +186,16 @@ export function jsonMSet(): void {
   replyOk();
 }
 
-/** Applies one triple to a draft; 0: there is none yet. Returns the draft, also after a fault. */
+/** Applies one triple to a draft, or adds it to the batch. `draft` is 0 at first. Returns the draft, also after a fault. */
 function setInDraft(draft: usize, key: u32): usize {
-  Scratch.values.length = 0;
+  if (Edits.count == 0) Scratch.values.length = 0;
   Match.keep(0);
   const exists = Doc.open(key, true);
   if (!pathArgument(key + 1) || !Given.parse(key + 2, 1)) return draft;
   if (draft == 0 && (!exists || Path.first == 0)) return newDocument();
   if (draft == 0) draft = draftOf(Doc.root);
+  if (Fault.any || Batch.add(draft)) return draft;
+  draft = Batch.apply(draft);
   if (!Fault.any) editOrAdd(draft, true, replaceMatches);
   // Redis passes on a command of which only some paths had a place.
   if (Edits.count == 0 && !isReplayed()) Fault.set(NO_PATH);

@@ -41,7 +41,7 @@ testEngines("long names with long values are found as fast", (session) => {
 
 testEngines("the bytes that JSON.MSET moves count as work", (session) => {
   session.call("JSON.SET", "k", "$", JSON.stringify({ a: 0, b: "x".repeat(8 << 20) }));
-  const triples = upTo(3000).flatMap((at) => ["k", "$.a", at % 2 === 0 ? 1000 : 1]);
+  const triples = upTo(3000).flatMap((at) => ["k", "$..a", at % 2 === 0 ? 1000 : 1]);
   expect(session.call("JSON.MSET", ...triples).error).toContain("too many steps");
   expect(session.call("JSON.GET", "k", "a")).toBe("0");
 });

@@ -1,6 +1,7 @@
 import { expect } from "bun:test";
 import { Client, ClientFlag } from "../../../../assembly/abi.ts";
 import { encode, Session } from "../../../support/engine/harness.ts";
+import { testSteps } from "../../../support/engine/journal-steps.ts";
 import { testEngines } from "../../../support/engine/transcript.ts";
 import { testLines } from "./transcript.ts";
 
@@ -10,12 +11,19 @@ testLines(
   set k $ {"a":[1,2],"format":[3,4]} FORMAT JSON => OK
   set k $.a 1 FORMAT BSON => ERR values in BSON are not supported
   set k $.a 1 FORMAT XML => ERR wrong format
+  merge k $.a 1 FORMAT XML => ERR wrong format
+  merge k $.a 1 FORMAT => ERR syntax error
+  merge k $.a 1 NX JSON => ERR syntax error
   get k FORMAT EXPAND $.a => ERR FORMAT argument is not supported on RESP2
   get k $.a FORMAT EXPAND => [[1,2]]
   get k format => [3,4]
   arrpop k FORMAT EXPAND $.a => ERR FORMAT argument is not supported on RESP2
   arrpop k format 0 => 3`,
 );
+
+testSteps("JSON.MERGE is journaled without its FORMAT, which release 0.3.0 refuses", [
+  ["JSON.MERGE k $ [1] FORMAT JSON", "OK", "JSON.MERGE k $ [1]"],
+]);
 
 testEngines("FORMAT in RESP3 gives replies of the values' types", (session) => {
   session.engine.setClientWord(session.handle, Client.Protocol, 3);
