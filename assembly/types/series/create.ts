@@ -108,6 +108,6 @@ export function alter(): void {
   markUncovered(series, wasVisible);
   notifyOf(series, "ts.alter");
   DirtyCount.increment();
-  Journal.verbatim(currentDatabase().index);
+  Options.journalAlter(currentDatabase().index);
   replyOk();
 }

@@ -1,9 +1,13 @@
 /**
  * The options of the commands that create or alter a series. As in Redis, unknown words are ignored, and an option may
  * follow the labels, where clients put some. There it must be in capitals: other words are labels.
+ * So is the word of an option that the command does not have, or has already been given.
  */
-import { Arg, argc, Settings } from "../../base/frame";
+import { Arg, argc, commandId, Settings } from "../../base/frame";
 import { alloc } from "../../base/memory";
+import { Command } from "../../command-ids";
+import { isReplayed } from "../../keyspace/import-mode";
+import { Journal } from "../../keyspace/journal";
 import { LABELS_BYTES_MAX } from "../../rdb/series";
 import { Setting } from "../../settings";
 import { MARKS_LABEL } from "../../structures/series/marks";
@@ -22,15 +26,24 @@ export enum Option {
   Ignore = 7,
   Uncompressed = 8,
   Labels = 9,
+  Compressed = 10,
+  /** Only in the journal: see `journalAlter`. */
+  KeepLabels = 11,
 }
 
 const CHUNK_SIZE_MIN: i64 = 48;
 const CHUNK_SIZE_MAX: i64 = 1 << 20;
 
-const places: usize = memory.data(10 * 4, 16);
+const PLACES_BYTES: i32 = 12 * 4;
+
+const places: usize = memory.data(PLACES_BYTES, 16);
 let start: u32 = 0;
 let hasValidLabels: bool = true;
 let hasReservedLabel: bool = false;
+/** A label is named like an option, in capitals. */
+let hasOptionAsLabel: bool = false;
+/** A word that was read as an option must have been meant as the name of a label. */
+let hasMisreadLabel: bool = false;
 
 function optionAt(index: u32): Option {
   if (Arg.is(index, "labels")) return Option.Labels;
@@ -41,12 +54,34 @@ function optionAt(index: u32): Option {
   if (Arg.is(index, "on_duplicate")) return Option.OnDuplicate;
   if (Arg.is(index, "timestamp")) return Option.Timestamp;
   if (Arg.is(index, "ignore")) return Option.Ignore;
+  if (Arg.is(index, "compressed")) return Option.Compressed;
+  if (Arg.is(index, "keep_labels")) return Option.KeepLabels;
   return Arg.is(index, "uncompressed") ? Option.Uncompressed : Option.Unknown;
 }
 
 function isInCapitals(index: u32): bool {
   for (let at: u32 = 0; at < Arg.length(index); at++) if (Arg.byte(index, at) >= 97) return false;
   return true;
+}
+
+function countValues(option: Option): u32 {
+  if (option == Option.Ignore) return 2;
+  return option < Option.Ignore ? 1 : 0;
+}
+
+/** Decides whether a word after LABELS is the name of a label, or begins an option. */
+function isLabelName(index: u32, option: Option): bool {
+  if (option == Option.Unknown || option > Option.Labels || !isInCapitals(index)) return true;
+  if (countValues(option) != 1 || (isOfCommand(option) && !has(option))) return false;
+  if (commandId == Command.TsAlter && isReplayed() && !has(Option.KeepLabels)) return false;
+  hasOptionAsLabel = true;
+  return true;
+}
+
+function isOfCommand(option: Option): bool {
+  if (option == Option.Timestamp)
+    return commandId == Command.TsIncrBy || commandId == Command.TsDecrBy;
+  return option != Option.OnDuplicate || commandId == Command.TsAdd;
 }
 
 /** Filters could not name a value with these characters. */
@@ -62,13 +97,17 @@ function isLabelValue(index: u32): bool {
 function scan(target: usize): u64 {
   let bytes: u64 = 0;
   let isInLabels = false;
-  memory.fill(places, 0, 10 * 4);
+  let hasFlagInLabels = false;
+  memory.fill(places, 0, PLACES_BYTES);
   hasValidLabels = true;
-  hasReservedLabel = false;
+  hasReservedLabel = hasOptionAsLabel = hasMisreadLabel = false;
   for (let index = start; index < argc; index++) {
     const option = optionAt(index);
-    if (isInLabels && (option == Option.Unknown || !isInCapitals(index))) {
-      if (++index == argc) break;
+    if (isInLabels && isLabelName(index, option)) {
+      if (++index == argc) {
+        if (hasFlagInLabels) hasMisreadLabel = true;
+        break;
+      }
       if (Arg.length(index - 1) == 0 || !isLabelValue(index)) hasValidLabels = false;
       if (Arg.is(index - 1, MARKS_LABEL)) hasReservedLabel = true;
       for (let each = index - 1; each <= index; each++) {
@@ -76,9 +115,11 @@ function scan(target: usize): u64 {
         bytes += Arg.length(each) + NAME_HEADER;
       }
     } else if (option != Option.Unknown) {
+      if (isInLabels && countValues(option) == 0) hasFlagInLabels = true;
+      if (isInLabels && option == Option.Ignore && has(option)) hasMisreadLabel = true;
       if (Options.at(option) == 0) store<u32>(places + (option << 2), index + 1);
       if (option == Option.Labels) isInLabels = true;
-      else if (option != Option.Uncompressed) index += option == Option.Ignore ? 2 : 1;
+      index += countValues(option);
     }
   }
   return bytes;
@@ -111,6 +152,8 @@ export class Options {
   /** Checks the options that describe a series. Returns false after an error reply. */
   static check(): bool {
     if (!hasValidLabels) return refuse("Couldn't parse LABELS");
+    if (hasMisreadLabel && !isReplayed())
+      return refuse("a label cannot be named LABELS, UNCOMPRESSED or IGNORE in capitals");
     if (hasReservedLabel) return refuse("the label __atoll_marks__ is reserved");
     if (Options.labelsBytes > LABELS_BYTES_MAX) return refuse("the labels are longer than 1 MB");
     if (has(Option.Retention) && Options.natural(Option.Retention) < 0)
@@ -138,7 +181,21 @@ export class Options {
     applyDefaults(series);
     if (has(Option.Encoding)) series.isUncompressed = hasEncoding("uncompressed");
     else if (has(Option.Uncompressed)) series.isUncompressed = true;
+    else if (has(Option.Compressed)) series.isUncompressed = false;
     Options.apply(series);
+  }
+
+  /**
+   * Release 0.3.0 dropped labels that are named like options, but journaled TS.ALTER as it was sent. So a replayed
+   * TS.ALTER keeps such labels only with the word KEEP_LABELS, which that release and Redis ignore.
+   */
+  static journalAlter(database: i32): void {
+    if (!hasOptionAsLabel || has(Option.KeepLabels)) return Journal.verbatim(database);
+    if (!Journal.begin(database, argc + 1)) return;
+    for (let index: u32 = 0; index < argc; index++) {
+      if (index == start) Journal.word("KEEP_LABELS");
+      Journal.bytes(Arg.ptr(index), Arg.length(index));
+    }
   }
 
   /** Changes what the options name, except the encoding. */
