@@ -163,6 +163,7 @@ async function measureMany(server: BenchServer, client): Promise<void> {
     "µs in TS.MGET of all",
     "µs in TS.MRANGE ... GROUPBY of all",
     "ns in a search for one",
+    "ns in a search for a list of two",
   ];
   const rows = [["for each series, of", ...sizes.map(String)], ...names.map((name) => [name])];
   for (const size of sizes) {
@@ -197,10 +198,26 @@ async function measureMany(server: BenchServer, client): Promise<void> {
         1e6,
       ),
       1000 * (await repeated("TS.QUERYINDEX id=sensor:7", 1e8)),
+      1000 * (await repeated("TS.QUERYINDEX id=(sensor:7,sensor:8)", 1e8)),
     ];
     for (const [at, figure] of figures.entries()) rows[at + 1].push(figure.toFixed(1));
   }
   say(`\n${table(rows)}`);
+}
+
+async function measureRefusal(server: BenchServer, client): Promise<void> {
+  await addAll(client, "gap", [
+    [1000, 1],
+    [FIRST_MS, 1],
+  ]);
+  const before = server.ownBytes;
+  const ms = await cpuMsOf(server, () =>
+    client.call(..."TS.RANGE gap - + AGGREGATION avg 1000 EMPTY".split(" ")),
+  );
+  const megabytes = (server.ownBytes - before) / 1e6;
+  say(
+    `\nRefusing 1.8 billion empty buckets takes ${ms.toFixed(1)} ms and ${megabytes.toFixed(1)} MB.`,
+  );
 }
 
 export async function measureSeries({ rounds }: Size, programs: Programs): Promise<void> {
@@ -209,6 +226,7 @@ export async function measureSeries({ rounds }: Size, programs: Programs): Promi
   const client = await RespClient.connect({ port: pair.atoll.port });
   const rows = [["", "median", "least", "most"]];
   try {
+    await measureRefusal(pair.atoll, client);
     await measureReads(pair.atoll, client);
     await measureMany(pair.atoll, client);
     await client.must("CONFIG", "SET", "ts-duplicate-policy", "last");

@@ -37,6 +37,11 @@ export class Walk {
     return at;
   }
 
+  /** Returns the sample that follows this one in the current chunk, or 0. The walk does not advance. */
+  @inline static peekAfter(at: usize): usize {
+    return at + Walk.step == Walk.end ? 0 : at + Walk.step;
+  }
+
   /** Passes the next samples of the current chunk, as far as `Summary.addRun` takes them. Returns their count. */
   static addRunTo(summary: Summary, from: i64, to: i64, hasVariance: bool, hasLine: bool): i32 {
     const start = Walk.at;

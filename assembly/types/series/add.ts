@@ -243,13 +243,13 @@ export function incrBy(isDecrement: bool): bool {
 }
 
 export function del(): bool {
-  const from = boundAt(2);
+  const from = boundAt(2, "-");
   if (from < 0) return refuse("wrong fromTimestamp");
-  if (boundAt(3) < 0) return refuse("wrong toTimestamp");
+  if (boundAt(3, "+") < 0) return refuse("wrong toTimestamp");
   const e = findSeries(1, true);
   if (e == 0) return false;
   const known = seriesOf(e);
-  const to = min(boundAt(3), known.newest);
+  const to = min(boundAt(3, "+"), known.newest);
   if (!prepareLinks(known, journalBytes())) return false;
   for (let at = known.rules; at != 0; at = Rule.at(at).next) {
     if (Rule.at(at).entry == 0 || max<i64>(Rule.at(at).bucketOf(from), 0) >= visibleFrom(known))

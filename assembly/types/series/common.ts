@@ -3,6 +3,7 @@ import { Notify, ValueType } from "../../abi";
 import { Arg, now, Settings } from "../../base/frame";
 import { sameIgnoringCase } from "../../command-table";
 import { Entry, setPointer } from "../../keyspace/entry";
+import { isReplayed } from "../../keyspace/import-mode";
 import {
   currentDatabase,
   lookupRead,
@@ -116,8 +117,10 @@ export function naturalAt(index: u32): i64 {
   return parseInt64(Arg.ptr(index), <i32>Arg.length(index)) ? max<i64>(parsedInt64(), -1) : -1;
 }
 
-/** As `naturalAt`, for a time that may be `-` or `+`. */
-export function boundAt(index: u32): i64 {
+/** As `naturalAt`, for an end of a range, which may also be its `sign`: `-` for the start, and `+` for the end. */
+export function boundAt(index: u32, sign: string): i64 {
+  // Release 0.3.0 accepted and journaled both signs at either end.
+  if (!Arg.is(index, sign) && !isReplayed()) return naturalAt(index);
   if (Arg.is(index, "-")) return 0;
   return Arg.is(index, "+") ? i64.MAX_VALUE : naturalAt(index);
 }

@@ -30,15 +30,53 @@ export function hasMatcher(first: u32, end: u32): bool {
   return false;
 }
 
-/** Returns bits that every match has in the `Registry`. */
-export function bitsOfFilters(first: u32, end: u32): u64 {
+/** The bits of the values in list filters, with a 0 after each list. A list that does not fit rules out no series. */
+const LIST_BYTES: i32 = 256 * 8;
+const lists: usize = memory.data(LIST_BYTES, 16);
+let listsEnd: usize = 0;
+
+/** Returns bits that every match has in the `Registry`, and prepares `mayMatchLists`. */
+export function prepareFilters(first: u32, end: u32): u64 {
   let bits: u64 = 0;
+  listsEnd = lists;
   for (let index = first; index < end; index++) {
     isFilter(index);
-    if (isNegated || isList || values == valuesEnd) continue;
-    bits |= labelBits(Arg.ptr(index), labelLength, values, <u32>(valuesEnd - values));
+    if (isNegated) continue;
+    if (isList) addList(Arg.ptr(index));
+    else if (values < valuesEnd)
+      bits |= labelBits(Arg.ptr(index), labelLength, values, <u32>(valuesEnd - values));
   }
   return bits;
+}
+
+function addList(label: usize): void {
+  const limit = lists + LIST_BYTES;
+  let cell = listsEnd;
+  for (let each = values; each < valuesEnd && cell < limit; cell += 8) {
+    const length = valueLength(each);
+    store<u64>(cell, labelBits(label, labelLength, each, length));
+    each += length + 1;
+  }
+  if (cell == limit) return;
+  store<u64>(cell, 0);
+  listsEnd = cell + 8;
+}
+
+/** Returns whether a series with these bits in the `Registry` may have a value of each list. */
+export function mayMatchLists(bits: u64): bool {
+  for (let cell = lists; cell < listsEnd; cell += 8) {
+    while ((load<u64>(cell) & ~bits) != 0) cell += 8;
+    if (load<u64>(cell) == 0) return false;
+    while (load<u64>(cell) != 0) cell += 8;
+  }
+  return true;
+}
+
+/** Returns the length of the value that begins here in the current list. */
+function valueLength(value: usize): u32 {
+  let comma = value;
+  while (comma < valuesEnd && load<u8>(comma) != 44) comma++;
+  return <u32>(comma - value);
 }
 
 export function matchesFilters(labels: Name, first: u32, end: u32): bool {
@@ -54,10 +92,9 @@ export function matchesFilters(labels: Name, first: u32, end: u32): bool {
 function isAmongValues(value: Name): bool {
   if (!isList) return value.is(values, <u32>(valuesEnd - values));
   for (let each = values; each < valuesEnd; ) {
-    let comma = each;
-    while (comma < valuesEnd && load<u8>(comma) != 44) comma++;
-    if (value.is(each, <u32>(comma - each))) return true;
-    each = comma + 1;
+    const length = valueLength(each);
+    if (value.is(each, length)) return true;
+    each += length + 1;
   }
   return false;
 }

@@ -19,13 +19,14 @@ import { Series } from "../../structures/series/series";
 import { Summary } from "../../structures/series/summary";
 
 export enum Stage {
-  BeginSeries = 0,
-  Evaluate = 1,
-  Order = 2,
-  NextRecord = 3,
-  Reduce = 4,
-  Rows = 5,
-  Done = 6,
+  Measure = 0,
+  BeginSeries = 1,
+  Evaluate = 2,
+  Order = 3,
+  NextRecord = 4,
+  Reduce = 5,
+  Rows = 6,
+  Done = 7,
 }
 
 enum Buffer {
@@ -81,6 +82,15 @@ export class Job {
   restTo: i64;
   /** Where the current bucket begins, or `NO_BUCKET`. */
   bucket: i64;
+  /** The number that follows the current run of NaNs, in the direction of the query. The value is NaN if none follows. */
+  nextTime: i64;
+  nextValue: f64;
+  /** Whether the search for that number is still running. It continues at `nextTime`. */
+  isLookingAhead: bool;
+  /** The rows, and their bytes in the reply, that the series before the offset `measured` in `pinned` will give. */
+  expectedRows: f64;
+  expectedText: f64;
+  measured: usize;
   stage: Stage;
   /** Its part is that of all shards. */
   isAdopted: bool;
@@ -141,6 +151,11 @@ export class Job {
 /** What the current slice may still do. A sample that is read counts 1. */
 export class Work {
   static left: i32 = 0;
+
+  /** Decoding a chunk is work even if few of its samples are wanted. */
+  static spendOnDecoding(series: Series): void {
+    Work.left -= <i32>min<i64>(series.count, 512);
+  }
 }
 
 /** Returns the address of a new job for the client; 0 when memory is short. */
@@ -178,12 +193,17 @@ export function release(buffer: ByteStream): void {
   buffer.base = buffer.length = buffer.capacity = 0;
 }
 
-/** Makes a buffer longer, and returns the address of the new bytes. All queries together get a quarter of the memory. Beyond that, returns 0. */
+/** All queries together get a quarter of the memory. */
+export function heldBytesMax(): f64 {
+  return memoryMax() / 4;
+}
+
+/** Makes a buffer longer, and returns the address of the new bytes. Returns 0 beyond `heldBytesMax`. */
 function tryToExtend(buffer: ByteStream, bytes: usize): usize {
   const before = buffer.capacity;
   if (bytes > before - buffer.length) {
     const added = <f64>buffer.length + 2 * <f64>bytes;
-    if (<f64>LongCommand.heldBytes + added > memoryMax() / 4 || !buffer.reserve(bytes)) return 0;
+    if (<f64>LongCommand.heldBytes + added > heldBytesMax() || !buffer.reserve(bytes)) return 0;
     LongCommand.heldBytes += buffer.capacity - before;
   }
   buffer.length += bytes;

@@ -1,7 +1,8 @@
 /** The arguments of the commands that read ranges or search by labels. As in Redis, unknown words are ignored. */
 import { Arg, argc } from "../../base/frame";
 import { parseDouble, parsedDouble } from "../../protocol/double";
-import { Aggregator, isVariance } from "../../structures/series/summary";
+import { parseInt64 } from "../../protocol/number";
+import { Aggregator, bucketStart, isVariance } from "../../structures/series/summary";
 import { boundAt, naturalAt, parseAggregator, refuse } from "./common";
 import { hasPartMarker } from "./coverage";
 import { hasMatcher, isFilter } from "./filter";
@@ -42,6 +43,7 @@ export class Query {
   static width: u32 = 1;
   static hasVariance: bool = false;
   static hasLine: bool = false;
+  static hasLast: bool = false;
   static countsNan: bool = false;
   static withLabels: bool = false;
   /** Indexes of arguments. `groupLabel` is 0 without GROUPBY. */
@@ -55,6 +57,24 @@ export class Query {
 
   @inline static get rowBytes(): u32 {
     return (Query.width + 1) << 3;
+  }
+
+  @inline static get filtersSamples(): bool {
+    return Query.hasValues || Query.timeCount != 0;
+  }
+
+  /** Whether a bucket that holds only NaN gets a row. */
+  @inline static get showsNanBuckets(): bool {
+    return Query.showsEmpty || Query.countsNan;
+  }
+
+  /** Whether a row can depend on numbers outside of its bucket. */
+  @inline static get needsNeighbours(): bool {
+    return Query.hasLine || (Query.hasLast && Query.showsNanBuckets);
+  }
+
+  static bucketOf(time: i64): i64 {
+    return bucketStart(time, Query.length, Query.alignment);
   }
 
   @inline static aggregator(index: u32): Aggregator {
@@ -88,7 +108,7 @@ export function parseQuery(kind: QueryKind, isReverse: bool): bool {
   Query.isReverse = isReverse;
   Query.isPart = kind != QueryKind.Range && hasPartMarker();
   Query.showsOpen = Query.hasValues = Query.showsEmpty = Query.withLabels = false;
-  Query.hasVariance = Query.hasLine = Query.countsNan = false;
+  Query.hasVariance = Query.hasLine = Query.hasLast = Query.countsNan = false;
   Query.timeCount = Query.firstSelected = Query.endSelected = Query.groupLabel = alignAt = 0;
   Query.firstFilter = Query.endFilter = Query.filterBytes = 0;
   Query.length = Query.alignment = Query.halves = 0;
@@ -99,9 +119,9 @@ export function parseQuery(kind: QueryKind, isReverse: bool): bool {
     return parseFilters() && (at == argc || refuse("failed parsing labels"));
   const fromAt = at;
   if (kind != QueryKind.MGet) {
-    Query.earliest = boundAt(at++);
+    Query.earliest = boundAt(at++, "-");
     if (Query.earliest < 0) return refuse("wrong fromTimestamp");
-    Query.latest = boundAt(at++);
+    Query.latest = boundAt(at++, "+");
     if (Query.latest < 0) return refuse("wrong toTimestamp");
   }
   while (at < argc) if (!parseOption()) return false;
@@ -124,6 +144,8 @@ function parseOption(): bool {
   const name = at++;
   if (Arg.is(name, "latest")) Query.showsOpen = true;
   if (Query.kind != QueryKind.Range) {
+    if (Query.firstFilter != 0 && (Arg.is(name, "filter") || isFilter(name)))
+      return refuse("failed parsing labels: all filters must directly follow one FILTER");
     if (Arg.is(name, "withlabels")) Query.withLabels = true;
     else if (Arg.is(name, "selected_labels")) return parseSelected();
     else if (Arg.is(name, "filter")) return parseFilters();
@@ -136,12 +158,26 @@ function parseOption(): bool {
   if (Arg.is(name, "groupby") && Query.kind == QueryKind.MRange) return parseGroup();
   if (Arg.is(name, "empty")) Query.showsEmpty = true;
   else if (Arg.is(name, "align")) alignAt = at++;
-  else if (Arg.is(name, "count")) {
-    Query.count = at < argc ? naturalAt(at++) : -1;
-    if (Query.count <= 0)
-      return refuse(Query.count == 0 ? "Invalid COUNT value" : "Couldn't parse COUNT");
-  }
+  else if (Arg.is(name, "count")) return parseCount();
   return true;
+}
+
+function isInteger(index: u32): bool {
+  return parseInt64(Arg.ptr(index), Arg.length(index));
+}
+
+function parseCount(): bool {
+  if (at == argc) return refuse("COUNT argument is missing");
+  if (!isInteger(at)) return refuse("Couldn't parse COUNT");
+  Query.count = naturalAt(at++);
+  return Query.count > 0 || refuse("Invalid COUNT value");
+}
+
+/** Replies why the argument is not the length of a bucket, and returns false. */
+export function refuseBucketLength(index: u32): bool {
+  return refuse(
+    isInteger(index) ? "bucketDuration must be greater than zero" : "Couldn't parse AGGREGATION",
+  );
 }
 
 /** Returns whether the argument ends a list of labels or filters. */
@@ -210,11 +246,12 @@ function parseAggregation(): bool {
     store<u8>(aggregators + Query.width++, <u8>aggregator);
     if (isVariance(aggregator)) Query.hasVariance = true;
     else if (aggregator == Aggregator.Twa) Query.hasLine = true;
+    else if (aggregator == Aggregator.Last) Query.hasLast = true;
     else if (aggregator >= Aggregator.CountNan) Query.countsNan = true;
     name = comma + 1;
   }
   Query.length = naturalAt(at++);
-  return Query.length > 0 || refuse("bucketDuration must be greater than zero");
+  return Query.length > 0 || refuseBucketLength(at - 1);
 }
 
 function isOneOf(index: u32, word: string, sign: string): bool {

@@ -21,6 +21,7 @@ import {
   word,
 } from "./common";
 import { dropEndedRules, prepareLinks, sourceOf } from "./links";
+import { refuseBucketLength } from "./query";
 
 export function createRule(): bool {
   if (argc > 7) {
@@ -31,7 +32,7 @@ export function createRule(): bool {
   const aggregator = parseAggregator(Arg.ptr(4), Arg.length(4));
   if (aggregator == Aggregator.None) return refuse("Unknown aggregation type");
   const length = naturalAt(5);
-  if (length <= 0) return refuse("bucketDuration must be greater than zero");
+  if (length <= 0) return refuseBucketLength(5);
   const alignment = argc == 7 ? naturalAt(6) : 0;
   if (alignment < 0) return refuse("Couldn't parse alignTimestamp");
   const source = findSeries(1, true);

@@ -4,6 +4,7 @@
  * A query first becomes a user of all series that may match, in one step. So it sees the data of that moment, although
  * all the rest is done in slices between other clients' commands:
  *
+ *   Measure                           a reply that cannot fit is refused (`reply-size.ts`)
  *   BeginSeries, Evaluate             the rows of each matching series go into the part (`evaluate.ts`)
  *   Order, NextRecord, Reduce, Rows   the part becomes the reply (`results.ts`)
  *
@@ -35,7 +36,7 @@ import { hasRoom, Series } from "../../structures/series/series";
 import { findSeries, refuse, seriesOf } from "./common";
 import { beginPart, isCovered, mayAnswer, replyPart } from "./coverage";
 import { addRow, beginRange, continueRange } from "./evaluate";
-import { bitsOfFilters, matchesFilters } from "./filter";
+import { matchesFilters, mayMatchLists, prepareFilters } from "./filter";
 import { newestSample, openSample } from "./inspect";
 import {
   beginJob,
@@ -53,6 +54,7 @@ import {
 import { seriesNamed } from "./links";
 import { parseQuery, Query, QueryKind } from "./query";
 import { replyEntries } from "./replies";
+import { expectRowsOf, isSizePredictable } from "./reply-size";
 import { addRecord, continueRows, nextRecord, RECORD_WORK, recordEnd, reduce } from "./results";
 
 /** About a millisecond. */
@@ -105,10 +107,10 @@ function begin(state: ClientState): bool {
 }
 
 function pinCandidates(job: Job): void {
-  const bits = bitsOfFilters(Query.firstFilter, Query.endFilter);
+  const bits = prepareFilters(Query.firstFilter, Query.endFilter);
   const count = Registry.count;
   for (let index: u32 = 0; index < count && !replyLost; index++) {
-    if ((Registry.bitsAt(index) & bits) != bits) continue;
+    if ((Registry.bitsAt(index) & bits) != bits || !mayMatchLists(Registry.bitsAt(index))) continue;
     const series = Series.at(Registry.seriesAt(index));
     const e = seriesNamed(currentDatabase(), series.key, false);
     if (e == 0 || Entry.pointer(e) != series.ptr) continue;
@@ -142,6 +144,9 @@ function addOpenSample(current: Pin): bool {
 /** Returns false after an error reply. */
 function step(job: Job, mayRead: (key: usize, length: u32) => bool): bool {
   switch (job.stage) {
+    case Stage.Measure:
+      measureSeries(job, mayRead);
+      break;
     case Stage.BeginSeries:
       beginSeries(job, mayRead);
       break;
@@ -169,6 +174,30 @@ function step(job: Job, mayRead: (key: usize, length: u32) => bool): bool {
   return true;
 }
 
+function isWanted(series: Series, mayRead: (key: usize, length: u32) => bool): bool {
+  Work.left -= RECORD_WORK + <i32>(Query.filterBytes >> 3);
+  if (Query.kind == QueryKind.Range) return true;
+  return (
+    matchesFilters(series.labels, Query.firstFilter, Query.endFilter) &&
+    mayRead(series.key.bytes, series.key.length)
+  );
+}
+
+function measureSeries(job: Job, mayRead: (key: usize, length: u32) => bool): void {
+  if (job.measured == job.pinned.length || Query.kind > QueryKind.MRange || !isSizePredictable()) {
+    job.stage = Stage.BeginSeries;
+    return;
+  }
+  const current = changetype<Pin>(job.pinned.base + job.measured);
+  job.measured += offsetof<Pin>();
+  // The open bucket that LATEST adds can push older samples out of the retention.
+  const mayShrink = current.time >= 0 && current.series.retention != 0;
+  // Measuring a series of a few samples would take as long as reading it.
+  const isTiny = Query.length == 0 && current.series.count < 64;
+  Work.left--;
+  if (!mayShrink && !isTiny && isWanted(current.series, mayRead)) expectRowsOf(job, current.series);
+}
+
 function beginSeries(job: Job, mayRead: (key: usize, length: u32) => bool): void {
   if (job.series == job.pinned.length) {
     job.record = 0;
@@ -177,12 +206,7 @@ function beginSeries(job: Job, mayRead: (key: usize, length: u32) => bool): void
   }
   const series = job.pin.series;
   const key = series.key;
-  Work.left -= RECORD_WORK + <i32>(Query.filterBytes >> 3);
-  const isWanted =
-    Query.kind == QueryKind.Range ||
-    (matchesFilters(series.labels, Query.firstFilter, Query.endFilter) &&
-      mayRead(key.bytes, key.length));
-  if (!isWanted) return unpin(job);
+  if (!isWanted(series, mayRead)) return unpin(job);
   const needsLabels = Query.withLabels || Query.firstSelected != 0 || Query.groupLabel != 0;
   const labelsLength = needsLabels ? series.labels.length : 0;
   job.record = job.part.length;

@@ -27,7 +27,7 @@ const ofNumbers = {
   "std.p": (values) => Math.sqrt(ofNumbers["var.p"](values)),
   "std.s": (values) => Math.sqrt(ofNumbers["var.s"](values)),
 };
-const aggregators = [...Object.keys(ofNumbers), "twa", "countnan", "countall"];
+export const aggregators = [...Object.keys(ofNumbers), "twa", "countnan", "countall"];
 const isNumber = ([, value]) => !Number.isNaN(value);
 const bucketOf = (time, length, alignment) =>
   time - ((((time - alignment) % length) + length) % length);
@@ -56,22 +56,19 @@ function aggregate(name, samples, line, from, to) {
   return name === "twa" ? meanOfLine(line, from, to) : ofNumbers[name](values);
 }
 
-function expectedRange(shown, { from, to, values, name, length, alignment, showsEmpty }) {
+export function expectedRange(shown, { from, to, values, name, length, alignment, showsEmpty }) {
   const passes = ([time, value]) =>
     time >= from && time <= to && (!values || (value >= values[0] && value <= values[1]));
   if (name === undefined) return shown.filter(passes);
-  const inside = shown.filter(
-    (sample) =>
-      passes(sample) && (isNumber(sample) || name.startsWith("counta") || name === "countnan"),
-  );
+  const inside = shown.filter(passes);
   const before = shown.filter((sample) => sample[0] < from && isNumber(sample)).slice(-1);
   const after = shown.filter((sample) => sample[0] > to && isNumber(sample)).slice(0, 1);
   const line = [...before, ...inside.filter(isNumber), ...after];
   const buckets = Map.groupBy(inside, ([time]) => bucketOf(time, length, alignment));
   let starts = [...buckets.keys()];
   if (showsEmpty && from <= to) {
-    const first = before.length > 0 ? bucketOf(from, length, alignment) : starts[0];
-    const last = after.length > 0 ? bucketOf(to, length, alignment) : starts.at(-1);
+    const first = shown[0]?.[0] < from ? bucketOf(from, length, alignment) : starts[0];
+    const last = shown.at(-1)?.[0] > to ? bucketOf(to, length, alignment) : starts.at(-1);
     starts = [];
     for (let start = first; start <= last; start += length) starts.push(start);
   }
@@ -81,12 +78,12 @@ function expectedRange(shown, { from, to, values, name, length, alignment, shows
     if (value === undefined && !showsEmpty) return [];
     if (/^sum|^count/.test(name)) value ??= 0;
     if (name === "last") value ??= line.findLast(([time]) => time < ends[0])?.[1];
-    if (name === "twa") value ??= meanOfLine(line, ...ends);
+    if (name === "twa" && line[0]?.[0] < ends[0]) value ??= meanOfLine(line, ...ends);
     return [[Math.max(start, 0), value ?? Number.NaN]];
   });
 }
 
-function expectRows(reply, expected, isExact, command) {
+export function expectRows(reply, expected, isExact, command) {
   const rows = reply.map(([time, text], at) => {
     const [value, wanted] = [Number(text), expected[at]?.[1]];
     return [

@@ -29,6 +29,15 @@ describe("ranges", () => {
       ["TS.RANGE k 9 3", []],
       ["TS.RANGE k - + AGGREGATION count 9223372036854775807", rows("0 4")],
       ["TS.RANGE k x +", tsdb("wrong fromTimestamp")],
+      ["TS.REVRANGE k + -", tsdb("wrong fromTimestamp")],
+      ["TS.MREVRANGE 9 - FILTER a=b", tsdb("wrong toTimestamp")],
+      ["TS.DEL k + -", tsdb("wrong fromTimestamp")],
+      ["TS.DEL k 9 -", tsdb("wrong toTimestamp")],
+      ["TS.RANGE k - + AGGREGATION avg 1m", tsdb("Couldn't parse AGGREGATION")],
+      ["TS.CREATERULE k r AGGREGATION avg 1m", tsdb("Couldn't parse AGGREGATION")],
+      ["TS.RANGE k - + AGGREGATION avg -1", tsdb("bucketDuration must be greater than zero")],
+      ["TS.RANGE k - + COUNT", tsdb("COUNT argument is missing")],
+      ["TS.RANGE k - + COUNT -1", tsdb("Invalid COUNT value")],
       ["TS.RANGE k - + COUNT 0", tsdb("Invalid COUNT value")],
       ["TS.RANGE k - + AGGREGATION sum, 1", tsdb("Unknown aggregation type")],
       ["TS.RANGE k - + ALIGN 5", tsdb("ALIGN parameter can only be used with AGGREGATION")],
@@ -53,6 +62,16 @@ describe("searches by labels", () => {
       ["TS.QUERYINDEX kind=(h,t) room!=(hall,yard)", ["d"]],
       ["TS.QUERYINDEX kind=t floor=", ["b", "c"]],
       ["TS.QUERYINDEX kind=t floor!=", ["a"]],
+      ["TS.QUERYINDEX kind=(t,h) room=(x,,yard)", ["c"]],
+      ["TS.QUERYINDEX kind=()", []],
+      ...[253, 254, 255, 256].map((count) => [
+        `TS.QUERYINDEX kind=(${"x,".repeat(count)}t) room=(yard)`,
+        ["c"],
+      ]),
+      ...["FILTER", "WITHLABELS"].map((word) => [
+        `TS.MGET FILTER kind=t ${word} room=hall`,
+        tsdb("failed parsing labels: all filters must directly follow one FILTER"),
+      ]),
       ["TS.QUERYINDEX kind=x", []],
       ["TS.QUERYINDEX kind!=t", tsdb("please provide at least one matcher")],
       ["TS.QUERYINDEX kind=(t", tsdb("failed parsing labels")],
@@ -206,6 +225,74 @@ describe("long queries", () => {
       }
     },
   );
+
+  /** Returns the reply of a command that must end within its first slice. */
+  function atOnce(session, command) {
+    const reader = new Session(session.instance);
+    reader.stopsAtSlices = true;
+    reader.feed(encode(command.split(" ")));
+    expect(reader.parkedOn, command).toBeUndefined();
+    const [reply] = reader.replies();
+    reader.free();
+    return reply;
+  }
+
+  testEngines("a filter with a list does not examine every series", (session) => {
+    for (let id = 0; id < 2000; id++) run(session, `TS.CREATE k${id} LABELS kind t id ${id}`);
+    expect(atOnce(session, "TS.QUERYINDEX kind=(t,h) id=(7,8)")).toEqual(["k7", "k8"]);
+  });
+
+  testEngines("too many empty buckets are refused before any is built", (session) => {
+    run(session, "TS.ADD k 1000 1 LABELS a b", "TS.ADD k * 1");
+    const empty = "AGGREGATION avg 1000 EMPTY";
+    for (const command of [
+      `TS.RANGE k - + ${empty}`,
+      `TS.RANGE k - + ${empty} COUNT 20000000`,
+      `TS.REVRANGE k 5000 + ${empty}`,
+      `TS.RANGE k - + FILTER_BY_VALUE 0 2 ${empty}`,
+      `TS.MREVRANGE - + ${empty} FILTER a=b GROUPBY a REDUCE max`,
+    ])
+      expect(message(atOnce(session, command))).toStartWith("OOM");
+    expect(atOnce(session, `TS.RANGE k - + ${empty} COUNT 2`)).toEqual(rows("1000 1, 2000 NaN"));
+    expect(atOnce(session, `TS.MRANGE - + ${empty} FILTER a=b a!=b`)).toEqual([]);
+    run(session, "TS.ALTER k RETENTION 999999999999");
+    expect(atOnce(session, `TS.RANGE k - + ${empty}`)).toHaveLength(1);
+  });
+
+  testEngines(
+    "the expected size covers all series, and lets a reply pass that just fits",
+    (session) => {
+      run(session, "TS.CREATE k LABELS a b");
+      fill(session, "k", 5000);
+      for (let copy = 0; copy < 40; copy++) run(session, `COPY k k${copy}`);
+      run(session, "TS.ADD gap 0 1", "TS.ADD gap 70000 1");
+      const query = "TS.RANGE gap - + AGGREGATION avg,sum 1 EMPTY";
+      const replyBytes = () => session.feed(encode(query.split(" "))).raw().length;
+      const bytes = replyBytes();
+      session.instance.build.guard.room = () => bytes;
+      expect(replyBytes()).toBe(bytes);
+      session.instance.build.guard.room = () => bytes - 100;
+      for (const command of [
+        query,
+        "TS.MRANGE - + FILTER a=b",
+        "TS.MRANGE - + AGGREGATION avg 1000 EMPTY FILTER a=b",
+      ])
+        expect(atOnce(session, command)).toHaveProperty("error");
+    },
+  );
+
+  testEngines("rows that LATEST pushes out of the retention are not expected", (session) => {
+    run(
+      session,
+      "TS.CREATE k",
+      "TS.CREATE r RETENTION 9000000000",
+      "TS.CREATERULE k r AGGREGATION sum 1",
+    );
+    run(session, "TS.MADD k 0 1 k 8000000000 1 k 90000000000 1");
+    expect(atOnce(session, "TS.RANGE r - + LATEST AGGREGATION sum 1 EMPTY")).toEqual(
+      rows("90000000000 1"),
+    );
+  });
 
   testEngines("a query evicts no key, and a client that leaves frees it", (session) => {
     const { engine } = session;
