@@ -81,6 +81,7 @@ export { loadLeftOut } from "./rdb/left-out";
 export { loadBegin, loadChunk, loadEnd, loadedBytes, loadReserve } from "./rdb/load";
 export { loadAdopt, loadedExpiredKeys, loadedKeys, loadedValueBytes } from "./rdb/load-keys";
 export { loadAux, loadFault, loadFunctions } from "./rdb/load-report";
+export { loadLinksAtEnd } from "./rdb/series-sources";
 export { digest, digestValue } from "./snapshot/digest";
 export {
   snapshotBegin,

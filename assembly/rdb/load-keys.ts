@@ -33,6 +33,7 @@ import { loadedEntry, readStringEntry, restoredClock } from "./read-entry";
 import { beginValue, continueValue, dropLoading, loadedEmpty, valueTypeOf } from "./read-value";
 import { Loading } from "./read-value-state";
 import { RdbReader, RdbString } from "./reader";
+import { fillInSources, SeriesSources } from "./series-sources";
 import { canSkip } from "./skip";
 
 export let loadNow: i64 = 0;
@@ -58,7 +59,20 @@ export function beginKeys(nowMs: i64, loadMode: u32): void {
   keys = 0;
   expiredKeys = 0;
   valueBytes = 0;
+  SeriesSources.areMissing = false;
   forgetKeyFacts();
+}
+
+/** Called after the last key. A check or a merge must not change the keys that were there before. */
+export function endKeys(): bool {
+  if (!SeriesSources.areMissing || (mode & (LoadMode.Check | LoadMode.Merge)) != 0) return true;
+  for (let index: u32 = 0; index < <u32>countDatabases(); index++) {
+    let loaded: usize = 0;
+    if ((mode & LoadMode.Aside) != 0) loaded = asideDatabase(index);
+    else if (databaseExists(index)) loaded = changetype<usize>(databaseAt(index));
+    if (loaded != 0 && !fillInSources(changetype<Database>(loaded))) return false;
+  }
+  return true;
 }
 
 export function noteExpiry(at: i64): bool {

@@ -22,6 +22,7 @@ import { LeftOut } from "./left-out";
 import {
   beginKeys,
   dropKey,
+  endKeys,
   endValue,
   loadNow,
   NextKey,
@@ -207,8 +208,7 @@ function readRecord(): bool {
       NextKey.idle = <i64>(RdbReader.value & <u64>i64.MAX_VALUE);
       return true;
     case Opcode.Eof:
-      part = Part.Checksum;
-      return true;
+      return endKeys() && enter(Part.Checksum);
     case Opcode.SelectDb:
       return RdbReader.length() && selectDatabase(RdbReader.value);
     case Opcode.ResizeDb:

@@ -20,7 +20,7 @@ const VERSION_BITS: u64 = 1023;
  * the rest, and `Loading.ptr` stays 0.
  */
 export function beginModuleValue(): bool {
-  if (!beginSkipped(RdbType.Module2)) return false;
+  if (!beginSkipped(RdbType.Module2) || !RdbReader.hasBytes(1)) return false;
   const identity = RdbReader.value;
   const version = <u32>(identity & VERSION_BITS);
   const module = identity - version;

@@ -27,6 +27,8 @@ const NO_WINDOW: u32 = 32;
 /** The sizes that Redis allows for a chunk. It lets one grow beyond that for late samples. */
 const SIZE_MIN: u32 = 48;
 const SIZE_MAX: u32 = 2 << 20;
+/** A list of samples is read in steps of this many. */
+export const LIST_STEP: u32 = 1024;
 
 /** No sample takes more bits here than in our own chunks. */
 const encoded: usize = memory.data(CHUNK_BYTES_MAX, 16);
@@ -137,6 +139,31 @@ export function readChunk(series: Series): bool {
   if (isRead) endMany(series, batchEnd);
   free(RdbString.owned);
   return isRead;
+}
+
+/**
+ * Reads samples that are stored as a time and a double each, as in versions 0 and 1. The first pass makes sure that all
+ * of them have arrived, so that nothing has changed if more bytes are needed.
+ */
+export function readSampleList(series: Series, count: u32): bool {
+  const start = RdbReader.at;
+  ReadItem.begin();
+  for (let i: u32 = 0; i < count && ReadItem.isOk; i++) {
+    ReadItem.unsigned();
+    ReadItem.double();
+  }
+  previous = series.count == 0 ? -1 : series.newest;
+  if (!ReadItem.isOk || !beginBatch(series)) return false;
+  RdbReader.at = start;
+  for (let i: u32 = 0; i < count; i++) {
+    const time = <i64>ReadItem.unsigned();
+    const value = ReadItem.double();
+    // The module 1.2 accepted the time 0 more than once. The last value counts.
+    if (time == 0 && previous == 0) Sample.at(decoded).value = value;
+    else if (!add(series, time, value)) return false;
+  }
+  endMany(series, batchEnd);
+  return true;
 }
 
 function addPlain(series: Series, count: u32): bool {

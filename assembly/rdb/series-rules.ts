@@ -13,15 +13,21 @@
  *
  * A rule must continue exactly as it would have without the file, or a replica would get other samples.
  */
+import { free } from "../base/memory";
 import { Sample } from "../structures/series/chunk";
 import { NO_BUCKET, Rule } from "../structures/series/rule";
 import { Series } from "../structures/series/series";
 import { Aggregator, isVariance, laterBy, Summary } from "../structures/series/summary";
 import { Walk } from "../structures/series/walk";
 import { ReadItem, WriteItem } from "./module-items";
-
-/** Redis 8.6 has added NaN, and with it buckets without a value. */
-export const NAN_VERSION: u32 = 9;
+import { RdbString } from "./reader";
+import {
+  ALIGNMENT_VERSION,
+  FEWER_FLAGS_VERSION,
+  NAN_VERSION,
+  OVERFLOW_VERSION,
+  POLICY_VERSION,
+} from "./series-versions";
 
 export function needsNanVersion(rule: Rule): bool {
   return rule.aggregator >= Aggregator.CountNan || (rule.open != NO_BUCKET && !hasValue(rule));
@@ -79,7 +85,7 @@ function saveLine(rule: Rule, summary: Summary): void {
 /** Reads what follows the destination. */
 export function readRule(rule: Rule, version: u32): void {
   rule.length = ReadItem.atMost(i64.MAX_VALUE);
-  rule.alignment = ReadItem.atMost(i64.MAX_VALUE);
+  if (version >= ALIGNMENT_VERSION) rule.alignment = ReadItem.atMost(i64.MAX_VALUE);
   const aggregator = <Aggregator>ReadItem.atMost(Aggregator.CountAll);
   rule.aggregator = aggregator;
   const open = <i64>ReadItem.unsigned();
@@ -90,10 +96,11 @@ export function readRule(rule: Rule, version: u32): void {
   if (hasExtremes(aggregator)) {
     summary.max = ReadItem.double();
     summary.min = ReadItem.double();
+    if (version < ALIGNMENT_VERSION && readByteFlag()) summary.clear();
   } else if (aggregator == Aggregator.Avg) {
     summary.sum = summary.mean = ReadItem.double();
     summary.count = ReadItem.double();
-    summary.hasOverflowed = ReadItem.unsigned() != 0;
+    summary.hasOverflowed = version >= OVERFLOW_VERSION && ReadItem.unsigned() != 0;
   } else if (isVariance(aggregator)) {
     summary.sum = ReadItem.double();
     summary.squares = ReadItem.double();
@@ -105,13 +112,24 @@ export function readRule(rule: Rule, version: u32): void {
     if (aggregator == Aggregator.CountNan) summary.nanCount = result;
     else if (aggregator == Aggregator.Count || aggregator == Aggregator.CountAll)
       summary.count = result;
-    else if (aggregator == Aggregator.First && ReadItem.unsigned() != 0) summary.clear();
+    const isFirst = aggregator == Aggregator.First;
+    const hasFlag = version >= POLICY_VERSION && (isFirst || version < FEWER_FLAGS_VERSION);
+    // The other aggregators continue correctly from their stored result, whatever the flag says.
+    if (hasFlag && ReadItem.unsigned() != 0 && isFirst) summary.clear();
   }
   if (open < 0) summary.reset();
   else {
     rule.open = rule.bucketOf(open);
     if (!isFilled) summary.clear();
   }
+}
+
+/** Reads a flag that is stored as a string of one byte. */
+function readByteFlag(): bool {
+  if (!ReadItem.string()) return false;
+  const isSet = ReadItem.require(RdbString.length == 1) && load<u8>(RdbString.ptr) != 0;
+  free(RdbString.owned);
+  return isSet;
 }
 
 function readLine(summary: Summary): void {

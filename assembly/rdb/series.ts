@@ -6,7 +6,7 @@
  *   0 | 1 source S, from version 8: the limits of IGNORE (time, value D), count { label S, value S }, count { rule },
  *   count { chunk }
  *
- * Atoll reads versions 7 to 9. It writes 8, which every Redis 8 reads, unless a rule needs 9.
+ * Atoll reads versions 0 to 9 (see `series-versions.ts`). It writes 8, which every Redis 8 reads, unless a rule needs 9.
  */
 import { Encoding, ValueType } from "../abi";
 import { equalsWord } from "../base/bytes";
@@ -27,14 +27,21 @@ import { ReadItem, WriteItem } from "./module-items";
 import { Loading } from "./read-value-state";
 import { RdbReader, RdbString } from "./reader";
 import { SaveCursor, StepLimits } from "./save-cursor";
-import { readChunk, saveChunk } from "./series-chunks";
+import { LIST_STEP, readChunk, readSampleList, saveChunk } from "./series-chunks";
 import { countMarkLabels, parseLate, parseMarks, resumeMarks, saveMarks } from "./series-marks";
-import { NAN_VERSION, needsNanVersion, readRule, resumeRule, saveRule } from "./series-rules";
+import { needsNanVersion, readRule, resumeRule, saveRule } from "./series-rules";
+import { SeriesSources } from "./series-sources";
+import {
+  CHUNKS_VERSION,
+  ENCODING_VERSION,
+  IGNORE_VERSION,
+  NAN_VERSION,
+  POLICY_VERSION,
+} from "./series-versions";
+import { ModuleItem } from "./skip";
 import { RdbWriter } from "./writer";
 
 const SERIES_MODULE: u64 = 0x4d20c1f9360f1000;
-const OLDEST_VERSION: u32 = 7;
-const IGNORE_VERSION: u32 = 8;
 /** A chunk takes as long to write as so many elements of other types. */
 const CHUNK_ELEMENTS: u32 = 128;
 export const LABELS_BYTES_MAX: u32 = 1 << 20;
@@ -83,8 +90,16 @@ function saveHead(series: Series): void {
   WriteItem.unsigned(max<u32>(series.chunkCount, 1));
 }
 
+/**
+ * Looks at the next byte, which must have arrived. valkey-timeseries uses the same identity for another format, which
+ * begins with a number instead of the key.
+ */
 export function isSeriesFormat(module: u64, version: u32): bool {
-  return module == SERIES_MODULE && version >= OLDEST_VERSION && version <= NAN_VERSION;
+  return (
+    module == SERIES_MODULE &&
+    version <= NAN_VERSION &&
+    <i32>load<u8>(RdbReader.at) == ModuleItem.String
+  );
 }
 
 /** Reads all that precedes the chunks. */
@@ -104,7 +119,7 @@ export function beginSeries(version: u32): bool {
     series.addRule(rule);
     readRule(rule, version);
   }
-  const chunks = ReadItem.atMost(u32.MAX_VALUE);
+  const count = ReadItem.atMost(u32.MAX_VALUE);
   if (!ReadItem.isOk) {
     series.release();
     return false;
@@ -112,13 +127,25 @@ export function beginSeries(version: u32): bool {
   Loading.type = ValueType.Series;
   Loading.encoding = Encoding.Series;
   Loading.ptr = series.ptr;
-  Loading.left = chunks + 1;
+  Loading.left = count + 1;
+  if (version < CHUNKS_VERSION) {
+    // These versions count samples instead of chunks. `Loading.state` is the number that is still to be read.
+    Loading.state = count;
+    Loading.left = (count + LIST_STEP - 1) / LIST_STEP + 1;
+    SeriesSources.areMissing = true;
+  }
   return true;
 }
 
-/** Reads a chunk, or the end. */
+/** Reads a chunk, a part of a list of samples, or the end. */
 export function continueSeries(): bool {
   const series = Series.at(Loading.ptr);
+  if (Loading.state > 0) {
+    const count = <u32>min<u64>(Loading.state, LIST_STEP);
+    if (!readSampleList(series, count)) return false;
+    Loading.state -= count;
+    return true;
+  }
   if (Loading.left > 1) return readChunk(series);
   ReadItem.begin();
   if (!ReadItem.end()) return false;
@@ -138,14 +165,17 @@ function readName(): usize {
 
 function readOptions(series: Series, version: u32): void {
   series.retention = ReadItem.atMost(i64.MAX_VALUE);
-  series.chunkSize = <u32>ReadItem.atMost(i32.MAX_VALUE);
-  series.isUncompressed = (ReadItem.unsigned() & 1) != 0;
+  const sizeUnit: u32 = version < CHUNKS_VERSION ? SAMPLE : 1;
+  series.chunkSize = <u32>ReadItem.atMost(<u32>i32.MAX_VALUE / sizeUnit) * sizeUnit;
+  series.isUncompressed = version < ENCODING_VERSION || (ReadItem.unsigned() & 1) != 0;
+  series.policy = <u8>Settings.value(Setting.SeriesPolicy);
+  if (version < CHUNKS_VERSION) return;
   // The newest sample and the count follow from the chunks.
   ReadItem.unsigned();
   ReadItem.double();
   ReadItem.unsigned();
-  const policy = <u8>ReadItem.atMost(Policy.Sum);
-  series.policy = policy != Policy.None ? policy : <u8>Settings.value(Setting.SeriesPolicy);
+  const policy = version < POLICY_VERSION ? Policy.None : <Policy>ReadItem.atMost(Policy.Sum);
+  if (policy != Policy.None) series.policy = <u8>policy;
   if (ReadItem.unsigned() != 0) series.setSource(readName());
   if (version < IGNORE_VERSION) return;
   series.ignoredTime = ReadItem.atMost(i64.MAX_VALUE);

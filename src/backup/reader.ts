@@ -145,6 +145,7 @@ export class BackupReader {
     for (const chunk of part.chunks()) {
       this.push(chunk);
       const isLast = this.status === LoadStatus.Done;
+      if (!isLast && this.engine.rdbReader.linksAtEnd) continue;
       // The slot that was read last may continue in the next piece.
       for (const { database, slot } of this.slotsWithKeys().slice(0, isLast ? undefined : -1)) {
         for (const key of this.shuffledKeys(database, slot)) {

@@ -241,6 +241,7 @@ export interface EngineExports {
   /** Returns how many keys were left out because they had expired. */
   loadedExpiredKeys(): number;
   loadedValueBytes(): number;
+  loadLinksAtEnd(): number;
   /** Returns the number of bytes decoded so far; after `Done`, the length of the file. */
   loadedBytes(): number;
   /**

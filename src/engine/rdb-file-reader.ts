@@ -143,6 +143,11 @@ export class RdbFileReader {
     return this.modules.wasm.loadedExpiredKeys();
   }
 
+  /** Whether the file has old time series, whose rules are only linked when all keys have been read. */
+  get linksAtEnd(): boolean {
+    return this.modules.wasm.loadLinksAtEnd() !== 0;
+  }
+
   /** With `check`: the memory that the keys and values read so far would need. */
   get valueBytes(): number {
     return this.modules.wasm.loadedValueBytes();

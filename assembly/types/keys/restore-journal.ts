@@ -11,6 +11,7 @@ import { commandEnd } from "../../keyspace/journal-slots";
 import { RDB_VERSION, RdbType } from "../../rdb/format";
 import { isLaterValue, noteModuleType } from "../../rdb/later-values";
 import { beginPayloadPart, FOOTER_BYTES, writePayload } from "../../rdb/payload";
+import { FEWER_FLAGS_VERSION } from "../../rdb/series-versions";
 import { RdbWriter } from "../../rdb/writer";
 import { rewriteEntry } from "../../rewrite/entry";
 
@@ -27,7 +28,8 @@ let prepared: Prepared = Prepared.Nothing;
 export function prepareRestoreJournal(e: usize): bool {
   prepared = Prepared.Nothing;
   noteModuleType(Entry.type(e));
-  if (!journalOn || isOldPayload(Arg.ptr(3), Arg.length(3))) return true;
+  if (!journalOn) return true;
+  if (isOldPayload(Arg.ptr(3), Arg.length(3)) && !isEarlySeries(e, Arg.ptr(3))) return true;
   if (Entry.type(e) == ValueType.Hash && isLaterValue(e)) {
     prepared = Prepared.Commands;
     beginPayloadPart(Family.Redis);
@@ -42,6 +44,11 @@ export function prepareRestoreJournal(e: usize): bool {
   if (!RdbWriter.failed && Journal.reserve(bytes)) return true;
   Streams.output.clear();
   return false;
+}
+
+/** Atoll 0.3.0 refuses these versions of a time series. The version is the last byte of the module's identity. */
+function isEarlySeries(e: usize, payload: usize): bool {
+  return Entry.type(e) == ValueType.Series && <u32>load<u8>(payload, 9) < FEWER_FLAGS_VERSION;
 }
 
 function isOldPayload(payload: usize, length: u32): bool {

@@ -7,6 +7,7 @@ import { signed } from "../../../support/engine/payload.ts";
 import { NOW } from "../../../support/engine/rdb.ts";
 import { entry } from "../../../support/engine/unit-module.ts";
 import { encodeCommand } from "../../../support/resp-client.ts";
+import { seriesValue } from "../series/format.ts";
 
 const text = (...commands: (string | number | Uint8Array)[][]): string =>
   Buffer.concat(commands.map(encodeCommand)).toString("latin1");
@@ -26,6 +27,13 @@ for (const instance of await startEngines()) {
     test.each([11, 14, 80])("a payload of version %d gets that of Redis 7.0", (version) => {
       expect(journalOf("k", 5, signed("\x00\x01v", version), "REPLACE")).toBe(
         text(["RESTORE", "k", NOW + 5, signed("\x00\x01v"), "REPLACE", "ABSTTL"]),
+      );
+    });
+
+    test.each([1, 6])("a time series of version %d is passed on in version 8", (version) => {
+      engine.setSetting(Setting.SeriesPolicy, 1);
+      expect(journalOf("k", 0, signed(seriesValue({ version })), "REPLACE")).toBe(
+        text(["RESTORE", "k", 0, signed(seriesValue({})), "REPLACE"]),
       );
     });
 

@@ -75,6 +75,12 @@ export function compressedChunk(samples, sizeMin = 48) {
   return bytes(...numbers.map(unsigned), string(data));
 }
 
+function sampleItems([time, bits]) {
+  const value = Buffer.alloc(8);
+  value.writeBigUInt64LE(bits);
+  return bytes(unsigned(time), 4, value);
+}
+
 /** Returns the type and the value. `chunks` are lists of samples; each of `rules` is a list of items. */
 export function seriesValue({
   version = 8,
@@ -89,23 +95,31 @@ export function seriesValue({
   sizeMin = 48,
 }) {
   const [time, bits] = chunks.flat().at(-1) ?? [0n, 0n];
-  const newest = Buffer.alloc(8);
-  newest.writeBigUInt64LE(bits);
+  const hasChunks = version >= 2;
+  const state = [
+    sampleItems([time, bits]),
+    unsigned(chunks.flat().length),
+    version >= 3 ? unsigned(policy) : "",
+    source === undefined ? unsigned(0) : bytes(unsigned(1), string(source)),
+  ];
+  const parts = hasChunks
+    ? chunks.map((samples) => (isPlain ? plainChunk(samples) : compressedChunk(samples, sizeMin)))
+    : chunks.flat().map(sampleItems);
   return bytes(
     7,
     length(MODULE + BigInt(version)),
     string(key),
-    ...[retention, 4096, isPlain ? 1 : 2, time].map(unsigned),
-    bytes(4, newest),
-    ...[chunks.flat().length, policy, source === undefined ? 0 : 1].map(unsigned),
-    source === undefined ? "" : string(source),
+    unsigned(retention),
+    unsigned(hasChunks ? 4096 : 256),
+    version >= 1 ? unsigned(isPlain ? 1 : 2) : "",
+    hasChunks ? bytes(...state) : "",
     version >= 8 ? bytes(unsigned(0), double(0)) : "",
     unsigned(labels.length / 2),
     ...labels.map(string),
     unsigned(rules.length),
     ...rules.flat(),
-    unsigned(chunks.length),
-    ...chunks.map((samples) => (isPlain ? plainChunk(samples) : compressedChunk(samples, sizeMin))),
+    unsigned(parts.length),
+    ...parts,
     0,
   );
 }

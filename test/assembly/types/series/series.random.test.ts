@@ -5,7 +5,7 @@ import { effort } from "../../../support/effort.ts";
 import { Session, sound, startEngines } from "../../../support/engine/harness.ts";
 import { entry } from "../../../support/engine/unit-module.ts";
 import { testSeed } from "../../../support/seed.ts";
-import { runFuzz } from "./fuzz.ts";
+import { fuzzOldVersions, runFuzz } from "./fuzz.ts";
 import { runModel } from "./model.ts";
 
 const instances = await startEngines();
@@ -21,6 +21,12 @@ test("damaged payloads and parts are refused, or give a valid series", () => {
   for (let run = 0; run < effort(4, 20); run++)
     accepted += runFuzz(instances[run % 2], testSeed + run, 150);
   expect(accepted).toBeGreaterThan(20);
+});
+
+test("damaged files of the older versions are refused, or give a valid series", () => {
+  let accepted = 0;
+  for (let run = 0; run < 7; run++) accepted += fuzzOldVersions(instances[1], testSeed + run, 40);
+  expect(accepted).toBeGreaterThan(10);
 });
 
 test("when any check for memory fails, the data stays what the journal says", async () => {

@@ -393,7 +393,7 @@ describe("files of Redis", () => {
       ]);
       expect(infoOf(session, "k").duplicatePolicy).toBe("block");
     }
-    expect(message(restore(session, "k", { version: 6 }))).toBe("ERR Bad data format");
+    expect(message(restore(session, "k", { version: 10 }))).toBe("ERR Bad data format");
     expect(message(restore(session, "k", { chunks: [samples(4), samples(4)] }))).toBe(
       "ERR Bad data format",
     );
