@@ -3,9 +3,11 @@ import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { outputDirectory } from "../../build/wasm.ts";
 import { Prng } from "../../src/base/prng.ts";
+import { infoNumber } from "../../src/resp/info-fields.ts";
 import { bitsOf, gorilla } from "../assembly/types/series/format.ts";
 import { outputOf } from "../support/programs.ts";
 import { RespClient } from "../support/resp-client.ts";
+import { startServer } from "../support/server.ts";
 import { elapse } from "../support/time.ts";
 import { compared, comparedWithRelease } from "./compared.ts";
 import { runLoad } from "./load.ts";
@@ -61,6 +63,65 @@ async function addAll(client, key: string, samples: number[][]): Promise<void> {
   }
 }
 
+/** Returns the shortest decimal that gives this 32-bit float, as Go and Java print it. */
+function shortestText(float: number): number {
+  let digits = 1;
+  while (Math.fround(Number(float.toPrecision(digits))) !== float) digits++;
+  return Number(float.toPrecision(digits));
+}
+
+/** Compares memory and files for readings that have passed through 32-bit floats. `BENCH_FLOATS` adds a raw file of them. */
+export async function measureFloats(): Promise<void> {
+  const real = await realReadings();
+  const convert = (change) => real.map((values) => values.map(change));
+  const full = generated(12).map(Math.fround);
+  const sets = {
+    "Seattle, decimals": real,
+    "Seattle, rounded to floats": convert(Math.fround),
+    "Seattle, scaled as floats": convert((value) =>
+      Math.fround(Math.round(value * 10) * Math.fround(0.1)),
+    ),
+    "three decimals, rounded to floats": [generated(3).map(Math.fround)],
+    "full floats": [full],
+    "full floats, shortest text": [full.map(shortestText)],
+  };
+  const path = process.env["BENCH_FLOATS"];
+  if (path !== undefined) {
+    const floats = [...new Float32Array(await Bun.file(path).arrayBuffer())];
+    sets["the file"] = [floats];
+    sets["the file, shortest text"] = [floats.map(shortestText)];
+  }
+  const rows = [["bytes a sample", "Redis's bits", "memory", "RDB", "append-only file"]];
+  for (const [name, columns] of Object.entries(sets)) {
+    const server = await startServer({ args: ["--appendonly", "yes"] });
+    try {
+      const client = await server.connect();
+      let bits = 0;
+      let memory = 0;
+      for (const [at, values] of columns.entries()) {
+        const key = `hall:sensor:00${at}`;
+        const samples = timed(values, 0);
+        await client.pipeline(samples.map((sample) => ["TS.ADD", key, ...sample]));
+        bits += redisBits(samples);
+        memory += await client.must("MEMORY", "USAGE", key, "SAMPLES", 0);
+      }
+      await client.must("SAVE");
+      const rdb = Bun.file(join(server.directory, "dump.rdb")).size;
+      const aof = infoNumber(await client.must("INFO", "persistence"), "aof_current_size");
+      const count = columns.flat().length;
+      rows.push([name, ...[bits / 8, memory, rdb, aof].map((bytes) => (bytes / count).toFixed(2))]);
+      client.close();
+    } finally {
+      await server.stop();
+    }
+  }
+  say(`\n${table(rows)}`);
+}
+
+function redisBits(samples: number[][]): number {
+  return gorilla(samples.map(([time, value]) => [BigInt(time), bitsOf(value)])).bits.length;
+}
+
 /** Each row has a new server, which gets some million samples as restored copies. So the process's growth can be measured. */
 async function measureMemory(programs: Programs): Promise<void> {
   const sets = {
@@ -81,10 +142,7 @@ async function measureMemory(programs: Programs): Promise<void> {
       progress(name);
       const all = columns.map((values) => timed(values, jitterMs));
       const count = all.flat().length;
-      const bits = all.map(
-        (samples) =>
-          gorilla(samples.map(([time, value]) => [BigInt(time), bitsOf(value)])).bits.length,
-      );
+      const bits = all.map(redisBits);
       const redis = bits.reduce((sum, each) => sum + each) / 8 / count;
       const server = await BenchServer.start({
         name: "atoll",
@@ -205,6 +263,7 @@ async function measureMany(server: BenchServer, client): Promise<void> {
 
 export async function measureSeries({ rounds }: Size, programs: Programs): Promise<void> {
   await measureMemory(programs);
+  await measureFloats();
   const pair = await startPair("standalone", programs);
   const client = await RespClient.connect({ port: pair.atoll.port });
   const rows = [["", "median", "least", "most"]];

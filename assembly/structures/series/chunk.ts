@@ -1,7 +1,7 @@
 /**
  * A chunk holds about a thousand samples in order of time, in one allocation:
  *
- *   │ Chunk │ Column of times │ Column of values │ bits: for each sample its time, then its value │ room to append │
+ *   │ Chunk │ Column of times │ Column of values │ Levels, if any │ bits: for each sample its time, then its value │ room to append │
  *
  * The columns' codes are chosen for the samples that the chunk has when it is written. Later samples are appended in
  * these codes, as long as they fit. Copies of a series share their chunks, and a shared chunk never changes.
@@ -11,7 +11,8 @@ import { alloc, free, roundedSize, smallerSize, usableSize } from "../../base/me
 import { timesPowerOfTen } from "../../protocol/double";
 import { BITS_SLACK, Bits, lowBits, PEEKED_BITS } from "./bits";
 import { CODE_BITS_MAX, Code, Column, LARGE_ZEROS, writeException } from "./column";
-import { choosePlaces, Decimal, RAW } from "./decimals";
+import { chooseScheme, Decimal, Form, PLACES_MASK, RAW } from "./decimals";
+import { Levels } from "./levels";
 
 @unmanaged
 export class Sample {
@@ -38,6 +39,11 @@ const HEADER: u32 = offsetof<Chunk>() + 2 * offsetof<Column>();
 export const CHUNK_BYTES_MAX: u32 = HEADER + (SAMPLES_MAX * CODE_BITS_MAX) / 4 + BITS_SLACK;
 /** Decimals that take more bits than this may be smaller as raw doubles. */
 const GOOD_BITS: f64 = 16;
+/** The scheme in which the integer is an index into the chunk's `Levels`. */
+const INDEXED: i32 = -2;
+/** A table of levels is tried from this many samples on, if each value would otherwise take more than this many bits. */
+const INDEXED_SAMPLES_MIN: u32 = 512;
+const INDEXED_BITS_MIN: f64 = 12;
 /** Smaller allocations are rounded by so little that filling them is not worth the time. */
 const FILLED_BYTES_MIN: usize = 2048;
 
@@ -58,7 +64,8 @@ export class Chunk {
   users: u32;
   bitCount: u32;
   count: u16;
-  places: i8;
+  /** How the values become integers: `INDEXED`, or a scheme of `decimals.ts`. */
+  scheme: i8;
   /** The length of the last value's code. */
   lastBits: u8;
 
@@ -73,6 +80,12 @@ export class Chunk {
   }
   @inline get values(): Column {
     return changetype<Column>(this.ptr + offsetof<Chunk>() + offsetof<Column>());
+  }
+  @inline get levels(): Levels {
+    return changetype<Levels>(this.ptr + HEADER);
+  }
+  @inline get firstBit(): u32 {
+    return this.scheme == INDEXED ? this.levels.bitCount : 0;
   }
   @inline get firstTime(): i64 {
     return this.times.origin + this.times.step;
@@ -116,10 +129,17 @@ export class Chunk {
     return true;
   }
 
+  /** Sets `Decimal.integer`. Returns false if the value must be stored as an exception. */
+  @inline hasInteger(value: f64, scheme: i32): bool {
+    if (scheme != INDEXED) return Decimal.fits(value, scheme);
+    Decimal.integer = this.levels.indexOf(value);
+    return Decimal.integer >= 0;
+  }
+
   /** Prepares `writeValue`, for a code that begins at bit `at`. */
   @inline private measureValue(value: f64, at: u32, bytes: usize): Appended {
     const values = this.values;
-    isInteger = Decimal.fits(value, this.places);
+    isInteger = this.hasInteger(value, this.scheme);
     if (isInteger ? !values.fits(Decimal.integer) : values.unit == 0) return Appended.NoCode;
     const bits = isInteger ? values.bitsFor(Code.miss) : CODE_BITS_MAX;
     return bytes < bytesFor(at + bits) ? Appended.NoRoom : Appended.Done;
@@ -142,7 +162,7 @@ export class Chunk {
     const values = this.values;
     const base = this.ptr + HEADER;
     const end = target + <u32>this.count * SAMPLE;
-    const scale = this.places == RAW ? 0 : timesPowerOfTen(1, this.places);
+    const scale = this.scheme < 0 ? 0 : timesPowerOfTen(1, this.scheme & PLACES_MASK);
     // A column without bits reads as if each code began with a one, and had no length.
     const timeOne = <u64>(times.unit == 0);
     const valueOne = <u64>(values.unit == 0);
@@ -152,8 +172,9 @@ export class Chunk {
     const valueMask = lowBits(values.width);
     let time = times.origin;
     let integer = values.origin;
-    let position: u32 = 0;
+    let position = this.firstBit;
     for (let at = target; at < end; at += SAMPLE) {
+      const runStart = at;
       for (; at < end; at += SAMPLE) {
         const timeBits = load<u64>(base + (position >> 3)) >> (position & 7);
         const timeZeros = ctz(timeBits | timeOne);
@@ -168,6 +189,7 @@ export class Chunk {
         integer += values.difference(Column.usualMiss(valueBits, valueZeros, valueMask));
         Sample.at(at).set(time, integer, scale);
       }
+      finishValues(this, runStart, at, scale);
       if (at == end) break;
       Bits.begin(base, position);
       time = times.read(time);
@@ -175,6 +197,7 @@ export class Chunk {
       position = Bits.at;
       Sample.at(at).set(time, integer, scale);
       if (Code.isException) store<u64>(at, Code.miss, 8);
+      else finishValues(this, at, at + SAMPLE, scale);
       Code.isException = false;
     }
     return end;
@@ -192,6 +215,20 @@ export class Chunk {
   }
 }
 
+/** Looks up levels, or rounds to floats. This is a pass of its own, so that other chunks do not pay for it. */
+function finishValues(chunk: Chunk, start: usize, end: usize, scale: f64): void {
+  const scheme = <i32>chunk.scheme;
+  if (scheme == INDEXED) {
+    for (let at = start; at < end; at += SAMPLE) {
+      Sample.at(at).value = chunk.levels.valueAt(<u32>reinterpret<u64>(Sample.at(at).value));
+    }
+  } else if (scheme >= Form.Float) {
+    for (let at = start; at < end; at += SAMPLE) {
+      Sample.at(at).value = Decimal.toFloat(Sample.at(at).value, scheme, scale);
+    }
+  }
+}
+
 function bytesFor(bitCount: u32): u32 {
   return HEADER + (bitCount >> 3) + BITS_SLACK;
 }
@@ -204,11 +241,7 @@ export function encodeChunk(samples: usize, count: u32, mayLeaveOut: bool = fals
     store<i64>(integers + (i << 3), Sample.at(samples + i * SAMPLE).time);
   }
   chunk.times.plan(integers, count, false);
-  const places = choosePlaces(samples + offsetof<Sample>("value"), count, SAMPLE);
-  const bits = planValues(chunk, samples, count, places);
-  if (bits > GOOD_BITS * <f64>count && planValues(chunk, samples, count, RAW) > bits) {
-    planValues(chunk, samples, count, places);
-  }
+  planBestScheme(chunk, samples, count);
   if (!fill(chunk, samples, count, CHUNK_BYTES_MAX)) unreachable();
   const rounded = roundedSize(chunk.usedBytes);
   if (mayLeaveOut && rounded > FILLED_BYTES_MIN && rounded - chunk.usedBytes > rounded >> 6) {
@@ -221,7 +254,7 @@ export function encodeChunk(samples: usize, count: u32, mayLeaveOut: bool = fals
 
 /** Empties a chunk whose codes are chosen, and appends samples. Returns whether all fit. */
 function fill(chunk: Chunk, samples: usize, count: u32, bytes: usize): bool {
-  chunk.bitCount = 0;
+  chunk.bitCount = chunk.firstBit;
   chunk.count = 0;
   chunk.times.last = chunk.times.origin;
   chunk.values.last = chunk.values.origin;
@@ -232,12 +265,29 @@ function fill(chunk: Chunk, samples: usize, count: u32, bytes: usize): bool {
   return true;
 }
 
-/** Returns about how many bits the values take with this number of places. */
-function planValues(chunk: Chunk, samples: usize, count: u32, places: i32): f64 {
-  chunk.places = <i8>places;
+function planBestScheme(chunk: Chunk, samples: usize, count: u32): void {
+  const values = samples + offsetof<Sample>("value");
+  let best = chooseScheme(values, count, SAMPLE);
+  let bits = planValues(chunk, samples, count, best);
+  if (best >= Form.Float || bits > GOOD_BITS * <f64>count) {
+    const rawBits = planValues(chunk, samples, count, RAW);
+    if (rawBits <= bits) best = RAW;
+    bits = min(bits, rawBits);
+  }
+  const isLarge = count >= INDEXED_SAMPLES_MIN && bits > INDEXED_BITS_MIN * <f64>count;
+  if (isLarge && chunk.levels.collect(values, count, SAMPLE)) {
+    if (planValues(chunk, samples, count, INDEXED) + <f64>chunk.levels.bitCount < bits)
+      best = INDEXED;
+  }
+  if (<i32>chunk.scheme != best) planValues(chunk, samples, count, best);
+}
+
+/** Returns about how many bits the values take in this scheme. */
+function planValues(chunk: Chunk, samples: usize, count: u32, scheme: i32): f64 {
+  chunk.scheme = <i8>scheme;
   let fitting: u32 = 0;
   for (let i: u32 = 0; i < count; i++) {
-    if (!Decimal.fits(Sample.at(samples + i * SAMPLE).value, places)) continue;
+    if (!chunk.hasInteger(Sample.at(samples + i * SAMPLE).value, scheme)) continue;
     store<i64>(integers + (fitting++ << 3), Decimal.integer);
   }
   const exceptions = count - fitting;

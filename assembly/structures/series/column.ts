@@ -44,8 +44,10 @@ export class Column {
     const miss = value - this.last - this.step;
     let size = magnitude(miss);
     if (this.unit != 1 && size != 0) {
-      if (this.unit == 0 || size % this.unit != 0) return false;
-      size /= this.unit;
+      if (this.unit == 0) return false;
+      const units = size / this.unit;
+      if (units * this.unit != size) return false;
+      size = units;
     }
     Code.miss = (size << 1) - <u64>(miss < 0);
     return true;
@@ -61,7 +63,10 @@ export class Column {
     this.last = value;
     if (this.unit == 0) return;
     const high = miss >> this.width;
-    if (high < LARGE_ZEROS) {
+    if (high < LARGE_ZEROS && this.width <= 64 - <u8>LARGE_ZEROS) {
+      // Both parts of the code fit into one word.
+      Bits.write(((miss << 1) | 1) << high, <u32>high + 1 + this.width);
+    } else if (high < LARGE_ZEROS) {
       Bits.write((<u64>1) << high, <u32>high + 1);
       Bits.write(miss, this.width);
     } else {

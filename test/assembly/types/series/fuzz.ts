@@ -88,10 +88,10 @@ export function fuzzOldVersions(instance: Instance, seed: number, rounds: number
   const session = new Session(instance);
   const version = oldVersions[seed % oldVersions.length];
   const name = prng.pick(oldAggregators);
-  const round = prng.pick([Number, Math.fround]);
+  const convert = prng.pick([Number, Math.fround, (value) => Math.floor(value) / 7]);
   const samples = Array.from({ length: prng.below(prng.chance(0.03) ? 2500 : 20) }, (_, at) => [
     BigInt(at * 9 + prng.below(3)),
-    bitsOf(round(prng.below(999) / 10)),
+    bitsOf(convert(prng.below(999) / 10)),
   ]);
   const options = {
     version,
