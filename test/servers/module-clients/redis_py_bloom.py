@@ -1,6 +1,9 @@
 """Makes every Bloom call of redis-py. Arguments: the port, and the kind of server, such as `cluster`."""
 import sys
 
+# redis-py refuses scandump if it can import hiredis. This makes that import fail.
+sys.modules["hiredis"] = None
+
 import redis
 from redis.commands.bf.commands import BFCommands
 
