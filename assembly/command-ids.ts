@@ -322,6 +322,7 @@ export enum Command {
   TsMGet,
   TsQueryIndex,
   TsInfo,
+  TimeSeriesRefreshCluster,
   TsMark,
   TsMarks,
   // Bloom filters.

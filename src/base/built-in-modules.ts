@@ -21,6 +21,8 @@ export interface BuiltInModule {
   readonly library: RegExp;
   /** The directive that each argument of `loadmodule` sets; null: it has no effect. Without a list, none has. */
   readonly arguments?: Readonly<Record<string, string | null>>;
+  /** The module's directives, which are also accepted as arguments under their own names. */
+  readonly directives?: RegExp;
 }
 
 /** That of the modules of Redis 8.8. */
@@ -59,9 +61,11 @@ export const builtInModules: readonly BuiltInModule[] = [
       CHUNK_TYPE: "ts-encoding",
       IGNORE_MAX_TIME_DIFF: "ts-ignore-max-time-diff",
       IGNORE_MAX_VAL_DIFF: "ts-ignore-max-val-diff",
+      MAX_SAMPLE_PER_CHUNK: null,
       NUM_THREADS: null,
       OSS_GLOBAL_PASSWORD: null,
     },
+    directives: /^ts-/i,
   },
   {
     name: "bf",
@@ -79,6 +83,7 @@ export const builtInModules: readonly BuiltInModule[] = [
       INITIAL_SIZE: "bf-initial-size",
       CF_MAX_EXPANSIONS: null,
     },
+    directives: /^[bc]f-/i,
   },
 ];
 

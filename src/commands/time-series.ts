@@ -165,5 +165,13 @@ export const timeSeriesCommands = family(
       range,
     ),
     row("revrange", -4, "readonly", reads, "As TS.RANGE, the newest first", range),
+    {
+      name: "timeseries.refreshcluster",
+      arity: 1,
+      flags: "readonly fast",
+      since: "8.0.0",
+      complexity: "O(1)",
+      summary: "Does nothing, because searches follow changes of the cluster by themselves",
+    },
   ],
 );

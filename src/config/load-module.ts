@@ -14,7 +14,8 @@ export function loadModule(
   // In a Compose file, one item of a list may have the whole line.
   const parts = given.length === 1 ? (given[0] ?? "").split(/\s+/) : [];
   const [path = "", ...words] = moduleOfLibrary(parts[0] ?? "") === undefined ? given : parts;
-  const directives = moduleOfLibrary(path)?.arguments;
+  const module = moduleOfLibrary(path);
+  const directives = module?.arguments;
   // CONFIG REWRITE writes the directives. An argument that stayed in the line could undo a later CONFIG SET.
   const kept = directives === undefined ? [path, ...words] : [path];
   for (let at = 0; directives !== undefined && at < words.length; at += 2) {
@@ -22,7 +23,7 @@ export function loadModule(
     if (word.includes("="))
       return { code: "refused", reason: `write a blank in place of the = in '${word}'` };
     if (value === undefined) return { code: "argument-count" };
-    const name = directives[word.toUpperCase()];
+    const name = module?.directives?.test(word) ? word : directives[word.toUpperCase()];
     if (name === null) {
       kept.push(word, value);
       continue;

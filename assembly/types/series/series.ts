@@ -1,5 +1,6 @@
 /** The commands on time series. Behaviour: the documentation of Redis 8.8. */
 import { Command } from "../../command-ids";
+import { replyOk } from "../../protocol/reply";
 import { add, del, incrBy, mAdd } from "./add";
 import { alter, create } from "./create";
 import { get, info } from "./inspect";
@@ -51,6 +52,8 @@ export function runSeries(id: u32, mayRead: (key: usize, length: u32) => bool): 
       return search(QueryKind.MGet, false, mayRead);
     case Command.TsQueryIndex:
       return search(QueryKind.Index, false, mayRead);
+    case Command.TimeSeriesRefreshCluster:
+      return replyOk();
     default:
       unreachable();
   }

@@ -215,7 +215,7 @@ export const unmeasured: Readonly<Record<string, string>> = {
     json.arrtrim json.clear json.debug|memory json.del json.forget json.get json.merge json.mget json.mset json.numincrby
     json.nummultby json.numpowby json.objkeys json.objlen json.resp json.set json.strappend json.strlen json.toggle json.type
     ts.add ts.alter ts.create ts.createrule ts.decrby ts.del ts.deleterule ts.get ts.incrby ts.info ts.madd ts.mget ts.mrange
-    ts.mrevrange ts.queryindex ts.range ts.revrange
+    ts.mrevrange ts.queryindex ts.range ts.revrange timeseries.refreshcluster
     bf.add bf.card bf.debug bf.exists bf.info bf.insert bf.loadchunk bf.madd bf.mexists bf.reserve bf.scandump`,
   "only Atoll has it":
     "acl|resttoken cluster|keeper history|hour history|day history|events history|help ts.mark ts.marks uplink|forget uplink|help uplink|report",

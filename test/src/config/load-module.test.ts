@@ -40,6 +40,16 @@ test("arguments set their directives, and leave the line that CONFIG REWRITE wri
   expect(configuration.fileOnly.modules).toEqual([["redisbloom.so", "CF_MAX_EXPANSIONS", "8"]]);
 });
 
+test("a module's directives are arguments under their own names, too", () => {
+  const { configuration, failure } = load(
+    `loadmodule redisbloom.so bf-initial-size 200 BF-EXPANSION-FACTOR 4 cf-bucket-size 4
+    loadmodule redistimeseries.so ts-duplicate-policy last ts-num-threads 2 MAX_SAMPLE_PER_CHUNK 360`,
+  );
+  expect([failure, startProblems(configuration)]).toEqual([undefined, []]);
+  const names = ["bf-initial-size", "bf-expansion-factor", "ts-duplicate-policy"];
+  expect(names.map((name) => configuration.get(name))).toEqual([200, 4, "last"]);
+});
+
 test("each argument in the table has its directive, so retention and rules apply", () => {
   const names = builtInModules.flatMap((module) => Object.values(module.arguments ?? {}));
   expect(names.filter((name) => name !== null && findDirective(name) === undefined)).toEqual([]);
@@ -57,6 +67,8 @@ test.each([
   ["redistimeseries.so RETENTION_POLICY=20", "a blank in place of the ="],
   ["redisbloom.so ERROR_RATE 2", "above 0 and below 1"],
   ["redisbloom.so ERROR_RATE", "wrong number of arguments"],
+  ["redisbloom.so bf-size 1", "argument 'bf-size'"],
+  ["redisbloom.so ts-retention-policy 1", "argument 'ts-retention-policy'"],
   ["redisbloom.so ERROR 0.1", "argument 'ERROR'"],
 ])("loadmodule %s stops the start", (line, reason) => {
   expect(load(`loadmodule ${line}`).failure).toContain(reason);

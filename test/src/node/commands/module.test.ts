@@ -34,8 +34,15 @@ test.each([
 test("COMMAND LIST finds the commands by their module", async () => {
   const list = (...filter: string[]) => shared.call("COMMAND", "LIST", "FILTERBY", ...filter);
   expect(await list("MODULE", "ReJSON")).toEqual(await list("PATTERN", "json.*"));
-  expect(await list("MODULE", "timeseries")).toEqual(await list("PATTERN", "ts.*"));
+  expect(await list("MODULE", "timeseries")).toEqual([
+    ...(await list("PATTERN", "ts.*")),
+    "timeseries.refreshcluster",
+  ]);
   expect(await list("MODULE", "bf")).toEqual(await list("PATTERN", "bf.*"));
+});
+
+test("the command that set-up scripts send to a cluster with time series is accepted", async () => {
+  expect(await shared.call("timeseries.REFRESHCLUSTER")).toBe("OK");
 });
 
 test("the log says that the file is not loaded", () => {
