@@ -75,7 +75,14 @@ export { trackingSweep, trackingSwitch, trackingTrim } from "./keyspace/tracking
 export { keySlot } from "./protocol/crc16";
 export { inputLackedMemory, inputReserve } from "./protocol/query";
 export { crc64 } from "./rdb/crc64";
-export { moveBegin, moveEnd, moveExpiry, moveHasValkeyForm, moveNext } from "./rdb/key-transfer";
+export {
+  moveBegin,
+  moveEnd,
+  moveExpiry,
+  moveHasValkeyForm,
+  moveNext,
+  moveRuleKeys,
+} from "./rdb/key-transfer";
 export { holdsExpiringFields, snapshotLaterValues } from "./rdb/later-values";
 export { loadLeftOut } from "./rdb/left-out";
 export { loadBegin, loadChunk, loadEnd, loadedBytes, loadReserve } from "./rdb/load";

@@ -2,7 +2,7 @@
  * What MIGRATE needs from the engine: it marks a key as moving, gets its DUMP payload, and deletes it when the other node
  * has it. The payload of a large value is written in steps, and the value does not change meanwhile (`moving-keys.ts`).
  */
-import { Family, MoveStatus, Notify, Stat } from "../abi";
+import { Family, MoveStatus, Notify, Stat, ValueType } from "../abi";
 import { publishFrame, Streams, setNow } from "../base/frame";
 import { canAllocate } from "../base/memory";
 import { Stats } from "../base/stats";
@@ -13,6 +13,9 @@ import { deleteFound, isExpired, slotOf } from "../keyspace/keyspace";
 import { MovingKey, MovingKeys } from "../keyspace/moving-keys";
 import { notify } from "../keyspace/notify";
 import { isBig } from "../keyspace/snapshot-progress";
+import { Name } from "../structures/series/names";
+import { Rule } from "../structures/series/rule";
+import { Series } from "../structures/series/series";
 import { crc64 } from "./crc64";
 import { isLaterValue } from "./later-values";
 import { beginPayloadPart, endPayload, writePayload } from "./payload";
@@ -42,6 +45,27 @@ function entryOf(moving: MovingKey): usize {
 export function moveExpiry(ptr: usize): f64 {
   const e = entryOf(MovingKey.at(ptr));
   return e != 0 && Entry.expires(e) ? <f64>Entry.expireAt(e) : -1;
+}
+
+/**
+ * Writes the source and the destination of each rule that a time series names to the output region. Returns 1 for a
+ * series, 0 for any other value, and -1 if memory is short.
+ */
+export function moveRuleKeys(ptr: usize): i32 {
+  const e = entryOf(MovingKey.at(ptr));
+  if (e == 0 || Entry.type(e) != ValueType.Series) return 0;
+  const series = Series.at(Entry.pointer(e));
+  beginPayloadPart(Family.Redis);
+  if (series.source != 0) writeRuleKeys(Name.at(series.source), series.key);
+  for (let at = series.rules; at != 0; at = Rule.at(at).next)
+    writeRuleKeys(series.key, Rule.at(at).target);
+  publishFrame();
+  return RdbWriter.failed ? -1 : 1;
+}
+
+function writeRuleKeys(source: Name, destination: Name): void {
+  RdbWriter.bytes(source.ptr, source.size);
+  RdbWriter.bytes(destination.ptr, destination.size);
 }
 
 /** Returns whether Valkey has another format for the value than Redis. */

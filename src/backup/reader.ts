@@ -14,6 +14,7 @@ import { compileHostCode } from "../io/process/compiler-policy.ts";
 import { engineModule } from "../io/wasm/engine-module.ts";
 import { startEngine } from "../io/wasm/start-engine.ts";
 import type { BackupPart } from "./plain-files.ts";
+import type { SeriesRule } from "./series-rules.ts";
 import { type Shard, settingOf, timeOf } from "./shards.ts";
 import { BackupFault } from "./store.ts";
 import type { BackupTool } from "./tool.ts";
@@ -36,6 +37,8 @@ export interface BackupKey {
   readonly expiresMs: number;
   /** As from DUMP. */
   readonly payload: Uint8Array;
+  /** Only for a time series: the rules in which it takes part, if the other key agrees. */
+  readonly rules: readonly SeriesRule[] | undefined;
 }
 
 /** A batch ends when it has reached one of these sizes. */
@@ -197,8 +200,23 @@ export class BackupReader {
     const payload = typeof moving === "number" ? this.payloadOf(moving, isForValkey) : undefined;
     if (typeof moving !== "number" || payload === undefined) throw new BackupFault("out of memory");
     const expiresMs = Math.max(0, transfer.expiry(moving));
+    const rules = this.rulesOf(moving, database);
     transfer.end(moving, true, 0);
-    return { database, key: latin1Text(key), expiresMs, payload };
+    return { database, key: latin1Text(key), expiresMs, payload, rules };
+  }
+
+  private rulesOf(moving: MovingKey, database: number): SeriesRule[] | undefined {
+    const keys = this.engine.transfer.ruleKeys(moving);
+    if (keys === "memory") throw new BackupFault("out of memory");
+    if (keys === undefined) return undefined;
+    const rules: SeriesRule[] = [];
+    for (let at = 0; at < keys.length; at += 2)
+      rules.push({
+        database,
+        source: latin1Text(keys[at]!),
+        destination: latin1Text(keys[at + 1]!),
+      });
+    return rules;
   }
 
   private payloadOf(moving: MovingKey, isForValkey: boolean): Uint8Array | undefined {

@@ -10,6 +10,7 @@ import { infoNumber, infoVersion } from "../resp/info-fields.ts";
 import { type BackupPart, bytesStep } from "./plain-files.ts";
 import type { BackupKey, BackupReader } from "./reader.ts";
 import { isWanted, sharesOf } from "./restore-keys.ts";
+import type { SeriesRuleCheck } from "./restore-series.ts";
 import { ask, nextReply, refusalOf, type Shard, settingOf } from "./shards.ts";
 import { BackupFault } from "./store.ts";
 import type { BackupTool } from "./tool.ts";
@@ -79,6 +80,7 @@ export function rehearse(
   parts: readonly BackupPart[],
   shards: readonly Shard[],
   rules: RestoreRules,
+  series: SeriesRuleCheck,
 ): Load[] {
   const { isWary, pattern } = rules;
   const loads = new Map(shards.map((shard) => [shard, new Load(rules)]));
@@ -102,6 +104,7 @@ export function rehearse(
       for (const [shard, load] of loads)
         for (const key of shares.get(shard) ?? []) {
           weight += weightOf(key);
+          series.add(key);
           if (isWanted(key, pattern)) load.add(key);
         }
       count(sum([...shares.values()].map(({ length }) => length)));

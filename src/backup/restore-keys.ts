@@ -19,7 +19,7 @@ export function* sharesOf(
     yield Map.groupBy(batch, ({ slot }) => (part.slots.has(slot) ? owners[slot] : undefined));
 }
 
-export function isWanted({ key }: BackupKey, pattern: string | undefined): boolean {
+export function isWanted({ key }: Pick<BackupKey, "key">, pattern: string | undefined): boolean {
   return pattern === undefined || globMatch(pattern, key);
 }
 

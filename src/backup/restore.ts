@@ -13,6 +13,8 @@ import { checkShard, type Load, type RestoreRules, rehearse, sum } from "./resto
 import { keepingAlive, secure } from "./restore-disk.ts";
 import { isWanted, sendKeys, sharesOf } from "./restore-keys.ts";
 import { FLUSH, holdsMark, RestoreMark } from "./restore-mark.ts";
+import { SeriesRuleCheck } from "./restore-series.ts";
+import { listRules, type SeriesRule } from "./series-rules.ts";
 import { ask, findShards, type Shard } from "./shards.ts";
 import { BackupFault } from "./store.ts";
 import type { BackupTool } from "./tool.ts";
@@ -40,12 +42,13 @@ export function unchanged(error: unknown): unknown {
   return isEarly ? new BackupFault(`${error.message}. Nothing was changed`) : error;
 }
 
+/** Returns the number of rules of time series that have stopped. */
 export async function restoreParts(
   tool: BackupTool,
   address: Address,
   parts: readonly BackupPart[],
   options: RestoreOptions,
-): Promise<void> {
+): Promise<number> {
   const { source, sameOptions = "", isConfirmed, pattern } = options;
   const shards = await findShards(tool, address);
   if (shards[0]?.isCluster !== false) {
@@ -54,7 +57,8 @@ export async function restoreParts(
   } else if (infoText(shards[0].info, "role") !== "master")
     throw new BackupFault(`${shards[0].node.address} is a replica. Use the address of its primary`);
   const reader = await BackupReader.open(tool, shards, "restore");
-  const loads = rehearse(tool, reader, parts, shards, options);
+  const series = new SeriesRuleCheck(pattern);
+  const loads = rehearse(tool, reader, parts, shards, options, series);
   const total = sum(loads.map(({ keys }) => keys));
   const missing = SLOT_COUNT - new Set(parts.flatMap(({ slots }) => [...slots])).size;
   if (missing > 0)
@@ -66,6 +70,7 @@ export async function restoreParts(
     throw new BackupFault("No key of the backup matches the pattern");
 
   let targets = await checkedTargets(tool, address, shards, loads);
+  await series.warn(tool, targets);
   const keys = sum(targets.map(({ info }) => infoKeyCount(info)));
   if (!isConfirmed && (keys > 0 || targets.some(({ hasLibraries }) => hasLibraries))) {
     const place = `the ${shards[0]?.isCluster ? "cluster" : "server"} at ${address.host}:${address.port}`;
@@ -75,8 +80,11 @@ export async function restoreParts(
     if (!(await tool.confirm(question))) throw new BackupFault("The restore was not confirmed");
     targets = await checkedTargets(tool, address, shards, loads);
   }
-  const sendAll = (): Promise<void> =>
-    fill(reader, parts, targets, pattern, tool.begin("Restoring", total, "keys"));
+  let stopped: SeriesRule[] = [];
+  const sendAll = async (): Promise<void> => {
+    await fill(reader, parts, targets, pattern, tool.begin("Restoring", total, "keys"));
+    stopped = await series.stopped(targets);
+  };
   try {
     await (pattern ? addKeys : replace)(tool, targets, sendAll);
   } catch (error) {
@@ -85,7 +93,10 @@ export async function restoreParts(
       `${error.message}. The restore is not complete. Remove the cause and run it again${sameOptions}`,
     );
   }
-  tool.say("success", `${total} keys restored from: ${source}`);
+  tool.say(stopped.length === 0 ? "success" : "warning", `${total} keys restored from: ${source}`);
+  if (stopped.length > 0)
+    tool.say("warning", listRules("These rules of time series have stopped", stopped));
+  return stopped.length;
 }
 
 /** Looks again, because the check and the question take their time. */

@@ -179,6 +179,7 @@ export interface EngineExports {
   moveBegin(database: number, keyPtr: number, keyLength: number, nowMs: number): number;
   moveHasValkeyForm(moving: number): number;
   moveNext(moving: number, budget: number, nowMs: number, forValkey: number): MoveStatus;
+  moveRuleKeys(moving: number): number;
   moveExpiry(moving: number): number;
   moveEnd(moving: number, removes: number, nowMs: number): number;
   snapshotBegin(

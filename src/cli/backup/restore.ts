@@ -25,8 +25,8 @@ export function restore(argv: readonly string[]): Promise<number> {
     const { tool } = job;
     const pattern = job.has("keys") ? toByteText(job.text("keys")!) : undefined;
     const address = job.address(server);
-    const use = (parts: BackupPart[], sameOptions?: string): Promise<void> =>
-      restoreParts(tool, address, parts, {
+    const use = async (parts: BackupPart[], sameOptions?: string): Promise<void> => {
+      job.result["stoppedRules"] = await restoreParts(tool, address, parts, {
         source,
         sameOptions,
         pattern,
@@ -34,6 +34,7 @@ export function restore(argv: readonly string[]): Promise<number> {
         isConfirmed: job.has("yes"),
         isForced: job.has("force"),
       });
+    };
     try {
       if (isPlainBackup(toByteText(source))) {
         job.expect("HOST:PORT FILES", "number", "name", "key-file");

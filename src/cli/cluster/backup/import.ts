@@ -12,6 +12,7 @@ import { addressIn, parseAddress } from "../manager/addresses.ts";
 import type { ClusterManager } from "../manager/manager.ts";
 import { reportAllDifferences } from "../move/libraries.ts";
 import { loginFor, MIGRATE_TIMEOUT_MS } from "../move/move-slot.ts";
+import { warnOfRules } from "./import-series.ts";
 
 const KEYS_PER_SCAN = "1000";
 
@@ -58,10 +59,16 @@ export async function importKeys(
       `[WARNING] The ${keys} keys in DB ${database} of ${source.address} are not imported.\n`,
     );
   }
+  const stoppedRules = await warnOfRules(manager, source, info.text);
   manager.beginProgress("Importing", Number(size.text), "keys");
   const isDone = await moveAll(manager, source);
   if (isDone) manager.progress?.finish();
   manager.progress = undefined;
+  if (isDone && stoppedRules > 0)
+    manager.log(
+      "warning",
+      `[WARNING] The keys are imported. Rules of time series that have stopped: ${stoppedRules}. They are named above.\n`,
+    );
   return isDone;
 }
 

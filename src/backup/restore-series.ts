@@ -1,0 +1,103 @@
+/**
+ * Finds the rules of time series that a restore would stop. A rule runs while its two keys are on one shard and name each
+ * other. This keeps the keys of each rule in memory, and with a pattern also those of the matching series.
+ */
+import { keyHashSlot } from "../base/hash-slot.ts";
+import { infoVersion } from "../resp/info-fields.ts";
+import type { BackupKey } from "./reader.ts";
+import { isWanted } from "./restore-keys.ts";
+import {
+  listRules,
+  type RuleProblem,
+  ruleProblems,
+  ruleText,
+  runningRules,
+  type SeriesRule,
+} from "./series-rules.ts";
+import { ask, type Shard } from "./shards.ts";
+import type { BackupTool } from "./tool.ts";
+
+function shardWith(shards: readonly Shard[], key: string): Shard | undefined {
+  const slot = keyHashSlot(key);
+  return shards.find(({ node }) => node.slots.has(slot));
+}
+
+export class SeriesRuleCheck {
+  /** Rules that only one of their keys has named so far, by `ruleText`. */
+  private readonly halves = new Set<string>();
+  private readonly inBackup = new Map<string, SeriesRule>();
+  private readonly matching: Pick<BackupKey, "database" | "key">[] = [];
+  private endangered: SeriesRule[] = [];
+
+  constructor(private readonly pattern: string | undefined) {}
+
+  /** Takes each key of the backup, whether or not it matches. */
+  add({ database, key, rules }: BackupKey): void {
+    if (rules === undefined) return;
+    if (this.pattern !== undefined && this.matches(key)) this.matching.push({ database, key });
+    for (const rule of rules) {
+      if (!this.matches(rule.source) && !this.matches(rule.destination)) continue;
+      const text = ruleText(rule);
+      if (this.halves.delete(text)) this.inBackup.set(text, rule);
+      else this.halves.add(text);
+    }
+  }
+
+  /** Names the rules that will or may stop. Call this before anything is changed. */
+  async warn(tool: BackupTool, shards: readonly Shard[]): Promise<void> {
+    const running = await this.running(shards);
+    if (running === undefined)
+      tool.say(
+        "warning",
+        "TS.INFO is not allowed, so rules of time series that are newer than the backup may stop unnoticed.",
+      );
+    const all = new Map([...(running ?? []), ...this.inBackup]);
+    const byProblem = Map.groupBy(all.values(), (rule) =>
+      this.problemOf(rule, shards, running?.has(ruleText(rule)) === true),
+    );
+    for (const [problem, rules] of byProblem) {
+      if (problem === undefined) continue;
+      tool.say("warning", listRules(ruleProblems[problem], rules));
+      this.endangered = this.endangered.concat(rules);
+    }
+  }
+
+  /** Returns those of the named rules that do not run, once the keys are restored. */
+  async stopped(shards: readonly Shard[]): Promise<SeriesRule[]> {
+    if (this.endangered.length === 0) return [];
+    const running = await this.running(shards);
+    return this.endangered.filter((rule) => !running?.has(ruleText(rule)));
+  }
+
+  private matches(key: string): boolean {
+    return isWanted({ key }, this.pattern);
+  }
+
+  private problemOf(
+    rule: SeriesRule,
+    shards: readonly Shard[],
+    isRunning: boolean,
+  ): RuleProblem | undefined {
+    const shard = shardWith(shards, rule.source);
+    if (shard === undefined || shard !== shardWith(shards, rule.destination)) return "split";
+    if (infoVersion(shard.info, "atoll") === undefined) return "dropped";
+    if (!this.inBackup.has(ruleText(rule))) return "newer";
+    const isWhole = this.matches(rule.source) && this.matches(rule.destination);
+    return isWhole || isRunning ? undefined : "halved";
+  }
+
+  /** Asks the servers for the rules of the series that match the pattern. Returns undefined if that is not allowed. */
+  private async running(shards: readonly Shard[]): Promise<Map<string, SeriesRule> | undefined> {
+    const found = new Map<string, SeriesRule>();
+    for (const [database, series] of Map.groupBy(this.matching, (each) => each.database)) {
+      for (const { node } of shards) {
+        const keys = series.map(({ key }) => key).filter((key) => node.slots.has(keyHashSlot(key)));
+        if (node.databaseCount > 1) await ask(node, "SELECT", String(database));
+        const rules = await runningRules(node, database, keys);
+        if (rules === undefined) return undefined;
+        for (const rule of rules) found.set(ruleText(rule), rule);
+      }
+    }
+    return found;
+  }
+}
