@@ -179,6 +179,7 @@ export interface EngineExports {
   moveBegin(database: number, keyPtr: number, keyLength: number, nowMs: number): number;
   moveHasValkeyForm(moving: number): number;
   moveNext(moving: number, budget: number, nowMs: number, forValkey: number): MoveStatus;
+  moveRuleKeys(moving: number): number;
   moveExpiry(moving: number): number;
   moveEnd(moving: number, removes: number, nowMs: number): number;
   snapshotBegin(
@@ -241,6 +242,7 @@ export interface EngineExports {
   /** Returns how many keys were left out because they had expired. */
   loadedExpiredKeys(): number;
   loadedValueBytes(): number;
+  loadLinksAtEnd(): number;
   /** Returns the number of bytes decoded so far; after `Done`, the length of the file. */
   loadedBytes(): number;
   /**
