@@ -462,6 +462,28 @@ export enum KeyEvent {
   SplitRule = 17,
 }
 
+/** Why samples of a time series are hidden. The numbers are those in files. */
+export enum HoldCause {
+  Jump = 1,
+  Retention = 2,
+  /** With `ts-retention-follows-clock`, the whole series is too old. */
+  Clock = 3,
+}
+
+/** Byte offsets in a row that `holdsNext` writes: four u32, then four i64. */
+export enum HoldRow {
+  Database = 0,
+  Cause = 4,
+  Key = 8,
+  KeyLength = 12,
+  Samples = 16,
+  LeftMs = 24,
+  /** The first time after the jump, or the previous retention. */
+  Undo = 32,
+  JumpMs = 40,
+  Bytes = 48,
+}
+
 /** How much of a command SLOWLOG and COMMANDLOG keep, as in Redis. */
 export enum Logged {
   Arguments = 32,

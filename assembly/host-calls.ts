@@ -30,7 +30,7 @@ import {
   SLOT_COUNT,
 } from "./keyspace/database";
 import { Entry } from "./keyspace/entry";
-import { dataMax, evict, freeForAllocation } from "./keyspace/eviction";
+import { dataMax, evict, freeForAllocation, setHiddenSampleHooks } from "./keyspace/eviction";
 import { expireReplicaKeys, expireSlice, expiringExamined } from "./keyspace/expiry";
 import { expireFields } from "./keyspace/field-expiry";
 import { endUnit, Journal } from "./keyspace/journal";
@@ -45,6 +45,7 @@ import { unwatchAll } from "./keyspace/watch";
 import { forgetReplicaKeys } from "./keyspace/writable-replica-keys";
 import { Restoring } from "./rdb/restoring";
 import { expireMessages } from "./structures/stream/producers";
+import { freeHiddenSamples, hiddenBytes, reviewHolds } from "./types/series/hold-review";
 import { dropJob } from "./types/series/job";
 import { sweepSeries } from "./types/series/sweep";
 
@@ -52,6 +53,7 @@ import { sweepSeries } from "./types/series/sweep";
 export function init(seedLow: u32, seedHigh: u32, databaseCount: u32): i32 {
   if (!initMemory() || !canAllocate(8 << 20)) return 0;
   setShortageHooks(freeForAllocation, releaseReservedInput);
+  setHiddenSampleHooks(freeHiddenSamples, hiddenBytes);
   const seed = ((<u64>seedHigh) << 32) | seedLow;
   initFrame();
   initDatabases(databaseCount, seed);
@@ -235,7 +237,7 @@ export function expireCycle(nowMs: f64, budget: u32): u32 {
   const fields = expireFields(countDatabases(), databaseExists, budget);
   // A value must not change while it is written in steps.
   const messages = SnapshotMarks.mark != 0 || MovingKeys.any ? 0 : expireMessages(budget);
-  const series = isReplica ? 0 : sweepSeries(budget);
+  const series = isReplica ? 0 : reviewHolds(budget) + sweepSeries(budget);
   Stats.add(Stat.ExpireCycles, 1);
   refreshStats();
   publishFrame();

@@ -96,4 +96,6 @@ export {
 export { inspect } from "./types/keys/inspect";
 export { populate } from "./types/keys/populate";
 export { defaultRulesPtr } from "./types/series/default-rules";
+export { holdsBegin, holdsNext } from "./types/series/hold-report";
+export { freedHolds, passTime } from "./types/series/hold-review";
 export { adoptParts } from "./types/series/job";

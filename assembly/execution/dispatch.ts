@@ -56,6 +56,7 @@ import { keySlot } from "../protocol/crc16";
 import { Parse } from "../protocol/query";
 import { NO_MEMORY, replyError } from "../protocol/reply";
 import { Gate } from "../settings";
+import { LateBuckets } from "../types/series/late-buckets";
 import { checkAll, slotOfArgument, WATCHED_FLAGS } from "./checks";
 import { reportSizes } from "./command-sizes";
 import {
@@ -172,6 +173,7 @@ function begin(ptr: usize, nowMs: f64): void {
 }
 
 function finish(outcome: i32): i32 {
+  LateBuckets.settle();
   const state = ClientState.at(client);
   state.yielded = outcome;
   state.yieldedCommand = commandId;
@@ -194,6 +196,7 @@ function loop(state: ClientState): i32 {
     if (isExecuting(state)) {
       row = nextQueued();
       if (row == 0) {
+        LateBuckets.settle();
         if (!endOfExec(state)) return Yield.Close;
         if (readyReported) return yieldForReady();
         // Invalidations and messages for this client have waited for the end of the reply.
@@ -408,6 +411,7 @@ function runQueued(state: ClientState, row: CommandRow): i32 {
   markReply();
   setCommand(row.id);
   setCommandStat(row.stat);
+  LateBuckets.beforeCommand(row.id);
   useKeptSpace((row.flags & CommandFlag.ReadOnly) == 0);
   if ((clientFlags & ClientFlag.Restricted) != 0 && denyQueued(row)) return refuse(state);
   const first = row.firstKey;

@@ -64,6 +64,7 @@ import { refreshClock } from "../keyspace/keyspace";
 import { Lookahead } from "../keyspace/prefetch";
 import { NO_MEMORY, replyError } from "../protocol/reply";
 import { Gate, Setting } from "../settings";
+import { LateBuckets } from "../types/series/late-buckets";
 import {
   ANY_SLOT_FLAGS,
   examinedSlot,
@@ -126,6 +127,8 @@ let hasReadyKeys: bool = false;
 /** Returns the address for the arguments of a call, `bytes` in total; 0 when memory is short. */
 export function scriptReserve(bytes: u32): usize {
   if (<usize>bytes <= argumentsCapacity) return argumentsBase;
+  // Large arguments could take the memory that the postponed sums need.
+  LateBuckets.settle();
   if (argumentsBase != 0) free(argumentsBase);
   argumentsBase = 0;
   argumentsCapacity = 0;
@@ -255,6 +258,7 @@ function checkAndCall(): i32 {
   }
   let row = changetype<CommandRow>(found);
   setCommand(row.id);
+  LateBuckets.beforeCommand(row.id);
   if (row.firstChild != 0 && argc > 1) {
     const child = findSubcommand(row, Arg.ptr(1), Arg.length(1));
     if (child == 0) {
@@ -414,6 +418,7 @@ export function scriptContinue(): void {
  * last command. Called before other clients are served.
  */
 export function scriptShowCaller(): void {
+  LateBuckets.settle();
   hasReadyKeys = readyReported;
   dropReply();
   setArguments(callerCount, callerPairs);
@@ -422,6 +427,7 @@ export function scriptShowCaller(): void {
 
 /** Ends the script: drops its commands' replies, and makes the caller's command the current one again. */
 export function scriptEnd(): void {
+  LateBuckets.settle();
   setJournalTargets(JournalTarget.All);
   setFrame(Frame.InsideExec, ownsUnit ? 0 : 1);
   setCommand(callerCommand);

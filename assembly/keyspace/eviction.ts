@@ -53,6 +53,15 @@ const SHORTAGE_KEYS: u32 = 16;
 /** Keys that are evicted in about 50 microseconds, which is one step of `maxmemory-eviction-tenacity`. */
 const KEYS_PER_TENACITY: f64 = 50;
 
+/** The hidden samples of time series are freed before any key is evicted: see `types/series/hold-review.ts`. */
+let freeHiddenSamples: () => bool = () => false;
+let hiddenBytes: () => f64 = () => 0;
+
+export function setHiddenSampleHooks(freeSome: () => bool, countBytes: () => f64): void {
+  freeHiddenSamples = freeSome;
+  hiddenBytes = countBytes;
+}
+
 function candidate(index: u32): Candidate {
   return changetype<Candidate>(pool + <usize>index * CANDIDATE_BYTES);
 }
@@ -92,9 +101,14 @@ function overLimit(): bool {
   return limit != 0 && used + Settings.value(Setting.HostMemory) > limit;
 }
 
-/** Returns whether data may grow by `bytes` in one step. With a policy for eviction, other keys make room afterwards. */
+/** Returns whether data may grow by `bytes` in one step. Hidden samples and evicted keys make room afterwards. */
 export function fitsMemoryLimits(bytes: f64): bool {
-  const used = hasEvictionPolicy() ? bytes : bytes + dataBytes();
+  if (hasEvictionPolicy()) return isWithinLimits(bytes);
+  const used = bytes + dataBytes();
+  return isWithinLimits(used) || isWithinLimits(used - hiddenBytes());
+}
+
+function isWithinLimits(used: f64): bool {
   const limit = Settings.value(Setting.MaxMemory);
   if (limit != 0 && used + Settings.value(Setting.HostMemory) > limit) return false;
   return used <= dataMax() && !exceedsCeiling(used);
@@ -122,16 +136,20 @@ function mayEvict(): bool {
 }
 
 /**
- * Frees memory when an allocation would fail: first garbage, then keys. `tries` is the number of earlier attempts for
+ * Frees memory when an allocation would fail: first garbage, then hidden samples, then keys. `tries` is the number of earlier attempts for
  * the same allocation. Returns false when nothing can be freed, or after too many attempts: a large value may not fit
  * because the free pages are fragmented.
  */
 export function freeForAllocation(tries: u32): bool {
   if (freeSomeGarbage()) return true;
-  if (!hasEvictionPolicy() || tries > SHORTAGE_TRIES || !mayEvict()) return false;
+  if (!mayEvict()) return false;
   const policy = <u32>Settings.value(Setting.MaxMemoryPolicy);
   // Keys must not be evicted in the middle of a transaction.
   if (client != 0 && (clientFlags & ClientFlag.Executing) != 0) return false;
+  // If much memory is left, the request is too large. It should fail, and not take all hidden samples with it.
+  const mayHelp = memoryNearlyFull() || (hasEvictionPolicy() && tries <= SHORTAGE_TRIES);
+  if (mayHelp && (gates & Gate.Loading) == 0 && freeHiddenSamples()) return true;
+  if (!hasEvictionPolicy() || tries > SHORTAGE_TRIES) return false;
   for (let keys: u32 = 0; keys < SHORTAGE_KEYS; keys++) {
     if (!evictOne(policy)) return keys > 0;
   }
@@ -148,6 +166,10 @@ export function evict(): EvictionResult {
   while (overLimit()) {
     if (hasGarbage()) {
       freeGarbage(GARBAGE_BUDGET);
+      if (left-- == 0) return continueLater();
+      continue;
+    }
+    if (freeHiddenSamples()) {
       if (left-- == 0) return continueLater();
       continue;
     }

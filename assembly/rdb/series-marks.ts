@@ -10,19 +10,16 @@
  * Release 0.3.0 takes the second label for a repetition of the first, and drops it. So a file that it saves again never
  * has outdated intervals.
  */
-import { copyBytes, equalsWord, writeText } from "../base/bytes";
+import { equalsWord, writeText } from "../base/bytes";
 import { free } from "../base/memory";
-import { parsedInt64, parseInt64, writeInt64 } from "../protocol/number";
 import { deriveLate } from "../structures/series/late";
 import { isMark, LATE_MAX, MARKS_LABEL, MARKS_MAX, Marks } from "../structures/series/marks";
 import { Series } from "../structures/series/series";
 import { countSamples, decoded } from "../structures/series/walk";
 import { WriteItem } from "./module-items";
+import { Fields, readNumber, skipField, writeField, writeNumber } from "./series-fields";
 
 const LATE_LABEL = "__ATOLL_MARKS__";
-const SLASH: u8 = 47;
-/** In place of a field that is no integer. */
-const INVALID: i64 = -2;
 
 /** Returns how many labels the marks of a series take in a file. */
 export function countMarkLabels(series: Series): u32 {
@@ -53,45 +50,16 @@ function saveLate(marks: Marks): void {
   WriteItem.string(decoded, <u32>(at - decoded));
 }
 
-function writeField(at: usize, text: usize, length: u32): usize {
-  copyBytes(at, text, length);
-  store<u8>(at + length, SLASH);
-  return at + length + 1;
-}
-
-function writeNumber(at: usize, value: i64): usize {
-  const end = at + writeInt64(at, value);
-  store<u8>(end, SLASH);
-  return end + 1;
-}
-
-/** The next field of the text that is being read, and the text's end. */
-let field: usize = 0;
-let textEnd: usize = 0;
-
-/** Passes a field, and returns its length. */
-function skipField(): u32 {
-  const start = field;
-  while (field < textEnd && load<u8>(field) != SLASH) field++;
-  return <u32>(field++ - start);
-}
-
-function readNumber(): i64 {
-  const start = field;
-  return parseInt64(start, skipField()) && field <= textEnd ? parsedInt64() : INVALID;
-}
-
 /** Returns the address of new `Marks`; 0 if the text is malformed. The caller has checked for twice `MARKS_BYTES_MAX`. */
 export function parseMarks(text: usize, length: u32): usize {
-  field = text;
-  textEnd = text + length;
+  Fields.begin(text, length);
   const high = readNumber();
   let marks = Marks.make(high, readNumber());
-  let isValid = high >= -1 && marks.added >= 0 && field < textEnd;
-  while (isValid && field < textEnd) {
-    const name = field;
+  let isValid = high >= -1 && marks.added >= 0 && Fields.next < Fields.end;
+  while (isValid && Fields.next < Fields.end) {
+    const name = Fields.next;
     const nameLength = skipField();
-    const note = field;
+    const note = Fields.next;
     const noteLength = skipField();
     const from = readNumber();
     const to = readNumber();
@@ -111,8 +79,7 @@ export function parseMarks(text: usize, length: u32): usize {
 
 /** Reads the second label, and returns the new address of the marks. If it is malformed, each mark keeps its one interval. */
 export function parseLate(marks: Marks, text: usize, length: u32): usize {
-  field = text;
-  textEnd = text + length;
+  Fields.begin(text, length);
   if (!equalsWord(text, skipField(), "late")) return marks.ptr;
   const count = readNumber();
   if (count < 1 || count > <i64>LATE_MAX) return marks.ptr;
@@ -127,7 +94,7 @@ export function parseLate(marks: Marks, text: usize, length: u32): usize {
     marks = marks.insertLate(index, from, to, <u8>generation);
     previous = from;
   }
-  return field == textEnd ? marks.ptr : deriveLate(marks).ptr;
+  return Fields.next == Fields.end ? marks.ptr : deriveLate(marks).ptr;
 }
 
 /** Called when the samples are loaded. A Redis keeps the label as it is while it adds samples. */

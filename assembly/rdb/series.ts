@@ -28,6 +28,7 @@ import { Loading } from "./read-value-state";
 import { RdbReader, RdbString } from "./reader";
 import { SaveCursor, StepLimits } from "./save-cursor";
 import { readChunk, saveChunk } from "./series-chunks";
+import { parseHolds, saveHolds } from "./series-holds";
 import { countMarkLabels, parseLate, parseMarks, resumeMarks, saveMarks } from "./series-marks";
 import { NAN_VERSION, needsNanVersion, readRule, resumeRule, saveRule } from "./series-rules";
 import { RdbWriter } from "./writer";
@@ -75,9 +76,10 @@ function saveHead(series: Series): void {
   WriteItem.unsigned(series.ignoredTime);
   WriteItem.double(series.ignoredValue);
   const labels = series.labels;
-  WriteItem.unsigned(countLabels(labels) + countMarkLabels(series));
+  WriteItem.unsigned(countLabels(labels) + countMarkLabels(series) + <u32>(series.holds != 0));
   for (let each = Name.at(labels.bytes); each.ptr < labels.end; each = each.next) saveName(each);
   if (series.marks != 0) saveMarks(Marks.at(series.marks));
+  if (series.holds != 0) saveHolds(series);
   WriteItem.unsigned(series.ruleCount);
   for (let at = series.rules; at != 0; at = Rule.at(at).next) saveRule(Rule.at(at), version);
   WriteItem.unsigned(max<u32>(series.chunkCount, 1));
@@ -175,13 +177,13 @@ function readLabels(series: Series): void {
   else free(labels.ptr);
 }
 
-/** Marks do not count towards the limit of the labels. Malformed ones are dropped. */
+/** Marks and holds do not count towards the limit of the labels. Malformed ones are dropped. */
 function readMarks(series: Series): void {
   if (!ReadItem.string()) return;
   ReadItem.isOk = hasRoom(2 * MARKS_BYTES_MAX) || RdbReader.outOfMemory();
-  if (ReadItem.isOk && series.marks == 0)
-    series.marks = parseMarks(RdbString.ptr, RdbString.length);
-  else if (ReadItem.isOk)
+  const areMarks = ReadItem.isOk && !parseHolds(series, RdbString.ptr, RdbString.length);
+  if (areMarks && series.marks == 0) series.marks = parseMarks(RdbString.ptr, RdbString.length);
+  else if (areMarks)
     series.marks = parseLate(Marks.at(series.marks), RdbString.ptr, RdbString.length);
   free(RdbString.owned);
 }

@@ -89,6 +89,15 @@ groups:
             At the ceiling it refuses writes. Delete keys, raise maxmemory, add a shard, or choose a maxmemory-policy
             that evicts.
 
+      - alert: AtollSamplesHidden
+        expr: atoll_hidden_series > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} hides samples of {{ $value }} time series, and frees them within a day"
+          description: >-
+            A clock has jumped, or a retention was shortened. INFO hidden-series shows the commands that bring the
+            samples back, or free them now.
+
       # The series begins with the first error, which `increase` does not see.
       - alert: AtollOutOfMemory
         expr: |

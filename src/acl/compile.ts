@@ -103,6 +103,14 @@ function allowedCommands({ allCommands, commands }: Selector) {
   return { bitmap, firstArguments };
 }
 
+/** Returns whether a selector allows this reading command for every key of every database. */
+export function readsEverythingWith(selector: Selector, command: string): boolean {
+  const { flags, bitmap } = partsOf(selector);
+  const { at, bit } = bitOf(command);
+  const scope = flags & (SelectorFlag.ReadsAllKeys | SelectorFlag.SomeDatabases);
+  return scope === SelectorFlag.ReadsAllKeys && ((bitmap[at] as number) & bit) !== 0;
+}
+
 function bitOf(name: string): { readonly at: number; readonly bit: number } {
   const index = statIndex(originalRow(name) as CommandRow);
   return { at: index >> 3, bit: 1 << (index & 7) };

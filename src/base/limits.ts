@@ -555,3 +555,12 @@ export const sentinelReplyBytesMax = 4 << 20;
 /** Scripts that wait or run, and those that run at once. */
 export const sentinelScriptsMax = 256;
 export const sentinelRunningScriptsMax = 16;
+
+/** `INFO hidden-series` lists this many time series, and shows this many bytes of their keys. */
+export const hiddenSeriesListedMax = 1000;
+export const hiddenListKeyBytesMax = 256 * 1024;
+/** A longer key is left out of the sentence about hidden samples, which must fit into the report of a box. */
+export const hiddenExampleKeyLengthMax = 200;
+/** How often series with hidden samples are counted if there are many, and how often the log may mention them. */
+export const hiddenCountPeriodMs = 5000;
+export const hiddenLogPeriodMs = 60_000;

@@ -490,6 +490,7 @@ export class Box {
         ...protectionLines(this.start.options, keeper.record),
         ...this.backups.lines,
         ...this.uplink.lines,
+        ...keeper.hiddenSamples().map((text) => `Hidden samples   ${text}`),
       ],
       dashboard: addressLines(servedPorts(nodes.running), 17),
     };

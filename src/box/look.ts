@@ -5,6 +5,7 @@ import type { Site } from "../keeper/site.ts";
 import { CallFailure } from "../remote/call-failure.ts";
 import { RespClient } from "../remote/resp-client.ts";
 import { type DurableFacts, readDurableFacts } from "../resp/durable-info.ts";
+import { hiddenSamplesText } from "../resp/hidden-info.ts";
 import { infoKeyCount, infoNumber, infoText } from "../resp/info-fields.ts";
 import { isRunningJob, parseClusterNodes } from "../resp/node-lines.ts";
 import type { Reply } from "../resp/reply.ts";
@@ -23,7 +24,15 @@ export function loginOf(secrets: Secrets, site: Site): Login {
 const TIMEOUT_MS = 2_000;
 /** The digests are not computed in each round, because ACL LIST is slow on a node with thousands of users. */
 const DIGESTS_EVERY_MS = 2_500;
-const SECTIONS = ["clients", "memory", "persistence", "replication", "cluster", "keyspace"];
+const SECTIONS = [
+  "clients",
+  "memory",
+  "persistence",
+  "replication",
+  "cluster",
+  "retention",
+  "keyspace",
+];
 
 /** `info` has the replies to INFO and CLUSTER INFO, `jobs` is that to CLUSTER GETSLOTMIGRATIONS. */
 export function ownNodeOf(port: number, info: string, nodes: string, jobs: Reply): OwnNode {
@@ -49,6 +58,7 @@ export function ownNodeOf(port: number, info: string, nodes: string, jobs: Reply
     offset: infoNumber(info, "master_repl_offset"),
     isTransferring: infoNumber(info, "master_sync_in_progress") === 1,
     warning: warningOf(info, durable),
+    hiddenSamples: hiddenSamplesText(info),
     site: readSiteFacts(info),
     durable,
     lacksLog: infoNumber(info, "aof_enabled") === 0 || undefined,

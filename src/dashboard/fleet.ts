@@ -81,6 +81,8 @@ export interface NodeFacts {
   };
   readonly durable?: DurableFacts;
   readonly uplink?: UplinkStanding;
+  /** How many time series have hidden samples. */
+  readonly hiddenSeries?: number;
   /** Only for a node of a box. */
   readonly keeper?: KeeperInfo;
   /** Only where the boxes vote: whether this node has the vote of its box, and how many votes there are. */

@@ -27,6 +27,7 @@ import { Permissions } from "./permissions.ts";
 import { RdbFileReader } from "./rdb-file-reader.ts";
 import { type ReplyGuard, ReplyRegion } from "./replies.ts";
 import { ScriptCalls } from "./script-calls.ts";
+import { SeriesHolds } from "./series-holds.ts";
 import { Slots } from "./slots.ts";
 import { Snapshot } from "./snapshot.ts";
 import { TrackingTable } from "./tracking-table.ts";
@@ -65,6 +66,7 @@ export class Engine {
   readonly tracking: TrackingTable;
   readonly permissions: Permissions;
   readonly scripts: ScriptCalls;
+  readonly holds: SeriesHolds;
   readonly debug: DebugCalls;
   /** False if a limit of the process has left the engine less than its 4 GiB of addresses. */
   readonly hasAllAddresses: boolean;
@@ -98,6 +100,7 @@ export class Engine {
     this.tracking = new TrackingTable(this.shared);
     this.permissions = new Permissions(this.shared);
     this.scripts = new ScriptCalls(this.shared);
+    this.holds = new SeriesHolds(this.shared);
     this.debug = new DebugCalls(this.shared, this.arguments);
   }
 

@@ -27,6 +27,11 @@ export interface EngineExports {
   commandStatsPtr(): number;
   slotStatesPtr(): number;
   defaultRulesPtr(): number;
+  /** See `series-holds.ts` for these four. */
+  passTime(nowMs: number, elapsedMs: number): number;
+  freedHolds(isEarly: number): number;
+  holdsBegin(nowMs: number): number;
+  holdsNext(countsSamples: number): number;
   /**
    * Returns the address of 64 records of 32 bytes: u32 length, 20 bytes of error code, f64 count. A record of length 0
    * ends the list.

@@ -349,6 +349,14 @@ export class Keeper {
     return this.judge.settlesInMs;
   }
 
+  /** Returns a sentence for each primary of the site that has hidden samples. */
+  hiddenSamples(): string[] {
+    const nodes = this.survey?.nodes ?? [];
+    return nodes.flatMap(({ shown, hiddenSamples }) =>
+      hiddenSamples ? `${shown} ${hiddenSamples}` : [],
+    );
+  }
+
   lines(): BoxLine[] {
     return this.survey?.lines() ?? [];
   }

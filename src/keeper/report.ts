@@ -75,6 +75,8 @@ export interface NodeFigures {
   readonly isTransferring?: boolean | undefined;
   /** A risk of this node alone, as a clause that follows its name. */
   readonly warning?: string | undefined;
+  /** A clause about hidden samples of time series. They may be hidden on purpose, so the verdict ignores them. */
+  readonly hiddenSamples?: string | undefined;
   /** Undefined for a node of release 0.1.0. */
   readonly site?: SiteFacts | undefined;
   /** Undefined for a node without the mode. */

@@ -29,6 +29,7 @@ export function createNode(
   for (const task of [replication, persistence, appendOnly, cluster]) if (task) cron.add(task);
   cron.add({ cron: (nowMs) => clients.waits.check(nowMs) });
   cron.add(shutdown);
+  cron.add(node.diagnostics.hiddenSamples);
   replication.acknowledged.add(() => {
     // In a later turn, because it may end the process.
     if (shutdown.isWaiting) system.soon(() => shutdown.cron(clock.steadyMs()));

@@ -1,15 +1,19 @@
 /**
  * Adds and deletes samples. The caller has checked for `Series.changeBytes`, and is the only user of the series.
  *
- * Retention has two limits, which both follow from the samples and the rules alone:
+ * Retention has two limits, which both follow from the samples, the rules and the holds alone:
  *
  *   visibleFrom   the newest time less the retention. Reads hide what is older
  *   keptFrom      the same for the second newest time, so that one sample from a wrong clock can be deleted again.
  *                 With rules, the beginning of that time's bucket, so that a late sample can be summed up with all others
  *
- * Samples before `keptFrom` are freed in whole chunks, and a replica's chunks differ from ours. So nothing may depend on
+ * A hold (`holds.ts`) either makes `keptFrom` use an earlier, longer retention, or keeps a span of time before it.
+ *
+ * Other samples before `keptFrom` are freed in whole chunks, and a replica's chunks differ from ours. So nothing may depend on
  * these samples: whatever can move `keptFrom` back calls `dropOutdated` first.
  */
+
+import { HoldCause } from "../../abi";
 import { resize, usableSize } from "../../base/memory";
 import { Appended, Chunk, encodeChunk, SAMPLE, SAMPLES_MAX, Sample } from "./chunk";
 import { recordLate } from "./late";
@@ -22,14 +26,36 @@ import { decoded, firstAfter, firstFrom, firstSample } from "./walk";
 const FULL: u32 = 1024;
 const GROWTH_MIN: u32 = 24;
 
+/** A retention of 0 is the longest. */
+export function isShorter(retention: i64, other: i64): bool {
+  return retention != 0 && (other == 0 || retention < other);
+}
+
+/** Returns the earliest time that this retention would show. */
+export function retainedFrom(series: Series, retention: i64): i64 {
+  return retention == 0 ? 0 : max<i64>(series.newest - retention, 0);
+}
+
 export function visibleFrom(series: Series): i64 {
-  return series.retention == 0 ? 0 : max<i64>(series.newest - series.retention, 0);
+  return retainedFrom(series, series.retention);
+}
+
+/** Returns the longest retention that the series can still return to. */
+export function keptRetention(series: Series): i64 {
+  let longest = series.retention;
+  for (let index: u32 = 0; index < series.holdCount; index++) {
+    const hold = series.holdAt(index);
+    if (hold.cause == HoldCause.Retention && isShorter(longest, hold.retention))
+      longest = hold.retention;
+  }
+  return longest;
 }
 
 export function keptFrom(series: Series): i64 {
-  if (series.retention == 0) return 0;
+  const retention = keptRetention(series);
+  if (retention == 0) return 0;
   const second = firstSample(series, 0, series.newest - 1, true);
-  const time: i64 = second == 0 ? 0 : max<i64>(Sample.at(second).time - series.retention, 0);
+  const time: i64 = second == 0 ? 0 : max<i64>(Sample.at(second).time - retention, 0);
   let from = time;
   for (let at = series.rules; at != 0; at = Rule.at(at).next) {
     from = min(from, Rule.at(at).bucketOf(time));
@@ -38,7 +64,38 @@ export function keptFrom(series: Series): i64 {
 }
 
 export function dropOutdated(series: Series): void {
-  removeSamples(series, 0, keptFrom(series) - 1);
+  forEachOutdatedSpan(series, removeSamples);
+}
+
+/** Frees only whole chunks, and so needs no memory. */
+export function dropOutdatedChunks(series: Series): void {
+  forEachOutdatedSpan(series, removeWholeChunks);
+}
+
+function forEachOutdatedSpan(
+  series: Series,
+  visit: (series: Series, from: i64, to: i64) => void,
+): void {
+  const kept = keptFrom(series);
+  for (let from: i64 = 0; from < kept; ) {
+    let heldFrom = kept;
+    let heldEnd = kept;
+    for (let index: u32 = 0; index < series.holdCount; index++) {
+      const hold = series.holdAt(index);
+      if (hold.after <= from || hold.from >= heldFrom) continue;
+      heldFrom = hold.from;
+      heldEnd = hold.after;
+    }
+    if (from < heldFrom) visit(series, from, heldFrom - 1);
+    from = heldEnd;
+  }
+}
+
+function removeWholeChunks(series: Series, from: i64, to: i64): void {
+  let first = series.chunkFrom(from);
+  const end = series.chunkFrom(to + 1);
+  if (first < end && series.chunkAt(first).firstTime < from) first++;
+  series.removeChunks(first, end);
 }
 
 /** Adds a sample, or replaces the one with this time. */
@@ -46,17 +103,30 @@ export function putSample(series: Series, time: i64, value: f64): void {
   const count = series.count;
   const isNewest = count == 0 || time > series.newest;
   if (isNewest) append(series, time, value);
-  else {
-    const index = series.chunkFrom(time);
-    const chunk = series.chunkAt(index);
-    const isInPlace = time == chunk.lastTime && chunk.users == 1 && chunk.replaceLast(value);
-    if (!isInPlace) insert(series, index, time, value);
-  }
-  if (series.marks != 0 && Marks.at(series.marks).record(time, isNewest || series.count > count))
-    recordLate(series, time, time, visibleFrom(series));
+  else putAmongOthers(series, time, value);
+  if (series.marks != 0) markWritten(series, time, isNewest || series.count > count);
   if (time < series.newest) return;
   series.newest = time;
   series.newestValue = value;
+}
+
+/** Gives an existing sample another value, without telling the marks. */
+export function replaceValue(series: Series, time: i64, value: f64): void {
+  putAmongOthers(series, time, value);
+  if (time == series.newest) series.newestValue = value;
+}
+
+/** The series must have marks. */
+export function markWritten(series: Series, time: i64, isNew: bool): void {
+  if (Marks.at(series.marks).record(time, isNew))
+    recordLate(series, time, time, visibleFrom(series));
+}
+
+function putAmongOthers(series: Series, time: i64, value: f64): void {
+  const index = series.chunkFrom(time);
+  const chunk = series.chunkAt(index);
+  const isInPlace = time == chunk.lastTime && chunk.users == 1 && chunk.replaceLast(value);
+  if (!isInPlace) insert(series, index, time, value);
 }
 
 function append(series: Series, time: i64, value: f64): void {
@@ -84,7 +154,7 @@ function append(series: Series, time: i64, value: f64): void {
 }
 
 function beginChunk(series: Series, time: i64, value: f64): void {
-  series.removeChunks(0, series.chunkFrom(keptFrom(series)));
+  dropOutdatedChunks(series);
   Sample.at(decoded).time = time;
   Sample.at(decoded).value = value;
   series.insertChunk(series.chunkCount, encodeChunk(decoded, 1));

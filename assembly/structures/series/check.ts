@@ -1,5 +1,6 @@
 /** The invariants of a series, for the build with assertions. */
 import { Sample } from "./chunk";
+import { HOLDS_MAX, Holds } from "./holds";
 import { areLabels, bitsOfLabels } from "./names";
 import { Registry } from "./registry";
 import { Series } from "./series";
@@ -10,6 +11,11 @@ export function checkSeries(ptr: usize, key: usize, keyLength: u32): bool {
   if (!series.key.is(key, keyLength) || !areLabels(series.labels)) return false;
   if (series.listedAt >= Registry.count || Registry.seriesAt(series.listedAt) != ptr) return false;
   if (Registry.bitsAt(series.listedAt) != bitsOfLabels(series.labels)) return false;
+  if (series.holds != 0) {
+    const holds = Holds.at(series.holds);
+    if (holds.series != ptr || holds.count == 0 || holds.count > HOLDS_MAX) return false;
+    if (Holds.at(holds.next).previous != holds.ptr) return false;
+  }
   for (let index: u32 = 0; index < series.chunkCount; index++) {
     if (!series.chunkAt(index).isValid) return false;
   }

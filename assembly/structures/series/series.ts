@@ -6,6 +6,7 @@
  */
 import { alloc, canAllocateAll, free, resize, usableSize } from "../../base/memory";
 import { CHUNK_BYTES_MAX, Chunk } from "./chunk";
+import { HOLDS_BYTES, Hold, Holds } from "./holds";
 import { LATE_BYTES_MAX, Marks } from "./marks";
 import { bitsOfLabels, NAME_HEADER, Name } from "./names";
 import { Registry } from "./registry";
@@ -45,6 +46,8 @@ export class Series {
   rules: usize;
   /** Its `Marks`; 0: none. */
   marks: usize;
+  /** Its `Holds`; 0: none. */
+  holds: usize;
   chunks: usize;
   chunkCount: u32;
   /** This and the encoding are only reported, and written to files. */
@@ -161,6 +164,7 @@ export class Series {
     let bytes: usize =
       offsetof<Series>() + this.key.size + this.labels.size + (this.chunkCount << 2);
     if (this.marks != 0) bytes += Marks.at(this.marks).totalSize;
+    if (this.holds != 0) bytes += HOLDS_BYTES;
     if (this.source != 0) bytes += Name.at(this.source).size;
     for (let at = this.rules; at != 0; at = Rule.at(at).next) {
       bytes += RULE_BYTES + Rule.at(at).target.size;
@@ -177,7 +181,7 @@ export class Series {
   get changeBytes(): usize {
     const directory = this.chunkCount << 3;
     const marks: u32 = this.marks == 0 ? 0 : Marks.at(this.marks).size + LATE_BYTES_MAX;
-    return this.copyBytes + CHANGE_BYTES + directory + marks;
+    return this.copyBytes + CHANGE_BYTES + directory + marks + HOLDS_BYTES;
   }
 
   /** Returns a copy that shares the chunks. The caller has checked for `ownBytes`, and for the growth of the registry. */
@@ -188,6 +192,7 @@ export class Series {
     copy.isUncompressed = this.isUncompressed;
     copy.policy = this.policy;
     if (this.marks != 0) copy.marks = Marks.at(this.marks).copy().ptr;
+    if (this.holds != 0) copy.holds = Holds.at(this.holds).copyFor(copy.ptr).ptr;
     if (this.source != 0) copy.source = Name.at(this.source).copy().ptr;
     for (let at = this.rules; at != 0; at = Rule.at(at).next) copy.addRule(Rule.at(at).copy());
     copy.chunkCount = this.chunkCount;
@@ -209,12 +214,31 @@ export class Series {
     this.marks = 0;
   }
 
+  get holdCount(): u32 {
+    return this.holds == 0 ? 0 : Holds.at(this.holds).count;
+  }
+
+  holdAt(index: u32): Hold {
+    return Holds.at(this.holds).holdAt(index);
+  }
+
+  removeHold(index: u32): void {
+    Holds.at(this.holds).remove(index);
+    if (this.holdCount == 0) this.dropHolds();
+  }
+
+  dropHolds(): void {
+    if (this.holds != 0) Holds.at(this.holds).free();
+    this.holds = 0;
+  }
+
   /** Ends a use, as `freeSomeOf` describes. The elements are the chunks. */
   release(budget: u32 = u32.MAX_VALUE): u32 {
     if (this.users > 1) {
       this.users--;
       return 0;
     }
+    this.dropHolds();
     const some = min(this.chunkCount, budget);
     this.removeChunks(this.chunkCount - some, this.chunkCount);
     if (some == budget) return some;

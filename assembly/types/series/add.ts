@@ -30,6 +30,7 @@ import {
   ensureRoom,
   findSeries,
   isSeries,
+  journalBytes,
   lookupArgument,
   naturalAt,
   notifyOf,
@@ -39,7 +40,7 @@ import {
   shownFrom,
   valueAt,
 } from "./common";
-import { compactAgain, compactNewest } from "./compaction";
+import { Change, compactAgain, compactNewest } from "./compaction";
 import { addSeries, newSeriesBytes, seriesFromOptions } from "./create";
 import {
   ADDED_BYTES,
@@ -47,10 +48,23 @@ import {
   countDefaultRules,
   shortestDefaultRetention,
 } from "./default-rules";
+import {
+  holdJump,
+  isSuddenJump,
+  journalForeignRetention,
+  noteDeletion,
+  reserveForHolds,
+  undoesJump,
+} from "./hiding";
+import { LateBuckets } from "./late-buckets";
 import { prepareLinks } from "./links";
 import { has, Option, Options } from "./options";
 
 const NOT_A_SERIES = "the key is not a TSDB key";
+
+/** During TS.MADD: the argument indexes of the samples that are stored, but not journaled yet. */
+let stored: usize = 0;
+let storedCount: u32 = 0;
 
 /** Returns the time in an argument; -1 after an error reply. */
 function timeAt(index: u32): i64 {
@@ -59,13 +73,6 @@ function timeAt(index: u32): i64 {
   const isNegative = index < argc && parseInt64(Arg.ptr(index), Arg.length(index));
   refuse(isNegative ? "invalid timestamp, must be a nonnegative integer" : "invalid timestamp");
   return -1;
-}
-
-/** Returns how much of the journal the command may need, with a DEL for each key. */
-function journalBytes(): usize {
-  let bytes: usize = argc << 6;
-  for (let index: u32 = 1; index < argc; index++) bytes += Arg.length(index) << 1;
-  return bytes;
 }
 
 /** Creates the series in the first argument, if it takes this time. Returns its entry; 0 after an error reply. */
@@ -134,12 +141,23 @@ function addSample(e: usize, time: i64, value: f64, chosen: Policy, journaled: u
     value = merge(policy, Sample.at(old).value, value);
     if (abs(value) == Infinity) return refuse("invalid value");
   }
+  LateBuckets.beforeSample(known, time, value, old != 0 && F64.isNaN(Sample.at(old).value));
   if (!prepareLinks(known, journaled)) return false;
+  if (isSuddenJump(known, time)) {
+    if (!reserveForHolds(known, journaled) || !prepareLinks(known, journaled)) return false;
+    journalStored();
+    holdJump(changeSeries(e), time);
+  }
   const series = changeSeries(e);
   putSample(series, time, value);
   if (isNewest) compactNewest(series, time, value);
   else {
-    compactAgain(series, time, time, time == series.newest);
+    compactAgain(
+      series,
+      time,
+      time,
+      time == series.newest ? Change.NewestValue : Change.LateSample,
+    );
     TimeSlice.addHeavy();
   }
   DirtyCount.increment();
@@ -183,25 +201,29 @@ export function mAdd(): void {
   if (argc % 3 != 1) return replyError("ERR wrong number of arguments for 'ts.madd' command");
   if (!ensureRoom(0, argc << 2)) return;
   const journaled = journalBytes();
-  const stored = alloc(argc << 2);
-  let count: u32 = 0;
+  stored = alloc(argc << 2);
   replyArray(argc / 3);
   for (let index: u32 = 1; index < argc; index += 3) {
     const offset = replyAt - replyMark;
-    if (addOneOfMany(index, journaled)) store<u32>(stored + (count++ << 2), index);
+    if (addOneOfMany(index, journaled)) store<u32>(stored + (storedCount++ << 2), index);
     else if (commandFailed && isReplayed()) {
       keepOnlyError(offset);
       break;
     }
   }
-  if (count > 0 && Journal.begin(currentDatabase().index, 1 + 3 * count)) {
+  journalStored();
+  free(stored);
+}
+
+function journalStored(): void {
+  if (storedCount > 0 && Journal.begin(currentDatabase().index, 1 + 3 * storedCount)) {
     Journal.word("TS.MADD");
-    for (let i: u32 = 0; i < count; i++) {
+    for (let i: u32 = 0; i < storedCount; i++) {
       const index = load<u32>(stored + (i << 2));
       journalSample(index, timeAt(index + 1));
     }
   }
-  free(stored);
+  storedCount = 0;
 }
 
 function addOneOfMany(index: u32, journaled: usize): bool {
@@ -250,12 +272,15 @@ export function del(): bool {
   if (e == 0) return false;
   const known = seriesOf(e);
   const to = min(boundAt(3), known.newest);
-  if (!prepareLinks(known, journalBytes())) return false;
+  if (!prepareLinks(known, 2 * journalBytes())) return false;
+  let reliesOnHold = false;
   for (let at = known.rules; at != 0; at = Rule.at(at).next) {
     if (Rule.at(at).entry == 0 || max<i64>(Rule.at(at).bucketOf(from), 0) >= visibleFrom(known))
       continue;
     // The newest sample can always be deleted, because it may come from a wrong clock.
-    if (from != known.newest)
+    if (from == known.newest) continue;
+    reliesOnHold = to == known.newest && undoesJump(known, Rule.at(at), from);
+    if (!reliesOnHold)
       return refuse(
         "When a series has compactions, deleting samples or compaction buckets beyond the series retention period is not possible",
       );
@@ -263,10 +288,15 @@ export function del(): bool {
   replyInt(countSamples(known, max(from, shownFrom(known)), to));
   if (from > to) return true;
   const series = changeSeries(e);
+  const wasNewest = series.newest;
   deleteSamples(series, from, to);
-  compactAgain(series, from, to, false);
+  compactAgain(series, from, to, Change.Deletion);
+  noteDeletion(series, wasNewest);
   notifyOf(series, "ts.del");
   DirtyCount.increment();
+  // A replica that knows no holds would refuse the command, unless its series has no retention.
+  if (reliesOnHold) journalForeignRetention(series, 0);
   Journal.verbatim(currentDatabase().index);
+  if (reliesOnHold) journalForeignRetention(series, series.retention);
   return true;
 }

@@ -1,9 +1,11 @@
 /** Refuses a sample that is older than the retention, or that comes from a wrong clock. The commands that add samples ask here. */
+
+import { HoldCause } from "../../abi";
 import { now, Settings } from "../../base/frame";
 import { isImportSource, isReplayed } from "../../keyspace/import-mode";
 import { currentDatabase } from "../../keyspace/keyspace";
 import { Setting } from "../../settings";
-import { visibleFrom } from "../../structures/series/change";
+import { retainedFrom, visibleFrom } from "../../structures/series/change";
 import { Rule } from "../../structures/series/rule";
 import { Series } from "../../structures/series/series";
 import { refuse, seriesOf, shorterRetention, shownFrom } from "./common";
@@ -43,9 +45,20 @@ function shortestRetention(series: Series): i64 {
 export function takesTime(series: Series, time: i64, planned: i64): bool {
   const usesClock = !isReplayed() && !isImportSource();
   const oldest = usesClock ? shownFrom(series) : visibleFrom(series);
-  if (time < oldest) return refuse("Timestamp is older than retention");
+  if (time < oldest) return refuse(tooOldText(series, time));
   if (!usesClock || !isFarAhead(series, time, planned)) return true;
   return refuse(
     "Timestamp is far ahead of the server's clock, and would put the series' samples out of retention",
   );
+}
+
+function tooOldText(series: Series, time: i64): string {
+  for (let index: u32 = 0; index < series.holdCount; index++) {
+    const hold = series.holdAt(index);
+    if (hold.cause == HoldCause.Jump && time >= hold.from && time < hold.after)
+      return "Timestamp is older than retention, because the time of this series has jumped ahead. INFO hidden-series shows how to undo that";
+    if (hold.cause == HoldCause.Retention && time >= retainedFrom(series, hold.retention))
+      return "Timestamp is older than retention, which was shortened recently. INFO hidden-series shows how to undo that";
+  }
+  return "Timestamp is older than retention";
 }

@@ -1,7 +1,8 @@
 /** What the commands on time series share: their errors, their numbers, and finding a series. */
 import { Notify, ValueType } from "../../abi";
-import { Arg, now, Settings } from "../../base/frame";
+import { Arg, argc, now, Settings } from "../../base/frame";
 import { sameIgnoringCase } from "../../command-table";
+import { Database } from "../../keyspace/database";
 import { Entry, setPointer } from "../../keyspace/entry";
 import {
   currentDatabase,
@@ -22,7 +23,7 @@ import {
   WRONG_TYPE,
 } from "../../protocol/reply";
 import { Setting } from "../../settings";
-import { visibleFrom } from "../../structures/series/change";
+import { isShorter, visibleFrom } from "../../structures/series/change";
 import { hasRoom, Policy, Series } from "../../structures/series/series";
 import { Aggregator } from "../../structures/series/summary";
 
@@ -40,6 +41,13 @@ export function ensureRoom(bytes: usize, longest: usize = 0): bool {
   if (hasRoom(bytes, longest)) return true;
   replyOutOfMemory();
   return false;
+}
+
+/** Returns how much of the journal the command may need, with a DEL for each key. */
+export function journalBytes(): usize {
+  let bytes: usize = argc << 6;
+  for (let index: u32 = 1; index < argc; index++) bytes += Arg.length(index) << 1;
+  return bytes;
 }
 
 export function isSeries(e: usize): bool {
@@ -82,8 +90,8 @@ export function changeSeries(e: usize): Series {
 }
 
 /** As `changeSeries`, for a change that WATCH and tracking ignore. */
-export function changeQuietly(e: usize): Series {
-  beforeQuietWrite(currentDatabase(), slotOf(Entry.keyPtr(e), Entry.keyLength(e)), e);
+export function changeQuietly(e: usize, database: Database = currentDatabase()): Series {
+  beforeQuietWrite(database, slotOf(Entry.keyPtr(e), Entry.keyLength(e)), e);
   return unshared(e);
 }
 
@@ -108,7 +116,7 @@ export function shownFrom(series: Series): i64 {
 
 /** A retention of 0 is the longest. */
 export function shorterRetention(a: i64, b: i64): i64 {
-  return a == 0 || b == 0 ? max(a, b) : min(a, b);
+  return isShorter(a, b) ? a : b;
 }
 
 /** Returns the integer in an argument; -1 if it is none, or negative. */

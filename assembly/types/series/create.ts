@@ -3,7 +3,7 @@
  * with all options, so that the defaults of a replica do not matter.
  */
 import { Encoding, ValueType } from "../../abi";
-import { Arg } from "../../base/frame";
+import { Arg, argc } from "../../base/frame";
 import { find } from "../../keyspace/database";
 import { Entry } from "../../keyspace/entry";
 import { Journal } from "../../keyspace/journal";
@@ -20,6 +20,7 @@ import {
   changeSeries,
   ensureRoom,
   findSeries,
+  journalBytes,
   lookupArgument,
   notifyOf,
   policyWord,
@@ -27,6 +28,7 @@ import {
   seriesOf,
   word,
 } from "./common";
+import { alterHidden, noteRetention, reserveForHolds } from "./hiding";
 import { Options } from "./options";
 
 const text: usize = memory.data(32, 16);
@@ -97,14 +99,21 @@ export function addSeries(series: Series): usize {
 }
 
 export function alter(): void {
+  if (argc > 2 && Arg.is(2, "hidden")) {
+    alterHidden();
+    return;
+  }
   Options.find(2);
   if (!Options.check()) return;
   const e = findSeries(1, true);
-  if (e == 0 || !ensureRoom(0, seriesOf(e).changeBytes + Options.labelsBytes)) return;
+  if (e == 0 || !reserveForHolds(seriesOf(e), journalBytes())) return;
+  if (!ensureRoom(0, seriesOf(e).changeBytes + Options.labelsBytes)) return;
   const series = changeSeries(e);
   dropOutdated(series);
   const wasVisible = visibleFrom(series);
+  const previousRetention = series.retention;
   Options.apply(series);
+  noteRetention(series, previousRetention);
   markUncovered(series, wasVisible);
   notifyOf(series, "ts.alter");
   DirtyCount.increment();

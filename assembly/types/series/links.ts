@@ -7,7 +7,14 @@
 import { KeyEvent, SlotState } from "../../abi";
 import { clusterEnabled } from "../../base/frame";
 import { free } from "../../base/memory";
-import { Database, find } from "../../keyspace/database";
+import {
+  countDatabases,
+  Database,
+  databaseAt,
+  databaseExists,
+  find,
+} from "../../keyspace/database";
+import { HiddenSlots } from "../../keyspace/hidden-slots";
 import { isImportSource, isReplayed } from "../../keyspace/import-mode";
 import { Journal } from "../../keyspace/journal";
 import { currentDatabase, isExpired, lookupWrite, slotOf } from "../../keyspace/keyspace";
@@ -27,6 +34,23 @@ export function seriesNamed(database: Database, key: Name, isWrite: bool): usize
     ? lookupWrite(database, slot, key.bytes, key.length)
     : find(database, slot, key.bytes, key.length);
   return isSeries(e) && (isWrite || !isExpired(e)) ? e : 0;
+}
+
+/** The database in which `locate` has found its series. */
+export class Located {
+  static database: Database = changetype<Database>(0);
+}
+
+/** Returns the entry of a series in any database; 0 if clients cannot reach it, as after its key was deleted. */
+export function locate(series: Series): usize {
+  if (HiddenSlots.has(slotOf(series.key.bytes, series.key.length))) return 0;
+  for (let index: u32 = 0; index < countDatabases(); index++) {
+    const e = databaseExists(index) ? seriesNamed(databaseAt(index), series.key, false) : 0;
+    if (e == 0 || seriesOf(e).ptr != series.ptr) continue;
+    Located.database = databaseAt(index);
+    return e;
+  }
+  return 0;
 }
 
 /** Returns the entry of a rule's destination; 0 if the link has ended. */

@@ -1,8 +1,12 @@
 /** The commands on time series. Behaviour: the documentation of Redis 8.8. */
+
+import { ClientFlag } from "../../abi";
+import { clientFlags } from "../../base/frame";
 import { Command } from "../../command-ids";
 import { add, del, incrBy, mAdd } from "./add";
 import { alter, create } from "./create";
 import { get, info } from "./inspect";
+import { LateBuckets } from "./late-buckets";
 import { listMarks, mark } from "./marks";
 import { QueryKind } from "./query";
 import { createRule, deleteRule } from "./rules";
@@ -13,13 +17,14 @@ export function runSeries(id: u32, mayRead: (key: usize, length: u32) => bool): 
   switch (id) {
     case Command.TsAdd:
       add();
-      return;
+      return endAdding();
     case Command.TsMAdd:
-      return mAdd();
+      mAdd();
+      return endAdding();
     case Command.TsIncrBy:
     case Command.TsDecrBy:
       incrBy(id == Command.TsDecrBy);
-      return;
+      return endAdding();
     case Command.TsDel:
       del();
       return;
@@ -54,4 +59,9 @@ export function runSeries(id: u32, mayRead: (key: usize, length: u32) => bool): 
     default:
       unreachable();
   }
+}
+
+/** In a transaction or a script, the next command may add more late samples to the same buckets. */
+function endAdding(): void {
+  if ((clientFlags & ClientFlag.Executing) == 0) LateBuckets.settle();
 }

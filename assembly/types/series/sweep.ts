@@ -1,30 +1,35 @@
-/** With `ts-retention-follows-clock`, active expiry deletes the series whose samples are all out of retention. */
+/**
+ * With `ts-retention-follows-clock`, active expiry deletes the series whose samples are all out of retention. If that may
+ * be due to a wrong clock, or to the directive being turned on, the series gets a hold first.
+ */
 
+import { HoldCause } from "../../abi";
 import { now, Settings } from "../../base/frame";
-import {
-  countDatabases,
-  Database,
-  databaseAt,
-  databaseExists,
-  find,
-} from "../../keyspace/database";
-import { Entry } from "../../keyspace/entry";
-import { HiddenSlots } from "../../keyspace/hidden-slots";
+import { RunningTime } from "../../base/running-time";
+import { Database, find } from "../../keyspace/database";
 import { Journal } from "../../keyspace/journal";
 import { deleteExpired, slotOf } from "../../keyspace/keyspace";
 import { Setting } from "../../settings";
+import { HOLD_MS, HOLDS_BYTES } from "../../structures/series/holds";
 import { Name } from "../../structures/series/names";
 import { Registry } from "../../structures/series/registry";
 import { Rule } from "../../structures/series/rule";
-import { Series } from "../../structures/series/series";
-import { seriesOf } from "./common";
+import { hasRoom, Series } from "../../structures/series/series";
+import { changeQuietly, seriesOf } from "./common";
+import { addHold, HOLD_JOURNAL_BYTES, journalHolds } from "./hiding";
 import { openSample } from "./inspect";
-import { isSlotMoving, seriesNamed, sourceOf, targetOf } from "./links";
+import { isSlotMoving, Located, locate, sourceOf, targetOf } from "./links";
 
 /** Counts down, so that the cell that takes the place of a deleted series has been looked at. */
 let next: u32 = 0;
+/** The last running time at which the directive was off. */
+let offAtMs: i64 = 0;
 
-/** Looks at about `budget` series. Returns how many it has deleted. */
+export function noteClockSetting(): void {
+  if (!Settings.isOn(Setting.SeriesFollowClock)) offAtMs = RunningTime.ms;
+}
+
+/** Looks at about `budget` series. Returns how many it has deleted or given a hold. */
 export function sweepSeries(budget: u32): u32 {
   if (!Settings.isOn(Setting.SeriesFollowClock)) return 0;
   let deleted: u32 = 0;
@@ -33,20 +38,22 @@ export function sweepSeries(budget: u32): u32 {
     next = min(next, Registry.count);
     if (next == 0) break;
     const series = Series.at(Registry.seriesAt(--next));
-    if (isDead(series) && deleteDead(series)) deleted++;
+    if (isDead(series) && retire(series)) deleted++;
   }
   return deleted;
 }
 
-function isDead(series: Series): bool {
+export function isDead(series: Series): bool {
+  if (!Settings.isOn(Setting.SeriesFollowClock)) return false;
   return series.retention != 0 && series.count > 0 && series.newest < now - series.retention;
 }
 
 function isAlive(e: usize): bool {
-  return e != 0 && seriesOf(e).count > 0 && !isDead(seriesOf(e));
+  if (e == 0) return false;
+  return seriesOf(e).holds != 0 || (seriesOf(e).count > 0 && !isDead(seriesOf(e)));
 }
 
-/** Returns whether the source or a destination has samples to show. Then all stay, so that the rules work when a sensor returns. */
+/** Returns whether the source or a destination has samples to show, or a hold. Then all stay, so that the rules work when a sensor returns. */
 function isFamilyAlive(database: Database, member: Series): bool {
   const source = sourceOf(database, member, false);
   if (isAlive(source)) return true;
@@ -65,22 +72,41 @@ function expire(database: Database, key: Name): void {
     deleteExpired(database, slot, find(database, slot, key.bytes, key.length));
 }
 
-function deleteDead(series: Series): bool {
-  const key = series.key;
-  const slot = slotOf(key.bytes, key.length);
-  if (HiddenSlots.has(slot) || isSlotMoving(slot)) return false;
-  for (let index: u32 = 0; index < countDatabases(); index++) {
-    const e = databaseExists(index) ? seriesNamed(databaseAt(index), key, false) : 0;
-    if (e == 0 || Entry.pointer(e) != series.ptr) continue;
-    const database = databaseAt(index);
-    if (isFamilyAlive(database, series)) return false;
-    // Without its source, an empty destination would never get a sample that could grow old.
-    for (let at = series.rules; at != 0; at = Rule.at(at).next) {
-      const target = targetOf(database, series, Rule.at(at), false);
-      if (target != 0 && seriesOf(target).retention != 0) expire(database, Rule.at(at).target);
-    }
-    expire(database, key);
-    return true;
+function mayDelete(database: Database, series: Series): bool {
+  if (series.holds != 0 || isSlotMoving(slotOf(series.key.bytes, series.key.length))) return false;
+  return !isFamilyAlive(database, series);
+}
+
+/** Returns whether retention has followed a steady clock since the newest sample, or for a whole day. */
+function hasAgedNormally(series: Series): bool {
+  const since = max(series.newest, now - HOLD_MS);
+  return RunningTime.isSteadySince(since) && RunningTime.ms - offAtMs >= now - since;
+}
+
+function retire(series: Series): bool {
+  const e = locate(series);
+  const database = Located.database;
+  if (e == 0 || !mayDelete(database, series)) return false;
+  // A dead source decides for its destinations.
+  const source = sourceOf(database, series, false);
+  if (source != 0 && isDead(seriesOf(source))) return false;
+  if (hasAgedNormally(series)) return deleteFamily(database, series);
+  if (!Journal.reserve(series.key.length + HOLD_JOURNAL_BYTES)) return false;
+  if (!hasRoom(HOLDS_BYTES, series.copyBytes)) return false;
+  const held = changeQuietly(e, database);
+  addHold(held, HoldCause.Clock);
+  journalHolds(database, held);
+  return true;
+}
+
+/** Deletes a dead series with its destinations. Returns false if they must stay. */
+export function deleteFamily(database: Database, series: Series): bool {
+  if (!mayDelete(database, series)) return false;
+  // Without its source, an empty destination would never get a sample that could grow old.
+  for (let at = series.rules; at != 0; at = Rule.at(at).next) {
+    const target = targetOf(database, series, Rule.at(at), false);
+    if (target != 0 && seriesOf(target).retention != 0) expire(database, Rule.at(at).target);
   }
-  return false;
+  expire(database, series.key);
+  return true;
 }

@@ -138,6 +138,7 @@ const node = fields<NodeReport>({
   offset: z.optional(bytes),
   isTransferring: z.optional(flag),
   warning: z.optional(sentence),
+  hiddenSamples: z.optional(sentence),
   isBarred: z.optional(flag),
   site: z.optional(siteFacts),
   durable: z.optional(durable),

@@ -82,6 +82,9 @@ export async function status(argv: readonly string[]): Promise<number> {
   if (durable !== undefined) print(`Durable writes: ${durable}.\n`);
   const uplink = uplinkAmong(nodes.map(({ reading }) => reading?.uplink));
   if (uplink !== undefined) print(`Uplink: ${uplinkText(uplink)}.\n`);
+  for (const { place, reading } of nodes) {
+    if (reading?.hiddenSamples) print(`The node on port ${place.port} ${reading.hiddenSamples}\n`);
+  }
   const answering = nodes.flatMap(({ reading, running }) => (reading && running) ?? []);
   for (const line of addressLines(servedPorts(answering), 0)) print(`${line}\n`);
   const { health, load, isOk } = summarize(

@@ -4,6 +4,7 @@ import { megabytes } from "../../base/megabytes.ts";
 import { CallFailure, type Refusal } from "../../remote/call-failure.ts";
 import { RespClient } from "../../remote/resp-client.ts";
 import { type DurableFacts, readDurableFacts } from "../../resp/durable-info.ts";
+import { hiddenSamplesText } from "../../resp/hidden-info.ts";
 import { infoKeyCount, infoNumber, infoParts, infoText } from "../../resp/info-fields.ts";
 import { readUplinkInfo, type UplinkStanding } from "../../resp/uplink-info.ts";
 import type { NodePlace } from "../../supervisor/node.ts";
@@ -24,6 +25,7 @@ export interface NodeStatus {
   readonly watch?: Watch;
   readonly durable?: DurableFacts | undefined;
   readonly uplink?: UplinkStanding | undefined;
+  readonly hiddenSamples?: string | undefined;
   /** For a replica: the link to its primary is up. Always true for a primary. */
   readonly isLinked: boolean;
   readonly clusterState: string;
@@ -67,6 +69,7 @@ export function readNodeStatus(info: string, clusterInfo: string): NodeStatus {
     ...(watch && { watch }),
     durable: readDurableFacts(info),
     uplink: readUplinkInfo(info),
+    hiddenSamples: hiddenSamplesText(info),
     isLinked: !isReplica || infoText(info, "master_link_status") === "up",
     clusterState: infoText(clusterInfo, "cluster_state") ?? "unknown",
     slotsOk: infoNumber(clusterInfo, "cluster_slots_ok") ?? 0,

@@ -47,6 +47,7 @@ export function storage(fleet: Fleet): Finding[] {
       keyCountOf(node) > 0 &&
       [node, ...replicasOf(fleet, node)].every(isUnsaved),
   );
+  const hiding = fleet.nodes.filter(({ role, facts }) => role === "primary" && facts?.hiddenSeries);
   const hurts = failed.some(({ role }) => role === "primary");
   return [
     ...about(full, "bad", "memory-full", ({ names, pick }) => [
@@ -60,6 +61,10 @@ export function storage(fleet: Fleet): Finding[] {
     ...about(near, "warning", "memory-high", ({ names, first, pick }) => [
       `${names} ${pick("uses", "use up to")} ${percentText(memoryPartOf(first.facts))} of ${pick("its", "their")} memory, and cannot evict keys.`,
       `At the ceiling, writes are refused. ${room}`,
+    ]),
+    ...about(hiding, "warning", "hidden-samples", ({ names, pick }) => [
+      `${names} ${pick("hides", "hide")} samples of time series, and will free them within a day.`,
+      "A clock has jumped, or a retention was shortened. `INFO hidden-series` shows the commands that bring the samples back.",
     ]),
     ...about(unsaved, "remark", "unsaved", ({ names, first, pick }) => [
       `${names} ${pick(`has not saved for ${durationText(first.facts!.save.ageSeconds)}`, "have not saved for over an hour")}: a restart may lose the changes since.`,

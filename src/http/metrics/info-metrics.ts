@@ -41,7 +41,7 @@ const states: Readonly<Record<string, number>> = { ok: 1, up: 1, err: 0, fail: 0
 export function serverLines(node: Node): string[] {
   const nowMs = node.clock.nowMs();
   const lines = sections.flatMap(({ name, text }) =>
-    tableSections.includes(name) ? [] : linesOf(text(node, nowMs)),
+    tableSections.includes(name) || name === "hidden-series" ? [] : linesOf(text(node, nowMs)),
   );
   const { cluster } = node;
   return [...lines, ...linesOf(cluster ? cluster.core.queries.info() + cluster.secretInfo : "")];
@@ -80,6 +80,7 @@ export function addInfoMetrics(output: Exposition, lines: readonly string[]): vo
   if (fields.has("cluster_site_health")) addSite(output, fields);
   addBackup(output, fields);
   addUplink(output, fields);
+  if (fields.has("hidden_series")) addRetention(output, fields);
   if (fields.has("cluster_durable_state")) addDurable(output, fields);
   if (fields.has("cluster_bus_secrets")) addClosedBus(output, fields);
   if (fields.has("master_host")) addPrimary(output, fields);
@@ -109,6 +110,13 @@ function addSite(output: Exposition, fields: Fields): void {
   const add = output.gauge("atoll_site_health", "1 for the verdict on the site, 0 for the others.");
   for (const level of healthLevels)
     add(Number(level === fields.get("cluster_site_health")), labelsOf({ level }));
+}
+
+function addRetention(output: Exposition, fields: Fields): void {
+  const hidden = output.gauge("atoll_hidden_series", "Time series with hidden samples.");
+  hidden(numberOf(fields.get("hidden_series")));
+  const field = "hidden_series_freed_early";
+  output.counter(`atoll_${field}_total`, helpOf(field))(numberOf(fields.get(field)));
 }
 
 function addBackup(output: Exposition, fields: Fields): void {

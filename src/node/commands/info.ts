@@ -19,7 +19,7 @@ export function info<Parts extends BareNode>(
       (byDefault && section.byDefault) ||
       words.includes(section.name);
     if (!isChosen) continue;
-    const lines = section.text(call.node, call.nowMs);
+    const lines = section.text(call.node, call.nowMs, call.client);
     if (lines === "" && section.isOptional) continue;
     if (text !== "") text += "\r\n";
     text += `# ${section.title}\r\n${lines}`;

@@ -10,12 +10,14 @@ import {
   reportsAtLeast,
 } from "../../config/reported-version.ts";
 import { escapeSeparators } from "../../resp/keeper-info.ts";
+import type { Client } from "../clients/client.ts";
 import { noNews } from "../history/keeper-news.ts";
 import type { AnyNode, Node } from "../node.ts";
 import { commandStatistics, errorStatistics, latencyStatistics } from "./commands.ts";
 import { fields, textOf } from "./fields.ts";
 import { memory } from "./memory.ts";
 import { persistence } from "./persistence.ts";
+import { hiddenSeries, retention } from "./retention.ts";
 import { statistics } from "./statistics.ts";
 import { uplink } from "./uplink.ts";
 
@@ -28,7 +30,7 @@ export interface Section<Parts = Node> {
   readonly byNameOnly?: boolean;
   /** True for a section that has no title either while it has no fields. */
   readonly isOptional?: boolean;
-  readonly text: (node: Parts, nowMs: number) => string;
+  readonly text: (node: Parts, nowMs: number, client?: Client) => string;
 }
 
 /** The sections that a sentinel has, too. */
@@ -68,6 +70,14 @@ export const sections: readonly Section[] = [
   },
   { name: "cluster", title: "Cluster", byDefault: true, text: cluster },
   { name: "uplink", title: "Uplink", byDefault: true, isOptional: true, text: uplink },
+  { name: "retention", title: "Retention", byDefault: true, isOptional: true, text: retention },
+  {
+    name: "hidden-series",
+    title: "HiddenSeries",
+    byDefault: false,
+    byNameOnly: true,
+    text: hiddenSeries,
+  },
   { name: "keyspace", title: "Keyspace", byDefault: true, text: keyspace },
   {
     name: "hotkeys",

@@ -4,6 +4,7 @@ import type { NodeModules } from "../modules.ts";
 import { CommandLog } from "./command-log.ts";
 import { HostCommandStats } from "./command-stats.ts";
 import { DiskWrites } from "./disk-writes.ts";
+import { HiddenSamples } from "./hidden-samples.ts";
 import { HotKeys } from "./hot-keys.ts";
 import { Latencies } from "./latencies.ts";
 import { LatencyMonitor } from "./latency-monitor.ts";
@@ -26,6 +27,7 @@ export class Diagnostics {
   readonly slotUsage = new SlotUsage();
   readonly diskWrites: DiskWrites;
   readonly memoryWatch: MemoryWatch;
+  readonly hiddenSamples: HiddenSamples;
   readonly runId: string;
   readonly startedMs: number;
   /** Bytes of the slot tables that the engine starts with; INFO counts them as start-up memory. */
@@ -40,6 +42,7 @@ export class Diagnostics {
     this.hotKeys = new HotKeys(() => clock.monotonicMs());
     this.diskWrites = new DiskWrites(clock);
     this.memoryWatch = new MemoryWatch(modules);
+    this.hiddenSamples = new HiddenSamples(modules);
     this.runId = system.randomHex(40);
     this.startedMs = clock.nowMs();
     this.startupTableBytes = engine.counters.stat(Stat.TableMemory);

@@ -159,6 +159,7 @@ const cases: [string, string[], Series, minute?: number][] = [
   ["a site that stays down", ["SiteDown"], site(0, 0, 1)],
   ["a recent backup", [], { ...member, 'atoll_backup_state{state="overdue"}': 0 }],
   ["an old one", ["BackupOverdue"], { ...member, 'atoll_backup_state{state="overdue"}': 1 }],
+  ["hidden samples", ["SamplesHidden"], { ...member, atoll_hidden_series: 3 }],
   ["a full target", ["BackupFails"], { ...member, 'atoll_backup_failure{reason="full"}': 1 }],
   ["an uplink that has lost something long ago", [], uplink("current", { atoll_uplink_lost: 9 })],
   ["a short outage of its line", [], uplink("offline", { atoll_uplink_state_seconds: "0+60x70" })],

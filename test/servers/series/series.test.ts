@@ -36,6 +36,8 @@ test("the directives give new series their options and rules, and refuse what is
   );
   await client.must("DEL", "k_TWA_5000_20");
   await client.must(...words("CONFIG SET ts-retention-follows-clock yes"));
+  await until(async () => /cause=clock/.test(await client.must("INFO", "hidden-series")));
+  await client.must(...words("TS.ALTER k HIDDEN FREE"));
   await until(async () => (await client.must("EXISTS", "k")) === 0);
 });
 

@@ -30,6 +30,9 @@ type HostCall = (pressed: PressedEngine) => void;
 /** Each is run between two commands. Calls without an effect on the journal are also made on the replica's engine. */
 export const hostCalls: readonly HostCall[] = [
   ({ engine, prng, nowMs }) => {
+    engine.holds.passTime(nowMs, 3_600_000);
+    engine.holds.list(nowMs, engine.holds.count(nowMs));
+    engine.holds.freed("early");
     engine.expireCycle(nowMs, 1 + prng.below(1000));
     engine.expireCycleExamined;
     const journal = engine.slots.journalOf(everySlot);

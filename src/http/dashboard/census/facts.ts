@@ -45,6 +45,7 @@ export function factsOf(answer: Answer, primary: Answer | undefined, nowMs: numb
     save: saveOf(info, nowMs),
     ...(durable && { durable: { ...durable, trouble: shown(durable.trouble) } }),
     ...(uplink && { uplink: { ...uplink, reason: shown(uplink.reason) } }),
+    ...(number("hidden_series") > 0 && { hiddenSeries: number("hidden_series") }),
     ...(keeper && { keeper: withPrintableTexts(keeper) }),
     ...(site && { boxVotes: { hasOne: site.hasVote, count: site.voterCount } }),
   };

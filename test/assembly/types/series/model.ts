@@ -6,7 +6,7 @@ import { Prng } from "../../../../src/base/prng.ts";
 import { type Instance, Session, sound } from "../../../support/engine/harness.ts";
 import { loadAll, snapshotOf } from "../../../support/engine/rdb.ts";
 import { message } from "../../../support/engine/transcript.ts";
-import { covers } from "./support.ts";
+import { covers, DAY, passTime } from "./support.ts";
 
 const sum = (values) => values.reduce((total, value) => total + value, 0);
 const spread = (values) => {
@@ -101,6 +101,8 @@ class Model {
   /** All that are kept, in order. */
   samples = [];
   rules = [];
+  /** The longest retention since the hidden samples were last freed. */
+  heldRetention = 0;
   constructor(public retention: number) {}
 
   get newest() {
@@ -110,8 +112,9 @@ class Model {
     return this.retention === 0 ? 0 : Math.max(this.newest - this.retention, 0);
   }
   get keptFrom() {
+    const retention = Math.max(this.retention, this.heldRetention);
     const time =
-      this.retention === 0 ? 0 : Math.max((this.samples.at(-2)?.[0] ?? 0) - this.retention, 0);
+      this.retention === 0 ? 0 : Math.max((this.samples.at(-2)?.[0] ?? 0) - retention, 0);
     return Math.min(
       time,
       ...this.rules.map(({ length, alignment }) => bucketOf(time, length, alignment)),
@@ -155,6 +158,15 @@ class Model {
     const end = Math.min(to, this.newest);
     this.dropOutdated();
     this.samples = this.samples.filter(([time]) => time < from || time > to);
+    this.compact(from, end);
+    return count;
+  }
+
+  /** Undoing a jump must leave the samples from before it, whatever has happened since. */
+  undoJump(from) {
+    const end = this.newest;
+    const count = this.shown.filter(([time]) => time >= from).length;
+    this.samples = this.samples.filter(([time]) => time < from);
     this.compact(from, end);
     return count;
   }
@@ -318,13 +330,44 @@ export function runModel(primary: Instance, replica: Instance, seed: number, ste
     expectReply(["TS.DEL", "k", from, to], model.delete(from, to));
     noteUncovered(wasVisible);
   };
+  const setRetention = (retention) => {
+    const wasVisible = model.visibleFrom;
+    model.heldRetention = Math.max(model.heldRetention, model.retention);
+    model.retention = retention;
+    noteUncovered(wasVisible);
+    call("TS.ALTER", "k", "RETENTION", retention);
+  };
   const alter = () => {
     if (model.retention === 0) return;
     model.dropOutdated();
+    setRetention(prng.pick([300, 5000, 30_000]));
+  };
+  const freeHidden = () => {
+    if (prng.chance(0.5)) passTime(session, DAY);
+    else expect(call("TS.ALTER", "k", "HIDDEN", "FREE")).toBe("OK");
+    model.heldRetention = 0;
+  };
+  /** One or two jumps, perhaps with a wrong retention on top, and their repair. */
+  const jumpAndRepair = () => {
+    if (model.shown.length < 2) return;
+    model.dropOutdated();
+    const { retention, shown } = model;
+    const jumps = [];
+    for (const distance of prng.pick([[1e7], [1e7, 1e10]])) {
+      const time = model.newest + distance;
+      jumps.push(time);
+      expectReply(["TS.ADD", "k", time, 1], add(time, 1, "block"));
+      for (let count = prng.below(6); count > 0; count--) append();
+    }
+    if (retention !== 0 && prng.chance(0.3)) setRetention(30);
+    if (prng.chance(0.5)) synchronize();
+    if (prng.chance(0.5)) setRetention(retention);
     const wasVisible = model.visibleFrom;
-    model.retention = prng.pick([300, 5000, 30_000]);
+    expectReply(["TS.DEL", "k", jumps[0], "+"], model.undoJump(jumps[0]));
     noteUncovered(wasVisible);
-    call("TS.ALTER", "k", "RETENTION", model.retention);
+    setRetention(retention);
+    expect(model.shown).toEqual(shown);
+    compareAll();
   };
   // The digests show whether the replica has the same intervals.
   const renewMarks = () => {
@@ -408,7 +451,9 @@ export function runModel(primary: Instance, replica: Instance, seed: number, ste
     query,
   ];
   for (let step = 0; step < steps; step++) {
-    (prng.chance(0.06) ? prng.pick([alter, synchronize]) : prng.pick(actions))();
+    (prng.chance(0.12)
+      ? prng.pick([alter, alter, synchronize, freeHidden, jumpAndRepair])
+      : prng.pick(actions))();
     if (step % 8 === 7) renewMarks();
   }
   compareAll();

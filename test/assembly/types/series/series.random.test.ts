@@ -35,6 +35,7 @@ test("when any check for memory fails, the data stays what the journal says", as
     "FLUSHALL; TS.ADD k 1 1 LABELS a b; TS.CREATE r; TS.CREATERULE k r AGGREGATION twa 10; TS.MADD k 15 2 k 31 3 k 2 4",
     "TS.MARK k ADD a x; TS.MARK r ADD a x; TS.MARK k ADD b y; TS.MARK k SET a longer; TS.MARK k DEL b",
     "TS.INCRBY k 1 TIMESTAMP 50; TS.ALTER r LABELS a b; RENAME k j; COPY j c; TS.DEL j 15 15; RESTORE",
+    "TS.ALTER j RETENTION 1000; TS.ALTER j HIDDEN FREE; TS.ADD j 900000 1; TS.ADD j 900001 1; TS.DEL j 900000 +",
     "TS.MRANGE - + LATEST WITHLABELS FILTER a=b GROUPBY a REDUCE sum; TS.RANGE j - +; TS.DELETERULE j r",
   ];
   for (const line of lines.join("; ").split("; ")) {

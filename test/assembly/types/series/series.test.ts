@@ -18,7 +18,7 @@ import {
   testReplies,
 } from "../../../support/engine/transcript.ts";
 import { bitsOf, double, seriesValue, string, unsigned } from "./format.ts";
-import { fill, infoOf, rows, run, tsdb } from "./support.ts";
+import { fill, infoOf, rows, run, trustClock, tsdb } from "./support.ts";
 
 const HOUR = 3_600_000;
 const created = (key, rest = "") =>
@@ -122,7 +122,7 @@ describe("samples", () => {
       expect(session.call("MEMORY", "USAGE", "small")).toBeLessThan(350);
       fill(session, "k", 20_000);
       expect(session.call("MEMORY", "USAGE", "k", "SAMPLES", 0)).toBeLessThan(20_000);
-      run(session, "TS.ALTER k RETENTION 10000");
+      run(session, "TS.ALTER k RETENTION 10000", "TS.ALTER k HIDDEN FREE");
       fill(session, "k", 20_000, 20_000);
       expect(session.call("MEMORY", "USAGE", "k")).toBeLessThan(3000);
     },
@@ -191,7 +191,9 @@ describe("retention and clocks", () => {
       fill(session, "k", 3000);
       run(session, "TS.ADD k * 1");
       expect(session.call("TS.ADD", "k", 3_000_001, 1)).toEqual(
-        tsdb("Timestamp is older than retention"),
+        tsdb(
+          "Timestamp is older than retention, because the time of this series has jumped ahead. INFO hidden-series shows how to undo that",
+        ),
       );
       expect(loadAll(session.engine, snapshotOf(session.engine))).toBe(LoadStatus.Done);
       expect(session.call("TS.DEL", "k", session.nowMs, "+")).toBe(1);
@@ -225,6 +227,7 @@ describe("retention and clocks", () => {
       };
       expect(keysAt(200)).toBe("dead ever k new r");
       engine.setSetting(Setting.SeriesFollowClock, 1);
+      trustClock(session);
       session.journalText();
       expectSteps(session, [
         ["TS.RANGE dead - +", []],
@@ -568,6 +571,7 @@ testEngines("with the clock, default rules leave no empty keys behind", (session
   ]);
   expect(message(session.call("TS.ADD", "ahead", nowMs + 24 * HOUR, 1))).toContain("far ahead");
   run(session, "TS.ADD a * 1 RETENTION 200", "TS.ADD b * 1 RETENTION 200");
+  trustClock(session);
   expect(session.call("DBSIZE")).toBe(6);
   engine.expireCycle(nowMs + 1000, 100);
   expect(session.call("DBSIZE")).toBe(0);

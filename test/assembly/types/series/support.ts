@@ -39,3 +39,20 @@ export function fill(session: Session, key: string, count: number, first = 0): v
 export function covers(intervals: number[], time: number): boolean {
   return intervals.some((from, at) => at % 2 === 0 && from <= time && time <= intervals[at + 1]);
 }
+
+export const DAY = 86_400_000;
+
+/** Lets running time pass, with the wall clock in step, and then runs the periodic work. */
+export function passTime(session: Session, elapsedMs: number): void {
+  session.nowMs += elapsedMs;
+  session.engine.holds.passTime(session.nowMs, elapsedMs);
+  session.engine.expireCycle(session.nowMs, 100);
+  // The session collects the journal only after a command.
+  session.call("PING");
+}
+
+/** Makes the engine one that has run for a day on a steady clock, with its present settings. */
+export function trustClock({ engine, nowMs }: Session): void {
+  engine.holds.passTime(nowMs - DAY, 0);
+  engine.holds.passTime(nowMs, DAY);
+}

@@ -180,6 +180,11 @@ const cases: Record<string, [Fleet, string, string?]> = {
     "failed-save",
     "bad: 7000 could not save: it may refuse writes, and a restart loses data.",
   ],
+  "hidden samples": [
+    changed(single, { 0: { facts: { hiddenSeries: 2 } } }),
+    "hidden-samples",
+    "warning: 7000 hides samples of time series, and will free them within a day.",
+  ],
   "no persistence": [
     changed(single, { 0: save({ ageSeconds: 7200 }) }),
     "unsaved",

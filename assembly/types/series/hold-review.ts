@@ -1,0 +1,113 @@
+/** A primary ends the holds that have lasted a day, or whose memory is needed. It journals each change. */
+import { HoldCause } from "../../abi";
+import { isReplica, setNow } from "../../base/frame";
+import { usableSize } from "../../base/memory";
+import { RunningTime } from "../../base/running-time";
+import { isImportMode } from "../../keyspace/import-mode";
+import { Journal } from "../../keyspace/journal";
+import { dropOutdated, dropOutdatedChunks, visibleFrom } from "../../structures/series/change";
+import { Holds } from "../../structures/series/holds";
+import { hasRoom, Series } from "../../structures/series/series";
+import { changeQuietly, shownFrom } from "./common";
+import { HOLD_JOURNAL_BYTES, journalHolds } from "./hiding";
+import { hidesSamples } from "./hold-report";
+import { Located, locate } from "./links";
+import { deleteFamily, isDead, noteClockSetting } from "./sweep";
+
+const FIRST_SAVE_MS: i64 = 120_000;
+/** When memory is needed, the largest of this many series is freed. */
+const CANDIDATES: u32 = 16;
+
+let freedOnTime: u32 = 0;
+let freedEarly: u32 = 0;
+
+/** Returns how many times a series has lost hidden samples after a day, or earlier because memory was needed. */
+export function freedHolds(isEarly: bool): u32 {
+  return isEarly ? freedEarly : freedOnTime;
+}
+
+/** Adds to the running time. Returns how many series have holds. */
+export function passTime(nowMs: f64, elapsedMs: f64): u32 {
+  setNow(<i64>nowMs);
+  RunningTime.advance(<i64>elapsedMs);
+  noteClockSetting();
+  return Holds.total;
+}
+
+/** Looks at up to `budget` series. Returns how many it has changed. */
+export function reviewHolds(budget: u32): u32 {
+  let changed: u32 = 0;
+  for (let left = min(budget, Holds.total); left > 0 && Holds.total > 0; left--) {
+    const holds = Holds.takeTurn();
+    if (isDue(holds) && endHolds(Series.at(holds.series), false)) changed++;
+  }
+  return changed;
+}
+
+/** Ages are saved after 2, 4, 8 and so on minutes. That makes ten writes in all, and a restart loses at most half of a run. */
+function isDue(holds: Holds): bool {
+  for (let index: u32 = 0; index < holds.count; index++) {
+    const hold = holds.holdAt(index);
+    if (holds.leftMs(hold) == 0) return true;
+    if (hold.cause == HoldCause.Clock && !isDead(Series.at(holds.series))) return true;
+  }
+  return RunningTime.ms - holds.savedAtMs >= max(holds.savedAtMs - holds.knownAtMs, FIRST_SAVE_MS);
+}
+
+/** Ends the holds that are over, or with `isEarly` all of them, and saves the ages. Returns false if that must wait. */
+function endHolds(known: Series, isEarly: bool): bool {
+  const e = locate(known);
+  if (e == 0 || !Journal.reserve(known.key.length + HOLD_JOURNAL_BYTES)) return false;
+  if (known.users > 1 && !hasRoom(0, known.copyBytes)) return false;
+  const database = Located.database;
+  const series = changeQuietly(e, database);
+  const holds = Holds.at(series.holds);
+  holds.updateAges();
+  let losesSamples = false;
+  let deletes = false;
+  for (let index = <i32>holds.count - 1; index >= 0; index--) {
+    const hold = holds.holdAt(index);
+    const isByClock = hold.cause == HoldCause.Clock;
+    const isUndone = isByClock && !isDead(series);
+    if (!isEarly && !isUndone && holds.leftMs(hold) > 0) continue;
+    if (hidesSamples(series, hold)) losesSamples = true;
+    if (isByClock && !isUndone) deletes = true;
+    series.removeHold(index);
+  }
+  if (losesSamples && isEarly) freedEarly++;
+  else if (losesSamples) freedOnTime++;
+  dropOutdatedChunks(series);
+  journalHolds(database, series);
+  if (hasRoom(series.changeBytes)) dropOutdated(series);
+  if (deletes) deleteFamily(database, series);
+  return true;
+}
+
+/** Frees the hidden samples of one series. Returns false if there is none. Eviction asks here before it takes a key. */
+export function freeHiddenSamples(): bool {
+  if (isReplica || isImportMode()) return false;
+  let best: usize = 0;
+  let bestScore: i32 = -1;
+  for (let looked: u32 = 0; looked < Holds.total; looked++) {
+    if (looked >= CANDIDATES && best != 0) break;
+    const series = Series.at(Holds.takeTurn().series);
+    // The chunks of a series that a query reads stay allocated until the query ends.
+    const score = series.users > 1 ? 0 : <i32>series.chunkFrom(shownFrom(series)) + 1;
+    if (score <= bestScore || locate(series) == 0) continue;
+    best = series.ptr;
+    bestScore = score;
+  }
+  return best != 0 && endHolds(Series.at(best), true);
+}
+
+/** Returns about how many bytes `freeHiddenSamples` can free in all. */
+export function hiddenBytes(): f64 {
+  let bytes: f64 = 0;
+  for (let left = Holds.total; left > 0; left--) {
+    const series = Series.at(Holds.takeTurn().series);
+    const end = series.chunkFrom(visibleFrom(series));
+    for (let index: u32 = 0; index < end; index++)
+      bytes += <f64>usableSize(series.chunkAt(index).ptr);
+  }
+  return bytes;
+}

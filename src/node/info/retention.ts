@@ -1,0 +1,52 @@
+/** The two sections of INFO about hidden samples of time series: a summary, and the list of the series. */
+import { HoldCause } from "../../../assembly/abi.ts";
+import { readsEverythingWith } from "../../acl/compile.ts";
+import { escapeByte } from "../../base/characters.ts";
+import { hiddenListKeyBytesMax, hiddenSeriesListedMax } from "../../base/limits.ts";
+import type { Client } from "../clients/client.ts";
+import type { Node } from "../node.ts";
+import { quotedKey, undoCommand } from "../stats/hidden-samples.ts";
+import { textOf } from "./fields.ts";
+
+const causeNames: Readonly<Record<HoldCause, string>> = {
+  [HoldCause.Jump]: "jump",
+  [HoldCause.Retention]: "retention",
+  [HoldCause.Clock]: "clock",
+};
+
+/** Only a user with read access to all keys of all databases gets the names of keys. */
+function maySeeKeys({ access }: Node, client: Client | undefined): boolean {
+  if (client?.user === undefined) return false;
+  const selectors = access.user(client.user)?.selectors ?? [];
+  return selectors.some((selector) => readsEverythingWith(selector, "ts.range"));
+}
+
+export function retention(node: Node, _nowMs: number, client?: Client): string {
+  const { hiddenSamples } = node.diagnostics;
+  const count = hiddenSamples.count();
+  const freedEarly = node.engine.holds.freed("early");
+  if (count === 0 && freedEarly === 0) return "";
+  // Some parsers of INFO fail at a second colon in a line.
+  const example = hiddenSamples.example((key) =>
+    maySeeKeys(node, client) ? key.replace(/:/g, (byte) => escapeByte(byte)) : "<key>",
+  );
+  return textOf([
+    `hidden_series:${count}`,
+    `hidden_series_freed_early:${freedEarly}`,
+    `hidden_series_example:${example}`,
+  ]);
+}
+
+export function hiddenSeries(node: Node, nowMs: number, client?: Client): string {
+  const showsKeys = maySeeKeys(node, client);
+  let bytesLeft = hiddenListKeyBytesMax;
+  const lines = node.engine.holds.list(nowMs, hiddenSeriesListedMax).map((hold, index) => {
+    const isShown = showsKeys && hold.key.length <= bytesLeft;
+    if (isShown) bytesLeft -= hold.key.length;
+    const key = isShown ? quotedKey(hold.key) : "<key>";
+    const facts = `db=${hold.database},cause=${causeNames[hold.cause]},samples=${hold.samples},seconds_left=${Math.floor(hold.leftMs / 1000)}`;
+    return `hidden${index}:${facts},free=TS.ALTER ${key} HIDDEN FREE,undo=${undoCommand(hold, key)}`;
+  });
+  const unlisted = Math.max(node.engine.holds.count(nowMs) - hiddenSeriesListedMax, 0);
+  return textOf([`unlisted_series:${unlisted}`, ...lines]);
+}

@@ -1,0 +1,104 @@
+/** Reports the samples of time series that a jump in time or a shorter retention has hidden, and gives the engine its running time. */
+import { HoldCause } from "../../../assembly/abi.ts";
+import { latin1Text } from "../../base/bytes.ts";
+import { escapeByte } from "../../base/characters.ts";
+import { durationText } from "../../base/duration.ts";
+import {
+  hiddenCountPeriodMs,
+  hiddenExampleKeyLengthMax,
+  hiddenLogPeriodMs,
+  hiddenSeriesListedMax,
+} from "../../base/limits.ts";
+import type { Hold } from "../../engine/series-holds.ts";
+import type { NodeModules } from "../modules.ts";
+
+/** Quotes a key for the prompt of `atoll cli`. It also escapes all that a shell, or a parser of INFO's lists, would act on. */
+export function quotedKey(key: Uint8Array): string {
+  return `"${latin1Text(key).replace(/[^\w{}.:/@+ -]/g, (byte) => escapeByte(byte))}"`;
+}
+
+export function undoCommand({ cause, undo }: Hold, key: string): string {
+  switch (cause) {
+    case HoldCause.Jump:
+      return `TS.DEL ${key} ${undo} +`;
+    case HoldCause.Retention:
+      return `TS.ALTER ${key} RETENTION ${undo}`;
+    case HoldCause.Clock:
+      return "CONFIG SET ts-retention-follows-clock no";
+  }
+}
+
+function explanation({ cause, jumpMs }: Hold): string {
+  switch (cause) {
+    case HoldCause.Jump:
+      return `its time jumped ahead by ${durationText(jumpMs / 1000)}. If a clock was wrong, correct it, and delete the samples since the jump with`;
+    case HoldCause.Retention:
+      return "its retention was shortened. If that was a mistake, undo it with";
+    case HoldCause.Clock:
+      return "all its samples are too old by the server's clock. If that is a mistake, correct the clock, or run";
+  }
+}
+
+export class HiddenSamples {
+  private lastMs: number | undefined;
+  private heldSeries = 0;
+  private counted = { series: 0, atMs: 0 };
+  private loggedSeries = 0;
+  private readonly loggedFreed = { onTime: 0, early: 0 };
+  private readonly quietUntilMs = { hidden: 0, onTime: 0, early: 0 };
+
+  constructor(private readonly node: Pick<NodeModules, "engine" | "clock" | "log">) {}
+
+  cron(steadyMs: number): void {
+    const { engine, clock } = this.node;
+    this.heldSeries = engine.holds.passTime(clock.nowMs(), steadyMs - (this.lastMs ?? steadyMs));
+    this.lastMs = steadyMs;
+    this.logHidden(steadyMs);
+    this.logFreed("early", "early, because memory was needed", steadyMs);
+    this.logFreed("onTime", "after a day", steadyMs);
+  }
+
+  /** Returns how many series have hidden samples. A large number is not counted anew for each caller. */
+  count(): number {
+    const { engine, clock } = this.node;
+    const atMs = clock.steadyMs();
+    if (this.heldSeries <= hiddenSeriesListedMax || atMs >= this.counted.atMs + hiddenCountPeriodMs)
+      this.counted = { series: engine.holds.count(clock.nowMs()), atMs };
+    return this.counted.series;
+  }
+
+  /** Describes one series, and ends with the command that brings its samples back. */
+  example(showKey: (quoted: string) => string): string {
+    const [hold] = this.node.engine.holds.list(this.node.clock.nowMs(), 1);
+    if (hold === undefined) return "";
+    const quoted = quotedKey(hold.key.subarray(0, hiddenExampleKeyLengthMax));
+    const key = quoted.length > hiddenExampleKeyLengthMax ? "<key>" : showKey(quoted);
+    const place = hold.database === 0 ? "" : ` in database ${hold.database}`;
+    const hours = Math.ceil(hold.leftMs / 3_600_000);
+    return `One series${place} loses them within ${hours} h, because ${explanation(hold)} ${undoCommand(hold, key)}`;
+  }
+
+  private logHidden(steadyMs: number): void {
+    if (this.heldSeries === 0) this.loggedSeries = 0;
+    if (this.heldSeries === 0 || steadyMs < this.quietUntilMs.hidden) return;
+    const { log } = this.node;
+    const count = this.count();
+    const hasGrown = count > this.loggedSeries;
+    this.loggedSeries = count;
+    this.quietUntilMs.hidden = steadyMs + (hasGrown ? hiddenLogPeriodMs : hiddenCountPeriodMs);
+    if (!hasGrown) return;
+    log.warning(
+      `Samples of ${count} time series are hidden, and can still be brought back. INFO hidden-series lists the series. ${this.example((key) => log.userData(key))}`,
+    );
+  }
+
+  private logFreed(when: "onTime" | "early", reason: string, steadyMs: number): void {
+    const count = this.node.engine.holds.freed(when) - this.loggedFreed[when];
+    if (count === 0 || steadyMs < this.quietUntilMs[when]) return;
+    this.loggedFreed[when] += count;
+    this.quietUntilMs[when] = steadyMs + hiddenLogPeriodMs;
+    this.node.log.warning(
+      `The hidden samples of ${count} time series were freed ${reason}. Only a backup can bring them back now.`,
+    );
+  }
+}

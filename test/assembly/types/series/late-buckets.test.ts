@@ -1,0 +1,51 @@
+import { expect } from "bun:test";
+import { Prng } from "../../../../src/base/prng.ts";
+import { effort } from "../../../support/effort.ts";
+import { testEngines } from "../../../support/engine/transcript.ts";
+import { testSeed } from "../../../support/seed.ts";
+import { fill, run } from "./support.ts";
+
+const names = ["avg", "twa", "std.s", "countnan", "last"];
+
+testEngines("late samples give the same bits together as one by one", (session) => {
+  for (let round = 0; round < effort(2, 40); round++) {
+    const prng = new Prng(testSeed + round);
+    const retention = prng.pick([0, 500_000]);
+    let newest = 999_000;
+    const samples = Array.from({ length: 200 }, () => {
+      const isNew = prng.chance(0.1);
+      if (isNew) newest += 500 * prng.below(60);
+      const time = isNew ? newest : newest - 500 * prng.below(prng.pick([5, 1100]));
+      return ["k", time, prng.chance(0.1) ? "nan" : prng.below(1e6) / 7];
+    });
+    const read = () => names.map((name) => session.call("TS.RANGE", name, "-", "+", "LATEST"));
+    const resultOf = (write) => {
+      run(session, "FLUSHALL", `TS.CREATE k RETENTION ${retention} DUPLICATE_POLICY LAST`);
+      for (const name of names)
+        run(
+          session,
+          `TS.CREATE ${name}`,
+          `TS.CREATERULE k ${name} AGGREGATION ${name} 200000`,
+          `TS.MARK ${name} ADD a b`,
+        );
+      fill(session, "k", 1000);
+      return [write(), session.engine.debug.digest()];
+    };
+    const addEach = () => {
+      for (const sample of samples) session.call("TS.ADD", ...sample);
+      return read();
+    };
+    const addTogether = () => {
+      session.call("TS.MADD", ...samples.flat());
+      return read();
+    };
+    const addInTransaction = () => {
+      session.call("MULTI");
+      addEach();
+      return session.call("EXEC").slice(samples.length);
+    };
+    const expected = resultOf(addEach);
+    expect(resultOf(addTogether)).toEqual(expected);
+    expect(resultOf(addInTransaction)).toEqual(expected);
+  }
+});

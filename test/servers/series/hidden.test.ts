@@ -1,0 +1,76 @@
+/** Hidden samples in whole servers: what is reported to whom, and what they outlast. */
+import { expect, test } from "bun:test";
+import { splitArguments } from "../../../src/config/quoting.ts";
+import { rewrite, run } from "../../support/append-only.ts";
+import { BackupRig } from "../../support/backups.ts";
+import { follow, Peers, settled } from "../../support/replication/pair.ts";
+
+const KEY = 'secret:"$(a)",\n';
+
+async function makeMistakes(client, key) {
+  await client.must("TS.CREATE", key, "RETENTION", 100_000);
+  const times = [1000, 2000, 3000, 1e9, 1e9 + 1, 1e9 + 2];
+  await client.must("TS.MADD", ...times.flatMap((time) => [key, time, 1]));
+  await client.must("TS.ALTER", key, "RETENTION", 100);
+}
+
+async function expectRepair(client, ...keys) {
+  for (const [, command] of (await client.must("INFO", "hidden-series")).matchAll(/,undo=(.*)/g))
+    await client.must(...splitArguments(command));
+  for (const key of keys) expect(await client.must("TS.RANGE", key, 0, 3000)).toHaveLength(3);
+  expect(await client.must("INFO", "retention")).toBe("");
+}
+
+test("the commands in INFO work after a rewrite and a restart, and only readers see the keys", async () => {
+  await using rig = new BackupRig();
+  await run(rig.home, async (client) => {
+    await client.must("CONFIG", "SET", "aof-use-rdb-preamble", "no");
+    await makeMistakes(client, KEY);
+    await rewrite(client);
+    await makeMistakes(client, "secret");
+    await client.must(
+      "ACL",
+      "SETUSER",
+      "u",
+      "on",
+      "nopass",
+      "+@all",
+      "~other",
+      "%W~*",
+      "(~* +info)",
+    );
+    await client.must("AUTH", "u", "any");
+    const info = await client.must("INFO", "default", "hidden-series");
+    expect(info).toContain("hidden_series:2");
+    expect(info).not.toContain('"secret');
+  });
+  await run(rig.home, (client) => expectRepair(client, KEY, "secret"));
+});
+
+test("a replica brings the samples back after a failover", async () => {
+  const peers = new Peers();
+  await using _peers = { [Symbol.asyncDispose]: () => peers.stop() };
+  const primary = await peers.start("atoll");
+  const replica = await peers.start("atoll");
+  await makeMistakes(primary.client, "copied");
+  await follow(replica, primary);
+  await makeMistakes(primary.client, "streamed");
+  await settled(primary, replica);
+  await replica.client.must("REPLICAOF", "NO", "ONE");
+  await expectRepair(replica.client, "copied", "streamed");
+});
+
+test("a script reads the buckets of its own late samples", async () => {
+  await using rig = new BackupRig();
+  const { client } = await rig.server();
+  const script = `
+    redis.call('TS.ADD', 'k', 5000, 1)
+    redis.call('TS.CREATE', 'r')
+    redis.call('TS.CREATERULE', 'k', 'r', 'AGGREGATION', 'sum', 1000)
+    for time = 1, 300 do redis.call('TS.ADD', 'k', time, 1) end
+    local seen = redis.call('TS.GET', 'r')
+    for time = 301, 400 do redis.call('TS.ADD', 'k', time, 1) end
+    return seen`;
+  expect(await client.must("EVAL", script, 0)).toEqual([0, "300"]);
+  expect(await client.must("TS.GET", "r")).toEqual([0, "400"]);
+});
