@@ -80,7 +80,7 @@ export function addInfoMetrics(output: Exposition, lines: readonly string[]): vo
   if (fields.has("cluster_site_health")) addSite(output, fields);
   addBackup(output, fields);
   addUplink(output, fields);
-  if (fields.has("hidden_series")) addRetention(output, fields);
+  if (fields.has("maxmemory")) addRetention(output, fields);
   if (fields.has("cluster_durable_state")) addDurable(output, fields);
   if (fields.has("cluster_bus_secrets")) addClosedBus(output, fields);
   if (fields.has("master_host")) addPrimary(output, fields);
@@ -112,11 +112,12 @@ function addSite(output: Exposition, fields: Fields): void {
     add(Number(level === fields.get("cluster_site_health")), labelsOf({ level }));
 }
 
+/** INFO omits these fields while they are 0, but a graph should have no gaps. */
 function addRetention(output: Exposition, fields: Fields): void {
   const hidden = output.gauge("atoll_hidden_series", "Time series with hidden samples.");
-  hidden(numberOf(fields.get("hidden_series")));
+  hidden(numberOf(fields.get("hidden_series") ?? "0"));
   const field = "hidden_series_freed_early";
-  output.counter(`atoll_${field}_total`, helpOf(field))(numberOf(fields.get(field)));
+  output.counter(`atoll_${field}_total`, helpOf(field))(numberOf(fields.get(field) ?? "0"));
 }
 
 function addBackup(output: Exposition, fields: Fields): void {

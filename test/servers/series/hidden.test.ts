@@ -74,3 +74,13 @@ test("a script reads the buckets of its own late samples", async () => {
   expect(await client.must("EVAL", script, 0)).toEqual([0, "300"]);
   expect(await client.must("TS.GET", "r")).toEqual([0, "400"]);
 });
+
+test("a backup keeps hidden samples", async () => {
+  await using rig = new BackupRig();
+  const { client, address } = await rig.server();
+  await makeMistakes(client, "k");
+  await rig.must(`backup ${address} target`);
+  await client.must("FLUSHALL");
+  await rig.must(`restore ${address} target`);
+  await expectRepair(client, "k");
+});
