@@ -295,7 +295,10 @@ function loadAside({ engine, twin, prng, image, nowMs }: PressedEngine): void {
  * fit into memory, both remain empty.
  */
 function loadImage({ engine, twin, prng, image, nowMs }: PressedEngine): void {
-  if (image.running || !prng.chance(0.5)) return;
+  if (!prng.chance(0.5)) return;
+  // A snapshot runs most of the time, so a short run that waited for its end might never load a file.
+  if (image.running) engine.snapshot.end();
+  image.running = false;
   // With little memory, a run may never complete a snapshot.
   const file =
     image.whole !== undefined && prng.chance(0.8)
