@@ -2,7 +2,7 @@
  * A stream at the site. On Atoll its stamps are the names of the consumers in a hidden group. Redis and Valkey cannot hide a
  * group, and applications act on the groups that they see. So there the stamps are in a hash beside the stream.
  */
-import { latin1 } from "../base/bytes.ts";
+import { sha1Hex } from "../base/sha1.ts";
 import type { Reply } from "../resp/reply.ts";
 import { nowhere, type Position, parsePosition, parseStamp, type Stamp } from "./marks.ts";
 import { namePart, stampsKeyOf } from "./names.ts";
@@ -113,8 +113,7 @@ export class StreamSource implements Source {
     let start = 0;
     for (const [at, length] of lengths.entries()) {
       const word = text.slice(start, start + length);
-      if (summaries[at] !== `${length} ${Bun.SHA1.hash(latin1(word), "hex")}`)
-        return { kind: "again" };
+      if (summaries[at] !== `${length} ${sha1Hex(word)}`) return { kind: "again" };
       words.push(word);
       start += length;
     }

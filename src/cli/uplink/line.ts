@@ -1,4 +1,5 @@
 /** What an uplink sends to the centre leaves in order, within the rate, and with a bounded amount under way. */
+import { sha1Hex } from "../../base/sha1.ts";
 import { isError, type Reply } from "../../resp/reply.ts";
 import { partBytes } from "../../uplink/large-entry.ts";
 import { bytesOf, type Command } from "../../uplink/source.ts";
@@ -58,7 +59,7 @@ export class Line {
    */
   async run({ connection }: Peer, text: string, words: Command): Promise<Reply | undefined> {
     if (connection === undefined) return undefined;
-    const script = this.scripts.get(text) ?? { digest: Bun.SHA1.hash(text, "hex"), loads: 0 };
+    const script = this.scripts.get(text) ?? { digest: sha1Hex(text), loads: 0 };
     this.scripts.set(text, script);
     for (let misses = 0; misses < missesMax && script.loads > 0; misses++) {
       const { loads } = script;
