@@ -45,7 +45,8 @@ import { unwatchAll } from "./keyspace/watch";
 import { forgetReplicaKeys } from "./keyspace/writable-replica-keys";
 import { Restoring } from "./rdb/restoring";
 import { expireMessages } from "./structures/stream/producers";
-import { freeHiddenSamples, hiddenBytes, reviewHolds } from "./types/series/hold-review";
+import { freeHiddenSamples, hiddenBytes } from "./types/series/hold-memory";
+import { reviewHolds } from "./types/series/hold-review";
 import { dropJob } from "./types/series/job";
 import { sweepSeries } from "./types/series/sweep";
 

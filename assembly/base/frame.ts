@@ -16,7 +16,7 @@ const settingsPointer: usize = memory.data(Setting.Size * 8, 16);
 const SCRATCH_BYTES: usize = 65536;
 const OUTPUT_START: usize = 65536;
 /** A region larger than this is freed or shrunk after the host has taken its content. */
-const KEEP_BYTES: usize = 1 << 20;
+export const KEEP_BYTES: usize = 1 << 20;
 /** The largest size of a byte stream or of the reply region, in bytes. */
 const STREAM_MAX: u64 = 3 << 30;
 

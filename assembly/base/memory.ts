@@ -173,10 +173,10 @@ export function hasFreeMemory(bytes: usize, longest: usize): bool {
 }
 
 /** Hooks that free memory in other modules: objects that wait to be freed, and reservations. See `setShortageHooks`. */
-let freeMoreHook: (tries: u32) => bool = noGarbage;
+let freeMoreHook: (tries: u32, bytes: usize) => bool = noGarbage;
 let releaseReservedHook: () => bool = noReservations;
 
-function noGarbage(_tries: u32): bool {
+function noGarbage(_tries: u32, _bytes: usize): bool {
   return false;
 }
 function noReservations(): bool {
@@ -188,7 +188,7 @@ function noReservations(): bool {
  * `freeMore` for the same request.
  */
 export function setShortageHooks(
-  freeMore: (tries: u32) => bool,
+  freeMore: (tries: u32, bytes: usize) => bool,
   releaseReserved: () => bool,
 ): void {
   freeMoreHook = freeMore;
@@ -198,7 +198,7 @@ export function setShortageHooks(
 /** As `canAllocateAll`. When memory is short, frees the objects that wait to be freed, and may evict keys. */
 export function ensureMemory(bytes: usize, longest: usize): bool {
   for (let tries: u32 = 0; !canAllocateAll(bytes, longest); tries++) {
-    if (!freeMoreHook(tries)) return canAllocateAll(bytes, longest);
+    if (!freeMoreHook(tries, bytes)) return canAllocateAll(bytes, longest);
   }
   return true;
 }

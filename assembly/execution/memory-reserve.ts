@@ -74,13 +74,19 @@ function hasEnoughMemory(row: CommandRow): bool {
   return onlyRemoves(row.id);
 }
 
+function argumentBytes(): usize {
+  let bytes: usize = 0;
+  for (let i: u32 = 1; i < argc; i++) bytes += Arg.length(i);
+  return bytes;
+}
+
 /**
  * Ensures that the write has enough memory. If necessary, frees garbage at once and evicts keys. Returns false when
  * memory is still short.
  */
 export function reserveMemory(row: CommandRow): bool {
   for (let tries: u32 = 0; !hasEnoughMemory(row); tries++) {
-    if (freeForAllocation(tries)) continue;
+    if (freeForAllocation(tries, argumentBytes())) continue;
     // Data that our primary has stored must be stored here too, so another client may lose its connection for it.
     if ((clientFlags & ClientFlag.Primary) == 0 || !closeLargestClient(ClientState.at(client))) {
       return hasEnoughMemory(row);

@@ -4,10 +4,19 @@
  * keeps the best candidates of all samples so far.
  */
 
-import { ClientFlag, EvictionResult, Notify, Stat } from "../abi";
+import { ClientFlag, EvictionResult, Notify, Stat, ValueType } from "../abi";
 import { copyBytes } from "../base/bytes";
 import { exceedsCeiling, isAsLoaded } from "../base/ceiling";
-import { client, clientFlags, gates, isReplica, now, Settings } from "../base/frame";
+import {
+  client,
+  clientFlags,
+  gates,
+  isReplica,
+  KEEP_BYTES,
+  memoryBesideReplies,
+  now,
+  Settings,
+} from "../base/frame";
 import { LongCommand } from "../base/long-command";
 import { alloc, canAllocate, free, inputReservedBytes, usedMemory } from "../base/memory";
 import { memoryLeft, memoryMax, memoryNearlyFull } from "../base/pages";
@@ -52,8 +61,18 @@ const SHORTAGE_TRIES: u32 = 64;
 const SHORTAGE_KEYS: u32 = 16;
 /** Keys that are evicted in about 50 microseconds, which is one step of `maxmemory-eviction-tenacity`. */
 const KEYS_PER_TENACITY: f64 = 50;
+/** Clients always need some buffers. Up to this size, in the engine and in the host, they count like stored data. */
+const ORDINARY_BUFFER_BYTES: f64 = 256 * 1024;
 
-/** The hidden samples of time series are freed before any key is evicted: see `types/series/hold-review.ts`. */
+/** The result of an attempt to evict one key. */
+enum Victim {
+  None = 0,
+  Evicted = 1,
+  /** The policy chose a time series or a key without an expiry time, and the caller wanted those spared. */
+  Spared = 2,
+}
+
+/** The hidden samples of time series: see `types/series/hold-memory.ts`. */
 let freeHiddenSamples: () => bool = () => false;
 let hiddenBytes: () => f64 = () => 0;
 
@@ -72,9 +91,13 @@ function candidate(index: u32): Candidate {
  * free.
  */
 export function dataMax(): f64 {
+  return dataMaxAfterFreeing(0);
+}
+
+function dataMaxAfterFreeing(bytes: f64): f64 {
   const most = memoryMax();
   const kept = most / 16;
-  const left = memoryLeft() + <f64>inputReservedBytes;
+  const left = memoryLeft() + <f64>inputReservedBytes + bytes;
   if (left >= kept) return most - kept;
   const least = kept / 4;
   return ((most - kept) * max<f64>(left - least, 0)) / (kept - least);
@@ -90,15 +113,32 @@ function dataBytes(): f64 {
   );
 }
 
-function overLimit(): bool {
-  const used = dataBytes();
+/** Returns the engine's memory for input and replies, beyond what is ordinary. */
+function largeBufferBytes(): f64 {
+  // A reply region of up to `KEEP_BYTES` is never released.
+  const replies = max(<f64>usedMemory() - memoryBesideReplies() - <f64>KEEP_BYTES, 0);
+  return max(Stats.get(Stat.ClientMemory) + replies - ORDINARY_BUFFER_BYTES, 0);
+}
+
+/** Returns whether a limit would still be exceeded without large buffers and the results of queries. */
+function isStoredDataOverLimit(): bool {
+  const buffers = largeBufferBytes();
+  const hostBytes = min(Settings.value(Setting.HostMemory), ORDINARY_BUFFER_BYTES);
+  return exceedsLimit(dataBytes() - buffers, hostBytes, buffers + <f64>LongCommand.heldBytes);
+}
+
+function overLimit(freedBytes: f64 = 0): bool {
+  return exceedsLimit(dataBytes() - freedBytes, Settings.value(Setting.HostMemory), freedBytes);
+}
+
+function exceedsLimit(used: f64, hostBytes: f64, freedBytes: f64): bool {
   if (memoryNearlyFull()) {
-    if (used > dataMax()) return true;
+    if (used > dataMaxAfterFreeing(freedBytes)) return true;
     // A file that is larger than the ceiling loses no key before the first write.
     if (exceedsCeiling(used) && (!isAsLoaded() || !hasEvictionPolicy())) return true;
   }
   const limit = Settings.value(Setting.MaxMemory);
-  return limit != 0 && used + Settings.value(Setting.HostMemory) > limit;
+  return limit != 0 && used + hostBytes > limit;
 }
 
 /** Returns whether data may grow by `bytes` in one step. Hidden samples and evicted keys make room afterwards. */
@@ -136,22 +176,28 @@ function mayEvict(): bool {
 }
 
 /**
- * Frees memory when an allocation would fail: first garbage, then hidden samples, then keys. `tries` is the number of earlier attempts for
+ * Frees memory when an allocation of `bytes` would fail: first garbage, then keys or hidden samples. `tries` is the number of earlier attempts for
  * the same allocation. Returns false when nothing can be freed, or after too many attempts: a large value may not fit
  * because the free pages are fragmented.
  */
-export function freeForAllocation(tries: u32): bool {
+export function freeForAllocation(tries: u32, bytes: usize): bool {
   if (freeSomeGarbage()) return true;
   if (!mayEvict()) return false;
-  const policy = <u32>Settings.value(Setting.MaxMemoryPolicy);
   // Keys must not be evicted in the middle of a transaction.
   if (client != 0 && (clientFlags & ClientFlag.Executing) != 0) return false;
-  // If much memory is left, the request is too large. It should fail, and not take all hidden samples with it.
-  const mayHelp = memoryNearlyFull() || (hasEvictionPolicy() && tries <= SHORTAGE_TRIES);
-  if (mayHelp && (gates & Gate.Loading) == 0 && freeHiddenSamples()) return true;
-  if (!hasEvictionPolicy() || tries > SHORTAGE_TRIES) return false;
+  const hidden = (gates & Gate.Loading) == 0 ? hiddenBytes() : 0;
+  const canHelp = hidden > 0 && <f64>bytes <= memoryLeft() + hidden;
+  // If stored data leaves much room, the fault lies with the request or with other clients' buffers.
+  const room = memoryLeft() + largeBufferBytes() + <f64>LongCommand.heldBytes;
+  const mayFreeHidden = canHelp && room < memoryMax() / 8;
+  if (tries <= SHORTAGE_TRIES && evictSeveral(mayFreeHidden)) return true;
+  if (!mayFreeHidden) return false;
+  return freeHiddenSamples() || (tries <= SHORTAGE_TRIES && evictSeveral(false));
+}
+
+function evictSeveral(sparesLasting: bool): bool {
   for (let keys: u32 = 0; keys < SHORTAGE_KEYS; keys++) {
-    if (!evictOne(policy)) return keys > 0;
+    if (evictOne(sparesLasting) != Victim.Evicted) return keys > 0;
   }
   return true;
 }
@@ -161,21 +207,23 @@ export function evict(): EvictionResult {
   if (!overLimit()) return EvictionResult.Enough;
   // Later commands of the file that is being loaded may depend on any key.
   if (!mayEvict() || (gates & Gate.Loading) != 0) return EvictionResult.Enough;
-  const policy = <u32>Settings.value(Setting.MaxMemoryPolicy);
   let left = keysMax();
   while (overLimit()) {
+    if (left-- == 0) return continueLater();
     if (hasGarbage()) {
       freeGarbage(GARBAGE_BUDGET);
-      if (left-- == 0) return continueLater();
       continue;
     }
-    if (freeHiddenSamples()) {
-      if (left-- == 0) return continueLater();
-      continue;
-    }
-    if (!hasEvictionPolicy()) return EvictionResult.Nothing;
-    if (left-- == 0) return continueLater();
-    if (!evictOne(policy)) return EvictionResult.Nothing;
+    const hidden = hiddenBytes();
+    const needsHidden = hidden > 0 && isStoredDataOverLimit();
+    const fitsWithoutHidden = hidden > 0 && !overLimit(hidden);
+    const victim = evictOne(needsHidden || fitsWithoutHidden);
+    if (victim == Victim.Evicted) continue;
+    // Writes would be refused even without the hidden samples, so freeing them gains nothing.
+    if (victim == Victim.None && !fitsWithoutHidden) return EvictionResult.Nothing;
+    // Only buffers exceed the limit. The hidden samples stay, but they must not cost a key or a write.
+    if (!needsHidden) break;
+    if (!freeHiddenSamples() && evictOne(false) == Victim.None) return EvictionResult.Nothing;
   }
   return EvictionResult.Enough;
 }
@@ -195,9 +243,11 @@ function isVolatile(policy: u32): bool {
   return policy >= <u32>MaxMemoryPolicy.VolatileLru && policy != <u32>MaxMemoryPolicy.AllKeysLrm;
 }
 
-/** Evicts one key. Returns false when there is none, or when the journal has no space for the deletion. */
-function evictOne(policy: u32): bool {
-  if (isRandom(policy)) return evictAny(isVolatile(policy));
+/** Evicts one key. Returns `None` when there is none, or when the journal has no space for the deletion. */
+function evictOne(sparesLasting: bool): Victim {
+  if (!hasEvictionPolicy()) return Victim.None;
+  const policy = <u32>Settings.value(Setting.MaxMemoryPolicy);
+  if (isRandom(policy)) return evictAny(isVolatile(policy), sparesLasting);
   while (true) {
     let keys: u32 = 0;
     let held = true;
@@ -210,33 +260,33 @@ function evictOne(policy: u32): bool {
       // Counting is slow, so it is done only when the sample had no candidate.
       keys += poolCount > 0 ? count : HiddenSlots.visibleKeys(database, isVolatile(policy));
     }
-    if (keys == 0) return false;
+    if (keys == 0) return Victim.None;
     // The pool needs memory too. Without it, evict any key.
-    if (poolCount == 0 && !held) return evictAny(isVolatile(policy));
+    if (poolCount == 0 && !held) return evictAny(isVolatile(policy), sparesLasting);
     while (poolCount > 0) {
       const best = candidate(poolCount - 1);
-      if (!Journal.reserve(best.length)) return false;
+      if (!Journal.reserve(best.length)) return Victim.None;
       poolCount--;
-      const evicted = drop(best, isVolatile(policy));
+      const victim = drop(best, isVolatile(policy), sparesLasting);
       free(best.key);
-      if (evicted) return true;
+      if (victim != Victim.None) return victim;
     }
   }
 }
 
 /**
- * Evicts a candidate. Returns false when that was not possible, for example because the key was deleted or has lost its
+ * Evicts a candidate. Returns `None` when that was not possible, for example because the key was deleted or has lost its
  * expiry time since it was sampled.
  */
-function drop(chosen: Candidate, volatile: bool): bool {
-  if (!databaseExists(chosen.database) || HiddenSlots.has(chosen.slot)) return false;
+function drop(chosen: Candidate, volatile: bool, sparesLasting: bool): Victim {
+  if (!databaseExists(chosen.database) || HiddenSlots.has(chosen.slot)) return Victim.None;
   const database = databaseAt(chosen.database);
   const e = find(database, chosen.slot, chosen.key, chosen.length);
-  if (e == 0 || (volatile && !Entry.expires(e))) return false;
-  return evictFound(database, chosen.slot, e);
+  if (e == 0 || (volatile && !Entry.expires(e))) return Victim.None;
+  return evictFound(database, chosen.slot, e, sparesLasting);
 }
 
-function evictAny(volatile: bool): bool {
+function evictAny(volatile: bool, sparesLasting: bool): Victim {
   for (let tries: u32 = 0; tries < countDatabases(); tries++) {
     const index = nextDatabase % countDatabases();
     nextDatabase = index + 1;
@@ -247,19 +297,21 @@ function evictAny(volatile: bool): bool {
     const e = Sample.entry(randomBelow(found));
     const slot = slotOf(Entry.keyPtr(e), Entry.keyLength(e));
     find(database, slot, Entry.keyPtr(e), Entry.keyLength(e));
-    return evictFound(database, slot, e);
+    return evictFound(database, slot, e, sparesLasting);
   }
-  return false;
+  return Victim.None;
 }
 
 /**
- * Deletes the entry that was just found, and notifies replicas and subscribers. Returns false when the journal has no
+ * Deletes the entry that was just found, and notifies replicas and subscribers. Returns `None` when the journal has no
  * space.
  */
-function evictFound(database: Database, slot: u32, e: usize): bool {
+function evictFound(database: Database, slot: u32, e: usize, sparesLasting: bool): Victim {
+  if (sparesLasting && (!Entry.expires(e) || Entry.type(e) == ValueType.Series))
+    return Victim.Spared;
   const key = Entry.keyPtr(e);
   const length = Entry.keyLength(e);
-  if (!Journal.reserve(length)) return false;
+  if (!Journal.reserve(length)) return Victim.None;
   Journal.keyed(
     database.index,
     Settings.isOn(Setting.LazyEviction) ? "UNLINK" : "DEL",
@@ -269,7 +321,7 @@ function evictFound(database: Database, slot: u32, e: usize): bool {
   notify(Notify.Evicted, "evicted", database.index, key, length);
   Stats.add(Stat.EvictedKeys, 1);
   deleteFound(database, slot, e);
-  return true;
+  return Victim.Evicted;
 }
 
 /**

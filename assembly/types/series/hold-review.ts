@@ -1,22 +1,18 @@
 /** A primary ends the holds that have lasted a day, or whose memory is needed. It journals each change. */
 import { HoldCause } from "../../abi";
-import { isReplica, setNow } from "../../base/frame";
-import { usableSize } from "../../base/memory";
+import { setNow } from "../../base/frame";
 import { RunningTime } from "../../base/running-time";
-import { isImportMode } from "../../keyspace/import-mode";
 import { Journal } from "../../keyspace/journal";
-import { dropOutdated, dropOutdatedChunks, visibleFrom } from "../../structures/series/change";
+import { dropOutdated, dropOutdatedChunks } from "../../structures/series/change";
 import { Holds } from "../../structures/series/holds";
 import { hasRoom, Series } from "../../structures/series/series";
-import { changeQuietly, shownFrom } from "./common";
+import { changeQuietly } from "./common";
 import { HOLD_JOURNAL_BYTES, journalHolds } from "./hiding";
 import { hidesSamples } from "./hold-report";
 import { Located, locate } from "./links";
 import { deleteFamily, isDead, noteClockSetting } from "./sweep";
 
 const FIRST_SAVE_MS: i64 = 120_000;
-/** When memory is needed, the largest of this many series is freed. */
-const CANDIDATES: u32 = 16;
 
 let freedOnTime: u32 = 0;
 let freedEarly: u32 = 0;
@@ -55,7 +51,7 @@ function isDue(holds: Holds): bool {
 }
 
 /** Ends the holds that are over, or with `isEarly` all of them, and saves the ages. Returns false if that must wait. */
-function endHolds(known: Series, isEarly: bool): bool {
+export function endHolds(known: Series, isEarly: bool): bool {
   const e = locate(known);
   if (e == 0 || !Journal.reserve(known.key.length + HOLD_JOURNAL_BYTES)) return false;
   if (known.users > 1 && !hasRoom(0, known.copyBytes)) return false;
@@ -81,33 +77,4 @@ function endHolds(known: Series, isEarly: bool): bool {
   if (hasRoom(series.changeBytes)) dropOutdated(series);
   if (deletes) deleteFamily(database, series);
   return true;
-}
-
-/** Frees the hidden samples of one series. Returns false if there is none. Eviction asks here before it takes a key. */
-export function freeHiddenSamples(): bool {
-  if (isReplica || isImportMode()) return false;
-  let best: usize = 0;
-  let bestScore: i32 = -1;
-  for (let looked: u32 = 0; looked < Holds.total; looked++) {
-    if (looked >= CANDIDATES && best != 0) break;
-    const series = Series.at(Holds.takeTurn().series);
-    // The chunks of a series that a query reads stay allocated until the query ends.
-    const score = series.users > 1 ? 0 : <i32>series.chunkFrom(shownFrom(series)) + 1;
-    if (score <= bestScore || locate(series) == 0) continue;
-    best = series.ptr;
-    bestScore = score;
-  }
-  return best != 0 && endHolds(Series.at(best), true);
-}
-
-/** Returns about how many bytes `freeHiddenSamples` can free in all. */
-export function hiddenBytes(): f64 {
-  let bytes: f64 = 0;
-  for (let left = Holds.total; left > 0; left--) {
-    const series = Series.at(Holds.takeTurn().series);
-    const end = series.chunkFrom(visibleFrom(series));
-    for (let index: u32 = 0; index < end; index++)
-      bytes += <f64>usableSize(series.chunkAt(index).ptr);
-  }
-  return bytes;
 }

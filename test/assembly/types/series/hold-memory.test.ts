@@ -1,0 +1,55 @@
+/** When hidden samples give way to other uses of memory. */
+import { expect } from "bun:test";
+import { Gate, MaxMemoryPolicy, Setting } from "../../../../assembly/settings.ts";
+import { message, testEngines } from "../../../support/engine/transcript.ts";
+import { fill, run } from "./support.ts";
+
+const VALUE = "x".repeat(1000);
+const isHiding = ({ engine, nowMs }) => engine.holds.list(nowMs, 1).length > 0;
+
+function hideSamples(session, roomBytes, policy = MaxMemoryPolicy.NoEviction) {
+  const { engine } = session;
+  fill(session, "k", 30_000);
+  run(session, "TS.ALTER k RETENTION 5000");
+  engine.setSetting(Setting.MaxMemoryPolicy, policy);
+  engine.setSetting(Setting.MaxMemory, engine.usedMemory + roomBytes);
+  engine.setSetting(Setting.Gates, Gate.MaxMemory);
+}
+
+testEngines("large requests and unread replies free no hidden samples", (session) => {
+  hideSamples(session, 1e6);
+  expect(message(session.call("SET", "x", VALUE.repeat(3000)))).toStartWith("OOM");
+  session.engine.setSetting(Setting.MaxMemory, session.engine.usedMemory + 1e6);
+  session.engine.setSetting(Setting.HostMemory, 1e6 + 2000);
+  run(session, "SET a b");
+  session.engine.setSetting(Setting.HostMemory, 1e8);
+  expect(message(session.call("SET", "a", "b"))).toStartWith("OOM");
+  session.engine.setSetting(Setting.HostMemory, 0);
+  expect(isHiding(session)).toBe(true);
+});
+
+testEngines("hidden samples stay if writes would be refused without them too", (session) => {
+  hideSamples(session, 1e5);
+  run(session, "SETRANGE x 2000000 a");
+  expect(message(session.call("SET", "a", "b"))).toStartWith("OOM");
+  expect(isHiding(session)).toBe(true);
+});
+
+for (const policy of ["VolatileLru", "VolatileRandom"]) {
+  testEngines(
+    `${policy} evicts a cache first, and frees hidden samples before it refuses`,
+    (session) => {
+      hideSamples(session, 50_000, MaxMemoryPolicy[policy]);
+      for (let at = 0; at < 300; at++) run(session, `SET cache${at} ${VALUE} EX 999`);
+      expect(session.call("DBSIZE")).toBeLessThan(300);
+      expect(isHiding(session)).toBe(true);
+      for (let at = 0; isHiding(session); at++) run(session, `SET lasting${at} ${VALUE}`);
+    },
+  );
+}
+
+testEngines("hidden samples go before a series with an expiry time", (session) => {
+  run(session, "TS.CREATE other", "EXPIRE other 999");
+  hideSamples(session, -2000, MaxMemoryPolicy.VolatileLru);
+  expect([session.call("DBSIZE"), isHiding(session)]).toEqual([2, false]);
+});
