@@ -9,11 +9,12 @@
 
 import { Encoding, ValueType } from "../../abi";
 import { ClientState } from "../../base/client";
-import { ByteStream, loseReply } from "../../base/frame";
+import { ByteStream, dropLostReply, loseReply, replyLost } from "../../base/frame";
 import { LongCommand } from "../../base/long-command";
 import { alloc, canAllocate, free } from "../../base/memory";
 import { memoryMax } from "../../base/pages";
 import { discardValue } from "../../keyspace/lazy-free";
+import { replyError } from "../../protocol/reply";
 import { Name } from "../../structures/series/names";
 import { Series } from "../../structures/series/series";
 import { Summary } from "../../structures/series/summary";
@@ -90,6 +91,11 @@ export class Job {
   /** The rows, and their bytes in the reply, that the series before the offset `measured` in `pinned` will give. */
   expectedRows: f64;
   expectedText: f64;
+  expectedEmptyRows: f64;
+  /** The empty buckets in the gaps that the walk has reached, and the bucket and record at which the last gap ends. */
+  gapRows: f64;
+  gapEnd: i64;
+  gapRecord: usize;
   measured: usize;
   stage: Stage;
   /** Its part is that of all shards. */
@@ -198,6 +204,27 @@ export function heldBytesMax(): f64 {
   return memoryMax() / 4;
 }
 
+export const RESULTS_TOO_LARGE =
+  "OOM the result needs more memory than is left for queries. Use a shorter range, longer buckets or COUNT";
+
+/** The error of the query that was given up in the current slice. */
+let failure: string = "";
+
+/** Ends the query with this error. Returns false. */
+export function giveUp(error: string): bool {
+  if (replyLost) return false;
+  failure = error;
+  return loseReply(false);
+}
+
+/** Replies the error of `giveUp`, if it was called. */
+export function replyFailure(): void {
+  if (failure.length == 0) return;
+  if (dropLostReply()) replyError(failure);
+  else loseReply(false);
+  failure = "";
+}
+
 /** Makes a buffer longer, and returns the address of the new bytes. Returns 0 beyond `heldBytesMax`. */
 function tryToExtend(buffer: ByteStream, bytes: usize): usize {
   const before = buffer.capacity;
@@ -214,7 +241,7 @@ function tryToExtend(buffer: ByteStream, bytes: usize): usize {
 export function extend(buffer: ByteStream, bytes: usize): usize {
   const at = tryToExtend(buffer, bytes);
   if (at != 0) return at;
-  loseReply(false);
+  giveUp(RESULTS_TOO_LARGE);
   Work.left = 0;
   return 0;
 }

@@ -1,22 +1,27 @@
 /**
- * Refuses a range query whose reply cannot fit, before its rows are built. All sizes here are lower bounds, so a query
- * that would succeed is never refused.
+ * Refuses a range query whose reply cannot fit, before its rows are built. The numbers of rows are lower bounds.
+ * Empty buckets must also fit `maxmemory`, because no stored data limits how many there are.
  */
 
 import { Region } from "../../abi";
-import { loseReply, replyRoom } from "../../base/frame";
+import { loseReply, replyRoom, Settings } from "../../base/frame";
+import { Setting } from "../../settings";
 import { Sample } from "../../structures/series/chunk";
 import { Series } from "../../structures/series/series";
 import { Aggregator } from "../../structures/series/summary";
 import { firstSample } from "../../structures/series/walk";
 import { shownFrom } from "./common";
-import { heldBytesMax, Job, Work } from "./job";
+import { giveUp, heldBytesMax, Job, RESULTS_TOO_LARGE, Work } from "./job";
 import { Query } from "./query";
 
 /** The bytes in RESP of a row's header with a time of one digit, of the shortest value, and of NaN. */
 const ROW_BYTES: f64 = 8;
 const VALUE_BYTES: f64 = 4;
 const NAN_BYTES: f64 = 6;
+/** A present-day time in milliseconds has this many more digits. */
+const TIME_BYTES: f64 = 12;
+/** Empty buckets may take this much under any `maxmemory`. */
+const EMPTY_BYTES_MIN: f64 = 1024 * 1024;
 
 /** Returns whether the number of rows is known without reading the samples. */
 export function isSizePredictable(): bool {
@@ -39,7 +44,10 @@ export function expectRowsOf(job: Job, series: Series): void {
   }
   rows = min(rows, <f64>Query.count);
   job.expectedRows += rows;
-  job.expectedText += textBytes(from, rows, max(rows - <f64>series.count, 0));
+  const emptyRows = max(rows - <f64>series.count, 0);
+  job.expectedEmptyRows += emptyRows;
+  if (!allowEmptyRows(job.expectedEmptyRows)) return;
+  job.expectedText += textBytes(from, rows, emptyRows);
   requireRoom(job.expectedRows * Query.rowBytes, job.expectedText);
 }
 
@@ -50,8 +58,24 @@ export function expectRowsOf(job: Job, series: Series): void {
 export function expectGap(job: Job, bucket: i64, rowsLeft: i64): bool {
   const from = min(job.bucket, bucket);
   const rows = min(bucketsBetween(from, max(job.bucket, bucket)), <f64>rowsLeft);
+  // A gap that takes several slices is counted only once.
+  if (rows > 1 && (job.gapRows == 0 || job.gapEnd != bucket || job.gapRecord != job.record)) {
+    job.gapRows += rows - 1;
+    job.gapEnd = bucket;
+    job.gapRecord = job.record;
+    if (!allowEmptyRows(job.gapRows)) return false;
+  }
   if (rows < 1024) return true;
   return requireRoom(<f64>job.part.length + rows * Query.rowBytes, textBytes(from, rows, rows - 1));
+}
+
+function allowEmptyRows(rows: f64): bool {
+  const limit = Settings.value(Setting.MaxMemory);
+  const bytes = rows * (<f64>Query.rowBytes + ROW_BYTES + TIME_BYTES + NAN_BYTES * Query.width);
+  if (limit == 0 || bytes <= max(limit, EMPTY_BYTES_MIN)) return true;
+  return giveUp(
+    "OOM the EMPTY buckets need more memory than 'maxmemory'. Use a shorter range, longer buckets or COUNT",
+  );
 }
 
 /** The first bucket may begin before 0, so the distance needs all 64 bits. */
@@ -98,6 +122,6 @@ function requireRoom(partBytes: f64, text: f64): bool {
   const keptText = Query.isPart || Query.groupLabel != 0 ? 0 : text;
   const reply = Query.isPart ? partBytes : keptText;
   const peak = max(peakBytes(partBytes), partBytes + peakBytes(keptText));
-  if (peak > heldBytesMax()) return loseReply(false);
+  if (peak > heldBytesMax()) return giveUp(RESULTS_TOO_LARGE);
   return reply <= <f64>Region.FlushAt || reply <= <f64>replyRoom() || loseReply(true);
 }

@@ -47,6 +47,7 @@ import {
   Pin,
   Record,
   release,
+  replyFailure,
   Stage,
   unpin,
   Work,
@@ -66,13 +67,13 @@ export function search(
   mayRead: (key: usize, length: u32) => bool,
 ): void {
   const state = ClientState.at(client);
-  if (!parseQuery(kind, isReverse) || (state.job == 0 && !begin(state))) return dropJob(state);
+  if (!parseQuery(kind, isReverse) || (state.job == 0 && !begin(state))) return finish(state);
   const job = changetype<Job>(state.job);
   const last = Query.isPart ? Stage.Order : Stage.Done;
   do {
     Work.left = SLICE_WORK;
     while (job.stage < last && Work.left > 0 && !replyLost) {
-      if (!step(job, mayRead)) return dropJob(state);
+      if (!step(job, mayRead)) return finish(state);
     }
     keepText(job);
     if (job.stage >= last || replyLost) break;
@@ -80,6 +81,11 @@ export function search(
   } while (!LongCommand.unfinished);
   if (LongCommand.unfinished) return;
   if (!replyLost) replyAll(job);
+  finish(state);
+}
+
+function finish(state: ClientState): void {
+  replyFailure();
   dropJob(state);
 }
 
