@@ -89,3 +89,4 @@ export {
   treeSeek,
   treeSeekBack,
 } from "./structures/id-tree/id-tree";
+export { countBucketSums } from "./structures/series/sum-bucket";

@@ -278,6 +278,36 @@ async function measureRefusal(server: BenchServer, client): Promise<void> {
   );
 }
 
+export async function measureLateSamples(server: BenchServer, client): Promise<void> {
+  const day = 86_400_000;
+  const rows = [["1 000 late samples in a day of 86 400, with three daily rules", "ms"]];
+  const late = Array.from({ length: 1000 }, (_, at) => ["late", at * 1000 + 1, 20]);
+  const mixed = late.flatMap((sample, at) => [...sample, "late", day + 1 + at, 20]);
+  const ways = {
+    "in one TS.MADD": [["TS.MADD", ...late.flat()]],
+    "alternating with new samples": [["TS.MADD", ...mixed]],
+    "as separate commands": late.map((sample) => ["TS.ADD", ...sample]),
+  };
+  for (const [name, commands] of Object.entries(ways)) {
+    await client.must("FLUSHALL", "SYNC");
+    await addAll(
+      client,
+      "late",
+      generated(2, 86_400).map((value, at) => [at * 1000, value]),
+    );
+    for (const aggregator of ["avg", "max", "twa"]) {
+      await client.must("TS.CREATE", aggregator);
+      await client.must("TS.CREATERULE", "late", aggregator, "AGGREGATION", aggregator, day);
+    }
+    await client.must("TS.ADD", "late", day, 20);
+    const ms = await cpuMsOf(server, async () => {
+      for (const command of commands) await client.must(...command);
+    });
+    rows.push([name, ms.toFixed(0)]);
+  }
+  say(`\n${table(rows)}`);
+}
+
 export async function measureSeries({ rounds }: Size, programs: Programs): Promise<void> {
   await measureMemory(programs);
   await measureFloats();
@@ -287,6 +317,7 @@ export async function measureSeries({ rounds }: Size, programs: Programs): Promi
   try {
     await measureRefusal(pair.atoll, client);
     await measureReads(pair.atoll, client);
+    await measureLateSamples(pair.atoll, client);
     await measureMany(pair.atoll, client);
     await client.must("CONFIG", "SET", "ts-duplicate-policy", "last");
     for (const [pipeline, requests] of [

@@ -1,4 +1,5 @@
 /** Sums up a bucket of a rule from the samples of its source. */
+import { VERIFY } from "../../config";
 import { Sample } from "./chunk";
 import { Rule } from "./rule";
 import { Series } from "./series";
@@ -6,9 +7,16 @@ import { Aggregator, laterBy, Summary } from "./summary";
 import { firstNumber, numberAfter, Walk } from "./walk";
 
 const closed: usize = memory.data(offsetof<Summary>(), 16);
+let sums: u32 = 0;
+
+/** Returns how many buckets have been summed up. Only the verifying test build counts them. */
+export function countBucketSums(): u32 {
+  return sums;
+}
 
 /** The bucket of the newest sample becomes the open one. The line of `twa` begins at `lineFrom` or later. */
 export function sumBucket(series: Series, rule: Rule, bucket: i64, lineFrom: i64): Summary {
+  if (VERIFY) sums++;
   const isOpen = series.count > 0 && bucket == rule.bucketOf(series.newest);
   const summary = isOpen ? rule.summary : Summary.at(closed);
   const end = laterBy(bucket, rule.length - 1);

@@ -9,12 +9,12 @@
  */
 import { Command } from "../../command-ids";
 import { keptFrom, replaceValue, visibleFrom } from "../../structures/series/change";
-import { CHUNK_BYTES_MAX } from "../../structures/series/chunk";
+import { CHUNK_BYTES_MAX, Sample } from "../../structures/series/chunk";
 import { Rule } from "../../structures/series/rule";
 import { CHANGE_BYTES, hasRoom, Series } from "../../structures/series/series";
 import { sumBucket } from "../../structures/series/sum-bucket";
 import { Aggregator, Summary } from "../../structures/series/summary";
-import { hasSamples } from "../../structures/series/walk";
+import { firstNumber, hasSamples } from "../../structures/series/walk";
 
 const BUCKETS_MAX: u32 = 1024;
 /** A smaller bucket is summed up in about the time that storing a late sample takes. */
@@ -25,6 +25,8 @@ export class LateBucket {
   start: i64;
   /** The argument for `sumBucket` at the time of the last late sample. */
   lineFrom: i64;
+  /** The earliest time that the postponed sum reads. */
+  readsFrom: i64;
   series: Series;
   rule: Rule;
   /** The series that awaits the bucket's value, or 0. */
@@ -53,6 +55,7 @@ export class LateBuckets {
     if (start < rule.bucketOf(visibleFrom(series))) return;
     const bucket = bucketAt(count++);
     bucket.start = start;
+    bucket.readsFrom = start;
     bucket.series = series;
     bucket.rule = rule;
     bucket.target = 0;
@@ -67,6 +70,10 @@ export class LateBuckets {
       if (bucket.rule.ptr != rule.ptr || bucket.start != start) continue;
       bucket.isStale = true;
       bucket.lineFrom = lineStart(series, rule);
+      if (rule.aggregator == Aggregator.Twa && series.retention != 0) {
+        const before = firstNumber(series, bucket.lineFrom, start - 1, true);
+        bucket.readsFrom = before == 0 ? start : Sample.at(before).time;
+      }
       return bucket;
     }
     return null;
@@ -104,8 +111,10 @@ function mayWait(bucket: LateBucket, time: i64, value: f64, replacesNan: bool): 
   const rule = bucket.rule;
   const hasLine = rule.aggregator == Aggregator.Twa;
   if (time > series.newest) {
-    if (hasLine || rule.bucketOf(time) != rule.open) return false;
-    return series.retention == 0 || bucket.start >= time - series.retention;
+    if (rule.bucketOf(time) != rule.open) return false;
+    // Only the first number in the open bucket completes the line of an earlier bucket.
+    if (hasLine && rule.summary.count == 0 && !F64.isNaN(value)) return false;
+    return series.retention == 0 || bucket.readsFrom >= time - series.retention;
   }
   if (rule.aggregator == Aggregator.CountNan)
     return bucket.hasValue ? !replacesNan : !F64.isNaN(value);

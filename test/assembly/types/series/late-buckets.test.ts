@@ -1,7 +1,9 @@
-import { expect } from "bun:test";
+import { expect, test } from "bun:test";
 import { Prng } from "../../../../src/base/prng.ts";
 import { effort } from "../../../support/effort.ts";
+import { Session, startEngines } from "../../../support/engine/harness.ts";
 import { testEngines } from "../../../support/engine/transcript.ts";
+import { entry } from "../../../support/engine/unit-module.ts";
 import { testSeed } from "../../../support/seed.ts";
 import { fill, run } from "./support.ts";
 
@@ -47,5 +49,25 @@ testEngines("late samples give the same bits together as one by one", (session) 
     const expected = resultOf(addEach);
     expect(resultOf(addTogether)).toEqual(expected);
     expect(resultOf(addInTransaction)).toEqual(expected);
+  }
+});
+
+test("late samples between new ones sum up their bucket only twice", async () => {
+  const verify = (await startEngines()).find(({ name }) => name.includes("verify"));
+  const session = new Session(verify);
+  const countSums = entry(verify.build, "countBucketSums");
+  for (const name of ["avg", "twa"]) {
+    run(
+      session,
+      "FLUSHALL",
+      "TS.CREATE k RETENTION 500000",
+      "TS.CREATE d",
+      `TS.CREATERULE k d AGGREGATION ${name} 200000`,
+    );
+    fill(session, "k", 610);
+    const words = Array.from({ length: 50 }, (_, at) => `k ${450_001 + at} 1 k ${610_000 + at} 2`);
+    const before = countSums();
+    run(session, `TS.MADD ${words.join(" ")}`);
+    expect(countSums() - before).toBe(2);
   }
 });
