@@ -9,10 +9,15 @@ let steadyFromMs: i64 = i64.MAX_VALUE;
 
 export class RunningTime {
   static ms: i64 = 0;
+  /** Whether the wall clock has jumped since the process started. */
+  static hasJumped: bool = false;
 
   static advance(elapsedMs: i64): void {
-    if (abs(now - lastWallMs - elapsedMs) > CLOCK_TOLERANCE_MS || steadyFromMs == i64.MAX_VALUE)
+    if (steadyFromMs == i64.MAX_VALUE) steadyFromMs = now;
+    else if (abs(now - lastWallMs - elapsedMs) > CLOCK_TOLERANCE_MS) {
       steadyFromMs = now;
+      RunningTime.hasJumped = true;
+    }
     lastWallMs = now;
     RunningTime.ms += elapsedMs;
   }

@@ -77,8 +77,24 @@ function mayDelete(database: Database, series: Series): bool {
   return !isFamilyAlive(database, series);
 }
 
-/** Returns whether retention has followed a steady clock since the newest sample, or for a whole day. */
-function hasAgedNormally(series: Series): bool {
+/** Returns when the last sample of a dead series and of its destinations fell out of retention. */
+function agedOutAt(database: Database, series: Series): i64 {
+  let time = series.newest + series.retention;
+  for (let at = series.rules; at != 0; at = Rule.at(at).next) {
+    const target = targetOf(database, series, Rule.at(at), false);
+    if (target != 0 && isDead(seriesOf(target)))
+      time = max(time, seriesOf(target).newest + seriesOf(target).retention);
+  }
+  return time;
+}
+
+/**
+ * Returns whether retention has followed a steady clock since the newest sample, for a whole day, or since a start at
+ * which the series was still alive.
+ */
+function hasAgedNormally(database: Database, series: Series): bool {
+  const isUndisturbed = !RunningTime.hasJumped && offAtMs == 0;
+  if (isUndisturbed && RunningTime.isSteadySince(agedOutAt(database, series))) return true;
   const since = max(series.newest, now - HOLD_MS);
   return RunningTime.isSteadySince(since) && RunningTime.ms - offAtMs >= now - since;
 }
@@ -90,7 +106,7 @@ function retire(series: Series): bool {
   // A dead source decides for its destinations.
   const source = sourceOf(database, series, false);
   if (source != 0 && isDead(seriesOf(source))) return false;
-  if (hasAgedNormally(series)) return deleteFamily(database, series);
+  if (hasAgedNormally(database, series)) return deleteFamily(database, series);
   if (!Journal.reserve(series.key.length + HOLD_JOURNAL_BYTES)) return false;
   if (!hasRoom(HOLDS_BYTES, series.copyBytes)) return false;
   const held = changeQuietly(e, database);
