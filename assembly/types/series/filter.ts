@@ -22,10 +22,26 @@ export function isFilter(index: u32): bool {
   return labelLength > 0;
 }
 
+/** The indexes of the arguments that name labels for SELECTED_LABELS and GROUPBY. Such a name may look like a filter. */
+let firstSelected: u32 = 0;
+let endSelected: u32 = 0;
+let groupLabel: u32 = 0;
+
+export function setLabelArguments(first: u32, end: u32, group: u32): void {
+  firstSelected = first;
+  endSelected = end;
+  groupLabel = group;
+}
+
+/** As `isFilter`, but skips the other options that may stand between the filters of a query. */
+function isQueryFilter(index: u32): bool {
+  return index != groupLabel && (index < firstSelected || index >= endSelected) && isFilter(index);
+}
+
 /** Returns whether a filter asks for a value. */
 export function hasMatcher(first: u32, end: u32): bool {
   for (let index = first; index < end; index++) {
-    if (isFilter(index) && !isNegated && (isList || values < valuesEnd)) return true;
+    if (isQueryFilter(index) && !isNegated && (isList || values < valuesEnd)) return true;
   }
   return false;
 }
@@ -40,8 +56,7 @@ export function prepareFilters(first: u32, end: u32): u64 {
   let bits: u64 = 0;
   listsEnd = lists;
   for (let index = first; index < end; index++) {
-    isFilter(index);
-    if (isNegated) continue;
+    if (!isQueryFilter(index) || isNegated) continue;
     if (isList) addList(Arg.ptr(index));
     else if (values < valuesEnd)
       bits |= labelBits(Arg.ptr(index), labelLength, values, <u32>(valuesEnd - values));
@@ -81,7 +96,7 @@ function valueLength(value: usize): u32 {
 
 export function matchesFilters(labels: Name, first: u32, end: u32): bool {
   for (let index = first; index < end; index++) {
-    isFilter(index);
+    if (!isQueryFilter(index)) continue;
     const value = findLabel(labels, Arg.ptr(index), labelLength);
     const isEqual = value == 0 ? !isList && values == valuesEnd : isAmongValues(Name.at(value));
     if (isEqual == isNegated) return false;

@@ -5,7 +5,7 @@ import { parseInt64 } from "../../protocol/number";
 import { Aggregator, bucketStart, isVariance } from "../../structures/series/summary";
 import { boundAt, naturalAt, parseAggregator, refuse } from "./common";
 import { hasPartMarker } from "./coverage";
-import { hasMatcher, isFilter } from "./filter";
+import { hasMatcher, isFilter, setLabelArguments } from "./filter";
 
 export enum QueryKind {
   Range = 0,
@@ -116,7 +116,7 @@ export function parseQuery(kind: QueryKind, isReverse: bool): bool {
   Query.width = 1;
   at = kind == QueryKind.Range || Query.isPart ? 2 : 1;
   if (kind == QueryKind.Index)
-    return parseFilters() && (at == argc || refuse("failed parsing labels"));
+    return parseFilters() && checkFilters() && (at == argc || refuse("failed parsing labels"));
   const fromAt = at;
   if (kind != QueryKind.MGet) {
     Query.earliest = boundAt(at++, "-");
@@ -137,16 +137,23 @@ export function parseQuery(kind: QueryKind, isReverse: bool): bool {
     return refuse("cannot accept WITHLABELS and SELECT_LABELS together");
   if (Query.groupLabel != 0 && Query.width > 1)
     return refuse("GROUPBY is not allowed when multiple aggregators are specified");
-  return Query.firstFilter != 0 || refuse("missing FILTER argument");
+  return checkFilters();
+}
+
+function checkFilters(): bool {
+  if (Query.firstFilter == 0) return refuse("missing FILTER argument");
+  setLabelArguments(Query.firstSelected, Query.endSelected, Query.groupLabel);
+  return (
+    hasMatcher(Query.firstFilter, Query.endFilter) || refuse("please provide at least one matcher")
+  );
 }
 
 function parseOption(): bool {
   const name = at++;
   if (Arg.is(name, "latest")) Query.showsOpen = true;
   if (Query.kind != QueryKind.Range) {
-    if (Query.firstFilter != 0 && (Arg.is(name, "filter") || isFilter(name)))
-      return refuse("failed parsing labels: all filters must directly follow one FILTER");
-    if (Arg.is(name, "withlabels")) Query.withLabels = true;
+    if (Query.firstFilter != 0 && isFilter(name)) addFilter(name);
+    else if (Arg.is(name, "withlabels")) Query.withLabels = true;
     else if (Arg.is(name, "selected_labels")) return parseSelected();
     else if (Arg.is(name, "filter")) return parseFilters();
   }
@@ -202,12 +209,18 @@ function parseSelected(): bool {
   return at > Query.firstSelected || refuse("SELECT_LABELS should have at least 1 parameter");
 }
 
+function addFilter(index: u32): void {
+  Query.filterBytes += Arg.length(index);
+  // Each series also costs a pass over the options between this filter and the previous one.
+  for (let other = max(Query.endFilter, Query.firstFilter); other < index; other++)
+    Query.filterBytes += Arg.length(other);
+  Query.endFilter = index + 1;
+}
+
 function parseFilters(): bool {
-  Query.firstFilter = at;
-  while (at < argc && isFilter(at)) Query.filterBytes += Arg.length(at++);
-  Query.endFilter = at;
-  if (at < argc && !isOption(at)) return refuse("failed parsing labels");
-  return hasMatcher(Query.firstFilter, at) || refuse("please provide at least one matcher");
+  if (Query.firstFilter == 0) Query.firstFilter = at;
+  while (at < argc && isFilter(at)) addFilter(at++);
+  return at == argc || isOption(at) || refuse("failed parsing labels");
 }
 
 function parseTimes(): bool {

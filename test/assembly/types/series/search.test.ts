@@ -68,10 +68,6 @@ describe("searches by labels", () => {
         `TS.QUERYINDEX kind=(${"x,".repeat(count)}t) room=(yard)`,
         ["c"],
       ]),
-      ...["FILTER", "WITHLABELS"].map((word) => [
-        `TS.MGET FILTER kind=t ${word} room=hall`,
-        tsdb("failed parsing labels: all filters must directly follow one FILTER"),
-      ]),
       ["TS.QUERYINDEX kind=x", []],
       ["TS.QUERYINDEX kind!=t", tsdb("please provide at least one matcher")],
       ["TS.QUERYINDEX kind=(t", tsdb("failed parsing labels")],
