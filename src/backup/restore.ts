@@ -93,7 +93,10 @@ export async function restoreParts(
       `${error.message}. The restore is not complete. Remove the cause and run it again${sameOptions}`,
     );
   }
-  tool.say(stopped.length === 0 ? "success" : "warning", `${total} keys restored from: ${source}`);
+  const isComplete = stopped.length === 0 && missing === 0;
+  tool.say(isComplete ? "success" : "warning", `${total} keys restored from: ${source}`);
+  if (missing > 0)
+    tool.say("warning", `Nothing was restored for the ${missing} slots that the backup lacks.`);
   if (stopped.length > 0)
     tool.say("warning", listRules("These rules of time series have stopped", stopped));
   return stopped.length;
