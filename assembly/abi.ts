@@ -478,10 +478,14 @@ export enum HoldRow {
   KeyLength = 12,
   Samples = 16,
   LeftMs = 24,
-  /** The first time after the jump, or the previous retention. */
+  /** The previous retention, or the first time to delete after a jump. It is -1 if no deletion can be offered. */
   Undo = 32,
   JumpMs = 40,
-  Bytes = 48,
+  JumpFrom = 48,
+  /** The last time to delete, if the server's clock shows that these samples are wrong; otherwise -1. */
+  WrongTo = 56,
+  Deletes = 64,
+  Bytes = 72,
 }
 
 /** How much of a command SLOWLOG and COMMANDLOG keep, as in Redis. */

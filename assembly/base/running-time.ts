@@ -6,6 +6,13 @@ export const CLOCK_TOLERANCE_MS: i64 = 60_000;
 
 let lastWallMs: i64 = 0;
 let steadyFromMs: i64 = i64.MAX_VALUE;
+/** The wall clock before and after its latest step forward. */
+let stepFromMs: i64 = 0;
+let stepToMs: i64 = 0;
+
+export function isAheadOfClock(time: i64): bool {
+  return time - now > CLOCK_TOLERANCE_MS;
+}
 
 export class RunningTime {
   static ms: i64 = 0;
@@ -13,8 +20,21 @@ export class RunningTime {
   static advance(elapsedMs: i64): void {
     if (abs(now - lastWallMs - elapsedMs) > CLOCK_TOLERANCE_MS || steadyFromMs == i64.MAX_VALUE)
       steadyFromMs = now;
+    if (lastWallMs != 0 && now - lastWallMs - elapsedMs > CLOCK_TOLERANCE_MS) {
+      stepFromMs = lastWallMs;
+      stepToMs = now;
+    }
     lastWallMs = now;
     RunningTime.ms += elapsedMs;
+  }
+
+  /** Returns whether this process has seen the wall clock step forward between two times. */
+  static hasSteppedBetween(before: i64, after: i64): bool {
+    // A command can see the step before the cron reports it.
+    const isUnreported = lastWallMs != 0 && now - lastWallMs > CLOCK_TOLERANCE_MS;
+    const from = isUnreported ? lastWallMs : stepFromMs;
+    const to = isUnreported ? now : stepToMs;
+    return to != 0 && before - from <= CLOCK_TOLERANCE_MS && to - after <= CLOCK_TOLERANCE_MS;
   }
 
   /** Returns whether this process has seen the wall clock run from `time` until now without a jump. */

@@ -1,7 +1,7 @@
 /**
  * The holds of a time series as text, for files and for the journal:
  *
- *   holds/   and for each hold   cause/age/retention/from/before/after/
+ *   holds/   and for each hold   cause/age/retention/from/before/after/reached/
  *
  * Files have it as a label whose name differs from that of the marks only in case. Release 0.3.0 takes it for malformed
  * marks, and drops it.
@@ -16,7 +16,7 @@ import { Fields, readNumber, writeNumber } from "./series-fields";
 
 const HOLDS_LABEL = "__Atoll_Marks__";
 const PREFIX = "holds/";
-export const HOLDS_TEXT_MAX: u32 = 6 + HOLDS_MAX * 6 * 20;
+export const HOLDS_TEXT_MAX: u32 = 6 + HOLDS_MAX * 7 * 20;
 
 /** Writes the text to `decoded`, and returns its length. */
 export function writeHolds(series: Series): u32 {
@@ -29,6 +29,7 @@ export function writeHolds(series: Series): u32 {
     at = writeNumber(at, hold.from);
     at = writeNumber(at, hold.before);
     at = writeNumber(at, hold.after);
+    at = writeNumber(at, hold.reached);
   }
   return <u32>(at - decoded);
 }
@@ -63,6 +64,8 @@ function readHold(holds: Holds): bool {
   hold.from = readNumber();
   hold.before = readNumber();
   hold.after = readNumber();
+  hold.reached = readNumber();
+  if (hold.reached < hold.before || hold.reached > hold.after) return false;
   if ((hold.ageMs | hold.retention | hold.from | hold.before) < 0 || hold.ageMs > HOLD_MS)
     return false;
   return cause == HoldCause.Jump ? hold.before < hold.after : hold.after == 0;

@@ -9,9 +9,12 @@ export interface Hold {
   readonly cause: HoldCause;
   readonly samples: number;
   readonly leftMs: number;
-  /** The first time after the jump, or the previous retention. */
+  /** `HoldRow` explains this field and the following ones. */
   readonly undo: bigint;
   readonly jumpMs: number;
+  readonly jumpFromMs: number;
+  readonly wrongTo: bigint;
+  readonly deletes: number;
 }
 
 export class SeriesHolds {
@@ -64,6 +67,9 @@ export class SeriesHolds {
       leftMs: Number(row.getBigInt64(HoldRow.LeftMs, true)),
       undo: row.getBigInt64(HoldRow.Undo, true),
       jumpMs: Number(row.getBigInt64(HoldRow.JumpMs, true)),
+      jumpFromMs: Number(row.getBigInt64(HoldRow.JumpFrom, true)),
+      wrongTo: row.getBigInt64(HoldRow.WrongTo, true),
+      deletes: Number(row.getBigInt64(HoldRow.Deletes, true)),
     };
   }
 }

@@ -1,6 +1,6 @@
 /**
  * A hold keeps the samples that a possible mistake has put out of retention, so that the mistake can be undone.
- * `types/series/hiding.ts` decides when a hold begins, and `types/series/hold-review.ts` when it is over.
+ * `types/series/hiding.ts` and `jumps.ts` decide when a hold begins, and `types/series/hold-review.ts` when it is over.
  *
  * The holds of a series are in one allocation, the oldest first:
  *
@@ -27,6 +27,8 @@ export class Hold {
   from: i64;
   before: i64;
   after: i64;
+  /** For a jump: how far later samples have continued the series from `before`. It is `after` once they have closed the gap. */
+  reached: i64;
   cause: HoldCause;
 }
 

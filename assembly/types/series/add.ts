@@ -23,7 +23,7 @@ import { Rule } from "../../structures/series/rule";
 import { CHANGE_BYTES, Policy, Series } from "../../structures/series/series";
 import { countSamples, firstSample } from "../../structures/series/walk";
 import { DirtyCount } from "../dirty";
-import { takesTime } from "./clock-guard";
+import { refuseAsOlder, takesTime } from "./clock-guard";
 import {
   boundAt,
   changeSeries,
@@ -48,17 +48,13 @@ import {
   countDefaultRules,
   shortestDefaultRetention,
 } from "./default-rules";
-import {
-  holdJump,
-  isSuddenJump,
-  journalForeignRetention,
-  noteDeletion,
-  reserveForHolds,
-  undoesJump,
-} from "./hiding";
+import { isOwnWrite, journalForeignRetention, reserveForHolds } from "./hiding";
+import { beginsHold, holdJump, noteSample } from "./jumps";
 import { LateBuckets } from "./late-buckets";
 import { prepareLinks } from "./links";
 import { has, Option, Options } from "./options";
+import { destroysHistory, endUndoneJumps, undoesJump } from "./repair";
+import { journalRepaired } from "./repair-journal";
 
 const NOT_A_SERIES = "the key is not a TSDB key";
 
@@ -143,13 +139,14 @@ function addSample(e: usize, time: i64, value: f64, chosen: Policy, journaled: u
   }
   LateBuckets.beforeSample(known, time, value, old != 0 && F64.isNaN(Sample.at(old).value));
   if (!prepareLinks(known, journaled)) return false;
-  if (isSuddenJump(known, time)) {
+  if (beginsHold(known, time)) {
     if (!reserveForHolds(known, journaled) || !prepareLinks(known, journaled)) return false;
     journalStored();
     holdJump(changeSeries(e), time);
   }
   const series = changeSeries(e);
   putSample(series, time, value);
+  noteSample(series, time);
   if (isNewest) compactNewest(series, time, value);
   else {
     compactAgain(
@@ -249,7 +246,11 @@ export function incrBy(isDecrement: bool): bool {
   if (e == 0 || !requireSeries(e)) return false;
   const series = seriesOf(e);
   if (time < series.newest)
-    return refuse("timestamp must be equal to or higher than the maximum existing timestamp");
+    return refuseAsOlder(
+      series,
+      time,
+      "timestamp must be equal to or higher than the maximum existing timestamp",
+    );
   if (F64.isNaN(series.newestValue)) return refuse("cannot increment/decrement NaN value");
   const value = isDecrement ? series.newestValue - change : series.newestValue + change;
   if (abs(value) == Infinity) return refuse("invalid increase/decrease value");
@@ -272,6 +273,12 @@ export function del(): bool {
   if (e == 0) return false;
   const known = seriesOf(e);
   const to = min(boundAt(3, "+"), known.newest);
+  const mayRepair = isOwnWrite() && from <= to && to == known.newest;
+  if (mayRepair && destroysHistory(known, from))
+    return refuse(
+      "this would also delete the samples that a jump in time has hidden. To bring them back, delete only the samples since the jump (see INFO hidden-series). To give them up, run TS.ALTER key HIDDEN FREE first",
+    );
+  if (!reserveForHolds(known, 2 * journalBytes() + known.ownBytes)) return false;
   if (!prepareLinks(known, 2 * journalBytes())) return false;
   let reliesOnHold = false;
   for (let at = known.rules; at != 0; at = Rule.at(at).next) {
@@ -279,7 +286,7 @@ export function del(): bool {
       continue;
     // The newest sample can always be deleted, because it may come from a wrong clock.
     if (from == known.newest) continue;
-    reliesOnHold = to == known.newest && undoesJump(known, Rule.at(at), from);
+    reliesOnHold = undoesJump(known, Rule.at(at), from, to);
     if (!reliesOnHold)
       return refuse(
         "When a series has compactions, deleting samples or compaction buckets beyond the series retention period is not possible",
@@ -288,15 +295,14 @@ export function del(): bool {
   replyInt(countSamples(known, max(from, shownFrom(known)), to));
   if (from > to) return true;
   const series = changeSeries(e);
-  const wasNewest = series.newest;
   deleteSamples(series, from, to);
   compactAgain(series, from, to, Change.Deletion);
-  noteDeletion(series, wasNewest);
   notifyOf(series, "ts.del");
   DirtyCount.increment();
   // A replica that knows no holds would refuse the command, unless its series has no retention.
   if (reliesOnHold) journalForeignRetention(series, 0);
   Journal.verbatim(currentDatabase().index);
   if (reliesOnHold) journalForeignRetention(series, series.retention);
+  if (mayRepair && endUndoneJumps(series)) journalRepaired(e);
   return true;
 }

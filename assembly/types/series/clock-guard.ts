@@ -2,17 +2,24 @@
 
 import { HoldCause } from "../../abi";
 import { now, Settings } from "../../base/frame";
-import { isImportSource, isReplayed } from "../../keyspace/import-mode";
+import { isAheadOfClock } from "../../base/running-time";
 import { currentDatabase } from "../../keyspace/keyspace";
+import { writeInt64 } from "../../protocol/number";
+import { beginError, endError, errorBytes, errorText } from "../../protocol/reply";
 import { Setting } from "../../settings";
 import { retainedFrom, visibleFrom } from "../../structures/series/change";
 import { Rule } from "../../structures/series/rule";
 import { Series } from "../../structures/series/series";
 import { refuse, seriesOf, shorterRetention, shownFrom } from "./common";
+import { isOwnWrite } from "./hiding";
+import { isCaughtUp } from "./jumps";
 import { targetOf } from "./links";
+import { firstTimeAhead } from "./repair";
 
 const MINUTE_MS: i64 = 60_000;
 const HOUR_MS: i64 = 3_600_000;
+
+const digits: usize = memory.data(32, 16);
 
 /**
  * Returns whether a sample comes from a clock that is far ahead, and would put most of the series out of its retention.
@@ -43,22 +50,45 @@ function shortestRetention(series: Series): i64 {
  * Our clock has no say in what a primary or a file has stored.
  */
 export function takesTime(series: Series, time: i64, planned: i64): bool {
-  const usesClock = !isReplayed() && !isImportSource();
+  const usesClock = isOwnWrite();
   const oldest = usesClock ? shownFrom(series) : visibleFrom(series);
-  if (time < oldest) return refuse(tooOldText(series, time));
+  if (time < oldest) return refuseAsOutdated(series, time);
   if (!usesClock || !isFarAhead(series, time, planned)) return true;
   return refuse(
     "Timestamp is far ahead of the server's clock, and would put the series' samples out of retention",
   );
 }
 
-function tooOldText(series: Series, time: i64): string {
+function refuseAsOutdated(series: Series, time: i64): bool {
   for (let index: u32 = 0; index < series.holdCount; index++) {
     const hold = series.holdAt(index);
-    if (hold.cause == HoldCause.Jump && time >= hold.from && time < hold.after)
-      return "Timestamp is older than retention, because the time of this series has jumped ahead. INFO hidden-series shows how to undo that";
+    if (hold.cause == HoldCause.Jump && time >= hold.from && time < hold.after && !isCaughtUp(hold))
+      return refuse(
+        "Timestamp is older than retention, because the time of this series has jumped ahead. INFO hidden-series shows how to undo that",
+      );
     if (hold.cause == HoldCause.Retention && time >= retainedFrom(series, hold.retention))
-      return "Timestamp is older than retention, which was shortened recently. INFO hidden-series shows how to undo that";
+      return refuse(
+        "Timestamp is older than retention, which was shortened recently. INFO hidden-series shows how to undo that",
+      );
   }
-  return "Timestamp is older than retention";
+  if (time >= visibleFrom(series))
+    return refuse(
+      "Timestamp is older than retention, which counts back from the server's clock because ts-retention-follows-clock is on",
+    );
+  return refuseAsOlder(series, time, "Timestamp is older than retention");
+}
+
+/** Refuses a time that the newest sample rules out, and adds the way out if only that sample is ahead of the clock. */
+export function refuseAsOlder(series: Series, time: i64, text: string): bool {
+  if (isAheadOfClock(time) || !isAheadOfClock(series.newest)) return refuse(text);
+  beginError();
+  errorText("ERR TSDB: ");
+  errorText(text);
+  errorText(
+    ". The newest sample is ahead of the server's clock. If that clock is right, delete the samples that are ahead with TS.DEL key ",
+  );
+  errorBytes(digits, <u32>writeInt64(digits, firstTimeAhead(series)));
+  errorText(" +");
+  endError();
+  return false;
 }

@@ -109,10 +109,13 @@ function sumAgain(series: Series, rule: Rule, bucket: i64, change: Change): void
   deleteBuckets(rule, max<i64>(bucket, 0), max<i64>(bucket, 0));
 }
 
-/** A bucket that only a shorter retention hides is written too, because it may come back. */
+/** A bucket that only a jump or a shorter retention hides is written too, because it may come back. */
 function takesBucket(rule: Rule, time: i64): bool {
   if (rule.entry == 0) return false;
   const target = seriesOf(rule.entry);
+  for (let index: u32 = 0; index < target.holdCount; index++) {
+    if (time >= target.holdAt(index).from && time < target.holdAt(index).after) return true;
+  }
   return time >= retainedFrom(target, keptRetention(target));
 }
 

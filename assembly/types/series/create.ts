@@ -15,6 +15,7 @@ import { dropOutdated, markUncovered, visibleFrom } from "../../structures/serie
 import { countLabels, Name } from "../../structures/series/names";
 import { Registry } from "../../structures/series/registry";
 import { Series } from "../../structures/series/series";
+import { countSamples } from "../../structures/series/walk";
 import { DirtyCount } from "../dirty";
 import {
   changeSeries,
@@ -28,8 +29,18 @@ import {
   seriesOf,
   word,
 } from "./common";
-import { alterHidden, noteRetention, reserveForHolds } from "./hiding";
-import { Options } from "./options";
+import {
+  alterHolds,
+  altersOnlyHolds,
+  freeWithDestinations,
+  HOLD_JOURNAL_BYTES,
+  isOwnWrite,
+  noteRetention,
+  reserveForHolds,
+} from "./hiding";
+import { prepareLinks } from "./links";
+import { has, Option, Options } from "./options";
+import { journalRepaired } from "./repair-journal";
 
 const text: usize = memory.data(32, 16);
 
@@ -99,24 +110,35 @@ export function addSeries(series: Series): usize {
 }
 
 export function alter(): void {
-  if (argc > 2 && Arg.is(2, "hidden")) {
-    alterHidden();
+  if (altersOnlyHolds()) {
+    alterHolds();
     return;
   }
   Options.find(2);
   if (!Options.check()) return;
+  // The journal has the effect of HIDDEN FREE as a command of its own.
+  const frees = has(Option.Hidden) && isOwnWrite();
+  if (frees && (Options.at(Option.Hidden) == argc || !Arg.is(Options.at(Option.Hidden), "free"))) {
+    refuse("HIDDEN must be followed by FREE");
+    return;
+  }
   const e = findSeries(1, true);
-  if (e == 0 || !reserveForHolds(seriesOf(e), journalBytes())) return;
+  if (e == 0 || !reserveForHolds(seriesOf(e), journalBytes() + HOLD_JOURNAL_BYTES)) return;
+  if (frees && !prepareLinks(seriesOf(e), 0)) return;
   if (!ensureRoom(0, seriesOf(e).changeBytes + Options.labelsBytes)) return;
   const series = changeSeries(e);
   dropOutdated(series);
   const wasVisible = visibleFrom(series);
   const previousRetention = series.retention;
+  const hadHolds = series.holds != 0;
   Options.apply(series);
   noteRetention(series, previousRetention);
   markUncovered(series, wasVisible);
   notifyOf(series, "ts.alter");
   DirtyCount.increment();
   Options.journalAlter(currentDatabase().index);
+  if (frees) freeWithDestinations(e);
+  if (hadHolds && isOwnWrite() && countSamples(series, visibleFrom(series), wasVisible - 1) > 0)
+    journalRepaired(e);
   replyOk();
 }

@@ -7,10 +7,12 @@ import { Rule } from "../../structures/series/rule";
 import { Series } from "../../structures/series/series";
 import { countSamples } from "../../structures/series/walk";
 import { seriesOf, shownFrom } from "./common";
+import { isCaughtUp } from "./jumps";
 import { Located, locate, sourceOf, targetOf } from "./links";
+import { firstWrongTime, isProvenWrong } from "./repair";
 import { isDead } from "./sweep";
 
-const ROW_BYTES: u32 = 48;
+const ROW_BYTES: u32 = 72;
 const rows: usize = memory.data(HOLDS_MAX * ROW_BYTES, 16);
 let cursor: usize = 0;
 let seriesLeft: u32 = 0;
@@ -53,13 +55,23 @@ function countOwn(series: Series, hold: Hold, isExact: bool): i64 {
 function countHidden(series: Series, hold: Hold, isExact: bool): i64 {
   let count = countOwn(series, hold, isExact);
   if (hold.cause != HoldCause.Jump) return count;
-  if (sameJump(sourceOf(Located.database, series, false), hold)) return 0;
+  if (isCaughtUp(hold) || sameJump(sourceOf(Located.database, series, false), hold)) return 0;
   for (let at = series.rules; at != 0; at = Rule.at(at).next) {
     const target = targetOf(Located.database, series, Rule.at(at), false);
     const same = sameJump(target, hold);
     if (same) count += countOwn(seriesOf(target), same, isExact);
   }
   return count;
+}
+
+function describeUndo(row: usize, series: Series, hold: Hold): void {
+  const isJump = hold.cause == HoldCause.Jump;
+  const from: i64 = isJump ? firstWrongTime(series, hold) : -1;
+  store<i64>(row + HoldRow.Undo, isJump ? from : hold.retention);
+  store<i64>(row + HoldRow.JumpMs, hold.after - hold.before);
+  store<i64>(row + HoldRow.JumpFrom, hold.before);
+  store<i64>(row + HoldRow.WrongTo, isJump && isProvenWrong(series, hold) ? series.newest : -1);
+  store<i64>(row + HoldRow.Deletes, from < 0 ? 0 : countSamples(series, from, series.newest));
 }
 
 /** Returns the address of the rows that `holdsNext` writes. No other call may come between these calls. */
@@ -91,8 +103,7 @@ export function holdsNext(countsSamples: bool): u32 {
       store<u32>(row + HoldRow.KeyLength, series.key.length);
       store<i64>(row + HoldRow.Samples, countsSamples ? countHidden(series, hold, true) : 0);
       store<i64>(row + HoldRow.LeftMs, holds.leftMs(hold));
-      store<i64>(row + HoldRow.Undo, hold.cause == HoldCause.Jump ? hold.after : hold.retention);
-      store<i64>(row + HoldRow.JumpMs, hold.after - hold.before);
+      if (countsSamples) describeUndo(row, series, hold);
     }
     if (!isHiding) count = 0;
   }

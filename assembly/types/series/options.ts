@@ -29,12 +29,13 @@ export enum Option {
   Compressed = 10,
   /** Only in the journal: see `journalAlter`. */
   KeepLabels = 11,
+  Hidden = 12,
 }
 
 const CHUNK_SIZE_MIN: i64 = 48;
 const CHUNK_SIZE_MAX: i64 = 1 << 20;
 
-const PLACES_BYTES: i32 = 12 * 4;
+const PLACES_BYTES: i32 = 13 * 4;
 
 const places: usize = memory.data(PLACES_BYTES, 16);
 let start: u32 = 0;
@@ -56,6 +57,7 @@ function optionAt(index: u32): Option {
   if (Arg.is(index, "ignore")) return Option.Ignore;
   if (Arg.is(index, "compressed")) return Option.Compressed;
   if (Arg.is(index, "keep_labels")) return Option.KeepLabels;
+  if (Arg.is(index, "hidden")) return Option.Hidden;
   return Arg.is(index, "uncompressed") ? Option.Uncompressed : Option.Unknown;
 }
 

@@ -45,7 +45,11 @@ export function hiddenSeries(node: Node, nowMs: number, client?: Client): string
     if (isShown) bytesLeft -= hold.key.length;
     const key = isShown ? quotedKey(hold.key) : "<key>";
     const facts = `db=${hold.database},cause=${causeNames[hold.cause]},samples=${hold.samples},seconds_left=${Math.floor(hold.leftMs / 1000)}`;
-    return `hidden${index}:${facts},free=TS.ALTER ${key} HIDDEN FREE,undo=${undoCommand(hold, key)}`;
+    const jump =
+      hold.cause === HoldCause.Jump
+        ? `,jump_from=${hold.jumpFromMs},jump_ms=${hold.jumpMs},undo_deletes=${hold.wrongTo < 0n ? 0 : hold.deletes}`
+        : "";
+    return `hidden${index}:${facts}${jump},free=TS.ALTER ${key} HIDDEN FREE,undo=${undoCommand(hold, key)}`;
   });
   const unlisted = Math.max(node.engine.holds.count(nowMs) - hiddenSeriesListedMax, 0);
   return textOf([`unlisted_series:${unlisted}`, ...lines]);

@@ -17,10 +17,11 @@ export function quotedKey(key: Uint8Array): string {
   return `"${latin1Text(key).replace(/[^\w{}.:/@+ -]/g, (byte) => escapeByte(byte))}"`;
 }
 
-export function undoCommand({ cause, undo }: Hold, key: string): string {
+/** Returns a command that is safe to run unread. For a jump it is empty, unless the samples are ahead of the clock. */
+export function undoCommand({ cause, undo, wrongTo }: Hold, key: string): string {
   switch (cause) {
     case HoldCause.Jump:
-      return `TS.DEL ${key} ${undo} +`;
+      return wrongTo < 0n ? "" : `TS.DEL ${key} ${undo} ${wrongTo}`;
     case HoldCause.Retention:
       return `TS.ALTER ${key} RETENTION ${undo}`;
     case HoldCause.Clock:
@@ -28,14 +29,27 @@ export function undoCommand({ cause, undo }: Hold, key: string): string {
   }
 }
 
-function explanation({ cause, jumpMs }: Hold): string {
-  switch (cause) {
+function explainJump(hold: Hold, key: string): string {
+  // The date has no time of day, because some parsers of INFO fail at a colon.
+  const date = new Date(hold.jumpFromMs);
+  const start = Number.isNaN(date.getTime()) ? hold.jumpFromMs : date.toISOString().split("T")[0];
+  const jump = `its time jumped ahead by ${durationText(hold.jumpMs / 1000)} from ${start}.`;
+  const samples = hold.deletes === 1 ? "1 sample" : `${hold.deletes} samples`;
+  if (hold.wrongTo >= 0n)
+    return `${jump} Delete the ${samples} ahead of the server's clock with ${undoCommand(hold, key)}`;
+  if (hold.undo < 0n)
+    return `${jump} Correct samples may have arrived since, so look for the wrong ones with TS.RANGE ${key} ${hold.jumpFromMs} +`;
+  return `${jump} After a pause, that is in order. Only if a clock was wrong, correct it, and delete everything since the jump (${samples} so far) with TS.DEL ${key} ${hold.undo} +`;
+}
+
+function explanation(hold: Hold, key: string): string {
+  switch (hold.cause) {
     case HoldCause.Jump:
-      return `its time jumped ahead by ${durationText(jumpMs / 1000)}. If a clock was wrong, correct it, and delete the samples since the jump with`;
+      return explainJump(hold, key);
     case HoldCause.Retention:
-      return "its retention was shortened. If that was a mistake, undo it with";
+      return `its retention was shortened. If that was a mistake, undo it with ${undoCommand(hold, key)}`;
     case HoldCause.Clock:
-      return "all its samples are too old by the server's clock. If that is a mistake, correct the clock, or run";
+      return `all its samples are too old by the server's clock. If that is a mistake, correct the clock, or run ${undoCommand(hold, key)}`;
   }
 }
 
@@ -69,13 +83,14 @@ export class HiddenSamples {
 
   /** Describes one series, and ends with the command that brings its samples back. */
   example(showKey: (quoted: string) => string): string {
-    const [hold] = this.node.engine.holds.list(this.node.clock.nowMs(), 1);
+    const holds = this.node.engine.holds.list(this.node.clock.nowMs(), 1);
+    const hold = holds.find(({ wrongTo }) => wrongTo >= 0n) ?? holds[0];
     if (hold === undefined) return "";
     const quoted = quotedKey(hold.key.subarray(0, hiddenExampleKeyLengthMax));
     const key = quoted.length > hiddenExampleKeyLengthMax ? "<key>" : showKey(quoted);
     const place = hold.database === 0 ? "" : ` in database ${hold.database}`;
     const hours = Math.ceil(hold.leftMs / 3_600_000);
-    return `One series${place} loses them within ${hours} h, because ${explanation(hold)} ${undoCommand(hold, key)}`;
+    return `One series${place} loses them within ${hours} h, because ${explanation(hold, key)}`;
   }
 
   private logHidden(steadyMs: number): void {

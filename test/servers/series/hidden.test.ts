@@ -9,7 +9,8 @@ const KEY = 'secret:"$(a)",\n';
 
 async function makeMistakes(client, key) {
   await client.must("TS.CREATE", key, "RETENTION", 100_000);
-  const times = [1000, 2000, 3000, 1e9, 1e9 + 1, 1e9 + 2];
+  const wrong = Date.now() + 1_800_000;
+  const times = [1000, 2000, 3000, wrong, wrong + 1, wrong + 2];
   await client.must("TS.MADD", ...times.flatMap((time) => [key, time, 1]));
   await client.must("TS.ALTER", key, "RETENTION", 100);
 }
@@ -73,6 +74,22 @@ test("a script reads the buckets of its own late samples", async () => {
     return seen`;
   expect(await client.must("EVAL", script, 0)).toEqual([0, "300"]);
   expect(await client.must("TS.GET", "r")).toEqual([0, "400"]);
+});
+
+test("INFO offers no deletion after a pause, and counts the series that it does not list", async () => {
+  await using rig = new BackupRig();
+  const { client } = await rig.server();
+  const script = `
+    for key = 1, 1002 do
+      for _, time in ipairs({1, 2, 200000000}) do redis.call('TS.ADD', key, time, 1, 'RETENTION', 9) end
+    end`;
+  await client.must("EVAL", script, 0);
+  const list = await client.must("INFO", "hidden-series");
+  expect(list).toContain("unlisted_series:2\r");
+  expect(list).not.toContain("TS.DEL");
+  expect(await client.must("INFO", "retention")).toMatch(
+    /1970-01-01.* Only if .*1 sample .*TS.DEL/,
+  );
 });
 
 test("a backup keeps hidden samples", async () => {

@@ -63,7 +63,7 @@ testEngines("a partial repair loses nothing, and the next command completes it",
   addSensor(session);
   fill(session, "k", 5, WRONG);
   fill(session, "k", 5, WRONG - 10);
-  undoAll(session);
+  run(session, `TS.DEL k ${WRONG * 1000} +`);
   expect(samplesOf(session)).toBe(5);
   undoAll(session);
   expect(samplesOf(session)).toBe(4320);
@@ -154,9 +154,22 @@ testEngines("a journal without holds frees samples as its writer did", (session)
 
 testEngines("HIDDEN refuses all that it does not know", (session) => {
   addSensor(session);
-  const malformed = ["holds/1/0/0/0/5/5/", "holds/2/0/", `holds/${"2/0/0/0/0/0/".repeat(5)}`];
-  for (const rest of ["now", "FREE RETENTION 5", ...malformed])
+  const malformed = ["holds/1/0/0/0/5/5/5/", "holds/2/0/", `holds/${"2/0/0/0/0/0/0/".repeat(5)}`];
+  for (const rest of ["now", "holds/", "SKIP RETENTION 5", ...malformed])
     expect(message(session.call("TS.ALTER", "k", "HIDDEN", ...rest.split(" ")))).toContain("FREE");
+  const primary = new Session(session.instance, { flags: ClientFlag.Primary });
+  for (const text of malformed) primary.call("TS.ALTER", "k", "HIDDEN", text);
+  expect(session.engine.holds.passTime(session.nowMs, 0)).toBe(0);
+});
+
+testEngines("HIDDEN FREE works together with other options", (session) => {
+  for (const options of ["RETENTION 1000 HIDDEN FREE", "HIDDEN FREE RETENTION 1000"]) {
+    run(session, "DEL k");
+    addSensor(session);
+    run(session, `TS.ALTER k ${options}`);
+    expect(holdsOf(session)).toEqual([]);
+    expect(bytesOf(session)).toBeLessThan(500);
+  }
 });
 
 for (const mistake of ["a jump", "a shorter retention", "turning it on"]) {

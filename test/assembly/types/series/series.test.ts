@@ -37,7 +37,9 @@ describe("samples", () => {
     verbatim("TS.DECRBY k 0.25 TIMESTAMP 2000000", 2_000_000),
     [
       "TS.INCRBY k 1",
-      tsdb("timestamp must be equal to or higher than the maximum existing timestamp"),
+      tsdb(
+        "timestamp must be equal to or higher than the maximum existing timestamp. The newest sample is ahead of the server's clock. If that clock is right, delete the samples that are ahead with TS.DEL key 2000000 +",
+      ),
     ],
     ["TS.RANGE k - +", rows("5 2, 6 1, 8 NaN, 1000000 3.5, 2000000 3.25")],
     verbatim("TS.DEL k 6 8", 2),
@@ -232,7 +234,12 @@ describe("retention and clocks", () => {
       expectSteps(session, [
         ["TS.RANGE dead - +", []],
         ["TS.GET dead", []],
-        [`TS.ADD dead ${START + 1} 1`, tsdb("Timestamp is older than retention")],
+        [
+          `TS.ADD dead ${START + 1} 1`,
+          tsdb(
+            "Timestamp is older than retention, which counts back from the server's clock because ts-retention-follows-clock is on",
+          ),
+        ],
         [`TS.ADD new ${START + 2 * HOUR} 1`, ahead],
       ]);
       engine.setSetting(Setting.Replica, 1);
