@@ -115,7 +115,7 @@ test("status names a wrong or missing password, and does not call the cluster do
   }
 });
 
-test("atoll status shows an uplink, and does not fail for it", async () => {
+test("atoll status shows an uplink and hidden samples, and does not fail for them", async () => {
   start(up());
   await untilUp();
   expect(await outputOf(command("status"))).not.toContain("Uplink");
@@ -124,5 +124,8 @@ test("atoll status shows an uplink, and does not fail for it", async () => {
   expect(await outputOf(command("status"))).toMatch(
     /^Uplink: offline for .*: refused; 2 keys; 5 lost unsent\.$/m,
   );
+  for (const line of ["TS.ADD k 1 1", "TS.ADD k 99 1", "TS.ALTER k RETENTION 5"])
+    await outputOf([...atollCommand(), "cli", "-c", "-e", "-p", `${port}`, ...line.split(" ")]);
+  expect(await outputOf(command("status"))).toMatch(/port \d+ hides samples .* RETENTION 0$/m);
   await outputOf(command("down"));
 });
