@@ -9,7 +9,7 @@ import { countSamples } from "../../structures/series/walk";
 import { seriesOf, shownFrom } from "./common";
 import { isCaughtUp } from "./jumps";
 import { Located, locate, sourceOf, targetOf } from "./links";
-import { firstWrongTime, isProvenWrong } from "./repair";
+import { firstWrongTime, looksWrong } from "./repair";
 import { isDead } from "./sweep";
 
 const ROW_BYTES: u32 = 72;
@@ -70,7 +70,7 @@ function describeUndo(row: usize, series: Series, hold: Hold): void {
   store<i64>(row + HoldRow.Undo, isJump ? from : hold.retention);
   store<i64>(row + HoldRow.JumpMs, hold.after - hold.before);
   store<i64>(row + HoldRow.JumpFrom, hold.before);
-  store<i64>(row + HoldRow.WrongTo, isJump && isProvenWrong(series, hold) ? series.newest : -1);
+  store<i64>(row + HoldRow.WrongTo, isJump && looksWrong(series, hold) ? series.newest : -1);
   store<i64>(row + HoldRow.Deletes, from < 0 ? 0 : countSamples(series, from, series.newest));
 }
 

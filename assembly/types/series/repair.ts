@@ -13,8 +13,8 @@ import { changeQuietly, seriesOf } from "./common";
 import { journalHolds } from "./hiding";
 import { endJump, isCaughtUp, overtakesClock } from "./jumps";
 
-/** Returns whether the server's clock shows that the samples since the jump are wrong. */
-export function isProvenWrong(series: Series, hold: Hold): bool {
+/** Returns whether the server's clock says that the samples since the jump are wrong. They could also be forecasts. */
+export function looksWrong(series: Series, hold: Hold): bool {
   return overtakesClock(hold.before, min(hold.after, series.newest));
 }
 
@@ -25,7 +25,7 @@ export function firstTimeAhead(series: Series): i64 {
 
 /** Returns the time from which a deletion undoes the jump; -1 if correct samples may be among the wrong ones. */
 export function firstWrongTime(series: Series, hold: Hold): i64 {
-  if (isProvenWrong(series, hold)) return min(firstTimeAhead(series), hold.after);
+  if (looksWrong(series, hold)) return min(firstTimeAhead(series), hold.after);
   const first = firstSample(series, hold.before + 1, series.newest);
   if (first == 0 || hold.reached > hold.before) return -1;
   const time = min(Sample.at(first).time, hold.after);
@@ -50,9 +50,10 @@ export function destroysHistory(series: Series, from: i64): bool {
     if (hold.cause != HoldCause.Jump || from > hold.after || isCaughtUp(hold)) continue;
     // This undoes the jump. What later jumps hide is wrong as well.
     if (from > hold.before) return false;
+    // Someone who can see samples from before the jump means to delete those, too.
+    if (hold.before >= visibleFrom(series)) continue;
     const first = max(from, hold.from);
-    const last = min(hold.before, visibleFrom(series) - 1);
-    if (first <= last && hasSamples(series, first, last)) return true;
+    if (first <= hold.before && hasSamples(series, first, hold.before)) return true;
   }
   return false;
 }

@@ -17,7 +17,7 @@ export function quotedKey(key: Uint8Array): string {
   return `"${latin1Text(key).replace(/[^\w{}.:/@+ -]/g, (byte) => escapeByte(byte))}"`;
 }
 
-/** Returns a command that is safe to run unread. For a jump it is empty, unless the samples are ahead of the clock. */
+/** For a jump the command is empty, unless the samples are ahead of the clock. */
 export function undoCommand({ cause, undo, wrongTo }: Hold, key: string): string {
   switch (cause) {
     case HoldCause.Jump:
@@ -36,7 +36,7 @@ function explainJump(hold: Hold, key: string): string {
   const jump = `its time jumped ahead by ${durationText(hold.jumpMs / 1000)} from ${start}.`;
   const samples = hold.deletes === 1 ? "1 sample" : `${hold.deletes} samples`;
   if (hold.wrongTo >= 0n)
-    return `${jump} Delete the ${samples} ahead of the server's clock with ${undoCommand(hold, key)}`;
+    return `${jump} If the server's clock is right and the series has no forecasts, delete the ${samples} ahead of that clock with ${undoCommand(hold, key)}`;
   if (hold.undo < 0n)
     return `${jump} Correct samples may have arrived since, so look for the wrong ones with TS.RANGE ${key} ${hold.jumpFromMs} +`;
   return `${jump} After a pause, that is in order. Only if a clock was wrong, correct it, and delete everything since the jump (${samples} so far) with TS.DEL ${key} ${hold.undo} +`;

@@ -132,3 +132,14 @@ testJournaled("a repair is journaled with copies that keep their expiry", (sessi
   repair(session);
   expect(copies()).toEqual([`k ${2 * WRONG}`, "d 0"]);
 });
+
+testEngines(
+  "a series can be cleared after a gap that leaves earlier samples visible",
+  (session) => {
+    addSensor(session, DAY);
+    run(session, `TS.ADD k ${NOW + 4 * HOUR} 1`);
+    expect(holdsOf(session)).toHaveLength(1);
+    run(session, "TS.DEL k - +");
+    expect([samplesOf(session), holdsOf(session)]).toEqual([0, []]);
+  },
+);
