@@ -212,6 +212,7 @@ function moveKey(pressed: PressedEngine): void {
   }
   transfer.expiry(pressed.moving);
   transfer.hasValkeyForm(pressed.moving);
+  if (transfer.ruleKeys(pressed.moving) !== undefined) throw new Error("only a series has rules");
   const status = transfer.next(pressed.moving, 1 + prng.below(200_000), nowMs);
   if (status === MoveStatus.More && prng.chance(0.9)) return;
   const isSent = status === MoveStatus.Done && prng.chance(0.5);
@@ -317,6 +318,7 @@ function loadImage({ engine, twin, prng, image, nowMs }: PressedEngine): void {
   engine.rdbReader.functions();
   engine.rdbReader.fault();
   engine.rdbReader.leftOut();
+  if (engine.rdbReader.linksAtEnd) throw new Error("our own file counts as an old one");
   const { keys, expiredKeys, bytes } = engine.rdbReader;
   if (keys + expiredKeys > bytes) throw new Error("more keys than bytes");
   engine.rdbReader.end();
