@@ -37,7 +37,8 @@ async function open(fixture: Fixture, name: string): Promise<void> {
 for (const release of RELEASES) {
   const fixture = await Fixture.read(release);
   for (const name of Object.keys(fixture.expected.sites ?? {})) {
-    test.concurrent(
+    // The sites start one after another, because a primary that starts late on a busy machine is replaced.
+    test(
       `the ${name} site of release ${release} keeps its IDs, roles, keys, settings and users`,
       () => open(fixture, name),
       SITE_TIMEOUT_MS,

@@ -21,7 +21,7 @@ testEngines("the log reports hidden samples once a minute, and their loss", (ses
   expect(lines).toHaveLength(2);
   expect(lines[0]).toEndWith('undo it with TS.ALTER "\\x24k0" RETENTION 0');
   expect(lines[1]).toStartWith("Samples of 30 time series are hidden");
-  engine.setSetting(Setting.MaxMemory, 1);
+  engine.setSetting(Setting.MaxMemory, engine.usedMemory - 1);
   engine.evictMore(session.nowMs);
   engine.setSetting(Setting.MaxMemory, 0);
   watch.cron(steadyMs);
