@@ -26,6 +26,7 @@ import { freeOwnedArguments } from "../base/pending-input";
 import { Stats } from "../base/stats";
 import { Command } from "../command-ids";
 import { runsAgain } from "../keyspace/blocking";
+import { isFromPrimary } from "../keyspace/import-mode";
 import { replyError, replyOutOfMemory } from "../protocol/reply";
 import { Restoring } from "../rdb/restoring";
 import { Gate } from "../settings";
@@ -128,8 +129,7 @@ function isStreamError(flags: u32): bool {
 
 /** A durable copy may be elected with what it had before a failed command of its primary. So its stream ends there, or with that transaction. */
 export function followsDurably(): bool {
-  const kind = clientFlags & (ClientFlag.Primary | ClientFlag.Internal);
-  return kind == ClientFlag.Primary && (gates & Gate.Durable) != 0;
+  return isFromPrimary() && (gates & Gate.Durable) != 0;
 }
 
 function afterSpecial(state: ClientState, id: u32): bool {

@@ -12,6 +12,7 @@ import {
   client,
   clientFlags,
   clusterEnabled,
+  commandFailed,
   commandId,
   dropReply,
   gates,
@@ -48,7 +49,8 @@ import {
   setReadyReported,
   setRunsAgain,
 } from "../keyspace/blocking";
-import { beginUnit, endUnit } from "../keyspace/journal";
+import { isFromPrimary } from "../keyspace/import-mode";
+import { beginUnit, endUnit, Journal, journaledCount } from "../keyspace/journal";
 import { refreshClock } from "../keyspace/keyspace";
 import { Tracking } from "../keyspace/tracking";
 import { beginExec, nextQueued } from "../keyspace/transaction";
@@ -361,7 +363,7 @@ function runCommand(state: ClientState, row: CommandRow): i32 {
   }
   if (write && journalOn && (clientFlags & ClientFlag.Executing) == 0) {
     beginUnit();
-    run(row);
+    runWrite(state, row);
     endUnit();
   } else run(row);
   if ((row.flags & CommandFlag.Heavy) != 0) TimeSlice.addHeavy();
@@ -375,6 +377,17 @@ function runCommand(state: ClientState, row: CommandRow): i32 {
   }
   if (blocked) return block(state);
   return endCommand(state, row);
+}
+
+/**
+ * A primary may send a write that changes nothing, such as the DEL before a stored result. A replica journals it all the
+ * same, because its file must have the bytes of the stream.
+ */
+function runWrite(state: ClientState, row: CommandRow): void {
+  const countBefore = journaledCount;
+  run(row);
+  if (journaledCount != countBefore || !isFromPrimary()) return;
+  if (!commandFailed && !LongCommand.unfinished) Journal.verbatim(state.database);
 }
 
 /** Blocks the client until a key is ready; the command then runs again. Redis counts the call now. */
@@ -422,7 +435,8 @@ function runQueued(state: ClientState, row: CommandRow): i32 {
   if (isMonitored) beginRecord(row, KeyEvent.Command);
   if (write && !reserveMemory(row)) {
     replyError(NO_MEMORY);
-  } else run(row);
+  } else if (write) runWrite(state, row);
+  else run(row);
   if (isMonitored) endRecord();
   return endCommand(state, row);
 }

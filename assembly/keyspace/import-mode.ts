@@ -20,6 +20,11 @@ export function isReplayed(): bool {
   return (clientFlags & (ClientFlag.Primary | ClientFlag.Internal)) != 0;
 }
 
+/** Returns whether the command comes from the replication stream, which this node's journal must repeat byte for byte. */
+export function isFromPrimary(): bool {
+  return (clientFlags & (ClientFlag.Primary | ClientFlag.Internal)) == ClientFlag.Primary;
+}
+
 /** Returns whether a time in the past is stored: the commands that follow in a stream or a file may extend it. */
 export function keepsPastTimes(): bool {
   return isReplica || (clientFlags & ClientFlag.Internal) != 0 || isImportSource();

@@ -18,6 +18,8 @@ let selected: i32 = -1;
 let unitStart: u32 = 0;
 let unitCount: u32 = 0;
 let inUnit: bool = false;
+/** The number of commands that the engine has journaled. It wraps around. */
+export let journaledCount: u32 = 0;
 /** Sum of `JournalTarget` bits. */
 export let journalTargets: u32 = JournalTarget.All;
 
@@ -105,6 +107,7 @@ export class Journal {
   /** Begins a command of `count` arguments, including its name. Returns false when the journal is off. */
   static begin(database: i32, count: u32): bool {
     if (!journalOn) return false;
+    journaledCount++;
     if (inUnit && ++unitCount == 2) wrapUnit();
     if (database != selected && database >= 0) Journal.select(database);
     if (journalTargets != JournalTarget.All) Journal.header(58, journalTargets);

@@ -137,9 +137,11 @@ export function flushCommand(all: bool): void {
   if (lazily < 0) return;
   const database = currentDatabase();
   DirtyCount.add(all ? allKeys() : database.keys);
-  flush(all ? -1 : <i32>database.index, lazily);
+  // The flush may free `database`.
+  const index = <i32>database.index;
+  flush(all ? -1 : index, lazily);
   if (all) notifyFlushed();
-  Journal.verbatim(<i32>database.index);
+  Journal.verbatim(index);
   replyOk();
 }
 

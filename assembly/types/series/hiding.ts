@@ -8,7 +8,7 @@
 import { HoldCause } from "../../abi";
 import { Arg, argc } from "../../base/frame";
 import { Database } from "../../keyspace/database";
-import { isImportSource, isReplayed } from "../../keyspace/import-mode";
+import { isFromPrimary, isImportSource, isReplayed } from "../../keyspace/import-mode";
 import { Journal } from "../../keyspace/journal";
 import { currentDatabase } from "../../keyspace/keyspace";
 import { replyOk, replyOutOfMemory } from "../../protocol/reply";
@@ -39,9 +39,9 @@ export function journalHolds(database: Database, series: Series): void {
   Journal.bytes(decoded, writeHolds(series));
 }
 
-/** Journals a retention that only Redis and release 0.3.0 apply. */
+/** Journals a retention that only Redis and release 0.3.0 apply. A replica receives that command from its primary. */
 export function journalForeignRetention(series: Series, retention: i64): void {
-  if (!Journal.begin(currentDatabase().index, 6)) return;
+  if (isFromPrimary() || !Journal.begin(currentDatabase().index, 6)) return;
   Journal.word("TS.ALTER");
   Journal.bytes(series.key.bytes, series.key.length);
   Journal.word("HIDDEN");

@@ -15,6 +15,7 @@ import {
 } from "../../base/frame";
 import { canAllocate } from "../../base/memory";
 import { Database } from "../../keyspace/database";
+import { isReplayed } from "../../keyspace/import-mode";
 import { currentDatabase, lookupRead } from "../../keyspace/keyspace";
 import { beforeQuietWrite, beforeQuietWriteTo } from "../../keyspace/watch";
 import { ParseArg } from "../../protocol/arguments";
@@ -123,8 +124,9 @@ export function xClaim(): void {
     group.lastMs = lastMs;
     group.lastSeq = lastSeq;
   }
-  // Invalid times count as the current time, because the client's clock may be wrong.
-  const sound = deliveredAt != -1 && deliveredAt >= 0 && deliveredAt <= now;
+  // Invalid times count as the current time, because the client's clock may be wrong. A replayed time was
+  // valid on the clock that it comes from.
+  const sound = deliveredAt >= 0 && (deliveredAt <= now || isReplayed());
   if (!sound) deliveredAt = now;
   const gap = openReplyGap();
   let count: u32 = 0;

@@ -3,6 +3,7 @@ import { Notify, ValueType } from "../../abi";
 import { Arg, argc, closeReplyGap, openReplyGap, replyLost, slot } from "../../base/frame";
 import { refusesSince } from "../../base/reported-version";
 import { Database } from "../../keyspace/database";
+import { isFromPrimary } from "../../keyspace/import-mode";
 import { Journal } from "../../keyspace/journal";
 import { currentDatabase, lookupRead, lookupWrite, rejectType } from "../../keyspace/keyspace";
 import { notify } from "../../keyspace/notify";
@@ -166,7 +167,7 @@ export function xSetId(): void {
   const stream = streamOf(e);
   if (!maySetId(stream, ms, seq)) return;
   beforeQuietWrite(database, slot, e);
-  if (idBelow(ms, seq, stream.maxDeletedMs, stream.maxDeletedSeq)) {
+  if (idBelow(ms, seq, stream.maxDeletedMs, stream.maxDeletedSeq) && !isFromPrimary()) {
     journalLowerMark(database, stream, ms, seq);
   }
   if (idBelow(ms, seq, stream.lastMs, stream.lastSeq)) forgetTimeOrder(stream);

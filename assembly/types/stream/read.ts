@@ -162,7 +162,7 @@ function serveAll(database: Database): bool {
     const found = ofGroup
       ? chooseInGroup(stream, Group.at(groupIn(e)), index)
       : choose(stream, index);
-    // The XCLAIM of a delivery creates the consumer on replicas. Reading the history journals none.
+    // The XCLAIM of a delivery creates the consumer on replicas. A new consumer has no history to deliver.
     if (ofGroup && (!found || history))
       noteAttempt(database, Group.at(groupIn(e)), groupArgument + 1, index);
     if (!found) continue;
@@ -226,7 +226,7 @@ function chooseInGroup(stream: Stream, group: Group, index: u32): bool {
 function findOrCreateConsumer(database: Database, group: Group, index: u32): usize {
   const length = Arg.length(index);
   const consumer = consumerOf(database, group, groupArgument + 1, Arg.ptr(index), length);
-  if (consumerCreated && noAck && reserveEffect(length, group, consumer.nameLength)) {
+  if (consumerCreated && (noAck || history) && reserveEffect(length, group, consumer.nameLength)) {
     journalConsumer(database, Arg.ptr(index), length, group, consumer);
   }
   return changetype<usize>(consumer);
@@ -250,7 +250,8 @@ function serve(
   if (!ParsedId.increment()) ParsedId.set(0, 0);
   if (group == 0) replyEntries(stream, count);
   else {
-    if (history) replyHistory(stream, Group.at(group), Consumer.at(consumer), count);
+    if (history)
+      replyHistory(database, stream, Group.at(group), Consumer.at(consumer), index, count);
     else deliver(database, stream, Group.at(group), Consumer.at(consumer), index, count);
     DirtyCount.increment();
   }
