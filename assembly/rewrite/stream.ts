@@ -12,7 +12,7 @@ import { idBelow } from "../structures/stream/id";
 import { Names } from "../structures/stream/names";
 import { Message, Producer, Producers } from "../structures/stream/producers";
 import { Stream } from "../structures/stream/stream";
-import { StreamWalk } from "../structures/stream/walk";
+import { findEntry, StreamWalk } from "../structures/stream/walk";
 import { CommandWriter } from "./command-writer";
 
 /** The next part to write. */
@@ -172,7 +172,15 @@ function writePending(cursor: SaveCursor, group: Group): void {
   const consumer = Consumer.at(Names.at(group.names).item(cursor.consumer));
   TreeCursor.leaf = cursor.node;
   TreeCursor.index = cursor.index;
-  writeClaim(group, consumer.name, consumer.nameLength, Nack.at(TreeCursor.value));
+  writeClaim(
+    Stream.at(cursor.ptr),
+    group,
+    consumer.name,
+    consumer.nameLength,
+    Nack.at(TreeCursor.value),
+  );
+  TreeCursor.leaf = cursor.node;
+  TreeCursor.index = cursor.index;
   const more = treeNext();
   cursor.node = TreeCursor.leaf;
   cursor.index = TreeCursor.index;
@@ -182,7 +190,7 @@ function writePending(cursor: SaveCursor, group: Group): void {
 }
 
 /** Writes the delivery whose identifier is at `TreeCursor`. */
-function writeClaim(group: Group, consumer: usize, length: u32, nack: Nack): void {
+function writeClaim(stream: Stream, group: Group, consumer: usize, length: u32, nack: Nack): void {
   CommandWriter.keyed("XCLAIM");
   CommandWriter.bytes(group.name, group.nameLength);
   CommandWriter.bytes(consumer, length);
@@ -193,8 +201,17 @@ function writeClaim(group: Group, consumer: usize, length: u32, nack: Nack): voi
   CommandWriter.word("RETRYCOUNT");
   CommandWriter.int(<i64>nack.deliveries);
   CommandWriter.word("JUSTID");
-  CommandWriter.word("FORCE");
+  writeForce(stream, TreeCursor.high, TreeCursor.low);
   CommandWriter.end();
+}
+
+/**
+ * An entry stays pending when it is deleted or trimmed, but FORCE only applies to entries that exist. A second FORCE
+ * lifts that condition in a replay. Other servers ignore the repetition, and drop the delivery. Moves `TreeCursor`.
+ */
+function writeForce(stream: Stream, ms: u64, seq: u64): void {
+  CommandWriter.word("FORCE");
+  if (!findEntry(stream, ms, seq)) CommandWriter.word("FORCE");
 }
 
 /** Continues with the released entry at `TreeCursor` if there is one, or with the next group. */
@@ -208,9 +225,10 @@ function continueReleased(cursor: SaveCursor, more: bool): void {
 function writeReleased(cursor: SaveCursor, group: Group): void {
   TreeCursor.leaf = cursor.node;
   TreeCursor.index = cursor.index;
+  const stream = Stream.at(cursor.ptr);
   const id = QueuedId.at(TreeCursor.value);
   const nack = Nack.at(treeFind(group.pending, id.ms, id.seq));
-  if (RdbWriter.family == Family.Valkey) writeClaim(group, 0, 0, nack);
+  if (RdbWriter.family == Family.Valkey) writeClaim(stream, group, 0, 0, nack);
   else {
     CommandWriter.keyed("XNACK");
     CommandWriter.bytes(group.name, group.nameLength);
@@ -220,7 +238,7 @@ function writeReleased(cursor: SaveCursor, group: Group): void {
     CommandWriter.id(id.ms, id.seq);
     CommandWriter.word("RETRYCOUNT");
     CommandWriter.int(<i64>nack.deliveries);
-    CommandWriter.word("FORCE");
+    writeForce(stream, id.ms, id.seq);
     CommandWriter.end();
   }
   TreeCursor.leaf = cursor.node;

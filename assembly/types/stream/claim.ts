@@ -16,6 +16,7 @@ import {
 import { canAllocate } from "../../base/memory";
 import { Database } from "../../keyspace/database";
 import { isReplayed } from "../../keyspace/import-mode";
+import { Journal } from "../../keyspace/journal";
 import { currentDatabase, lookupRead } from "../../keyspace/keyspace";
 import { beforeQuietWrite, beforeQuietWriteTo } from "../../keyspace/watch";
 import { ParseArg } from "../../protocol/arguments";
@@ -59,6 +60,8 @@ let minIdle: i64 = 0;
 // XCLAIM.
 
 let force: bool = false;
+/** Whether the entry need not exist: see `writeForce` in rewrite/stream.ts. */
+let forcesMissing: bool = false;
 let justId: bool = false;
 let retryCount: i64 = -1;
 let deliveredAt: i64 = -1;
@@ -72,6 +75,7 @@ function isId(index: u32): bool {
 /** Parses the options, beginning at argument `i`. Returns false after an error reply. */
 function parseClaim(i: u32): bool {
   force = false;
+  forcesMissing = false;
   justId = false;
   retryCount = -1;
   deliveredAt = -1;
@@ -79,8 +83,10 @@ function parseClaim(i: u32): bool {
   lastSeq = 0;
   for (; i < argc; i++) {
     const more = i + 1 < argc;
-    if (Arg.is(i, "force")) force = true;
-    else if (Arg.is(i, "justid")) justId = true;
+    if (Arg.is(i, "force")) {
+      forcesMissing = force && justId && isReplayed();
+      force = true;
+    } else if (Arg.is(i, "justid")) justId = true;
     else if (more && Arg.is(i, "idle")) {
       if (!ParseArg.integerOr(++i, "ERR Invalid IDLE option argument for XCLAIM")) return false;
       deliveredAt = now - parsedInt64();
@@ -117,6 +123,8 @@ export function xClaim(): void {
   let end: u32 = 5;
   while (end < argc && isId(end)) end++;
   if (!parseClaim(end)) return;
+  // A rewrite has one command for each entry.
+  if (end != 6) forcesMissing = false;
   const database = currentDatabase();
   beforeQuietWriteTo(database, slot, Arg.ptr(1), Arg.length(1));
   let moved = idBelow(group.lastMs, group.lastSeq, lastMs, lastSeq);
@@ -177,7 +185,7 @@ function claim(
   const owner: usize = known != 0 ? Nack.at(known).consumer : 0;
   const names = max(owner != 0 ? Consumer.at(owner).nameLength : 0, Arg.length(3)) + idLength;
   if (!reserveEffect(length, group, names) || !canAllocate(DELIVERY_BYTES)) return Claim.Skipped;
-  if (!findEntry(stream, ms, seq)) {
+  if (!forcesMissing && !findEntry(stream, ms, seq)) {
     if (known == 0) return Claim.Skipped;
     if (owner == 0) journalAck(database, group, ms, seq);
     else journalClaim(database, key, length, group, Nack.at(known), ms, seq, idPtr, idLength);
@@ -197,7 +205,8 @@ function claim(
   else if (!justId) countDelivery(nack);
   if (justId) replyId(ms, seq);
   else StreamWalk.reply();
-  journalClaim(database, key, length, group, nack, ms, seq, idPtr, idLength);
+  if (forcesMissing) Journal.verbatim(database.index);
+  else journalClaim(database, key, length, group, nack, ms, seq, idPtr, idLength);
   DirtyCount.increment();
   return Claim.Moved;
 }
@@ -254,6 +263,7 @@ export function xAutoClaim(): void {
     return;
   }
   force = false;
+  forcesMissing = false;
   retryCount = -1;
   deliveredAt = now;
   const database = currentDatabase();

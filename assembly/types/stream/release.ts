@@ -2,6 +2,7 @@
 import { Arg, argc, slot } from "../../base/frame";
 import { canAllocate } from "../../base/memory";
 import { Database } from "../../keyspace/database";
+import { isReplayed } from "../../keyspace/import-mode";
 import { Journal } from "../../keyspace/journal";
 import { currentDatabase, lookupWrite } from "../../keyspace/keyspace";
 import { beforeQuietWrite } from "../../keyspace/watch";
@@ -35,7 +36,7 @@ enum Mode {
 }
 
 let mode: Mode = Mode.Fail;
-let force: bool = false;
+let forceCount: i32 = 0;
 /** -1: not given. */
 let retryCount: i64 = -1;
 
@@ -49,7 +50,7 @@ function parseMode(): bool {
 
 /** Parses what follows the mode. Returns false after an error reply. */
 function parseOptions(): bool {
-  force = false;
+  forceCount = 0;
   retryCount = -1;
   IdList.first = 0;
   for (let i: u32 = 4; i < argc; i++) {
@@ -63,7 +64,7 @@ function parseOptions(): bool {
       );
       if (!parsed) return false;
       i = IdList.end - 1;
-    } else if (Arg.is(i, "force")) force = true;
+    } else if (Arg.is(i, "force")) forceCount++;
     else if (more && Arg.is(i, "retrycount")) {
       if (!ParseArg.integer(++i)) return false;
       retryCount = parsedInt64();
@@ -103,16 +104,28 @@ export function xNack(): void {
   if (count > 0) {
     DirtyCount.add(count);
     isolateLaterEffect();
-    Journal.verbatim(database.index);
+    journalRelease(database);
     isolateLaterEffect();
   }
   replyInt(count);
 }
 
+/** Journals the command. If a client has repeated FORCE, that is left out, because it would mean more in a replay. */
+function journalRelease(database: Database): void {
+  let surplus = isReplayed() ? 0 : max(forceCount - 1, 0);
+  if (!Journal.begin(database.index, argc - <u32>surplus)) return;
+  for (let i: u32 = 0; i < argc; i++) {
+    if (surplus > 0 && i >= 4 && Arg.is(i, "force")) surplus--;
+    else Journal.bytes(Arg.ptr(i), Arg.length(i));
+  }
+}
+
 /** Returns false when the entry is not pending, and FORCE does not make it so. */
 function release(database: Database, stream: Stream, group: Group, ms: u64, seq: u64): bool {
   const known = treeFind(group.pending, ms, seq);
-  if (known == 0 && !(force && findEntry(stream, ms, seq))) return false;
+  // See `writeForce` in rewrite/stream.ts.
+  const forcesMissing = forceCount > 1 && isReplayed();
+  if (known == 0 && !forcesMissing && !(forceCount > 0 && findEntry(stream, ms, seq))) return false;
   const nack = known != 0 ? Nack.at(known) : addNack(group, ms, seq, 0, 0);
   if (retryCount >= 0) nack.deliveries = <u64>retryCount;
   else if (mode == Mode.Fatal) nack.deliveries = DELIVERIES_MAX;
