@@ -148,7 +148,11 @@ export class ClusterManager implements ClusterTool {
   }
 
   /** Connects and logs in. Returns the reason of a failure; the connection is undefined if there is none. */
-  async open(node: ManagedNode, withinMs = VIEW_WITHIN_MS): Promise<string | undefined> {
+  async open(
+    node: ManagedNode,
+    withinMs = VIEW_WITHIN_MS,
+    connectMsMax = Infinity,
+  ): Promise<string | undefined> {
     const { user, password, timeoutMs, tls, family } = this.options;
     const target = {
       host: node.host,
@@ -161,7 +165,10 @@ export class ClusterManager implements ClusterTool {
     const isFirst = this.nodes.length === 0;
     const limitMs = timeoutMs === 0 && !isFirst ? CONNECT_WITHIN_MS : timeoutMs;
     try {
-      node.connection = await ServerConnection.open({ ...target, timeoutMs: limitMs });
+      node.connection = await ServerConnection.open({
+        ...target,
+        timeoutMs: Math.min(limitMs, connectMsMax),
+      });
     } catch (error) {
       return messageOf(error);
     }
@@ -291,11 +298,14 @@ export class ClusterManager implements ClusterTool {
         line,
         node: new ManagedNode(line.host, line.port),
         ms: this.failedIds.has(line.id) ? FAILED_WITHIN_MS : withinMs,
+        connectMsMax: this.failedIds.has(line.id) ? FAILED_WITHIN_MS : Infinity,
       }));
     // All at once, because addresses that lead nowhere take long.
     const isKnown = ({ host, port }: ManagedNode): boolean => host !== "" && port !== 0;
     const failures = await Promise.all(
-      others.map(({ node, ms }) => (isKnown(node) ? this.open(node, ms) : "")),
+      others.map(({ node, ms, connectMsMax }) =>
+        isKnown(node) ? this.open(node, ms, connectMsMax) : "",
+      ),
     );
     for (const [index, { line, node, ms }] of others.entries()) {
       const loading = this.loadOther(node, failures[index]);
