@@ -28,7 +28,10 @@ export interface FileRecord {
   readonly stop?: Stop | undefined;
   /** The digest of restored files, for as long as the node would start from them. */
   readonly restoredFrom?: string | undefined;
-  /** The files may lack writes of a replica: they did so at the last start, and the node has not served since. */
+  /**
+   * The files may lack writes of a replica. Either they did so at the last start and the node has not served since, or the
+   * append-only file was no longer written when the node stopped.
+   */
   readonly isInDoubt?: boolean | undefined;
 }
 

@@ -468,7 +468,7 @@ export class ClusterRuntime implements BusEvents {
   }
 
   onShutdown(): void {
-    this.startFiles.onStopped();
+    this.startFiles.onStopped(!this.node.appendOnly.isCurrent);
     this.dispatch({ kind: "shutdown" });
     this.bus.close();
     this.modules.store.close();

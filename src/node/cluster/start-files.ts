@@ -165,8 +165,11 @@ export class StartFiles {
     else this.modules.files.keep(why);
   }
 
-  /** Called when the files are written for the last time. A stop during the load has not touched them. */
-  onStopped(): void {
+  /**
+   * Called when the files are written for the last time. A stop during the load has not touched them. `isLogStale` is true
+   * if the append-only file has not followed the data, for example because it is switched off.
+   */
+  onStopped(isLogStale: boolean): void {
     if (!this.isLoaded) return;
     const { files, isInSite, queries } = this.modules;
     const { kind } = this.worth;
@@ -175,10 +178,11 @@ export class StartFiles {
     // The clock of a file server may be ahead of ours.
     const nowMs = Math.floor(this.node.clock.nowMs());
     const timeMs = Math.max(nowMs, rdb?.modifiedMs ?? 0, aof?.modifiedMs ?? 0);
+    const keepsDoubt = queries.isReturning && (kind === "recent" || isLoss(kind));
     this.record = {
       restoredFrom: this.record.restoredFrom,
       stop: { rdb: rdb?.digest ?? "", aof: aof?.digest ?? "", timeMs, folder },
-      isInDoubt: isInSite && queries.isReturning && (kind === "recent" || isLoss(kind)),
+      isInDoubt: isInSite && (keepsDoubt || (isLogStale && aof !== undefined)),
     };
   }
 }
