@@ -10,6 +10,11 @@
  *
  * The marks of `aof-marks.ts` follow each check mark, for earlier releases. Without one before it, such a mark ends the
  * record: its writer has not kept to these rules.
+ *
+ * This line precedes a write of a primary whose replicas have got other commands than its file. From there on, a load of
+ * the files does not give the data of that history, or of any history that continues it:
+ *
+ *   #APART:<replication ID> CRLF
  */
 import { latin1 } from "../base/bytes.ts";
 import { crcDigits } from "../base/checksums.ts";
@@ -30,6 +35,7 @@ export interface CheckMark {
 export type Item =
   | { readonly kind: "commands"; readonly position: number; readonly bytes: Uint8Array }
   | { readonly kind: "check"; readonly position: number; readonly mark: CheckMark }
+  | { readonly kind: "apart"; readonly replid: string }
   /** "changed": a check mark that does not match its own checksum. */
   | { readonly kind: "end" | "changed" };
 
@@ -41,6 +47,12 @@ export function checkLine({ offset, spanCrc, history }: CheckMark): Uint8Array {
   const lineage = history === undefined ? "" : `:${history.replid}:${descentText(history)}`;
   const head = `#CHECK:${offset}:${spanCrc === undefined ? "" : crcDigits(spanCrc)}${lineage}`;
   return latin1(`${head}:${digitsOf(head)}\r\n`);
+}
+
+const apartPattern = /^#APART:([0-9a-f]{40})\r\n$/;
+
+export function apartLine(replid: string): Uint8Array {
+  return latin1(`#APART:${replid}\r\n`);
 }
 
 function parseCheck({ text, start }: Annotation): Item {
@@ -82,6 +94,9 @@ export function* itemsOf(file: ReadableFile, start: number): Generator<Item, voi
       } else if (annotation.text.startsWith("#REPL:")) {
         if (!isAfterCheck) yield { kind: "end" };
         isAfterCheck = false;
+      } else {
+        const replid = apartPattern.exec(annotation.text)?.[1];
+        if (replid !== undefined) yield { kind: "apart", replid };
       }
     }
     const end = scanner.annotationStart ?? at + chunk.length;

@@ -29,6 +29,8 @@ export interface LogFacts {
   readonly hasChangedMarks: boolean;
   /** Some of their commands have failed in the load. */
   readonly lacksWrites?: boolean;
+  /** They have other writes than the stream had, because of `redis.set_repl`. */
+  readonly isApart?: boolean;
 }
 
 /** Yields between steps. Without an `index` to fill, check marks are not read; without `isCopy`, those of the durable mode. */
@@ -48,6 +50,7 @@ export function* readLogFacts(
   let lostBytes = 0;
   let frontBytes = lengthOf(folder, manifest.base);
   index?.end();
+  if (index !== undefined) index.apartFrom = undefined;
   for (const entry of manifest.increments) {
     const file = folder.open(entry);
     if (file === undefined) continue;
@@ -70,7 +73,9 @@ export function* readLogFacts(
   }
   if (lostBytes > 0)
     change = `The earlier append only files have lost ${lostBytes} bytes, so writes are missing`;
-  return { point, exactPoint: index?.tail && { ...index.tail }, position, change, hasChangedMarks };
+  const exactPoint = index?.tail && { ...index.tail };
+  const isApart = index?.apartFrom !== undefined;
+  return { point, exactPoint, position, change, hasChangedMarks, isApart };
 }
 
 function lengthOf(folder: LogFolder, entry: AofFileEntry | undefined): number {

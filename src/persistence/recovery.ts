@@ -183,7 +183,9 @@ export function judgeFiles(facts: FileFacts): Worth {
   const position = isOtherLog || !isFaithful ? undefined : mark;
   // A copy that has lost what it has acknowledged would count again before it has that back.
   const isCopyWhole = (position?.term ?? 0) >= (copy?.heldTerm ?? 0);
-  const mayContinue = ["whole", "recent", "behind"].includes(kind) && isCopyWhole && isFaithful;
+  // Files that are apart keep their offset and position: they have every write that was meant for them.
+  const mayContinue =
+    ["whole", "recent", "behind"].includes(kind) && isCopyWhole && isFaithful && !log?.isApart;
   const point =
     kind === "changed" ? noPoint : (mayContinue && log?.exactPoint) || (log && pointOf(log));
   return {

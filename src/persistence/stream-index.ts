@@ -42,6 +42,8 @@ export class StreamIndex {
   private shortGapsFrom = 0;
   /** Undefined while the files are no record of the stream. */
   tail: Tail | undefined;
+  /** The last history in the files that `read` has seen, if a load of them does not give its data. */
+  apartFrom: string | undefined;
 
   /** Returns the tail if the record has every write of this history, from its first place on. */
   tailOf(lineage: Lineage | undefined): QuietLineage | undefined {
@@ -119,6 +121,15 @@ export class StreamIndex {
     tail.quietFrom = tail.offset;
   }
 
+  /** A history that continues another inherits its difference. An unrelated one has begun with the data of these files. */
+  private followApart({ history }: CheckMark): void {
+    if (history === undefined) return;
+    const inherits = [history, ...history.ancestors].some(
+      ({ replid }) => replid === this.apartFrom,
+    );
+    this.apartFrom = inherits ? history.replid : undefined;
+  }
+
   /** Reads the next incremental file in steps. Returns false if it does not match its checksums. */
   *read(name: string, file: ReadableFile): Generator<void, boolean> {
     let isIntact = true;
@@ -127,6 +138,9 @@ export class StreamIndex {
       if (item.kind === "check") {
         hasMark = true;
         isIntact = this.addMark(name, item.position, item.mark) && isIntact;
+        this.followApart(item.mark);
+      } else if (item.kind === "apart") {
+        this.apartFrom = item.replid;
       } else if (item.kind !== "commands") {
         isIntact &&= item.kind === "end";
         this.end();

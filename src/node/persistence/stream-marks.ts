@@ -1,7 +1,7 @@
 import { concat } from "../../base/bytes.ts";
 import type { StreamPoint } from "../../base/lineage.ts";
 import { AofMarks } from "../../persistence/aof-marks.ts";
-import { checkLine } from "../../persistence/check-marks.ts";
+import { apartLine, checkLine } from "../../persistence/check-marks.ts";
 import type { AofManifest } from "../../persistence/manifest.ts";
 import type { FilePoint } from "../../persistence/recovery.ts";
 import { type QuietLineage, StreamIndex } from "../../persistence/stream-index.ts";
@@ -75,6 +75,8 @@ export class StreamMarks {
         writer.append(part);
       }
     } else {
+      if (!isStream && keepsStream && !journal.stream.isReplica)
+        writer.append(apartLine(journal.stream.replicationId));
       this.markRoughly(writer, bytes.length);
       writer.append(bytes);
     }

@@ -139,6 +139,13 @@ test("after a command has failed, only a node with the last write is ahead", () 
   expect([worth.kind, worth.point]).toEqual(["behind", { ...point, offset: 699 }]);
 });
 
+test("files that are apart from the stream keep their offset and position, but do not continue", () => {
+  const position = { owner: "me", term: 2, offset: 700 };
+  const copy = { owner: "me", term: 2, heldTerm: 2 };
+  const worth = judge({ log: { ...log, position, isApart: true }, copy }, {});
+  expect([worth.kind, worth.point, worth.position]).toEqual(["recent", point, position]);
+});
+
 test("the hint to touch the folder comes only where that makes a restore", () => {
   for (const files of ["90:100,50:100,499:900", "89:2000,50:100"]) {
     const at = (folderMs) => judge({ aof: own("dd"), folder: folder(`${folderMs},${files}`) });

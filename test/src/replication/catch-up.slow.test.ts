@@ -182,6 +182,21 @@ test("a primary that cannot repeat a command of its file gives way to a replica"
   await expectEqualData();
 });
 
+test("a write that only the replicas have on disk leads to one copy after the death of all", async () => {
+  const [primary] = await whole();
+  const restartAll = async () => {
+    await Promise.all(cluster.members.map((each) => each.kill()));
+    await Promise.all(cluster.members.map((each) => each.start()));
+  };
+  await primary.must("EVAL", "redis.set_repl(redis.REPL_REPLICA) redis.call('SET', 'apart', 1)", 0);
+  await primary.must("SET", "confirmed", 1);
+  await expectEqualData();
+  await restartAll();
+  await expectEqualData();
+  expect(await cluster.callCluster("GET", "confirmed")).toBe("1");
+  await expectNoCopy(restartAll);
+});
+
 test("a replica gets all data if the primary's file has changed, or has other writes than the stream", async () => {
   const [primary, replica] = await whole();
   const spoil = {
