@@ -40,8 +40,11 @@ export function applyGates(node: BareNode, core: ReplicationCore, goodReplicas: 
   node.gates.set(Gate.NoReplicas, guarded && goodReplicas < least);
   const down = core.isReplica && !core.linkUp;
   node.gates.set(Gate.MasterDown, down && !configuration.get("replica-serve-stale-data"));
-  const isReadOnly = configuration.get("replica-read-only") || configuration.get("cluster-durable");
-  node.gates.set(Gate.ReadOnlyReplica, core.isReplica && isReadOnly);
+  node.gates.set(Gate.ReadOnlyReplica, core.isReplica && isReadOnlyAsReplica(node));
+}
+
+export function isReadOnlyAsReplica({ configuration }: BareNode): boolean {
+  return configuration.get("replica-read-only") || configuration.get("cluster-durable");
 }
 
 /** Returns the reply to ROLE. */
