@@ -36,15 +36,7 @@ const FOUR: u8 = 52;
  * Replies the entries from `ParsedId` on that the consumer has received but not acknowledged. Deleted entries have no
  * fields.
  */
-export function replyHistory(
-  database: Database,
-  stream: Stream,
-  group: Group,
-  consumer: Consumer,
-  keyAt: u32,
-  count: i64,
-): void {
-  const keyLength = Arg.length(keyAt);
+export function replyHistory(stream: Stream, group: Group, consumer: Consumer, count: i64): void {
   const gap = openReplyGap();
   let done: u32 = 0;
   let more = treeSeek(consumer.pending, ParsedId.ms, ParsedId.seq);
@@ -56,11 +48,9 @@ export function replyHistory(
     const seq = TreeCursor.low;
     if (findEntry(stream, ms, seq)) {
       if (group.timed && !canAllocate(DELIVERY_BYTES)) break;
-      if (!reserveEffect(keyLength, group, consumer.nameLength)) break;
       StreamWalk.reply();
       assignNack(group, nack, changetype<usize>(consumer), ms, seq, now);
       countDelivery(nack);
-      journalClaim(database, Arg.ptr(keyAt), keyLength, group, nack, ms, seq, 0, 0);
     } else {
       replyArray(2);
       replyId(ms, seq);

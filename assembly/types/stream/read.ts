@@ -162,7 +162,7 @@ function serveAll(database: Database): bool {
     const found = ofGroup
       ? chooseInGroup(stream, Group.at(groupIn(e)), index)
       : choose(stream, index);
-    // The XCLAIM of a delivery creates the consumer on replicas. A new consumer has no history to deliver.
+    // The XCLAIM of a delivery creates the consumer on replicas. Reading the history journals none.
     if (ofGroup && (!found || history))
       noteAttempt(database, Group.at(groupIn(e)), groupArgument + 1, index);
     if (!found) continue;
@@ -250,8 +250,7 @@ function serve(
   if (!ParsedId.increment()) ParsedId.set(0, 0);
   if (group == 0) replyEntries(stream, count);
   else {
-    if (history)
-      replyHistory(database, stream, Group.at(group), Consumer.at(consumer), index, count);
+    if (history) replyHistory(stream, Group.at(group), Consumer.at(consumer), count);
     else deliver(database, stream, Group.at(group), Consumer.at(consumer), index, count);
     DirtyCount.increment();
   }

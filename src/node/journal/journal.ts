@@ -70,7 +70,6 @@ export class Journal {
   stream = noStream;
   private file: FileReader | undefined;
   private slotReader: SlotReader | undefined;
-  private onOwnWrite: (() => void) | undefined;
   private readonly engine: Engine;
 
   constructor(
@@ -109,20 +108,8 @@ export class Journal {
     this.applyReaders();
   }
 
-  /**
-   * On a replica, calls the listener before a write of any client but the primary is passed on. To know the writer, the
-   * journal is then taken after each client, and not only once per turn.
-   */
-  watchOwnWrites(listener: (() => void) | undefined): void {
-    if (listener === this.onOwnWrite) return;
-    this.take();
-    this.onOwnWrite = listener;
-    this.applyReaders();
-  }
-
   private applyReaders(): void {
-    const readers = [this.file, this.slotReader, this.onOwnWrite];
-    const isRead = this.feedsReplicas || readers.some((reader) => reader !== undefined);
+    const isRead = this.feedsReplicas || this.file !== undefined || this.slotReader !== undefined;
     this.engine.setSetting(Setting.Journal, isRead ? 1 : 0);
   }
 
@@ -136,8 +123,7 @@ export class Journal {
     const { engine } = this;
     // The offset is known only when the commands that replicas do not get have been removed.
     const length = engine.memory.frame[Frame.JournalLength]!;
-    if (this.onOwnWrite !== undefined && length !== 0) this.pass(true, client);
-    else if (length >= Region.FlushAt || engine.scripts.hasTargets) this.take();
+    if (length >= Region.FlushAt || engine.scripts.hasTargets) this.take();
     else this.stream.onJournalWaiting();
     if (client === undefined) return;
     client.writeOffset = this.stream.writtenOffset;
@@ -164,9 +150,8 @@ export class Journal {
     if (this.engine.memory.frame[Frame.JournalLength] !== 0) this.pass(true);
   }
 
-  private pass(toFile: boolean, writer = this.clients.call.client): void {
+  private pass(toFile: boolean): void {
     const { engine } = this;
-    if (writer !== undefined && writer.kind !== "master") this.onOwnWrite?.();
     const { hasTargets } = engine.scripts;
     engine.scripts.hasTargets = false;
     const bytes = engine.journal.view();

@@ -29,7 +29,7 @@ import { replicaGateDirectives, replicationDirectives, replicationOptions } from
 import { ReplicaOutputs } from "./outputs.ts";
 import type { PrimarySocket } from "./primary-stream.ts";
 import { Restart } from "./restart.ts";
-import { applyGates, applyRole, isReadOnlyAsReplica, roleReply } from "./role.ts";
+import { applyGates, applyRole, roleReply } from "./role.ts";
 import { StreamFiles } from "./stream-files.ts";
 import { Upstream } from "./upstream.ts";
 
@@ -90,7 +90,6 @@ export class NodeReplication implements ReplicationStream {
   private readonly checkWaits = (): void =>
     this.node.clients.waits.check(this.node.clock.steadyMs());
   private readonly flushNow = (): void => this.flushReplicas();
-  private readonly onOwnWrite = (): void => this.upstream.onOwnWrite();
 
   constructor(
     private readonly node: BareNode,
@@ -483,9 +482,6 @@ export class NodeReplication implements ReplicationStream {
   private applyState(): void {
     this.node.journal.setFeedsReplicas(!this.isReplica && this.core.hasBacklog);
     applyGates(this.node, this.core, this.goodReplicas);
-    const isWritable = this.dataLoaded && this.isReplica && !isReadOnlyAsReplica(this.node);
-    const isWatched = isWritable && this.modules.appendOnly.stream.isKept;
-    this.node.journal.watchOwnWrites(isWatched ? this.onOwnWrite : undefined);
   }
 
   private watchConfiguration(): void {

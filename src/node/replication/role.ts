@@ -40,11 +40,8 @@ export function applyGates(node: BareNode, core: ReplicationCore, goodReplicas: 
   node.gates.set(Gate.NoReplicas, guarded && goodReplicas < least);
   const down = core.isReplica && !core.linkUp;
   node.gates.set(Gate.MasterDown, down && !configuration.get("replica-serve-stale-data"));
-  node.gates.set(Gate.ReadOnlyReplica, core.isReplica && isReadOnlyAsReplica(node));
-}
-
-export function isReadOnlyAsReplica({ configuration }: BareNode): boolean {
-  return configuration.get("replica-read-only") || configuration.get("cluster-durable");
+  const isReadOnly = configuration.get("replica-read-only") || configuration.get("cluster-durable");
+  node.gates.set(Gate.ReadOnlyReplica, core.isReplica && isReadOnly);
 }
 
 /** Returns the reply to ROLE. */

@@ -64,8 +64,6 @@ export class Upstream {
   private readonly sync: ReplicaSync;
   private readonly unsaved: UnsavedWrites;
   private link: Link | undefined;
-  /** A client of this replica has changed the data, and the core has not been told yet. */
-  private hasOwnWrite = false;
 
   constructor(
     private readonly node: BareNode,
@@ -135,33 +133,9 @@ export class Upstream {
     this.sync.onPromoted();
   }
 
-  /**
-   * Called when a client has changed the data of a replica in a site. Not even a restart would undo that, so the replica
-   * leaves its primary's history and asks for all data.
-   */
-  onOwnWrite(): void {
-    // DEBUG LOADAOF replays the file through a client.
-    if (this.hasOwnWrite || this.modules.appendOnly.start.loading !== undefined) return;
-    this.hasOwnWrite = true;
-    this.modules.appendOnly.marks.hasNewHistory = true;
-    // The client is in the middle of a call now.
-    this.node.execution.onTurnEnd(() => {
-      const reason = "a client has written to it ('replica-read-only no')";
-      this.modules.dispatch({ kind: "dataLost", reason });
-      this.hasOwnWrite = false;
-      // A link in its handshake may already have asked to continue.
-      if (this.modules.core().linkUp) this.abortStream(reason);
-      else this.endLink(reason);
-    });
-  }
-
-  /**
-   * False if a command of the stream has failed or may have, or if a client has written. The data then differs from what the
-   * offset says.
-   */
+  /** False if a command of the stream has failed, or may have. The data then differs from what the offset says. */
   get isSound(): boolean {
     const { link, stream } = this;
-    if (this.hasOwnWrite) return false;
     return link?.isBroken !== true && !(stream.hasUnreported && stream.unreportedErrors.length > 0);
   }
 

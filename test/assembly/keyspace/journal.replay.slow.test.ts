@@ -77,7 +77,6 @@ const delivery = ["XADD s 1 f v", "XGROUP CREATE s g 0", "XREADGROUP GROUP g c S
 
 test.each([
   ["XREADGROUP", delivery],
-  ["a second delivery", [...delivery, "XREADGROUP GROUP g c STREAMS s 0"]],
   ["HSETEX with a time that has passed", ["HSETEX h PXAT 1 FIELDS 1 f v"]],
   ["BITOP DIFF into a missing source", ["SET b x", "BITOP DIFF a b a"]],
   ["XSETID below a deleted entry", ["XADD s 5 f v", "XDEL s 5", "XSETID s 2"]],

@@ -69,36 +69,3 @@ test("the writes of a primary whose log was switched off survive an orderly stop
   await expectEqualData();
   expect(await cluster.callCluster("GET", "count")).toBe("50");
 });
-
-test("a replica gets all data after a write of its own client, also if it is killed at once", async () => {
-  const [primary, replica] = await settled();
-  await primary.must("SET", "kept", 1);
-  await replica.must("CONFIG", "SET", "replica-read-only", "no");
-  const copies = async () => (await primary.fields("stats")).get("sync_full");
-  const before = await copies();
-  // Reads between the primary's writes are no reason for a copy.
-  for (let count = 0; count < 100; count++)
-    await Promise.all([primary.must("INCR", "n"), replica.must(count % 2 ? "DBSIZE" : "ROLE")]);
-  await settled();
-  expect(await copies()).toBe(before);
-
-  const client = await replica.running.connect();
-  await client.pipeline([["FLUSHALL"], ["ROLE"]]);
-  await expectEqualData();
-  await replica.must("EVAL", "redis.call('FLUSHDB')", 0);
-  await replica.kill();
-  await replica.start();
-  await expectEqualData();
-
-  await replica.must("CONFIG", "SET", "replica-read-only", "no");
-  await replica.must(
-    "FUNCTION",
-    "LOAD",
-    "#!lua name=own\nredis.register_function('f', function() end)",
-  );
-  await expectEqualData();
-  expect(await replica.must("FUNCTION", "LIST")).toEqual([]);
-  await replica.must("FLUSHALL");
-  await expectEqualData();
-  expect(await cluster.callCluster("GET", "kept")).toBe("1");
-});

@@ -61,7 +61,8 @@ export function groupCommand(prng: Prng): string {
     `XGROUP SETID s ${group} ${id}`,
     `XGROUP ${prng.pick(["CREATECONSUMER", "DELCONSUMER"])} s ${consumer}`,
     `XREADGROUP GROUP ${consumer} ${prng.pick(["COUNT 2", "NOACK", "CLAIM 900"])} STREAMS s >`,
-    `XREADGROUP GROUP ${consumer} STREAMS s ${prng.pick(["0", ">"])}`,
+    // As in Redis, reading pending entries again changes their times and counts only on the primary.
+    `XREADGROUP GROUP ${consumer} STREAMS s >`,
     `XCLAIM s ${consumer} 0 ${id} ${prng.pick(["FORCE", "IDLE 50", "LASTID 1-5"])}`,
     `XAUTOCLAIM s ${consumer} 900 0 COUNT 2`,
     `XNACK s ${group} ${prng.pick(["SILENT", "FAIL", "FATAL"])} IDS 1 ${id} FORCE`,
