@@ -165,7 +165,7 @@ export abstract class Member {
     this.running.process.kill("SIGCONT");
   }
 
-  private dropConnection(): void {
+  dropConnection(): void {
     this.client?.close();
     this.client = undefined;
   }

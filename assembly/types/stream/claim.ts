@@ -15,7 +15,7 @@ import {
 } from "../../base/frame";
 import { canAllocate } from "../../base/memory";
 import { Database } from "../../keyspace/database";
-import { isReplayed } from "../../keyspace/import-mode";
+import { isFromPrimary, isReplayed } from "../../keyspace/import-mode";
 import { Journal } from "../../keyspace/journal";
 import { currentDatabase, lookupRead } from "../../keyspace/keyspace";
 import { beforeQuietWrite, beforeQuietWriteTo } from "../../keyspace/watch";
@@ -62,6 +62,8 @@ let minIdle: i64 = 0;
 let force: bool = false;
 /** Whether the entry need not exist: see `writeForce` in rewrite/stream.ts. */
 let forcesMissing: bool = false;
+/** The journal gets the command as it is. A replica may have another time and count for the delivery than its primary. */
+let isVerbatim: bool = false;
 let justId: bool = false;
 let retryCount: i64 = -1;
 let deliveredAt: i64 = -1;
@@ -125,6 +127,7 @@ export function xClaim(): void {
   if (!parseClaim(end)) return;
   // A rewrite has one command for each entry.
   if (end != 6) forcesMissing = false;
+  isVerbatim = forcesMissing || (end == 6 && isFromPrimary());
   const database = currentDatabase();
   beforeQuietWriteTo(database, slot, Arg.ptr(1), Arg.length(1));
   let moved = idBelow(group.lastMs, group.lastSeq, lastMs, lastSeq);
@@ -187,7 +190,8 @@ function claim(
   if (!reserveEffect(length, group, names) || !canAllocate(DELIVERY_BYTES)) return Claim.Skipped;
   if (!forcesMissing && !findEntry(stream, ms, seq)) {
     if (known == 0) return Claim.Skipped;
-    if (owner == 0) journalAck(database, group, ms, seq);
+    if (isVerbatim) Journal.verbatim(database.index);
+    else if (owner == 0) journalAck(database, group, ms, seq);
     else journalClaim(database, key, length, group, Nack.at(known), ms, seq, idPtr, idLength);
     DirtyCount.increment();
     removeNack(group, ms, seq);
@@ -205,7 +209,7 @@ function claim(
   else if (!justId) countDelivery(nack);
   if (justId) replyId(ms, seq);
   else StreamWalk.reply();
-  if (forcesMissing) Journal.verbatim(database.index);
+  if (isVerbatim) Journal.verbatim(database.index);
   else journalClaim(database, key, length, group, nack, ms, seq, idPtr, idLength);
   DirtyCount.increment();
   return Claim.Moved;
@@ -264,6 +268,7 @@ export function xAutoClaim(): void {
   }
   force = false;
   forcesMissing = false;
+  isVerbatim = false;
   retryCount = -1;
   deliveredAt = now;
   const database = currentDatabase();

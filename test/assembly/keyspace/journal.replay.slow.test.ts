@@ -80,6 +80,10 @@ test.each([
   ["HSETEX with a time that has passed", ["HSETEX h PXAT 1 FIELDS 1 f v"]],
   ["BITOP DIFF into a missing source", ["SET b x", "BITOP DIFF a b a"]],
   ["XSETID below a deleted entry", ["XADD s 5 f v", "XDEL s 5", "XSETID s 2"]],
+  [
+    "the claim of a deleted entry that was read twice",
+    [...delivery, "XREADGROUP GROUP g c STREAMS s 0", "XDEL s 1", "XCLAIM s g c 0 1"],
+  ],
   ["an empty history", [...delivery, "XREADGROUP GROUP g new STREAMS s 0"]],
   [
     "FLUSHALL",
@@ -141,6 +145,7 @@ test.each([
       journaled.add(`${words[0]}|${words[1]}`.toLowerCase());
     };
 
+    for (const command of [...delivery, "XACK s g 1"]) run(command.split(" "));
     run(["SET", "lock", "mine"]);
     run(["DELIFEQ", "lock", "mine"]);
     run(["BF.RESERVE", "filter", "0.01", "10"]);

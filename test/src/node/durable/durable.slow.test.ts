@@ -354,6 +354,8 @@ describe("a shard that was switched while it ran", () => {
   });
 
   test.each(["FORCE", "TAKEOVER"])("%s succeeds while the primary serves reads", async (how) => {
+    // A primary that steps down may close a connection that has used data, so the test watches on new ones.
+    for (const member of shard.cluster.runningMembers) member.dropConnection();
     for (let round = 0; round < 3; round++) {
       const primary = await untilWhole(shard.cluster);
       const readers = Array.from({ length: 4 }, async () => {
