@@ -273,7 +273,7 @@ describe("a shard that was switched while it ran", () => {
 
   test("a planned failover answers every read, or redirects it", async () => {
     for (let round = 0; round < 3; round++) {
-      const primary = await untilWhole(shard.cluster);
+      const primary = await untilSettled();
       const readers = [["PING"], ["WATCH", "count"], ["BLPOP", "none", "0.001"]].map(
         async (first) => {
           const client = await primary.running.connect();
@@ -352,6 +352,20 @@ describe("a shard that was switched while it ran", () => {
       for (const member of others(primary)) member.resume();
     }
   });
+
+  /** Returns the primary once all nodes have its term and suspect nobody. Nodes that were frozen may hold an election first. */
+  async function untilSettled() {
+    const { runningMembers } = shard.cluster;
+    await until(async () => {
+      const { term } = await factsOf(await untilWhole(shard.cluster));
+      for (const member of runningMembers) {
+        const nodes = String(await member.must("CLUSTER", "NODES"));
+        if (/fail|disconnected/.test(nodes) || (await factsOf(member)).term !== term) return false;
+      }
+      return true;
+    });
+    return untilWhole(shard.cluster);
+  }
 
   test.each(["FORCE", "TAKEOVER"])("%s succeeds while the primary serves reads", async (how) => {
     // A primary that steps down may close a connection that has used data, so the test watches on new ones.
