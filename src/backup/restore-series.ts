@@ -62,7 +62,7 @@ export class SeriesRuleCheck {
     }
   }
 
-  /** Returns those of the named rules that do not run, once the keys are restored. */
+  /** Call this after the restore. Returns the rules that `warn` has named and that have really stopped. */
   async stopped(shards: readonly Shard[]): Promise<SeriesRule[]> {
     if (this.endangered.length === 0) return [];
     const running = await this.running(shards);

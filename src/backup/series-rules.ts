@@ -1,7 +1,7 @@
 /** Reads and reports the compaction rules of time series, for the tools that bring keys to other servers. */
 import { quote } from "../config/quoting.ts";
 import type { ManagedNode } from "../remote/managed-node.ts";
-import type { Reply } from "../resp/reply.ts";
+import { fieldsOf } from "../resp/reply.ts";
 import { isForbidden, nextReply } from "./shards.ts";
 
 /** Keys have one character for each byte. */
@@ -53,15 +53,12 @@ export async function runningRules(
     for (const key of batch) {
       const info = await nextReply(node);
       if (isForbidden(info)) isAllowed = false;
-      const source = fieldOf(info, "sourceKey")?.text;
+      const fields = fieldsOf(info);
+      const source = fields.get("sourceKey")?.text;
       if (source) rules.push({ database, source, destination: key });
-      for (const { items } of fieldOf(info, "rules")?.items ?? [])
+      for (const { items } of fields.get("rules")?.items ?? [])
         rules.push({ database, source: key, destination: items[0]?.text ?? "" });
     }
   }
   return isAllowed ? rules : undefined;
-}
-
-function fieldOf({ items }: Reply, name: string): Reply | undefined {
-  return items.find((_, at) => at % 2 === 1 && items[at - 1]?.text === name);
 }

@@ -12,7 +12,7 @@ const typeNames = [
 const keysPerStep = "1000";
 /** The pause after a pass grows with its steps, so that a large keyspace costs the site no larger share of its time. */
 const pauseMsPerStep = 100;
-/** Of the keys that may be in a loop, and of the prefixes of other sites. */
+/** A search remembers at most this many keys that may be in a loop, and this many prefixes of other sites. */
 const namesMax = 100_000;
 
 export interface DiscoveryOptions {

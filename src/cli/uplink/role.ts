@@ -1,7 +1,7 @@
 /** Asks a server of the site whether it is a primary, a replica or a sentinel. */
 import type { Address } from "../../base/address.ts";
 import { infoReplicas, infoText } from "../../resp/info-fields.ts";
-import type { Reply } from "../../resp/reply.ts";
+import { fieldsOf, type Reply } from "../../resp/reply.ts";
 import type { Connection } from "./connection.ts";
 import { isTemporary } from "./servers.ts";
 
@@ -29,8 +29,8 @@ export async function askHello(
   connection: Connection,
   field: "mode" | "role",
 ): Promise<string | undefined> {
-  const items = (await connection.call(["HELLO"]))?.items ?? [];
-  return items.find((_, at) => at % 2 === 1 && items[at - 1]?.text === field)?.text;
+  const reply = await connection.call(["HELLO"]);
+  return reply && fieldsOf(reply).get(field)?.text;
 }
 
 function addressIn([host, port]: readonly Reply[]): Address {

@@ -11,7 +11,7 @@ import type { Line } from "./line.ts";
 import type { Peer } from "./peer.ts";
 import type { Servers } from "./servers.ts";
 
-/** Of a usual question. Those that are under way take as much of the line as one batch. */
+/** The size of a usual question. All unanswered questions together may take as many bytes as one batch. */
 export const questionBytes = 256;
 const beatsPerPolicy = 30;
 const dayMs = 86_400_000;

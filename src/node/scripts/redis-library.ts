@@ -2,6 +2,7 @@
 
 import { JournalTarget } from "../../../assembly/abi.ts";
 import { LuaWord } from "../../../assembly/lua-abi.ts";
+import { sha1 } from "../../base/sha1.ts";
 import { versionNumber } from "../../base/version.ts";
 import { type LuaState, LuaType } from "../../lua/api.ts";
 import type { LuaLibrary } from "../../lua/library.ts";
@@ -173,9 +174,4 @@ export function logFunction(
       return 0;
     },
   };
-}
-
-/** Returns the SHA-1 of the bytes, in hexadecimal digits. */
-export function sha1(bytes: Uint8Array): string {
-  return Bun.SHA1.hash(bytes, "hex");
 }
