@@ -27,7 +27,13 @@ test("a source that wakes up after the hand-over redirects the write that has wa
     await elapse(1000);
     await source.must("DEBUG", "DROP-CLUSTER-PACKET-FILTER", -1);
     target.resume();
-    expect(String(await reply.finally(() => writer.close()))).toContain("MOVED");
+    const refusal = String(await reply.finally(() => writer.close()));
+    // If a ping was unanswered when the source stopped, it rightly takes the stopped target for failed for a while.
+    expect(refusal).toMatch(source.log.includes("as failing") ? /MOVED|CLUSTERDOWN/ : /MOVED/);
+    await until(
+      async () => String(await source.call("SET", "b", "late")).includes("MOVED"),
+      60_000,
+    );
   } finally {
     await handOver.stop();
   }
