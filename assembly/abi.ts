@@ -571,7 +571,13 @@ export enum SnapshotForm {
   Rdb = 0,
   /** Commands that create the data set, in RESP. */
   Commands = 1,
+  /** Hashes by which nodes compare their data (`assembly/digest/digest.ts`). */
+  Digest = 2,
 }
+
+export const DIGEST_BUCKETS = 4096;
+/** A digest lists only this many bytes of a key's name. */
+export const DIGEST_KEY_BYTES_MAX = 128;
 
 /** Whose formats are written where Redis and Valkey differ. */
 export enum Family {

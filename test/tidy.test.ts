@@ -67,7 +67,7 @@ const ENGINE_ORDER: readonly (readonly string[])[] = [
   ["base"],
   ["protocol"],
   ["structures"],
-  ["command-table", "keyspace", "rdb", "rewrite", "snapshot"],
+  ["command-table", "digest", "keyspace", "rdb", "rewrite", "snapshot"],
   ["types"],
   ["execution"],
   ["host-calls"],

@@ -1,5 +1,6 @@
-/** The two forms of a snapshot: an RDB file, or the commands that create the data set. */
+/** The forms of a snapshot: an RDB file, the commands that create the data set, or a digest. */
 import { Family, SnapshotForm } from "../abi";
+import { DigestForm } from "../digest/digest";
 import { Entry } from "../keyspace/entry";
 import { LaterValues } from "../rdb/later-values";
 import { SaveCursor } from "../rdb/save-cursor";
@@ -16,10 +17,15 @@ export class RecordForm {
     return RecordForm.current == SnapshotForm.Rdb;
   }
 
+  @inline static get isDigest(): bool {
+    return RecordForm.current == SnapshotForm.Digest;
+  }
+
   /** Selects the database if it is not the selected one. Returns its number. */
   static select(saved: SavedDatabase, before: i32): i32 {
     if (RecordForm.isRdb) return writeSelect(saved, before);
-    if (before != <i32>saved.index) {
+    if (RecordForm.isDigest) DigestForm.database = saved.index;
+    else if (before != <i32>saved.index) {
       CommandWriter.begin("SELECT");
       CommandWriter.int(saved.index);
       CommandWriter.end();
@@ -29,6 +35,10 @@ export class RecordForm {
 
   /** Writes a whole entry. */
   static write(e: usize): void {
+    if (RecordForm.isDigest) {
+      DigestForm.addEntry(e);
+      return;
+    }
     LaterValues.count(e);
     if (RecordForm.isRdb) writeRecord(e);
     else rewriteEntry(e);
@@ -36,13 +46,15 @@ export class RecordForm {
 
   /** Begins an entry that `continueWriting` writes in steps. */
   static begin(e: usize, cursor: SaveCursor): void {
-    LaterValues.count(e);
+    if (RecordForm.isDigest) DigestForm.beginBig();
+    else LaterValues.count(e);
     if (RecordForm.isRdb) writeHeader(e);
     cursor.begin(Entry.type(e), Entry.encoding(e), Entry.pointer(e));
   }
 
   /** Returns whether the entry is written completely. */
   static continueWriting(e: usize, cursor: SaveCursor): bool {
+    if (RecordForm.isDigest) return DigestForm.continueBig(e, cursor);
     return RecordForm.isRdb ? writeSome(cursor) : rewriteSome(e, cursor);
   }
 }

@@ -57,7 +57,7 @@ export class SnapshotRecords {
 
   static begin(): void {
     SnapshotRecords.count = 0;
-    LaterValues.forget();
+    if (!RecordForm.isDigest) LaterValues.forget();
     selected = -1;
     sideSelected = -1;
   }

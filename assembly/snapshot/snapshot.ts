@@ -1,6 +1,6 @@
 /**
  * A snapshot without fork: it saves the whole data set in its state at `snapshotBegin`, in slices between event loop
- * iterations (turns). The result is an RDB file, or the commands that create the data set (`form.ts`).
+ * iterations (turns). The result is an RDB file, the commands that create the data set, or a digest (`form.ts`).
  *
  * At the start, every slot that has keys is marked. `snapshotNext` walks through these slots key by key, and through
  * big values element by element (`records.ts`). `snapshot-marks.ts` records what is saved. An entry that is not saved
@@ -19,6 +19,8 @@ import { Family, Frame, Interest, SnapshotForm, ValueType } from "../abi";
 import { Arg, argc, publishFrame, Settings, setFrame, setNow, setOwnGate } from "../base/frame";
 import { canAllocate } from "../base/memory";
 import { TimeSlice } from "../base/time-slices";
+import { DigestForm } from "../digest/digest";
+import { Digest } from "../digest/hash";
 import { Database, SLOT_COUNT } from "../keyspace/database";
 import { Entry } from "../keyspace/entry";
 import { keepFlushedDatabases, onDatabaseFreedEarly } from "../keyspace/flush";
@@ -69,6 +71,7 @@ let elementsLeft: u32 = 0;
 let rowEnd: usize = 0;
 /** The number of snapshots since the last complete one that have left marks on entries. */
 let leftMarks: u32 = 0;
+let coversAllSlots: bool = false;
 
 const cells: usize = memory.data(SCAN_MAX * 4, 16);
 
@@ -89,6 +92,7 @@ export function snapshotBegin(
   if (!canAllocate(SavedDatabases.bytes() + <usize>headerLength)) return 0;
   setNow(<i64>nowMs);
   SavedDatabases.begin(slots);
+  coversAllSlots = slots == 0;
   running = true;
   failed = false;
   finished = false;
@@ -106,7 +110,8 @@ export function snapshotBegin(
   SnapshotRecords.begin();
   SnapshotOutput.begin();
   RdbWriter.begin(SnapshotOutput.main);
-  RdbWriter.bytes(header, headerLength);
+  if (RecordForm.isDigest) DigestForm.begin(header);
+  else RdbWriter.bytes(header, headerLength);
   // Without its beginning, the file would not be valid.
   if (RdbWriter.failed) fail();
   keepFlushedDatabases(true);
@@ -136,12 +141,18 @@ export function snapshotNextUrgent(budget: u32): i32 {
 function produce(budget: u32, until: usize): i32 {
   elementsLeft = max<u32>(budget / BYTES_PER_ELEMENT, 1);
   rowEnd = until + <usize>budget * ROW_BUDGETS;
-  while (!failed && !finished && elementsLeft > 0 && SnapshotOutput.waiting < until) {
+  Digest.hashedBytes = 0;
+  while (!failed && !finished && elementsLeft > 0 && spentBytes() < until) {
     if (!step(until)) break;
   }
   snapshotShowOutput();
   if (failed) return -1;
   return finished ? 0 : 1;
+}
+
+/** Returns the bytes that count against the budget. */
+function spentBytes(): usize {
+  return SnapshotOutput.waiting + Digest.hashedBytes;
 }
 
 /** Returns false when the host must take the waiting bytes before the snapshot can continue. */
@@ -209,7 +220,7 @@ function saveKeys(saved: SavedDatabase, database: Database): void {
     if (mark != 0) Entry.setMark(e, 0);
     if (mark == SnapshotMarks.mark) continue;
     SnapshotRecords.add(saved, e);
-    if (SnapshotOutput.waiting < rowEnd || i + 1 == count) continue;
+    if (spentBytes() < rowEnd || i + 1 == count) continue;
     markSaved(i + 1);
     if (!SnapshotRecords.close(false)) fail();
     return;
@@ -234,9 +245,12 @@ function finish(): void {
   finished = true;
   if (RecordForm.current == SnapshotForm.Commands) return;
   RdbWriter.begin(SnapshotOutput.main);
-  RdbWriter.byte(Opcode.Eof);
-  if (!RdbWriter.failed) SnapshotOutput.end();
-  RdbWriter.u64(Settings.isOn(Setting.RdbChecksum) ? SnapshotOutput.checksum : 0);
+  if (RecordForm.isDigest) DigestForm.end();
+  else {
+    RdbWriter.byte(Opcode.Eof);
+    if (!RdbWriter.failed) SnapshotOutput.end();
+    RdbWriter.u64(Settings.isOn(Setting.RdbChecksum) ? SnapshotOutput.checksum : 0);
+  }
   if (RdbWriter.failed) fail();
 }
 
@@ -347,9 +361,10 @@ export function snapshotEnd(): void {
   SnapshotRecords.drop();
   SnapshotOutput.drop();
   SavedDatabases.end();
-  // A complete walk has removed all marks, including old ones.
-  if (finished && !failed) leftMarks = 0;
-  else if (SnapshotMarks.marked) leftMarks++;
+  // A complete walk has removed its own marks. It has removed older ones only in the slots that it has covered.
+  const isComplete = finished && !failed;
+  if (isComplete && coversAllSlots) leftMarks = 0;
+  else if (!isComplete && SnapshotMarks.marked) leftMarks++;
   SnapshotMarks.mark = 0;
   SnapshotMarks.database = 0;
   setOwnGate(Gate.Saving, false);

@@ -3,6 +3,7 @@ import { describe, expect, test } from "bun:test";
 import { Encoding, LoadStatus, SnapshotForm, ValueType } from "../../assembly/abi.ts";
 import { Setting } from "../../assembly/settings.ts";
 import type { KeyFacts } from "../../src/engine/key-facts.ts";
+import { shortDigestOf } from "../support/engine/digest.ts";
 import { type Reply, Session, sound, startEngines } from "../support/engine/harness.ts";
 import { loadAll, NOW, snapshotOf, takeSnapshotBytes } from "../support/engine/rdb.ts";
 
@@ -84,7 +85,9 @@ for (const instance of await startEngines()) {
         ]);
 
         const digest = engine.debug.digest();
+        const compared = shortDigestOf(engine);
         const expectSame = (after: string): void => {
+          expect(shortDigestOf(engine), after).toBe(compared);
           expect([after, engine.debug.digest(), sound(instance)]).toEqual([after, digest, true]);
         };
         call("COPY", "k", "copy");

@@ -2,7 +2,7 @@
  * Estimates the cardinality from the number of registers with each value. Algorithm: Otmar Ertl, "New cardinality
  * estimation algorithms for HyperLogLog sketches" (arXiv:1702.01284).
  */
-import { addCount, countValues, mergeDense } from "./dense";
+
 import {
   COUNTED_BITS,
   DENSE_BYTES,
@@ -12,7 +12,8 @@ import {
   REGISTER_COUNT,
   registerBytes,
   SparseRun,
-} from "./format";
+} from "../../structures/hyperloglog";
+import { addCount, countValues, mergeDense } from "./dense";
 
 /** Number of registers with each value. */
 const histogram: usize = memory.data(64 * 4, 16);

@@ -20,8 +20,6 @@ import {
   replyOutOfMemory,
   replySimple,
 } from "../../protocol/reply";
-import { DirtyCount } from "../dirty";
-import { cardinalityOfBytes } from "./count";
 import {
   denseGet,
   densePut,
@@ -33,7 +31,9 @@ import {
   REGISTER_MAX,
   registerBytes,
   SparseRun,
-} from "./format";
+} from "../../structures/hyperloglog";
+import { DirtyCount } from "../dirty";
+import { cardinalityOfBytes } from "./count";
 import { replyCorrupt, Sketch, viewSketch } from "./sketch";
 
 export function pfDebug(): void {

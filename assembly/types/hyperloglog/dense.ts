@@ -2,7 +2,12 @@
  * Loops over all registers: between the dense format, with 6 bits per register, and a row of one byte per register.
  * As in `base/vector.ts`, each has a scalar twin with the same result.
  */
-import { DENSE_BYTES, HEADER_BYTES, REGISTER_COUNT, REGISTER_MAX } from "./format";
+import {
+  DENSE_BYTES,
+  HEADER_BYTES,
+  REGISTER_COUNT,
+  REGISTER_MAX,
+} from "../../structures/hyperloglog";
 
 /**
  * Shuffles and masks. The runtime's compiler would build a constant vector anew in each pass of a loop, but keeps a

@@ -13,10 +13,6 @@ import {
 import { notify } from "../../keyspace/notify";
 import { makeRaw, StringView, viewString } from "../../keyspace/string-value";
 import { replyInt, replyOk, replyOutOfMemory } from "../../protocol/reply";
-import { DirtyCount } from "../dirty";
-import { cardinalityOf, cardinalityOfBytes } from "./count";
-import { pfDebug, pfSelfTest } from "./debug";
-import { mergeDense, raiseDense } from "./dense";
 import {
   CARDINALITY_AT,
   DENSE_BYTES,
@@ -29,7 +25,11 @@ import {
   SPARE_BYTES,
   STALE,
   STALE_AT,
-} from "./format";
+} from "../../structures/hyperloglog";
+import { DirtyCount } from "../dirty";
+import { cardinalityOf, cardinalityOfBytes } from "./count";
+import { pfDebug, pfSelfTest } from "./debug";
+import { mergeDense, raiseDense } from "./dense";
 import { replyCorrupt, Sketch, viewSketch } from "./sketch";
 import { Change, mergeSparse } from "./sparse";
 

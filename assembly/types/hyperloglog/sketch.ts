@@ -11,7 +11,6 @@ import {
   viewString,
 } from "../../keyspace/string-value";
 import { replyError } from "../../protocol/reply";
-import { writeDense } from "./dense";
 import {
   DENSE_BYTES,
   denseGet,
@@ -24,7 +23,8 @@ import {
   SPARE_BYTES,
   STALE,
   STALE_AT,
-} from "./format";
+} from "../../structures/hyperloglog";
+import { writeDense } from "./dense";
 import { Change, checkSparsePut, denseOf, sparsePut } from "./sparse";
 
 /** An empty value has one run of 16 384 zeros. */

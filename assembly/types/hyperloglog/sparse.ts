@@ -13,7 +13,7 @@ import {
   REGISTER_COUNT,
   SPARE_BYTES,
   SparseRun,
-} from "./format";
+} from "../../structures/hyperloglog";
 
 /** Maximum number of registers in a short run of zeros, and in a run of other values. */
 const SHORT_ZEROS_MAX: i32 = 64;

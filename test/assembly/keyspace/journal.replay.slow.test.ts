@@ -8,6 +8,7 @@ import { genericCommands, stringCommands } from "../../compat/differential/comma
 import { followedBy } from "../../compat/differential/later/dialects.ts";
 import { families } from "../../compat/differential/types.ts";
 import { Values } from "../../compat/differential/values.ts";
+import { shortDigestOf } from "../../support/engine/digest.ts";
 import { encode, Session, setVersionBack, startEngines } from "../../support/engine/harness.ts";
 import {
   documentCommand,
@@ -60,6 +61,7 @@ async function startPair(skewMs: number) {
     },
     expectSameData(after: string): void {
       reader.nowMs = primary.nowMs;
+      expect(shortDigestOf(target.engine), after).toBe(shortDigestOf(source.engine));
       // Samples that are out of retention and not held are freed lazily. TS.ALTER frees them at once.
       for (const key of seriesKeys)
         if (reader.call("DUMP", key) !== primary.call("DUMP", key))

@@ -16,7 +16,7 @@
  * Clients can SET any bytes under a key. So a sparse value may end in the middle of a run, or cover too few or too many
  * registers.
  */
-import { murmur64 } from "../../base/murmur";
+import { murmur64 } from "../base/murmur";
 
 export enum Layout {
   Dense = 0,

@@ -1,0 +1,22 @@
+import { SnapshotForm } from "../../../assembly/abi.ts";
+import { DigestCollector, digestHeader } from "../../../src/replication/comparison/digest.ts";
+import { takeSnapshotBytes } from "./rdb.ts";
+
+/** Returns the digest with which nodes compare their data. `between` runs after each step. */
+export function digestOf(
+  engine,
+  { timeMs = 0, listed = [], budget = 65_536, slots, between } = {},
+) {
+  const collector = new DigestCollector();
+  engine.snapshot.begin(digestHeader(timeMs, listed), timeMs, SnapshotForm.Digest, slots);
+  for (let more = true; more; ) {
+    more = engine.snapshot.next(budget);
+    collector.add(takeSnapshotBytes(engine));
+    if (more) between?.();
+  }
+  if (engine.snapshot.failed) throw new Error("the digest has failed");
+  engine.snapshot.end();
+  return collector.end("");
+}
+
+export const shortDigestOf = (engine, options) => Bun.hash(digestOf(engine, options).sums);
