@@ -22,6 +22,7 @@ const tools: Readonly<Record<(typeof toolNames)[number], Subcommand>> = {
   durable: async (words) => (await import("./cli/up/durable.ts")).durable(words),
   leave: async (words) => (await import("./cli/up/leave.ts")).leave(words),
   config: async (words) => (await import("./cli/up/config.ts")).config(words),
+  verify: async (words) => (await import("./cli/verify/verify.ts")).verify(words),
   backup: async (words) => (await import("./cli/backup/backup.ts")).backup(words),
   restore: async (words) => (await import("./cli/backup/restore.ts")).restore(words),
   uplink: async (words) => (await import("./cli/uplink/uplink.ts")).uplink(words),

@@ -8,6 +8,7 @@ export const ownDirectives: ReadonlySet<string> = new Set([
   "cluster-failover-on-shutdown",
   "cluster-internal-networks",
   "cluster-keeper-paused",
+  "cluster-compare-data",
   "cluster-durable",
   "cluster-durable-stale-reads",
   "cluster-plain-port",

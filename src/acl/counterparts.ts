@@ -5,5 +5,6 @@
 export const counterparts: ReadonlyMap<string, string> = new Map([
   ["cluster|flushslot", "flushall"],
   ["trimslots", "flushall"],
+  ["cluster|verify", "cluster|reset"],
   ["clusterscan", "scan"],
 ]);

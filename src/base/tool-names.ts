@@ -11,6 +11,7 @@ export const toolNames = [
   "secret",
   "cli",
   "cluster",
+  "verify",
   "backup",
   "restore",
   "uplink",

@@ -488,6 +488,7 @@ export class Box {
       advice: this.advice,
       protection: [
         ...protectionLines(this.start.options, keeper.record),
+        `Copies           ${keeper.lastComparison()}`,
         ...this.backups.lines,
         ...this.uplink.lines,
         ...keeper.hiddenSamples().map((text) => `Hidden samples   ${text}`),

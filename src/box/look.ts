@@ -4,6 +4,7 @@ import type { OwnNode } from "../keeper/report.ts";
 import type { Site } from "../keeper/site.ts";
 import { CallFailure } from "../remote/call-failure.ts";
 import { RespClient } from "../remote/resp-client.ts";
+import { comparisonReport, comparisonWarning, readComparison } from "../resp/comparison-info.ts";
 import { type DurableFacts, readDurableFacts } from "../resp/durable-info.ts";
 import { hiddenSamplesText } from "../resp/hidden-info.ts";
 import { infoKeyCount, infoNumber, infoText } from "../resp/info-fields.ts";
@@ -30,6 +31,7 @@ const SECTIONS = [
   "persistence",
   "replication",
   "cluster",
+  "verification",
   "retention",
   "keyspace",
 ];
@@ -40,6 +42,7 @@ export function ownNodeOf(port: number, info: string, nodes: string, jobs: Reply
   const own = view.find(({ flags }) => flags.includes("myself"));
   const primary = view.find(({ id }) => id === own?.primaryId);
   const durable = readDurableFacts(info);
+  const comparison = own?.isPrimary ? readComparison(info) : undefined;
   return {
     port,
     view,
@@ -57,7 +60,8 @@ export function ownNodeOf(port: number, info: string, nodes: string, jobs: Reply
     isPaused: infoNumber(info, "cluster_keeper_paused") === 1,
     offset: infoNumber(info, "master_repl_offset"),
     isTransferring: infoNumber(info, "master_sync_in_progress") === 1,
-    warning: warningOf(info, durable),
+    warning: comparisonWarning(comparison) ?? warningOf(info, durable),
+    comparison: comparison && comparisonReport(comparison),
     hiddenSamples: hiddenSamplesText(info),
     site: readSiteFacts(info),
     durable,

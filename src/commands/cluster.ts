@@ -371,6 +371,15 @@ export const clusterCommands = family({ group: "cluster", categories: "", host: 
         deprecated: ["7.0.0", "`CLUSTER SHARDS`"],
         history: ["4.0.0: Node IDs.", "7.0.0: Further addresses of each node."],
       },
+      {
+        name: "verify",
+        arity: -3,
+        flags: "admin noscript stale no_multi",
+        since: "255.255.255",
+        complexity: "O(1)",
+        summary: "Runs a step of atoll verify",
+        syntax: "step(DATA | KEYS | COPY) [master-id]",
+      },
       helpRow("5.0.0"),
     ],
     help: `
@@ -428,6 +437,9 @@ SLOT-STATS (SLOTSRANGE <start> <end>|ORDERBY KEY-COUNT [LIMIT <limit>] [ASC|DESC
     Return the number of keys in each slot.
 KEEPER (FORMING|WORKING|WAITING|PAUSED|HEALTHY|IDLE) <text> [<name> <value> ...]
     Internal command by which a box tells its node the keeper's next step. INFO shows it.
+VERIFY (DATA|KEYS|COPY <master-id>)
+    Begin to compare the data with the replicas, return some keys that differed,
+    or make this replica fetch all data again. INFO VERIFICATION shows the result.
 MYID
     Return the node id.
 NODES

@@ -328,10 +328,13 @@ export class Engine {
 
   /** True if no database has keys. */
   get isEmpty(): boolean {
-    for (let index = 0; index < this.databaseCount; index++) {
-      if (this.keyCount(index) > 0) return false;
-    }
-    return true;
+    return this.totalKeyCount === 0;
+  }
+
+  get totalKeyCount(): number {
+    let count = 0;
+    for (let index = 0; index < this.databaseCount; index++) count += this.keyCount(index);
+    return count;
   }
 
   keyCount(database: number): number {

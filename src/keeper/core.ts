@@ -10,6 +10,7 @@
  */
 
 import { assert } from "../base/assert.ts";
+import { comparisonText } from "../resp/comparison-info.ts";
 import type { Health } from "../resp/keeper-info.ts";
 import type { SiteOrders } from "../resp/site-orders.ts";
 import { BackupSchedule } from "./backups.ts";
@@ -347,6 +348,16 @@ export class Keeper {
   /** For so long, a refusal to give up a box may end by itself. */
   get settlesInMs(): number {
     return this.judge.settlesInMs;
+  }
+
+  /** Says when the copies were last compared. */
+  lastComparison(): string {
+    const owners = this.survey?.owners ?? [];
+    const replicas = this.survey?.nodes.filter(({ primaryId }) => primaryId !== undefined) ?? [];
+    return comparisonText(
+      owners.map(({ comparison }) => comparison),
+      owners.length + replicas.length,
+    );
   }
 
   /** Returns a sentence for each primary of the site that has hidden samples. */

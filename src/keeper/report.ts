@@ -4,6 +4,7 @@
  */
 
 import { SLOT_COUNT } from "../base/hash-slot.ts";
+import type { ComparisonReport } from "../resp/comparison-info.ts";
 import type { DurableFacts } from "../resp/durable-info.ts";
 import type { Health } from "../resp/keeper-info.ts";
 import { type NodeLine, type SlotRange, slotSignature } from "../resp/node-lines.ts";
@@ -77,6 +78,8 @@ export interface NodeFigures {
   readonly warning?: string | undefined;
   /** A clause about hidden samples of time series. They may be hidden on purpose, so the verdict ignores them. */
   readonly hiddenSamples?: string | undefined;
+  /** Only a primary has it, since release 0.4.0. */
+  readonly comparison?: ComparisonReport | undefined;
   /** Undefined for a node of release 0.1.0. */
   readonly site?: SiteFacts | undefined;
   /** Undefined for a node without the mode. */

@@ -110,6 +110,14 @@ export class ReplicationCore {
     return [...this.primarySide.links.values()].filter(mayLackLaterCommands).map(linkName);
   }
 
+  /** Returns the client IDs of the replicas that follow our own stream, and can compare their data with ours. */
+  comparingReplicas(): number[] {
+    if (this.isReplica) return [];
+    return [...this.primarySide.links.values()]
+      .filter((link) => link.traits.capaComparison && link.state === "online" && !link.streamOnAck)
+      .map(({ clientId }) => clientId);
+  }
+
   /** Returns the names of the replicas that have not announced the module. */
   replicasWithout(module: BuiltInModule): string[] {
     return [...this.primarySide.links.values()]

@@ -1,7 +1,9 @@
 /** The handshake of a replica with its primary. Used by `ReplicaSide`. */
+
 import { builtInModules } from "../base/built-in-modules.ts";
 import { type Descent, descentText, parseDescent } from "../base/lineage.ts";
 import { withoutEcho } from "../resp/echo.ts";
+import { COMPARISON_CAPABILITY } from "./comparison/messages.ts";
 import { integerOf, type ReplicationContext } from "./context.ts";
 import type { ReplicationHistory } from "./events.ts";
 import { HANDSHAKE_LINE_BYTES_MAX, OFFSET_START_MAX, REPLID_LENGTH } from "./limits.ts";
@@ -176,6 +178,7 @@ export class Handshake {
       this.request("lineage", ["REPLCONF", "lineage", descentText(this.claim)]);
     const modules = builtInModules.map(({ group }) => group);
     const names = ["eof", "psync2", "atoll", ...modules, ...(streamLog.isKept ? ["lineage"] : [])];
+    if (this.context.options.clusterEnabled) names.push(COMPARISON_CAPABILITY);
     this.request("capa", ["REPLCONF", ...names.flatMap((name) => ["capa", name])]);
     return more;
   }

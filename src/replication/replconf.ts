@@ -1,6 +1,7 @@
 /** Parses the arguments of REPLCONF. Used by `PrimarySide`. */
 import { moduleOfGroup } from "../base/built-in-modules.ts";
 import { parseDescent } from "../base/lineage.ts";
+import { COMPARISON_CAPABILITY } from "./comparison/messages.ts";
 import { integerOf } from "./context.ts";
 import { ANNOUNCED_IP_BYTES_MAX } from "./limits.ts";
 import type { ReplicaTraits } from "./replica-link.ts";
@@ -99,6 +100,7 @@ function applyCapability(traits: ReplicaTraits, name: string): void {
   else if (name === "eof") traits.capaEof = true;
   else if (name === "psync2") traits.capaPsync2 = true;
   else if (name === "lineage") traits.capaLineage = true;
+  else if (name === COMPARISON_CAPABILITY) traits.capaComparison = true;
   else if (name === "atoll" || name === "rdb-channel-repl") traits.isLaterRedis = true;
 }
 

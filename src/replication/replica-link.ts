@@ -23,6 +23,8 @@ export interface ReplicaTraits {
   readonly modules: Set<BuiltInModule>;
   /** It wants to be told our ancestors. */
   capaLineage: boolean;
+  /** It takes part in comparisons of the data. */
+  capaComparison?: boolean;
   /** `REPLCONF lineage`: its data is exactly that of its PSYNC, and it can cut it back to this offset. */
   claim?: Descent;
   /** It is an Atoll or a Redis 8. */

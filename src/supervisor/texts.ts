@@ -44,7 +44,7 @@ export function commandLine(...words: readonly string[]): string {
 
 /** Returns the command line of `subcommand` for the cluster in `directory`. */
 export function suggest(
-  subcommand: "status" | "down" | "up" | "leave" | "restart",
+  subcommand: "status" | "down" | "up" | "leave" | "verify" | "restart",
   directory: string,
   ...options: readonly string[]
 ): string {

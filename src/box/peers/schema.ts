@@ -20,6 +20,7 @@ import type {
 } from "../../keeper/report.ts";
 import type { SharedReport, SharedText, TextVersion } from "../../keeper/shared-state.ts";
 import type { Member, Seat, Shape, Site } from "../../keeper/site.ts";
+import type { ComparisonReport } from "../../resp/comparison-info.ts";
 import { durableStates } from "../../resp/durable-info.ts";
 import { healthLevels } from "../../resp/keeper-info.ts";
 import { refusals, type SiteFacts } from "../../resp/site-orders.ts";
@@ -138,6 +139,14 @@ const node = fields<NodeReport>({
   offset: z.optional(bytes),
   isTransferring: z.optional(flag),
   warning: z.optional(sentence),
+  comparison: z.optional(
+    fields<ComparisonReport>({
+      isOn: flag,
+      lastMs: z.optional(count),
+      nodeCount: count,
+      differs: flag,
+    }),
+  ),
   hiddenSamples: z.optional(sentence),
   isBarred: z.optional(flag),
   site: z.optional(siteFacts),

@@ -3,6 +3,7 @@
 import { messageOf } from "../../base/attempt.ts";
 import { holdsBox, SERVICE_DIRECTORY } from "../../box/paths.ts";
 import { codeOf } from "../../io/system-error.ts";
+import { comparisonReport, comparisonText, comparisonWarning } from "../../resp/comparison-info.ts";
 import { uplinkAmong, uplinkText } from "../../resp/uplink-info.ts";
 import { addressLines, servedPorts } from "../../supervisor/dashboard.ts";
 import { DIRECTORY } from "../../supervisor/directory.ts";
@@ -80,10 +81,14 @@ export async function status(argv: readonly string[]): Promise<number> {
   if (failover?.isOff === false) print(`${failover.text}\n`);
   const durable = durableText(nodes.map(({ reading }) => reading?.durable));
   if (durable !== undefined) print(`Durable writes: ${durable}.\n`);
+  const comparisons = nodes.flatMap(({ reading }) => reading?.comparison ?? []);
+  if (comparisons.length > 0)
+    print(`Copies: ${comparisonText(comparisons.map(comparisonReport), nodes.length)}.\n`);
   const uplink = uplinkAmong(nodes.map(({ reading }) => reading?.uplink));
   if (uplink !== undefined) print(`Uplink: ${uplinkText(uplink)}.\n`);
   for (const { place, reading } of nodes) {
-    if (reading?.hiddenSamples) print(`The node on port ${place.port} ${reading.hiddenSamples}\n`);
+    for (const clause of [comparisonWarning(reading?.comparison), reading?.hiddenSamples])
+      if (clause) print(`The node on port ${place.port} ${clause}\n`);
   }
   const answering = nodes.flatMap(({ reading, running }) => (reading && running) ?? []);
   for (const line of addressLines(servedPorts(answering), 0)) print(`${line}\n`);

@@ -3,6 +3,7 @@
 import { megabytes } from "../../base/megabytes.ts";
 import { CallFailure, type Refusal } from "../../remote/call-failure.ts";
 import { RespClient } from "../../remote/resp-client.ts";
+import { type ComparisonStanding, readComparison } from "../../resp/comparison-info.ts";
 import { type DurableFacts, readDurableFacts } from "../../resp/durable-info.ts";
 import { hiddenSamplesText } from "../../resp/hidden-info.ts";
 import { infoKeyCount, infoNumber, infoParts, infoText } from "../../resp/info-fields.ts";
@@ -25,6 +26,7 @@ export interface NodeStatus {
   readonly watch?: Watch;
   readonly durable?: DurableFacts | undefined;
   readonly uplink?: UplinkStanding | undefined;
+  readonly comparison?: ComparisonStanding | undefined;
   readonly hiddenSamples?: string | undefined;
   /** For a replica: the link to its primary is up. Always true for a primary. */
   readonly isLinked: boolean;
@@ -69,6 +71,7 @@ export function readNodeStatus(info: string, clusterInfo: string): NodeStatus {
     ...(watch && { watch }),
     durable: readDurableFacts(info),
     uplink: readUplinkInfo(info),
+    comparison: isReplica ? undefined : readComparison(info),
     hiddenSamples: hiddenSamplesText(info),
     isLinked: !isReplica || infoText(info, "master_link_status") === "up",
     clusterState: infoText(clusterInfo, "cluster_state") ?? "unknown",

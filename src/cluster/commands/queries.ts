@@ -238,6 +238,13 @@ export class ClusterQueries {
     );
   }
 
+  /** Returns the IDs of our shard's primary and of all its replicas. */
+  shardNodeIds(): string[] {
+    const { myself } = this.context;
+    const primary = myself.primary ?? myself;
+    return [primary, ...primary.replicas].map(({ id }) => id);
+  }
+
   /** Returns the IDs of all nodes that have data, or can get some. */
   dataNodeIds(): string[] {
     const unfit = NodeFlag.witness | NodeFlag.handshake;

@@ -62,6 +62,7 @@ class ConfigParser {
   private shardId = "";
   private sharedOffset = 0;
   private wonEpoch = 0;
+  private repairedMs = 0;
   private sharedHistory = "";
   private copiedSlots: (readonly [number, number])[] = [];
   private witnesses: readonly string[] = [];
@@ -102,6 +103,7 @@ class ConfigParser {
     if (shardId !== "") config.shardId = shardId;
     if (sharedHistory !== "") config.sharedHistory = sharedHistory;
     if (this.sharedOffset !== 0) config.sharedOffset = this.sharedOffset;
+    if (this.repairedMs !== 0) config.repairedMs = this.repairedMs;
     if (this.wonEpoch !== 0) config.wonEpoch = this.wonEpoch;
     if (this.voterList !== undefined) config.voterList = this.voterList;
     if (this.copiedSlots.length > 0) config.copiedSlots = this.copiedSlots;
@@ -193,6 +195,7 @@ class ConfigParser {
       if (name === "shardid" && isNodeId(text)) this.shardId = text;
       if (name === "sharedhistory" && isNodeId(text)) this.sharedHistory = text;
       if (name === "sharedoffset") this.sharedOffset = Number(text) || 0;
+      if (name === "repairedat") this.repairedMs = Number(text) || 0;
       if (name === "wonepoch" && isEpoch(Number(text))) this.wonEpoch = Number(text);
       if (name === "copiedslots") this.copiedSlots = rangesOf(text);
       if (fileVariablePattern.test(written))

@@ -42,6 +42,7 @@ export const clusterDirectives = {
   "cluster-require-full-coverage": yesOrNo(true),
   "cluster-witness": yesOrNo(false, { immutable: true }),
   "cluster-keeper-paused": yesOrNo(false),
+  "cluster-compare-data": yesOrNo(true),
   "cluster-durable": yesOrNo(false),
   "cluster-durable-stale-reads": yesOrNo(false),
   "cluster-replicas-vote": enumeration("auto", ["auto", "yes", "no"]),

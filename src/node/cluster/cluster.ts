@@ -17,6 +17,7 @@ import { SlotMigrations } from "../migration/slot-migrations.ts";
 import { Observers } from "../observers.ts";
 import type { DataFiles } from "../persistence/data-files.ts";
 import type { Snapshots } from "../persistence/snapshots.ts";
+import { Comparison } from "./comparison.ts";
 import { DuringScript } from "./during-script.ts";
 import { clusterDirectives, clusterOptions, durableObstacle } from "./options.ts";
 import type { BusEvents, ClusterBus, ClusterStore } from "./ports.ts";
@@ -62,6 +63,7 @@ export class ClusterRuntime implements BusEvents {
   readonly slotDeletions: SlotDeletions;
   readonly migrations: SlotMigrations;
   readonly site: SiteMember;
+  readonly comparison: Comparison;
   durable: DurableWrites | undefined;
   /** The slots or the state have changed in the core, or slots will be moved. Engine and clients do not know it yet. */
   readonly layoutChanging = new Observers();
@@ -120,6 +122,11 @@ export class ClusterRuntime implements BusEvents {
       { ...modules, log: node.log, startFiles: this.startFiles },
       config,
     );
+    this.comparison = new Comparison(node, {
+      queries,
+      snapshots: modules.snapshots,
+      saved: this.saved,
+    });
   }
 
   /**
@@ -437,6 +444,7 @@ export class ClusterRuntime implements BusEvents {
     const { isPrimary, state } = this.core.queries;
     if (this.durable !== undefined) this.durable.cron(nowMs);
     else if (isPrimary && state === "ok") this.node.appendOnly.renewSuspectFiles();
+    this.comparison.handle({ kind: "tick" });
     this.saved.tick();
     this.router.redirectBlocked();
   }

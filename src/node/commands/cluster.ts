@@ -46,6 +46,7 @@ import { slotImportTasks } from "./slot-import-tasks.ts";
 import { slotMigrationHandlers } from "./slot-migrations.ts";
 import { clusterDisabled, isSlotNotice } from "./slot-notices.ts";
 import { slotStats } from "./slot-stats.ts";
+import { verify } from "./verify.ts";
 
 /** A subcommand of CLUSTER: converts the arguments, calls the core, and converts the result to a reply. */
 type ClusterHandler = (cluster: ClusterRuntime, call: HostCall, layout: LayoutReplies) => HostReply;
@@ -121,6 +122,7 @@ const handlers: Readonly<Record<string, ClusterHandler>> = {
     return keys === undefined ? outOfMemory : bulks(keys);
   },
   // Changes.
+  verify,
   meet: (cluster, call) => {
     if (call.count !== 4 && call.count !== 5) return subcommandSyntaxError(call);
     const [host, port] = [call.text(2), call.text(3)];

@@ -2,6 +2,7 @@ import { Command } from "../../../assembly/command-ids.ts";
 import { splitAddress } from "../../base/address.ts";
 import { error, type ReplyValue } from "../../base/reply.ts";
 import { isRestore } from "../../persistence/recovery.ts";
+import { COMPARISON_CAPABILITY } from "../../replication/comparison/messages.ts";
 import type { FailoverRequest, SyncRequest } from "../../replication/events.ts";
 import type { ClusterRuntime } from "../cluster/cluster.ts";
 import { type HostReply, noReply } from "../host-command.ts";
@@ -46,6 +47,11 @@ function replconf(
   otherOptions: ReadonlyMap<string, Handler>,
   call: HostCall,
 ): HostReply {
+  const isOnLink = call.client.kind === "master" || call.client.kind === "replica";
+  if (isOnLink && call.count === 5 && call.word(3) === COMPARISON_CAPABILITY) {
+    call.node.cluster?.comparison.onMessage(call.client, call.text(4));
+    return noReply;
+  }
   if (replication.upstream.isStreamClient(call.client)) {
     if (call.word(1) === "getack") replication.upstream.acknowledge();
     return noReply;

@@ -1,8 +1,8 @@
 /** The two sections of INFO about hidden samples of time series: a summary, and the list of the series. */
 import { HoldCause } from "../../../assembly/abi.ts";
-import { readsEverythingWith } from "../../acl/compile.ts";
 import { escapeByte } from "../../base/characters.ts";
 import { hiddenListKeyBytesMax, hiddenSeriesListedMax } from "../../base/limits.ts";
+import { maySeeKeys } from "../access/key-names.ts";
 import type { Client } from "../clients/client.ts";
 import type { Node } from "../node.ts";
 import { quotedKey, undoCommand } from "../stats/hidden-samples.ts";
@@ -14,13 +14,6 @@ const causeNames: Readonly<Record<HoldCause, string>> = {
   [HoldCause.Clock]: "clock",
 };
 
-/** Only a user with read access to all keys of all databases gets the names of keys. */
-function maySeeKeys({ access }: Node, client: Client | undefined): boolean {
-  if (client?.user === undefined) return false;
-  const selectors = access.user(client.user)?.selectors ?? [];
-  return selectors.some((selector) => readsEverythingWith(selector, "ts.range"));
-}
-
 export function retention(node: Node, _nowMs: number, client?: Client): string {
   const { hiddenSamples } = node.diagnostics;
   const count = hiddenSamples.count();
@@ -28,7 +21,9 @@ export function retention(node: Node, _nowMs: number, client?: Client): string {
   if (count === 0 && freedEarly === 0) return "";
   // Some parsers of INFO fail at a second colon in a line.
   const example = hiddenSamples.example((key) =>
-    maySeeKeys(node, client) ? key.replace(/:/g, (byte) => escapeByte(byte)) : "<key>",
+    maySeeKeys(node.access, client, "ts.range")
+      ? key.replace(/:/g, (byte) => escapeByte(byte))
+      : "<key>",
   );
   return textOf([
     `hidden_series:${count}`,
@@ -38,7 +33,7 @@ export function retention(node: Node, _nowMs: number, client?: Client): string {
 }
 
 export function hiddenSeries(node: Node, nowMs: number, client?: Client): string {
-  const showsKeys = maySeeKeys(node, client);
+  const showsKeys = maySeeKeys(node.access, client, "ts.range");
   let bytesLeft = hiddenListKeyBytesMax;
   const lines = node.engine.holds.list(nowMs, hiddenSeriesListedMax).map((hold, index) => {
     const isShown = showsKeys && hold.key.length <= bytesLeft;

@@ -20,6 +20,7 @@ import { persistence } from "./persistence.ts";
 import { hiddenSeries, retention } from "./retention.ts";
 import { statistics } from "./statistics.ts";
 import { uplink } from "./uplink.ts";
+import { verification } from "./verification.ts";
 
 export interface Section<Parts = Node> {
   readonly name: string;
@@ -70,6 +71,13 @@ export const sections: readonly Section[] = [
   },
   { name: "cluster", title: "Cluster", byDefault: true, text: cluster },
   { name: "uplink", title: "Uplink", byDefault: true, isOptional: true, text: uplink },
+  {
+    name: "verification",
+    title: "Verification",
+    byDefault: true,
+    isOptional: true,
+    text: verification,
+  },
   { name: "retention", title: "Retention", byDefault: true, isOptional: true, text: retention },
   {
     name: "hidden-series",

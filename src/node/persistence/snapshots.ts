@@ -28,6 +28,8 @@ export interface SnapshotStart extends SnapshotContent {
 export interface SnapshotSink {
   /** False when the sink takes no more bytes for now. `Snapshots.resume` must be called when it does again. */
   readonly ready: boolean;
+  /** Any other snapshot ends this one, so nobody has to wait for it or to know about it. */
+  readonly givesWay?: boolean;
   /** Writes bytes, which are valid only during the call. If that fails, returns the reason; the snapshot then ends. */
   write(bytes: Uint8Array): string | undefined;
   /** Called when the snapshot is complete. */
@@ -70,7 +72,7 @@ export class Snapshots {
   ) {}
 
   get running(): boolean {
-    return this.sink !== undefined;
+    return this.sink !== undefined && !this.sink.givesWay;
   }
 
   /** Starts a snapshot of the current data set. Returns false if one is already running. */
@@ -81,15 +83,24 @@ export class Snapshots {
   ): boolean {
     const { engine, clock } = this.modules;
     const nowMs = clock.nowMs();
+    if (this.sink?.givesWay) this.giveWay(this.sink);
     if (this.sink !== undefined || !engine.snapshot.begin(header, nowMs, form, slots, family)) {
       return false;
     }
-    this.startedMs = nowMs;
+    if (!sink.givesWay) this.startedMs = nowMs;
     this.sink = sink;
     this.family = family;
     this.delay = undefined;
     this.schedule();
     return true;
+  }
+
+  /** Clients that have waited continue only in the next slice, because the caller relies on the data staying as it is. */
+  private giveWay(sink: SnapshotSink): void {
+    this.sink = undefined;
+    this.modules.engine.snapshot.end();
+    this.schedule();
+    sink.failed("another snapshot is needed");
   }
 
   /** Writes a whole snapshot to the file, and commits that as `path`. Blocks. Returns the reason if that fails. */
@@ -131,6 +142,10 @@ export class Snapshots {
 
   /** Stops the running snapshot without notifying its sink. */
   abort(): void {
+    if (this.running) this.stop();
+  }
+
+  private stop(): void {
     if (this.sink === undefined) return;
     this.sink = undefined;
     this.modules.engine.snapshot.end();
@@ -140,7 +155,7 @@ export class Snapshots {
   /** Stops the running snapshot and notifies its sink. */
   fail(reason: string): void {
     const { sink } = this;
-    this.abort();
+    this.stop();
     sink?.failed(reason);
   }
 

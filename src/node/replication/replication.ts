@@ -14,6 +14,7 @@ import type {
 } from "../../replication/events.ts";
 import type { ReplicaLag } from "../../replication/replica-link.ts";
 import { leftOutText } from "../../replication/shortfall.ts";
+import { encodeCommand } from "../../resp/command.ts";
 import type { Connect } from "../../resp/link.ts";
 import type { BareNode } from "../bare-node.ts";
 import type { ReplicationStream } from "../journal/journal.ts";
@@ -347,6 +348,13 @@ export class NodeReplication implements ReplicationStream {
     if (this.isReplica) {
       this.handle({ kind: "fsynced", offset: this.modules.appendOnly.fsyncedOffset() ?? null });
     }
+  }
+
+  /** Adds a command that changes no data to the stream, after all writes so far. The append-only file does not get it. */
+  sendToReplicas(words: readonly string[]): void {
+    this.node.journal.take();
+    this.core.feed(encodeCommand(words));
+    this.flushSoon();
   }
 
   requestAcknowledgements(): void {

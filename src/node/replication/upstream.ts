@@ -2,6 +2,7 @@ import { Frame } from "../../../assembly/abi.ts";
 import { unreachable } from "../../base/assert.ts";
 import type { ReplicationCore } from "../../replication/core.ts";
 import type { ReplicationEffect, ReplicationEvent } from "../../replication/events.ts";
+import { encodeCommand } from "../../resp/command.ts";
 import type { Connect } from "../../resp/link.ts";
 import type { BareNode } from "../bare-node.ts";
 import type { Client } from "../clients/client.ts";
@@ -156,6 +157,11 @@ export class Upstream {
     }
   }
 
+  /** Sends the primary a command that gets no reply. Does nothing unless its stream is running. */
+  send(words: readonly string[]): void {
+    if (this.stream.active) this.link?.socket.write(encodeCommand(words));
+  }
+
   perform(effect: UpstreamEffect): void {
     const { stream, sync } = this;
     const isOurs = this.link?.linkId === effect.linkId;
@@ -292,7 +298,7 @@ export class Upstream {
   }
 
   /** Ends the stream, which cannot continue. `resumable` means that everything received so far was applied. */
-  private abortStream(reason: string, resumable = false): void {
+  abortStream(reason: string, resumable = false): void {
     const { link } = this;
     if (link === undefined || link.isBroken) return;
     link.isBroken = true;

@@ -1,0 +1,76 @@
+/** The nodes that `atoll verify` talks to. */
+import { type Address, addressText } from "../../base/address.ts";
+import { RespClient, type RespClientOptions } from "../../remote/resp-client.ts";
+import { type NodeLine, parseClusterNodes } from "../../resp/node-lines.ts";
+import type { Reply } from "../../resp/reply.ts";
+import { writeText } from "../../terminal/visible.ts";
+
+export type Login = Pick<RespClientOptions, "user" | "password" | "tls">;
+
+/** The outcomes of a check, from the best to the worst. */
+export const outcomes = ["good", "incomplete", "bad"] as const;
+export type Outcome = (typeof outcomes)[number];
+
+export interface Shard {
+  readonly primary: NodeLine;
+  readonly replicas: readonly NodeLine[];
+}
+
+export const POLL_MS = 200;
+/** The longest wait for work that is known to be running, such as a digest or a transfer. */
+export const WORK_MS_MAX = 60 * 60_000;
+
+export function nameOf({ host, port }: Address): string {
+  return addressText(host, port);
+}
+
+export function say(line: string): void {
+  writeText(1, `${line}\n`);
+}
+
+export class Nodes {
+  private readonly clients = new Map<string, RespClient>();
+
+  /** `entries` are the nodes that may be asked for all others. */
+  constructor(
+    private readonly entries: readonly Address[],
+    private readonly login: Login,
+  ) {}
+
+  async shards(): Promise<Shard[]> {
+    const lines = await this.lines();
+    return lines
+      .filter(({ slots }) => slots.length > 0)
+      .sort((one, other) => one.slots[0]!.first - other.slots[0]!.first)
+      .map((primary) => ({
+        primary,
+        replicas: lines.filter(({ primaryId }) => primaryId === primary.id),
+      }));
+  }
+
+  async info(node: Address): Promise<string> {
+    return (await this.call(node, "INFO", "persistence", "replication", "verification")).text;
+  }
+
+  /** Rejects if the node cannot be reached, or replies with an error. */
+  async call({ host, port }: Address, ...words: string[]): Promise<Reply> {
+    const name = addressText(host, port);
+    const known = this.clients.get(name);
+    const client = known?.isOpen ? known : await RespClient.connect({ host, port, ...this.login });
+    this.clients.set(name, client);
+    return client.call(...words);
+  }
+
+  private async lines(): Promise<NodeLine[]> {
+    let failure: unknown = new Error("there is no node to ask");
+    for (const entry of this.entries) {
+      try {
+        const lines = parseClusterNodes((await this.call(entry, "CLUSTER", "NODES")).text);
+        return lines.map((line) => ({ ...line, host: line.host || entry.host }));
+      } catch (error) {
+        failure = error;
+      }
+    }
+    throw failure;
+  }
+}

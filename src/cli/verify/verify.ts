@@ -1,0 +1,101 @@
+/** `atoll verify`: runs the checks now that the nodes of a site or a durable cluster otherwise make by themselves. */
+import { messageOf } from "../../base/attempt.ts";
+import { readBoxFile } from "../../box/folder.ts";
+import { leftNodes } from "../../box/nodes.ts";
+import { SERVICE_DIRECTORY } from "../../box/paths.ts";
+import { TlsOptions } from "../../remote/tls-options.ts";
+import { DIRECTORY } from "../../supervisor/directory.ts";
+import { suggest } from "../../supervisor/texts.ts";
+import { clientVariable } from "../../terminal/environment.ts";
+import { parseAddress } from "../cluster/manager/addresses.ts";
+import { reportError } from "../shared/own-options.ts";
+import { readCommand } from "../up/command.ts";
+import { findLayout, placesOf } from "../up/layout.ts";
+import { compareShard } from "./compare.ts";
+import { keepVersion } from "./keep.ts";
+import { type Login, Nodes, nameOf, type Outcome, outcomes, say } from "./nodes.ts";
+
+const HELP = `usage: atoll verify [HOST:PORT] [--keep HOST:PORT] [--yes] [--dir PATH]
+
+Compares the data of each primary with that of its replicas, in a site or a durable cluster.
+Clients keep working. A replica gets a new copy if it differs and the other nodes agree. In every
+other case nothing is overwritten, and the command names some of the keys that differ.
+
+On a box it needs no address and no password. The exit code is 0 if all is well, 1 if a fault
+remains or the command has failed, and 2 if some node could not be checked.
+
+  --keep HOST:PORT   after a difference: give the other nodes of its shard the data of this node
+  --yes              do not ask
+  --dir PATH         the directory of atoll up (default ./${DIRECTORY}, or else ${SERVICE_DIRECTORY})
+  -a PASSWORD, --user NAME, --secret-file FILE, --tls ...   log in, as atoll cli does
+`;
+
+const OPTIONS = {
+  keep: { type: "string" },
+  yes: { type: "boolean" },
+  user: { type: "string" },
+  pass: { type: "string", short: "a" },
+} as const;
+
+const endings: Readonly<Record<Outcome, { readonly code: number; readonly text: string }>> = {
+  good: { code: 0, text: "All nodes are in order." },
+  incomplete: { code: 2, text: "Not all nodes could be checked." },
+  bad: { code: 1, text: "A fault remains; see above." },
+};
+
+/** Returns the exit code. */
+export async function verify(argv: readonly string[]): Promise<number> {
+  const { tls, rest } = TlsOptions.extract(argv);
+  const words: string[] = [];
+  const command = readCommand("verify", rest, HELP, OPTIONS, words);
+  if (typeof command === "number") return command;
+  const { values, directory } = command;
+  const login = {
+    tls,
+    user: values.user,
+    password: values.pass ?? clientVariable("AUTH"),
+    ...tls.loginInsteadOf(values.user, values.pass),
+  };
+  const keepCommand =
+    words.length > 0 ? `atoll verify ${words[0]} --keep` : `${suggest("verify", directory)} --keep`;
+  try {
+    const nodes = words.length > 0 ? nodesAt(words, login) : nodesIn(directory, login);
+    if (values.keep !== undefined) await keepVersion(nodes, values.keep, values.yes === true);
+    const { code, text } = endings[await checkAll(nodes, keepCommand)];
+    say(text);
+    return code;
+  } catch (error) {
+    return reportError("verify", messageOf(error));
+  }
+}
+
+async function checkAll(nodes: Nodes, keepCommand: string): Promise<Outcome> {
+  const found = new Set<Outcome>();
+  for (const shard of await nodes.shards()) {
+    try {
+      found.add(await compareShard(nodes, shard, keepCommand));
+    } catch (error) {
+      say(`The data of ${nameOf(shard.primary)} is not compared: ${messageOf(error)}.`);
+      found.add("incomplete");
+    }
+  }
+  return outcomes.findLast((outcome) => found.has(outcome)) ?? "incomplete";
+}
+
+function nodesAt(words: readonly string[], login: Login): Nodes {
+  const address = words.length === 1 ? parseAddress(words[0]!) : undefined;
+  if (address === undefined) throw new Error("the only argument is the HOST:PORT of a node");
+  return new Nodes([address], login);
+}
+
+function nodesIn(directory: string, login: Login): Nodes {
+  const layout = findLayout(directory);
+  if (layout !== undefined) return new Nodes(placesOf(directory, layout), login);
+  const file = readBoxFile(directory);
+  if (typeof file !== "object")
+    throw new Error(file ?? `there is no box or cluster in ${directory}; give --dir or HOST:PORT`);
+  const own = leftNodes(directory);
+  if (typeof own === "string") throw new Error(own);
+  const { tls } = TlsOptions.extract(["--secret-file", file.secretFile]);
+  return new Nodes(own.places, { tls, ...own.login });
+}

@@ -1,0 +1,246 @@
+/**
+ * Compares the data of a primary and its replicas. The rules are:
+ *
+ * 1. The primary puts an order into its stream. Each node digests its data as it is at that place, and answers.
+ * 2. A round has a result only if every node that was asked has answered.
+ * 3. A difference counts only if a second round finds one too. That round also lists the keys of some differing buckets.
+ * 4. A replica is outvoted if more nodes have the primary's version than any other version. Only such a replica gets a new
+ *    copy, only one in each round, and each of them at most once a day. Nothing else is ever overwritten.
+ * 5. All nodes learn the result, so it outlasts a failover. A node counts as different until it agrees in a later round, or
+ *    leaves the shard.
+ */
+import { assert, unreachable } from "../../base/assert.ts";
+import type { Prng } from "../../base/prng.ts";
+import { bucketsToList, type Digest, differingKeys, type ListedKey } from "./digest.ts";
+import type { Answer, Order, Result } from "./messages.ts";
+import { DAY_MS, Schedule } from "./schedule.ts";
+
+/** What the core reads about its node. */
+export interface ComparisonFacts {
+  nodeId(): string;
+  isOn(): boolean;
+  /** The IDs of all nodes of the shard, including this one and those that have failed. */
+  memberIds(): readonly string[];
+  /** On a primary: the client IDs of the online replicas that can compare. */
+  partners(): readonly number[];
+  /** False while the stream must not grow, as during a manual failover. */
+  maySend(): boolean;
+  slots(): string;
+  keyCount(): number;
+  wallMs(): number;
+  /** The wall clock time at which a comparison last gave this node a copy. */
+  copiedMs(): number | undefined;
+}
+
+export type ComparisonEvent =
+  | Order
+  | Result
+  | { readonly kind: "tick" | "request" }
+  /** The effect "digest" has ended. */
+  | { readonly kind: "digested"; readonly roundId: string; readonly digest: Digest | "busy" }
+  | { readonly kind: "answer"; readonly clientId: number; readonly answer: Answer };
+
+export type ComparisonEffect =
+  | { readonly kind: "stream"; readonly message: Order | Result }
+  /** No write may run between the order's place in the stream and the start of this digest. */
+  | { readonly kind: "digest"; readonly order: Order }
+  | { readonly kind: "answer"; readonly answer: Answer }
+  /** The result is worth a line in the log. */
+  | { readonly kind: "report"; readonly result: Result }
+  | { readonly kind: "copy" };
+
+interface Round {
+  readonly order: Order;
+  readonly isSecond: boolean;
+  readonly begunMs: number;
+  /** By client ID. The primary's own answer is the first. */
+  readonly answers: Map<number, Answer | undefined>;
+}
+
+type Vote = Answer & { readonly digest: Digest };
+
+const OWN_CLIENT_ID = -1;
+/** A digest of 4 GB takes some minutes on a slow and busy core. */
+const ROUND_MS_MAX = 30 * 60_000;
+const FAILING_MS_MAX = 2 * DAY_MS;
+
+export class ComparisonCore {
+  last: Result | undefined;
+  /** Only the primary that has made the last comparison knows these two. */
+  keys: readonly ListedKey[] = [];
+  doFunctionsDiffer = false;
+  /** Why the last attempt had no result. */
+  failure: string | undefined;
+  private failingSinceMs: number | undefined;
+  private readonly schedule = new Schedule();
+  private differing: readonly string[] = [];
+  private partners: readonly number[] = [];
+  private isRequested = false;
+  private round: Round | undefined;
+  private answeredRoundId: string | undefined;
+
+  constructor(
+    private readonly facts: ComparisonFacts,
+    private readonly random: Prng,
+  ) {}
+
+  get isRunning(): boolean {
+    return this.isRequested || this.round !== undefined;
+  }
+
+  /** The nodes whose data differed from their primary's when they were last compared. */
+  get differingIds(): readonly string[] {
+    if (this.differing.length === 0 || !this.facts.isOn()) return [];
+    const members = this.facts.memberIds();
+    return members.length < 2 ? [] : this.differing.filter((id) => members.includes(id));
+  }
+
+  isOverdue(nowMs: number): boolean {
+    return nowMs - (this.failingSinceMs ?? nowMs) > FAILING_MS_MAX;
+  }
+
+  handle(event: ComparisonEvent, nowMs: number): ComparisonEffect[] {
+    switch (event.kind) {
+      case "tick":
+        return this.onTick(nowMs);
+      case "request":
+        this.isRequested = true;
+        return [];
+      case "order":
+        if (this.facts.isOn()) return [{ kind: "digest", order: event }];
+        return this.onDigested(event.roundId, "off");
+      case "digested":
+        return this.onDigested(event.roundId, event.digest);
+      case "answer":
+        this.onAnswer(event.clientId, event.answer);
+        return [];
+      case "result":
+        return this.onResult(event);
+      default:
+        return unreachable(event);
+    }
+  }
+
+  /** Only a tick adds to the stream, because other events may come in the middle of a transaction. */
+  private onTick(nowMs: number): ComparisonEffect[] {
+    const { facts, round, schedule } = this;
+    const partners = facts.isOn() ? facts.partners() : [];
+    if (partners.some((id) => !this.partners.includes(id))) schedule.planSoon(nowMs);
+    this.partners = partners;
+    if (partners.length === 0) {
+      if (this.isRunning) this.fail("no replica that can compare is connected", nowMs);
+      this.isRequested = false;
+      this.failingSinceMs = undefined;
+      return [];
+    }
+    if (round !== undefined) return this.continueRound(round, nowMs);
+    if (!(this.isRequested || schedule.isDue(nowMs)) || !facts.maySend()) return [];
+    this.isRequested = false;
+    schedule.onBegun(nowMs);
+    return this.begin(undefined, nowMs);
+  }
+
+  private begin(listedBuckets: readonly number[] | undefined, nowMs: number): ComparisonEffect[] {
+    const order: Order = {
+      kind: "order",
+      roundId: this.random.hex(16),
+      timeMs: this.facts.wallMs(),
+      listedBuckets: listedBuckets ?? [],
+      slots: this.facts.slots(),
+    };
+    const answers = new Map([OWN_CLIENT_ID, ...this.partners].map((id) => [id, undefined]));
+    this.round = { order, isSecond: listedBuckets !== undefined, begunMs: nowMs, answers };
+    return [
+      { kind: "stream", message: order },
+      { kind: "digest", order },
+    ];
+  }
+
+  private continueRound(round: Round, nowMs: number): ComparisonEffect[] {
+    const answers = [...round.answers.values()];
+    if ([...round.answers.keys()].some((id) => id !== OWN_CLIENT_ID && !this.partners.includes(id)))
+      return this.fail("a replica has disconnected", nowMs);
+    if (answers.some((answer) => answer?.digest === "busy"))
+      return this.fail("a node was saving or moving data, or was short of memory", nowMs);
+    if (nowMs - round.begunMs > ROUND_MS_MAX)
+      return this.fail("a node has not answered in time", nowMs);
+    if (answers.includes(undefined) || !this.facts.maySend()) return [];
+
+    const votes = answers.filter((answer): answer is Vote => typeof answer?.digest === "object");
+    assert(votes[0] === round.answers.get(OWN_CLIENT_ID), "the primary's version comes first");
+    const digests = votes.map(({ digest }) => digest);
+    const groups = [...Map.groupBy(votes, ({ digest }) => digest.functions + digest.sums).values()];
+    if (groups.length > 1 && !round.isSecond)
+      return this.begin(bucketsToList(digests, this.facts.keyCount()), nowMs);
+
+    const versions = groups.map((group) => group.map(({ nodeId }) => nodeId));
+    const repaired = votes.find((vote) => vote.acceptsCopy && isOutvoted(versions, vote.nodeId));
+    const { roundId, timeMs } = round.order;
+    const result: Result = {
+      kind: "result",
+      roundId,
+      timeMs,
+      versions,
+      repairedId: repaired?.nodeId,
+    };
+    const effects = this.onResult(result);
+    this.keys = differingKeys(digests);
+    this.doFunctionsDiffer = new Set(digests.map(({ functions }) => functions)).size > 1;
+    if (groups.length > 1) this.schedule.planSoon(nowMs);
+    return [{ kind: "stream", message: result }, ...effects];
+  }
+
+  private fail(reason: string, nowMs: number): ComparisonEffect[] {
+    this.round = undefined;
+    this.failure = reason;
+    this.failingSinceMs ??= nowMs;
+    this.schedule.planSoon(nowMs);
+    return [];
+  }
+
+  private onDigested(roundId: string, digest: Answer["digest"]): ComparisonEffect[] {
+    const { facts } = this;
+    // A time far in the future comes from a wrong clock, and must not prevent repairs for years.
+    const sinceCopyMs = Math.abs(facts.wallMs() - (facts.copiedMs() ?? Number.NEGATIVE_INFINITY));
+    const answer = { roundId, nodeId: facts.nodeId(), acceptsCopy: sinceCopyMs >= DAY_MS, digest };
+    if (this.round?.order.roundId === roundId) {
+      this.round.answers.set(OWN_CLIENT_ID, answer);
+      return [];
+    }
+    this.answeredRoundId = roundId;
+    return [{ kind: "answer", answer }];
+  }
+
+  private onAnswer(clientId: number, answer: Answer): void {
+    const { round, facts } = this;
+    if (round?.order.roundId !== answer.roundId || !round.answers.has(clientId)) return;
+    // Each replica of the shard has one vote, also if a copy of its card runs in another box.
+    const votedIds = [facts.nodeId(), ...[...round.answers.values()].map((each) => each?.nodeId)];
+    if (facts.memberIds().includes(answer.nodeId) && !votedIds.includes(answer.nodeId))
+      round.answers.set(clientId, answer);
+    else round.answers.delete(clientId);
+  }
+
+  private onResult(result: Result): ComparisonEffect[] {
+    const before = this.differingIds;
+    const comparedIds = result.versions.flat();
+    const absentIds = before.filter((id) => !comparedIds.includes(id));
+    this.differing = [...absentIds, ...result.versions.slice(1).flat()].sort();
+    this.last = result;
+    this.keys = [];
+    this.doFunctionsDiffer = false;
+    this.round = undefined;
+    this.failure = undefined;
+    this.failingSinceMs = undefined;
+    const isNews = before.join() !== this.differingIds.join() || result.repairedId !== undefined;
+    const effects: ComparisonEffect[] = isNews ? [{ kind: "report", result }] : [];
+    // A replica that catches up may meet an old result, which says nothing about the data that it has loaded since.
+    if (result.repairedId === this.facts.nodeId() && result.roundId === this.answeredRoundId)
+      effects.push({ kind: "copy" });
+    return effects;
+  }
+}
+
+export function isOutvoted([own = [], ...others]: Result["versions"], nodeId: string): boolean {
+  return others.every((ids) => ids.length < own.length) && others.flat().includes(nodeId);
+}

@@ -1,0 +1,88 @@
+/**
+ * The messages of a comparison. They are further arguments of two commands whose other receivers ignore such arguments
+ * and send no reply, so earlier releases, Redis and Valkey may be in the same shard:
+ *
+ *   in the stream    REPLCONF GETACK * compare1 <order or result>
+ *   from a replica   REPLCONF ACK - compare1 <answer>
+ *
+ * Like pings, they reach no append-only file.
+ */
+import { SLOT_COUNT } from "../../base/hash-slot.ts";
+import { type Digest, LISTING_BYTES_MAX, SUMS_BYTES } from "./digest.ts";
+
+/** Replicas announce this capability. Its number must change with the messages or with the engine's hashes. */
+export const COMPARISON_CAPABILITY = "compare1";
+
+/** Asks for the digest of the data at the place in the stream where the order stands. */
+export interface Order {
+  readonly kind: "order";
+  readonly roundId: string;
+  /** The primary's wall clock time. */
+  readonly timeMs: number;
+  readonly listedBuckets: readonly number[];
+  /** One bit for each slot that the primary serves. Each node deletes the keys of other slots at its own pace. */
+  readonly slots: string;
+}
+
+export interface Result {
+  readonly kind: "result";
+  readonly roundId: string;
+  readonly timeMs: number;
+  /** The IDs of the nodes, grouped by equal data. The primary's group is the first. */
+  readonly versions: readonly (readonly string[])[];
+  /** The replica that must get a new copy. */
+  readonly repairedId: string | undefined;
+}
+
+export interface Answer {
+  readonly roundId: string;
+  readonly nodeId: string;
+  /** False if a comparison has given this node a new copy within the last day. */
+  readonly acceptsCopy: boolean;
+  /** "busy": the node needed its snapshot for something else. "off": its directive forbids comparisons. */
+  readonly digest: Digest | "busy" | "off";
+}
+
+export function streamCommand(message: Order | Result): string[] {
+  const rest =
+    message.kind === "order"
+      ? `${message.listedBuckets.join()} ${message.slots}`
+      : `${message.repairedId ?? ""} ${message.versions.map((ids) => ids.join()).join("/")}`;
+  const text = `${message.kind} ${message.roundId} ${message.timeMs} ${rest}`;
+  return ["REPLCONF", "GETACK", "*", COMPARISON_CAPABILITY, text];
+}
+
+export function parseStreamMessage(text: string): Order | Result | undefined {
+  const [head = "", kind, roundId = "", time, word = ""] =
+    /^(order|result) (\w{1,40}) (-?\d{1,16}) ([\w,]{0,200}) /.exec(text) ?? [];
+  const rest = text.slice(head.length);
+  const timeMs = Number(time);
+  if (kind === "order" && rest.length === SLOT_COUNT / 8) {
+    const listedBuckets = word === "" ? [] : word.split(",").map(Number);
+    return { kind, roundId, timeMs, listedBuckets, slots: rest };
+  }
+  if (kind !== "result" || !/^[\w,/]{1,65535}$/.test(rest)) return undefined;
+  const versions = rest.split("/").map((ids) => ids.split(","));
+  return { kind, roundId, timeMs, versions, repairedId: word || undefined };
+}
+
+export function answerCommand({ roundId, nodeId, acceptsCopy, digest }: Answer): string[] {
+  const rest =
+    typeof digest === "string"
+      ? `${digest} `
+      : `${digest.functions} ${digest.sums}${digest.listing}`;
+  const text = `${roundId} ${nodeId} ${Number(acceptsCopy)} ${rest}`;
+  return ["REPLCONF", "ACK", "-", COMPARISON_CAPABILITY, text];
+}
+
+export function parseAnswer(text: string): Answer | undefined {
+  const [head, roundId = "", nodeId = "", flag, word = ""] =
+    /^(\w{1,40}) (\w{1,40}) ([01]) (\w{1,40}) /.exec(text) ?? [];
+  if (head === undefined) return undefined;
+  const sender = { roundId, nodeId, acceptsCopy: flag === "1" };
+  if (word === "busy" || word === "off") return { ...sender, digest: word };
+  const sums = text.slice(head.length, head.length + SUMS_BYTES);
+  const listing = text.slice(head.length + SUMS_BYTES);
+  if (sums.length < SUMS_BYTES || listing.length > LISTING_BYTES_MAX) return undefined;
+  return { ...sender, digest: { sums, listing, functions: word } };
+}

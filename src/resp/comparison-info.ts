@@ -1,0 +1,95 @@
+/** Writes and reads the fields of INFO about the comparison of a shard's copies. */
+import { infoNumber, infoText } from "./info-fields.ts";
+
+export interface ComparisonStanding {
+  readonly isOn: boolean;
+  readonly isRunning: boolean;
+  /** All attempts of the last two days have failed. */
+  readonly isOverdue: boolean;
+  readonly lastMs: number | undefined;
+  /** The IDs of the nodes in the last comparison, grouped by equal data. The primary's group is the first. */
+  readonly versions: readonly (readonly string[])[];
+  /** The replica to which the last comparison has given a new copy. */
+  readonly repairedId: string | undefined;
+  readonly differingCount: number;
+  readonly doFunctionsDiffer: boolean;
+  /** Why the last attempt had no result. */
+  readonly failure: string | undefined;
+}
+
+export function comparisonLines(standing: ComparisonStanding): string[] {
+  const { lastMs, versions } = standing;
+  return [
+    `compare_enabled:${Number(standing.isOn)}`,
+    `compare_in_progress:${Number(standing.isRunning)}`,
+    `compare_overdue:${Number(standing.isOverdue)}`,
+    `compare_last_time:${lastMs === undefined ? -1 : Math.floor(lastMs / 1000)}`,
+    `compare_versions:${versions.map((ids) => ids.join("+")).join("/")}`,
+    `compare_repaired_node:${standing.repairedId ?? ""}`,
+    `compare_differing_nodes:${standing.differingCount}`,
+    `compare_functions_differ:${Number(standing.doFunctionsDiffer)}`,
+    `compare_failure:${standing.failure ?? ""}`,
+  ];
+}
+
+/** Returns undefined for a server that does not compare. */
+export function readComparison(info: string): ComparisonStanding | undefined {
+  const seconds = infoNumber(info, "compare_last_time");
+  if (seconds === undefined) return undefined;
+  const versions = infoText(info, "compare_versions");
+  return {
+    isOn: infoNumber(info, "compare_enabled") === 1,
+    isRunning: infoNumber(info, "compare_in_progress") === 1,
+    isOverdue: infoNumber(info, "compare_overdue") === 1,
+    lastMs: seconds < 0 ? undefined : seconds * 1000,
+    versions: versions ? versions.split("/").map((ids) => ids.split("+")) : [],
+    repairedId: infoText(info, "compare_repaired_node") || undefined,
+    differingCount: infoNumber(info, "compare_differing_nodes") ?? 0,
+    doFunctionsDiffer: infoNumber(info, "compare_functions_differ") === 1,
+    failure: infoText(info, "compare_failure") || undefined,
+  };
+}
+
+/** Returns a clause that follows the name of a primary, if its shard is at risk. */
+export function comparisonWarning(standing: ComparisonStanding | undefined): string | undefined {
+  if (standing?.differingCount) {
+    return standing.repairedId === undefined
+      ? "and its replicas do not all have the same data; run atoll verify"
+      : "has sent a new copy to a replica whose data differed, and will compare it again";
+  }
+  if (!standing?.isOverdue) return undefined;
+  return `could not compare its data with its replicas for two days, because ${standing.failure}`;
+}
+
+/** What a status needs to know about a primary. */
+export interface ComparisonReport {
+  readonly isOn: boolean;
+  readonly lastMs?: number | undefined;
+  readonly nodeCount: number;
+  readonly differs: boolean;
+}
+
+export function comparisonReport(standing: ComparisonStanding): ComparisonReport {
+  const { isOn, lastMs, versions, differingCount } = standing;
+  return { isOn, lastMs, nodeCount: versions.flat().length, differs: differingCount > 0 };
+}
+
+/** Sums up the reports of all primaries. `copyCount` is the number of nodes that hold data. */
+export function comparisonText(
+  reports: readonly (ComparisonReport | undefined)[],
+  copyCount: number,
+): string {
+  const compared = reports.flatMap((report) =>
+    report?.isOn && report.nodeCount > 1 ? report : [],
+  );
+  if (compared.length === 0) {
+    const isOff = reports.some((report) => report?.isOn === false);
+    return isOff ? "not compared, because cluster-compare-data is off" : "not compared yet";
+  }
+  const oldest = new Date(Math.min(...compared.map(({ lastMs }) => lastMs ?? 0)));
+  const time = oldest.toJSON()?.slice(0, 16).replace("T", " ");
+  const count = compared.reduce((sum, { nodeCount }) => sum + nodeCount, 0);
+  const who = count < copyCount ? `${count} of ${copyCount} nodes` : `${count} nodes`;
+  const outcome = compared.some(({ differs }) => differs) ? "some differ" : "no difference";
+  return `${who} compared at ${time} UTC; ${outcome}`;
+}
