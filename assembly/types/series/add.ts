@@ -53,7 +53,7 @@ import { beginsHold, holdJump, noteSample } from "./jumps";
 import { LateBuckets } from "./late-buckets";
 import { prepareLinks } from "./links";
 import { has, Option, Options } from "./options";
-import { destroysHistory, endUndoneJumps, undoesJump } from "./repair";
+import { endUndoneJumps, undoesJump } from "./repair";
 import { journalRepaired } from "./repair-journal";
 
 const NOT_A_SERIES = "the key is not a TSDB key";
@@ -274,10 +274,6 @@ export function del(): bool {
   const known = seriesOf(e);
   const to = min(boundAt(3, "+"), known.newest);
   const mayRepair = isOwnWrite() && from <= to && to == known.newest;
-  if (mayRepair && destroysHistory(known, from))
-    return refuse(
-      "this would also delete the samples that a jump in time has hidden. To bring them back, delete only the samples since the jump (see INFO hidden-series). To give them up, run TS.ALTER key HIDDEN FREE first",
-    );
   if (!reserveForHolds(known, 2 * journalBytes() + known.ownBytes)) return false;
   if (!prepareLinks(known, 2 * journalBytes())) return false;
   let reliesOnHold = false;

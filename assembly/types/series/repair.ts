@@ -3,15 +3,14 @@ import { HoldCause } from "../../abi";
 import { now } from "../../base/frame";
 import { CLOCK_TOLERANCE_MS, isAheadOfClock } from "../../base/running-time";
 import { currentDatabase } from "../../keyspace/keyspace";
-import { visibleFrom } from "../../structures/series/change";
 import { Sample } from "../../structures/series/chunk";
 import { Hold } from "../../structures/series/holds";
 import { Rule } from "../../structures/series/rule";
 import { Series } from "../../structures/series/series";
-import { firstSample, hasSamples } from "../../structures/series/walk";
+import { firstSample } from "../../structures/series/walk";
 import { changeQuietly, seriesOf } from "./common";
 import { journalHolds } from "./hiding";
-import { endJump, isCaughtUp, overtakesClock } from "./jumps";
+import { endJump, overtakesClock } from "./jumps";
 
 /** Returns whether the server's clock says that the samples since the jump are wrong. They could also be forecasts. */
 export function looksWrong(series: Series, hold: Hold): bool {
@@ -39,21 +38,6 @@ export function undoesJump(series: Series, rule: Rule, from: i64, to: i64): bool
     if (hold.cause != HoldCause.Jump || from > hold.after) continue;
     if (from > hold.before && to >= min(hold.after, series.newest)) return true;
     if (to == series.newest && max<i64>(rule.bucketOf(from), 0) >= hold.from) return true;
-  }
-  return false;
-}
-
-/** Returns whether deleting all samples from this time on takes the history that a jump hides along with the wrong samples. */
-export function destroysHistory(series: Series, from: i64): bool {
-  for (let index: u32 = 0; index < series.holdCount; index++) {
-    const hold = series.holdAt(index);
-    if (hold.cause != HoldCause.Jump || from > hold.after || isCaughtUp(hold)) continue;
-    // This undoes the jump. What later jumps hide is wrong as well.
-    if (from > hold.before) return false;
-    // Someone who can see samples from before the jump means to delete those, too.
-    if (hold.before >= visibleFrom(series)) continue;
-    const first = max(from, hold.from);
-    if (first <= hold.before && hasSamples(series, first, hold.before)) return true;
   }
   return false;
 }

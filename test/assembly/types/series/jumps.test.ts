@@ -63,7 +63,7 @@ testEngines("wrong samples out of order need one undo, once the clock is right",
   record(session, WRONG, WRONG);
   run(session, `TS.ADD k ${WRONG - 1000} 1`);
   expect(holdsOf(session)).toMatchObject([{ wrongTo: -1n, deletes: 2 }]);
-  expect(message(session.call("TS.DEL", "k", "-", "+"))).toContain("HIDDEN FREE");
+  expect(message(session.call("TS.DEL", "k", "-", "+"))).toContain("has compactions");
   repair(session);
   expect([samplesOf(session), samplesOf(session, "d")]).toEqual([145, 168]);
 });
@@ -143,3 +143,16 @@ testEngines(
     expect([samplesOf(session), holdsOf(session)]).toEqual([0, []]);
   },
 );
+
+testEngines("a range that includes hidden samples deletes them", (session) => {
+  for (const [from, left] of [
+    ["-", 0],
+    [NOW - HOUR, 139],
+  ]) {
+    run(session, "FLUSHALL");
+    addSensor(session, DAY);
+    record(session, WRONG, WRONG + HOUR);
+    run(session, `TS.DEL k ${from} +`);
+    expect([samplesOf(session), holdsOf(session)]).toEqual([left, []]);
+  }
+});

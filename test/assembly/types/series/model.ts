@@ -356,7 +356,10 @@ export function runModel(primary: Instance, replica: Instance, seed: number, ste
       expectReply(["TS.ADD", "k", time, 1], add(time, 1, "block"));
       for (let count = prng.below(6); count > 0; count--) append();
     }
-    if (retention !== 0) expectReply(["TS.DEL", "k", "-", "+"], "HIDDEN FREE");
+    if (model.rules.length === 0 && prng.chance(0.3)) {
+      expectReply(["TS.DEL", "k", "-", "+"], model.delete(0, model.newest));
+      return compareAll();
+    }
     if (retention !== 0 && prng.chance(0.3)) setRetention(30);
     if (prng.chance(0.5)) synchronize();
     if (prng.chance(0.5)) setRetention(retention);
