@@ -53,6 +53,7 @@ import {
   Verdict,
   writeRefusal,
 } from "./refusals";
+import { isRetentionChange } from "./retention-change";
 import { runsScript } from "./script-flags";
 import { mustWait } from "./write-wait";
 
@@ -200,8 +201,9 @@ function checkNode(row: CommandRow, flags: u32, inMulti: bool): Verdict {
       );
     }
   }
-  // No key is evicted in the middle of a script.
-  if ((gates & Gate.MaxMemory) != 0 && !isBusy && evict() == EvictionResult.Nothing) {
+  // No key is evicted in the middle of a script. Before a repair, eviction could free the samples that it brings back.
+  const evicts = (gates & Gate.MaxMemory) != 0 && !isBusy && !isRetentionChange(row);
+  if (evicts && evict() == EvictionResult.Nothing) {
     // Queueing needs memory too, so before Redis 7.4 only commands that end the transaction may pass.
     const queues =
       inMulti &&

@@ -18,6 +18,7 @@ import { CommandRow } from "../command-table";
 import { discardTransaction } from "../keyspace/transaction";
 import { beginError, cTextLength, endError, errorBytes, errorText } from "../protocol/reply";
 import { Gate, Setting } from "../settings";
+import { flagsOfCall } from "./retention-change";
 import { runsScript, scriptCommandFlags } from "./script-flags";
 
 /** Results of a check. */
@@ -36,7 +37,7 @@ export enum Verdict {
 /** Returns the command's flags; for EXEC also those of all queued commands, for a script those that it declares. */
 export function effectiveFlags(row: CommandRow): u32 {
   if (runsScript(row)) return scriptCommandFlags(row);
-  if (row.id != Command.Exec) return row.flags;
+  if (row.id != Command.Exec) return flagsOfCall(row);
   return row.flags | ClientState.at(client).queuedFlagsAny;
 }
 

@@ -88,6 +88,7 @@ import { reserveMemory } from "./memory-reserve";
 import { beginRecord, endRecord } from "./monitored";
 import { clientSetPermissions } from "./permissions";
 import { noteRejected, writeRefusal } from "./refusals";
+import { flagsOfCall } from "./retention-change";
 import { run } from "./run";
 import { isCached, trackKeys } from "./used-keys";
 import { missesOtherShards } from "./whole-keyspace";
@@ -336,7 +337,7 @@ function refuseCall(row: CommandRow, text: string): i32 {
 
 /** Checks the conditions of the node. A script that has written is not stopped half-way by them. */
 function checkGates(row: CommandRow): bool {
-  const flags = row.flags;
+  const flags = flagsOfCall(row);
   if ((gates & Gate.MasterDown) != 0 && (flags & CommandFlag.Stale) == 0) {
     refuseCall(row, "ERR Can not execute the command on a stale replica");
     return false;

@@ -2,7 +2,7 @@
 import { expect } from "bun:test";
 import { Gate, MaxMemoryPolicy, Setting } from "../../../../assembly/settings.ts";
 import { message, testEngines } from "../../../support/engine/transcript.ts";
-import { fill, run } from "./support.ts";
+import { fill, infoOf, run } from "./support.ts";
 
 const VALUE = "x".repeat(1000);
 const isHiding = ({ engine, nowMs }) => engine.holds.list(nowMs, 1).length > 0;
@@ -52,4 +52,22 @@ testEngines("hidden samples go before a series with an expiry time", (session) =
   run(session, "TS.CREATE other", "EXPIRE other 999");
   hideSamples(session, -2000, MaxMemoryPolicy.VolatileLru);
   expect([session.call("DBSIZE"), isHiding(session)]).toEqual([2, false]);
+});
+
+for (const excessBytes of [2000, 60_000]) {
+  testEngines(`a repair keeps all samples ${excessBytes} bytes above maxmemory`, (session) => {
+    run(session, "SETRANGE x 100000 a");
+    hideSamples(session, -excessBytes);
+    run(session, "TS.ALTER k RETENTION 0");
+    expect(infoOf(session, "k").totalSamples).toBe(30_000);
+  });
+}
+
+testEngines("a full server frees hidden samples on request, but takes no labels", (session) => {
+  hideSamples(session, 1e5);
+  run(session, "SETRANGE x 2000000 a", "MULTI", "TS.ALTER k HIDDEN FREE", "EXEC");
+  expect(isHiding(session)).toBe(false);
+  run(session, "TS.ALTER k RETENTION 9 HIDDEN FREE");
+  for (const options of ["RETENTION 9 LABELS a b", "HIDDEN LABELS retention b"])
+    expect(message(session.call("TS.ALTER", "k", ...options.split(" ")))).toStartWith("OOM");
 });
