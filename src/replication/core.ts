@@ -405,6 +405,9 @@ export class ReplicationCore {
       case "requestAcks":
         primary.requestAcks();
         return;
+      case "seriesRepaired":
+        primary.onSeriesRepaired();
+        return;
       case "clientClosed":
         primary.onClosed(event.clientId);
         this.failover.check();

@@ -147,6 +147,8 @@ export type ReplicationEvent =
     }
   /** A client waits in WAIT, so every replica is asked for its offset. Once per turn is enough. */
   | { readonly kind: "requestAcks" }
+  /** A command has brought back hidden samples of a time series. */
+  | { readonly kind: "seriesRepaired" }
   /** A client connection was closed. Clients unknown to the core may be reported too. */
   | { readonly kind: "clientClosed"; readonly clientId: number }
 

@@ -175,7 +175,14 @@ export class Handshake {
     if (this.claim !== undefined)
       this.request("lineage", ["REPLCONF", "lineage", descentText(this.claim)]);
     const modules = builtInModules.map(({ group }) => group);
-    const names = ["eof", "psync2", "atoll", ...modules, ...(streamLog.isKept ? ["lineage"] : [])];
+    const names = [
+      "eof",
+      "psync2",
+      "atoll",
+      "hidden-samples",
+      ...modules,
+      ...(streamLog.isKept ? ["lineage"] : []),
+    ];
     this.request("capa", ["REPLCONF", ...names.flatMap((name) => ["capa", name])]);
     return more;
   }

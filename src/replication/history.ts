@@ -28,6 +28,8 @@ export class StreamHistory {
   private quiet = { from: 0, at: -1 };
   /** `master_repl_offset`: the number of stream bytes so far. Only this class changes it. */
   offset = 0;
+  /** The offset at which the last repair of a time series was noticed, or -1. */
+  repairOffset = -1;
   /** True when `replid` was created at a restart, for a history from a file, and was not yet sent to any replica. */
   private unpublished = false;
   /** Where the file ended from which this primary has restarted. Null after a change of role. */
@@ -74,6 +76,7 @@ export class StreamHistory {
   adopt(replid: string, offset: number, descent?: Descent): void {
     this.freeBacklog();
     this.offset = offset;
+    this.repairOffset = -1;
     this.replid = replid;
     this.ancestors = descent?.ancestors ?? [];
     this.quiet = { from: Math.min(descent?.offset ?? offset, offset), at: offset };

@@ -7,7 +7,7 @@ import { encodeCommand } from "../resp/command.ts";
 import { planCatchUp } from "./catch-up.ts";
 import { integerOf, type ReplicationContext, secondsSince } from "./context.ts";
 import type { ReplicationEvent } from "./events.ts";
-import { expiringFieldsText, lacksExpiringFields } from "./readers.ts";
+import { expiringFieldsText, lacksExpiringFields, lacksHiddenSamples } from "./readers.ts";
 import { applyReplconf } from "./replconf.ts";
 import {
   isFiltered,
@@ -257,6 +257,15 @@ export class PrimarySide implements SnapshotReplicas {
     for (const link of [...this.links.values()]) this.drop(link);
   }
 
+  /** The stream cannot bring back samples that a replica has freed. `tryPartial` refuses such a replica when it returns. */
+  onSeriesRepaired(): void {
+    const { history } = this.context;
+    history.repairOffset = history.offset;
+    for (const link of [...this.links.values()]) {
+      if (lacksHiddenSamples(link) && link.state !== "waitSnapshotStart") this.drop(link);
+    }
+  }
+
   onClosed(clientId: number): void {
     this.traits.delete(clientId);
     const link = this.links.get(clientId);
@@ -369,6 +378,11 @@ export class PrimarySide implements SnapshotReplicas {
     const { context } = this;
     const { history } = context;
     const { claim } = link.traits;
+    if (lacksHiddenSamples(link) && offset > 0 && offset - 1 <= history.repairOffset) {
+      const reason = "a time series was repaired, and the replica keeps no hidden samples";
+      context.log("notice", `Replica ${linkName(link)} needs all data: ${reason}`);
+      return false;
+    }
     if (claim !== undefined) {
       const asked = { replid: replid.replace(/^\?/, ""), offset: offset - 1 };
       const plan = planCatchUp(history.lineage, asked, claim, (from) => this.canServe(from));

@@ -3,7 +3,7 @@
  *
  *   Valkey 8 and later                     version 9.1.0
  *   Redis 8                                capa rdb-channel-repl, unless `repl-rdb-channel` is off
- *   Atoll                                  capa atoll, and a capa for each built-in module
+ *   Atoll                                  capa atoll, capa hidden-samples since 0.4.0, and a capa for each built-in module
  *   Redis 7, Valkey 7.2, earlier Atolls    nothing
  *   `--rdb` of each family's cli           rdb-only 1
  */
@@ -41,6 +41,11 @@ export function mayLackModule(
   module: BuiltInModule,
 ): boolean {
   return !traits.modules.has(module) && !traits.rdbOnly && !beforePsync;
+}
+
+/** Release 0.3.0 and Redis free the samples that we only hide. A client without a port is a tool, such as a backup. */
+export function lacksHiddenSamples({ traits }: ReplicaLink): boolean {
+  return !traits.keepsHiddenSamples && traits.listeningPort !== 0 && !traits.rdbOnly;
 }
 
 export function lacksExpiringFields(link: ReplicaLink): boolean {

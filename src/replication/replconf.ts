@@ -98,6 +98,7 @@ function applyCapability(traits: ReplicaTraits, name: string): void {
   if (module !== undefined) traits.modules.add(module);
   else if (name === "eof") traits.capaEof = true;
   else if (name === "psync2") traits.capaPsync2 = true;
+  else if (name === "hidden-samples") traits.keepsHiddenSamples = true;
   else if (name === "lineage") traits.capaLineage = true;
   else if (name === "atoll" || name === "rdb-channel-repl") traits.isLaterRedis = true;
 }

@@ -21,6 +21,7 @@ export interface ReplicaTraits {
   capaPsync2: boolean;
   /** The built-in modules that it has announced. */
   readonly modules: Set<BuiltInModule>;
+  keepsHiddenSamples: boolean;
   /** It wants to be told our ancestors. */
   capaLineage: boolean;
   /** `REPLCONF lineage`: its data is exactly that of its PSYNC, and it can cut it back to this offset. */
@@ -70,6 +71,7 @@ export function newTraits(): ReplicaTraits {
     capaEof: false,
     capaPsync2: false,
     modules: new Set(),
+    keepsHiddenSamples: false,
     capaLineage: false,
     isLaterRedis: false,
     version: "",

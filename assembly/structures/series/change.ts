@@ -13,14 +13,15 @@
  * these samples: whatever can move `keptFrom` back calls `dropOutdated` first.
  */
 
-import { HoldCause } from "../../abi";
+import { HoldCause, Stat } from "../../abi";
 import { resize, usableSize } from "../../base/memory";
+import { Stats } from "../../base/stats";
 import { Appended, Chunk, encodeChunk, SAMPLE, SAMPLES_MAX, Sample } from "./chunk";
 import { recordLate } from "./late";
 import { Marks } from "./marks";
 import { Rule } from "./rule";
 import { Series } from "./series";
-import { decoded, firstAfter, firstFrom, firstSample } from "./walk";
+import { decoded, firstAfter, firstFrom, firstSample, hasSamples } from "./walk";
 
 /** A chunk with so many samples grows no more. It only fills its allocation. */
 const FULL: u32 = 1024;
@@ -52,7 +53,28 @@ export function keptRetention(series: Series): i64 {
 }
 
 export function keptFrom(series: Series): i64 {
-  const retention = keptRetention(series);
+  return keptFromWith(series, keptRetention(series));
+}
+
+/** Returns what `keptFrom` would be without holds. A replica that knows no holds has the same samples from there on. */
+export function ordinarilyKeptFrom(series: Series): i64 {
+  return keptFromWith(series, series.retention);
+}
+
+/** Tells the host that a result depends on hidden samples, so that replicas without them get a full copy. */
+export function noteRepair(): void {
+  Stats.set(Stat.SeriesRepaired, 1);
+}
+
+/** Called after a change to a series that had holds, with the two limits from before that change. */
+export function noteReturned(series: Series, wasKept: i64, wasVisible: i64): void {
+  const kept = ordinarilyKeptFrom(series);
+  const visible = visibleFrom(series);
+  if (kept < wasKept && hasSamples(series, kept, wasKept - 1)) noteRepair();
+  if (visible < wasVisible && hasSamples(series, visible, wasVisible - 1)) noteRepair();
+}
+
+function keptFromWith(series: Series, retention: i64): i64 {
   if (retention == 0) return 0;
   const second = firstSample(series, 0, series.newest - 1, true);
   const time: i64 = second == 0 ? 0 : max<i64>(Sample.at(second).time - retention, 0);
@@ -212,11 +234,13 @@ export function deleteSamples(series: Series, from: i64, to: i64): void {
   if (from > series.newest) return;
   dropOutdated(series);
   const wasVisible = visibleFrom(series);
+  const wasKept: i64 = series.holds == 0 ? 0 : ordinarilyKeptFrom(series);
   removeSamples(series, from, to);
   const newest = firstSample(series, 0, i64.MAX_VALUE, true);
   series.newest = newest == 0 ? 0 : Sample.at(newest).time;
   series.newestValue = newest == 0 ? 0 : Sample.at(newest).value;
   markUncovered(series, wasVisible);
+  if (series.holds != 0) noteReturned(series, wasKept, wasVisible);
 }
 
 /** Marks the samples that a change has brought back into retention as late: a reader may have passed them. */

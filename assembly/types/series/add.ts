@@ -16,7 +16,7 @@ import {
   replyOutOfMemory,
 } from "../../protocol/reply";
 import { LABELS_BYTES_MAX } from "../../rdb/series";
-import { deleteSamples, putSample, visibleFrom } from "../../structures/series/change";
+import { deleteSamples, noteRepair, putSample, visibleFrom } from "../../structures/series/change";
 import { Sample } from "../../structures/series/chunk";
 import { Registry } from "../../structures/series/registry";
 import { Rule } from "../../structures/series/rule";
@@ -54,7 +54,6 @@ import { LateBuckets } from "./late-buckets";
 import { prepareLinks } from "./links";
 import { has, Option, Options } from "./options";
 import { endUndoneJumps, undoesJump } from "./repair";
-import { journalRepaired } from "./repair-journal";
 
 const NOT_A_SERIES = "the key is not a TSDB key";
 
@@ -295,10 +294,11 @@ export function del(): bool {
   compactAgain(series, from, to, Change.Deletion);
   notifyOf(series, "ts.del");
   DirtyCount.increment();
-  // A replica that knows no holds would refuse the command, unless its series has no retention.
+  if (reliesOnHold) noteRepair();
+  // A server that knows no holds would refuse to replay the command, unless its series has no retention.
   if (reliesOnHold) journalForeignRetention(series, 0);
   Journal.verbatim(currentDatabase().index);
   if (reliesOnHold) journalForeignRetention(series, series.retention);
-  if (mayRepair && endUndoneJumps(series)) journalRepaired(e);
+  if (mayRepair) endUndoneJumps(series);
   return true;
 }

@@ -1,9 +1,9 @@
 /** Runs the rules of a series whose samples have changed. `prepareLinks` has found their destinations. */
 import {
   deleteSamples,
-  keptFrom,
   keptRetention,
   markWritten,
+  ordinarilyKeptFrom,
   putSample,
   retainedFrom,
 } from "../../structures/series/change";
@@ -45,7 +45,7 @@ export function compactNewest(series: Series, time: i64, value: f64): void {
 function finishLine(series: Series, rule: Rule): void {
   if (F64.isNaN(rule.summary.lineValue)) return;
   const bucket = rule.bucketOf(rule.summary.lineTime);
-  if (bucket != rule.open && max<i64>(bucket, 0) >= keptFrom(series))
+  if (bucket != rule.open && max<i64>(bucket, 0) >= ordinarilyKeptFrom(series))
     sumAgain(series, rule, bucket, Change.NewestSample);
 }
 
@@ -80,7 +80,7 @@ export function compactAgain(series: Series, from: i64, to: i64, change: Change)
 
 /** The lines to the samples on both sides have changed, too. */
 function sumNeighbours(series: Series, rule: Rule, from: i64, to: i64, change: Change): void {
-  const kept = keptFrom(series);
+  const kept = ordinarilyKeptFrom(series);
   const before = firstNumber(series, kept, from - 1, true);
   if (before != 0) {
     const bucket = rule.bucketOf(Sample.at(before).time);

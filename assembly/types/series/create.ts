@@ -11,11 +11,16 @@ import { addEntry, currentDatabase, slotOf } from "../../keyspace/keyspace";
 import { writeDouble17 } from "../../protocol/double";
 import { replyOk } from "../../protocol/reply";
 import { noteModuleType } from "../../rdb/later-values";
-import { dropOutdated, markUncovered, visibleFrom } from "../../structures/series/change";
+import {
+  dropOutdated,
+  markUncovered,
+  noteReturned,
+  ordinarilyKeptFrom,
+  visibleFrom,
+} from "../../structures/series/change";
 import { countLabels, Name } from "../../structures/series/names";
 import { Registry } from "../../structures/series/registry";
 import { Series } from "../../structures/series/series";
-import { countSamples } from "../../structures/series/walk";
 import { DirtyCount } from "../dirty";
 import {
   changeSeries,
@@ -40,7 +45,6 @@ import {
 } from "./hiding";
 import { prepareLinks } from "./links";
 import { has, Option, Options } from "./options";
-import { journalRepaired } from "./repair-journal";
 
 const text: usize = memory.data(32, 16);
 
@@ -129,16 +133,16 @@ export function alter(): void {
   const series = changeSeries(e);
   dropOutdated(series);
   const wasVisible = visibleFrom(series);
+  const wasKept = ordinarilyKeptFrom(series);
   const previousRetention = series.retention;
   const hadHolds = series.holds != 0;
   Options.apply(series);
   noteRetention(series, previousRetention);
   markUncovered(series, wasVisible);
+  if (hadHolds) noteReturned(series, wasKept, wasVisible);
   notifyOf(series, "ts.alter");
   DirtyCount.increment();
   Options.journalAlter(currentDatabase().index);
   if (frees) freeWithDestinations(e);
-  if (hadHolds && isOwnWrite() && countSamples(series, visibleFrom(series), wasVisible - 1) > 0)
-    journalRepaired(e);
   replyOk();
 }

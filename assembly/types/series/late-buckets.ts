@@ -8,7 +8,7 @@
  * The list points to series and rules. It is emptied before any command runs that does not add samples.
  */
 import { Command } from "../../command-ids";
-import { keptFrom, replaceValue, visibleFrom } from "../../structures/series/change";
+import { ordinarilyKeptFrom, replaceValue, visibleFrom } from "../../structures/series/change";
 import { CHUNK_BYTES_MAX, Sample } from "../../structures/series/chunk";
 import { Rule } from "../../structures/series/rule";
 import { CHANGE_BYTES, hasRoom, Series } from "../../structures/series/series";
@@ -42,9 +42,9 @@ function bucketAt(index: u32): LateBucket {
   return changetype<LateBucket>(buckets + index * offsetof<LateBucket>());
 }
 
-/** Returns how far back the line of a `twa` rule may begin. */
+/** Returns how far back the line of a `twa` rule may begin. It ignores holds, because not every replica knows them. */
 export function lineStart(series: Series, rule: Rule): i64 {
-  return rule.aggregator == Aggregator.Twa ? keptFrom(series) : 0;
+  return rule.aggregator == Aggregator.Twa ? ordinarilyKeptFrom(series) : 0;
 }
 
 export class LateBuckets {

@@ -42,18 +42,17 @@ export function undoesJump(series: Series, rule: Rule, from: i64, to: i64): bool
   return false;
 }
 
-/** Called on a primary after it has journaled a deletion of the newest sample. Returns whether a jump was undone. */
-export function endUndoneJumps(source: Series): bool {
-  let hasEnded = false;
+/** Called on a primary after it has journaled a deletion of the newest sample. */
+export function endUndoneJumps(source: Series): void {
   for (let at = source.rules; at != 0; at = Rule.at(at).next) {
     const target = Rule.at(at).entry;
     if (target == 0 || seriesOf(target).holds == 0) continue;
-    if (endJumpsOf(changeQuietly(target), source)) hasEnded = true;
+    endJumpsOf(changeQuietly(target), source);
   }
-  return endJumpsOf(source, source) || hasEnded;
+  endJumpsOf(source, source);
 }
 
-function endJumpsOf(series: Series, source: Series): bool {
+function endJumpsOf(series: Series, source: Series): void {
   const count = series.holdCount;
   for (let index = <i32>count - 1; index >= 0; index--) {
     if (isUndone(series, series.holdAt(index))) series.removeHold(index);
@@ -61,9 +60,7 @@ function endJumpsOf(series: Series, source: Series): bool {
   for (let index: u32 = 0; index < source.holdCount; index++) {
     if (isUndone(source, source.holdAt(index))) endJump(series, source.holdAt(index).before);
   }
-  if (series.holdCount == count) return false;
-  journalHolds(currentDatabase(), series);
-  return true;
+  if (series.holdCount != count) journalHolds(currentDatabase(), series);
 }
 
 /** While a sample that may be wrong is left, the repair is incomplete. */

@@ -3,7 +3,12 @@ import { Arg, argc } from "../../base/frame";
 import { Journal } from "../../keyspace/journal";
 import { currentDatabase } from "../../keyspace/keyspace";
 import { replyError, replyOk } from "../../protocol/reply";
-import { dropOutdated } from "../../structures/series/change";
+import {
+  dropOutdated,
+  noteReturned,
+  ordinarilyKeptFrom,
+  visibleFrom,
+} from "../../structures/series/change";
 import { RULES_MAX, Rule } from "../../structures/series/rule";
 import { Series } from "../../structures/series/series";
 import { Aggregator } from "../../structures/series/summary";
@@ -86,7 +91,9 @@ export function link(
   source.setSource(0);
   dropEndedRules(source);
   dropOutdated(source);
+  const wasKept = ordinarilyKeptFrom(source);
   source.addRule(Rule.make(target.key.copy(), aggregator, length, alignment));
+  if (source.holds != 0) noteReturned(source, wasKept, visibleFrom(source));
   target.setSource(source.key.copy().ptr);
   notifyOf(source, "ts.createrule:src");
   notifyOf(target, "ts.createrule:dest");

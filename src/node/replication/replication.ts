@@ -1,4 +1,4 @@
-import { Frame } from "../../../assembly/abi.ts";
+import { Frame, Stat } from "../../../assembly/abi.ts";
 import { unreachable } from "../../base/assert.ts";
 import type { StreamPoint } from "../../base/lineage.ts";
 import type { Prng } from "../../base/prng.ts";
@@ -404,6 +404,7 @@ export class NodeReplication implements ReplicationStream {
 
   handle(event: ReplicationEvent): void {
     this.node.journal.take();
+    this.reportRepair();
     const { linkUp, shortfall } = this.core;
     const effects = this.core.handle(event, this.node.clock.steadyMs());
     this.isReplica = this.core.isReplica;
@@ -414,6 +415,14 @@ export class NodeReplication implements ReplicationStream {
       if (isChanged) this.synchronized.notify();
     });
     if (this.outputs.streaming.length > 0) this.onJournalWaiting();
+  }
+
+  /** A repair in the files of the start counts too, because replicas may continue from those files. */
+  private reportRepair(): void {
+    const { counters } = this.node.engine;
+    if (!this.dataLoaded || counters.stat(Stat.SeriesRepaired) === 0) return;
+    counters.resetStat(Stat.SeriesRepaired);
+    this.handle({ kind: "seriesRepaired" });
   }
 
   private perform(effect: ReplicationEffect): void {
@@ -504,6 +513,7 @@ export class NodeReplication implements ReplicationStream {
   /** Runs at the end of a turn: the journal goes to the backlog, and from there to the replicas. */
   flushReplicas(): void {
     this.node.journal.take();
+    this.reportRepair();
     this.flushPending = false;
     // REPLCONF GETACK is part of the stream, which must not grow while writes are paused.
     // Nor may it overtake the writes of a running script: held output already waits for their offsets.

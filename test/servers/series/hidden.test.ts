@@ -3,7 +3,14 @@ import { expect, test } from "bun:test";
 import { splitArguments } from "../../../src/config/quoting.ts";
 import { rewrite, run } from "../../support/append-only.ts";
 import { BackupRig } from "../../support/backups.ts";
-import { follow, Peers, settled } from "../../support/replication/pair.ts";
+import {
+  expectSameData,
+  field,
+  follow,
+  info,
+  Peers,
+  settled,
+} from "../../support/replication/pair.ts";
 
 const KEY = 'secret:"$(a)",\n';
 
@@ -59,6 +66,33 @@ test("a replica brings the samples back after a failover", async () => {
   await settled(primary, replica);
   await replica.client.must("REPLICAOF", "NO", "ONE");
   await expectRepair(replica.client, "copied", "streamed");
+});
+
+test("after a repair, only replicas without hidden samples get a full copy, from any node", async () => {
+  const peers = new Peers();
+  await using _peers = { [Symbol.asyncDispose]: () => peers.stop() };
+  const primary = await peers.start("atoll");
+  const replica = await peers.start("atoll");
+  await follow(replica, primary);
+  await makeMistakes(primary.client, "k");
+  await settled(primary, replica);
+  const state = await info(replica, "replication");
+  const askToContinue = async ({ server }, capability) => {
+    const link = await server.connect();
+    await link.must("REPLCONF", "listening-port", 7, "capa", capability);
+    const next = Number(state.get("master_repl_offset")) + 1;
+    return await link.call("PSYNC", state.get("master_replid"), next);
+  };
+  expect(await askToContinue(primary, "atoll")).toBe("CONTINUE");
+  await expectRepair(primary.client, "k");
+  await primary.server.untilLogged("replica 127.0.0.1:7 lost", 30_000);
+  await settled(primary, replica);
+  await expectSameData(primary, replica);
+  expect(await field(primary, "stats", "sync_full")).toBe("1");
+  for (const peer of [primary, replica]) {
+    expect(await askToContinue(peer, "hidden-samples")).toBe("CONTINUE");
+    expect(await askToContinue(peer, "atoll")).toContain("FULLRESYNC");
+  }
 });
 
 test("a script reads the buckets of its own late samples", async () => {

@@ -33,7 +33,7 @@ describe("handshake", () => {
       "AUTH u p",
       "REPLCONF listening-port 77",
       "REPLCONF ip-address 1.2.3.4",
-      "REPLCONF capa eof capa psync2 capa atoll capa json capa timeseries capa bf",
+      "REPLCONF capa eof capa psync2 capa atoll capa hidden-samples capa json capa timeseries capa bf",
     ]);
     expect(replica.data("+OK\r\n-ERR what\r\n+OK\r\n+O")).toEqual([]);
     expect(replica.core.role()).toEqual({

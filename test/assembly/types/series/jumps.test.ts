@@ -1,7 +1,7 @@
 /** Jumps in time: what counts as one, which deletion is offered, and what happens to destinations and replicas. */
 import { expect } from "bun:test";
+import { Stat } from "../../../../assembly/abi.ts";
 import { Setting } from "../../../../assembly/settings.ts";
-import { testJournaled } from "../../../support/engine/journal-steps.ts";
 import { message, testEngines } from "../../../support/engine/transcript.ts";
 import { DAY, infoOf, passTime, run, trustClock } from "./support.ts";
 
@@ -118,19 +118,33 @@ testEngines("a refusal names the sample or the clock that causes it", (session) 
   expect(message(session.call("TS.ADD", "k", 5, 1))).toContain("ts-retention-follows-clock");
 });
 
-testJournaled("a repair is journaled with copies that keep their expiry", (session) => {
-  const copies = () =>
-    [...session.journalText().matchAll(/RESTORE\s+\S+\s+(\w)\s+\S+\s+(\d+)/g)].map(
-      ([, key, expiry]) => `${key} ${expiry}`,
-    );
-  addSensor(session, DAY, HOUR);
-  run(session, `PEXPIREAT k ${2 * WRONG}`, "TS.ALTER k RETENTION 5");
-  expect(copies()).toEqual([]);
-  run(session, `TS.ALTER k RETENTION ${DAY}`);
-  expect(copies()).toEqual([`k ${2 * WRONG}`, "d 0"]);
+testEngines("the host learns of each command that brings hidden samples back", (session) => {
+  const { counters } = session.engine;
+  const repairs = (command) => {
+    counters.resetStat(Stat.SeriesRepaired);
+    run(session, command);
+    return counters.stat(Stat.SeriesRepaired) === 1;
+  };
+  addSensor(session, DAY);
+  expect(repairs(`TS.DEL k ${NOW} +`)).toBe(false);
+  expect(repairs("TS.ALTER k RETENTION 5")).toBe(false);
+  expect(repairs(`TS.CREATERULE k d AGGREGATION avg ${DAY}`)).toBe(true);
+  expect(repairs("TS.DELETERULE k d")).toBe(false);
+  expect(repairs(`TS.ALTER k RETENTION ${DAY}`)).toBe(true);
   record(session, WRONG, WRONG + HOUR);
-  repair(session);
-  expect(copies()).toEqual([`k ${2 * WRONG}`, "d 0"]);
+  expect(repairs(`TS.DEL k ${WRONG} +`)).toBe(true);
+  record(session, WRONG, WRONG + HOUR);
+  expect(repairs("TS.DEL k - +")).toBe(false);
+});
+
+testEngines("twa buckets do not depend on hidden samples", (session) => {
+  const [held, freed] = ["", " HIDDEN FREE"].map((option) => {
+    run(session, "FLUSHALL", "TS.CREATE k", "TS.CREATE d", "TS.CREATERULE k d AGGREGATION twa 10");
+    run(session, "TS.MADD k 5 100 k 48 1 k 51 2 k 52 3", `TS.ALTER k RETENTION 10${option}`);
+    run(session, "TS.ADD k 45 7");
+    return session.call("TS.RANGE", "d", "-", "+");
+  });
+  expect(held).toEqual(freed);
 });
 
 testEngines(
