@@ -1,3 +1,5 @@
+export const dayMs = 86_400_000;
+
 /** `45 s`, `3 min`, `2 h 5 min`, `4 d 1 h`. */
 export function durationText(seconds: number): string {
   const whole = Math.max(0, Math.floor(seconds));

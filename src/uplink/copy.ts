@@ -11,8 +11,8 @@ export interface Request {
   /** The centre's head after the request, if all goes well. */
   readonly head: string;
   readonly epoch: number;
-  /** True for a part of a large entry, false for a batch, and undefined for a request without data. */
-  readonly isPart?: boolean;
+  /** A part belongs to a large entry. A control request carries no data. */
+  readonly kind: "batch" | "part" | "control";
 }
 
 export type Verdict =
@@ -99,7 +99,7 @@ export class CentreCopy {
   }
 
   part(name: string, number: number, bytes: string): Request {
-    return { ...this.request(actions.part, this.head, [name, `${number}`, bytes]), isPart: true };
+    return { ...this.request(actions.part, this.head, [name, `${number}`, bytes]), kind: "part" };
   }
 
   discardParts(): Request {
@@ -111,7 +111,7 @@ export class CentreCopy {
   batch(action: "batch" | "join", branch: string, words: readonly string[]): Request {
     const expected = this.advance(branch, "");
     this.facts.delete("parts");
-    return { ...this.request(actions[action], expected, [this.head].concat(words)), isPart: false };
+    return { ...this.request(actions[action], expected, [this.head].concat(words)), kind: "batch" };
   }
 
   /** Sets a cursor for the next batch. To bound the hash, it returns the oldest branch without a stamp, or "" while there is room. */
@@ -145,7 +145,7 @@ export class CentreCopy {
     if (request.epoch !== this.epoch) return { kind: "stale" };
     if (reply.type !== "array" && reply.text !== "0") return this.onFailure(reply);
     this.confirmedHead = request.head;
-    this.hasParts = request.isPart ?? this.hasParts;
+    if (request.kind !== "control") this.hasParts = request.kind === "part";
     const labels: string[] = [];
     for (let at = 0; at + 1 < reply.items.length; at += 2) {
       const name = reply.items[at]!.text;
@@ -203,7 +203,7 @@ export class CentreCopy {
 
   private request(action: string, expected: string, more: readonly string[]): Request {
     const words = [this.key, this.stateKey, action, expected].concat(more);
-    return { words, head: this.head, epoch: this.epoch };
+    return { kind: "control", words, head: this.head, epoch: this.epoch };
   }
 }
 

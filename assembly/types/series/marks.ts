@@ -1,6 +1,5 @@
 /** TS.MARK and TS.MARKS, with which a tool that forwards a series learns which samples were written late. */
 import { Arg, argc, closeReplyGap, openReplyGap } from "../../base/frame";
-import { isImportSource, isReplayed } from "../../keyspace/import-mode";
 import { Journal } from "../../keyspace/journal";
 import { currentDatabase } from "../../keyspace/keyspace";
 import { replyArray, replyBulk, replyInt, replyNull, replySyntaxError } from "../../protocol/reply";
@@ -20,6 +19,7 @@ import {
   seriesOf,
   shownFrom,
 } from "./common";
+import { isOwnWrite } from "./hiding";
 
 /** Counts the samples before `from`, which are mostly few, so that the length of the series does not matter. */
 function countFrom(series: Series, from: i64): i64 {
@@ -34,7 +34,7 @@ function findNamedMark(series: Series): u32 {
 export function mark(): void {
   const isAdd = Arg.is(2, "add");
   const isDel = Arg.is(2, "del");
-  const hasCount = isAdd && argc == 6 && (isReplayed() || isImportSource()) && naturalAt(5) >= 0;
+  const hasCount = isAdd && argc == 6 && !isOwnWrite() && naturalAt(5) >= 0;
   if (isDel ? argc != 4 : !(isAdd || Arg.is(2, "set")) || (argc != 5 && !hasCount))
     return replySyntaxError();
   if (!isMark(Arg.ptr(3), Arg.length(3), isDel ? 0 : Arg.ptr(4), isDel ? 0 : Arg.length(4))) {
@@ -70,7 +70,7 @@ export function mark(): void {
 function beginMarks(series: Series): void {
   const withoutClock = countFrom(series, visibleFrom(series));
   let added = argc == 6 ? naturalAt(5) : withoutClock;
-  if (!isReplayed() && !isImportSource()) added = countFrom(series, shownFrom(series));
+  if (isOwnWrite()) added = countFrom(series, shownFrom(series));
   series.marks = Marks.make(series.count == 0 ? -1 : series.newest, added).ptr;
   if (!Journal.begin(currentDatabase().index, added == withoutClock ? 5 : 6)) return;
   for (let index: u32 = 0; index < 5; index++) Journal.bytes(Arg.ptr(index), Arg.length(index));

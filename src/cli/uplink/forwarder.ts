@@ -12,7 +12,7 @@ import { StreamSource } from "../../uplink/stream.ts";
 import { type Batch, type Outcome, Track } from "../../uplink/track.ts";
 import { Discovery } from "./discovery.ts";
 import { openEnds } from "./ends.ts";
-import type { Key } from "./key.ts";
+import { type Key, longestWaitingFirst } from "./key.ts";
 import { LargeReads } from "./large-reads.ts";
 import { Line } from "./line.ts";
 import { reasons } from "./messages.ts";
@@ -147,8 +147,7 @@ export class Forwarder {
       )
         waiting.push(key);
     }
-    // Keys that the last connection has not reached come first.
-    for (const key of waiting.sort((one, other) => one.writtenMs - other.writtenMs)) {
+    for (const key of longestWaitingFirst(waiting)) {
       if (key.track.waiting === 0) this.due.add(key);
       else if (key.track.copy.isVerified) this.urgent.add(key);
       else this.verifier.consider(key);
@@ -301,10 +300,10 @@ export class Forwarder {
     this.sent += batch.items;
     if (batch.isLast) key.behindMs = track.waiting > 0 ? performance.now() : undefined;
     // The parts of a large entry leave the head as it is.
-    if (!batch.isPart) key.writtenMs = performance.now();
+    if (batch.kind !== "part") key.writtenMs = performance.now();
     if (batch.account !== undefined && key.failure?.end === "centre") this.retries.succeed(key);
     if (!isAlone) return;
-    if (batch.isPart !== undefined) key.trial = undefined;
+    if (batch.kind !== "control") key.trial = undefined;
     this.wake(key);
   }
 

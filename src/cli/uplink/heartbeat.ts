@@ -5,6 +5,7 @@
  * the previous heartbeat, or to the last key written before it. So it is enough to ask for these keys, however many are idle.
  */
 
+import { dayMs } from "../../base/duration.ts";
 import type { Key } from "./key.ts";
 
 export function keysToAsk(keys: readonly Key[], lastBeatMs: number): Key[] {
@@ -16,8 +17,6 @@ export function keysToAsk(keys: readonly Key[], lastBeatMs: number): Key[] {
   }
   return lastBefore === undefined ? asked : [...asked, lastBefore];
 }
-
-const dayMs = 86_400_000;
 
 /** Eviction can take any key. So each heartbeat also checks those whose last check is oldest, enough to reach all in a day. */
 export function keysInTurn(keys: readonly Key[], heartbeatMs: number): Key[] {

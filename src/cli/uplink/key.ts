@@ -58,3 +58,8 @@ export interface Key {
   /** We have told another site to stop, which is reported until this time. Unless it `isLive`, it may have been our own past. */
   rival?: { readonly untilMs: number; readonly isLive: boolean };
 }
+
+/** Orders waiting keys so that those which the last connection has not reached come first. */
+export function longestWaitingFirst(keys: readonly Key[]): Key[] {
+  return keys.toSorted((one, other) => one.writtenMs - other.writtenMs);
+}

@@ -1,4 +1,5 @@
 /** Decides when a key that has failed tries again, so that a lasting failure costs a metered line little. */
+import { dayMs } from "../../base/duration.ts";
 import type { Erasures, Failure, Key } from "./key.ts";
 
 /** A pause doubles up to this many rounds, or to this long for each byte that a retry wastes, which is 1.4 MB a day. */
@@ -8,7 +9,6 @@ const pauseMsPerByte = 60;
 const ownRetries = 2;
 /** The pause before a whole key is sent once more grows by this factor. */
 const resendFactor = 8;
-const dayMs = 86_400_000;
 
 export class Retries {
   /** By cause: when the next key may try. */

@@ -2,11 +2,12 @@
  * Asks the centre about keys: for their cursors before they are sent, and now and then whether it still has them. Only a few
  * questions are under way at a time, and keys with a backlog come first, so that even a short connection carries data.
  */
+import { dayMs } from "../../base/duration.ts";
 import { policyScript, scripts } from "../../uplink/centre.ts";
 import type { Verdict } from "../../uplink/copy.ts";
 import type { Connection } from "./connection.ts";
 import { keysInTurn, keysToAsk } from "./heartbeat.ts";
-import type { Key } from "./key.ts";
+import { type Key, longestWaitingFirst } from "./key.ts";
 import type { Line } from "./line.ts";
 import type { Peer } from "./peer.ts";
 import type { Servers } from "./servers.ts";
@@ -14,7 +15,6 @@ import type { Servers } from "./servers.ts";
 /** The size of a usual question. All unanswered questions together may take as many bytes as one batch. */
 export const questionBytes = 256;
 const beatsPerPolicy = 30;
-const dayMs = 86_400_000;
 
 export interface VerifierModules {
   readonly keys: ReadonlyMap<string, Key>;
@@ -108,9 +108,7 @@ export class Verifier {
     for (const key of asked) key.check ??= "head";
     state.beatMs = performance.now();
     const needy = keys.filter(needsQuestion);
-    // Keys that the last connection has not reached come first.
-    for (const key of needy.sort((one, other) => one.writtenMs - other.writtenMs))
-      this.consider(key);
+    for (const key of longestWaitingFirst(needy)) this.consider(key);
     if (state.beatMs >= state.policyDueMs) void this.askPolicy(state, connection);
     else if (needy.length === 0) void this.modules.line.send(connection, ["PING"]);
   }

@@ -64,7 +64,7 @@ test("a large entry continues with its missing parts after a restart, and leaves
   const second = new Sender("large", "stream");
   await second.ask();
   while (second.track.hasBacklog) await second.visit();
-  expect(second.flying.filter(({ isPart }) => isPart)).toHaveLength(3);
+  expect(second.flying.filter(({ kind }) => kind === "part")).toHaveLength(3);
   await second.settle();
   await first.settle();
   expect(await entriesOf(centre, `${PREFIX}large`)).toEqual(await entriesOf(site, "large"));
