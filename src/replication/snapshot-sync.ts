@@ -3,7 +3,7 @@ import { descentText } from "../base/lineage.ts";
 import type { ReplicationContext } from "./context.ts";
 import type { SnapshotFamily, SnapshotFilter } from "./events.ts";
 import { REPLID_LENGTH } from "./limits.ts";
-import { familyOf, isUnknownReader } from "./readers.ts";
+import { familyOf, isUnknownReader, lacksHiddenSamples } from "./readers.ts";
 import { linkName, type ReplicaLink, sameFilter } from "./replica-link.ts";
 
 /** The methods that `SnapshotSync` needs of the object that manages the replicas. */
@@ -224,6 +224,8 @@ export class SnapshotSync {
   private tryJoin(link: ReplicaLink, running: Snapshot): boolean {
     // Since that snapshot began, a durable copy may have acknowledged writes. It must not go back behind them.
     if (isMember(link)) return false;
+    if (lacksHiddenSamples(link) && running.offset <= this.context.history.repairOffset)
+      return false;
     if (running.form === "streamed") {
       this.context.log(
         "notice",

@@ -65,3 +65,11 @@ test("Valkey 8 is refused while fields expire, and is named once if they begin t
   primary.wait(3);
   expect(warnings()).toHaveLength(2);
 });
+
+test("a replica without hidden samples joins no file from before a repair, and a tool keeps its own", () => {
+  const primary = new Transcript({ options: { disklessSync: false } });
+  primary.psync(7, "?", -1);
+  expect(primary.do({ kind: "seriesRepaired" })).toEqual([]);
+  primary.replconf(8, "listening-port", "7000");
+  expect(primary.psync(8, "?", -1)).toEqual(["replicaAttached 8"]);
+});
