@@ -470,6 +470,8 @@ export enum HoldCause {
   Retention = 2,
   /** With `ts-retention-follows-clock`, the whole series is too old. */
   Clock = 3,
+  /** Only in a `HoldRow`: the clock hides samples of a series that is not about to be deleted. */
+  ClockNotice = 4,
 }
 
 /** Byte offsets in a row that `holdsNext` writes: four u32, then four i64. */

@@ -6,9 +6,6 @@ export const CLOCK_TOLERANCE_MS: i64 = 60_000;
 
 let lastWallMs: i64 = 0;
 let steadyFromMs: i64 = i64.MAX_VALUE;
-/** The wall clock before and after its latest step forward. */
-let stepFromMs: i64 = 0;
-let stepToMs: i64 = 0;
 
 export function isAheadOfClock(time: i64): bool {
   return time - now > CLOCK_TOLERANCE_MS;
@@ -18,6 +15,9 @@ export class RunningTime {
   static ms: i64 = 0;
   /** Whether the wall clock has jumped since the process started. */
   static hasJumped: bool = false;
+  /** The wall clock before and after its latest step forward. */
+  static stepFromMs: i64 = 0;
+  static stepToMs: i64 = 0;
 
   static advance(elapsedMs: i64): void {
     if (steadyFromMs == i64.MAX_VALUE) steadyFromMs = now;
@@ -26,8 +26,8 @@ export class RunningTime {
       RunningTime.hasJumped = true;
     }
     if (lastWallMs != 0 && now - lastWallMs - elapsedMs > CLOCK_TOLERANCE_MS) {
-      stepFromMs = lastWallMs;
-      stepToMs = now;
+      RunningTime.stepFromMs = lastWallMs;
+      RunningTime.stepToMs = now;
     }
     lastWallMs = now;
     RunningTime.ms += elapsedMs;
@@ -37,8 +37,8 @@ export class RunningTime {
   static hasSteppedBetween(before: i64, after: i64): bool {
     // A command can see the step before the cron reports it.
     const isUnreported = lastWallMs != 0 && now - lastWallMs > CLOCK_TOLERANCE_MS;
-    const from = isUnreported ? lastWallMs : stepFromMs;
-    const to = isUnreported ? now : stepToMs;
+    const from = isUnreported ? lastWallMs : RunningTime.stepFromMs;
+    const to = isUnreported ? now : RunningTime.stepToMs;
     return to != 0 && before - from <= CLOCK_TOLERANCE_MS && to - after <= CLOCK_TOLERANCE_MS;
   }
 

@@ -30,6 +30,11 @@ export class Hold {
   /** For a jump: how far later samples have continued the series from `before`. It is `after` once they have closed the gap. */
   reached: i64;
   cause: HoldCause;
+
+  /** A notice keeps nothing. It reports that a doubtful clock hides the samples before `from` in a series that stays. */
+  get isNotice(): bool {
+    return this.cause == HoldCause.Clock && this.from != 0;
+  }
 }
 
 @unmanaged

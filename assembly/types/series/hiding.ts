@@ -60,9 +60,21 @@ export function reserveForHolds(series: Series, otherBytes: usize): bool {
 }
 
 export function addHold(series: Series, cause: HoldCause): Hold {
+  if (cause == HoldCause.Clock || series.holdCount == HOLDS_MAX) removeNotice(series);
   if (series.holdCount == HOLDS_MAX) series.removeHold(leastUsefulHold(series));
   if (series.holds == 0) series.holds = Holds.make(series.ptr).ptr;
   return Holds.at(series.holds).add(cause);
+}
+
+function removeNotice(series: Series): void {
+  for (let index = <i32>series.holdCount - 1; index >= 0; index--) {
+    if (series.holdAt(index).isNotice) series.removeHold(index);
+  }
+}
+
+/** Returns whether the series has a hold other than a notice, of which it has at most one. */
+export function holdsSamples(series: Series): bool {
+  return series.holdCount > 1 || (series.holdCount == 1 && !series.holdAt(0).isNotice);
 }
 
 /** Prefers a second change of the retention, because the first keeps its samples too. Otherwise it takes the smallest jump. */
@@ -133,7 +145,7 @@ function freeHidden(e: usize, isJumpsOnly: bool): void {
     const hold = series.holdAt(index);
     if (isJumpsOnly && hold.cause != HoldCause.Jump) continue;
     // The next review deletes the series. If the hold were removed, the sweep would begin another.
-    if (hold.cause == HoldCause.Clock) hold.ageMs = HOLD_MS;
+    if (hold.cause == HoldCause.Clock && !hold.isNotice) hold.ageMs = HOLD_MS;
     else series.removeHold(index);
   }
   dropOutdated(series);

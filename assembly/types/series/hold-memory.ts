@@ -6,6 +6,7 @@ import { isImportMode } from "../../keyspace/import-mode";
 import { visibleFrom } from "../../structures/series/change";
 import { Holds } from "../../structures/series/holds";
 import { Series } from "../../structures/series/series";
+import { holdsSamples } from "./hiding";
 import { endHolds } from "./hold-review";
 import { locate } from "./links";
 import { isDead } from "./sweep";
@@ -23,19 +24,22 @@ let steps: u32 = 0;
 
 function isDeletedWithHolds(series: Series): bool {
   for (let index: u32 = 0; index < series.holdCount; index++) {
-    if (series.holdAt(index).cause == HoldCause.Clock) return isDead(series);
+    const hold = series.holdAt(index);
+    if (hold.cause == HoldCause.Clock && !hold.isNotice) return isDead(series);
   }
   return false;
 }
 
 /** A chunk that is partly hidden counts in full. */
 function freeableBytes(series: Series): f64 {
+  steps++;
+  if (!holdsSamples(series)) return 0;
   const end = isDeletedWithHolds(series) ? i64.MAX_VALUE : visibleFrom(series);
   let bytes: f64 = 0;
   let index: u32 = 0;
   for (; index < series.chunkCount && series.chunkAt(index).firstTime < end; index++)
     bytes += <f64>usableSize(series.chunkAt(index).ptr);
-  steps += index + 1;
+  steps += index;
   return bytes;
 }
 

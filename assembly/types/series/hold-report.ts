@@ -10,7 +10,7 @@ import { seriesOf, shownFrom } from "./common";
 import { isCaughtUp } from "./jumps";
 import { Located, locate, sourceOf, targetOf } from "./links";
 import { firstWrongTime, looksWrong } from "./repair";
-import { isDead } from "./sweep";
+import { isHiddenByClock } from "./sweep";
 
 const ROW_BYTES: u32 = 72;
 const rows: usize = memory.data(HOLDS_MAX * ROW_BYTES, 16);
@@ -23,7 +23,7 @@ function hiddenFrom(series: Series, hold: Hold): i64 {
 }
 
 function hiddenTo(series: Series, hold: Hold): i64 {
-  if (hold.cause == HoldCause.Clock && !isDead(series)) return -1;
+  if (hold.cause == HoldCause.Clock && !isHiddenByClock(series, hold)) return -1;
   return (
     (hold.cause == HoldCause.Jump ? min(hold.after, shownFrom(series)) : shownFrom(series)) - 1
   );
@@ -98,7 +98,7 @@ export function holdsNext(countsSamples: bool): u32 {
       else if (hold.cause != HoldCause.Retention) continue;
       const row = rows + count++ * ROW_BYTES;
       store<u32>(row + HoldRow.Database, Located.database.index);
-      store<u32>(row + HoldRow.Cause, hold.cause);
+      store<u32>(row + HoldRow.Cause, hold.isNotice ? HoldCause.ClockNotice : hold.cause);
       store<usize>(row + HoldRow.Key, series.key.bytes);
       store<u32>(row + HoldRow.KeyLength, series.key.length);
       store<i64>(row + HoldRow.Samples, countsSamples ? countHidden(series, hold, true) : 0);

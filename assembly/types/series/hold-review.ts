@@ -10,7 +10,7 @@ import { changeQuietly } from "./common";
 import { HOLD_JOURNAL_BYTES, journalHolds } from "./hiding";
 import { hidesSamples } from "./hold-report";
 import { Located, locate } from "./links";
-import { deleteFamily, isDead, noteClockSetting } from "./sweep";
+import { deleteFamily, isHiddenByClock, noteClockSetting } from "./sweep";
 
 const FIRST_SAVE_MS: i64 = 120_000;
 
@@ -45,7 +45,8 @@ function isDue(holds: Holds): bool {
   for (let index: u32 = 0; index < holds.count; index++) {
     const hold = holds.holdAt(index);
     if (holds.leftMs(hold) == 0) return true;
-    if (hold.cause == HoldCause.Clock && !isDead(Series.at(holds.series))) return true;
+    if (hold.cause == HoldCause.Clock && !isHiddenByClock(Series.at(holds.series), hold))
+      return true;
   }
   return RunningTime.ms - holds.savedAtMs >= max(holds.savedAtMs - holds.knownAtMs, FIRST_SAVE_MS);
 }
@@ -64,10 +65,10 @@ export function endHolds(known: Series, isEarly: bool): bool {
   for (let index = <i32>holds.count - 1; index >= 0; index--) {
     const hold = holds.holdAt(index);
     const isByClock = hold.cause == HoldCause.Clock;
-    const isUndone = isByClock && !isDead(series);
+    const isUndone = isByClock && !isHiddenByClock(series, hold);
     if (!isEarly && !isUndone && holds.leftMs(hold) > 0) continue;
-    if (hidesSamples(series, hold)) losesSamples = true;
-    if (isByClock && !isUndone) deletes = true;
+    if (!hold.isNotice && hidesSamples(series, hold)) losesSamples = true;
+    if (isByClock && !isUndone && !hold.isNotice) deletes = true;
     series.removeHold(index);
   }
   if (losesSamples && isEarly) freedEarly++;

@@ -11,7 +11,7 @@ import { changeQuietly, seriesOf } from "./common";
 import { addHold, isOwnWrite, journalHolds } from "./hiding";
 
 /** An ordinary sample pushes about one old sample out of retention. */
-const SUDDEN_SAMPLES: i64 = 8;
+export const SUDDEN_SAMPLES: i64 = 8;
 
 /** Returns whether a sample begins a hold in the series or in a destination. `prepareLinks` must have run. */
 export function beginsHold(source: Series, time: i64): bool {

@@ -1,6 +1,7 @@
 /**
  * With `ts-retention-follows-clock`, active expiry deletes the series whose samples are all out of retention. If that may
- * be due to a wrong clock, or to the directive being turned on, the series gets a hold first.
+ * be due to a wrong clock, or to the directive being turned on, the series gets a hold first. A series that stays gets
+ * a notice instead: see `clock-doubt.ts`.
  */
 
 import { HoldCause } from "../../abi";
@@ -10,13 +11,15 @@ import { Database, find } from "../../keyspace/database";
 import { Journal } from "../../keyspace/journal";
 import { deleteExpired, slotOf } from "../../keyspace/keyspace";
 import { Setting } from "../../settings";
-import { HOLD_MS, HOLDS_BYTES } from "../../structures/series/holds";
+import { visibleFrom } from "../../structures/series/change";
+import { HOLD_MS, HOLDS_BYTES, HOLDS_MAX, Hold } from "../../structures/series/holds";
 import { Name } from "../../structures/series/names";
 import { Registry } from "../../structures/series/registry";
 import { Rule } from "../../structures/series/rule";
 import { hasRoom, Series } from "../../structures/series/series";
-import { changeQuietly, seriesOf } from "./common";
-import { addHold, HOLD_JOURNAL_BYTES, journalHolds } from "./hiding";
+import { lastSuddenlyHidden, nextDoubtedSeries, watchClock } from "./clock-doubt";
+import { changeQuietly, seriesOf, shownFrom } from "./common";
+import { addHold, HOLD_JOURNAL_BYTES, holdsSamples, journalHolds } from "./hiding";
 import { openSample } from "./inspect";
 import { isSlotMoving, Located, locate, sourceOf, targetOf } from "./links";
 
@@ -27,6 +30,7 @@ let offAtMs: i64 = 0;
 
 export function noteClockSetting(): void {
   if (!Settings.isOn(Setting.SeriesFollowClock)) offAtMs = RunningTime.ms;
+  watchClock();
 }
 
 /** Looks at about `budget` series. Returns how many it has deleted or given a hold. */
@@ -40,7 +44,35 @@ export function sweepSeries(budget: u32): u32 {
     const series = Series.at(Registry.seriesAt(--next));
     if (isDead(series) && retire(series)) deleted++;
   }
-  return deleted;
+  return deleted + giveNotices(budget);
+}
+
+function giveNotices(budget: u32): u32 {
+  let given: u32 = 0;
+  for (let looked: u32 = 0; looked < budget; looked++) {
+    const series = nextDoubtedSeries();
+    if (series == 0) break;
+    if (giveNotice(Series.at(series))) given++;
+  }
+  return given;
+}
+
+function giveNotice(series: Series): bool {
+  const last = lastSuddenlyHidden(series);
+  const e: usize = last < 0 || series.holdCount == HOLDS_MAX ? 0 : locate(series);
+  if (e == 0) return false;
+  const database = Located.database;
+  // A family that is about to be deleted is reported by the hold of its source.
+  const source = sourceOf(database, series, false);
+  const head = source == 0 ? series : seriesOf(source);
+  if (isDead(head) && !isFamilyAlive(database, head)) return false;
+  return holdByClock(database, e, last + 1);
+}
+
+/** Returns whether the clock still hides the samples for which it caused this hold. */
+export function isHiddenByClock(series: Series, hold: Hold): bool {
+  if (!hold.isNotice) return isDead(series);
+  return visibleFrom(series) < hold.from && hold.from <= shownFrom(series);
 }
 
 export function isDead(series: Series): bool {
@@ -50,7 +82,7 @@ export function isDead(series: Series): bool {
 
 function isAlive(e: usize): bool {
   if (e == 0) return false;
-  return seriesOf(e).holds != 0 || (seriesOf(e).count > 0 && !isDead(seriesOf(e)));
+  return holdsSamples(seriesOf(e)) || (seriesOf(e).count > 0 && !isDead(seriesOf(e)));
 }
 
 /** Returns whether the source or a destination has samples to show, or a hold. Then all stay, so that the rules work when a sensor returns. */
@@ -73,7 +105,8 @@ function expire(database: Database, key: Name): void {
 }
 
 function mayDelete(database: Database, series: Series): bool {
-  if (series.holds != 0 || isSlotMoving(slotOf(series.key.bytes, series.key.length))) return false;
+  if (holdsSamples(series) || isSlotMoving(slotOf(series.key.bytes, series.key.length)))
+    return false;
   return !isFamilyAlive(database, series);
 }
 
@@ -106,11 +139,17 @@ function retire(series: Series): bool {
   // A dead source decides for its destinations.
   const source = sourceOf(database, series, false);
   if (source != 0 && isDead(seriesOf(source))) return false;
-  if (hasAgedNormally(database, series)) return deleteFamily(database, series);
+  if (series.holds == 0 && hasAgedNormally(database, series)) return deleteFamily(database, series);
+  return holdByClock(database, e, 0);
+}
+
+/** With a `from` other than 0, the hold is a notice. Returns false if memory is short. */
+function holdByClock(database: Database, e: usize, from: i64): bool {
+  const series = seriesOf(e);
   if (!Journal.reserve(series.key.length + HOLD_JOURNAL_BYTES)) return false;
   if (!hasRoom(HOLDS_BYTES, series.copyBytes)) return false;
   const held = changeQuietly(e, database);
-  addHold(held, HoldCause.Clock);
+  addHold(held, HoldCause.Clock).from = from;
   journalHolds(database, held);
   return true;
 }

@@ -12,6 +12,7 @@ const causeNames: Readonly<Record<HoldCause, string>> = {
   [HoldCause.Jump]: "jump",
   [HoldCause.Retention]: "retention",
   [HoldCause.Clock]: "clock",
+  [HoldCause.ClockNotice]: "clock",
 };
 
 /** Only a user with read access to all keys of all databases gets the names of keys. */

@@ -25,6 +25,7 @@ export function undoCommand({ cause, undo, wrongTo }: Hold, key: string): string
     case HoldCause.Retention:
       return `TS.ALTER ${key} RETENTION ${undo}`;
     case HoldCause.Clock:
+    case HoldCause.ClockNotice:
       return "CONFIG SET ts-retention-follows-clock no";
   }
 }
@@ -49,7 +50,8 @@ function explanation(hold: Hold, key: string): string {
     case HoldCause.Retention:
       return `its retention was shortened. If that was a mistake, undo it with ${undoCommand(hold, key)}`;
     case HoldCause.Clock:
-      return `all its samples are too old by the server's clock. If that is a mistake, correct the clock, or run ${undoCommand(hold, key)}`;
+    case HoldCause.ClockNotice:
+      return `${hold.cause === HoldCause.Clock ? "all its samples" : "they"} are too old by the server's clock. If that is a mistake, correct the clock, or run ${undoCommand(hold, key)}`;
   }
 }
 
@@ -90,7 +92,11 @@ export class HiddenSamples {
     const key = quoted.length > hiddenExampleKeyLengthMax ? "<key>" : showKey(quoted);
     const place = hold.database === 0 ? "" : ` in database ${hold.database}`;
     const hours = Math.ceil(hold.leftMs / 3_600_000);
-    return `One series${place} loses them within ${hours} h, because ${explanation(hold, key)}`;
+    const fate =
+      hold.cause === HoldCause.ClockNotice
+        ? `hides ${hold.samples} of its samples`
+        : `loses them within ${hours} h`;
+    return `One series${place} ${fate}, because ${explanation(hold, key)}`;
   }
 
   private logHidden(steadyMs: number): void {
