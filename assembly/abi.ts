@@ -145,6 +145,8 @@ export enum Stat {
   InvalidationLost = 22,
   /** The wall clock time from which keys may have to be expired or evicted. Only a hint: the cron looks anyway. */
   DueMs = 23,
+  /** 1: hidden samples of a time series have returned. The host copies its data to replicas that lack them, and resets this. */
+  SeriesRepaired = 24,
   /** 1: a command that `Setting.OlderReplicas` lack was journaled. The host logs that, and resets this. */
   LaterEffect = 27,
   /**
@@ -468,6 +470,8 @@ export enum HoldCause {
   Retention = 2,
   /** With `ts-retention-follows-clock`, the whole series is too old. */
   Clock = 3,
+  /** Only in a `HoldRow`: the clock hides samples of a series that is not about to be deleted. */
+  ClockNotice = 4,
 }
 
 /** Byte offsets in a row that `holdsNext` writes: four u32, then four i64. */

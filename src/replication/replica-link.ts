@@ -21,6 +21,7 @@ export interface ReplicaTraits {
   capaPsync2: boolean;
   /** The built-in modules that it has announced. */
   readonly modules: Set<BuiltInModule>;
+  keepsHiddenSamples: boolean;
   /** It wants to be told our ancestors. */
   capaLineage: boolean;
   /** It takes part in comparisons of the data. */
@@ -72,6 +73,7 @@ export function newTraits(): ReplicaTraits {
     capaEof: false,
     capaPsync2: false,
     modules: new Set(),
+    keepsHiddenSamples: false,
     capaLineage: false,
     isLaterRedis: false,
     version: "",

@@ -16,7 +16,7 @@ import {
   replyOutOfMemory,
 } from "../../protocol/reply";
 import { LABELS_BYTES_MAX } from "../../rdb/series";
-import { deleteSamples, putSample, visibleFrom } from "../../structures/series/change";
+import { deleteSamples, noteRepair, putSample, visibleFrom } from "../../structures/series/change";
 import { Sample } from "../../structures/series/chunk";
 import { Registry } from "../../structures/series/registry";
 import { Rule } from "../../structures/series/rule";
@@ -53,8 +53,7 @@ import { beginsHold, holdJump, noteSample } from "./jumps";
 import { LateBuckets } from "./late-buckets";
 import { prepareLinks } from "./links";
 import { has, Option, Options } from "./options";
-import { destroysHistory, endUndoneJumps, undoesJump } from "./repair";
-import { journalRepaired } from "./repair-journal";
+import { endUndoneJumps, undoesJump } from "./repair";
 
 const NOT_A_SERIES = "the key is not a TSDB key";
 
@@ -274,10 +273,6 @@ export function del(): bool {
   const known = seriesOf(e);
   const to = min(boundAt(3, "+"), known.newest);
   const mayRepair = isOwnWrite() && from <= to && to == known.newest;
-  if (mayRepair && destroysHistory(known, from))
-    return refuse(
-      "this would also delete the samples that a jump in time has hidden. To bring them back, delete only the samples since the jump (see INFO hidden-series). To give them up, run TS.ALTER key HIDDEN FREE first",
-    );
   if (!reserveForHolds(known, 2 * journalBytes() + known.ownBytes)) return false;
   if (!prepareLinks(known, 2 * journalBytes())) return false;
   let reliesOnHold = false;
@@ -299,10 +294,11 @@ export function del(): bool {
   compactAgain(series, from, to, Change.Deletion);
   notifyOf(series, "ts.del");
   DirtyCount.increment();
-  // A replica that knows no holds would refuse the command, unless its series has no retention.
+  if (reliesOnHold) noteRepair();
+  // A server that knows no holds would refuse to replay the command, unless its series has no retention.
   if (reliesOnHold) journalForeignRetention(series, 0);
   Journal.verbatim(currentDatabase().index);
   if (reliesOnHold) journalForeignRetention(series, series.retention);
-  if (mayRepair && endUndoneJumps(series)) journalRepaired(e);
+  if (mayRepair) endUndoneJumps(series);
   return true;
 }

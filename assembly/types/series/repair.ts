@@ -3,15 +3,14 @@ import { HoldCause } from "../../abi";
 import { now } from "../../base/frame";
 import { CLOCK_TOLERANCE_MS, isAheadOfClock } from "../../base/running-time";
 import { currentDatabase } from "../../keyspace/keyspace";
-import { visibleFrom } from "../../structures/series/change";
 import { Sample } from "../../structures/series/chunk";
 import { Hold } from "../../structures/series/holds";
 import { Rule } from "../../structures/series/rule";
 import { Series } from "../../structures/series/series";
-import { firstSample, hasSamples } from "../../structures/series/walk";
+import { firstSample } from "../../structures/series/walk";
 import { changeQuietly, seriesOf } from "./common";
 import { journalHolds } from "./hiding";
-import { endJump, isCaughtUp, overtakesClock } from "./jumps";
+import { endJump, overtakesClock } from "./jumps";
 
 /** Returns whether the server's clock says that the samples since the jump are wrong. They could also be forecasts. */
 export function looksWrong(series: Series, hold: Hold): bool {
@@ -43,33 +42,17 @@ export function undoesJump(series: Series, rule: Rule, from: i64, to: i64): bool
   return false;
 }
 
-/** Returns whether deleting all samples from this time on takes the history that a jump hides along with the wrong samples. */
-export function destroysHistory(series: Series, from: i64): bool {
-  for (let index: u32 = 0; index < series.holdCount; index++) {
-    const hold = series.holdAt(index);
-    if (hold.cause != HoldCause.Jump || from > hold.after || isCaughtUp(hold)) continue;
-    // This undoes the jump. What later jumps hide is wrong as well.
-    if (from > hold.before) return false;
-    // Someone who can see samples from before the jump means to delete those, too.
-    if (hold.before >= visibleFrom(series)) continue;
-    const first = max(from, hold.from);
-    if (first <= hold.before && hasSamples(series, first, hold.before)) return true;
-  }
-  return false;
-}
-
-/** Called on a primary after it has journaled a deletion of the newest sample. Returns whether a jump was undone. */
-export function endUndoneJumps(source: Series): bool {
-  let hasEnded = false;
+/** Called on a primary after it has journaled a deletion of the newest sample. */
+export function endUndoneJumps(source: Series): void {
   for (let at = source.rules; at != 0; at = Rule.at(at).next) {
     const target = Rule.at(at).entry;
     if (target == 0 || seriesOf(target).holds == 0) continue;
-    if (endJumpsOf(changeQuietly(target), source)) hasEnded = true;
+    endJumpsOf(changeQuietly(target), source);
   }
-  return endJumpsOf(source, source) || hasEnded;
+  endJumpsOf(source, source);
 }
 
-function endJumpsOf(series: Series, source: Series): bool {
+function endJumpsOf(series: Series, source: Series): void {
   const count = series.holdCount;
   for (let index = <i32>count - 1; index >= 0; index--) {
     if (isUndone(series, series.holdAt(index))) series.removeHold(index);
@@ -77,9 +60,7 @@ function endJumpsOf(series: Series, source: Series): bool {
   for (let index: u32 = 0; index < source.holdCount; index++) {
     if (isUndone(source, source.holdAt(index))) endJump(series, source.holdAt(index).before);
   }
-  if (series.holdCount == count) return false;
-  journalHolds(currentDatabase(), series);
-  return true;
+  if (series.holdCount != count) journalHolds(currentDatabase(), series);
 }
 
 /** While a sample that may be wrong is left, the repair is incomplete. */

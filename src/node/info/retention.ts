@@ -12,6 +12,7 @@ const causeNames: Readonly<Record<HoldCause, string>> = {
   [HoldCause.Jump]: "jump",
   [HoldCause.Retention]: "retention",
   [HoldCause.Clock]: "clock",
+  [HoldCause.ClockNotice]: "clock",
 };
 
 export function retention(node: Node, _nowMs: number, client?: Client): string {
