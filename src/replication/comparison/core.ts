@@ -10,10 +10,11 @@
  *    leaves the shard.
  */
 import { assert, unreachable } from "../../base/assert.ts";
+import { dayMs } from "../../base/duration.ts";
 import type { Prng } from "../../base/prng.ts";
 import { bucketsToList, type Digest, differingKeys, type ListedKey } from "./digest.ts";
 import type { Answer, Order, Result } from "./messages.ts";
-import { DAY_MS, Schedule } from "./schedule.ts";
+import { Schedule } from "./schedule.ts";
 
 /** What the core reads about its node. */
 export interface ComparisonFacts {
@@ -62,7 +63,7 @@ type Vote = Answer & { readonly digest: Digest };
 const OWN_CLIENT_ID = -1;
 /** A digest of 4 GB takes some minutes on a slow and busy core. */
 const ROUND_MS_MAX = 30 * 60_000;
-const FAILING_MS_MAX = 2 * DAY_MS;
+const FAILING_MS_MAX = 2 * dayMs;
 
 export class ComparisonCore {
   last: Result | undefined;
@@ -202,7 +203,7 @@ export class ComparisonCore {
     const { facts } = this;
     // A time far in the future comes from a wrong clock, and must not prevent repairs for years.
     const sinceCopyMs = Math.abs(facts.wallMs() - (facts.copiedMs() ?? Number.NEGATIVE_INFINITY));
-    const answer = { roundId, nodeId: facts.nodeId(), acceptsCopy: sinceCopyMs >= DAY_MS, digest };
+    const answer = { roundId, nodeId: facts.nodeId(), acceptsCopy: sinceCopyMs >= dayMs, digest };
     if (this.round?.order.roundId === roundId) {
       this.round.answers.set(OWN_CLIENT_ID, answer);
       return [];

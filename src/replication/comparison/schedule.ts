@@ -2,7 +2,8 @@
  * Decides when a primary begins a comparison by itself: once a day, and soon after a replica has connected, after a failed
  * attempt, or after a difference. A pause that doubles bounds the cost of a link that keeps breaking.
  */
-export const DAY_MS = 86_400_000;
+import { dayMs } from "../../base/duration.ts";
+
 /** The shortest wait lets a node that has returned catch up first. */
 const PAUSE_MS_MIN = 60_000;
 const PAUSE_MS_MAX = 3_600_000;
@@ -25,6 +26,6 @@ export class Schedule {
     if (nowMs - this.begunMs > 2 * PAUSE_MS_MAX) this.pauseMs = PAUSE_MS_MIN;
     else if (this.isDue(nowMs)) this.pauseMs = Math.min(2 * this.pauseMs, PAUSE_MS_MAX);
     this.begunMs = nowMs;
-    this.dueMs = nowMs + DAY_MS;
+    this.dueMs = nowMs + dayMs;
   }
 }

@@ -90,5 +90,13 @@ test("each later command that works on data without naming keys has a counterpar
       Number.parseFloat(row.source.since) > 7 &&
       row.keys.every(({ flags }) => flags.includes("not_key")),
   );
-  expect(found.map(({ fullName }) => fullName).sort()).toEqual([...counterparts.keys()].sort());
+  const names = [...found.map(({ fullName }) => fullName), "cluster|verify"];
+  expect(names.sort()).toEqual([...counterparts.keys()].sort());
+});
+
+test("a user who may not reset a replica may not replace its data by CLUSTER VERIFY either", async () => {
+  await node.must(..."ACL SETUSER operator on nopass +@all -cluster|reset".split(" "));
+  expect(await node.must(..."ACL DRYRUN operator CLUSTER VERIFY COPY id".split(" "))).toContain(
+    "no permissions",
+  );
 });
