@@ -112,6 +112,7 @@ const breaches = await (values.durable ? soakDurableSite : soakSite)({
   site,
   names,
   hasMode: !values["without-mode"],
+  verifies: true,
   keepsGoing: values["keep-going"],
   signal: interruption.signal,
   print: console.log,

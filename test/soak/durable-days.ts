@@ -11,6 +11,7 @@ import { until } from "../support/server.ts";
 import { ownersOf, type TestSite, type TestSiteOptions } from "../support/site.ts";
 import type { BoxNode, TestBox } from "../support/site-box.ts";
 import { elapse, randomMoment } from "../support/time.ts";
+import { VerifiedLoad } from "../support/verified-load.ts";
 import type { Machine } from "../support/weather.ts";
 
 const BOOT_MS_MAX = 700;
@@ -153,9 +154,11 @@ export async function soakDurableSite(options: DurableOptions): Promise<number> 
     ledger.isSpared = (box) => days.clients.isSpared(box);
     await ledger.untilAllWork(site.waitMs);
     await whenRepaired(site, hasMode, () => {});
+    await using load = options.verifies ? new VerifiedLoad(days.site, seed) : undefined;
     let name = "";
     const check = async ({ lost, outageMs, cut }: Outcome): Promise<void> => {
       await auditAll(site, ledger, hasMode, lost);
+      await load?.verify();
       longestMs = Math.max(longestMs, outageMs);
       if (cut) verdicts++;
       const head = `${String(number).padStart(4)} ${age().padStart(8)}  ${name.padEnd(21)}`;

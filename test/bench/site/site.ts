@@ -11,13 +11,14 @@ import { elapse } from "../../support/time.ts";
 import { progress, say } from "../pair.ts";
 import { table, verdict } from "../report.ts";
 import { cpuMsOf, ownBytesOf } from "../server.ts";
+import { checksTable } from "./checks.ts";
 import { foundingTable } from "./founding.ts";
 import { restartsTable } from "./restarts.ts";
 
 interface Plan {
   readonly rounds: number;
   readonly scale: number;
-  /** Matches "founding", "founding, kill", "fourth", "return", "restarts, durable", "restarts, usual" and "idle". */
+  /** Matches "founding", "founding, kill", "fourth", "return", "restarts, durable", "restarts, usual", "checks" and "idle". */
   readonly only: RegExp;
   readonly boxes: { readonly gapMsMax: number; readonly megabytes: number };
 }
@@ -39,10 +40,10 @@ async function timed(action: () => Promise<unknown>): Promise<number> {
   return performance.now() - startedMs;
 }
 
-async function fill(site: TestSite, megabytes: number): Promise<void> {
+async function fill(site: TestSite, megabytes: number, value = VALUE): Promise<void> {
   const owners = ownersOf(await site.look());
   const clients = await Promise.all(owners.map(({ node }) => connect(node)));
-  const keyCount = Math.ceil((megabytes * 2 ** 20) / VALUE.length);
+  const keyCount = Math.ceil((megabytes * 2 ** 20) / value.length);
   for (let first = 0; first < keyCount; first += BATCH) {
     const keys = Array.from({ length: BATCH }, (_, index) => `data:${first + index}`);
     const byOwner = Map.groupBy(keys, (key) => {
@@ -52,7 +53,7 @@ async function fill(site: TestSite, megabytes: number): Promise<void> {
       );
     });
     const send = async ([owner, own]: [number, string[]]): Promise<void> => {
-      const replies = await clients[owner]!.pipeline(own.map((key) => ["SET", key, VALUE]));
+      const replies = await clients[owner]!.pipeline(own.map((key) => ["SET", key, value]));
       const refusal = replies.find((reply) => reply !== "OK");
       if (refusal !== undefined) throw new Error(`the site is not filled: ${refusal}`);
     };
@@ -188,6 +189,16 @@ export async function measureSite({ rounds, scale, only, boxes }: Plan): Promise
       "restarts, usual",
       `Nodes of a usual site return, with ${megabytes} MB of values`,
       () => restartsTable([], (site) => fill(site, megabytes)),
+    ],
+    [
+      "checks",
+      `The checks of a site, with ${megabytes} MB of values of 1 KB`,
+      () => checksTable((site) => fill(site, megabytes)),
+    ],
+    [
+      "checks, small keys",
+      `The checks of a site, with ${megabytes} MB in small keys`,
+      () => checksTable((site) => fill(site, megabytes / 2, VALUE.slice(0, 32))),
     ],
     [
       "idle",

@@ -1,10 +1,12 @@
 /** Random accidents of a site of real boxes, under load. After each, the site must become healthy by itself. */
+
 import { Prng } from "../../../src/base/prng.ts";
 import { scaled } from "../../support/machine-speed.ts";
 import { until } from "../../support/server.ts";
 import { TestSite } from "../../support/site.ts";
 import type { TestBox } from "../../support/site-box.ts";
 import { elapse, randomMoment } from "../../support/time.ts";
+import { expectEqualCopies } from "../../support/verified-load.ts";
 import { inAnyOrder, underLoad, untilMoreWrites } from "./scenarios.ts";
 
 type Accident = (site: TestSite, box: TestBox, random: Prng) => Promise<void>;
@@ -137,5 +139,6 @@ export async function runSiteAccidents({ seed, names, args }: AccidentRun): Prom
       await untilMoreWrites(writes);
       console.log(`  steps so far: ${site.steps.length}`);
     }
+    await expectEqualCopies(site);
   });
 }

@@ -11,6 +11,7 @@ import { describe, ownersOf, TestSite, type TestSiteOptions } from "../../suppor
 import type { NodeState } from "../../support/site-box.ts";
 import { pace } from "../../support/time.ts";
 import { Verdicts } from "../../support/verdicts.ts";
+import { VerifiedLoad } from "../../support/verified-load.ts";
 import { Machine } from "../../support/weather.ts";
 import { type FaultName, faultNames, faults, type Lasting, type Scene } from "./faults.ts";
 
@@ -208,6 +209,8 @@ export interface SoakOptions {
   readonly names?: readonly FaultName[];
   /** After a breach, continue with a new site. */
   readonly keepsGoing?: boolean;
+  /** Adds writes of all types, and runs `atoll verify` after each fault. */
+  readonly verifies?: boolean;
   readonly signal?: AbortSignal;
   print(line: string): void;
 }
@@ -233,6 +236,7 @@ export async function soakSite(options: SoakOptions): Promise<number> {
   while (!isOver()) {
     await using days = await BadDays.create(random.uint32(), site);
     await days.found();
+    await using load = options.verifies ? new VerifiedLoad(days.site, seed) : undefined;
     let name = "";
     try {
       while (!isOver()) {
@@ -245,6 +249,7 @@ export async function soakSite(options: SoakOptions): Promise<number> {
         [number, name] = [number + 1, fault];
         report(name, await days.strike(fault, { lastsMs }));
         if (cutsAfterwards) report("(afterwards)", await days.strikeWhenHealthy());
+        await load?.verify();
       }
     } catch (reason) {
       breaches++;
