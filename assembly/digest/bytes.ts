@@ -62,12 +62,19 @@ function digestHyperLogLog(ptr: usize, length: u32): bool {
       if (value != 0) sum += combine(index, value);
     }
   } else if (layout == Layout.Sparse) {
+    // PFADD may be about to change the run that it has just read.
+    const registers = SparseRun.registers;
+    const value = SparseRun.value;
+    const bytes = SparseRun.bytes;
     for (let at = ptr + HEADER_BYTES; at < end && index <= REGISTER_COUNT; at += SparseRun.bytes) {
       SparseRun.read(at, end);
       for (let each = 0; SparseRun.value != 0 && each < SparseRun.registers; each++)
         sum += combine(index + each, SparseRun.value);
       index += SparseRun.registers;
     }
+    SparseRun.registers = registers;
+    SparseRun.value = value;
+    SparseRun.bytes = bytes;
   }
   if (index != REGISTER_COUNT) return false;
   Digest.hashedBytes += length;

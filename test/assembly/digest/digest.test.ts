@@ -1,8 +1,7 @@
 import { beforeEach, expect, test } from "bun:test";
 import { SnapshotForm } from "../../../assembly/abi.ts";
-import { Setting } from "../../../assembly/settings.ts";
 import { bucketsToList, differingKeys } from "../../../src/replication/comparison/digest.ts";
-import { digestOf, shortDigestOf } from "../../support/engine/digest.ts";
+import { digestOf, limitEncodings, shortDigestOf } from "../../support/engine/digest.ts";
 import { Session, sound, startEngines } from "../../support/engine/harness.ts";
 import { header, loadAll, NOW, snapshotOf } from "../../support/engine/rdb.ts";
 
@@ -20,21 +19,7 @@ function digestAfter(commands: string, options = {}) {
   return shortDigestOf(engine, options);
 }
 
-function limitEncodings(limit: number): void {
-  for (const name of [
-    "HashMaxListpackEntries",
-    "HashMaxListpackValue",
-    "ListMaxListpackSize",
-    "SetMaxIntsetEntries",
-    "ZsetMaxListpackEntries",
-    "ZsetMaxListpackValue",
-    "StreamNodeMaxEntries",
-    "HllSparseMaxBytes",
-  ])
-    engine.setSetting(Setting[name], limit);
-}
-
-beforeEach(() => limitEncodings(128));
+beforeEach(() => limitEncodings(engine, 128));
 
 const group = "XADD k 1 f v; XADD k 2 f v; XGROUP CREATE k g 0";
 const delivered = `${group}; XREADGROUP GROUP g c STREAMS k >`;
@@ -105,9 +90,9 @@ test("the hashes are those of the capability compare1, which other releases rely
 
 test("the digest depends neither on encodings nor on a reload", () => {
   for (const commands of dataSets) {
-    limitEncodings(128);
+    limitEncodings(engine, 128);
     const compact = digestAfter(commands);
-    limitEncodings(1);
+    limitEncodings(engine, 1);
     expect(digestAfter(commands), commands).toBe(compact);
     loadAll(engine, snapshotOf(engine));
     expect(shortDigestOf(engine), commands).toBe(compact);
@@ -208,4 +193,11 @@ test("a snapshot of some slots does not make the next one skip keys that an abor
   digestOf(engine, { slots: new Uint8Array(2048) });
   loadAll(engine, snapshotOf(engine));
   expect(session.call("GET", "k")).toBe("2");
+});
+
+test("a digest that is taken in the middle of PFADD leaves its result alone", () => {
+  const expected = digestAfter("PFADD k a b c; PFADD k d");
+  digestAfter("PFADD k a b c");
+  digestOf(engine, { first: () => run("PFADD k d") });
+  expect(shortDigestOf(engine)).toBe(expected);
 });

@@ -8,7 +8,8 @@ import { genericCommands, stringCommands } from "../../compat/differential/comma
 import { followedBy } from "../../compat/differential/later/dialects.ts";
 import { families } from "../../compat/differential/types.ts";
 import { Values } from "../../compat/differential/values.ts";
-import { shortDigestOf } from "../../support/engine/digest.ts";
+import { orSoak } from "../../support/effort.ts";
+import { limitEncodings, shortDigestOf } from "../../support/engine/digest.ts";
 import { encode, Session, setVersionBack, startEngines } from "../../support/engine/harness.ts";
 import {
   documentCommand,
@@ -45,12 +46,22 @@ async function startPair(skewMs: number) {
   const primary = new Session(source);
   const link = new Session(target, { flags: ClientFlag.Primary });
   const reader = new Session(target);
+  let count = 0;
   return {
     primary,
+    useCompactEncodings() {
+      for (const { engine } of [source, target]) limitEncodings(engine, 128);
+    },
     setVersionBack: () => [source, target].forEach(setVersionBack),
     /** Runs a command and replays its journal. Returns whether there was one. */
     run(words: readonly (string | Uint8Array)[]): boolean {
-      primary.feed(encode(words)).raw();
+      const first = () => primary.feed(encode(words)).raw();
+      // A running digest sees the old value in the middle of the command, and must not disturb the command.
+      if (++count % orSoak(15, 1) === 0) {
+        while (source.engine.lazyFree(100_000) > 0);
+        const before = shortDigestOf(source.engine);
+        expect(shortDigestOf(source.engine, { first }), words.join(" ")).toBe(before);
+      } else first();
       if (primary.parkedOn !== undefined) primary.skip("*-1\r\n").raw();
       const journal = primary.journalText();
       link.nowMs = primary.nowMs + skewMs;
@@ -137,6 +148,7 @@ test.each([
     const pair = await startPair(skewMs);
     const { primary } = pair;
     if (version === "7.0") pair.setVersionBack();
+    else pair.useCompactEncodings();
     const prng = new Prng(seed);
     const source = { prng, values: new Values(prng, false) };
     const journaled = new Set<string>();
@@ -190,4 +202,5 @@ test.each([
     const writes = rowsInCategory("write").filter((row) => !row.host);
     expect(writes.map((row) => row.fullName).filter((name) => !journaled.has(name))).toEqual([]);
   },
+  orSoak(120_000, 900_000),
 );

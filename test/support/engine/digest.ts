@@ -1,14 +1,16 @@
 import { SnapshotForm } from "../../../assembly/abi.ts";
+import { Setting } from "../../../assembly/settings.ts";
 import { DigestCollector, digestHeader } from "../../../src/replication/comparison/digest.ts";
 import { takeSnapshotBytes } from "./rdb.ts";
 
-/** Returns the digest with which nodes compare their data. `between` runs after each step. */
+/** Returns the digest with which nodes compare their data. `first` runs before its first step, and `between` after each. */
 export function digestOf(
   engine,
-  { timeMs = 0, listed = [], budget = 65_536, slots, between } = {},
+  { timeMs = 0, listed = [], budget = 65_536, slots, first, between } = {},
 ) {
   const collector = new DigestCollector();
   engine.snapshot.begin(digestHeader(timeMs, listed), timeMs, SnapshotForm.Digest, slots);
+  first?.();
   for (let more = true; more; ) {
     more = engine.snapshot.next(budget);
     collector.add(takeSnapshotBytes(engine));
@@ -20,3 +22,18 @@ export function digestOf(
 }
 
 export const shortDigestOf = (engine, options) => Bun.hash(digestOf(engine, options).sums);
+
+/** Sets all limits of the compact encodings. */
+export function limitEncodings(engine, limit: number): void {
+  for (const name of [
+    "HashMaxListpackEntries",
+    "HashMaxListpackValue",
+    "ListMaxListpackSize",
+    "SetMaxIntsetEntries",
+    "ZsetMaxListpackEntries",
+    "ZsetMaxListpackValue",
+    "StreamNodeMaxEntries",
+    "HllSparseMaxBytes",
+  ])
+    engine.setSetting(Setting[name], limit);
+}
