@@ -62,7 +62,7 @@ const HELP = `usage: npm run bench -- [options]
   --profile FOLDER   for light and cost: leaves a profile of Atoll's processes for each row there (needs perf)
   --only PATTERN     for light, cost, items, commands, replies and growth: the rows whose names match this regular expression;
                      for dashboard such names as "open: overview", "nodes: slots" and "keys: node";
-                     for site: "founding", "founding, kill", "fourth", "return", "restarts" and "idle";
+                     for site: "founding", "founding, kill", "fourth", "return", "restarts", "consumers" and "idle";
                      for uplink: "backlog" and "idle" (these need vde-switch and vde-wirefilter), "outage" and "cost";
                      for durable: "writes", "reads", "ratios" and "pauses"
   --keys N           keys for memory, items, saving and migration; members of the set for turns (default 5000000);
@@ -70,7 +70,7 @@ const HELP = `usage: npm run bench -- [options]
   --nodes N          nodes for dashboard (default 100)
   --node-timeouts L  list of milliseconds, for failover (default 1000,5000); durable takes the first
   --gap SECONDS      the longest time between the starts of two boxes, for site (default 60)
-  --megabytes N      the data for "fourth" and "restarts" of site (default 1024)
+  --megabytes N      the data for "fourth", "restarts" and "consumers" of site (default 1024)
   --release PATH     the executable of the last release, for light, cost, forwarding, durable, json and series
 `;
 

@@ -1,14 +1,15 @@
-/** What the nodes of a site write to their disks when they return, although no client has written meanwhile. */
+/** What the nodes of a site write to their disks when they return, while idle or under a load with consumer groups. */
 import { readFileSync } from "node:fs";
 import { infoNumber, infoText } from "../../../src/resp/info-fields.ts";
 import { until } from "../../support/server.ts";
 import { ownersOf, TestSite } from "../../support/site.ts";
-import { type BoxNode, statusOf } from "../../support/site-box.ts";
+import { BoxNode, statusOf } from "../../support/site-box.ts";
 import { elapse } from "../../support/time.ts";
 import { table, verdict } from "../report.ts";
 
 const MEGABYTES_MAX = 10;
 const SERVING_MS_MAX = 5000;
+const JOB_PERIOD_MS = 100;
 const TICK_MS = 10;
 /** Longer than the period of pings, so that the nodes' offsets have moved on. */
 const IDLE_MS = 11_000;
@@ -63,15 +64,48 @@ const events: Record<string, (site: TestSite, primary: BoxNode) => Promise<unkno
   },
 };
 
+/** Adds, delivers and acknowledges entries at whichever node is the primary. `stop` returns how many were acknowledged. */
+function startConsumers(site: TestSite): { stop(): Promise<number> } {
+  let isRunning = true;
+  let count = 0;
+  const consume = async (node: BoxNode): Promise<void> => {
+    await node.must("XADD", "jobs", "MAXLEN", "~", 1000, "*", "job", count);
+    if ((await node.must("XINFO", "GROUPS", "jobs")).length === 0)
+      await node.must("XGROUP", "CREATE", "jobs", "workers", 0);
+    await node.must("XREADGROUP", "GROUP", "workers", "first", "STREAMS", "jobs", ">");
+    const [, ids] = await node.must("XAUTOCLAIM", "jobs", "workers", "second", 0, 0, "JUSTID");
+    const acknowledged = await node.must("XACK", "jobs", "workers", ...ids);
+    count += Number(acknowledged);
+  };
+  const loops = site.members.map(async ({ box, port }) => {
+    // A failed call closes the connection, so the load has its own.
+    const node = new BoxNode(box, port);
+    while (isRunning) {
+      await consume(node).catch(() => undefined);
+      await elapse(JOB_PERIOD_MS);
+    }
+    node.disconnect();
+  });
+  return {
+    async stop() {
+      isRunning = false;
+      await Promise.all(loops);
+      return count;
+    },
+  };
+}
+
 export async function restartsTable(
   args: readonly string[],
   fill: (site: TestSite) => Promise<void>,
+  hasLoad: boolean,
 ): Promise<string> {
   await using site = await TestSite.create({ args, nodeTimeoutMs: "default", waitMs: 600_000 });
   await site.found();
   await fill(site);
-  const rows = [["", "MB written by each node", "processor s", "serves after s", "bar"]];
+  const rows = [["", "MB written by each node", "processor s", "serves after s", "jobs", "bar"]];
   for (const [name, event] of Object.entries(events)) {
+    const consumers = hasLoad ? startConsumers(site) : undefined;
     await untilAll(site, isQuiet);
     await elapse(IDLE_MS);
     const [{ node }] = ownersOf(await site.untilHealthy());
@@ -81,6 +115,7 @@ export async function restartsTable(
     await site.untilHealthy();
     await untilAll(site, isQuiet);
     const after = [...(await usageOf(site))];
+    const jobs = (await consumers?.stop()) ?? 0;
     const grown = (at: number) => after.map(([pid, now]) => now[at] - (before.get(pid)?.[at] ?? 0));
     const megabytes = grown(0).map((bytes) => bytes / 2 ** 20);
     const isMet = Math.max(...megabytes) < MEGABYTES_MAX && (servingMs ?? 0) <= SERVING_MS_MAX;
@@ -91,6 +126,7 @@ export async function restartsTable(
         .map((ms) => (ms / 1000).toFixed(1))
         .join(" "),
       servingMs === undefined ? "" : (servingMs / 1000).toFixed(1),
+      String(jobs),
       verdict(isMet, `< ${MEGABYTES_MAX}${servingMs === undefined ? "" : ", <= 5"}`),
     ]);
   }

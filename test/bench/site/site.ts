@@ -17,7 +17,7 @@ import { restartsTable } from "./restarts.ts";
 interface Plan {
   readonly rounds: number;
   readonly scale: number;
-  /** Matches "founding", "founding, kill", "fourth", "return", "restarts, durable", "restarts, usual" and "idle". */
+  /** Matches "founding", "founding, kill", "fourth", "return", "restarts, durable", "restarts, usual", the same two for "consumers", and "idle". */
   readonly only: RegExp;
   readonly boxes: { readonly gapMsMax: number; readonly megabytes: number };
 }
@@ -182,12 +182,22 @@ export async function measureSite({ rounds, scale, only, boxes }: Plan): Promise
     [
       "restarts, durable",
       `Nodes of a durable site return, with ${megabytes} MB of values`,
-      () => restartsTable(["--durable"], (site) => fill(site, megabytes)),
+      () => restartsTable(["--durable"], (site) => fill(site, megabytes), false),
     ],
     [
       "restarts, usual",
       `Nodes of a usual site return, with ${megabytes} MB of values`,
-      () => restartsTable([], (site) => fill(site, megabytes)),
+      () => restartsTable([], (site) => fill(site, megabytes), false),
+    ],
+    [
+      "consumers, durable",
+      `Nodes of a durable site return under a load with consumer groups, with ${megabytes} MB of values`,
+      () => restartsTable(["--durable"], (site) => fill(site, megabytes), true),
+    ],
+    [
+      "consumers, usual",
+      `Nodes of a usual site return under a load with consumer groups, with ${megabytes} MB of values`,
+      () => restartsTable([], (site) => fill(site, megabytes), true),
     ],
     [
       "idle",
