@@ -145,6 +145,8 @@ export enum Stat {
   InvalidationLost = 22,
   /** The wall clock time from which keys may have to be expired or evicted. Only a hint: the cron looks anyway. */
   DueMs = 23,
+  /** 1: a client has changed the data of this replica. The host resets this. */
+  ClientWroteToReplica = 26,
   /** 1: a command that `Setting.OlderReplicas` lack was journaled. The host logs that, and resets this. */
   LaterEffect = 27,
   /**

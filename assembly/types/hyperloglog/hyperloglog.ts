@@ -13,7 +13,7 @@ import {
 import { notify } from "../../keyspace/notify";
 import { makeRaw, StringView, viewString } from "../../keyspace/string-value";
 import { replyInt, replyOk, replyOutOfMemory } from "../../protocol/reply";
-import { DirtyCount } from "../dirty";
+import { DirtyCount, isClientOfReplica } from "../dirty";
 import { cardinalityOf, cardinalityOfBytes } from "./count";
 import { pfDebug, pfSelfTest } from "./debug";
 import { mergeDense, raiseDense } from "./dense";
@@ -96,7 +96,9 @@ function countOne(): void {
     return;
   }
   if (!viewSketch(e)) return;
-  e = makeRaw(database, slot, e);
+  // The cached result is part of the value, so a replica stores it only when its primary has.
+  const mayStore = !isClientOfReplica();
+  if (mayStore) e = makeRaw(database, slot, e);
   viewString(e, 0);
   const ptr = StringView.ptr;
   if ((<u32>load<u8>(ptr, STALE_AT) & STALE) == 0) {
@@ -109,7 +111,7 @@ function countOne(): void {
     return;
   }
   // A read has not reserved space in the journal. Without space, the result is not stored.
-  if (Journal.reserve(Arg.length(1))) {
+  if (mayStore && Journal.reserve(Arg.length(1))) {
     willChange(database, slot, e);
     store<i64>(ptr, count, CARDINALITY_AT);
     Journal.verbatim(database.index);

@@ -1,6 +1,6 @@
 /** A replica journals the bytes that it receives and ends up with the same data, whatever its clock says. */
 import { expect, test } from "bun:test";
-import { ClientFlag } from "../../../assembly/abi.ts";
+import { ClientFlag, Stat } from "../../../assembly/abi.ts";
 import { Setting } from "../../../assembly/settings.ts";
 import { Prng } from "../../../src/base/prng.ts";
 import { rowsInCategory } from "../../../src/commands/table.ts";
@@ -18,6 +18,7 @@ import {
 import { chunksOf } from "../types/bloom/support.ts";
 
 const seriesKeys = ["series0", "series1", "series2"];
+const reads = new Set(rowsInCategory("read").map((row) => row.fullName.split("|")[0]));
 const YEAR_MS = 365 * 86_400_000;
 
 /** Leaves out the times at which consumers were last seen, which are access times. */
@@ -49,6 +50,7 @@ async function startPair(skewMs: number) {
     setVersionBack: () => [source, target].forEach(setVersionBack),
     /** Runs a command and replays its journal. Returns whether there was one. */
     run(words: readonly (string | Uint8Array)[]): boolean {
+      if (reads.has(String(words[0]).toLowerCase())) this.readOnReplica(words);
       primary.feed(encode(words)).raw();
       if (primary.parkedOn !== undefined) primary.skip("*-1\r\n").raw();
       const journal = primary.journalText();
@@ -58,7 +60,15 @@ async function startPair(skewMs: number) {
       expect(link.journalText(), words.join(" ")).toBe(journal);
       return journal !== "";
     },
+    /** A read must journal nothing. `expectSameData` finds the bytes that it has changed. */
+    readOnReplica(words: readonly (string | Uint8Array)[]): void {
+      reader.nowMs = primary.nowMs + skewMs;
+      reader.feed(encode(words)).raw();
+      if (reader.parkedOn !== undefined) reader.skip("*-1\r\n").raw();
+      expect(reader.journalText(), words.join(" ")).toBe("");
+    },
     expectSameData(after: string): void {
+      expect(target.engine.counters.stat(Stat.ClientWroteToReplica), after).toBe(0);
       reader.nowMs = primary.nowMs;
       // Samples that are out of retention and not held are freed lazily. TS.ALTER frees them at once.
       for (const key of seriesKeys)
@@ -77,6 +87,7 @@ const delivery = ["XADD s 1 f v", "XGROUP CREATE s g 0", "XREADGROUP GROUP g c S
 
 test.each([
   ["XREADGROUP", delivery],
+  ["PFCOUNT", ["PFADD h a", "PFCOUNT h"]],
   ["HSETEX with a time that has passed", ["HSETEX h PXAT 1 FIELDS 1 f v"]],
   ["BITOP DIFF into a missing source", ["SET b x", "BITOP DIFF a b a"]],
   ["XSETID below a deleted entry", ["XADD s 5 f v", "XDEL s 5", "XSETID s 2"]],
