@@ -165,7 +165,7 @@ export class ClusterContext {
    * replica has writes that we lost; 0: never. `nextReportMs`: when we report it to the other nodes again.
    * `hasOldFile`: our nodes.conf was old (`old-file.ts`), so any replica may have writes that we lost.
    * `hasLostData`: our data files have shrunk, or an earlier start has left them in doubt.
-   * `syncCount`: the requests of replicas to synchronize that we have accepted since the start.
+   * `syncCount`: the replicas that we have let synchronize since the start; `countedAddresses`: their addresses.
    */
   readonly handOver = {
     isPossible: false,
@@ -174,6 +174,7 @@ export class ClusterContext {
     hasOldFile: false,
     hasLostData: false,
     syncCount: 0,
+    countedAddresses: new Set<string>(),
   };
   /** When the cluster's health was first checked, and when we were last in a minority. */
   readonly health = { firstLookMs: 0, minorityMs: 0 };
@@ -214,11 +215,13 @@ export class ClusterContext {
   /**
    * The replication offset to compare with the other replicas of this shard. It is 0 while our data belongs to another
    * history, and while it is being loaded. A replica with the offset 0 is not shown to clients.
+   * After a write of its own client, a replica shows its offset only for an election.
    */
   get comparableOffset(): number {
     const { facts, myself, state } = this;
     const isLoading = myself.isReplica && facts.loading;
     if (myself.primary?.isFailed === true && this.standsWithFile) return facts.loadedOffset ?? 0;
+    if (facts.hasClientWrites && myself.primary?.isFailed === false) return 0;
     return state.heldData === "current" && !isLoading ? facts.offset : 0;
   }
 

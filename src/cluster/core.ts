@@ -16,7 +16,7 @@ import type { ClusterEffect, LinkId } from "./effects.ts";
 import { chooseElectorate } from "./electorate/choose.ts";
 import type { ClusterEvent } from "./events.ts";
 import { advanceElection } from "./failover/election.ts";
-import { onReplicaAhead } from "./failover/hand-over.ts";
+import { countReplica, onReplicaAhead } from "./failover/hand-over.ts";
 import { onStalled, updateHealth } from "./failover/health.ts";
 import { noteLoadedSlots, noteSynchronized } from "./failover/held-data.ts";
 import { keepLease } from "./failover/lease.ts";
@@ -165,7 +165,7 @@ export class ClusterCore {
         context.due.durable = true;
         return;
       case "historyShared":
-        context.handOver.syncCount++;
+        countReplica(context, event.replica);
         if (context.state.sharedHistory === event.replid) return;
         context.state.sharedHistory = event.replid;
         context.state.sharedOffset = event.offset ?? 0;

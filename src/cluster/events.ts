@@ -27,6 +27,8 @@ export interface ReplicationFacts {
   readonly loading: boolean;
   /** Why this replica knows that it lacks data of its primary, even if the link is up. */
   readonly shortfall?: string | undefined;
+  /** A client has changed the data of this replica, so any other replica should be elected first. */
+  readonly hasClientWrites?: boolean;
   /** The append-only file is on, and has the present data. */
   readonly hasCurrentFile?: boolean;
   /** The offset that the append-only file had reached at the start. Undefined: none was loaded. */
@@ -142,7 +144,13 @@ export type ClusterEvent =
   /** An operator has replaced the data files: what our replicas had before does not count. */
   | { readonly kind: "dataRestored" }
   /** This primary has told a replica the ID of its replication history. */
-  | { readonly kind: "historyShared"; readonly replid: string; readonly offset?: number }
+  | {
+      readonly kind: "historyShared";
+      readonly replid: string;
+      readonly offset?: number;
+      /** The address of the replica, if it is known. */
+      readonly replica?: string | undefined;
+    }
   /** After a restart without our last writes: a replica that still has them asks for synchronization. */
   | { readonly kind: "replicaAhead" }
   /** Clients have sent PUBLISH (for all nodes) or SPUBLISH (for the nodes of our shard). */
@@ -170,6 +178,7 @@ export function areSameFacts(left: ReplicationFacts, right: ReplicationFacts): b
     left.hasCurrentFile === right.hasCurrentFile &&
     left.loadedOffset === right.loadedOffset &&
     left.fileOffset === right.fileOffset &&
+    left.hasClientWrites === right.hasClientWrites &&
     left.lastMark === right.lastMark &&
     left.shortfall === right.shortfall
   );

@@ -31,7 +31,7 @@ export interface EarlierFiles {
 /** The greatest distance between marks, except for single large writes. It keeps the search for the last one short. */
 export const markDistanceBytes = 1024 * 1024;
 const markBytesMax = 80;
-const markPattern = /#REPL:([0-9a-f]{40}):(\d{1,15}):(\d{1,15})\r\n/g;
+export const markPattern = /#REPL:([0-9a-f]{40}):(\d{1,15}):(\d{1,15})\r\n/g;
 
 const frontPattern = /#FRONT:(\d{1,15}):(\d{1,15})\r\n$/;
 

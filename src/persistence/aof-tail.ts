@@ -40,7 +40,7 @@ export function isTorn(file: ReadableFile, start: number): boolean {
 }
 
 /** Returns the offset at which the scanner finds a fault; undefined if there is none before `end`. */
-function scanUntil(
+export function scanUntil(
   file: ReadableFile,
   scanner: AofScanner,
   { start, end }: { readonly start: number; readonly end: number },

@@ -14,7 +14,14 @@
  * This line precedes a write of a primary whose replicas have got other commands than its file. From there on, a load of
  * the files does not give the data of that history, or of any history that continues it:
  *
- *   #APART:<replication ID> CRLF
+ *   #APART:<replication ID>[:client] CRLF
+ *
+ * With `:client`, the line precedes the first write of a client to a replica.
+ *
+ * After a crash, no checksum covers the last commands, and the next mark would cover whatever was loaded. So the node first
+ * writes the offset at which these commands begin. The same line without an offset says that they are now accepted:
+ *
+ *   #UNVERIFIED:[<offset>] CRLF
  */
 import { latin1 } from "../base/bytes.ts";
 import { crcDigits } from "../base/checksums.ts";
@@ -35,7 +42,10 @@ export interface CheckMark {
 export type Item =
   | { readonly kind: "commands"; readonly position: number; readonly bytes: Uint8Array }
   | { readonly kind: "check"; readonly position: number; readonly mark: CheckMark }
-  | { readonly kind: "apart"; readonly replid: string }
+  | { readonly kind: "apart"; readonly replid: string; readonly isByClient: boolean }
+  | { readonly kind: "unverified"; readonly offset: number | undefined }
+  /** A mark of the durable mode with its checksum (`position-sums.ts`). `held` is its term and offset. */
+  | { readonly kind: "sum"; readonly held: string }
   /** "changed": a check mark that does not match its own checksum. */
   | { readonly kind: "end" | "changed" };
 
@@ -49,10 +59,27 @@ export function checkLine({ offset, spanCrc, history }: CheckMark): Uint8Array {
   return latin1(`${head}:${digitsOf(head)}\r\n`);
 }
 
-const apartPattern = /^#APART:([0-9a-f]{40})\r\n$/;
+const apartPattern = /^#APART:([0-9a-f]{40})(:client)?\r\n$/;
 
-export function apartLine(replid: string): Uint8Array {
-  return latin1(`#APART:${replid}\r\n`);
+export function apartLine(replid: string, isByClient = false): Uint8Array {
+  return latin1(`#APART:${replid}${isByClient ? ":client" : ""}\r\n`);
+}
+
+const unverifiedPattern = /^#UNVERIFIED:(\d{1,15})?\r\n$/;
+const heldPattern = /^#SUM:.*#HELD:\w+:(\d+:\d+):/;
+
+export function unverifiedLine(offset: number | undefined): Uint8Array {
+  return latin1(`#UNVERIFIED:${offset ?? ""}\r\n`);
+}
+
+function parseOtherLine(text: string): Item | undefined {
+  const held = heldPattern.exec(text)?.[1];
+  if (held !== undefined) return { kind: "sum", held };
+  const [, replid, client] = apartPattern.exec(text) ?? [];
+  if (replid !== undefined) return { kind: "apart", replid, isByClient: client !== undefined };
+  const [line, offset] = unverifiedPattern.exec(text) ?? [];
+  if (line === undefined) return undefined;
+  return { kind: "unverified", offset: offset === undefined ? undefined : Number(offset) };
 }
 
 function parseCheck({ text, start }: Annotation): Item {
@@ -95,8 +122,8 @@ export function* itemsOf(file: ReadableFile, start: number): Generator<Item, voi
         if (!isAfterCheck) yield { kind: "end" };
         isAfterCheck = false;
       } else {
-        const replid = apartPattern.exec(annotation.text)?.[1];
-        if (replid !== undefined) yield { kind: "apart", replid };
+        const item = parseOtherLine(annotation.text);
+        if (item !== undefined) yield item;
       }
     }
     const end = scanner.annotationStart ?? at + chunk.length;

@@ -6,6 +6,7 @@ import { type AofFileEntry, type AofManifest, manifestComment } from "./manifest
 import { lastPosition, type PositionMark } from "./position-marks.ts";
 import { hasChangedBytes } from "./position-sums.ts";
 import type { QuietLineage, StreamIndex } from "./stream-index.ts";
+import { UnverifiedEnd } from "./unverified-end.ts";
 
 export interface LogFolder {
   readonly manifest: AofManifest;
@@ -31,6 +32,7 @@ export interface LogFacts {
   readonly lacksWrites?: boolean;
   /** They have other writes than the stream had, because of `redis.set_repl`. */
   readonly isApart?: boolean;
+  readonly unverified?: UnverifiedEnd;
 }
 
 /** Yields between steps. Without an `index` to fill, check marks are not read; without `isCopy`, those of the durable mode. */
@@ -49,6 +51,7 @@ export function* readLogFacts(
   let hasChangedMarks = false;
   let lostBytes = 0;
   let frontBytes = lengthOf(folder, manifest.base);
+  const unverified = new UnverifiedEnd();
   index?.end();
   if (index !== undefined) index.apartFrom = undefined;
   for (const entry of manifest.increments) {
@@ -56,7 +59,7 @@ export function* readLogFacts(
     if (file === undefined) continue;
     const reached = reachedPoint(file);
     const isIntact =
-      index === undefined || file.length === 0 || (yield* index.read(entry.name, file));
+      index === undefined || file.length === 0 || (yield* index.read(entry.name, file, unverified));
     if (!isIntact || (isCopy && hasChangedBytes(file))) {
       hasChangedMarks = true;
       change ??= `The append only file ${entry.name} does not match its checksum`;
@@ -75,7 +78,7 @@ export function* readLogFacts(
     change = `The earlier append only files have lost ${lostBytes} bytes, so writes are missing`;
   const exactPoint = index?.tail && { ...index.tail };
   const isApart = index?.apartFrom !== undefined;
-  return { point, exactPoint, position, change, hasChangedMarks, isApart };
+  return { point, exactPoint, position, change, hasChangedMarks, isApart, unverified };
 }
 
 function lengthOf(folder: LogFolder, entry: AofFileEntry | undefined): number {

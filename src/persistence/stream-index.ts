@@ -3,6 +3,7 @@ import { crc32 } from "../base/crc32.ts";
 import { commonOffset, type Lineage } from "../base/lineage.ts";
 import { markDistanceBytes, type ReadableFile } from "./aof-marks.ts";
 import { type CheckMark, itemsOf } from "./check-marks.ts";
+import type { UnverifiedEnd } from "./unverified-end.ts";
 
 /** A check mark, from which a file can be read. */
 export interface Place {
@@ -44,6 +45,8 @@ export class StreamIndex {
   tail: Tail | undefined;
   /** The last history in the files that `read` has seen, if a load of them does not give its data. */
   apartFrom: string | undefined;
+  /** True if the cause of `apartFrom` is the write of a client to a replica. */
+  isApartByClient = false;
 
   /** Returns the tail if the record has every write of this history, from its first place on. */
   tailOf(lineage: Lineage | undefined): QuietLineage | undefined {
@@ -131,16 +134,19 @@ export class StreamIndex {
   }
 
   /** Reads the next incremental file in steps. Returns false if it does not match its checksums. */
-  *read(name: string, file: ReadableFile): Generator<void, boolean> {
+  *read(name: string, file: ReadableFile, unverified?: UnverifiedEnd): Generator<void, boolean> {
     let isIntact = true;
     let hasMark = false;
     for (const item of itemsOf(file, 0)) {
+      unverified?.add(item, hasMark ? this.tail?.offset : undefined);
+      if (item.kind === "sum" || item.kind === "unverified") continue;
       if (item.kind === "check") {
         hasMark = true;
         isIntact = this.addMark(name, item.position, item.mark) && isIntact;
         this.followApart(item.mark);
       } else if (item.kind === "apart") {
         this.apartFrom = item.replid;
+        this.isApartByClient = item.isByClient;
       } else if (item.kind !== "commands") {
         isIntact &&= item.kind === "end";
         this.end();

@@ -84,6 +84,7 @@ export class StreamReader {
           bytes += length;
           continue;
         }
+        if (item.kind === "sum" || item.kind === "unverified") continue;
         if (item.kind !== "check") return "changed";
         if (span !== undefined && item.mark.spanCrc !== span.crc) return "changed";
         for (const run of span?.runs ?? []) {

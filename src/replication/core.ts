@@ -263,6 +263,15 @@ export class ReplicationCore {
     return this.replicaSide.shortfall.reason ?? undefined;
   }
 
+  /** See `ReplicaSide`. */
+  get hasClientWrites(): boolean {
+    return this.replicaSide.hasClientWrites;
+  }
+
+  noteClientWrite(): void {
+    this.replicaSide.hasClientWrites = this.isReplica;
+  }
+
   /** True if we have restarted from a file whose history went on to `position`, perhaps under the ID `lastReplid`. */
   isBehind(replid: string, position: number, lastReplid: string): boolean {
     return !this.isReplica && this.context.history.isBehind(replid, position, lastReplid);
@@ -363,6 +372,7 @@ export class ReplicationCore {
    */
   historyToSave(): ReplicationHistory | null {
     const { history } = this.context;
+    if (this.hasClientWrites) return null;
     const { resumable, shortfall } = this.replicaSide;
     const valid = this.isReplica ? resumable && !shortfall.hasGaps : history.backlog !== null;
     return valid ? { replid: history.replid, offset: history.offset } : null;
@@ -513,6 +523,8 @@ export class ReplicationCore {
   private onTermState(termState: TermState | null): void {
     const before = this.context.termState;
     this.context.termState = termState;
+    // A leader's position includes all its data, so none of that may be cut off later.
+    if (termState?.isLeader) this.context.streamLog.acceptUnverified();
     if (before?.term === termState?.term) return;
     this.primarySide.dropAll();
     this.replicaSide.renewLink();

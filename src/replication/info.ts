@@ -5,6 +5,7 @@ import type { FailoverState } from "./failover.ts";
 import type { PrimarySide } from "./primary.ts";
 import type { ReplicaSide } from "./replica.ts";
 import { linkIp, linkLagSeconds, linkStateText } from "./replica-link.ts";
+import { clientWritesText } from "./shortfall.ts";
 
 /** The reply of ROLE as plain data. Ports and offsets of replicas are sent as bulk strings. */
 export type RoleReply =
@@ -87,6 +88,8 @@ function upstreamLines(context: ReplicationContext, replica: ReplicaSide): strin
     lines.push(`master_link_down_since_seconds:${seconds}`);
   }
   const { reason, failures, retryAtMs } = replica.shortfall;
+  if (reason === null && replica.hasClientWrites)
+    lines.push(`replica_lacks_data:${clientWritesText}`);
   if (reason !== null) {
     lines.push(
       `replica_lacks_data:${reason}`,

@@ -54,6 +54,11 @@ export class ReplicaSide {
    * must not overwrite it, so PSYNC names it after a "?". Earlier releases send all data for that.
    */
   filePoint: FileHistory | undefined;
+  /**
+   * A client has changed the data of this replica of a site. The present link goes on, but the next one brings all data.
+   * Unlike a shortfall, this does not rule out an election: the client may have written to all replicas.
+   */
+  hasClientWrites = false;
   /** The offset that the primary had when the stream began. */
   private dueOffset = 0;
   /** What the primary has told with the data set that is being received. */
@@ -100,7 +105,7 @@ export class ReplicaSide {
 
   /** Whose stream our data has; undefined if that is not known exactly. */
   get lineage(): (Lineage & { readonly quietFrom: number }) | undefined {
-    if (this.shortfall.hasGaps) return undefined;
+    if (this.shortfall.hasGaps || this.hasClientWrites) return undefined;
     if (this.resumable) return this.context.history.lineage;
     const { replid, offset, ancestors } = this.filePoint ?? { replid: "", offset: 0 };
     return ancestors && { replid, offset, ancestors, quietFrom: offset };
@@ -187,6 +192,8 @@ export class ReplicaSide {
     if (reason !== null)
       this.context.log("warning", `Becoming a master that lacks data: ${reason}`);
     this.shortfall.clear();
+    if (this.hasClientWrites) this.leaveHistory();
+    this.hasClientWrites = false;
     this.primary = null;
     this.state = "none";
     if (this.resumable) this.context.log("notice", "Discarding previously cached master state.");
@@ -244,13 +251,18 @@ export class ReplicaSide {
     const lineage = streamLog.isKept ? this.lineage : undefined;
     const offset = streamLog.reach()?.cutFrom ?? lineage?.offset ?? 0;
     this.handshake = new Handshake(this.context, send, {
-      resumable: this.resumable,
-      filePoint: this.filePoint,
+      resumable: this.resumable && !this.hasClientWrites,
+      filePoint: this.hasClientWrites ? this.leastPoint() : this.filePoint,
       claim: lineage && { offset, ancestors: lineage.ancestors },
       nodeId: this.primary?.nodeId ?? null,
       handsOver: this.onTakeover !== null,
       sendsVersion: this.wasTransferCut,
     });
+  }
+
+  /** The point to name after a client's write. Only a primary that has lost all its data gives way to it. */
+  private leastPoint(): FileHistory {
+    return { replid: this.filePoint?.replid ?? this.context.history.replid, offset: 1 };
   }
 
   onClosed(linkId: number, reason: string): void {
@@ -324,6 +336,7 @@ export class ReplicaSide {
     else history.adopt(this.context.random.hex(REPLID_LENGTH), 0);
     history.createBacklog(options);
     this.resumable = this.offsetsKnown;
+    this.hasClientWrites = false;
     this.filePoint = undefined;
     // Our append-only file still belongs to the old data.
     if (this.fsyncedOffset !== null) this.fsyncedOffset = 0;
@@ -477,6 +490,18 @@ export class ReplicaSide {
     const nothing = bytes.subarray(bytes.length);
     if (this.handshake === null) return nothing;
     const { outcome, rest } = this.handshake.push(bytes);
+    const keepsData = outcome.kind === "continue" || outcome.kind === "rewind";
+    // A client may have written during the handshake.
+    if (keepsData && this.hasClientWrites) {
+      this.failLink();
+      return nothing;
+    }
+    const { unverifiedFrom } = this.context.streamLog;
+    if (keepsData && unverifiedFrom !== undefined) {
+      const sharedUntil = outcome.kind === "rewind" ? outcome.offset : unverifiedFrom;
+      this.dropUnverified(Math.min(sharedUntil, unverifiedFrom));
+      return nothing;
+    }
     switch (outcome.kind) {
       case "more":
         return rest;
@@ -502,6 +527,26 @@ export class ReplicaSide {
         this.rewind(outcome.offset);
         return nothing;
     }
+  }
+
+  /**
+   * Gives up the writes after this offset, which a power failure may have damaged. That is safe only now: the primary has
+   * seen how far our data goes, and has answered that it has all of it that still counts.
+   */
+  private dropUnverified(offset: number): void {
+    const { context } = this;
+    const cutFrom = context.streamLog.reach()?.cutFrom;
+    const cause = `Our writes after offset ${offset} were not all verified by a checksum`;
+    this.failLink();
+    this.subReplicas.dropAll();
+    if (cutFrom === undefined || offset < cutFrom) {
+      context.log("warning", `${cause}, and the file cannot be cut there: asking for all data.`);
+      this.leaveHistory();
+      return;
+    }
+    context.log("notice", `${cause}: taking them back to fetch those of the master.`);
+    this.end();
+    context.emit({ kind: "rewind", offset });
   }
 
   /** If only pings have followed the offset, the data stays as it is. */

@@ -61,3 +61,6 @@ export class Shortfall {
 export function leftOutText(keys: number): string {
   return `${keys} keys of types that are not available were left out ('rdb-load-unknown skip')`;
 }
+
+export const clientWritesText =
+  "a client has written to it. It gets all data after a restart or CLIENT KILL TYPE master";

@@ -5,6 +5,10 @@
 export interface StreamLog {
   /** False: this node keeps no such record, and talks to its primary as Redis does. */
   readonly isKept: boolean;
+  /** After a crash: the offset from which on the loaded writes had no checksum. A replica must fetch them again. */
+  readonly unverifiedFrom: number | undefined;
+  /** Called when this node serves as a primary. From then on, those writes are the data of its shard. */
+  acceptUnverified(): void;
   /** Undefined unless the files have the present data, as a record. */
   reach(): StreamReach | undefined;
   /** Returns true if they have the stream from this offset on. */
@@ -29,6 +33,8 @@ export interface StreamLogReader {
 
 export const noLog: StreamLog = {
   isKept: false,
+  unverifiedFrom: undefined,
+  acceptUnverified: () => undefined,
   reach: () => undefined,
   has: () => false,
   open: (_, until) => ({ until, read: () => "lost", close: () => undefined }),

@@ -109,6 +109,7 @@ export class AppendLog {
 
   append(bytes: Uint8Array): void {
     this.log?.onJournal(bytes);
+    if (!this.owner.core()?.isReplica) this.log?.stream.acceptUnverified();
   }
 
   /** The data was replaced by that of our primary. */

@@ -67,7 +67,7 @@ export interface Owner {
   readonly isAsleep: boolean;
   /** The replication ID that replicas were told last before the start. */
   readonly historyBeforeStart: string;
-  onHistoryShared(replid: string): void;
+  onHistoryShared(replid: string, replica?: string): void;
   /** A replica has writes that this primary lost by a crash. Returns true if that replica should take over. */
   onReplicaAhead(): boolean;
 }
@@ -458,7 +458,7 @@ export class Dataset implements Host {
       this.world.catchUps.continued += core.counters.partialOk - partialOk;
       this.world.catchUps.copies += core.counters.full - full;
       if (!core.isReplica && core.replicaAddress(clientId) !== null)
-        this.owner.onHistoryShared(core.replid);
+        this.owner.onHistoryShared(core.replid, core.replicaAddress(clientId) ?? undefined);
     } else throw new Error(`${this.name} got ${words.join(" ")} from a replica`);
   }
 

@@ -361,8 +361,8 @@ export class SimNode implements Host, Owner {
     this.handle({ kind: "linkClosed", linkId, reason });
   }
 
-  onHistoryShared(replid: string): void {
-    this.handle({ kind: "historyShared", replid });
+  onHistoryShared(replid: string, replica?: string): void {
+    this.handle({ kind: "historyShared", replid, replica });
   }
 
   onReplicaAhead(): boolean {

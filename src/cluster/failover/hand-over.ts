@@ -32,6 +32,19 @@ export function onReplicaAhead(context: ClusterContext): void {
   advanceHandOver(context);
 }
 
+/** Counts a replica that has asked to synchronize. One that cuts its file asks twice, which must not end the wait for another. */
+export function countReplica(
+  { handOver, myself }: ClusterContext,
+  address: string | undefined,
+): void {
+  const { countedAddresses } = handOver;
+  if (address !== undefined && countedAddresses.size < myself.replicas.length) {
+    if (countedAddresses.has(address)) return;
+    countedAddresses.add(address);
+  }
+  handOver.syncCount++;
+}
+
 /** Returns true after a restart, while a replica that may have more data than we has not asked to synchronize yet. */
 export function awaitsReplicas({
   electorate,

@@ -402,10 +402,10 @@ export class ClusterRuntime implements BusEvents {
   // For other parts.
 
   /** Called before a replica receives the ID of our replication history. */
-  onHistoryShared(replid: string): void {
+  onHistoryShared(replid: string, replica?: string): void {
     if (this.isInSite) this.node.appendOnly.markHistory();
     const offset = this.isInSite ? this.node.journal.stream.streamOffset : 0;
-    this.dispatch({ kind: "historyShared", replid, offset });
+    this.dispatch({ kind: "historyShared", replid, offset, replica });
   }
 
   private get isInSite(): boolean {
@@ -436,7 +436,10 @@ export class ClusterRuntime implements BusEvents {
     this.site.cron(nowMs);
     const { isPrimary, state } = this.core.queries;
     if (this.durable !== undefined) this.durable.cron(nowMs);
-    else if (isPrimary && state === "ok") this.node.appendOnly.renewSuspectFiles();
+    else if (isPrimary && state === "ok") {
+      this.node.appendOnly.stream.acceptUnverified();
+      this.node.appendOnly.renewSuspectFiles();
+    }
     this.saved.tick();
     this.router.redirectBlocked();
   }

@@ -58,6 +58,7 @@ export class ReplicationReport {
       linkUp: core.isCaughtUp,
       loading: persistence.isLoading,
       shortfall,
+      hasClientWrites: core.hasClientWrites,
       hasCurrentFile: appendOnly.isCurrent,
       loadedOffset: appendOnly.marks.loadedPoint?.offset,
       fileOffset: core.fileOffset,

@@ -66,6 +66,15 @@ function replicate(call: HostCall): void {
   node.journal.schedule(call.client);
 }
 
+/**
+ * Replicates a command that may remove libraries. On a replica, that is a client's write. FUNCTION LOAD is not counted as
+ * one, because programs send it to all nodes.
+ */
+function replicateRemoval(call: HostCall): void {
+  if (!call.hasFlag(ClientFlag.Primary)) call.node.replication.onClientWrite();
+  replicate(call);
+}
+
 /** A library that a primary or a file has must be loaded, however long that takes here and now. */
 function isLimited(call: HostCall): boolean {
   return !call.hasFlag(ClientFlag.Primary) && !call.hasFlag(ClientFlag.Internal);
@@ -94,7 +103,7 @@ function remove(call: HostCall): ReplyValue {
   const library = libraries.libraries.get(call.text(2));
   if (library === undefined) return error("ERR Library not found");
   libraries.remove(library);
-  replicate(call);
+  replicateRemoval(call);
   return ok;
 }
 
@@ -105,7 +114,7 @@ function flush(call: HostCall): ReplyValue {
     return error("ERR FUNCTION FLUSH only supports SYNC|ASYNC option");
   }
   call.node.libraries.flush();
-  replicate(call);
+  replicateRemoval(call);
   return ok;
 }
 
@@ -194,6 +203,6 @@ function restore(call: HostCall): ReplyValue {
   if (codes === undefined) return error("ERR given type is not a function");
   const problem = libraries.restore(codes, policy as RestorePolicy, isLimited(call));
   if (problem !== undefined) return error(latin1(`ERR ${problem}`));
-  replicate(call);
+  replicateRemoval(call);
   return ok;
 }

@@ -93,7 +93,10 @@ function sync(
   const reply = replication.downstream.onCall(call, event);
   // The reply is sent at the end of this turn, when the ID is saved.
   if (!replication.isReplica && call.client.kind === "replica")
-    cluster?.onHistoryShared(replication.replicationId);
+    cluster?.onHistoryShared(
+      replication.replicationId,
+      replication.core.replicaAddress(id) ?? undefined,
+    );
   return reply;
 }
 

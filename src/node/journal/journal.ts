@@ -11,6 +11,8 @@ import { journalFor } from "./targets.ts";
 /** The replication stream, which the journal continues; `NodeReplication` implements it. */
 export interface ReplicationStream {
   readonly isReplica: boolean;
+  /** A client has changed the data of this replica of a site. */
+  readonly hasClientWrites: boolean;
   readonly replicationId: string;
   /** The replication offset after everything written so far, including what is still in the engine's journal. */
   readonly writtenOffset: number;
@@ -34,6 +36,7 @@ export interface ReplicationStream {
 /** The stream of a node without replication. */
 const noStream: ReplicationStream = {
   isReplica: false,
+  hasClientWrites: false,
   replicationId: "",
   writtenOffset: 0,
   streamOffset: 0,

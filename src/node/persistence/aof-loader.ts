@@ -3,7 +3,9 @@ import { beginsWithRdb } from "../../persistence/aof-scan.ts";
 import { isTorn } from "../../persistence/aof-tail.ts";
 import type { StartFault } from "../../persistence/fault.ts";
 import type { AofFileEntry, AofManifest } from "../../persistence/manifest.ts";
+import { commandWithHole } from "../../persistence/unverified-end.ts";
 import type { NodeModules } from "../modules.ts";
+import { hasCheckedLog } from "./aof-directory.ts";
 import type { OpenReplay, ReplayOutcome } from "./aof-replay.ts";
 import type { AppendFiles } from "./append-files.ts";
 import type { SnapshotFiles, SnapshotSource } from "./files.ts";
@@ -30,6 +32,10 @@ interface LoadedFile {
   readonly bytes: number;
   readonly isBase: boolean;
   readonly startedMs: number;
+}
+
+function keptPath(file: LoadedFile, offset: number): string {
+  return `${file.path}.cut-at-${offset}`;
 }
 
 /**
@@ -143,7 +149,35 @@ export class AofLoader {
         lines: [`Fatal error: can't open the append log file ${file.name} for reading`],
       });
     } else if (beginsWithRdb(source.read(0, 6))) this.loadSnapshot(file, source);
-    else this.replay(file, source, 0);
+    else this.loadCommands(file, source);
+  }
+
+  /** True if no commands follow those of the file that is being loaded. */
+  private get isAtLastFile(): boolean {
+    return this.remaining.every(({ bytes }) => bytes === 0);
+  }
+
+  /** A hole is cut off before the replay, so that this node neither serves it nor counts as ahead because of it. */
+  private loadCommands(file: LoadedFile, source: SnapshotSource): void {
+    const { configuration, log } = this.node;
+    const mayHaveHole = this.isAtLastFile && hasCheckedLog(configuration);
+    const offset = mayHaveHole ? commandWithHole(source) : undefined;
+    if (offset === undefined) {
+      this.replay(file, source, 0);
+      return;
+    }
+    source.close();
+    log.warning(
+      `The append only file ${file.name} has a page of zeros after its last checksum, in the write at offset ${offset}. The disk has not finished its last sync.`,
+    );
+    const fault = this.cut(file, offset);
+    if (fault !== undefined) {
+      this.fail(fault);
+      return;
+    }
+    log.warning(`That write and all later ones were moved to ${keptPath(file, offset)}.`);
+    this.remaining.unshift({ ...file, bytes: offset });
+    this.loadNext();
   }
 
   /** Loads a file that begins in the RDB format. In files of old versions, commands follow it. */
@@ -235,8 +269,7 @@ export class AofLoader {
     const { offset } = outcome;
     const cutBytes = file.bytes - offset;
     const place = `${file.name}, at offset ${offset}`;
-    const isLast = this.remaining.every(({ bytes }) => bytes === 0);
-    if (!isLast) {
+    if (!this.isAtLastFile) {
       const lines = [
         `The append only file ${place}, has an incomplete or invalid command.`,
         "Fatal error: the truncated file is not the last file",
@@ -255,24 +288,31 @@ export class AofLoader {
       ];
       return { lines, damaged: "aof-end" };
     }
-    if (!configuration.get("aof-load-truncated")) {
-      const lines = [
-        `The append only file ${place}, has an incomplete command of ${cutBytes} bytes.`,
-        `Unexpected end of file reading the append only file ${file.name}. You can: 1) Make a backup of your AOF file, then use ./redis-check-aof --fix <filename.manifest>. 2) Alternatively you can set the 'aof-load-truncated' configuration option to yes and restart the server.`,
-      ];
-      return { lines, damaged: "aof-end" };
-    }
-    const kept = `${file.path}.cut-at-${offset}`;
-    const failure = this.modules.appendFiles.cut(file.path, offset, kept);
-    if (failure !== undefined) {
-      return { lines: [`Error truncating the AOF file ${file.name}: ${failure}`] };
-    }
-    this.totalBytes -= cutBytes;
+    const fault = this.cut(file, offset);
+    if (fault !== undefined) return fault;
+    const kept = keptPath(file, offset);
     const last = outcome.lastCommand === "NULL" ? "none" : `'${outcome.lastCommand}'`;
     log.warning(
       `The append only file ${file.name} ended with ${cutBytes} bytes of an incomplete command or transaction, as ` +
         `after a power failure. They were moved to ${kept}. The last whole command (${last}) ends at offset ${offset}.`,
     );
+    return undefined;
+  }
+
+  private cut(file: LoadedFile, offset: number): StartFault | undefined {
+    const cutBytes = file.bytes - offset;
+    if (!this.node.configuration.get("aof-load-truncated")) {
+      const lines = [
+        `The append only file ${file.name}, at offset ${offset}, has an incomplete command of ${cutBytes} bytes.`,
+        `Unexpected end of file reading the append only file ${file.name}. You can: 1) Make a backup of your AOF file, then use ./redis-check-aof --fix <filename.manifest>. 2) Alternatively you can set the 'aof-load-truncated' configuration option to yes and restart the server.`,
+      ];
+      return { lines, damaged: "aof-end" };
+    }
+    const failure = this.modules.appendFiles.cut(file.path, offset, keptPath(file, offset));
+    if (failure !== undefined) {
+      return { lines: [`Error truncating the AOF file ${file.name}: ${failure}`] };
+    }
+    this.totalBytes -= cutBytes;
     return undefined;
   }
 

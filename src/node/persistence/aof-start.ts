@@ -150,7 +150,7 @@ export class AofStart {
     const { kind, reason, point, position } = this.judge({ ...facts, lacksWrites });
     if (kind === "forgetful") return { lines: [`${reason}.`], damaged: "cluster" };
     log.isSuspect = lacksWrites || facts.change !== undefined;
-    log.marks.onLoaded(point, database);
+    log.marks.onLoaded(point, database, facts);
     log.positions?.owner.onLoaded(position);
     return undefined;
   }

@@ -82,6 +82,7 @@ export class AppendOnly implements StartedLog {
       journal: node.journal,
       marks: this.marks,
       currentWriter: () => (this.isCurrent ? this.writer : undefined),
+      acceptUnverified: () => this.marks.acceptUnverified(this.writer),
       open: (name) => this.directory.open(name),
       onChanged: () => {
         this.isSuspect = true;
@@ -407,7 +408,7 @@ export class AppendOnly implements StartedLog {
    * new data is complete.
    */
   restart(): void {
-    this.marks.hasNewHistory = true;
+    this.marks.onReplaced();
     if (this.writer === undefined) return;
     this.abandonFiles();
     this.rewriter.scheduled = true;
@@ -427,6 +428,7 @@ export class AppendOnly implements StartedLog {
       writer !== undefined &&
       length !== undefined &&
       directory.replaceEnd(marks.name, length, line);
+    marks.isCutVerified = isCut;
     if (writer !== undefined && !isCut && after === "lastPosition") directory.markVoid();
     this.rewriter.stop();
     this.isOutdated = false;
@@ -436,7 +438,7 @@ export class AppendOnly implements StartedLog {
   /** Called when all keys were deleted without a command. Blocks, so that a restart does not bring them back. */
   onEmptied(): void {
     if (!this.isOn || this.start.loading !== undefined) return;
-    this.marks.hasNewHistory = true;
+    this.marks.onReplaced();
     if (!this.renewNow()) this.rewriter.scheduled = true;
   }
 

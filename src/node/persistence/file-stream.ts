@@ -16,6 +16,7 @@ export interface FileStreamModules {
   readonly currentWriter: () => AofWriter | undefined;
   /** Called when the files differ from what was written. */
   readonly onChanged: () => void;
+  readonly acceptUnverified: () => void;
   readonly open: (name: string) => SnapshotSource | undefined;
 }
 
@@ -25,6 +26,14 @@ export class FileStream implements StreamLog {
 
   get isKept(): boolean {
     return this.modules.marks.keepsStream;
+  }
+
+  get unverifiedFrom(): number | undefined {
+    return this.modules.marks.unverifiedFrom;
+  }
+
+  acceptUnverified(): void {
+    this.modules.acceptUnverified();
   }
 
   private get tail(): QuietLineage | undefined {

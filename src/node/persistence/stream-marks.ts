@@ -1,7 +1,8 @@
 import { concat } from "../../base/bytes.ts";
 import type { StreamPoint } from "../../base/lineage.ts";
 import { AofMarks } from "../../persistence/aof-marks.ts";
-import { apartLine, checkLine } from "../../persistence/check-marks.ts";
+import { apartLine, checkLine, unverifiedLine } from "../../persistence/check-marks.ts";
+import type { LogFacts } from "../../persistence/log-facts.ts";
 import type { AofManifest } from "../../persistence/manifest.ts";
 import type { FilePoint } from "../../persistence/recovery.ts";
 import { type QuietLineage, StreamIndex } from "../../persistence/stream-index.ts";
@@ -19,6 +20,14 @@ export class StreamMarks {
   loadedPoint: FilePoint | undefined;
   /** The data is no longer that of this point. */
   hasNewHistory = false;
+  /** The stream offset from which on the loaded commands had no checksum (`unverified-end.ts`). */
+  unverifiedFrom: number | undefined;
+  /** True if the loaded files already state that offset. */
+  private isUnverifiedRecorded = false;
+  /** Set by a rewind, which has verified the commands before its cut, although it may have cut off their checksum. */
+  isCutVerified = false;
+  /** The loaded files contain writes that a client has sent to this node while it was a replica. */
+  hasLoadedClientWrites = false;
   readonly index = new StreamIndex();
   /** The current file, and the database that it has selected. */
   name = "";
@@ -33,7 +42,12 @@ export class StreamMarks {
     return hasCheckedLog(this.node.configuration);
   }
 
-  onLoaded(point: FilePoint | undefined, database: number): void {
+  onLoaded(point: FilePoint | undefined, database: number, facts: LogFacts): void {
+    const { unverified } = facts;
+    this.unverifiedFrom = this.isCutVerified ? unverified?.recordedFrom : unverified?.from;
+    this.isUnverifiedRecorded = unverified?.recordedFrom !== undefined;
+    this.isCutVerified = false;
+    this.hasLoadedClientWrites = facts.isApart === true && this.index.isApartByClient;
     this.loadedPoint = point;
     this.hasNewHistory = false;
     this.database = database;
@@ -44,8 +58,37 @@ export class StreamMarks {
   /** Called when the writer begins with a file. Each is loaded from database 0 on. */
   onFile(writer: AofWriter | undefined, name: string, isEmpty: boolean): void {
     this.name = name;
-    if (writer !== undefined && isEmpty && this.keepsStream && this.database !== 0)
-      this.select(writer, this.database);
+    if (writer === undefined || !this.keepsStream) return;
+    if (isEmpty && this.database !== 0) this.select(writer, this.database);
+    // Each new file repeats these lines, because a rewrite deletes the earlier files.
+    if (this.unverifiedFrom !== undefined && (isEmpty || !this.isUnverifiedRecorded))
+      writer.append(unverifiedLine(this.unverifiedFrom));
+    if (isEmpty && this.node.journal.stream.hasClientWrites) this.markClientWrites(writer);
+  }
+
+  markClientWrites(writer: AofWriter | undefined): void {
+    const line = apartLine(this.node.journal.stream.replicationId, true);
+    const { loadedPoint: point } = this;
+    // No check mark may claim the lineage of the loaded files any more.
+    this.loadedPoint = point && { replid: point.replid, offset: point.offset };
+    this.skip(line.length);
+    writer?.append(line);
+  }
+
+  /** Called when the data is no longer that of the loaded files. */
+  onReplaced(): void {
+    this.hasNewHistory = true;
+    this.unverifiedFrom = undefined;
+  }
+
+  /** See `StreamLog`. */
+  acceptUnverified(writer: AofWriter | undefined): void {
+    if (this.unverifiedFrom === undefined) return;
+    this.unverifiedFrom = undefined;
+    const line = unverifiedLine(undefined);
+    this.closeSpan(writer);
+    this.skip(line.length);
+    writer?.append(line);
   }
 
   /** Called for each new file, and each new base. `bytes` is the size of the files before the current one. */

@@ -1,4 +1,4 @@
-import { Frame } from "../../../assembly/abi.ts";
+import { Frame, Stat } from "../../../assembly/abi.ts";
 import { unreachable } from "../../base/assert.ts";
 import type { StreamPoint } from "../../base/lineage.ts";
 import type { Prng } from "../../base/prng.ts";
@@ -13,7 +13,7 @@ import type {
   SyncRequest,
 } from "../../replication/events.ts";
 import type { ReplicaLag } from "../../replication/replica-link.ts";
-import { leftOutText } from "../../replication/shortfall.ts";
+import { clientWritesText, leftOutText } from "../../replication/shortfall.ts";
 import type { Connect } from "../../resp/link.ts";
 import type { BareNode } from "../bare-node.ts";
 import type { ReplicationStream } from "../journal/journal.ts";
@@ -145,6 +145,7 @@ export class NodeReplication implements ReplicationStream {
     if (beginsHistory && !this.isReplica) {
       this.core.endLoading(null, { replid: "", offset: 0 });
     } else this.core.endLoading(this.dataMatchesHistory ? restored : null, reached);
+    if (this.modules.appendOnly.marks.hasLoadedClientWrites) this.core.noteClientWrite();
     const copyNeed = this.restart.end();
     if (copyNeed !== undefined) this.handle(copyNeed);
     this.upstream.database = restored?.database ?? this.modules.appendOnly.marks.database;
@@ -314,7 +315,28 @@ export class NodeReplication implements ReplicationStream {
     this.node.system.soon(this.flushNow);
   }
 
+  get hasClientWrites(): boolean {
+    return this.core.hasClientWrites;
+  }
+
+  /** Called before the append-only file gets a client's write. Replicas outside of a site may differ, as in Redis. */
+  onClientWrite(): void {
+    const { marks, writer, stream } = this.modules.appendOnly;
+    if (!this.isReplica || !stream.isKept || this.hasClientWrites) return;
+    this.core.noteClientWrite();
+    marks.markClientWrites(writer);
+    this.node.log.warning(`This replica no longer counts as a copy: ${clientWritesText}.`);
+  }
+
+  private pollClientWrites(): void {
+    const { counters } = this.node.engine;
+    if (counters.stat(Stat.ClientWroteToReplica) === 0) return;
+    counters.resetStat(Stat.ClientWroteToReplica);
+    this.onClientWrite();
+  }
+
   onJournal(bytes: Uint8Array): void {
+    this.pollClientWrites();
     if (!this.isReplica) this.core.feed(bytes);
     else if (this.modules.appendOnly.stream.isKept) this.upstream.reportExecuted();
     if (this.node.journal.feedsReplicas && !this.flushPending) this.flushSoon();
@@ -404,6 +426,8 @@ export class NodeReplication implements ReplicationStream {
 
   handle(event: ReplicationEvent): void {
     this.node.journal.take();
+    // Without an append-only file, a replica has no journal.
+    this.pollClientWrites();
     const { linkUp, shortfall } = this.core;
     const effects = this.core.handle(event, this.node.clock.steadyMs());
     this.isReplica = this.core.isReplica;

@@ -4,8 +4,10 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { BOX_VARIABLE } from "../../../src/resp/site-orders.ts";
+import { rewrite } from "../../support/append-only.ts";
 import { type ClusterMember, TestCluster } from "../../support/cluster/cluster.ts";
 import { withFile } from "../../support/cluster/durable.ts";
+import { testUnfinishedSyncs } from "../../support/cluster/unfinished-sync.ts";
 import { scaled } from "../../support/machine-speed.ts";
 import { here } from "../../support/member.ts";
 import { until } from "../../support/server.ts";
@@ -56,6 +58,8 @@ async function expectEqualData() {
 
 const startAll = () => Promise.all(cluster.members.map((member) => member.start()));
 
+testUnfinishedSyncs(settled);
+
 test("the writes of a primary whose log was switched off survive an orderly stop of all nodes", async () => {
   const [primary, ...replicas] = await settled();
   await primary.must("CONFIG", "SET", "appendonly", "no");
@@ -68,4 +72,61 @@ test("the writes of a primary whose log was switched off survive an orderly stop
   await startAll();
   await expectEqualData();
   expect(await cluster.callCluster("GET", "count")).toBe("50");
+});
+
+const lackOf = async (member: ClusterMember) =>
+  (await member.fields("replication")).get("replica_lacks_data");
+
+async function flushReplica(replica: ClusterMember) {
+  await replica.must("CONFIG", "SET", "replica-read-only", "no");
+  await replica.must("FLUSHALL");
+  expect(await lackOf(replica)).toContain("a client has written");
+}
+
+test("only a client's write makes a replica ask for all data when it reconnects", async () => {
+  const [primary, replica] = await settled();
+  const library = "#!lua name=shared\nredis.register_function('f', function() end)";
+  await replica.must("CONFIG", "SET", "replica-read-only", "no");
+  await primary.must("PFADD", "visitors", "a");
+  await primary.must("FUNCTION", "FLUSH");
+  await settled();
+  await replica.must("READONLY");
+  expect(await replica.must("PFCOUNT", "visitors")).toBe(1);
+  for (const each of [replica, primary]) await each.must("FUNCTION", "LOAD", "REPLACE", library);
+  await expectEqualData();
+  for (const write of [
+    ["EVAL", "redis.call('FLUSHDB')", 0],
+    ["FUNCTION", "FLUSH"],
+  ]) {
+    expect(await lackOf(replica)).toBeUndefined();
+    await replica.must(...write);
+    expect(String(await replica.call("CLUSTER", "FAILOVER"))).toContain("a client has written");
+    await replica.must("CLIENT", "KILL", "TYPE", "master");
+    await expectEqualData();
+    expect(await replica.must("FUNCTION", "LIST")).toHaveLength(1);
+  }
+});
+
+test("a flushed replica remembers that through a rewrite and a restart, and then gets all data", async () => {
+  const [primary, replica, other] = await settled();
+  await primary.must("SET", "kept", 1);
+  await settled();
+  await flushReplica(replica);
+  await rewrite(await replica.running.connect());
+  await settled();
+  await Promise.all(cluster.members.map((member) => member.kill()));
+  await replica.start();
+  await until(async () => (await lackOf(replica)) !== undefined);
+  await Promise.all([primary.start(), other.start()]);
+  await expectEqualData();
+  expect(await cluster.callCluster("GET", "kept")).toBe("1");
+  expect(await lackOf(replica)).toBeUndefined();
+});
+
+test("the other nodes get the data of a flushed replica that is promoted", async () => {
+  const [, replica] = await settled();
+  await flushReplica(replica);
+  await replica.must("CLUSTER", "FAILOVER", "TAKEOVER");
+  await until(async () => (await settled())[0] === replica, 30_000);
+  await expectEqualData();
 });

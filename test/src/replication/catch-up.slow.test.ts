@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { rewrite } from "../../support/append-only.ts";
 import { type ClusterMember, TestCluster } from "../../support/cluster/cluster.ts";
 import { durable, factsOf, folderOf, logOf, untilWhole } from "../../support/cluster/durable.ts";
+import { testUnfinishedSyncs } from "../../support/cluster/unfinished-sync.ts";
 import { scaled } from "../../support/machine-speed.ts";
 import { until } from "../../support/server.ts";
 
@@ -166,6 +167,11 @@ test.each(["is killed", "is cut off"])(
     );
   },
 );
+
+testUnfinishedSyncs(async () => {
+  await expectEqualData();
+  return whole();
+});
 
 test("a primary that cannot repeat a command of its file gives way to a replica", async () => {
   const [primary, ...replicas] = await whole();

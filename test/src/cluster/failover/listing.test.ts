@@ -63,10 +63,10 @@ test("a late message from before a replica joined does not end the voting", () =
 });
 
 /** Returns the log of a replica with the offset 100 that is asked for its vote. */
-function ask(shown: VoterList, replicationOffset: number): string {
+function ask(shown: VoterList, replicationOffset: number, hasClientWrites = false): string {
   const teller = shard(a, [a, me, rival], list);
   const facts = { offset: 100, lastContactMs: teller.nowMs, linkUp: false, loading: false };
-  teller.handle({ kind: "replication", facts });
+  teller.handle({ kind: "replication", facts: { ...facts, hasClientWrites } });
   teller.hear(rival, showing(shown), agrees);
   teller.hear(rival, { type: "fail", nodeId: a }, agrees);
   const request = { ...agrees, currentEpoch: 6, replicationOffset };
@@ -77,6 +77,21 @@ test("a replica votes for one with the same list and as much data", () => {
   expect(ask(list, 100)).toContain("Failover auth granted");
   expect(ask({ ...list, version: 3 }, 100)).toContain("its list of voters is old");
   expect(ask(list, 99)).toContain("its offset (99) < my offset (100)");
+});
+
+test("a replica that a client has written to votes for one with less data, and stands only after it", () => {
+  expect(ask(list, 99, true)).toContain("Failover auth granted");
+  const ticksUntilRequest = (hasClientWrites: boolean): number => {
+    const teller = shard(a, [a, me, rival], list);
+    const facts = { offset: 100, lastContactMs: teller.nowMs, linkUp: false, loading: false };
+    teller.handle({ kind: "replication", facts: { ...facts, hasClientWrites } });
+    teller.hear(rival, { type: "fail", nodeId: a }, agrees);
+    return Array.from({ length: 80 }).findIndex(() => {
+      teller.pong(rival, agrees);
+      return logs(teller.wait(100)).join().includes("Starting a failover election");
+    });
+  };
+  expect(ticksUntilRequest(true)).toBeGreaterThan(ticksUntilRequest(false) + 40);
 });
 
 test("a voter that has voted for one replica is free for another after a second", () => {
