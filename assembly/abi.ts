@@ -147,6 +147,8 @@ export enum Stat {
   DueMs = 23,
   /** 1: hidden samples of a time series have returned. The host copies its data to replicas that lack them, and resets this. */
   SeriesRepaired = 24,
+  /** 1: a client has changed the data of this replica. The host resets this. */
+  ClientWroteToReplica = 26,
   /** 1: a command that `Setting.OlderReplicas` lack was journaled. The host logs that, and resets this. */
   LaterEffect = 27,
   /**
