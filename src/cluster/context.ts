@@ -212,6 +212,11 @@ export class ClusterContext {
     return timeMs === 0 ? 0 : Math.max(1, timeMs + this.wallOffsetMs);
   }
 
+  /** True if this replica knows that its data is not the result of the stream. Any other replica should be elected first. */
+  get hasChangedData(): boolean {
+    return this.facts.hasClientWrites === true || this.facts.isOutvoted === true;
+  }
+
   /**
    * The replication offset to compare with the other replicas of this shard. It is 0 while our data belongs to another
    * history, and while it is being loaded. A replica with the offset 0 is not shown to clients.

@@ -29,6 +29,8 @@ export interface ReplicationFacts {
   readonly shortfall?: string | undefined;
   /** A client has changed the data of this replica, so any other replica should be elected first. */
   readonly hasClientWrites?: boolean;
+  /** A comparison has found this replica in the minority. That has the same effect on an election. */
+  readonly isOutvoted?: boolean;
   /** The append-only file is on, and has the present data. */
   readonly hasCurrentFile?: boolean;
   /** The offset that the append-only file had reached at the start. Undefined: none was loaded. */
@@ -179,6 +181,7 @@ export function areSameFacts(left: ReplicationFacts, right: ReplicationFacts): b
     left.loadedOffset === right.loadedOffset &&
     left.fileOffset === right.fileOffset &&
     left.hasClientWrites === right.hasClientWrites &&
+    left.isOutvoted === right.isOutvoted &&
     left.lastMark === right.lastMark &&
     left.shortfall === right.shortfall
   );

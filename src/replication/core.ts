@@ -277,7 +277,7 @@ export class ReplicationCore {
   }
 
   noteClientWrite(): void {
-    this.replicaSide.hasClientWrites = this.isReplica;
+    this.replicaSide.noteClientWrite();
   }
 
   /** True if we have restarted from a file whose history went on to `position`, perhaps under the ID `lastReplid`. */

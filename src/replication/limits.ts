@@ -34,3 +34,6 @@ export const RETRY_MS_MAX = 60_000;
 
 /** The longest text about the data that a replica lacks, in bytes. */
 export const SHORTFALL_TEXT_MAX = 1024;
+
+/** A replica of a site asks for all data this long after a client has written to it, so that one copy covers a burst of writes. */
+export const CLIENT_WRITE_DELAY_MS = 5 * 60_000;

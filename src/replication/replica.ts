@@ -2,13 +2,14 @@
 
 import { unreachable } from "../base/assert.ts";
 import { latin1 } from "../base/bytes.ts";
+import { dayMs } from "../base/duration.ts";
 import type { Descent, Lineage } from "../base/lineage.ts";
 import { encodeCommand } from "../resp/command.ts";
 import type { ReplicationContext } from "./context.ts";
 import { DatasetTransfer } from "./dataset-transfer.ts";
 import type { FileHistory, ReplicationHistory } from "./events.ts";
 import { Handshake, isReplid } from "./handshake.ts";
-import { REPLID_LENGTH } from "./limits.ts";
+import { CLIENT_WRITE_DELAY_MS, REPLID_LENGTH } from "./limits.ts";
 import { Shortfall } from "./shortfall.ts";
 
 /** Redis's REPL_STATE_*. The states within the handshake are in `Handshake`. */
@@ -55,10 +56,12 @@ export class ReplicaSide {
    */
   filePoint: FileHistory | undefined;
   /**
-   * A client has changed the data of this replica of a site. The present link goes on, but the next one brings all data.
+   * A client has changed the data of this replica of a site. Its next link brings all data (`replaceChangedData`).
    * Unlike a shortfall, this does not rule out an election: the client may have written to all replicas.
    */
   hasClientWrites = false;
+  /** The earliest time at which `replaceChangedData` may act. */
+  private replacesAtMs = 0;
   /** The offset that the primary had when the stream began. */
   private dueOffset = 0;
   /** What the primary has told with the data set that is being received. */
@@ -441,9 +444,23 @@ export class ReplicaSide {
     if (this.primary === null) return;
     const { nowMs, options } = this.context;
     if (nowMs - this.lastIoMs > options.timeoutMs) this.onTimeout();
+    this.replaceChangedData();
     this.connectIfKnown();
     this.sendAck();
     if (this.transfer?.rdbStarted && !this.transfer.linkLost) this.send(latin1("\n"));
+  }
+
+  noteClientWrite(): void {
+    this.hasClientWrites = this.isReplica;
+    this.replacesAtMs = Math.max(this.replacesAtMs, this.context.nowMs + CLIENT_WRITE_DELAY_MS);
+  }
+
+  /** This happens at most once a day, so that a client that keeps writing does not wear out the disk. */
+  private replaceChangedData(): void {
+    const { nowMs } = this.context;
+    if (!this.hasClientWrites || !this.linkUp || nowMs < this.replacesAtMs) return;
+    this.replacesAtMs = nowMs + dayMs;
+    this.renewLink();
   }
 
   /** The primary is known to run and to have writes for us, so a link that is silent for this long is broken. */

@@ -63,4 +63,4 @@ export function leftOutText(keys: number): string {
 }
 
 export const clientWritesText =
-  "a client has written to it. It gets all data after a restart or CLIENT KILL TYPE master";
+  "a client has written to it. It gets all data within a day, or at once after CLIENT KILL TYPE master";

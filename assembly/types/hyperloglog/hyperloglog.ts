@@ -50,6 +50,13 @@ export function runHyperLogLog(id: u32): void {
   }
 }
 
+/** A PFADD that fails keeps the elements before this argument, so replicas and files must get them too. */
+function journalAddedBefore(end: u32): void {
+  Journal.begin(currentDatabase().index, end);
+  for (let i: u32 = 0; i < end; i++) Journal.bytes(Arg.ptr(i), Arg.length(i));
+  DirtyCount.increment();
+}
+
 function pfAdd(): void {
   const database = currentDatabase();
   const key = Arg.ptr(1);
@@ -71,6 +78,9 @@ function pfAdd(): void {
     const change = Sketch.raise(Pattern.index, Pattern.count);
     if (change == Change.Done) changes++;
     else if (change != Change.None) {
+      // Memory runs out only after the element was added.
+      if (change == Change.NoMemory) journalAddedBefore(i + 1);
+      else if (changes > 0) journalAddedBefore(i);
       if (change == Change.Corrupt) replyCorrupt();
       else replyOutOfMemory();
       return;

@@ -25,8 +25,8 @@ export class ListElectorate extends RoleElectorate {
       return isChosen ? null : "it does not count votes of replicas";
     }
     if (isNewerList(this.list, candidate.shownList)) return "its list of voters is old";
-    // After a write of our own client, a higher offset does not mean better data.
-    if (context.facts.hasClientWrites) return null;
+    // If our data has changed, a higher offset does not mean better data.
+    if (context.hasChangedData) return null;
     const isRival = mayReplacePrimary(context, false) && this.obstacle() === null;
     if (isForced(request) || !isRival || context.comparableOffset <= request.replicationOffset)
       return null;

@@ -117,7 +117,13 @@ export class ClusterRuntime implements BusEvents {
       stepDown: (occasion, done) => stepDown(this, modules.connect, occasion, done),
     });
     this.router = new ClusterRouter(node, this.core, dispatch, modules.bus);
-    this.report = new ReplicationReport(node, this.core, dispatch, modules.connect);
+    this.report = new ReplicationReport(
+      node,
+      this.core,
+      dispatch,
+      modules.connect,
+      () => this.comparison.core.isOutvoted,
+    );
     this.saved = new SavedConfig(
       { ...modules, log: node.log, startFiles: this.startFiles },
       config,

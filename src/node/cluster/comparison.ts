@@ -104,6 +104,7 @@ export class Comparison {
     const { node, copyCause } = this;
     const { saved, queries } = this.modules;
     this.copyCause = undefined;
+    this.handle({ kind: "replaced" });
     if (copyCause === undefined) return;
     node.persistence.keepFiles("The data of this node differs from that of its master");
     if (copyCause === "operator") return;

@@ -27,6 +27,7 @@ export class ReplicationReport {
     private readonly core: ClusterCore,
     private readonly dispatch: (event: ClusterEvent) => void,
     private readonly connect: Connect,
+    private readonly isOutvoted: () => boolean,
   ) {}
 
   /** The new link may be up before the next report, which then sees no change. */
@@ -59,6 +60,7 @@ export class ReplicationReport {
       loading: persistence.isLoading,
       shortfall,
       hasClientWrites: core.hasClientWrites,
+      isOutvoted: this.isOutvoted(),
       hasCurrentFile: appendOnly.isCurrent,
       loadedOffset: appendOnly.marks.loadedPoint?.offset,
       fileOffset: core.fileOffset,

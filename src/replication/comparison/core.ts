@@ -37,6 +37,8 @@ export type ComparisonEvent =
   | Order
   | Result
   | { readonly kind: "tick" | "request" }
+  /** A copy of all data has replaced the data of this replica. */
+  | { readonly kind: "replaced" }
   /** The effect "digest" has ended. */
   | { readonly kind: "digested"; readonly roundId: string; readonly digest: Digest | "busy" }
   | { readonly kind: "answer"; readonly clientId: number; readonly answer: Answer };
@@ -70,6 +72,8 @@ export class ComparisonCore {
   /** Only the primary that has made the last comparison knows these two. */
   keys: readonly ListedKey[] = [];
   doFunctionsDiffer = false;
+  /** This replica was outvoted in the last round, and has not got a new copy since. */
+  isOutvoted = false;
   /** Why the last attempt had no result. */
   failure: string | undefined;
   private failingSinceMs: number | undefined;
@@ -106,6 +110,9 @@ export class ComparisonCore {
         return this.onTick(nowMs);
       case "request":
         this.isRequested = true;
+        return [];
+      case "replaced":
+        this.isOutvoted = false;
         return [];
       case "order":
         if (this.facts.isOn()) return [{ kind: "digest", order: event }];
@@ -236,12 +243,13 @@ export class ComparisonCore {
     const isNews = before.join() !== this.differingIds.join() || result.repairedId !== undefined;
     const effects: ComparisonEffect[] = isNews ? [{ kind: "report", result }] : [];
     // A replica that catches up may meet an old result, which says nothing about the data that it has loaded since.
-    if (result.repairedId === this.facts.nodeId() && result.roundId === this.answeredRoundId)
-      effects.push({ kind: "copy" });
+    const ownId = this.facts.nodeId();
+    this.isOutvoted = result.roundId === this.answeredRoundId && isOutvoted(result.versions, ownId);
+    if (this.isOutvoted && result.repairedId === ownId) effects.push({ kind: "copy" });
     return effects;
   }
 }
 
-export function isOutvoted([own = [], ...others]: Result["versions"], nodeId: string): boolean {
+function isOutvoted([own = [], ...others]: Result["versions"], nodeId: string): boolean {
   return others.every((ids) => ids.length < own.length) && others.flat().includes(nodeId);
 }

@@ -114,6 +114,7 @@ test("a replica that differs again gets one copy a day, also if all nodes keep r
     shard.run(60 * MINUTE);
   }
   expect(shard.copies).toEqual(["n2", "n2", "n2"]);
+  expect(shard.nodes.map(({ core }) => core.isOutvoted)).toEqual([false, false, true]);
 });
 
 test("a link that keeps breaking causes about one comparison an hour", () => {
