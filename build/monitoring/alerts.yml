@@ -159,6 +159,15 @@ groups:
           summary: "The disk of {{ $labels.instance }} is too slow for its append-only file"
           description: Writes wait for it. Find what else uses the disk, or move the data to a faster one.
 
+      # Damage that the node repairs at once raises no alert, unless it keeps happening.
+      - alert: AtollFileCheckFails
+        expr: atoll_file_check_damaged_files + atoll_file_check_bad_disk + atoll_file_check_overdue > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "The files of {{ $labels.instance }} are damaged, keep getting damaged, or cannot be checked"
+          description: Run "atoll verify", which names the cause and tries a repair. Replace a disk that keeps damaging files.
+
   - name: atoll-replication
     rules:
       # A server that never had replicas is left alone, and so is a cluster without any.
@@ -217,6 +226,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} sends all its data to replicas again and again"
           description: Its log says why they lose their link. Raise repl-backlog-size, or client-output-buffer-limit for replicas.
+
+      - alert: AtollComparisonFails
+        expr: atoll_compare_differing_nodes + atoll_compare_overdue > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "The copies in the shard of {{ $labels.instance }} differ, or could not be compared for two days"
+          description: Run "atoll verify". It names some of the keys that differ, and says how to keep either version.
 
   - name: atoll-cluster
     rules:

@@ -3,11 +3,12 @@ import { accessSync, constants } from "node:fs";
 import { access, open, unlink } from "node:fs/promises";
 import { join } from "node:path";
 import { freeRoom } from "../io/files/disk.ts";
-import { codeOf } from "../io/system-error.ts";
+import { codeOf, isShortage } from "../io/system-error.ts";
 
 const FULL = "has a full disk";
 const READ_ONLY = "has a read-only disk";
 const SILENT = "has a disk that does not respond";
+export const DAMAGES_FILES = "has a disk that keeps damaging files, and should be replaced";
 
 export const PROBE_FILE = ".atoll-probe";
 /** A disk with less room counts as full, until it has twice as much. The gap keeps the verdict from flapping. */
@@ -16,8 +17,6 @@ export const ROOM_BYTES_MIN = 4 * 1024 * 1024;
 const PROBE_EVERY_MS = 60_000;
 const SUSPECT_PROBE_EVERY_MS = 2_000;
 const CALL_WITHIN_MS = 2_000;
-/** These errors mean that descriptors or memory are short, not that the disk is bad. */
-const SHORTAGES = ["EMFILE", "ENFILE", "ENOMEM"];
 
 /** One system call of a probe. */
 interface Call {
@@ -99,8 +98,7 @@ export class DiskWatch {
       await timed(unlink(path));
       this.finding = wasLate ? SILENT : undefined;
     } catch (error) {
-      const code = codeOf(error);
-      if (!SHORTAGES.includes(code)) this.finding = clauseOf(code);
+      if (!isShortage(error)) this.finding = clauseOf(codeOf(error));
     }
     this.call = undefined;
   }

@@ -6,6 +6,7 @@ import { CallFailure } from "../remote/call-failure.ts";
 import { RespClient } from "../remote/resp-client.ts";
 import { comparisonReport, comparisonWarning, readComparison } from "../resp/comparison-info.ts";
 import { type DurableFacts, readDurableFacts } from "../resp/durable-info.ts";
+import { fileCheckWarning, readFileCheck } from "../resp/file-check-info.ts";
 import { hiddenSamplesText } from "../resp/hidden-info.ts";
 import { infoKeyCount, infoNumber, infoText } from "../resp/info-fields.ts";
 import { isRunningJob, parseClusterNodes } from "../resp/node-lines.ts";
@@ -60,7 +61,10 @@ export function ownNodeOf(port: number, info: string, nodes: string, jobs: Reply
     isPaused: infoNumber(info, "cluster_keeper_paused") === 1,
     offset: infoNumber(info, "master_repl_offset"),
     isTransferring: infoNumber(info, "master_sync_in_progress") === 1,
-    warning: comparisonWarning(comparison) ?? warningOf(info, durable),
+    warning:
+      comparisonWarning(comparison) ??
+      warningOf(info, durable) ??
+      fileCheckWarning(readFileCheck(info)),
     comparison: comparison && comparisonReport(comparison),
     hiddenSamples: hiddenSamplesText(info),
     site: readSiteFacts(info),
@@ -108,6 +112,8 @@ export class NodeLink {
   failure: CallFailure | undefined;
   /** True if an fsync of the node was pending in two looks in a row. */
   isSyncSlow = false;
+  /** True if the node last said that its files were damaged repeatedly. */
+  isDiskBad = false;
   private configVersion: string | undefined;
   /** Whether the node's release has the durable mode. The box asks once for each connection. */
   private mayBeDurable: boolean | undefined;
@@ -136,6 +142,7 @@ export class NodeLink {
       const isSyncing = (infoNumber(info, "aof_pending_bio_fsync") ?? 0) > 0;
       this.isSyncSlow = isSyncing && this.wasSyncing;
       this.wasSyncing = isSyncing;
+      this.isDiskBad = readFileCheck(info)?.isDiskBad === true;
       const node = ownNodeOf(this.place.port, `${info}\n${clusterInfo}`, nodes, jobs);
       if (node.site?.configVersion !== this.configVersion) this.digested = undefined;
       this.configVersion = node.site?.configVersion;

@@ -22,7 +22,7 @@ import { NodeRestarter } from "../supervisor/restarter.ts";
 import { NodeStop } from "../supervisor/stop.ts";
 import { damageOf, setAside } from "./damage.ts";
 import { digestsOf } from "./digests.ts";
-import { DiskWatch } from "./disk.ts";
+import { DAMAGES_FILES, DiskWatch } from "./disk.ts";
 import { isDamaged, readBoxFile } from "./folder.ts";
 import { readTraces } from "./former.ts";
 import { loginOf, NodeLink } from "./look.ts";
@@ -231,6 +231,7 @@ export class BoxNodes {
     const hasRecovered = trouble === undefined && this.diskTrouble !== undefined;
     if (hasRecovered) for (const { restarter } of kept) restarter.hurry();
     this.diskTrouble = trouble;
+    if (kept.some(({ link }) => link.isDiskBad)) return trouble ?? DAMAGES_FILES;
     return trouble ?? (failing && `cannot write the files of node ${failing.port}`);
   }
 

@@ -378,7 +378,7 @@ export const clusterCommands = family({ group: "cluster", categories: "", host: 
         since: "255.255.255",
         complexity: "O(1)",
         summary: "Runs a step of atoll verify",
-        syntax: "step(DATA | KEYS | COPY) [master-id]",
+        syntax: "step(DATA | KEYS | FILES | COPY) [master-id]",
       },
       helpRow("5.0.0"),
     ],
@@ -437,9 +437,10 @@ SLOT-STATS (SLOTSRANGE <start> <end>|ORDERBY KEY-COUNT [LIMIT <limit>] [ASC|DESC
     Return the number of keys in each slot.
 KEEPER (FORMING|WORKING|WAITING|PAUSED|HEALTHY|IDLE) <text> [<name> <value> ...]
     Internal command by which a box tells its node the keeper's next step. INFO shows it.
-VERIFY (DATA|KEYS|COPY <master-id>)
+VERIFY (DATA|KEYS|FILES|COPY <master-id>)
     Begin to compare the data with the replicas, return some keys that differed,
-    or make this replica fetch all data again. INFO VERIFICATION shows the result.
+    begin to check this node's files, or make this replica fetch all data again.
+    INFO VERIFICATION shows the result.
 MYID
     Return the node id.
 NODES

@@ -11,6 +11,11 @@ export function codeOf(reason: unknown): string {
   return (reason as { readonly code?: string }).code ?? String(reason);
 }
 
+/** Returns true if descriptors or memory are short. Such an error says nothing about the disk. */
+export function isShortage(reason: unknown): boolean {
+  return ["EMFILE", "ENFILE", "ENOMEM"].includes(codeOf(reason));
+}
+
 /** Returns the runtime's table of errors. The large module is loaded only when a system call has failed. */
 function systemErrors(): Map<number, [name: string, text: string]> {
   return process.getBuiltinModule("node:util").getSystemErrorMap();

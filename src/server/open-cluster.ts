@@ -3,6 +3,7 @@ import { NodeFlag } from "../cluster/bus/message.ts";
 import type { PolledLoop } from "../io/epoll/loop.ts";
 import type { EventLoop } from "../io/event-loop.ts";
 import { ClusterFile } from "../io/files/cluster-file.ts";
+import { readBack } from "../io/files/read-back.ts";
 import { BusGuard } from "../io/net/bus-guard.ts";
 import { TcpClusterBus } from "../io/net/cluster-bus.ts";
 import type { ServerTls } from "../io/net/server-tls.ts";
@@ -74,6 +75,7 @@ export function openCluster(
     ...data,
     bus,
     store,
+    readBack,
     exit,
     secretInfo,
     isStartedByBox: process.env[BOX_VARIABLE] === "1",

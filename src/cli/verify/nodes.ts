@@ -61,7 +61,7 @@ export class Nodes {
     return client.call(...words);
   }
 
-  private async lines(): Promise<NodeLine[]> {
+  async lines(): Promise<NodeLine[]> {
     let failure: unknown = new Error("there is no node to ask");
     for (const entry of this.entries) {
       try {

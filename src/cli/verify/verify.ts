@@ -12,6 +12,7 @@ import { reportError } from "../shared/own-options.ts";
 import { readCommand } from "../up/command.ts";
 import { findLayout, placesOf } from "../up/layout.ts";
 import { compareShard } from "./compare.ts";
+import { checkFiles } from "./files.ts";
 import { keepVersion } from "./keep.ts";
 import { type Login, Nodes, nameOf, type Outcome, outcomes, say } from "./nodes.ts";
 
@@ -20,6 +21,7 @@ const HELP = `usage: atoll verify [HOST:PORT] [--keep HOST:PORT] [--yes] [--dir 
 Compares the data of each primary with that of its replicas, in a site or a durable cluster.
 Clients keep working. A replica gets a new copy if it differs and the other nodes agree. In every
 other case nothing is overwritten, and the command names some of the keys that differ.
+Then each node reads its files from the disk, and rewrites damaged ones from memory.
 
 On a box it needs no address and no password. The exit code is 0 if all is well, 1 if a fault
 remains or the command has failed, and 2 if some node could not be checked.
@@ -71,7 +73,9 @@ export async function verify(argv: readonly string[]): Promise<number> {
 
 async function checkAll(nodes: Nodes, keepCommand: string): Promise<Outcome> {
   const found = new Set<Outcome>();
-  for (const shard of await nodes.shards()) {
+  const shards = await nodes.shards();
+  if (shards.length === 0) found.add("incomplete");
+  for (const shard of shards) {
     try {
       found.add(await compareShard(nodes, shard, keepCommand));
     } catch (error) {
@@ -79,6 +83,9 @@ async function checkAll(nodes: Nodes, keepCommand: string): Promise<Outcome> {
       found.add("incomplete");
     }
   }
+  // A repair writes what is in memory, so the comparison comes first. A node without data still has its nodes.conf.
+  for (const node of await nodes.lines())
+    if (!node.flags.includes("handshake")) found.add(await checkFiles(nodes, node));
   return outcomes.findLast((outcome) => found.has(outcome)) ?? "incomplete";
 }
 

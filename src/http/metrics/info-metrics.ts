@@ -82,6 +82,7 @@ export function addInfoMetrics(output: Exposition, lines: readonly string[]): vo
   addUplink(output, fields);
   if (fields.has("maxmemory")) addRetention(output, fields);
   if (fields.has("cluster_durable_state")) addDurable(output, fields);
+  if (fields.has("compare_last_time")) addVerification(output, fields);
   if (fields.has("cluster_bus_secrets")) addClosedBus(output, fields);
   if (fields.has("master_host")) addPrimary(output, fields);
 }
@@ -118,6 +119,22 @@ function addRetention(output: Exposition, fields: Fields): void {
   hidden(numberOf(fields.get("hidden_series") ?? "0"));
   const field = "hidden_series_freed_early";
   output.counter(`atoll_${field}_total`, helpOf(field))(numberOf(fields.get(field) ?? "0"));
+}
+
+function addVerification(output: Exposition, fields: Fields): void {
+  const add = (type: MetricType, field: string, name = field): void => {
+    const value = numberOf(fields.get(field));
+    // The time is -1 before the first check, which a query would take for a very old one.
+    if (value >= 0) output.metric(type, `atoll_${name}`, helpOf(field))(value);
+  };
+  for (const check of ["compare", "file_check"]) {
+    add("gauge", `${check}_last_time`, `${check}_last_timestamp_seconds`);
+    add("gauge", `${check}_overdue`);
+  }
+  add("gauge", "compare_differing_nodes");
+  add("gauge", "file_check_damaged_files");
+  add("gauge", "file_check_bad_disk");
+  add("counter", "file_check_damage_found", "file_check_damage_found_total");
 }
 
 function addBackup(output: Exposition, fields: Fields): void {

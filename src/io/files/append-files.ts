@@ -18,6 +18,7 @@ import { attempt } from "../../base/attempt.ts";
 import { latin1 } from "../../base/bytes.ts";
 import { loadChunkBytes } from "../../base/limits.ts";
 import type { AppendFile, AppendFiles } from "../../node/persistence/append-files.ts";
+import type { FileSum } from "../../persistence/file-sum.ts";
 import { codeOf, systemErrorText } from "../system-error.ts";
 import { failureOf, freeRoom, inBackground, replaceFile, syncDirectory } from "./disk.ts";
 import { closeLater, removeFile, withFile, writeAll } from "./disk-steps.ts";
@@ -110,6 +111,7 @@ class DiskAppendFile implements AppendFile {
   /** The `sync` calls that have not ended. The first one is running. */
   private readonly syncs: ((failure: string | undefined) => void)[] = [];
   lacksRoom = false;
+  sum: FileSum | undefined;
   private syncFailure: string | undefined;
   private closed = false;
   /** True while a part of a failed write is in the file. It would hide all commands that follow. */
@@ -131,6 +133,7 @@ class DiskAppendFile implements AppendFile {
     try {
       if (this.isTorn) this.cutFailedWrite();
       writeAll(this.descriptor, bytes, this.length);
+      this.sum?.add(bytes, this.length);
       this.length += bytes.length;
       return undefined;
     } catch (reason) {

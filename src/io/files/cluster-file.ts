@@ -15,6 +15,7 @@ import { slipWarnings } from "../../base/typing-slips.ts";
 import { type ClusterConfig, serializeClusterConfig } from "../../cluster/file/nodes-conf.ts";
 import { checkClusterConfig, withClusterChecksum } from "../../cluster/file/nodes-conf-check.ts";
 import { parseClusterConfig } from "../../cluster/file/nodes-conf-read.ts";
+import { FileSum, type StoredFile } from "../../persistence/file-sum.ts";
 import { codeOf, systemErrorText } from "../system-error.ts";
 import { failureOf, inBackground } from "./disk.ts";
 import {
@@ -56,6 +57,8 @@ export class ClusterFile {
   private readonly inPlace: TextInPlace;
   private descriptor = -1;
   private lastContent: Uint8Array = new Uint8Array();
+  /** Includes the padding of the file. Undefined after a save that has failed. */
+  private sum: FileSum | undefined;
   /** True if the last save is on disk. */
   private synced = true;
   private isSyncing = false;
@@ -95,6 +98,7 @@ export class ClusterFile {
     if (fault !== undefined) return { failure: `Can't restore ${this.name}: ${fault}` };
     const bytes = new Uint8Array(readFileSync(pathBytes(this.path)));
     if (bytes.length === 0) return { config: null };
+    this.sum = new FileSum(bytes);
     const text = latin1Text(bytes);
     for (const line of slipWarnings("the cluster config file", text)) this.warn(line);
     const parsed = parseClusterConfig(bytes);
@@ -209,7 +213,21 @@ export class ClusterFile {
     return failure;
   }
 
+  get storedFile(): StoredFile | undefined {
+    return this.sum && { kind: "config", path: this.path, sum: this.sum };
+  }
+
+  /** Writes the last save again, if possible to a new file, because the blocks of the old one may be bad. */
+  renew(): void {
+    const { lastContent } = this;
+    if (lastContent.length === 0) return;
+    const failure = failureOf(() => this.writeAnew(lastContent, false));
+    if (failure === undefined) this.onWritten(lastContent.length);
+    else this.warn(`Could not write ${this.name} again: ${failure}`);
+  }
+
   private write(content: Uint8Array, durable: boolean): void {
+    this.sum = undefined;
     this.synced = false;
     if (this.overwriteBlock(content, durable)) this.synced = durable;
     else this.writeAnew(content, durable);
@@ -226,13 +244,16 @@ export class ClusterFile {
       this.overwriteInSteps(content);
       this.synced = true;
     }
+    this.sum = new FileSum(content);
   }
 
   /** Returns false if the file must be replaced instead. */
   private overwriteBlock(content: Uint8Array, durable: boolean): boolean {
     if (this.isLost || (durable && !(this.isNameSynced && this.isFileAtPath()))) return false;
-    if (!this.inPlace.writeBlock(content)) return false;
+    const written = this.inPlace.writeBlock(content);
+    if (written === undefined) return false;
     if (durable) this.isLost = failureOf(() => fsyncSync(this.descriptor)) !== undefined;
+    if (!this.isLost) this.sum = new FileSum(written);
     return !this.isLost;
   }
 

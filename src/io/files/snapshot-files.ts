@@ -12,6 +12,7 @@ import { dirname } from "node:path";
 import { assert } from "../../base/assert.ts";
 import { loadChunkBytes } from "../../base/limits.ts";
 import type { SnapshotFile, SnapshotFiles, SnapshotSource } from "../../node/persistence/files.ts";
+import type { FileSum } from "../../persistence/file-sum.ts";
 import { codeOf, systemErrorText } from "../system-error.ts";
 import { failureOf, inBackground } from "./disk.ts";
 import { closeLater, type DiskSteps, removeFile, runNow, writeAll } from "./disk-steps.ts";
@@ -126,6 +127,7 @@ export class DiskSnapshotFiles implements SnapshotFiles {
 }
 
 class TemporaryFile implements SnapshotFile {
+  sum: FileSum | undefined;
   length = 0;
   /** True from `commit` on: the descriptor is in use, and closed afterwards. */
   private committing = false;
@@ -141,6 +143,7 @@ class TemporaryFile implements SnapshotFile {
   write(bytes: Uint8Array): string | undefined {
     return failureOf(() => {
       writeAll(this.descriptor, bytes, this.length);
+      this.sum?.add(bytes, this.length);
       this.length += bytes.length;
       this.onWritten(bytes.length);
     });
@@ -183,6 +186,7 @@ class TemporaryFile implements SnapshotFile {
 }
 
 class FileSource implements SnapshotSource {
+  sum: FileSum | undefined;
   readonly length: number;
   private buffer = new Uint8Array(loadChunkBytes);
   private closed = false;
@@ -194,7 +198,9 @@ class FileSource implements SnapshotSource {
   read(position: number, max: number): Uint8Array {
     if (max > this.buffer.length) this.buffer = new Uint8Array(max);
     const count = readSync(this.descriptor, this.buffer, 0, max, position);
-    return this.buffer.subarray(0, count);
+    const bytes = this.buffer.subarray(0, count);
+    this.sum?.add(bytes, position);
+    return bytes;
   }
 
   close(): void {

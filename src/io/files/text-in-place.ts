@@ -47,20 +47,21 @@ export class TextInPlace {
 
   /**
    * Overwrites a file of one block without changing its length: the disk stores content and length at different times.
-   * Spaces replace the rest of a longer old text. Does not sync. Returns false if that is not possible.
+   * Spaces replace the rest of a longer old text. Does not sync. Returns the file's new content, or undefined if that is
+   * not possible.
    */
-  writeBlock(content: Uint8Array): boolean {
+  writeBlock(content: Uint8Array): Uint8Array | undefined {
     try {
       return withFile(this.path, "r+", (file) => {
         const { size } = fstatSync(file);
-        if (size < content.length || size > blockBytes) return false;
+        if (size < content.length || size > blockBytes) return undefined;
         const filled = new Uint8Array(size).fill(space);
         filled.set(content.subarray(0, -1));
         filled[size - 1] = lineFeed;
-        return writeSync(file, filled, 0, size, 0) === size;
+        return writeSync(file, filled, 0, size, 0) === size ? filled : undefined;
       });
     } catch {
-      return false;
+      return undefined;
     }
   }
 

@@ -19,6 +19,7 @@ import type { DataFiles } from "../persistence/data-files.ts";
 import type { Snapshots } from "../persistence/snapshots.ts";
 import { Comparison } from "./comparison.ts";
 import { DuringScript } from "./during-script.ts";
+import { FileCheck, type FileCheckModules } from "./file-check.ts";
 import { clusterDirectives, clusterOptions, durableObstacle } from "./options.ts";
 import type { BusEvents, ClusterBus, ClusterStore } from "./ports.ts";
 import { ReplicationReport } from "./replication-report.ts";
@@ -29,7 +30,7 @@ import { publishSlots } from "./slots.ts";
 import { StartFiles } from "./start-files.ts";
 import { stepDown } from "./step-down.ts";
 
-export interface ClusterModules {
+export interface ClusterModules extends FileCheckModules {
   readonly bus: ClusterBus;
   readonly store: ClusterStore;
   readonly snapshots: Snapshots;
@@ -64,6 +65,7 @@ export class ClusterRuntime implements BusEvents {
   readonly migrations: SlotMigrations;
   readonly site: SiteMember;
   readonly comparison: Comparison;
+  readonly fileCheck: FileCheck;
   durable: DurableWrites | undefined;
   /** The slots or the state have changed in the core, or slots will be moved. Engine and clients do not know it yet. */
   readonly layoutChanging = new Observers();
@@ -122,6 +124,7 @@ export class ClusterRuntime implements BusEvents {
       { ...modules, log: node.log, startFiles: this.startFiles },
       config,
     );
+    this.fileCheck = new FileCheck(node, modules);
     this.comparison = new Comparison(node, {
       queries,
       snapshots: modules.snapshots,
@@ -446,6 +449,7 @@ export class ClusterRuntime implements BusEvents {
     else if (isPrimary && state === "ok") this.node.appendOnly.renewSuspectFiles();
     this.comparison.handle({ kind: "tick" });
     this.saved.tick();
+    this.fileCheck.handle({ kind: "tick" });
     this.router.redirectBlocked();
   }
 

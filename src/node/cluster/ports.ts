@@ -2,6 +2,7 @@
 import type { BusMessage } from "../../cluster/bus/message.ts";
 import type { LinkId } from "../../cluster/effects.ts";
 import type { ClusterConfig } from "../../cluster/file/nodes-conf.ts";
+import type { StoredFile } from "../../persistence/file-sum.ts";
 
 /** Events of the cluster bus. */
 export interface BusEvents {
@@ -43,5 +44,9 @@ export interface ClusterStore {
   save(config: ClusterConfig, durable: boolean): string | undefined;
   /** Completes pending writes to disk in the background. */
   syncLater(): void;
+  /** Undefined while the content of the file is not known. */
+  readonly storedFile: StoredFile | undefined;
+  /** Replaces a damaged file with the last save. */
+  renew(): void;
   close(): void;
 }

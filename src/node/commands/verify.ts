@@ -11,6 +11,7 @@ export function verify(cluster: ClusterRuntime, call: HostCall): ReplyValue {
   if (cluster.comparison.standing === undefined)
     return error("ERR only nodes of a site and nodes in the durable mode verify their data");
   if (action === "data") return compare(cluster);
+  if (action === "files") return checkFiles(cluster);
   if (action === "keys") return differingKeys(cluster, call);
   if (action === "copy") return copy(cluster, call.text(3));
   return subcommandSyntaxError(call);
@@ -20,6 +21,11 @@ function compare({ comparison, core }: ClusterRuntime): ReplyValue {
   if (!comparison.isOn) return error("ERR the comparison is turned off by cluster-compare-data");
   if (!core.queries.isPrimary) return error("ERR only a master can begin a comparison");
   comparison.handle({ kind: "request" });
+  return simple("OK");
+}
+
+function checkFiles({ fileCheck }: ClusterRuntime): ReplyValue {
+  fileCheck.handle({ kind: "request" });
   return simple("OK");
 }
 

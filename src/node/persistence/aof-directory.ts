@@ -1,9 +1,10 @@
-import { latin1Text } from "../../base/bytes.ts";
+import { latin1, latin1Text } from "../../base/bytes.ts";
 import { withChecksum } from "../../base/checksums.ts";
 import type { Logger } from "../../base/log.ts";
 import { slipWarnings } from "../../base/typing-slips.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import type { StartFault } from "../../persistence/fault.ts";
+import { FileSum, type StoredFile } from "../../persistence/file-sum.ts";
 import type { LogFolder } from "../../persistence/log-facts.ts";
 import {
   type AofFileEntry,
@@ -33,6 +34,9 @@ export class AofDirectory {
   private readonly saves: (() => void)[] = [];
   /** The manifest as it was read. */
   private text = "";
+  /** Reading the manifest again creates new entries, so a load never continues the sums of files that were cut. */
+  private readonly sums = new WeakMap<AofFileEntry, FileSum>();
+  private manifestSum = new FileSum();
   private seen: { manifest?: AofManifest; sizes: Map<string, number> } = { sizes: new Map() };
 
   constructor(
@@ -100,9 +104,43 @@ export class AofDirectory {
       return { lines, damaged: "aof" };
     }
     for (const line of slipWarnings(this.manifestPath, text)) this.modules.log.warning(line);
-    this.manifest = manifest;
+    this.adopt(manifest, text);
     this.text = text;
     return undefined;
+  }
+
+  private adopt(manifest: AofManifest, text: string): void {
+    this.manifest = manifest;
+    this.manifestSum = new FileSum(latin1(text));
+  }
+
+  /** Every cluster node keeps sums, because the durable mode can be turned on while it runs. */
+  sumOf(entry: AofFileEntry): FileSum | undefined {
+    if (this.configuration.get("cluster-enabled") && !this.sums.has(entry))
+      this.sums.set(entry, new FileSum());
+    return this.sums.get(entry);
+  }
+
+  /** Must run after a load. Yields between steps. */
+  *completeSums(): Generator<void, void> {
+    for (const entry of this.entries) {
+      const source = this.open(entry.name);
+      if (source === undefined) continue;
+      yield* this.sumOf(entry)?.complete(source) ?? [];
+      source.close();
+    }
+  }
+
+  /** The files that a start would read. Undefined while the manifest is being replaced, or if a sum is not known. */
+  get storedFiles(): StoredFile[] | undefined {
+    if (this.isSaving) return undefined;
+    const files: StoredFile[] = [{ kind: "log", path: this.manifestPath, sum: this.manifestSum }];
+    for (const entry of this.entries) {
+      const sum = this.sums.get(entry);
+      if (sum === undefined) return undefined;
+      files.push({ kind: "log", path: this.pathOf(entry), sum });
+    }
+    return files;
   }
 
   /** The files as `read` has found them. */
@@ -152,7 +190,7 @@ export class AofDirectory {
   saveNow(manifest: AofManifest): string | undefined {
     const text = this.textOf(manifest);
     const failure = this.modules.appendFiles.replaceNow(this.manifestPath, text);
-    if (failure === undefined || this.hasManifest(text)) this.manifest = manifest;
+    if (failure === undefined || this.hasManifest(text)) this.adopt(manifest, text);
     return failure && `Can't write the AOF manifest file: ${failure}`;
   }
 
@@ -183,9 +221,9 @@ export class AofDirectory {
       const text = this.textOf(manifest);
       this.modules.appendFiles.replace(this.manifestPath, text, (failure) => {
         if (failure === undefined) {
-          this.manifest = manifest;
+          this.adopt(manifest, text);
           if (manifest !== changed) this.remove(changed.history, "history");
-        } else if (this.hasManifest(text)) this.manifest = changed;
+        } else if (this.hasManifest(text)) this.adopt(changed, text);
         done(failure === undefined ? undefined : `Can't write the AOF manifest file: ${failure}`);
         // Not before `done`, which may save again: that save must wait for its turn here.
         this.saves.shift();
@@ -227,9 +265,12 @@ export class AofDirectory {
 
   /** The files that a start would read. */
   private get paths(): readonly string[] {
+    return [this.manifestPath, ...this.entries.map((entry) => this.pathOf(entry))];
+  }
+
+  private get entries(): readonly AofFileEntry[] {
     const { base, increments } = this.manifest;
-    const entries = base === undefined ? increments : [base, ...increments];
-    return [this.manifestPath, ...entries.map((entry) => this.pathOf(entry))];
+    return base === undefined ? increments : [base, ...increments];
   }
 
   /** `baseBytes` is the length with which a new base file was written. It may have been cut since. */
@@ -315,8 +356,9 @@ export class AofDirectory {
     if (failure !== undefined) return failure;
     const entry = nextIncrement(this.manifest, this.fileName);
     const file = this.modules.appendFiles.openAppend(this.pathOf(entry), true);
-    if (typeof file !== "string") return { entry, file };
-    return `Can't open the append-only file ${entry.name}: ${file}`;
+    if (typeof file === "string") return `Can't open the append-only file ${entry.name}: ${file}`;
+    file.sum = this.sumOf(entry);
+    return { entry, file };
   }
 
   /** Deletes files that were replaced while `aof-disable-auto-gc` was on. Blocks. A running `save` leaves it to the next. */

@@ -2,6 +2,7 @@ import { startLoadSliceMs } from "../../base/limits.ts";
 import { beginsWithRdb } from "../../persistence/aof-scan.ts";
 import { isTorn } from "../../persistence/aof-tail.ts";
 import type { StartFault } from "../../persistence/fault.ts";
+import type { FileSum } from "../../persistence/file-sum.ts";
 import type { AofFileEntry, AofManifest } from "../../persistence/manifest.ts";
 import type { NodeModules } from "../modules.ts";
 import type { OpenReplay, ReplayOutcome } from "./aof-replay.ts";
@@ -29,6 +30,7 @@ interface LoadedFile {
   readonly path: string;
   readonly bytes: number;
   readonly isBase: boolean;
+  readonly sum: FileSum | undefined;
   readonly startedMs: number;
 }
 
@@ -55,6 +57,7 @@ export class AofLoader {
       readonly files: SnapshotFiles;
       readonly loader: DatasetLoader;
       readonly openReplay: OpenReplay;
+      readonly sumOf: (entry: AofFileEntry) => FileSum | undefined;
     },
     private readonly onLoaded: (outcome: AofLoadOutcome) => void,
   ) {}
@@ -110,7 +113,7 @@ export class AofLoader {
       this.node.log.warning(fault);
     }
     if (isBase) this.baseBytes = bytes;
-    return { name, path, bytes, isBase, startedMs: 0 };
+    return { name, path, bytes, isBase, sum: this.modules.sumOf(entry), startedMs: 0 };
   }
 
   /** A short file is loaded at once, and calls this again. There may be too many of them for a recursion. */
@@ -142,7 +145,10 @@ export class AofLoader {
       this.fail({
         lines: [`Fatal error: can't open the append log file ${file.name} for reading`],
       });
-    } else if (beginsWithRdb(source.read(0, 6))) this.loadSnapshot(file, source);
+      return;
+    }
+    source.sum = file.sum;
+    if (beginsWithRdb(source.read(0, 6))) this.loadSnapshot(file, source);
     else this.replay(file, source, 0);
   }
 

@@ -253,6 +253,7 @@ export class AofRewriter {
       return;
     }
     rewrite.file = file;
+    file.sum = modules.directory.sumOf(rewrite.base);
     const start = baseStart(node, rewrite.format);
     const sink: SnapshotSink = {
       ready: true,
@@ -329,6 +330,7 @@ export class AofRewriter {
     const refusal = (reason: string): string =>
       `Can't create the AOF base file ${base.name}: ${reason}`;
     if (typeof file === "string") return refusal(file);
+    file.sum = directory.sumOf(base);
     const failure = snapshots.saveNow(file, path, baseStart(this.node, format));
     return failure === undefined ? file.length : refusal(failure);
   }

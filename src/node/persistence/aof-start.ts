@@ -97,7 +97,8 @@ export class AofStart {
       else if (node.configuration.get("cluster-enabled")) this.readMarks(outcome, end);
       else end();
     };
-    this.loading = new AofLoader(node, this.modules, finish);
+    const sumOf = directory.sumOf.bind(directory);
+    this.loading = new AofLoader(node, { ...this.modules, sumOf }, finish);
     this.loading.load(directory.manifest, directory.path);
     return true;
   }
@@ -132,7 +133,9 @@ export class AofStart {
     const { clock, system } = this.node;
     const { marks, positions } = this.log;
     const index = marks.keepsStream ? marks.index : undefined;
-    const steps = readLogFacts(this.directory.folder, index, positions !== undefined);
+    const steps = this.withSums(
+      readLogFacts(this.directory.folder, index, positions !== undefined),
+    );
     const slice = (): void => {
       const endMs = clock.monotonicMs() + startLoadSliceMs;
       let step = steps.next();
@@ -155,6 +158,11 @@ export class AofStart {
     return undefined;
   }
 
+  private *withSums(steps: Generator<void, LogFacts>): Generator<void, LogFacts> {
+    yield* this.directory.completeSums();
+    return yield* steps;
+  }
+
   /** Continues the files that were loaded, unless they are lost: then they may be whole only in the system's cache. */
   private resume(totalBytes: number): Fault {
     const doubt = this.log.isLost ? "writing it has failed" : this.directory.settle();
@@ -175,6 +183,7 @@ export class AofStart {
       if (typeof file === "string") {
         return { lines: [`Can't open the append-only file ${last.name}: ${file}`] };
       }
+      file.sum = directory.sumOf(last);
       node.log.notice(`Opening AOF incr file ${last.name} on server start`);
       this.log.beginLog(file, last.name, totalBytes - file.length);
       return undefined;

@@ -1,3 +1,5 @@
+import type { FileSum } from "../../persistence/file-sum.ts";
+
 /**
  * The files of an append-only file, as the node uses them; `src/io/files/append-files.ts` implements them. Paths are relative
  * to the working directory. Functions that can fail return the reason as a text.
@@ -35,6 +37,8 @@ export interface AppendFiles {
 
 /** A file that only grows. */
 export interface AppendFile {
+  /** If set, it receives all bytes that are appended. */
+  sum?: FileSum | undefined;
   /** Bytes in the file. */
   readonly length: number;
   /** True if the last write or sync that failed did so for lack of room: on the disk, in a quota, or in the file. */

@@ -1,6 +1,7 @@
 import { Frame } from "../../../assembly/abi.ts";
 import { Gate, Setting } from "../../../assembly/settings.ts";
 import { cronSlackMs } from "../../base/limits.ts";
+import type { StoredFile } from "../../persistence/file-sum.ts";
 import type { BareNode } from "../bare-node.ts";
 import { timestampLine } from "./aof-base.ts";
 import { AofDirectory } from "./aof-directory.ts";
@@ -112,6 +113,11 @@ export class AppendOnly implements StartedLog {
   /** True if a restart would load the present data, but for the last moments. */
   get isCurrent(): boolean {
     return this.writer !== undefined && !this.isOutdated && !this.hasFailed;
+  }
+
+  /** Undefined unless the files should be exactly as this node has loaded and written them. */
+  get storedFiles(): StoredFile[] | undefined {
+    return this.isCurrent && !this.isSuspect ? this.directory.storedFiles : undefined;
   }
 
   get currentBytes(): number {

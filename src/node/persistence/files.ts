@@ -1,3 +1,5 @@
+import type { FileSum } from "../../persistence/file-sum.ts";
+
 /** Files for snapshots, as the node uses them; `src/io/files/snapshot-files.ts` implements them. */
 export interface SnapshotFiles {
   /** Creates a temporary file that can be committed as `destination`. Returns the reason if that fails. */
@@ -12,6 +14,8 @@ export interface SnapshotFiles {
 
 /** A temporary file that is being written. */
 export interface SnapshotFile {
+  /** If set, it receives all bytes that are written. */
+  sum?: FileSum | undefined;
   /** Bytes written so far. */
   readonly length: number;
   /** Returns the reason if writing fails. */
@@ -31,6 +35,8 @@ export interface SnapshotFile {
 
 /** A file that is being read, or bytes in memory used like one. */
 export interface SnapshotSource {
+  /** If set, it receives all bytes that are read. */
+  sum?: FileSum | undefined;
   readonly length: number;
   /**
    * Returns at most `max` bytes from `position` on; none at the end. They are valid until the next call. Throws on

@@ -47,6 +47,14 @@ const primary: Series = {
 };
 const cluster = { redis_cluster_state: 1, redis_cluster_slots_ok: 16384, redis_cluster_size: 3 };
 const member = { ...primary, ...cluster, redis_cluster_known_nodes: 6 };
+const checked = {
+  ...member,
+  atoll_compare_differing_nodes: 0,
+  atoll_compare_overdue: 0,
+  atoll_file_check_damaged_files: 0,
+  atoll_file_check_bad_disk: 0,
+  atoll_file_check_overdue: 0,
+};
 const sentinel: Series = {
   ...process,
   redis_sentinel_tilt: 0,
@@ -159,6 +167,15 @@ const cases: [string, string[], Series, minute?: number][] = [
   ["a site that stays down", ["SiteDown"], site(0, 0, 1)],
   ["a recent backup", [], { ...member, 'atoll_backup_state{state="overdue"}': 0 }],
   ["an old one", ["BackupOverdue"], { ...member, 'atoll_backup_state{state="overdue"}': 1 }],
+  ["checks that find nothing", [], checked],
+  ["copies that differ", ["ComparisonFails"], { ...checked, atoll_compare_differing_nodes: 1 }],
+  ["a damaged file", ["FileCheckFails"], { ...checked, atoll_file_check_damaged_files: 1 }],
+  ["a bad disk", ["FileCheckFails"], { ...checked, atoll_file_check_bad_disk: 1 }],
+  [
+    "overdue checks",
+    ["ComparisonFails", "FileCheckFails"],
+    { ...checked, atoll_compare_overdue: 1, atoll_file_check_overdue: 1 },
+  ],
   ["hidden samples", ["SamplesHidden"], { ...member, atoll_hidden_series: 3 }],
   ["a full target", ["BackupFails"], { ...member, 'atoll_backup_failure{reason="full"}': 1 }],
   ["an uplink that has lost something long ago", [], uplink("current", { atoll_uplink_lost: 9 })],

@@ -1,6 +1,6 @@
 /** The comparison of copies with real processes: in a durable shard that is made by hand, and in a site. */
 import { afterEach, beforeEach, describe, expect, test } from "bun:test";
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { readComparison } from "../../../../src/resp/comparison-info.ts";
 import { type ClusterMember, TestCluster } from "../../../support/cluster/cluster.ts";
 import { durable, folderOf, logOf, untilWhole } from "../../../support/cluster/durable.ts";
@@ -46,6 +46,7 @@ describe("a durable shard", () => {
     const run = await verify(...words);
     for (const text of texts) expect(run.text).toContain(text);
     expect(run.code, run.text).toBe(code);
+    return run.text;
   }
 
   test("a replica with a changed bit gets one copy a day, also across its restart", async () => {
@@ -63,7 +64,7 @@ describe("a durable shard", () => {
     await expectVerify([], 1, "Nothing was overwritten", `--keep ${nameOf(primary)}`);
     await expectVerify(["--keep", nameOf(primary)], 1, "not confirmed");
     expect(await photoOf(replica)).not.toBe(VALUE);
-    await expectVerify(["--keep", nameOf(primary), "--yes"], 0);
+    expect(await expectVerify(["--keep", nameOf(primary), "--yes"], 0)).not.toContain("Damage");
     expect(await photoOf(replica)).toBe(VALUE);
   }, 180_000);
 
@@ -81,12 +82,33 @@ describe("a durable shard", () => {
     for (const member of cluster.members) expect(await photoOf(member)).toBe(VALUE);
   }, 180_000);
 
+  test("damaged files are rewritten from memory, and a repair that fails is reported", async () => {
+    const [replica] = replicas;
+    await replica.kill();
+    await replica.start();
+    await cluster.untilInSync();
+    writeFileSync(logOf(primary), "!", { flag: "r+" });
+    writeFileSync(logOf(replica), "!", { flag: "r+" });
+    const obstacle = `${folderOf(primary)}/appendonly.aof.manifest.tmp`;
+    mkdirSync(obstacle);
+    await expectVerify(
+      [],
+      1,
+      "incr.aof does not match its checksum",
+      `${nameOf(primary)} are still damaged`,
+      `${nameOf(replica)} are intact`,
+    );
+    rmSync(obstacle, { recursive: true });
+    await expectVerify([], 0, "repaired from memory");
+    expect(readFileSync(logOf(primary), "latin1")).not.toStartWith("!");
+  }, 180_000);
+
   test("a comparison writes nothing, gives way to a save, and says who was left out", async () => {
     await primary.must("WAITAOF", 1, 2, 0);
     await expectVerify([], 0);
     const files = () => cluster.members.map((member) => readFileSync(logOf(member), "latin1"));
     const before = files();
-    await expectVerify([], 0, "The data is the same");
+    await expectVerify([], 0, "The data is the same", "are intact");
     expect(files()).toEqual(before);
 
     await primary.must("CONFIG", "SET", "rdb-key-save-delay", 600_000_000);
@@ -135,6 +157,14 @@ test(
     await site.untilHealthy();
     await untilStatus(/Copies +3 nodes compared at 2.* UTC; no difference/);
     for (const member of site.members) expect(await member.must("DBSIZE")).toBe(1);
+
+    // Repeated damage marks a disk as bad. An ordinary save may repair the file before the check sees it.
+    const [, directory] = await node.must("CONFIG", "GET", "dir");
+    await until(async () => {
+      writeFileSync(`${directory}/nodes.conf`, "!", { flag: "r+" });
+      return (await box.run("verify")).text.includes("keeps damaging files");
+    }, 120_000);
+    await untilStatus(/at risk.* has a disk that keeps damaging files/i);
   },
   SITE_TIMEOUT_MS,
 );

@@ -11,7 +11,7 @@ test("any number of empty increments is loaded, as rewrites that always fail lea
   const outcomes: AofLoadOutcome[] = [];
   const loader = new AofLoader(
     { clock } as unknown as NodeModules,
-    { files } as unknown as ConstructorParameters<typeof AofLoader>[1],
+    { sumOf: () => undefined, files } as unknown as ConstructorParameters<typeof AofLoader>[1],
     (outcome) => outcomes.push(outcome),
   );
   const increments = Array.from({ length: 100_000 }, (_, at) => ({ name: "e", sequence: at + 1 }));

@@ -1,0 +1,38 @@
+/** Lets a node check and repair its files, and explains the result. */
+import type { Address } from "../../base/address.ts";
+import { messageOf } from "../../base/attempt.ts";
+import { poll } from "../../remote/poll.ts";
+import { type FileCheckStanding, readFileCheck } from "../../resp/file-check-info.ts";
+import { type Nodes, nameOf, type Outcome, POLL_MS, say, WORK_MS_MAX } from "./nodes.ts";
+
+export async function checkFiles(nodes: Nodes, node: Address): Promise<Outcome> {
+  const name = nameOf(node);
+  let standing: FileCheckStanding | undefined;
+  let failure: string | undefined;
+  const refresh = async (): Promise<FileCheckStanding> => {
+    standing = readFileCheck(await nodes.info(node));
+    if (standing === undefined) throw new Error("this server does not check its files");
+    return standing;
+  };
+  try {
+    const before = await refresh();
+    await nodes.call(node, "CLUSTER", "VERIFY", "FILES");
+    await poll(async () => !(await refresh()).isRunning, WORK_MS_MAX, POLL_MS);
+    const after = await refresh();
+    if (before.damagedFiles > 0 || after.damageCount > before.damageCount) {
+      say(`Damage was found on ${name}: ${after.lastDamage ?? before.lastDamage}.`);
+      if (after.damagedFiles === 0 && after.damageCount > 0) say("It was repaired from memory.");
+    }
+    // A node that has restarted meanwhile has no time of a last check.
+    const hasEnded = !after.isRunning && after.lastMs !== undefined;
+    failure = after.failure ?? (hasEnded ? undefined : "the check has not finished");
+  } catch (error) {
+    failure = messageOf(error);
+  }
+  if (failure !== undefined) say(`The files of ${name} are not fully checked: ${failure}.`);
+  if (standing?.damagedFiles) say(`The files of ${name} are still damaged; see its log.`);
+  else if (failure === undefined) say(`The files of ${name} are intact.`);
+  if (standing?.isDiskBad) say(`The disk of ${name} keeps damaging files; replace it.`);
+  if (standing?.damagedFiles || standing?.isDiskBad) return "bad";
+  return failure === undefined ? "good" : "incomplete";
+}

@@ -1,0 +1,40 @@
+/**
+ * The length and checksum of what a node has written to a file or loaded from it. They are kept in memory, and cover every
+ * byte, whether or not the file's format has a checksum for it. `file-check.ts` compares them with the disk.
+ */
+import { crc32 } from "../base/crc32.ts";
+import { loadChunkBytes } from "../base/limits.ts";
+import type { ReadableFile } from "./aof-marks.ts";
+
+export class FileSum {
+  length = 0;
+  crc = 0;
+
+  constructor(content?: Uint8Array) {
+    if (content !== undefined) this.add(content, 0);
+  }
+
+  /** Takes the bytes at a position of the file. Bytes that are known already, or that follow a gap, are ignored. */
+  add(bytes: Uint8Array, position: number): void {
+    const known = this.length - position;
+    if (known < 0 || known >= bytes.length) return;
+    this.crc = crc32(known === 0 ? bytes : bytes.subarray(known), this.crc);
+    this.length = position + bytes.length;
+  }
+
+  /** Reads what a load has not read, or the whole file if the load has cut it. Yields between steps. */
+  *complete(file: ReadableFile): Generator<void, void> {
+    if (this.length > file.length) this.length = this.crc = 0;
+    for (let at = this.length; at < file.length; at += loadChunkBytes) {
+      this.add(file.read(at, loadChunkBytes), at);
+      yield;
+    }
+  }
+}
+
+/** A file that the next start needs. Its `sum` grows with it; a file that is changed in any other way gets a new one. */
+export interface StoredFile {
+  readonly kind: "log" | "config";
+  readonly path: string;
+  readonly sum: FileSum;
+}

@@ -1,0 +1,57 @@
+/** Writes and reads the fields of INFO about the check of a node's own files. */
+import { printable } from "../base/printable.ts";
+import { infoNumber, infoText } from "./info-fields.ts";
+
+export interface FileCheckStanding {
+  /** Includes the repair, and the reading of the new files. */
+  readonly isRunning: boolean;
+  readonly isOverdue: boolean;
+  readonly isDiskBad: boolean;
+  readonly lastMs: number | undefined;
+  /** Files that are not repaired yet. */
+  readonly damagedFiles: number;
+  /** Damaged files since the start, including the repaired ones. */
+  readonly damageCount: number;
+  readonly lastDamage: string | undefined;
+  /** Why the last check has not covered everything. */
+  readonly failure: string | undefined;
+}
+
+export function fileCheckLines(standing: FileCheckStanding): string[] {
+  const { lastMs } = standing;
+  return [
+    `file_check_in_progress:${Number(standing.isRunning)}`,
+    `file_check_overdue:${Number(standing.isOverdue)}`,
+    `file_check_bad_disk:${Number(standing.isDiskBad)}`,
+    `file_check_last_time:${lastMs === undefined ? -1 : Math.floor(lastMs / 1000)}`,
+    `file_check_damaged_files:${standing.damagedFiles}`,
+    `file_check_damage_found:${standing.damageCount}`,
+    `file_check_last_damage:${printable(standing.lastDamage ?? "")}`,
+    `file_check_failure:${printable(standing.failure ?? "")}`,
+  ];
+}
+
+/** Returns undefined for a server that does not check its files. */
+export function readFileCheck(info: string): FileCheckStanding | undefined {
+  const seconds = infoNumber(info, "file_check_last_time");
+  if (seconds === undefined) return undefined;
+  return {
+    isRunning: infoNumber(info, "file_check_in_progress") === 1,
+    isOverdue: infoNumber(info, "file_check_overdue") === 1,
+    isDiskBad: infoNumber(info, "file_check_bad_disk") === 1,
+    lastMs: seconds < 0 ? undefined : seconds * 1000,
+    damagedFiles: infoNumber(info, "file_check_damaged_files") ?? 0,
+    damageCount: infoNumber(info, "file_check_damage_found") ?? 0,
+    lastDamage: infoText(info, "file_check_last_damage") || undefined,
+    failure: infoText(info, "file_check_failure") || undefined,
+  };
+}
+
+/** Returns a clause that follows the name of a node, if its files put the site at risk. */
+export function fileCheckWarning(standing: FileCheckStanding | undefined): string | undefined {
+  if (standing?.damagedFiles)
+    return "has a damaged file that is not repaired yet; run atoll verify";
+  return standing?.isOverdue
+    ? "could not check its files for two weeks; run atoll verify"
+    : undefined;
+}
