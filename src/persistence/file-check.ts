@@ -5,11 +5,11 @@
  * meanwhile, so a mismatch counts only if the file is still current when the result arrives. A check is one pass and, after
  * damage, one repair and a second pass. The second pass never repairs, so a bad disk cannot cause a loop of rewrites.
  */
+import { dayMs } from "../base/duration.ts";
 import type { FileSum, StoredFile } from "./file-sum.ts";
 
 const minuteMs = 60_000;
 const hourMs = 60 * minuteMs;
-const dayMs = 24 * hourMs;
 /** A start may have loaded the files from the page cache, and some nodes never run for a whole week. */
 const firstCheckMs = 10 * minuteMs;
 const checkEveryMs = 7 * dayMs;

@@ -36,6 +36,17 @@ describe("a replica that lacks data", () => {
     );
   });
 
+  test("asks for all data some minutes after a client's write, but only once a day", () => {
+    const replica = connected({ options: { timeoutMs: 1e9 } });
+    const waits = [1, 2].map(() => {
+      replica.core.noteClientWrite();
+      const seconds = attempt(replica);
+      replica.do({ kind: "rdbLoaded", linkId: replica.linkId });
+      return seconds;
+    });
+    expect(waits).toEqual([300, 86_400]);
+  });
+
   test("waits longer while each stream breaks soon, and not after one that has lasted", () => {
     const replica = connected({ options: { timeoutMs: 600_000 } });
     const waits = [0, 0, 0, 60].map((lastsSeconds) => {

@@ -63,10 +63,10 @@ test("a late message from before a replica joined does not end the voting", () =
 });
 
 /** Returns the log of a replica with the offset 100 that is asked for its vote. */
-function ask(shown: VoterList, replicationOffset: number, hasClientWrites = false): string {
+function ask(shown: VoterList, replicationOffset: number, changes = {}): string {
   const teller = shard(a, [a, me, rival], list);
   const facts = { offset: 100, lastContactMs: teller.nowMs, linkUp: false, loading: false };
-  teller.handle({ kind: "replication", facts: { ...facts, hasClientWrites } });
+  teller.handle({ kind: "replication", facts: { ...facts, ...changes } });
   teller.hear(rival, showing(shown), agrees);
   teller.hear(rival, { type: "fail", nodeId: a }, agrees);
   const request = { ...agrees, currentEpoch: 6, replicationOffset };
@@ -79,20 +79,23 @@ test("a replica votes for one with the same list and as much data", () => {
   expect(ask(list, 99)).toContain("its offset (99) < my offset (100)");
 });
 
-test("a replica that a client has written to votes for one with less data, and stands only after it", () => {
-  expect(ask(list, 99, true)).toContain("Failover auth granted");
-  const ticksUntilRequest = (hasClientWrites: boolean): number => {
-    const teller = shard(a, [a, me, rival], list);
-    const facts = { offset: 100, lastContactMs: teller.nowMs, linkUp: false, loading: false };
-    teller.handle({ kind: "replication", facts: { ...facts, hasClientWrites } });
-    teller.hear(rival, { type: "fail", nodeId: a }, agrees);
-    return Array.from({ length: 80 }).findIndex(() => {
-      teller.pong(rival, agrees);
-      return logs(teller.wait(100)).join().includes("Starting a failover election");
-    });
-  };
-  expect(ticksUntilRequest(true)).toBeGreaterThan(ticksUntilRequest(false) + 40);
-});
+test.each(["hasClientWrites", "isOutvoted"])(
+  "a replica that %s votes for one with less data, and stands only after it",
+  (fact) => {
+    expect(ask(list, 99, { [fact]: true })).toContain("Failover auth granted");
+    const ticksUntilRequest = (changes): number => {
+      const teller = shard(a, [a, me, rival], list);
+      const facts = { offset: 100, lastContactMs: teller.nowMs, linkUp: false, loading: false };
+      teller.handle({ kind: "replication", facts: { ...facts, ...changes } });
+      teller.hear(rival, { type: "fail", nodeId: a }, agrees);
+      return Array.from({ length: 80 }).findIndex(() => {
+        teller.pong(rival, agrees);
+        return logs(teller.wait(100)).join().includes("Starting a failover election");
+      });
+    };
+    expect(ticksUntilRequest({ [fact]: true })).toBeGreaterThan(ticksUntilRequest({}) + 40);
+  },
+);
 
 test("a voter that has voted for one replica is free for another after a second", () => {
   const voters = { ...list, ids: [a, me, rival, replica] };
