@@ -56,6 +56,8 @@ export type WorthKind =
 export type FilePoint = StreamPoint | QuietLineage;
 
 export interface Worth {
+  /** The case that applied: one of `caseNames`. */
+  readonly caseName: string;
   readonly kind: WorthKind;
   /** A sentence for the log, or "". */
   readonly reason: string;
@@ -80,6 +82,7 @@ interface Findings extends Omit<FileFacts, "log"> {
 }
 
 interface Case {
+  readonly name: string;
   readonly kind: WorthKind;
   readonly applies: (found: Findings) => boolean;
   readonly reason?: (found: Findings) => string;
@@ -99,6 +102,7 @@ const isWrittenAgain = (print: DataPrint | undefined, stop: Stop | undefined): b
 const cases: readonly Case[] = [
   {
     // A node saves a term before it stores data of that term. In a changed file, only that there was one is certain.
+    name: "nodes.conf lacks a term",
     kind: "forgetful",
     applies: ({ mark, copy, log }) =>
       mark !== undefined && mark.term > (copy?.term ?? 0) && (!log?.hasChangedMarks || !copy?.term),
@@ -107,6 +111,7 @@ const cases: readonly Case[] = [
   },
   {
     // Before the checksums, because an operator may edit a file to take back a command.
+    name: "log replaced",
     kind: "restoredLog",
     applies: ({ isOtherLog, loss }) => isOtherLog && loss === undefined,
     reason: ({ log }) =>
@@ -114,50 +119,64 @@ const cases: readonly Case[] = [
   },
   {
     // The fault that has cut the log may have cut the RDB file, too. So that is a sign only beside a log that is whole.
+    name: "RDB file replaced",
     kind: "restoredRdb",
     applies: ({ stop, rdb, isOtherLog }) =>
       stop !== undefined && !isOtherLog && rdb !== undefined && rdb.digest !== stop.rdb,
   },
   // After SHUTDOWN NOSAVE, a backup may be equal to the file that it replaces.
   {
+    name: "same log written again",
     kind: "restoredLog",
     applies: ({ stop, aof, isOtherLog, log }) =>
       !isOtherLog && isWrittenAgain(aof, stop) && log?.change === undefined,
   },
   {
+    name: "same RDB file written again",
     kind: "restoredRdb",
     applies: ({ stop, rdb, aof }) => aof === undefined && isWrittenAgain(rdb, stop),
   },
   {
     // Whatever was loaded in its place is old. A stop without such a file means that it was switched on since.
+    name: "log missing",
     kind: "changed",
     applies: ({ isLogMissing, stop }) => isLogMissing && stop?.aof !== "",
     reason: ({ stop }) => (stop === undefined ? "" : lossText("manifest")),
   },
   {
+    name: "unchanged since a restore",
     kind: "stillRestored",
     applies: ({ record: { restoredFrom }, rdb, aof }) =>
       restoredFrom !== undefined && restoredFrom === (aof ?? rdb)?.digest,
   },
   {
+    name: "log fails its checks",
     kind: "changed",
     applies: ({ log }) => log?.change !== undefined,
     reason: ({ log }) => `${log?.change}. Unless this is a restore, a node with whole files wins`,
   },
   {
+    name: "earlier part lost",
     kind: "changed",
     applies: ({ loss }) => loss === "earlier part",
     reason: () => shortenedText("earlier part"),
   },
   {
+    name: "commands failed",
     kind: "behind",
     applies: ({ log }) => log?.lacksWrites === true,
     reason: () =>
       "Commands of the append only file have failed. A node that has all its writes wins",
   },
-  { kind: "behind", applies: ({ loss }) => loss === "end", reason: () => shortenedText("end") },
+  {
+    name: "end lost",
+    kind: "behind",
+    applies: ({ loss }) => loss === "end",
+    reason: () => shortenedText("end"),
+  },
   {
     // It may have acknowledged more than it has.
+    name: "log lacks a term",
     kind: "behind",
     applies: ({ log, mark, copy }) =>
       log !== undefined && (mark?.term ?? 0) < (copy?.heldTerm ?? 0),
@@ -165,14 +184,24 @@ const cases: readonly Case[] = [
       `The append-only file lacks term ${copy?.heldTerm}. This copy counts again when it has the data of another`,
   },
   {
+    name: "log ends too early",
     kind: "behind",
     applies: ({ log, servedFrom }) => log !== undefined && endsBefore(pointOf(log), servedFrom),
     reason: () => "The append-only file ends before a point that nodes.conf knows",
   },
   // A further stop or crash does not end a doubt.
-  { kind: "behind", applies: ({ record }) => record.isInDoubt === true },
-  { kind: "whole", applies: ({ stop }) => stop !== undefined },
+  {
+    name: "loss found earlier",
+    kind: "behind",
+    applies: ({ record }) => record.isInDoubt === true,
+  },
+  { name: "orderly stop", kind: "whole", applies: ({ stop }) => stop !== undefined },
 ];
+
+const defaultCaseName = "crash or first start";
+
+/** The simulator counts how often each case applies, and fails if one never does. */
+export const caseNames: readonly string[] = [...cases.map(({ name }) => name), defaultCaseName];
 
 export function judgeFiles(facts: FileFacts): Worth {
   const found = findingsOf(facts);
@@ -189,6 +218,7 @@ export function judgeFiles(facts: FileFacts): Worth {
   const point =
     kind === "changed" ? noPoint : (mayContinue && log?.exactPoint) || (log && pointOf(log));
   return {
+    caseName: match?.name ?? defaultCaseName,
     kind,
     reason: match?.reason?.(found) ?? "",
     point,
