@@ -31,7 +31,8 @@ export interface LogOwner {
   note(line: string): void;
   /** Returns the commands that create the current data. */
   image(): string;
-  execute(commands: string): void;
+  /** Executes the commands of a file, and returns how many have failed. */
+  replay(commands: string): number;
   core(): ReplicationCore | null;
   readonly name: string;
   readonly isInSite: boolean;
@@ -46,13 +47,21 @@ settings.overwrite("appendonly", true);
 settings.overwrite("aof-use-rdb-preamble", false);
 
 export class AppendLog {
-  private readonly disk = new Disk((action) => this.later(action));
+  readonly disk = new Disk(
+    (action) => this.later(action),
+    () => this.owner.nowMs(),
+  );
   /** Null while the process does not run. */
   private log: AppendOnly | null = null;
   private starts = 0;
   private sink: SnapshotSink | null = null;
 
   constructor(private readonly owner: LogOwner) {}
+
+  get appendOnly(): AppendOnly {
+    if (this.log === null) throw new Error(`${this.owner.name} does not run`);
+    return this.log;
+  }
 
   get facts(): Pick<ReplicationFacts, "hasCurrentFile" | "loadedOffset"> {
     const { log } = this;
@@ -68,13 +77,12 @@ export class AppendLog {
     return this.log.stream;
   }
 
-  /** Executes the files, or creates them. Returns how far they reach; undefined if there were none. */
+  /** Executes files that only a crash has touched, or creates them. Returns how far they reach; undefined if there were none. */
   start(facts: Omit<FileFacts, "log">, copy?: PositionOwner): FilePoint | undefined {
     const log = this.log!;
     if (copy !== undefined && log.positions === undefined) log.keepPositions(copy);
     log.start.judge = (found) => {
       const worth = judgeFiles({ ...facts, log: found });
-      // No simulated disk changes a byte.
       if (worth.kind === "changed") throw new BrokenInvariant(worth.reason);
       return worth;
     };
@@ -155,7 +163,7 @@ export class AppendLog {
         },
         onChange: ignore,
       },
-      log: { notice: ignore, warning: note },
+      log: { notice: ignore, warning: note, userData: (text: string) => text },
       clock: { nowMs, steadyMs: nowMs, monotonicMs: nowMs },
       // The machine's cron is never late, so the file needs no timer of its own.
       system: { pid: 0, soon: (action: () => void) => this.later(action), after: ignore },
@@ -207,7 +215,10 @@ export class AppendLog {
       abort: () => {
         this.sink = null;
       },
-      saveNow: (file: SnapshotFile, path: string) => file.commitNow(path),
+      saveNow: (file: SnapshotFile, path: string) => {
+        file.write(latin1(owner.image()));
+        return file.commitNow(path);
+      },
     };
     return {
       appendFiles: disk,
@@ -221,9 +232,10 @@ export class AppendLog {
           const scanner = new AofScanner(start);
           scanner.push(source.read(start, source.length));
           const offset = scanner.validEnd;
-          owner.execute(latin1Text(source.read(start, offset - start)).replace(/#.*\r\n/g, ""));
+          const commands = latin1Text(source.read(start, offset - start));
+          const failures = owner.replay(commands.replace(/#.*\r\n/g, ""));
           const end = offset === source.length ? "complete" : "incomplete";
-          done({ end, offset, lastCommand: "", error: "", database: 0, failures: 0 });
+          done({ end, offset, lastCommand: "", error: "", database: 0, failures });
         },
       }),
     };

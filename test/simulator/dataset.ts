@@ -13,6 +13,7 @@ import type { Prng } from "../../src/base/prng.ts";
 import type { ClusterCore } from "../../src/cluster/core.ts";
 import type { ReplicationFacts } from "../../src/cluster/events.ts";
 import { ownerOf } from "../../src/persistence/position-marks.ts";
+import type { FilePoint } from "../../src/persistence/recovery.ts";
 import { ReplicationCore } from "../../src/replication/core.ts";
 import type {
   ReplicationEffect,
@@ -108,14 +109,14 @@ export class Dataset implements Host {
   /** Why no data set of a primary can be loaded. */
   loadFault: string | undefined;
   /** Null until the data is loaded. */
-  private core: ReplicationCore | null = null;
+  protected core: ReplicationCore | null = null;
   /** What a restart finds on the disk. Null: no file. */
   private file: File | null = null;
-  private readonly log: AppendLog | undefined;
+  protected readonly log: AppendLog | undefined;
   private claimedCutFrom = Infinity;
   private streamLog: StreamLog | undefined;
   private life = 0;
-  private startedEmpty = false;
+  protected startedEmpty = false;
   private readonly clients = new Map<number, Client>();
   private readonly clientIds = new Map<Socket, number>();
   private lastClientId = 0;
@@ -128,7 +129,7 @@ export class Dataset implements Host {
 
   constructor(
     private readonly owner: Owner,
-    private readonly world: DataWorld,
+    protected readonly world: DataWorld,
   ) {
     if (!world.appendOnly) return;
     this.log = new AppendLog({
@@ -138,7 +139,7 @@ export class Dataset implements Host {
       after: (delayMs, run) => world.after(delayMs, run),
       note: (line) => world.note(`${owner.name} ${line}`),
       image: () => this.image(),
-      execute: (commands) => this.executeAll(commands),
+      replay: (commands) => this.replay(commands),
       core: () => this.core,
       name: owner.name,
       isInSite: owner.machine !== undefined,
@@ -199,8 +200,8 @@ export class Dataset implements Host {
     this.begin();
   }
 
-  private begin(copyNeed?: ReplicationEvent): void {
-    const { upstream, world, owner, file, streamLog } = this;
+  protected begin(copyNeed?: ReplicationEvent): void {
+    const { upstream, world, owner, streamLog } = this;
     this.core = new ReplicationCore({
       options: { ...options, port: owner.port },
       random: world.prng,
@@ -210,18 +211,31 @@ export class Dataset implements Host {
       streamLog,
     });
     this.core.beginLoading();
+    this.durable ??= this.openDurable();
+    const reached = this.loadFiles(this.core);
+    if (copyNeed !== undefined) this.handle(copyNeed);
+    if (owner.machine !== undefined) this.core.vouchForFile(reached);
+    this.durable?.apply();
+    this.tick();
+  }
+
+  /** Returns how far the append-only file reaches. `recovery/data.ts` also loads damaged and restored files. */
+  protected loadFiles(core: ReplicationCore): FilePoint | undefined {
+    const { owner, file } = this;
     for (const [slot, write] of file?.values ?? []) this.values.set(slot, write);
     const hardState = owner.core.durable?.core.hardState;
     const copy = hardState && { ...hardState, owner: ownerOf(owner.id) };
-    this.durable ??= this.openDurable();
     const reached = this.log?.start({ record: {}, copy }, this.durable?.copy);
     this.startedEmpty = file === null && reached === undefined;
-    this.core.endLoading(file?.history ?? null, reached);
-    if (copyNeed !== undefined) this.handle(copyNeed);
-    if (owner.machine !== undefined) this.core.vouchForFile(reached);
+    core.endLoading(file?.history ?? null, reached);
     if (reached === undefined) this.durable?.copy.onLoaded(undefined);
-    this.durable?.apply();
-    this.tick();
+    return reached;
+  }
+
+  /** Executes the commands of a file, and returns how many have failed. */
+  protected replay(commands: string): number {
+    this.executeAll(commands);
+    return 0;
   }
 
   private get cutFrom(): number {
@@ -445,7 +459,7 @@ export class Dataset implements Host {
     else if (name === "REPLCONF") this.handle({ kind: "replconf", clientId, args });
     else if (name === "PSYNC") {
       const [replid = "", offset = ""] = args;
-      if (this.isBehind(clientId, replid, Number(offset) - 1) && this.owner.onReplicaAhead()) {
+      if (this.refusesSync(clientId, replid, Number(offset) - 1)) {
         socket.send(latin1("-NOMASTERLINK This master has lost writes that you have\r\n"));
         return;
       }
@@ -466,7 +480,11 @@ export class Dataset implements Host {
     this.handle({ kind: "writesMissed", silenceMs: 4000 });
   }
 
-  private isBehind(clientId: number, asked: string, position: number): boolean {
+  protected refusesSync(clientId: number, asked: string, position: number): boolean {
+    return this.isBehind(clientId, asked, position) && this.owner.onReplicaAhead();
+  }
+
+  protected isBehind(clientId: number, asked: string, position: number): boolean {
     const { core, owner } = this;
     const replid = asked.replace(/^\?/, "");
     if (replid === "") return false;
@@ -591,7 +609,7 @@ export class Dataset implements Host {
   // --- data sets and the stream ---
 
   /** Returns the commands that create the current data. */
-  private image(): string {
+  image(): string {
     return [...this.values]
       .map(([slot, { id }]) => latin1Text(encodeCommand(["RESTORE", `${slot}`, `${id}`])))
       .join("");
@@ -656,7 +674,7 @@ export class Dataset implements Host {
     }
   }
 
-  private execute([name, ...args]: readonly string[]): void {
+  protected execute([name, ...args]: readonly string[]): void {
     const [first = 0, second = 0] = args.map(Number);
     if (name === "DEL") this.values.delete(first);
     if (name === "RESTORE") this.values.set(first, this.world.writes.find(second));

@@ -15,11 +15,14 @@ type Later = (action: () => void) => void;
 class File implements AppendFile, SnapshotSource {
   readonly lacksRoom = false;
   syncedBytes: number;
+  modifiedMs: number;
 
   constructor(
     public text: string,
     private readonly later: Later,
+    private readonly nowMs: () => number,
   ) {
+    this.modifiedMs = nowMs();
     this.syncedBytes = text.length;
   }
 
@@ -37,6 +40,7 @@ class File implements AppendFile, SnapshotSource {
 
   append(bytes: Uint8Array): undefined {
     this.text += latin1Text(bytes);
+    this.modifiedMs = this.nowMs();
   }
 
   syncNow(): undefined {
@@ -58,14 +62,26 @@ class File implements AppendFile, SnapshotSource {
 
 export class Disk implements AppendFiles, SnapshotFiles {
   readonly files = new Map<string, File>();
+  /** When a file was last created or removed in the only folder, that of the append-only file. */
+  folderModifiedMs = 0;
 
-  constructor(private readonly later: Later) {}
+  constructor(
+    private readonly later: Later,
+    private readonly nowMs: () => number,
+  ) {}
+
+  /** Changes a file as a failing disk does: no modification time shows it. */
+  damage(path: string, text: string): void {
+    const file = this.openAppend(path, false);
+    file.text = text;
+    file.syncNow();
+  }
 
   losePower(luck: Prng): void {
     for (const [path, { text, length, syncedBytes }] of this.files) {
       const kept = text.slice(0, syncedBytes + luck.below(length - syncedBytes + 1));
       // The file may have got its length before its data.
-      this.replaceNow(path, luck.chance(0.2) ? kept.padEnd(length, "\0") : kept);
+      this.damage(path, luck.chance(0.2) ? kept.padEnd(length, "\0") : kept);
     }
   }
 
@@ -95,7 +111,8 @@ export class Disk implements AppendFiles, SnapshotFiles {
   }
 
   replaceNow(path: string, text: string): undefined {
-    this.files.set(path, new File(text, this.later));
+    this.files.set(path, new File(text, this.later, this.nowMs));
+    this.touchFolderOf(path);
   }
 
   replace(path: string, text: string, done: Done): void {
@@ -120,11 +137,15 @@ export class Disk implements AppendFiles, SnapshotFiles {
   }
 
   remove(path: string): void {
-    this.files.delete(path);
+    if (this.files.delete(path)) this.touchFolderOf(path);
+  }
+
+  private touchFolderOf(path: string): void {
+    if (path.includes("/")) this.folderModifiedMs = this.nowMs();
   }
 
   create(): SnapshotFile {
-    const file = new File("", this.later);
+    const file = new File("", this.later, this.nowMs);
     let isDiscarded = false;
     const commitNow = (path: string): string | undefined =>
       isDiscarded ? "discarded" : this.replaceNow(path, file.text);

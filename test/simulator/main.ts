@@ -9,6 +9,7 @@
  *   --one-shard  one primary whose replicas vote (`one-shard.ts`)
  *   --durable    the same in the durable mode (`durable/schedules.ts`)
  *   --terms      only the core of that mode, with any node as the primary (`durable/terms.ts`)
+ *   --recovery   a shard whose files are damaged and restored (`recovery/schedules.ts`)
  *   --sentinel   sentinels and their servers instead of a cluster (`sentinel/schedules.ts`)
  *   --site       boxes that found and keep a cluster by themselves (`site/schedules.ts`)
  *   --story S    with --site: only schedules of this kind (`site/stories.ts`)
@@ -21,19 +22,21 @@ import { parseArgs } from "node:util";
 import { runDurableSeed } from "./durable/schedules.ts";
 import { runTermsSeed } from "./durable/terms.ts";
 import { runSeed, runShardSeed, type SeedResult } from "./random.ts";
+import { CaseCounts } from "./recovery/case-counts.ts";
+import { runRecoverySeed } from "./recovery/schedules.ts";
 import { LargeCluster } from "./scale.ts";
 import { runSentinelSeed } from "./sentinel/schedules.ts";
 import { runSiteSeed } from "./site/schedules.ts";
 
 const progressEveryMs = 10_000;
 const hourMs = 3_600_000;
-const durableRuns = { durable: runDurableSeed, terms: runTermsSeed };
+const modeRuns = { durable: runDurableSeed, terms: runTermsSeed, recovery: runRecoverySeed };
 const seedMax = 2 ** 32 - 1;
 
 type Options = Partial<Record<(typeof names)[number], number>> & {
   sentinel?: boolean;
   oneShard?: boolean;
-  mode?: keyof typeof durableRuns | undefined;
+  mode?: keyof typeof modeRuns | undefined;
   site?: boolean;
   story?: string | undefined;
 };
@@ -58,6 +61,7 @@ function readOptions(args: readonly string[]): Options {
       "one-shard": { type: "boolean" },
       durable: { type: "boolean" },
       terms: { type: "boolean" },
+      recovery: { type: "boolean" },
       site: { type: "boolean" },
       story: text,
     },
@@ -65,7 +69,7 @@ function readOptions(args: readonly string[]): Options {
   const options: Options = {
     sentinel: values.sentinel === true,
     oneShard: values["one-shard"] === true,
-    mode: values.durable ? "durable" : values.terms ? "terms" : undefined,
+    mode: (["durable", "terms", "recovery"] as const).find((mode) => values[mode]),
     site: values.site === true,
     story: values.story,
   };
@@ -94,6 +98,7 @@ function runSeeds(options: Options): boolean {
   let simulatedMs = 0;
   let count = 0;
   let passed = 0;
+  const cases = new CaseCounts();
   const show = (): void =>
     say(
       `${passed} of ${count} seeds passed: ${(simulatedMs / hourMs).toFixed(1)} h simulated in ` +
@@ -106,6 +111,7 @@ function runSeeds(options: Options): boolean {
     const result = run(seed, options);
     simulatedMs += result.simulatedMs;
     count++;
+    if (result.cases !== undefined) cases.addSeed(result.cases);
     if (result.error === undefined) passed++;
     else {
       const [reason] = String(result.error).split("\n");
@@ -116,11 +122,12 @@ function runSeeds(options: Options): boolean {
     show();
   }
   show();
-  return passed === count;
+  if (options.mode === "recovery") say(cases.report());
+  return passed === count && !cases.failsRun;
 }
 
 function run(seed: number, { sentinel, oneShard, site, story, nodes, mode }: Options): SeedResult {
-  if (mode) return durableRuns[mode](seed);
+  if (mode) return modeRuns[mode](seed);
   if (site) return runSiteSeed(seed, { story });
   if (oneShard) return runShardSeed(seed, nodes);
   return sentinel ? runSentinelSeed(seed) : runSeed(seed, nodes);

@@ -15,6 +15,8 @@ export interface SeedResult {
   readonly simulatedMs: number;
   /** Undefined: no rule was broken. */
   readonly error: unknown;
+  /** With `--recovery`: the case of `judgeFiles` that applied at each load. */
+  readonly cases?: readonly string[];
 }
 
 /** Without `nodes`, the size of the cluster depends on the seed, and a few seeds have other kinds of schedules. */

@@ -12,7 +12,7 @@ import {
   type ClusterEvent,
   type ReplicationFacts,
 } from "../../src/cluster/events.ts";
-import { serializeClusterConfig } from "../../src/cluster/file/nodes-conf.ts";
+import { type ClusterConfig, serializeClusterConfig } from "../../src/cluster/file/nodes-conf.ts";
 import { parseClusterConfig } from "../../src/cluster/file/nodes-conf-read.ts";
 import { manualFailoverTimeoutMs } from "../../src/cluster/limits.ts";
 import type { ClusterOptions } from "../../src/cluster/options.ts";
@@ -134,8 +134,12 @@ export class SimNode implements Host, Owner {
     this.options = { ...defaultClusterOptions, ...options };
     // The seeds that have found bugs (`schedule.test.ts`) depend on the luck that the index gives.
     this.luck = new Prng(world.appendOnly ? world.prng.below(2 ** 30) : index);
-    this.data = new Dataset(this, world);
+    this.data = this.newDataset(world);
     this.moveTo(firstPort + index);
+  }
+
+  protected newDataset(world: World): Dataset {
+    return new Dataset(this, world);
   }
 
   /** Sets the port for the next start. */
@@ -199,7 +203,7 @@ export class SimNode implements Host, Owner {
     this.announcedEpoch = -1;
     this.lastFacts = null;
     const { life } = this;
-    this.handle({ kind: "start" });
+    this.startCore(config);
     if (!this.up || this.life !== life) return;
     this.data.load();
     const tick = (): void => {
@@ -210,7 +214,11 @@ export class SimNode implements Host, Owner {
     world.after(world.prng.below(tickMs), tick);
   }
 
-  private tick(): void {
+  protected startCore(_loaded: ClusterConfig | null): void {
+    this.handle({ kind: "start" });
+  }
+
+  protected tick(): void {
     const { world, data } = this;
     this.noteAwake();
     if (world.nowMs - this.syncedMs >= syncPeriodMs) {
@@ -258,9 +266,12 @@ export class SimNode implements Host, Owner {
   crash(): void {
     if (!this.up) return;
     this.world.note(`${this.name} CRASH`);
-    this.up = false;
     // In half of the cases the whole machine crashes, and what was not written to disk is lost.
-    const isWritten = this.luck.chance(0.5);
+    this.endProcess(this.luck.chance(0.5));
+  }
+
+  protected endProcess(isWritten: boolean): void {
+    this.up = false;
     if (isWritten) this.disk = this.written;
     this.written = this.disk;
     this.sockets.clear();
@@ -370,7 +381,7 @@ export class SimNode implements Host, Owner {
     return this.up && this.core.queries.isHandingOver;
   }
 
-  private perform(effects: readonly ClusterEffect[]): void {
+  protected perform(effects: readonly ClusterEffect[]): void {
     const due = this.world.sabotage.effects?.(effects) ?? effects;
     if (this.waiting === null) this.performNow(due);
     else this.waiting.push(...due);
@@ -444,7 +455,8 @@ export class SimNode implements Host, Owner {
   }
 
   /** Saves a file. If it is not durable, it reaches the disk a little later, unless the machine crashes before. */
-  private save(file: NodesFile, durable: boolean): void {
+  protected save(config: ClusterConfig, durable: boolean): void {
+    const file: NodesFile = () => serializeClusterConfig(config);
     this.written = file;
     if (durable) this.disk = file;
     else this.world.after(settleMs, () => this.settle(file));
@@ -454,13 +466,13 @@ export class SimNode implements Host, Owner {
     if (this.written === file) this.disk = file;
   }
 
-  private performOne(effect: ClusterEffect): void {
+  protected performOne(effect: ClusterEffect): void {
     const { world } = this;
     switch (effect.kind) {
       case "saveConfig":
         // The data of its former shard will be replaced.
         if (effect.config.heldData === "foreign") this.returnedMs = world.nowMs;
-        this.save(() => serializeClusterConfig(effect.config), effect.need !== "written");
+        this.save(effect.config, effect.need !== "written");
         return;
       case "openLink": {
         const named = world.nodes.find(({ options }) => options.announceHostname === effect.host);

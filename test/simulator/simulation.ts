@@ -76,13 +76,17 @@ export class Simulation extends Timeline implements World {
   /** Adds a machine and starts it, with this nodes.conf if there is one. */
   add(name: string, own: Partial<ClusterOptions> = {}, file: Uint8Array | null = null): SimNode {
     const directives = { ...defaultDirectives, ...this.options.directives, ...own };
-    const node = new SimNode(name, this.nodes.length, this, directives);
+    const node = this.newNode(name, directives);
     node.disk = file && (() => file);
     this.nodes.push(node);
     this.network.add(node);
     this.network.add(node.data);
     node.start();
     return node;
+  }
+
+  protected newNode(name: string, directives: Partial<ClusterOptions>): SimNode {
+    return new SimNode(name, this.nodes.length, this, directives);
   }
 
   node(name: string): SimNode {

@@ -126,6 +126,11 @@ export class Writes {
     for (const other of this.writers) if (other !== name) this.overruled.add(`${slot} ${other}`);
   }
 
+  /** An operator has restored a backup, so no earlier write counts as lost. */
+  noteRestore(): void {
+    this.bySlot.clear();
+  }
+
   private checkHolders(write: Write): void {
     const holders = [...(this.holders.get(write) ?? [])];
     const healthy = holders.find((name) => this.lastFailureMs(name) < write.atMs);

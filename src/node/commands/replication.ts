@@ -98,7 +98,7 @@ function sync(
 }
 
 /** Returns true if the replica has writes that this node has lost by a restart. */
-function mayBeAhead(
+export function mayBeAhead(
   cluster: ClusterRuntime,
   replication: NodeReplication,
   clientId: number,

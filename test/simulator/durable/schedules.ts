@@ -56,7 +56,7 @@ export function awaitWhole(simulation: Simulation): SimNode {
   return awaitConfirmed(simulation, 30_000);
 }
 
-function join(node: SimNode, primary: SimNode): void {
+export function join(node: SimNode, primary: SimNode): void {
   const { queries } = node.core;
   if (!node.up || node.isAsleep || !queries.isPrimary || node.owns(100)) return;
   if (queries.node(primary.id) === null || primary.core.queries.node(node.id) === null)

@@ -1,0 +1,56 @@
+/** The schedules of `--recovery` reach every case of `judgeFiles`, and notice wrong rules. */
+import { expect, test } from "bun:test";
+import { caseNames, isRestore } from "../../../src/persistence/recovery.ts";
+import { CaseCounts, seedsForAllCases } from "./case-counts.ts";
+import type { WrongRule } from "./node.ts";
+import { runRecoverySeed } from "./schedules.ts";
+
+test("a shard recovers in every case of judgeFiles", () => {
+  const counts = new CaseCounts();
+  for (let seed = 1; seed <= seedsForAllCases && counts.unreached.length > 0; seed++) {
+    const { error, cases = [] } = runRecoverySeed(seed);
+    expect(error, `npm run simulate -- --recovery --seed ${seed}`).toBeUndefined();
+    counts.addSeed(cases);
+  }
+  expect(counts.unreached).toEqual([]);
+});
+
+test("a long run fails if it has missed a case", () => {
+  const [missed, ...reached] = caseNames;
+  const counts = new CaseCounts();
+  for (let seed = 1; seed < seedsForAllCases; seed++) counts.addSeed(reached);
+  expect(counts.failsRun).toBe(false);
+  counts.addSeed(reached);
+  expect(counts.failsRun).toBe(true);
+  expect(counts.report()).toContain(`Never reached: ${missed}.`);
+  counts.addSeed([missed]);
+  expect(counts.failsRun).toBe(false);
+});
+
+test("no two cases share a name", () => {
+  expect(new Set(caseNames).size).toBe(caseNames.length);
+});
+
+const takesLossForRestore: WrongRule = (log, judge) => {
+  const worth = judge(log);
+  return worth.caseName === "end lost" ? { ...worth, kind: "restoredLog" } : worth;
+};
+
+const overlooksRestores: WrongRule = (log, judge) => {
+  const worth = judge(log);
+  return isRestore(worth.kind) ? { ...worth, kind: "recent" } : worth;
+};
+
+const ignoresChecksums: WrongRule = (log, judge) =>
+  judge(typeof log === "object" ? { ...log, change: undefined } : log);
+
+test.each([
+  ["takes a cut log for a restore", takesLossForRestore, /which the undamaged nodes had/],
+  ["overlooks restores", overlooksRestores, /the restore did not win/],
+  ["ignores checksums", ignoresChecksums, /damaged value|executes write|was seen, and is lost/],
+])("a rule that %s is caught", (_, wrongRule, complaint) => {
+  let found = "";
+  for (let seed = 1; seed <= seedsForAllCases && !complaint.test(found); seed++)
+    found = String(runRecoverySeed(seed, wrongRule).error);
+  expect(found).toMatch(complaint);
+});
