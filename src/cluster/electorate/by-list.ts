@@ -2,6 +2,7 @@
 import { type BusMessage, isForced } from "../bus/message.ts";
 import { isNewerList, type VoterList } from "../bus/voter-list.ts";
 import type { ClusterContext } from "../context.ts";
+import { isHandingOver } from "../failover/hand-over.ts";
 import type { ClusterNode } from "../state.ts";
 import { mayReplacePrimary, RoleElectorate, type Voters } from "./by-role.ts";
 
@@ -26,9 +27,26 @@ export class ListElectorate extends RoleElectorate {
     }
     if (isNewerList(this.list, candidate.shownList)) return "its list of voters is old";
     const isRival = mayReplacePrimary(context, false) && this.obstacle() === null;
-    if (isForced(request) || !isRival || context.comparableOffset <= request.replicationOffset)
+    const comparesOffsets = isRival || this.awaitsBetterReplica(candidate);
+    if (
+      isForced(request) ||
+      !comparesOffsets ||
+      context.comparableOffset <= request.replicationOffset
+    )
       return null;
     return `its offset (${request.replicationOffset}) < my offset (${context.comparableOffset})`;
+  }
+
+  /**
+   * A primary of a site hands over because a replica has more data. One with a damaged file may ask for votes before it
+   * has heard that replica's offset. If the candidate is the best after all, it gets the other replica's vote instead.
+   */
+  private awaitsBetterReplica(candidate: ClusterNode): boolean {
+    const { context } = this;
+    if (context.site === null || !isHandingOver(context)) return false;
+    return context.myself.replicas.some(
+      (other) => other !== candidate && !other.isFailed && this.mayWin(other),
+    );
   }
 
   protected override mayWin(replica: ClusterNode): boolean {

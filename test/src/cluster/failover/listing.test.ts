@@ -79,6 +79,27 @@ test("a replica votes for one with the same list and as much data", () => {
   expect(ask(list, 99)).toContain("its offset (99) < my offset (100)");
 });
 
+test.each([
+  [100, "up", "Failover auth granted"],
+  [99, "up", "its offset (99) < my offset (100)"],
+  [99, "failed", "Failover auth granted"],
+])(
+  "a site's primary that hands over is asked with offset %d while the other replica is %s",
+  (replicationOffset, other, answer) => {
+    const teller = shard(me, [me, a, rival], { ...list, primaryId: me });
+    const facts = { offset: 100, lastContactMs: 0, linkUp: false, loading: false };
+    teller.handle({ kind: "site", voterIds: null, isUnfit: false });
+    teller.handle({ kind: "replication", facts });
+    teller.handle({ kind: "replicaAhead" });
+    teller.hear(rival, showing(teller.core.queries.config().voterList), agrees);
+    if (other === "failed") teller.hear(rival, { type: "fail", nodeId: a }, agrees);
+    const request = { ...agrees, currentEpoch: 6, replicationOffset };
+    expect(logs(teller.hear(rival, { type: "failoverAuthRequest" }, request)).join()).toContain(
+      answer,
+    );
+  },
+);
+
 test("a voter that has voted for one replica is free for another after a second", () => {
   const voters = { ...list, ids: [a, me, rival, replica] };
   const teller = shard(a, voters.ids, voters);
