@@ -1,7 +1,6 @@
 import { Command } from "../../../assembly/command-ids.ts";
 import { splitAddress } from "../../base/address.ts";
 import { error, type ReplyValue } from "../../base/reply.ts";
-import { isRestore } from "../../persistence/recovery.ts";
 import type { FailoverRequest, SyncRequest } from "../../replication/events.ts";
 import type { ClusterRuntime } from "../cluster/cluster.ts";
 import { type HostReply, noReply } from "../host-command.ts";
@@ -110,7 +109,8 @@ export function mayBeAhead(
   if (replication.core.isOvertaken(clientId, replid, cluster.historyBeforeStart)) return true;
   const { kind, endsEarly } = cluster.startFiles.worth;
   const last = endsEarly ? replid : cluster.historyBeforeStart;
-  return replication.isBehind(request, last, kind === "whole" || isRestore(kind));
+  // A restore clears `historyBeforeStart`. If it is set again, the node has served since, and its log may have lost that.
+  return replication.isBehind(request, last, kind === "whole");
 }
 
 function failover(replication: NodeReplication, call: HostCall): HostReply {

@@ -54,3 +54,9 @@ test.each([
     found = String(runRecoverySeed(seed, wrongRule).error);
   expect(found).toMatch(complaint);
 });
+
+test("a primary whose log is cut back to the state of a restore yields to its replicas", () => {
+  const { error, cases } = runRecoverySeed(661);
+  expect(error).toBeUndefined();
+  expect(cases).toContain("unchanged since a restore");
+});
