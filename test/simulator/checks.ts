@@ -84,12 +84,6 @@ export class Invariants {
     for (const claims of this.claims.values()) claims.delete(nodeId);
   }
 
-  /** With an old nodes.conf, a node claims an earlier epoch, and may resume the role that it had won (`old-file.ts`). */
-  noteOldFile(nodeId: string): void {
-    this.forget(nodeId);
-    for (const key of this.promotions) if (key.startsWith(nodeId)) this.promotions.delete(key);
-  }
-
   /** Deletes the last claim of a node after CLUSTER RESET HARD, or when it starts anew as an empty primary. */
   forget(nodeId: string): void {
     this.lastClaims.delete(nodeId);

@@ -113,7 +113,7 @@ export class SimNode implements Host, Owner {
   private announcedEpoch = -1;
   private lastFacts: ReplicationFacts | null = null;
   /** True if the current event made this node a primary. */
-  private promoted = false;
+  protected promoted = false;
   private nextInbound = -1;
   private nextRequest = 1;
   private readonly sockets = new Map<LinkId, Socket>();

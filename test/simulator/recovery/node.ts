@@ -108,7 +108,7 @@ export class RecoveryNode extends SimNode {
 
   revertNodesFile(file: SimNode["disk"]): void {
     this.disk = file;
-    this.shard.invariants.noteOldFile(this.id);
+    this.shard.invariants.forget(this.id);
   }
 
   shutDown(): void {
@@ -147,7 +147,12 @@ export class RecoveryNode extends SimNode {
 
   protected override performOne(effect: ClusterEffect): void {
     super.performOne(effect);
-    if (effect.kind === "becomePrimary") this.mustRecordHistory = true;
+    if (effect.kind === "becomePrimary") {
+      this.mustRecordHistory = true;
+      // A node with an old nodes.conf resumes its role without an election. Its data is checked when it serves.
+      const { hadOldFile, isReturning } = this.core.queries;
+      if (hadOldFile && isReturning) this.promoted = false;
+    }
     if (effect.kind !== "stateChanged" || effect.state !== "ok") return;
     this.startFiles.endDoubt();
     if (this.core.queries.replicaCount > 0) this.mustRecordHistory = true;

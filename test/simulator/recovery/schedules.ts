@@ -150,17 +150,24 @@ class RecoveryShard extends Simulation implements RecoveryWorld {
 
   /** As a box does with a node that refuses its files, once another node serves. */
   private replace(node: RecoveryNode): void {
-    const nodeId = node.id;
     this.note(`--- ${node.name} starts as a new, empty node`);
     node.wipe();
     node.start();
-    this.until("the old node is forgotten", recoveryMaxMs, () => {
+    this.until("the new node has the data", recoveryMaxMs, () => {
       const server = this.nodes.find((each) => each.serves(100));
       if (server !== undefined) join(node, server);
-      if (!node.data.linkUp) return false;
-      for (const other of this.nodes) other.admin({ kind: "forget", nodeId });
-      return this.nodes.every(({ core }) => core.queries.node(nodeId) === null);
+      return node.data.linkUp;
     });
+  }
+
+  /** As the keeper does. An old nodes.conf can bring a replaced node back. */
+  private forgetReplacedNodes(): void {
+    const ids = this.nodes.map(({ id }) => id);
+    for (const node of this.nodes) {
+      for (const { id } of node.core.queries.config().nodes) {
+        if (!ids.includes(id)) node.admin({ kind: "forget", nodeId: id });
+      }
+    }
   }
 
   /** Waits until all copies are equal and have sound files again, so that the next fault is the only one. */
@@ -170,11 +177,11 @@ class RecoveryShard extends Simulation implements RecoveryWorld {
       const { linkUp, appendOnly } = node.data;
       return (linkUp || node.serves(100)) && appendOnly.isCurrent && !appendOnly.isSuspect;
     };
-    this.until(
-      "the copies are equal",
-      recoveryMaxMs,
-      () => nodes.every(isRecovered) && areCopiesEqual(nodes) && this.agreed(),
-    );
+    this.until("the copies are equal", recoveryMaxMs, () => {
+      if (!nodes.every(isRecovered)) return false;
+      this.forgetReplacedNodes();
+      return areCopiesEqual(nodes) && this.agreed();
+    });
     if (this.isDurable) return awaitWhole(this);
     awaitVoters(this, nodes.length);
     this.checkWrites();
