@@ -1,6 +1,7 @@
 import { Command } from "../../../assembly/command-ids.ts";
 import { splitAddress } from "../../base/address.ts";
 import { error, type ReplyValue } from "../../base/reply.ts";
+import { isRestore } from "../../persistence/recovery.ts";
 import type { FailoverRequest, SyncRequest } from "../../replication/events.ts";
 import type { ClusterRuntime } from "../cluster/cluster.ts";
 import { type HostReply, noReply } from "../host-command.ts";
@@ -103,7 +104,12 @@ export function mayBeAhead(
   clientId: number,
   request: SyncRequest,
 ): boolean {
-  if (cluster.core.queries.hadOldFile && !request.replid.startsWith("?")) return true;
+  if (cluster.core.queries.hadOldFile) {
+    if (!request.replid.startsWith("?")) return true;
+    // The replica has restarted, too. An old nodes.conf may name no history to compare with, so the offsets decide.
+    const isFurther = Number(request.offset) - 1 > replication.core.offset;
+    if (isFurther && !isRestore(cluster.startFiles.worth.kind)) return true;
+  }
   const replid = request.replid.replace("?", "");
   // nodes.conf is from a backup, too.
   if (replication.core.isOvertaken(clientId, replid, cluster.historyBeforeStart)) return true;

@@ -60,3 +60,9 @@ test("a primary whose log is cut back to the state of a restore yields to its re
   expect(error).toBeUndefined();
   expect(cases).toContain("unchanged since a restore");
 });
+
+test("a primary whose disk falls back to its time as a replica yields to restarted replicas", () => {
+  const { error, simulation } = runRecoverySeed(37);
+  expect(error).toBeUndefined();
+  expect(simulation.transcript()).toContain("nodes.conf is old");
+});
