@@ -178,7 +178,9 @@ export class StartFiles {
     // The clock of a file server may be ahead of ours.
     const nowMs = Math.floor(this.node.clock.nowMs());
     const timeMs = Math.max(nowMs, rdb?.modifiedMs ?? 0, aof?.modifiedMs ?? 0);
-    const keepsDoubt = queries.isReturning && (kind === "recent" || isLoss(kind));
+    // The node has served since the restore, so its log may have been cut back to the restored state.
+    const mayBeCutBack = kind === "stillRestored" && this.facts.servedFrom !== undefined;
+    const keepsDoubt = queries.isReturning && (kind === "recent" || isLoss(kind) || mayBeCutBack);
     this.record = {
       restoredFrom: this.record.restoredFrom,
       stop: { rdb: rdb?.digest ?? "", aof: aof?.digest ?? "", timeMs, folder },

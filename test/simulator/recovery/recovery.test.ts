@@ -55,8 +55,11 @@ test.each([
   expect(found).toMatch(complaint);
 });
 
-test("a primary whose log is cut back to the state of a restore yields to its replicas", () => {
-  const { error, cases } = runRecoverySeed(661);
+test.each([
+  ["at once", 661],
+  ["after another shutdown", 6160],
+])("a primary whose log is cut back to the state of a restore yields %s", (_, seed) => {
+  const { error, cases } = runRecoverySeed(seed);
   expect(error).toBeUndefined();
   expect(cases).toContain("unchanged since a restore");
 });
