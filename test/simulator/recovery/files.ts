@@ -18,6 +18,18 @@ export interface FileCopy {
   readonly modifiedMs: number;
 }
 
+function printOf(files: readonly FileCopy[]): DataPrint {
+  const ends = files.map(({ text }) => [
+    text.length,
+    text.slice(0, endBytes),
+    text.slice(-endBytes),
+  ]);
+  return {
+    digest: Bun.hash(ends.join()).toString(16),
+    modifiedMs: Math.max(...files.map(({ modifiedMs }) => modifiedMs)),
+  };
+}
+
 export class SimDataFiles implements DataFiles {
   constructor(readonly disk: Disk) {}
 
@@ -31,16 +43,7 @@ export class SimDataFiles implements DataFiles {
 
   describe(kind: DataKind): DataPrint | undefined {
     const files = this.read(kind);
-    if (files.length === 0) return undefined;
-    const ends = files.map(({ text }) => [
-      text.length,
-      text.slice(0, endBytes),
-      text.slice(-endBytes),
-    ]);
-    return {
-      digest: Bun.hash(ends.join()).toString(16),
-      modifiedMs: Math.max(...files.map(({ modifiedMs }) => modifiedMs)),
-    };
+    return files.length === 0 ? undefined : printOf(files);
   }
 
   modifiedMs(kind: DataKind): number | undefined {
