@@ -107,19 +107,25 @@ function sync(
 }
 
 /** Returns true if the replica has writes that this node has lost by a restart. */
-function mayBeAhead(
+export function mayBeAhead(
   cluster: ClusterRuntime,
   replication: NodeReplication,
   clientId: number,
   request: SyncRequest,
 ): boolean {
-  if (cluster.core.queries.hadOldFile && !request.replid.startsWith("?")) return true;
+  if (cluster.core.queries.hadOldFile) {
+    if (!request.replid.startsWith("?")) return true;
+    // The replica has restarted, too. An old nodes.conf may name no history to compare with, so the offsets decide.
+    const isFurther = Number(request.offset) - 1 > replication.core.offset;
+    if (isFurther && !isRestore(cluster.startFiles.worth.kind)) return true;
+  }
   const replid = request.replid.replace("?", "");
   // nodes.conf is from a backup, too.
   if (replication.core.isOvertaken(clientId, replid, cluster.historyBeforeStart)) return true;
   const { kind, endsEarly } = cluster.startFiles.worth;
   const last = endsEarly ? replid : cluster.historyBeforeStart;
-  return replication.isBehind(request, last, kind === "whole" || isRestore(kind));
+  // A restore clears `historyBeforeStart`. If it is set again, the node has served since, and its log may have lost that.
+  return replication.isBehind(request, last, kind === "whole");
 }
 
 function failover(replication: NodeReplication, call: HostCall): HostReply {
