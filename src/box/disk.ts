@@ -8,7 +8,6 @@ import { codeOf, isShortage } from "../io/system-error.ts";
 const FULL = "has a full disk";
 const READ_ONLY = "has a read-only disk";
 const SILENT = "has a disk that does not respond";
-export const DAMAGES_FILES = "has a disk that keeps damaging files, and should be replaced";
 
 export const PROBE_FILE = ".atoll-probe";
 /** A disk with less room counts as full, until it has twice as much. The gap keeps the verdict from flapping. */

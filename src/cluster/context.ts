@@ -212,21 +212,14 @@ export class ClusterContext {
     return timeMs === 0 ? 0 : Math.max(1, timeMs + this.wallOffsetMs);
   }
 
-  /** True if this replica knows that its data is not the result of the stream. Any other replica should be elected first. */
-  get hasChangedData(): boolean {
-    return this.facts.hasClientWrites === true || this.facts.isOutvoted === true;
-  }
-
   /**
    * The replication offset to compare with the other replicas of this shard. It is 0 while our data belongs to another
    * history, and while it is being loaded. A replica with the offset 0 is not shown to clients.
-   * After a write of its own client, a replica shows its offset only for an election.
    */
   get comparableOffset(): number {
     const { facts, myself, state } = this;
     const isLoading = myself.isReplica && facts.loading;
     if (myself.primary?.isFailed === true && this.standsWithFile) return facts.loadedOffset ?? 0;
-    if (facts.hasClientWrites && myself.primary?.isFailed === false) return 0;
     return state.heldData === "current" && !isLoading ? facts.offset : 0;
   }
 

@@ -27,9 +27,7 @@ export interface ReplicationFacts {
   readonly loading: boolean;
   /** Why this replica knows that it lacks data of its primary, even if the link is up. */
   readonly shortfall?: string | undefined;
-  /** A client has changed the data of this replica, so any other replica should be elected first. */
-  readonly hasClientWrites?: boolean;
-  /** A comparison has found this replica in the minority. That has the same effect on an election. */
+  /** A comparison has found this replica in the minority, so any other replica should be elected first. */
   readonly isOutvoted?: boolean;
   /** The append-only file is on, and has the present data. */
   readonly hasCurrentFile?: boolean;
@@ -180,7 +178,6 @@ export function areSameFacts(left: ReplicationFacts, right: ReplicationFacts): b
     left.hasCurrentFile === right.hasCurrentFile &&
     left.loadedOffset === right.loadedOffset &&
     left.fileOffset === right.fileOffset &&
-    left.hasClientWrites === right.hasClientWrites &&
     left.isOutvoted === right.isOutvoted &&
     left.lastMark === right.lastMark &&
     left.shortfall === right.shortfall

@@ -9,7 +9,6 @@ export function whyNotReady({ node }: HttpModules): string | undefined {
   const { shortfall } = node.replication;
   // Everybody may ask, so the name of a key is left to INFO and the log.
   if (shortfall !== undefined) return `lacks data: ${shortfall.replace(/key ".*", /, "")}`;
-  if (node.replication.hasClientWrites) return "lacks data: a client has written to it";
   if (node.cluster !== undefined && node.cluster.core.queries.state !== "ok")
     return "the cluster is down";
   const isLinkDown = infoText(node.replication.infoText(), "master_link_status") === "down";

@@ -22,6 +22,7 @@ import { PrimarySide } from "./primary.ts";
 import { mayLackLaterCommands, mayLackModule } from "./readers.ts";
 import { ReplicaSide } from "./replica.ts";
 import { linkLag, linkName, type ReplicaLag } from "./replica-link.ts";
+import { clientWritesText } from "./shortfall.ts";
 import { noLog, type StreamLog } from "./stream-log.ts";
 
 export interface ReplicationStart {
@@ -268,7 +269,9 @@ export class ReplicationCore {
 
   /** Why this replica knows that it lacks data of its primary (`shortfall.ts`). */
   get shortfall(): string | undefined {
-    return this.replicaSide.shortfall.reason ?? undefined;
+    return (
+      this.replicaSide.shortfall.reason ?? (this.hasClientWrites ? clientWritesText : undefined)
+    );
   }
 
   /** See `ReplicaSide`. */

@@ -57,7 +57,7 @@ export class ReplicaSide {
   filePoint: FileHistory | undefined;
   /**
    * A client has changed the data of this replica of a site. Its next link brings all data (`replaceChangedData`).
-   * Unlike a shortfall, this does not rule out an election: the client may have written to all replicas.
+   * Until then it must not take over, as with a shortfall.
    */
   hasClientWrites = false;
   /** The earliest time at which `replaceChangedData` may act. */
@@ -255,17 +255,12 @@ export class ReplicaSide {
     const offset = streamLog.reach()?.cutFrom ?? lineage?.offset ?? 0;
     this.handshake = new Handshake(this.context, send, {
       resumable: this.resumable && !this.hasClientWrites,
-      filePoint: this.hasClientWrites ? this.leastPoint() : this.filePoint,
+      filePoint: this.hasClientWrites ? undefined : this.filePoint,
       claim: lineage && { offset, ancestors: lineage.ancestors },
       nodeId: this.primary?.nodeId ?? null,
       handsOver: this.onTakeover !== null,
       sendsVersion: this.wasTransferCut,
     });
-  }
-
-  /** The point to name after a client's write. Only a primary that has lost all its data gives way to it. */
-  private leastPoint(): FileHistory {
-    return { replid: this.filePoint?.replid ?? this.context.history.replid, offset: 1 };
   }
 
   onClosed(linkId: number, reason: string): void {

@@ -47,6 +47,8 @@ export function readFileCheck(info: string): FileCheckStanding | undefined {
   };
 }
 
+export const DAMAGES_FILES = "has a disk that keeps damaging files, and should be replaced";
+
 /** Returns a clause that follows the name of a node, if its files put the site at risk. */
 export function fileCheckWarning(standing: FileCheckStanding | undefined): string | undefined {
   if (standing?.damagedFiles)

@@ -3,7 +3,7 @@
 import { messageOf } from "../../base/attempt.ts";
 import { holdsBox, SERVICE_DIRECTORY } from "../../box/paths.ts";
 import { codeOf } from "../../io/system-error.ts";
-import { comparisonReport, comparisonText, comparisonWarning } from "../../resp/comparison-info.ts";
+import { comparisonReport, comparisonText } from "../../resp/comparison-info.ts";
 import { uplinkAmong, uplinkText } from "../../resp/uplink-info.ts";
 import { addressLines, servedPorts } from "../../supervisor/dashboard.ts";
 import { DIRECTORY } from "../../supervisor/directory.ts";
@@ -32,7 +32,8 @@ const STATUS_HELP = `usage: atoll status [--dir PATH] [--strict]
 
 Shows the nodes of the cluster or Sentinel setup in PATH (default ./${DIRECTORY}), and the
 address of their dashboard.
-The exit code is 0 when all nodes reply and the state is ok. The password is that of REDISCLI_AUTH
+The exit code is 0 when all nodes reply, the state is ok, and no copy is known to be damaged.
+The password is that of REDISCLI_AUTH
 or VALKEYCLI_AUTH in the environment, or else the one in the files of a Sentinel setup.
 
 For a box of atoll up --join it shows all boxes, and the next step or what is awaited. It needs no
@@ -87,7 +88,7 @@ export async function status(argv: readonly string[]): Promise<number> {
   const uplink = uplinkAmong(nodes.map(({ reading }) => reading?.uplink));
   if (uplink !== undefined) print(`Uplink: ${uplinkText(uplink)}.\n`);
   for (const { place, reading } of nodes) {
-    for (const clause of [comparisonWarning(reading?.comparison), reading?.hiddenSamples])
+    for (const clause of [reading?.fault, reading?.hiddenSamples])
       if (clause) print(`The node on port ${place.port} ${clause}\n`);
   }
   const answering = nodes.flatMap(({ reading, running }) => (reading && running) ?? []);

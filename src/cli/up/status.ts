@@ -3,8 +3,13 @@
 import { megabytes } from "../../base/megabytes.ts";
 import { CallFailure, type Refusal } from "../../remote/call-failure.ts";
 import { RespClient } from "../../remote/resp-client.ts";
-import { type ComparisonStanding, readComparison } from "../../resp/comparison-info.ts";
+import {
+  type ComparisonStanding,
+  comparisonWarning,
+  readComparison,
+} from "../../resp/comparison-info.ts";
 import { type DurableFacts, readDurableFacts } from "../../resp/durable-info.ts";
+import { DAMAGES_FILES, fileCheckWarning, readFileCheck } from "../../resp/file-check-info.ts";
 import { hiddenSamplesText } from "../../resp/hidden-info.ts";
 import { infoKeyCount, infoNumber, infoParts, infoText } from "../../resp/info-fields.ts";
 import { readUplinkInfo, type UplinkStanding } from "../../resp/uplink-info.ts";
@@ -27,6 +32,8 @@ export interface NodeStatus {
   readonly durable?: DurableFacts | undefined;
   readonly uplink?: UplinkStanding | undefined;
   readonly comparison?: ComparisonStanding | undefined;
+  /** What the checks of a durable node have found, as a clause that follows its name. */
+  readonly fault?: string | undefined;
   readonly hiddenSamples?: string | undefined;
   /** For a replica: the link to its primary is up. Always true for a primary. */
   readonly isLinked: boolean;
@@ -66,12 +73,16 @@ export function readNodeStatus(info: string, clusterInfo: string): NodeStatus {
   const isReplica = infoText(info, "role") === "slave";
   const isSentinel = infoText(info, "sentinel_masters") !== undefined;
   const watch = isSentinel ? readWatch(info) : undefined;
+  const comparison = isReplica ? undefined : readComparison(info);
+  const files = readFileCheck(info);
   return {
     role: isSentinel ? "sentinel" : isReplica ? "replica" : "primary",
     ...(watch && { watch }),
     durable: readDurableFacts(info),
     uplink: readUplinkInfo(info),
-    comparison: isReplica ? undefined : readComparison(info),
+    comparison,
+    fault:
+      comparisonWarning(comparison) ?? (files?.isDiskBad ? DAMAGES_FILES : fileCheckWarning(files)),
     hiddenSamples: hiddenSamplesText(info),
     isLinked: !isReplica || infoText(info, "master_link_status") === "up",
     clusterState: infoText(clusterInfo, "cluster_state") ?? "unknown",

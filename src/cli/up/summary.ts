@@ -16,6 +16,8 @@ type Readings = readonly (NodeReading | undefined)[];
 export function summarize(layout: Layout, readings: Readings): Summary {
   const sum = sumStatus(readings);
   const load = describeLoad(sum);
+  if (readings.some((each) => each?.fault !== undefined))
+    return { health: `${describeHealth(sum)} | at risk: run atoll verify`, load, isOk: false };
   if (!layout.sentinel)
     return { health: describeHealth(sum), load, isOk: sum.state === "ok" && sum.down === 0 };
   const { state, primary } = sentinelState(layout, readings);

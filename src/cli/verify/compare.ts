@@ -37,14 +37,13 @@ export async function compareShard(
   // Each comparison repairs at most one replica.
   for (let repairs = 0; repairs <= replicas.length; repairs++) {
     const standing = await compare(nodes, shard);
-    if (standing === undefined) return repairs === 0 ? "incomplete" : "bad";
+    if (standing === undefined)
+      return (await hasOlderDifference(nodes, primary)) ? "bad" : "incomplete";
     const versions = standing.versions.map(namesOf);
     if (versions.length === 1) {
       say(`The data is the same on ${versions[0]!.join(", ")}.`);
-      if (standing.differingCount === 0)
-        return versions[0]!.length > replicas.length ? "good" : "incomplete";
-      say("A node that was left out had different data when it was last compared.");
-      return "bad";
+      if (await hasOlderDifference(nodes, primary)) return "bad";
+      return versions[0]!.length > replicas.length ? "good" : "incomplete";
     }
     say(`The data differs. There are ${versions.length} versions:`);
     for (const names of versions) say(`  one on ${names.join(", ")}`);
@@ -60,6 +59,12 @@ export async function compareShard(
     say(`${namesOf([standing.repairedId])[0]} is in the minority, and gets a new copy.`);
   }
   return "bad";
+}
+
+async function hasOlderDifference(nodes: Nodes, primary: NodeLine): Promise<boolean> {
+  const count = readComparison(await nodes.info(primary))?.differingCount ?? 0;
+  if (count > 0) say("A node that was left out had different data when it was last compared.");
+  return count > 0;
 }
 
 async function sayDifferences(

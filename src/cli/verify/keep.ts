@@ -24,6 +24,12 @@ export async function keepVersion(nodes: Nodes, name: string, isConfirmed: boole
     throw new Error(`the last comparison found no difference with ${name}; run atoll verify first`);
   if (standing?.repairedId === kept.id)
     throw new Error(`${name} has already got a new copy; its log says where its old files are`);
+  for (const holder of members.filter(({ id }) => keptIds.includes(id))) {
+    if (readComparison(await nodes.info(holder))?.lastMs !== standing?.lastMs)
+      throw new Error(
+        `${nameOf(holder)} has loaded its data anew since the last comparison; run atoll verify again`,
+      );
+  }
   const losers = members.filter(({ id }) => versions.flat().includes(id) && !keptIds.includes(id));
   if (!isConfirmed) {
     const names = losers.map(nameOf).join(", ");

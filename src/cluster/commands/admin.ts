@@ -177,8 +177,7 @@ function failover(context: ClusterContext, mode: "normal" | "force" | "takeover"
   }
   if (context.state.durable?.core.needsReload) return refuse(reloadText);
   // FORCE and TAKEOVER are the decision of an operator who has no better copy.
-  const { facts } = context;
-  const shortfall = facts.hasClientWrites ? "a client has written to it" : facts.shortfall;
+  const { shortfall } = context.facts;
   if (mode === "normal" && shortfall !== undefined) {
     return refuse(
       `This replica lacks data: ${shortfall}. CLUSTER FAILOVER FORCE promotes it as it is`,

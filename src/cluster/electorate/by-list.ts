@@ -27,7 +27,7 @@ export class ListElectorate extends RoleElectorate {
     }
     if (isNewerList(this.list, candidate.shownList)) return "its list of voters is old";
     // If our data has changed, a higher offset does not mean better data.
-    if (context.hasChangedData) return null;
+    if (context.facts.isOutvoted) return null;
     const isRival = mayReplacePrimary(context, false) && this.obstacle() === null;
     const comparesOffsets = isRival || this.awaitsBetterReplica(candidate);
     if (

@@ -138,7 +138,7 @@ function electionDelay(context: ClusterContext): number {
   const candidates = context.myself.primary?.replicas.filter((replica) => !replica.is(unfit)) ?? [];
   if (candidates.length <= 1) return singleCandidateDelayMs;
   // Changed data is worse than a box in trouble, so such a replica also waits for those on unfit boxes.
-  const handicap = context.hasChangedData ? 2 : context.site?.isUnfit ? 1 : 0;
+  const handicap = context.facts.isOutvoted ? 2 : context.site?.isUnfit ? 1 : 0;
   const lastMs = handicap * unfitElectionDelayMs;
   if (context.electorate.listedIds !== null) return lastMs + singleCandidateDelayMs;
   return lastMs + electionDelayMs + context.prng.below(electionDelayRandomMs);

@@ -62,6 +62,7 @@ class ConfigParser {
   private shardId = "";
   private sharedOffset = 0;
   private wonEpoch = 0;
+  private isDisputed = false;
   private repairedMs = 0;
   private sharedHistory = "";
   private copiedSlots: (readonly [number, number])[] = [];
@@ -103,6 +104,7 @@ class ConfigParser {
     if (shardId !== "") config.shardId = shardId;
     if (sharedHistory !== "") config.sharedHistory = sharedHistory;
     if (this.sharedOffset !== 0) config.sharedOffset = this.sharedOffset;
+    if (this.isDisputed) config.isDisputed = true;
     if (this.repairedMs !== 0) config.repairedMs = this.repairedMs;
     if (this.wonEpoch !== 0) config.wonEpoch = this.wonEpoch;
     if (this.voterList !== undefined) config.voterList = this.voterList;
@@ -195,6 +197,7 @@ class ConfigParser {
       if (name === "shardid" && isNodeId(text)) this.shardId = text;
       if (name === "sharedhistory" && isNodeId(text)) this.sharedHistory = text;
       if (name === "sharedoffset") this.sharedOffset = Number(text) || 0;
+      if (name === "datadisputed") this.isDisputed = text === "1";
       if (name === "repairedat") this.repairedMs = Number(text) || 0;
       if (name === "wonepoch" && isEpoch(Number(text))) this.wonEpoch = Number(text);
       if (name === "copiedslots") this.copiedSlots = rangesOf(text);

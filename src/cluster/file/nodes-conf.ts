@@ -44,8 +44,9 @@ export interface ClusterConfig {
   hardState?: HardState;
   /** First and last of the slots whose keys are copies that a migration has left. The core does not use them. */
   copiedSlots?: readonly (readonly [number, number])[];
-  /** The wall clock time at which a comparison last gave this node a new copy. The core does not use it. */
+  /** The core does not use these two. See `ComparisonRecord` in `src/replication/comparison/core.ts`. */
   repairedMs?: number | undefined;
+  isDisputed?: boolean | undefined;
   /** What the node notes about its data files. The core does not use it (`src/persistence/file-record.ts`). */
   fileVariables?: Readonly<Record<string, string>>;
 }
@@ -65,6 +66,7 @@ export function serializeClusterConfig(config: ClusterConfig): Uint8Array {
   if (config.shardId) text += ` shardId ${config.shardId}`;
   if (config.sharedHistory) text += ` sharedHistory ${config.sharedHistory}`;
   if (config.sharedOffset) text += ` sharedOffset ${config.sharedOffset}`;
+  if (config.isDisputed) text += " dataDisputed 1";
   if (config.repairedMs) text += ` repairedAt ${config.repairedMs}`;
   if (config.wonEpoch) text += ` wonEpoch ${config.wonEpoch}`;
   if (config.voterList) text += ` voters ${voterListText(config.voterList)}`;

@@ -30,8 +30,6 @@ import type { SavedConfig } from "./saved-config.ts";
 
 export class Comparison {
   readonly core: ComparisonCore;
-  /** Who has asked for the copy that this replica is waiting for. */
-  private copyCause: "majority" | "operator" | undefined;
 
   constructor(
     private readonly node: DataNode,
@@ -52,7 +50,7 @@ export class Comparison {
       slots: () => latin1Text(queries.claim!.slots),
       keyCount: () => node.engine.totalKeyCount,
       wallMs: () => Math.floor(node.clock.nowMs()),
-      copiedMs: () => saved.repairedMs,
+      record: () => saved.comparison,
     };
     this.core = new ComparisonCore(facts, new Prng(Number.parseInt(node.system.randomHex(8), 16)));
     replication.upstream.replacing.add(() => this.onReplacing());
@@ -95,21 +93,15 @@ export class Comparison {
   }
 
   /** Makes this replica ask its primary for all data. It does not take over until it has them. */
-  takeCopy(cause: "majority" | "operator"): void {
-    this.copyCause = cause;
+  takeCopy(): void {
     this.node.replication.upstream.abortStream("its data differs from that of the master");
   }
 
+  /** The files may have the only copy of their version, whatever has caused the transfer. */
   private onReplacing(): void {
-    const { node, copyCause } = this;
-    const { saved, queries } = this.modules;
-    this.copyCause = undefined;
+    if (this.core.differingIds.length > 0 || this.modules.saved.comparison.isDisputed)
+      this.node.persistence.keepFiles("The nodes of this shard have different data");
     this.handle({ kind: "replaced" });
-    if (copyCause === undefined) return;
-    node.persistence.keepFiles("The data of this node differs from that of its master");
-    if (copyCause === "operator") return;
-    saved.repairedMs = Math.floor(node.clock.nowMs());
-    saved.saveLater(queries.config());
   }
 
   private perform(effect: ComparisonEffect): void {
@@ -127,8 +119,12 @@ export class Comparison {
       case "report":
         this.report(effect.result);
         return;
+      case "save":
+        this.modules.saved.comparison = effect.record;
+        this.modules.saved.saveLater(this.modules.queries.config());
+        return;
       case "copy":
-        this.takeCopy("majority");
+        this.takeCopy();
         return;
       default:
         unreachable(effect);

@@ -59,7 +59,6 @@ export class ReplicationReport {
       linkUp: core.isCaughtUp,
       loading: persistence.isLoading,
       shortfall,
-      hasClientWrites: core.hasClientWrites,
       isOutvoted: this.isOutvoted(),
       hasCurrentFile: appendOnly.isCurrent,
       loadedOffset: appendOnly.marks.loadedPoint?.offset,

@@ -9,7 +9,7 @@ import type { StartFiles } from "./start-files.ts";
 export class SavedConfig {
   /** See `copies.ts` of the migrations. */
   copiedSlots: NonNullable<ClusterConfig["copiedSlots"]>;
-  repairedMs: ClusterConfig["repairedMs"];
+  comparison: Pick<ClusterConfig, "repairedMs" | "isDisputed">;
   /** The configuration to write at the next tick. */
   private unsaved: ClusterConfig | undefined;
   private lastSaveFailed = false;
@@ -24,7 +24,7 @@ export class SavedConfig {
     loaded: ClusterConfig | null,
   ) {
     this.copiedSlots = loaded?.copiedSlots ?? [];
-    this.repairedMs = loaded?.repairedMs;
+    this.comparison = { repairedMs: loaded?.repairedMs, isDisputed: loaded?.isDisputed };
   }
 
   /**
@@ -36,7 +36,7 @@ export class SavedConfig {
     const whole = {
       ...config,
       copiedSlots: this.copiedSlots,
-      repairedMs: this.repairedMs,
+      ...this.comparison,
       fileVariables: recordVariables(startFiles.record),
     };
     const failure = store.save(whole, need !== "written");

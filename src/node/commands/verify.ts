@@ -43,6 +43,6 @@ function differingKeys({ comparison }: ClusterRuntime, call: HostCall): ReplyVal
 function copy({ comparison, core, node }: ClusterRuntime, primaryId: string): ReplyValue {
   if (core.queries.primaryId !== primaryId || !node.replication.linkUp)
     return error("ERR this node is not a connected replica of that master");
-  comparison.takeCopy("operator");
+  comparison.takeCopy();
   return simple("OK");
 }

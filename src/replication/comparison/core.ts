@@ -8,6 +8,8 @@
  *    copy, only one in each round, and each of them at most once a day. Nothing else is ever overwritten.
  * 5. All nodes learn the result, so it outlasts a failover. A node counts as different until it agrees in a later round, or
  *    leaves the shard.
+ * 6. If all nodes were compared and none was outvoted, they are in dispute, and only the operator settles that. A failover or
+ *    an ordinary full copy can give the primary's version a majority later, but that is no evidence for it.
  */
 import { assert, unreachable } from "../../base/assert.ts";
 import { dayMs } from "../../base/duration.ts";
@@ -15,6 +17,13 @@ import type { Prng } from "../../base/prng.ts";
 import { bucketsToList, type Digest, differingKeys, type ListedKey } from "./digest.ts";
 import type { Answer, Order, Result } from "./messages.ts";
 import { Schedule } from "./schedule.ts";
+
+/** What a node remembers across restarts. */
+export interface ComparisonRecord {
+  /** The wall clock time at which a comparison last gave this node a new copy. */
+  readonly repairedMs?: number | undefined;
+  readonly isDisputed?: boolean | undefined;
+}
 
 /** What the core reads about its node. */
 export interface ComparisonFacts {
@@ -29,8 +38,7 @@ export interface ComparisonFacts {
   slots(): string;
   keyCount(): number;
   wallMs(): number;
-  /** The wall clock time at which a comparison last gave this node a copy. */
-  copiedMs(): number | undefined;
+  record(): ComparisonRecord;
 }
 
 export type ComparisonEvent =
@@ -50,6 +58,7 @@ export type ComparisonEffect =
   | { readonly kind: "answer"; readonly answer: Answer }
   /** The result is worth a line in the log. */
   | { readonly kind: "report"; readonly result: Result }
+  | { readonly kind: "save"; readonly record: ComparisonRecord }
   | { readonly kind: "copy" };
 
 interface Round {
@@ -72,14 +81,13 @@ export class ComparisonCore {
   /** Only the primary that has made the last comparison knows these two. */
   keys: readonly ListedKey[] = [];
   doFunctionsDiffer = false;
-  /** This replica was outvoted in the last round, and has not got a new copy since. */
-  isOutvoted = false;
   /** Why the last attempt had no result. */
   failure: string | undefined;
   private failingSinceMs: number | undefined;
   private readonly schedule = new Schedule();
   private differing: readonly string[] = [];
   private partners: readonly number[] = [];
+  private wasOutvoted = false;
   private isRequested = false;
   private round: Round | undefined;
   private answeredRoundId: string | undefined;
@@ -87,7 +95,10 @@ export class ComparisonCore {
   constructor(
     private readonly facts: ComparisonFacts,
     private readonly random: Prng,
-  ) {}
+  ) {
+    // A dispute from before the start counts as a difference until the next result.
+    if (facts.record().isDisputed) this.differing = [facts.nodeId()];
+  }
 
   get isRunning(): boolean {
     return this.isRequested || this.round !== undefined;
@@ -98,6 +109,11 @@ export class ComparisonCore {
     if (this.differing.length === 0 || !this.facts.isOn()) return [];
     const members = this.facts.memberIds();
     return members.length < 2 ? [] : this.differing.filter((id) => members.includes(id));
+  }
+
+  /** This replica was outvoted in the last round, and has not got a new copy since. */
+  get isOutvoted(): boolean {
+    return this.wasOutvoted && this.facts.isOn();
   }
 
   isOverdue(nowMs: number): boolean {
@@ -112,8 +128,7 @@ export class ComparisonCore {
         this.isRequested = true;
         return [];
       case "replaced":
-        this.isOutvoted = false;
-        return [];
+        return this.onReplaced();
       case "order":
         if (this.facts.isOn()) return [{ kind: "digest", order: event }];
         return this.onDigested(event.roundId, "off");
@@ -208,14 +223,15 @@ export class ComparisonCore {
 
   private onDigested(roundId: string, digest: Answer["digest"]): ComparisonEffect[] {
     const { facts } = this;
+    const { repairedMs = Number.NEGATIVE_INFINITY, isDisputed } = facts.record();
     // A time far in the future comes from a wrong clock, and must not prevent repairs for years.
-    const sinceCopyMs = Math.abs(facts.wallMs() - (facts.copiedMs() ?? Number.NEGATIVE_INFINITY));
-    const answer = { roundId, nodeId: facts.nodeId(), acceptsCopy: sinceCopyMs >= dayMs, digest };
+    const acceptsCopy = !isDisputed && Math.abs(facts.wallMs() - repairedMs) >= dayMs;
+    const answer = { roundId, nodeId: facts.nodeId(), acceptsCopy, digest };
+    this.answeredRoundId = roundId;
     if (this.round?.order.roundId === roundId) {
       this.round.answers.set(OWN_CLIENT_ID, answer);
       return [];
     }
-    this.answeredRoundId = roundId;
     return [{ kind: "answer", answer }];
   }
 
@@ -243,10 +259,30 @@ export class ComparisonCore {
     const isNews = before.join() !== this.differingIds.join() || result.repairedId !== undefined;
     const effects: ComparisonEffect[] = isNews ? [{ kind: "report", result }] : [];
     // A replica that catches up may meet an old result, which says nothing about the data that it has loaded since.
-    const ownId = this.facts.nodeId();
-    this.isOutvoted = result.roundId === this.answeredRoundId && isOutvoted(result.versions, ownId);
-    if (this.isOutvoted && result.repairedId === ownId) effects.push({ kind: "copy" });
-    return effects;
+    return result.roundId === this.answeredRoundId ? [...effects, ...this.obey(result)] : effects;
+  }
+
+  private obey({ versions, repairedId }: Result): ComparisonEffect[] {
+    const { facts } = this;
+    const record = facts.record();
+    const isUndecided = facts
+      .memberIds()
+      .every((id) => versions.flat().includes(id) && !isOutvoted(versions, id));
+    const isDisputed = this.differingIds.length > 0 && (record.isDisputed || isUndecided);
+    this.wasOutvoted = !isDisputed && isOutvoted(versions, facts.nodeId());
+    if (isDisputed !== (record.isDisputed ?? false))
+      return [{ kind: "save", record: { ...record, isDisputed } }];
+    return this.wasOutvoted && repairedId === facts.nodeId() ? [{ kind: "copy" }] : [];
+  }
+
+  /** The last result no longer describes this node, so it must not be shown as this node's own. */
+  private onReplaced(): ComparisonEffect[] {
+    const { facts } = this;
+    const isRepair = this.wasOutvoted && this.last?.repairedId === facts.nodeId();
+    this.wasOutvoted = false;
+    this.answeredRoundId = undefined;
+    this.last = undefined;
+    return isRepair ? [{ kind: "save", record: { repairedMs: facts.wallMs() } }] : [];
   }
 }
 

@@ -37,7 +37,7 @@ export interface Result {
 export interface Answer {
   readonly roundId: string;
   readonly nodeId: string;
-  /** False if a comparison has given this node a new copy within the last day. */
+  /** False if a comparison has given this node a new copy within the last day, or if its data is in dispute. */
   readonly acceptsCopy: boolean;
   /** "busy": the node needed its snapshot for something else. "off": its directive forbids comparisons. */
   readonly digest: Digest | "busy" | "off";

@@ -81,6 +81,8 @@ async function flushReplica(replica: ClusterMember) {
   await replica.must("CONFIG", "SET", "replica-read-only", "no");
   await replica.must("FLUSHALL");
   expect(await lackOf(replica)).toContain("a client has written");
+  // This bars it from elections, also after a restart.
+  await until(() => replica.nodesConf.includes("foreign"));
 }
 
 test("only a client's write makes a replica ask for all data when it reconnects", async () => {

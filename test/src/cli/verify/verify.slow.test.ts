@@ -1,6 +1,8 @@
 /** The comparison of copies with real processes: in a durable shard that is made by hand, and in a site. */
 import { afterEach, beforeEach, describe, expect, test } from "bun:test";
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { readNodeStatus } from "../../../../src/cli/up/status.ts";
+import { summarize } from "../../../../src/cli/up/summary.ts";
 import { readComparison } from "../../../../src/resp/comparison-info.ts";
 import { type ClusterMember, TestCluster } from "../../../support/cluster/cluster.ts";
 import { durable, folderOf, logOf, untilWhole } from "../../../support/cluster/durable.ts";
@@ -78,6 +80,17 @@ describe("a durable shard", () => {
     expect(String(await replicas[0].call("CLUSTER", "VERIFY", "COPY", replicas[1].id))).toContain(
       "not a connected",
     );
+    await until(() => replicas[1].nodesConf.includes("dataDisputed"));
+    const status = readNodeStatus(
+      await primary.must("INFO"),
+      await primary.must("CLUSTER", "INFO"),
+    );
+    expect(summarize({}, [status]).isOk).toBe(false);
+    // This makes one replica a clone of the damaged primary.
+    await replicas[0].must("CLUSTER", "VERIFY", "COPY", primary.id);
+    await cluster.untilInSync();
+    await expectVerify(["--keep", nameOf(replicas[0]), "--yes"], 1, "loaded its data anew");
+    await expectVerify([], 1, "Nothing was overwritten");
     await expectVerify(["--keep", nameOf(replicas[1]), "--yes"], 0, "becomes the primary");
     for (const member of cluster.members) expect(await photoOf(member)).toBe(VALUE);
   }, 180_000);

@@ -79,23 +79,20 @@ test("a replica votes for one with the same list and as much data", () => {
   expect(ask(list, 99)).toContain("its offset (99) < my offset (100)");
 });
 
-test.each(["hasClientWrites", "isOutvoted"])(
-  "a replica that %s votes for one with less data, and stands only after it",
-  (fact) => {
-    expect(ask(list, 99, { [fact]: true })).toContain("Failover auth granted");
-    const ticksUntilRequest = (changes): number => {
-      const teller = shard(a, [a, me, rival], list);
-      const facts = { offset: 100, lastContactMs: teller.nowMs, linkUp: false, loading: false };
-      teller.handle({ kind: "replication", facts: { ...facts, ...changes } });
-      teller.hear(rival, { type: "fail", nodeId: a }, agrees);
-      return Array.from({ length: 80 }).findIndex(() => {
-        teller.pong(rival, agrees);
-        return logs(teller.wait(100)).join().includes("Starting a failover election");
-      });
-    };
-    expect(ticksUntilRequest({ [fact]: true })).toBeGreaterThan(ticksUntilRequest({}) + 40);
-  },
-);
+test("an outvoted replica votes for one with less data, and stands only after it", () => {
+  expect(ask(list, 99, { isOutvoted: true })).toContain("Failover auth granted");
+  const ticksUntilRequest = (changes): number => {
+    const teller = shard(a, [a, me, rival], list);
+    const facts = { offset: 100, lastContactMs: teller.nowMs, linkUp: false, loading: false };
+    teller.handle({ kind: "replication", facts: { ...facts, ...changes } });
+    teller.hear(rival, { type: "fail", nodeId: a }, agrees);
+    return Array.from({ length: 80 }).findIndex(() => {
+      teller.pong(rival, agrees);
+      return logs(teller.wait(100)).join().includes("Starting a failover election");
+    });
+  };
+  expect(ticksUntilRequest({ isOutvoted: true })).toBeGreaterThan(ticksUntilRequest({}) + 40);
+});
 
 test.each([
   [100, "up", "Failover auth granted"],

@@ -35,7 +35,7 @@ function shardOf(letters: string) {
       slots: () => "\xff".repeat(2048),
       keyCount: () => 1,
       wallMs: () => shard.nowMs,
-      copiedMs: () => node.copiedMs,
+      record: () => node.record ?? {},
     };
     node.restart = () => {
       node.core = new ComparisonCore(facts, new Prng(index));
@@ -60,9 +60,12 @@ function shardOf(letters: string) {
       handle(nodes[shard.primary], { kind: "answer", clientId, answer });
     },
     report: () => shard.reports++,
+    save(node, { record }) {
+      node.record = record;
+    },
     copy(node) {
       shard.copies.push(node.id);
-      node.copiedMs = shard.nowMs;
+      handle(node, { kind: "replaced" });
       if (!node.isFaulty) node.data = nodes[shard.primary].data;
     },
   };
@@ -115,6 +118,35 @@ test("a replica that differs again gets one copy a day, also if all nodes keep r
   }
   expect(shard.copies).toEqual(["n2", "n2", "n2"]);
   expect(shard.nodes.map(({ core }) => core.isOutvoted)).toEqual([false, false, true]);
+  shard.nodes[2].isOn = false;
+  expect(shard.nodes[2].core.isOutvoted).toBe(false);
+});
+
+test.each([
+  ["a failover", (shard) => Object.assign(shard, { primary: 1 })],
+  ["a full copy", (shard) => Object.assign(shard.nodes[1], { data: "a" })],
+])("%s does not settle a dispute, even after a restart of all nodes", (_, change) => {
+  const shard = shardOf("abb");
+  shard.run(2 * MINUTE);
+  change(shard);
+  for (const node of shard.nodes) node.restart();
+  expect(shard.nodes[shard.primary].core.differingIds).not.toEqual([]);
+  shard.run(2 * DAY);
+  expect(shard.copies).toEqual([]);
+  for (const node of shard.nodes) node.data = "b";
+  shard.run(120 * MINUTE);
+  shard.nodes[2].data = "c";
+  shard.run(2 * DAY);
+  expect(shard.copies).toEqual(["n2"]);
+});
+
+test("a replica that was away decides between the other two", () => {
+  const shard = shardOf("aab");
+  shard.nodes[1].isLinked = false;
+  shard.run(2 * MINUTE);
+  shard.nodes[1].isLinked = true;
+  shard.run(5 * MINUTE);
+  expect(shard.copies).toEqual(["n2"]);
 });
 
 test("a link that keeps breaking causes about one comparison an hour", () => {
