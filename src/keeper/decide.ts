@@ -104,6 +104,8 @@ const safetyRules: readonly Rule<Plan>[] = [
   { name: "spread the primaries", apply: ({ arrangement }) => arrangement.spread() },
   // The rules that follow give up copies, which is safe only when the wanted ones have the data.
   { name: "await a synchronization", apply: ({ arrangement }) => arrangement.synchronization() },
+  // While copies differ, each of them may have the only right version. A move would take only the primary's along.
+  { name: "await equal copies", apply: awaitEqualCopies },
 ];
 
 /** A primary without slots has no data, so its replica is a copy of nothing. Its node may be needed elsewhere. */
@@ -224,6 +226,13 @@ function runningSynchronization({ survey, arrangement }: Plan): Wait | undefined
 function awaitMajority({ survey }: Plan): Wait | undefined {
   const owner = stalledOwner(survey);
   return owner && wait(`${owner.shown} confirms no writes yet`);
+}
+
+function awaitEqualCopies({ survey }: Plan): Wait | undefined {
+  const owner = survey.owners.find(({ comparison }) => comparison?.differs);
+  return (
+    owner && wait(`no data is moved while the copies of ${owner.shown} differ; run atoll verify`)
+  );
 }
 
 function awaitMove({ nodes }: Survey): Wait | undefined {

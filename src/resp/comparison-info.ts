@@ -82,7 +82,9 @@ export function comparisonText(
   const compared = reports.flatMap((report) =>
     report?.isOn && report.nodeCount > 1 ? report : [],
   );
+  const differs = reports.some((report) => report?.differs);
   if (compared.length === 0) {
+    if (differs) return "some differed when they were last compared";
     const isOff = reports.some((report) => report?.isOn === false);
     return isOff ? "not compared, because cluster-compare-data is off" : "not compared yet";
   }
@@ -90,6 +92,6 @@ export function comparisonText(
   const time = oldest.toJSON()?.slice(0, 16).replace("T", " ");
   const count = compared.reduce((sum, { nodeCount }) => sum + nodeCount, 0);
   const who = count < copyCount ? `${count} of ${copyCount} nodes` : `${count} nodes`;
-  const outcome = compared.some(({ differs }) => differs) ? "some differ" : "no difference";
+  const outcome = differs ? "some differ" : "no difference";
   return `${who} compared at ${time} UTC; ${outcome}`;
 }

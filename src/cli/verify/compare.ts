@@ -21,6 +21,9 @@ const PAUSE_STEP_MS = 500;
 /** How long a replica may take to connect, or to begin a transfer. */
 const LINK_MS_MAX = 30_000;
 
+const MAJORITY_TEXT = `The majority does not decide this time. Either an earlier comparison had no majority, or the other
+node has already got a new copy within the last day. In that case, test the memory of its box.`;
+
 /** `keepCommand` is the command that keeps the version of a node, without its address. */
 export async function compareShard(
   nodes: Nodes,
@@ -47,8 +50,11 @@ export async function compareShard(
     }
     say(`The data differs. There are ${versions.length} versions:`);
     for (const names of versions) say(`  one on ${names.join(", ")}`);
+    say(`The primary is ${nameOf(primary)}.`);
     await sayDifferences(nodes, primary, standing);
     if (standing.repairedId === undefined) {
+      if (versions.slice(1).every((names) => names.length < versions[0]!.length))
+        say(MAJORITY_TEXT);
       say(
         "Nothing was overwritten. Look at these keys on each node; on a replica, send READONLY first.",
       );

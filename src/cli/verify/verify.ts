@@ -14,7 +14,7 @@ import { findLayout, placesOf } from "../up/layout.ts";
 import { compareShard } from "./compare.ts";
 import { checkFiles } from "./files.ts";
 import { keepVersion } from "./keep.ts";
-import { type Login, Nodes, nameOf, type Outcome, outcomes, say } from "./nodes.ts";
+import { type Login, Nodes, nameOf, type Outcome, outcomes, type Shard, say } from "./nodes.ts";
 
 const HELP = `usage: atoll verify [HOST:PORT] [--keep HOST:PORT] [--yes] [--dir PATH]
 
@@ -75,18 +75,29 @@ async function checkAll(nodes: Nodes, keepCommand: string): Promise<Outcome> {
   const found = new Set<Outcome>();
   const shards = await nodes.shards();
   if (shards.length === 0) found.add("incomplete");
-  for (const shard of shards) {
-    try {
-      found.add(await compareShard(nodes, shard, keepCommand));
-    } catch (error) {
-      say(`The data of ${nameOf(shard.primary)} is not compared: ${messageOf(error)}.`);
-      found.add("incomplete");
-    }
-  }
+  for (const shard of shards) found.add(await checkShard(nodes, shard, keepCommand));
   // A repair writes what is in memory, so the comparison comes first. A node without data still has its nodes.conf.
   for (const node of await nodes.lines())
     if (!node.flags.includes("handshake")) found.add(await checkFiles(nodes, node));
   return outcomes.findLast((outcome) => found.has(outcome)) ?? "incomplete";
+}
+
+/** Begins again, at most twice, if the shard has failed over meanwhile. */
+async function checkShard(
+  nodes: Nodes,
+  shard: Shard,
+  keepCommand: string,
+  retries = 2,
+): Promise<Outcome> {
+  try {
+    return await compareShard(nodes, shard, keepCommand);
+  } catch (error) {
+    const shards = await nodes.shards();
+    const next = shards.find(({ primary }) => shard.replicas.some(({ id }) => id === primary.id));
+    if (next !== undefined && retries > 0) return checkShard(nodes, next, keepCommand, retries - 1);
+    say(`The data of ${nameOf(shard.primary)} is not compared: ${messageOf(error)}.`);
+    return "incomplete";
+  }
 }
 
 function nodesAt(words: readonly string[], login: Login): Nodes {

@@ -293,3 +293,10 @@ describe("after the loss of a disk", () => {
     expect(next({ a: "- -", b: "- -", c: "- -" }, details)).toBe("the boxes take their slots");
   });
 });
+
+test("while copies differ, a missing replica is added, but no copy or slot is moved", () => {
+  const nodes = { "a:7000": { comparison: { isOn: true, nodeCount: 2, differs: true } } };
+  expect(next({ ...usual, d: "- -" }, { nodes })).toContain("the copies of a:7000 differ");
+  const lacking = { ...usual, b: "Y -" };
+  expect(next(lacking, { nodes })).toEqual(next(lacking));
+});
