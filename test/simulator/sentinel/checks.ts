@@ -27,6 +27,8 @@ export function agreedPrimary(world: World, group: SimGroup): SimServer | undefi
 /** Returns true if also each sentinel knows all others and all servers, sees them well, and has nothing to do. */
 function isInOrder(world: World, group: SimGroup): boolean {
   if (world.processes.some(({ isAwake }) => !isAwake)) return false;
+  // A server that was paused may still be carrying out a FAILOVER that its sentinel has given up.
+  if (group.servers.some(({ handover }) => handover !== undefined)) return false;
   if (agreedPrimary(world, group) === undefined) return false;
   return world.sentinels.every((sentinel) => {
     const { primary, replicas, peers, failover } = sentinel.viewOf(group)!;

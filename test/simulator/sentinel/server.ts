@@ -58,7 +58,7 @@ export class SimServer extends SimProcess {
   private link: { source: SimServer; isUp: boolean; heardMs: number } | undefined;
   private linkLostMs = 0;
   private attemptMs = 0;
-  private handover: { target: SimServer; untilMs: number } | undefined;
+  handover: { target: SimServer; untilMs: number } | undefined;
 
   constructor(
     world: ProcessWorld,
