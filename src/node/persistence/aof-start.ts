@@ -150,10 +150,11 @@ export class AofStart {
     const { log } = this;
     // Other nodes have the writes of a record, and need not have failed at them.
     const lacksWrites = hasFailures && facts.exactPoint !== undefined;
-    const { kind, reason, point, position } = this.judge({ ...facts, lacksWrites });
+    const worth = this.judge({ ...facts, lacksWrites });
+    const { kind, reason, position } = worth;
     if (kind === "forgetful") return { lines: [`${reason}.`], damaged: "cluster" };
     log.isSuspect = lacksWrites || facts.change !== undefined;
-    log.marks.onLoaded(point, database, facts);
+    log.marks.onLoaded(worth, database, facts);
     log.positions?.owner.onLoaded(position);
     return undefined;
   }

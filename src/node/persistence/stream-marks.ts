@@ -4,7 +4,7 @@ import { AofMarks } from "../../persistence/aof-marks.ts";
 import { apartLine, checkLine, unverifiedLine } from "../../persistence/check-marks.ts";
 import type { LogFacts } from "../../persistence/log-facts.ts";
 import type { AofManifest } from "../../persistence/manifest.ts";
-import type { FilePoint } from "../../persistence/recovery.ts";
+import { type FilePoint, isRestore, type Worth } from "../../persistence/recovery.ts";
 import { type QuietLineage, StreamIndex } from "../../persistence/stream-index.ts";
 import { type Match, StreamMatcher } from "../../persistence/stream-matcher.ts";
 import { encodeCommand } from "../../resp/command.ts";
@@ -42,9 +42,11 @@ export class StreamMarks {
     return hasCheckedLog(this.node.configuration);
   }
 
-  onLoaded(point: FilePoint | undefined, database: number, facts: LogFacts): void {
+  onLoaded({ point, kind }: Worth, database: number, facts: LogFacts): void {
     const { unverified } = facts;
-    this.unverifiedFrom = this.isCutVerified ? unverified?.recordedFrom : unverified?.from;
+    // Restored files must not get a new line yet: after a crash, the next start recognizes them by their digest.
+    const isEndAccepted = this.isCutVerified || isRestore(kind);
+    this.unverifiedFrom = isEndAccepted ? unverified?.recordedFrom : unverified?.from;
     this.isUnverifiedRecorded = unverified?.recordedFrom !== undefined;
     this.isCutVerified = false;
     this.hasLoadedClientWrites = facts.isApart === true && this.index.isApartByClient;

@@ -69,3 +69,9 @@ test("a primary whose disk falls back to its time as a replica yields to restart
   expect(error).toBeUndefined();
   expect(simulation.transcript()).toContain("nodes.conf is old");
 });
+
+test("a restored log with an unverified end still wins after a crash", () => {
+  const { error, cases } = runRecoverySeed(64);
+  expect(error).toBeUndefined();
+  expect(cases?.slice(0, 2)).toEqual(["log replaced", "unchanged since a restore"]);
+});
