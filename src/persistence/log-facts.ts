@@ -51,6 +51,7 @@ export function* readLogFacts(
   let hasChangedMarks = false;
   let lostBytes = 0;
   let frontBytes = lengthOf(folder, manifest.base);
+  const lostBaseBytes = (manifest.baseBytes ?? 0) - frontBytes;
   const unverified = new UnverifiedEnd();
   index?.end();
   if (index !== undefined) index.apartFrom = undefined;
@@ -74,6 +75,7 @@ export function* readLogFacts(
     frontBytes += file.length;
     file.close();
   }
+  lostBytes = Math.max(lostBytes, lostBaseBytes);
   if (lostBytes > 0)
     change = `The earlier append only files have lost ${lostBytes} bytes, so writes are missing`;
   const exactPoint = index?.tail && { ...index.tail };

@@ -21,6 +21,11 @@ export interface AofFileEntry {
 
 export interface AofManifest {
   readonly base: AofFileEntry | undefined;
+  /**
+   * The length of a base file of commands, which looks whole if it is cut between two of them. It is written as
+   * `bytes <length>` in the line of the base. Redis and earlier releases ignore that pair.
+   */
+  readonly baseBytes?: number | undefined;
   /** At least one after the server has opened the append-only file. The last one is written to. */
   readonly increments: readonly AofFileEntry[];
   readonly history: readonly AofFileEntry[];
@@ -72,6 +77,7 @@ const invalid = "Invalid AOF manifest file format";
 /** Collects the entries of the lines, with the checks of aofLoadManifestFromFile in Redis's aof.c. */
 class ManifestParser implements AofManifest {
   base: AofFileEntry | undefined;
+  baseBytes: number | undefined;
   readonly increments: AofFileEntry[] = [];
   readonly history: AofFileEntry[] = [];
 
@@ -97,6 +103,7 @@ class ManifestParser implements AofManifest {
     if (name === "" || type === "" || !Number.isSafeInteger(sequence) || sequence === 0) {
       return invalid;
     }
+    if (type[0] === "b") this.baseBytes = Number(fields.get("bytes")) || undefined;
     return this.add({ name, sequence }, type[0] as string);
   }
 
@@ -121,12 +128,13 @@ class ManifestParser implements AofManifest {
   }
 }
 
-export function formatManifest({ base, history, increments }: AofManifest): string {
+export function formatManifest({ base, baseBytes, history, increments }: AofManifest): string {
   const line =
-    (type: string) =>
+    (type: string, suffix = "") =>
     ({ name, sequence }: AofFileEntry): string =>
-      `file ${needsQuotes(name) ? quote(name) : name} seq ${sequence} type ${type}\n`;
-  const first = base === undefined ? [] : [line("b")(base)];
+      `file ${needsQuotes(name) ? quote(name) : name} seq ${sequence} type ${type}${suffix}\n`;
+  const length = baseBytes && base?.name.endsWith(".aof") ? ` bytes ${baseBytes}` : "";
+  const first = base === undefined ? [] : [line("b", length)(base)];
   return [...first, ...history.map(line("h")), ...increments.map(line("i"))].join("");
 }
 
@@ -162,6 +170,7 @@ export function withBase(
   manifest: AofManifest,
   base: AofFileEntry,
   firstKept: AofFileEntry | undefined,
+  baseBytes?: number,
 ): AofManifest {
   const isKept = (entry: AofFileEntry): boolean =>
     firstKept !== undefined && entry.sequence >= firstKept.sequence;
@@ -169,6 +178,7 @@ export function withBase(
   const oldBase = manifest.base === undefined ? [] : [manifest.base];
   return {
     base,
+    baseBytes,
     increments: manifest.increments.filter(isKept),
     // In the order in which Redis lists them.
     history: [...replaced, ...oldBase, ...manifest.history],

@@ -182,8 +182,9 @@ export class AofDirectory {
   }
 
   private textOf(manifest: AofManifest): string {
-    const text = formatManifest(manifest);
-    return hasCheckedLog(this.configuration) ? withChecksum(text, manifestComment) : text;
+    return hasCheckedLog(this.configuration)
+      ? withChecksum(formatManifest(manifest), manifestComment)
+      : formatManifest({ ...manifest, baseBytes: undefined });
   }
 
   /** Replaces the manifest. Blocks. Returns the reason if that fails. */

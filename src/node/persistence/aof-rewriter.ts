@@ -277,15 +277,15 @@ export class AofRewriter {
       return;
     }
     const { base, firstKept } = rewrite;
+    const bytes = rewrite.file?.length ?? 0;
     rewrite.isUnlisted = false;
     const isNew = this.log.isOutdated && firstKept !== undefined;
     this.modules.directory.save(
       (manifest) =>
-        withBase(isNew ? withIncrement(manifest, firstKept) : manifest, base, firstKept),
+        withBase(isNew ? withIncrement(manifest, firstKept) : manifest, base, firstKept, bytes),
       (fault) => {
         if (this.current !== rewrite) return;
         if (fault === undefined) {
-          const bytes = rewrite.file?.length ?? 0;
           this.log.onRewritten(bytes);
           this.noteSize(this.log.currentBytes);
           this.base = { bytes, memory: rewrite.memory };
@@ -308,11 +308,12 @@ export class AofRewriter {
     const format = baseFormat(this.node);
     const base = nextBase(directory.manifest, directory.fileName, format);
     const bytes = this.writeBaseNow(base, format);
-    const manifest = withBase(withIncrement(directory.manifest, next.entry), base, next.entry);
+    const manifest = withIncrement(directory.manifest, next.entry);
     const failure =
       typeof bytes === "string"
         ? bytes
-        : (this.log.positions?.secureNew(next.file) ?? directory.saveNow(manifest));
+        : (this.log.positions?.secureNew(next.file) ??
+          directory.saveNow(withBase(manifest, base, next.entry, bytes)));
     if (failure === undefined) {
       this.noteSize(bytes as number);
       return next;

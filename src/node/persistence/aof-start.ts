@@ -122,7 +122,7 @@ export class AofStart {
         `'appendonly yes' without append-only files: the data was loaded from ${rdbFile}, and is now also in ${directory.path}.`,
       );
     }
-    directory.manifest = { ...emptyManifest, base };
+    directory.manifest = { ...emptyManifest, base, baseBytes: bytes };
     directory.unmark();
     rewriter.noteSize(bytes);
     return this.open(bytes);

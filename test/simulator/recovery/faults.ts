@@ -64,15 +64,6 @@ function checkedWrites(target: Target): { file: FileCopy; at: number; id: string
   );
 }
 
-/** A base file of commands has no checksum. After a crash, only a complete last mark that has its length shows a cut. */
-function isBaseLengthKnown({ node, wasShutDown }: Target): boolean {
-  const [, base, ...rest] = node.data.files.read("aof");
-  const text = rest.at(-1)?.text ?? "";
-  const lastMark = text.slice(text.lastIndexOf("#CHECK"));
-  const sequence = /#FRONT:(\d+):\d+\r\n#REPL:.*\r\n/.exec(lastMark)?.[1];
-  return wasShutDown || base?.path.endsWith(`.${sequence}.base.aof`) === true;
-}
-
 function cut({ node, prng }: Target, file: FileCopy | undefined): void {
   if (file === undefined) return;
   const { path, text } = file;
@@ -103,7 +94,6 @@ export const damages: readonly FileFault[] = [
   },
   {
     name: "the base file loses its end",
-    isPossible: isBaseLengthKnown,
     apply: cutBase,
   },
   {
