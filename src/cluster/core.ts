@@ -160,6 +160,7 @@ export class ClusterCore {
       case "dataRestored":
         context.state.sharedHistory = "";
         context.state.sharedOffset = 0;
+        context.state.wasSetBack = false;
         setFileFollows(context, false);
         context.due.save = true;
         context.due.durable = true;

@@ -221,6 +221,8 @@ export class ClusterState {
   /** The replication ID that our replicas were told last; "": none. */
   sharedHistory = "";
   sharedOffset = 0;
+  /** nodes.conf was found to be old (`file/old-file.ts`), and the node has not served since. This survives a restart. */
+  wasSetBack = false;
   /** For a replica only: a primary always holds its own data. */
   heldData: HeldData = "current";
   /** For a replica only: its append-only file has followed its primary (`failover/own-file.ts`). */

@@ -121,7 +121,7 @@ export class ClusterQueries {
 
   /** True if other nodes had to tell this one what it was before it started. */
   get hadOldFile(): boolean {
-    return this.context.handOver.hasOldFile;
+    return this.context.handOver.hasOldFile || this.context.state.wasSetBack;
   }
 
   /** True if this node had slots when it started, and has served no client since. */

@@ -63,6 +63,13 @@ export function awaitsReplicas({
   return handOver.syncCount < expected.length && nowMs - health.firstLookMs < waitMs;
 }
 
+/** Called when the node begins to serve. From then on, it no longer gives way to a replica. */
+export function endReturn({ handOver, state, due }: ClusterContext): void {
+  handOver.isPossible = false;
+  if (state.wasSetBack) due.save = true;
+  state.wasSetBack = false;
+}
+
 /** Returns true when a replica could replace us. */
 export function hasSuccessor({ myself }: ClusterContext): boolean {
   return myself.replicas.some((replica) => !replica.is(NodeFlag.noFailover));

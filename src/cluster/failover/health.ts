@@ -8,7 +8,7 @@ import { SLOT_COUNT } from "../../base/hash-slot.ts";
 import type { ClusterContext } from "../context.ts";
 import { chooseElectorate } from "../electorate/choose.ts";
 import { rejoinDelayMaxMs, rejoinDelayMinMs, writableDelayMs } from "../limits.ts";
-import { awaitsReplicas, isHandingOver } from "./hand-over.ts";
+import { awaitsReplicas, endReturn, isHandingOver } from "./hand-over.ts";
 import { mayBeOutvoted, reachableVoters } from "./voters.ts";
 
 export function updateHealth(context: ClusterContext): void {
@@ -33,7 +33,7 @@ export function updateHealth(context: ClusterContext): void {
     return;
   context.log("warning", `Cluster state changed: ${next}`);
   state.state = next;
-  if (next === "ok") context.handOver.isPossible = false;
+  if (next === "ok") endReturn(context);
   context.addLocalEffect({ kind: "stateChanged", state: next });
 }
 

@@ -59,6 +59,7 @@ class ConfigParser {
   private lastVoteEpoch = 0;
   private heldData: HeldData | undefined;
   private fileFollows = false;
+  private wasSetBack = false;
   private shardId = "";
   private sharedOffset = 0;
   private wonEpoch = 0;
@@ -99,6 +100,7 @@ class ConfigParser {
     const { lastVoteEpoch, heldData, shardId, sharedHistory } = this;
     const config: ClusterConfig = { nodes: [...this.nodes.values()], currentEpoch, lastVoteEpoch };
     if (heldData !== undefined) config.heldData = heldData;
+    if (this.wasSetBack) config.wasSetBack = true;
     if (this.fileFollows) config.fileFollows = true;
     if (shardId !== "") config.shardId = shardId;
     if (sharedHistory !== "") config.sharedHistory = sharedHistory;
@@ -192,6 +194,7 @@ class ConfigParser {
       const text = fields[i + 1] ?? "";
       if (name === "helddata" && isHeldData(text)) this.heldData = text;
       if (name === "filefollows") this.fileFollows = text === "1";
+      if (name === "wassetback") this.wasSetBack = text === "1";
       if (name === "shardid" && isNodeId(text)) this.shardId = text;
       if (name === "sharedhistory" && isNodeId(text)) this.sharedHistory = text;
       if (name === "sharedoffset") this.sharedOffset = Number(text) || 0;

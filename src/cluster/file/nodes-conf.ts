@@ -36,6 +36,8 @@ export interface ClusterConfig {
   sharedHistory?: string;
   /** In a site: how far the data went when that ID was recorded. */
   sharedOffset?: number;
+  /** This file was found to be old (`old-file.ts`), and the node has not served since. */
+  wasSetBack?: true;
   /** The epoch in which this node last took over. 0 or undefined: never. */
   wonEpoch?: number;
   /** Who votes in a cluster of one shard (`listing.ts`). */
@@ -65,6 +67,7 @@ export function serializeClusterConfig(config: ClusterConfig): Uint8Array {
   if (config.shardId) text += ` shardId ${config.shardId}`;
   if (config.sharedHistory) text += ` sharedHistory ${config.sharedHistory}`;
   if (config.sharedOffset) text += ` sharedOffset ${config.sharedOffset}`;
+  if (config.wasSetBack) text += " wasSetBack 1";
   if (config.repairedMs) text += ` repairedAt ${config.repairedMs}`;
   if (config.wonEpoch) text += ` wonEpoch ${config.wonEpoch}`;
   if (config.voterList) text += ` voters ${voterListText(config.voterList)}`;

@@ -64,6 +64,8 @@ export function onReminder(context: ClusterContext, { configEpoch, slots }: Upda
   // The data may be as old as the file. Then a replica should take over.
   handOver.isPossible = true;
   handOver.hasOldFile = true;
+  // Once the corrected file is saved, no other node will remind us again.
+  state.wasSetBack = true;
   distrustRole(context);
   context.due.save = true;
 }

@@ -30,6 +30,7 @@ export function toConfig(source: Source): ClusterConfig {
     wonEpoch,
   };
   if (state.sharedOffset > 0) config.sharedOffset = state.sharedOffset;
+  if (state.wasSetBack) config.wasSetBack = true;
   if (state.fileFollows) config.fileFollows = true;
   if (state.voterList !== null) config.voterList = state.voterList;
   if (state.durable !== null) config.hardState = state.durable.core.hardState;
@@ -77,6 +78,7 @@ export function fromConfig(config: ClusterConfig, nowMs: number): ClusterState {
   state.currentEpoch = state.maxEpoch;
   state.heldData = config.heldData ?? "current";
   state.fileFollows = config.fileFollows === true;
+  state.wasSetBack = config.wasSetBack === true;
   state.wonEpoch = config.wonEpoch ?? 0;
   state.shardId = config.shardId ?? "";
   state.sharedOffset = config.sharedOffset ?? 0;

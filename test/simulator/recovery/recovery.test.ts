@@ -3,7 +3,7 @@ import { expect, test } from "bun:test";
 import { caseNames, isRestore } from "../../../src/persistence/recovery.ts";
 import { CaseCounts, seedsForAllCases } from "./case-counts.ts";
 import type { WrongRule } from "./node.ts";
-import { runRecoverySeed } from "./schedules.ts";
+import { runPrimaryFaults, runRecoverySeed } from "./schedules.ts";
 
 test("a shard recovers in every case of judgeFiles", () => {
   const counts = new CaseCounts();
@@ -74,4 +74,12 @@ test("a restored log with an unverified end still wins after a crash", () => {
   const { error, cases } = runRecoverySeed(64);
   expect(error).toBeUndefined();
   expect(cases?.slice(0, 2)).toEqual(["log replaced", "unchanged since a restore"]);
+});
+
+test("a primary with an old disk still yields if it stops again before its hand-over", () => {
+  const faults = ["the manifest is lost", "the whole disk falls back to an old state"];
+  const { error, simulation } = runPrimaryFaults(23, faults);
+  expect(error).toBeUndefined();
+  expect(simulation.transcript()).toContain("nodes.conf is old");
+  expect(simulation.nodes.filter(({ core }) => core.queries.config().wasSetBack)).toEqual([]);
 });

@@ -31,6 +31,13 @@ export function runRecoverySeed(seed: number, wrongRule?: WrongRule): SeedResult
   return { ...attempt(shard, () => shard.runRounds()), cases: shard.cases };
 }
 
+/** Runs one round for each named fault in a usual site. The primary gets the fault, and then starts twice. */
+export function runPrimaryFaults(seed: number, names: readonly string[]): SeedResult {
+  const shard = new RecoveryShard(seed, false, undefined);
+  const faults = names.map((name) => [...damages, ...restores].find((each) => each.name === name)!);
+  return { ...attempt(shard, () => shard.runRounds(faults)), cases: shard.cases };
+}
+
 class RecoveryShard extends Simulation implements RecoveryWorld {
   declare readonly nodes: RecoveryNode[];
   readonly cases: string[] = [];
@@ -49,40 +56,41 @@ class RecoveryShard extends Simulation implements RecoveryWorld {
     return new RecoveryNode(name, this, directives);
   }
 
-  runRounds(): void {
+  runRounds(planned?: readonly FileFault[]): void {
     if (this.isDurable) formDurable(this);
     else formShard(this, 2);
     this.awaitRecovery();
-    for (let round = 0; round < rounds; round++) {
+    for (let round = 0; round < (planned?.length ?? rounds); round++) {
       for (const node of this.nodes) {
         this.backups.push(takeBackup(node));
         if (this.prng.chance(0.3)) node.data.appendOnly.rewriter.scheduled = true;
         if (this.prng.chance(0.5)) node.data.files.disk.replaceNow(rdbPath, node.data.image());
       }
       this.run(200 + this.prng.below(2000));
-      this.runRound();
+      this.runRound(planned?.[round]);
     }
   }
 
-  private runRound(): void {
+  private runRound(planned: FileFault | undefined): void {
     const { prng, nodes } = this;
     const primary = awaitServer(this, recoveryMaxMs) as RecoveryNode;
-    const victim = prng.chance(0.5) ? primary : prng.pick(nodes);
-    const isRestore = prng.chance(0.3);
-    const isOrderly = isRestore || prng.chance(0.5);
+    const victim = planned || prng.chance(0.5) ? primary : prng.pick(nodes);
+    const isRestore = planned ? restores.includes(planned) : prng.chance(0.3);
+    const isOrderly = isRestore || (!planned && prng.chance(0.5));
     const stopped = isRestore || prng.chance(0.7) ? nodes : [victim];
     this.inAnyOrder(stopped, (node) => (isOrderly ? node.shutDown() : node.crash()));
     // If the others still run, they may have time for a failover.
     this.run(1 + prng.below(prng.chance(0.5) ? 100 : 5000));
 
     const changedMs = this.nowMs;
-    const { source } = this.changeFiles(victim, isRestore ? restores : damages, isOrderly);
+    const faults = isRestore ? restores : damages;
+    const { source } = this.changeFiles(victim, planned ? [planned] : faults, isOrderly);
     const mustWin = source !== undefined && victim === primary && !this.isDurable;
     const restored = mustWin ? valuesIn(victim.data.files.read(source), this.writes) : undefined;
     if (mustWin) this.writes.noteRestore();
     const undamaged = nodes.filter((node) => node !== victim).map((node) => this.heldBy(node));
 
-    if (prng.chance(0.3)) this.startBriefly(victim);
+    if (planned || prng.chance(0.3)) this.startBriefly(victim);
     this.inAnyOrder(stopped, (node) => {
       if (!node.up) node.start();
     });
@@ -145,8 +153,6 @@ class RecoveryShard extends Simulation implements RecoveryWorld {
   private startBriefly(node: RecoveryNode): void {
     node.start();
     this.run(this.prng.below(1000));
-    // A node does not save that its nodes.conf was old, so a stop before its hand-over can lose data.
-    if (node.core.queries.hadOldFile) return;
     if (this.prng.chance(0.5)) node.shutDown();
     else node.crash();
     this.run(1);
