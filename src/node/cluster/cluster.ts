@@ -489,7 +489,10 @@ export class ClusterRuntime implements BusEvents {
   }
 
   onShutdown(): void {
-    this.startFiles.onStopped(!this.node.appendOnly.isCurrent);
+    this.startFiles.onStopped(
+      !this.node.appendOnly.isCurrent,
+      this.node.journal.stream.streamOffset,
+    );
     this.dispatch({ kind: "shutdown" });
     this.bus.close();
     this.modules.store.close();
