@@ -150,16 +150,16 @@ const cases: readonly Case[] = [
       restoredFrom !== undefined && restoredFrom === (aof ?? rdb)?.digest,
   },
   {
-    name: "log fails its checks",
-    kind: "changed",
-    applies: ({ log }) => log?.change !== undefined,
-    reason: ({ log }) => `${log?.change}. Unless this is a restore, a node with whole files wins`,
-  },
-  {
     name: "earlier part lost",
     kind: "changed",
     applies: ({ loss }) => loss === "earlier part",
     reason: () => shortenedText("earlier part"),
+  },
+  {
+    name: "log fails its checks",
+    kind: "changed",
+    applies: ({ log }) => log?.change !== undefined,
+    reason: ({ log }) => `${log?.change}. Unless this is a restore, a node with whole files wins`,
   },
   {
     name: "commands failed",
