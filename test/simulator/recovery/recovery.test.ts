@@ -83,3 +83,16 @@ test("a primary with an old disk still yields if it stops again before its hand-
   expect(simulation.transcript()).toContain("nodes.conf is old");
   expect(simulation.nodes.filter(({ core }) => core.queries.config().wasSetBack)).toEqual([]);
 });
+
+test("a cut base of commands is noticed although no mark has its length", () => {
+  const { error, cases } = runPrimaryFaults(39, ["the base file loses its end"]);
+  expect(error).toBeUndefined();
+  expect(cases).toContain("log fails its checks");
+});
+
+test("a primary whose log falls back to a state from before a restore yields", () => {
+  const faults = ["an old log is restored", "the log falls back to an old state"];
+  const { error, cases } = runPrimaryFaults(4, faults);
+  expect(error).toBeUndefined();
+  expect(cases).toContain("log ends too early");
+});
