@@ -36,6 +36,8 @@ export interface ClusterConfig {
   sharedHistory?: string;
   /** In a site: how far the data went when that ID was recorded. */
   sharedOffset?: number;
+  /** This file was found to be old (`old-file.ts`), and the node has not served since. */
+  wasSetBack?: true;
   /** The epoch in which this node last took over. 0 or undefined: never. */
   wonEpoch?: number;
   /** Who votes in a cluster of one shard (`listing.ts`). */
@@ -51,7 +53,7 @@ export interface ClusterConfig {
   fileVariables?: Readonly<Record<string, string>>;
 }
 
-export const fileVariablePattern = /^(?:stopped[A-Z]\w+|restoredFrom)$/;
+export const fileVariablePattern = /^(?:stopped|restored)[A-Z]\w+$/;
 
 /** Returns the contents of the whole file. */
 export function serializeClusterConfig(config: ClusterConfig): Uint8Array {
@@ -67,6 +69,7 @@ export function serializeClusterConfig(config: ClusterConfig): Uint8Array {
   if (config.sharedHistory) text += ` sharedHistory ${config.sharedHistory}`;
   if (config.sharedOffset) text += ` sharedOffset ${config.sharedOffset}`;
   if (config.isDisputed) text += " dataDisputed 1";
+  if (config.wasSetBack) text += " wasSetBack 1";
   if (config.repairedMs) text += ` repairedAt ${config.repairedMs}`;
   if (config.wonEpoch) text += ` wonEpoch ${config.wonEpoch}`;
   if (config.voterList) text += ` voters ${voterListText(config.voterList)}`;

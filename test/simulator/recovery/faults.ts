@@ -31,6 +31,8 @@ export interface Target {
   readonly wasShutDown: boolean;
   /** Its files have a write that another node lacks. */
   readonly isAhead: boolean;
+  /** A restore has won since the backup was taken. */
+  readonly predatesRestore: boolean;
 }
 
 export interface FileFault {
@@ -64,15 +66,6 @@ function checkedWrites(target: Target): { file: FileCopy; at: number; id: string
   );
 }
 
-/** A base file of commands has no checksum. After a crash, only a complete last mark that has its length shows a cut. */
-function isBaseLengthKnown({ node, wasShutDown }: Target): boolean {
-  const [, base, ...rest] = node.data.files.read("aof");
-  const text = rest.at(-1)?.text ?? "";
-  const lastMark = text.slice(text.lastIndexOf("#CHECK"));
-  const sequence = /#FRONT:(\d+):\d+\r\n#REPL:.*\r\n/.exec(lastMark)?.[1];
-  return wasShutDown || base?.path.endsWith(`.${sequence}.base.aof`) === true;
-}
-
 function cut({ node, prng }: Target, file: FileCopy | undefined): void {
   if (file === undefined) return;
   const { path, text } = file;
@@ -103,7 +96,6 @@ export const damages: readonly FileFault[] = [
   },
   {
     name: "the base file loses its end",
-    isPossible: isBaseLengthKnown,
     apply: cutBase,
   },
   {
@@ -143,8 +135,9 @@ export const damages: readonly FileFault[] = [
   },
   {
     name: "the whole disk falls back to an old state",
-    // The durable mode requires an operator to empty such a disk.
-    isPossible: ({ node }) => node.core.durable === null,
+    // The durable mode requires an operator to empty such a disk. A primary would have no record of a later restore.
+    isPossible: ({ node, predatesRestore }) =>
+      node.core.durable === null && !(predatesRestore && node.core.queries.isPrimary),
     apply: ({ node, backup }) => {
       copyIn(node, backup.log);
       node.revertNodesFile(backup.nodesFile);
