@@ -41,6 +41,10 @@ test.each([
   expect(runSeed(seed, undefined, { appendOnly: false, clocksJump: false }).error).toBeUndefined();
 });
 
+test("a replica does not take over with votes from before its primary has raised its epoch", () => {
+  expect(runSeed(15_072).error).toBeUndefined();
+});
+
 /** CLUSTER FAILOVER to a replica that needs half a second for what it receives. */
 function failOverToBusyReplica(simulation: Simulation): void {
   formCluster(simulation, ["A", "B", "C"]);

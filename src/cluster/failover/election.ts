@@ -209,6 +209,15 @@ function voteRequest(context: ClusterContext): BusMessage[] {
 
 function winElection(context: ClusterContext): void {
   const { election, myself } = context;
+  // Our primary has raised its epoch since we asked. Nodes that know this would reject our claim while we take writes.
+  if (election.epoch < (myself.primary?.configEpoch ?? 0)) {
+    context.log(
+      "warning",
+      `The votes of epoch ${election.epoch} are older than the master's epoch.`,
+    );
+    requestVotes(context);
+    return;
+  }
   context.log("warning", "Failover election won: I'm the new master.");
   if (myself.configEpoch < election.epoch) {
     myself.configEpoch = election.epoch;
