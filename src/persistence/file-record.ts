@@ -21,8 +21,6 @@ export interface Stop {
   readonly timeMs: number;
   /** Only in a site, since release 0.3.0. */
   readonly folder?: FolderStamps | undefined;
-  /** The offset of the replication stream. Only in a usual site, since release 0.4.0. */
-  readonly offset?: number | undefined;
 }
 
 export interface FileRecord {
@@ -30,8 +28,6 @@ export interface FileRecord {
   readonly stop?: Stop | undefined;
   /** The digest of restored files, for as long as the node would start from them. */
   readonly restoredFrom?: string | undefined;
-  /** The offset at which the history of these restored files begins. Undefined means 0. */
-  readonly restoredOffset?: number | undefined;
   /**
    * The files may lack writes of a replica. Either they did so at the last start and the node has not served since, or the
    * append-only file was no longer written when the node stopped.
@@ -42,7 +38,6 @@ export interface FileRecord {
 export function recordVariables({
   stop,
   restoredFrom,
-  restoredOffset,
   isInDoubt,
 }: FileRecord): Record<string, string> {
   const variables: Record<string, string> = {};
@@ -51,10 +46,8 @@ export function recordVariables({
     const files = stop.folder.files.map(({ bytes, modifiedMs }) => `${bytes}:${modifiedMs}`);
     variables.stoppedFiles = [stop.folder.modifiedMs, stop.folder.changedMs, ...files].join();
   }
-  if (stop?.offset) variables.stoppedOffset = String(stop.offset);
   if (isInDoubt) variables.stoppedInDoubt = "1";
   if (restoredFrom !== undefined) variables.restoredFrom = restoredFrom;
-  if (restoredOffset) variables.restoredOffset = String(restoredOffset);
   return variables;
 }
 
@@ -63,23 +56,12 @@ export function parseRecord(variables: Readonly<Record<string, string>> = {}): F
   const { stoppedWith = "", stoppedFiles = "", restoredFrom = "" } = variables;
   const [, rdb = "", aof = "", time] =
     /^([0-9a-f]*),([0-9a-f]*),(\d{1,15})$/.exec(stoppedWith) ?? [];
-  const stop = {
-    rdb,
-    aof,
-    timeMs: Number(time),
-    folder: parseFolder(stoppedFiles),
-    offset: parseOffset(variables.stoppedOffset),
-  };
+  const stop = { rdb, aof, timeMs: Number(time), folder: parseFolder(stoppedFiles) };
   return {
     stop: time === undefined ? undefined : stop,
     restoredFrom: /^[0-9a-f]+$/.test(restoredFrom) ? restoredFrom : undefined,
-    restoredOffset: parseOffset(variables.restoredOffset),
     isInDoubt: variables.stoppedInDoubt !== undefined,
   };
-}
-
-function parseOffset(text = ""): number | undefined {
-  return /^\d{1,15}$/.test(text) ? Number(text) : undefined;
 }
 
 function parseFolder(text: string): FolderStamps | undefined {

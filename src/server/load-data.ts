@@ -2,6 +2,7 @@ import { systemErrorText } from "../io/system-error.ts";
 import type { Node } from "../node/node.ts";
 import type { SavedHistory } from "../node/persistence/header.ts";
 import type { StartFault } from "../persistence/fault.ts";
+import { isRestore } from "../persistence/recovery.ts";
 import { reportFault } from "./damage.ts";
 import type { DataServices } from "./data-services.ts";
 
@@ -45,8 +46,8 @@ function loadAndBegin(node: Node, data: DataServices, onReady: () => void): void
     // An RDB file that is loaded in the place of a lost log is old, whatever it says of its history.
     const isChanged = hasFile && worth?.kind === "changed";
     if (isChanged) marks.loadedPoint = worth.point;
-    const restoredOffset = cluster?.startFiles.restoredOffset;
-    node.replication.begin(isChanged ? null : history, hasFile, marks.loadedPoint, restoredOffset);
+    const beginsHistory = worth !== undefined && isRestore(worth.kind);
+    node.replication.begin(isChanged ? null : history, hasFile, marks.loadedPoint, beginsHistory);
     cluster?.onDataLoaded();
     onReady();
   };

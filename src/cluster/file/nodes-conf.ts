@@ -53,7 +53,7 @@ export interface ClusterConfig {
   fileVariables?: Readonly<Record<string, string>>;
 }
 
-export const fileVariablePattern = /^(?:stopped|restored)[A-Z]\w+$/;
+export const fileVariablePattern = /^(?:stopped[A-Z]\w+|restoredFrom)$/;
 
 /** Returns the contents of the whole file. */
 export function serializeClusterConfig(config: ClusterConfig): Uint8Array {

@@ -489,10 +489,7 @@ export class ClusterRuntime implements BusEvents {
   }
 
   onShutdown(): void {
-    this.startFiles.onStopped(
-      !this.node.appendOnly.isCurrent,
-      this.node.journal.stream.streamOffset,
-    );
+    this.startFiles.onStopped(!this.node.appendOnly.isCurrent);
     this.dispatch({ kind: "shutdown" });
     this.bus.close();
     this.modules.store.close();

@@ -55,18 +55,6 @@ export class StartFiles {
     return isRestore(this.worth.kind) && this.worth.kind !== "stillRestored";
   }
 
-  /**
-   * The offset at which the history of restored files begins; undefined for other files. It lies beyond the replaced
-   * history, so that a log which later falls back to that history does not seem to be ahead.
-   */
-  get restoredOffset(): number | undefined {
-    const { stop, restoredOffset = 0 } = this.facts.record;
-    const { kind, point } = this.worth;
-    if (kind === "stillRestored") return restoredOffset;
-    if (!this.isRestored) return undefined;
-    return stop?.offset === undefined ? 0 : Math.max(stop.offset, point?.offset ?? 0) + 1;
-  }
-
   /** Called before the load. */
   inspect(): Worth {
     const { node, record, servedFrom } = this;
@@ -125,7 +113,6 @@ export class StartFiles {
     const loaded = node.configuration.get("appendonly") ? "aof" : "rdb";
     this.record = {
       restoredFrom: isRestore(kind) ? files.describe(loaded)?.digest : undefined,
-      restoredOffset: this.restoredOffset,
       isInDoubt: isLoss(kind) && isReturning,
     };
     // Outside of a site that can wait: no replica gets ahead of the files before the save of `historyShared`.
@@ -182,14 +169,12 @@ export class StartFiles {
    * Called when the files are written for the last time. A stop during the load has not touched them. `isLogStale` is true
    * if the append-only file has not followed the data, for example because it is switched off.
    */
-  onStopped(isLogStale: boolean, streamOffset: number): void {
+  onStopped(isLogStale: boolean): void {
     if (!this.isLoaded) return;
     const { files, isInSite, queries } = this.modules;
     const { kind } = this.worth;
     const [rdb, aof] = [files.describe("rdb"), files.describe("aof")];
     const folder = isInSite ? files.describeFolder() : undefined;
-    const isDurable = this.node.configuration.get("cluster-durable");
-    const offset = isInSite && !isDurable ? streamOffset : undefined;
     // The clock of a file server may be ahead of ours.
     const nowMs = Math.floor(this.node.clock.nowMs());
     const timeMs = Math.max(nowMs, rdb?.modifiedMs ?? 0, aof?.modifiedMs ?? 0);
@@ -198,8 +183,7 @@ export class StartFiles {
     const keepsDoubt = queries.isReturning && (kind === "recent" || isLoss(kind) || mayBeCutBack);
     this.record = {
       restoredFrom: this.record.restoredFrom,
-      restoredOffset: this.record.restoredOffset,
-      stop: { rdb: rdb?.digest ?? "", aof: aof?.digest ?? "", timeMs, folder, offset },
+      stop: { rdb: rdb?.digest ?? "", aof: aof?.digest ?? "", timeMs, folder },
       isInDoubt: isInSite && (keepsDoubt || (isLogStale && aof !== undefined)),
     };
   }

@@ -132,20 +132,19 @@ export class NodeReplication implements ReplicationStream {
   /**
    * Called when the data set has been loaded at the start. `restored` is the replication history from the RDB file;
    * `hasFile` is false if there was neither that file nor an append-only file; `reached` is how far the latter goes.
-   * `restoredOffset` is given if the files were restored. A new history begins there: no replica is ahead of the files, and
-   * none continues from them.
+   * `beginsHistory` is true if the files were restored: no replica is ahead of them, and none continues from them.
    */
   begin(
     restored: SavedHistory | null,
     hasFile = true,
     reached?: FilePoint,
-    restoredOffset?: number,
+    beginsHistory = false,
   ): void {
     this.dataLoaded = true;
     this.startedEmpty = !hasFile;
     this.node.journal.take();
-    if (restoredOffset !== undefined && !this.isReplica) {
-      this.core.endLoading(null, { replid: "", offset: restoredOffset });
+    if (beginsHistory && !this.isReplica) {
+      this.core.endLoading(null, { replid: "", offset: 0 });
     } else this.core.endLoading(this.dataMatchesHistory ? restored : null, reached);
     if (this.modules.appendOnly.marks.hasLoadedClientWrites) this.core.noteClientWrite();
     const copyNeed = this.restart.end();

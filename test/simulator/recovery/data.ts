@@ -9,7 +9,7 @@ import { mayBeAhead } from "../../../src/node/commands/replication.ts";
 import type { Node } from "../../../src/node/node.ts";
 import type { AppendOnly } from "../../../src/node/persistence/append-only.ts";
 import { NodeReplication } from "../../../src/node/replication/replication.ts";
-import type { FilePoint } from "../../../src/persistence/recovery.ts";
+import { type FilePoint, isRestore } from "../../../src/persistence/recovery.ts";
 import type { ReplicationCore } from "../../../src/replication/core.ts";
 import type { ReplicationEvent } from "../../../src/replication/events.ts";
 import type { DataServices } from "../../../src/server/data-services.ts";
@@ -78,8 +78,7 @@ export class RecoveryData extends Dataset {
     if (marks.loadedPoint === undefined) durable?.copy.onLoaded(undefined);
     if (kind === "changed" && !this.startedEmpty) marks.loadedPoint = point;
     const reached = marks.loadedPoint;
-    const offset = core.isReplica ? undefined : startFiles.restoredOffset;
-    core.endLoading(null, offset !== undefined ? { replid: "", offset } : reached);
+    core.endLoading(null, isRestore(kind) && !core.isReplica ? { replid: "", offset: 0 } : reached);
     return reached && { ...reached, offset: reached.offset || Number(this.values.size > 0) };
   }
 

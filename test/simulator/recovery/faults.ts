@@ -31,8 +31,6 @@ export interface Target {
   readonly wasShutDown: boolean;
   /** Its files have a write that another node lacks. */
   readonly isAhead: boolean;
-  /** A restore has won since the backup was taken. */
-  readonly predatesRestore: boolean;
 }
 
 export interface FileFault {
@@ -135,9 +133,8 @@ export const damages: readonly FileFault[] = [
   },
   {
     name: "the whole disk falls back to an old state",
-    // The durable mode requires an operator to empty such a disk. A primary would have no record of a later restore.
-    isPossible: ({ node, predatesRestore }) =>
-      node.core.durable === null && !(predatesRestore && node.core.queries.isPrimary),
+    // The durable mode requires an operator to empty such a disk.
+    isPossible: ({ node }) => node.core.durable === null,
     apply: ({ node, backup }) => {
       copyIn(node, backup.log);
       node.revertNodesFile(backup.nodesFile);

@@ -117,7 +117,7 @@ export class RecoveryNode extends SimNode {
     const { appendOnly } = this.data;
     if (this.data.up) {
       appendOnly.syncAtShutdown(true);
-      this.startFiles.onStopped(!appendOnly.isCurrent, this.data.facts.offset);
+      this.startFiles.onStopped(!appendOnly.isCurrent);
     }
     this.handle({ kind: "shutdown" });
     this.endProcess(true);

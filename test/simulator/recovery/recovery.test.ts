@@ -89,10 +89,3 @@ test("a cut base of commands is noticed although no mark has its length", () => 
   expect(error).toBeUndefined();
   expect(cases).toContain("log fails its checks");
 });
-
-test("a primary whose log falls back to a state from before a restore yields", () => {
-  const faults = ["an old log is restored", "the log falls back to an old state"];
-  const { error, cases } = runPrimaryFaults(4, faults);
-  expect(error).toBeUndefined();
-  expect(cases).toContain("log ends too early");
-});

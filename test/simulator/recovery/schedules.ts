@@ -3,6 +3,7 @@
  * files of one are damaged or restored (`faults.ts`), and the shard must recover (`rules.ts`).
  */
 import type { ClusterOptions } from "../../../src/cluster/options.ts";
+import type { DataKind } from "../../../src/node/persistence/data-files.ts";
 import { awaitWhole, formDurable, join } from "../durable/schedules.ts";
 import { awaitServer, awaitVoters, formShard } from "../one-shard.ts";
 import { attempt, type SeedResult } from "../random.ts";
@@ -41,8 +42,6 @@ class RecoveryShard extends Simulation implements RecoveryWorld {
   declare readonly nodes: RecoveryNode[];
   readonly cases: string[] = [];
   private readonly backups: Backup[] = [];
-  /** The number of backups that were taken before the last restore that has won. */
-  private backupsBeforeRestore = 0;
 
   constructor(
     seed: number,
@@ -104,7 +103,23 @@ class RecoveryShard extends Simulation implements RecoveryWorld {
     check(this.awaitRecovery());
     victim.data.mayBeDamaged = false;
     victim.data.failingWrite = undefined;
-    if (mustWin) this.backupsBeforeRestore = this.backups.length;
+    if (mustWin) this.dropOldHistory(victim, source);
+  }
+
+  /**
+   * A restore counts offsets from 0 again, and nodes cannot tell that a higher offset from before it is older. So no later
+   * fault may take a log back to that time.
+   */
+  private dropOldHistory({ data }: RecoveryNode, source: DataKind): void {
+    this.backups.length = 0;
+    if (source === "rdb") return;
+    const { rewriter } = data.appendOnly;
+    rewriter.scheduled = true;
+    this.until(
+      "the log is rewritten",
+      recoveryMaxMs,
+      () => !rewriter.scheduled && !rewriter.isRunning,
+    );
   }
 
   private heldBy({ up, data }: RecoveryNode): Values {
@@ -126,8 +141,7 @@ class RecoveryShard extends Simulation implements RecoveryWorld {
     const backup = prng.pick(this.backups.filter(({ nodeId }) => nodeId === node.id));
     const held = this.heldBy(node);
     const isAhead = this.nodes.some((other) => !includesAll(this.heldBy(other), held));
-    const predatesRestore = this.backups.indexOf(backup) < this.backupsBeforeRestore;
-    const target = { node, backup, prng, wasShutDown, isAhead, predatesRestore };
+    const target = { node, backup, prng, wasShutDown, isAhead };
     const fault = prng.pick(faults.filter(({ isPossible }) => isPossible?.(target) ?? true));
     this.note(`--- ${node.name}: ${fault.name}`);
     fault.apply(target);

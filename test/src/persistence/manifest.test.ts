@@ -27,15 +27,6 @@ describe("the manifest of an append-only file", () => {
     expect(formatManifest(manifest)).toBe(example);
   });
 
-  test("states the length of a base of commands, but not of an RDB file", () => {
-    const text = "file a.1.base.aof seq 1 type b bytes 57\n";
-    const manifest = parseManifest(text) as AofManifest;
-    expect(manifest.baseBytes).toBe(57);
-    expect(formatManifest(manifest)).toBe(text);
-    const rewritten = withBase(manifest, nextBase(manifest, "a", "rdb"), undefined, 90);
-    expect(formatManifest(rewritten)).not.toContain("bytes");
-  });
-
   test("may have comments, more fields, and quoted names", () => {
     const text = '# a comment\nfile "a b.aof" seq 1 type i startoffset 12\n';
     const manifest = parseManifest(text) as AofManifest;

@@ -38,8 +38,8 @@ class Machine {
     this.variables = recordVariables(this.files.record);
   }
 
-  stop(offset = 0) {
-    this.files.onStopped(false, offset);
+  stop() {
+    this.files.onStopped();
     this.save();
   }
 
@@ -103,20 +103,4 @@ test.each([
   expect(machine.kept).toBe(0);
   machine.files.onSynchronizing(isCopy);
   expect(machine.kept).toBe(kept);
-});
-
-test("a restore begins beyond the offset of the stop, and at the same offset after a crash", () => {
-  const machine = new Machine();
-  machine.start();
-  machine.files.onLoaded();
-  expect(machine.files.restoredOffset).toBeUndefined();
-  machine.stop(700);
-  machine.aof.digest = "cc";
-  machine.folder.modifiedMs = 3000;
-  for (const kind of ["restoredLog", "stillRestored"]) {
-    expect(machine.start()).toBe(kind);
-    machine.files.onLoaded();
-    machine.save();
-    expect(machine.files.restoredOffset).toBe(701);
-  }
 });
