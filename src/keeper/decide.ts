@@ -231,7 +231,10 @@ function awaitMajority({ survey }: Plan): Wait | undefined {
 function awaitEqualCopies({ survey }: Plan): Wait | undefined {
   const owner = survey.owners.find(({ comparison }) => comparison?.differs);
   return (
-    owner && wait(`no data is moved while the copies of ${owner.shown} differ; run atoll verify`)
+    owner &&
+    wait(
+      `no data is moved while the copies of ${owner.shown} differ; run atoll verify, or set cluster-compare-data no if they differ on purpose`,
+    )
   );
 }
 

@@ -53,7 +53,7 @@ export class Comparison {
       record: () => saved.comparison,
     };
     this.core = new ComparisonCore(facts, new Prng(Number.parseInt(node.system.randomHex(8), 16)));
-    replication.upstream.replacing.add(() => this.onReplacing());
+    replication.upstream.replacing.add(() => this.handle({ kind: "replaced" }));
   }
 
   get isOn(): boolean {
@@ -97,13 +97,6 @@ export class Comparison {
     this.node.replication.upstream.abortStream("its data differs from that of the master");
   }
 
-  /** The files may have the only copy of their version, whatever has caused the transfer. */
-  private onReplacing(): void {
-    if (this.core.differingIds.length > 0 || this.modules.saved.comparison.isDisputed)
-      this.node.persistence.keepFiles("The nodes of this shard have different data");
-    this.handle({ kind: "replaced" });
-  }
-
   private perform(effect: ComparisonEffect): void {
     const { replication } = this.node;
     switch (effect.kind) {
@@ -122,6 +115,9 @@ export class Comparison {
       case "save":
         this.modules.saved.comparison = effect.record;
         this.modules.saved.saveLater(this.modules.queries.config());
+        return;
+      case "keepFiles":
+        this.node.persistence.keepFiles("The nodes of this shard have different data");
         return;
       case "copy":
         this.takeCopy();

@@ -45,7 +45,7 @@ export type ComparisonEvent =
   | Order
   | Result
   | { readonly kind: "tick" | "request" }
-  /** A copy of all data has replaced the data of this replica. */
+  /** A copy of all data is about to replace the data of this replica. */
   | { readonly kind: "replaced" }
   /** The effect "digest" has ended. */
   | { readonly kind: "digested"; readonly roundId: string; readonly digest: Digest | "busy" }
@@ -59,6 +59,7 @@ export type ComparisonEffect =
   /** The result is worth a line in the log. */
   | { readonly kind: "report"; readonly result: Result }
   | { readonly kind: "save"; readonly record: ComparisonRecord }
+  | { readonly kind: "keepFiles" }
   | { readonly kind: "copy" };
 
 interface Round {
@@ -248,7 +249,9 @@ export class ComparisonCore {
   private onResult(result: Result): ComparisonEffect[] {
     const before = this.differingIds;
     const comparedIds = result.versions.flat();
-    const absentIds = before.filter((id) => !comparedIds.includes(id));
+    // In a dispute, any node that is away may have the other version, such as a former primary.
+    const suspects = this.facts.record().isDisputed ? this.facts.memberIds() : before;
+    const absentIds = suspects.filter((id) => !comparedIds.includes(id));
     this.differing = [...absentIds, ...result.versions.slice(1).flat()].sort();
     this.last = result;
     this.keys = [];
@@ -275,14 +278,19 @@ export class ComparisonCore {
     return this.wasOutvoted && repairedId === facts.nodeId() ? [{ kind: "copy" }] : [];
   }
 
-  /** The last result no longer describes this node, so it must not be shown as this node's own. */
+  /**
+   * The old files may have the only copy of their version, whatever has caused the transfer. Afterwards, neither the last
+   * result nor a dispute describes this node, so a second transfer leaves the kept files alone.
+   */
   private onReplaced(): ComparisonEffect[] {
     const { facts } = this;
+    const hasOwnVersion = facts.record().isDisputed || (this.last?.versions.length ?? 0) > 1;
     const isRepair = this.wasOutvoted && this.last?.repairedId === facts.nodeId();
     this.wasOutvoted = false;
     this.answeredRoundId = undefined;
     this.last = undefined;
-    return isRepair ? [{ kind: "save", record: { repairedMs: facts.wallMs() } }] : [];
+    const repairedMs = isRepair ? facts.wallMs() : facts.record().repairedMs;
+    return hasOwnVersion ? [{ kind: "keepFiles" }, { kind: "save", record: { repairedMs } }] : [];
   }
 }
 

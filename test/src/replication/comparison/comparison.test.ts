@@ -63,6 +63,9 @@ function shardOf(letters: string) {
     save(node, { record }) {
       node.record = record;
     },
+    keepFiles(node) {
+      node.keptData = node.data;
+    },
     copy(node) {
       shard.copies.push(node.id);
       handle(node, { kind: "replaced" });
@@ -138,6 +141,25 @@ test.each([
   shard.nodes[2].data = "c";
   shard.run(2 * DAY);
   expect(shard.copies).toEqual(["n2"]);
+});
+
+test("a second full copy leaves the kept files of a disputed version alone", () => {
+  const shard = shardOf("ab");
+  const [, replica] = shard.nodes;
+  shard.run(2 * MINUTE);
+  shard.handle(replica, { kind: "replaced" });
+  replica.data = "a";
+  shard.handle(replica, { kind: "replaced" });
+  expect(replica.keptData).toBe("b");
+});
+
+test("a dispute lasts while the former primary is away", () => {
+  const shard = shardOf("abb");
+  shard.run(2 * MINUTE);
+  shard.nodes[0].isLinked = false;
+  shard.primary = 1;
+  shard.run(5 * MINUTE);
+  expect(shard.nodes[1].core.differingIds).toEqual(["n0"]);
 });
 
 test("a replica that was away decides between the other two", () => {
