@@ -116,8 +116,11 @@ export class TestCluster {
    */
   async form(primaries: number, replicaOf?: (index: number) => number | null): Promise<void> {
     const { members } = this;
+    // Redis 8 and Valkey can take a new replica's messages for stale if it had a higher epoch than its primary.
+    const hasLater = members.some(({ kind }) => kind === "redis8" || kind === "valkey9");
+    const shift = hasLater ? members.length - primaries : 0;
     for (const [index, member] of members.entries()) {
-      await member.must("CLUSTER", "SET-CONFIG-EPOCH", index + 1);
+      await member.must("CLUSTER", "SET-CONFIG-EPOCH", ((index + shift) % members.length) + 1);
       if (index >= primaries) continue;
       const [start, end] = slotShare(index, primaries);
       await member.must("CLUSTER", "ADDSLOTSRANGE", start, end);
