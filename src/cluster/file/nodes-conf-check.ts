@@ -1,5 +1,6 @@
 /** Decides whether a nodes.conf that parses is also what its node has saved. A node with half of it would forget its votes. */
 import { wholenessOf, withChecksum } from "../../base/checksums.ts";
+import { cleanText } from "../../base/saved-text.ts";
 import type { ClusterConfig } from "./nodes-conf.ts";
 
 /** Redis takes any number of such lines, and passes over variables that it does not know. */
@@ -26,7 +27,11 @@ export function checkClusterConfig(
   const isDurable = wantsDurable || hardState !== undefined;
   // Outside of a site, only the durable mode writes a checksum.
   const mayBeEdited = isInSite && !isDurable;
-  switch (wholenessOf(text, prefix)) {
+  const wholeness = wholenessOf(text, prefix);
+  // No editor writes zeros. The parser ends a line at the first one, so a node could lose its slots without an error.
+  if (isInSite && wholeness !== "whole" && /\0\s*[^\s\0]/.test(cleanText(text)))
+    return damaged("a part of it is overwritten with zeros");
+  switch (wholeness) {
     case "whole":
       return { kind: "good" };
     case "cut":

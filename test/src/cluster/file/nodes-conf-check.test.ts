@@ -15,6 +15,12 @@ test.each([
   ["a file of Redis", usual, false, "good"],
   ["a file without variables", line, false, "good"],
   ["an edited file of a site", withClusterChecksum(usual).replace("10.0", "10.1"), false, "edited"],
+  [
+    "a file of a site with zeros for its slots",
+    withClusterChecksum(usual).replace("0-16383", "\0".repeat(7)),
+    false,
+    "damaged",
+  ],
   ["a cut file of a site", withClusterChecksum(usual).replace(/vars cu.*/s, ""), false, "damaged"],
   [
     "one without its checksum",
