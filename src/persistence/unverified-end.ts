@@ -2,6 +2,7 @@
  * The unverified end of the append-only files is the commands after their last checksum. A disk that loses power during a
  * sync may have stored only some of their pages. `StreamIndex` finds where that end begins, and the loader looks for holes in it.
  */
+import { crc32 } from "../base/crc32.ts";
 import { lastMark, markPattern, matchBefore, type ReadableFile } from "./aof-marks.ts";
 import { AofScanner } from "./aof-scan.ts";
 import { isTorn, scanUntil } from "./aof-tail.ts";
@@ -14,6 +15,8 @@ export class UnverifiedEnd {
   recordedFrom: number | undefined;
   /** The offset of the first command since the last checksum. */
   private openFrom: number | undefined;
+  /** The last commands that follow each other without a mark, with their place in the stream and their CRC-32. */
+  lastRun: { readonly offset: number; length: number; crc: number } | undefined;
   private held: string | undefined;
 
   /** The stream offset at which the end begins; undefined if all commands are verified. */
@@ -23,12 +26,21 @@ export class UnverifiedEnd {
 
   /** `offset` is that of the stream before the item; undefined where the files are no record of the stream. */
   add(item: Item, offset: number | undefined): void {
+    if (item.kind === "commands") this.addToRun(item.bytes, offset);
     this.openFrom = item.kind === "commands" ? (this.openFrom ?? offset) : undefined;
     if (item.kind === "unverified") this.recordedFrom = item.offset;
     if (item.kind !== "sum") return;
     // An earlier release may have continued the file. A durable copy must never cut off what its position includes.
     if (item.held !== (this.held ?? item.held)) this.recordedFrom = undefined;
     this.held = item.held;
+  }
+
+  private addToRun(bytes: Uint8Array, offset: number | undefined): void {
+    if (this.openFrom === undefined)
+      this.lastRun = offset === undefined ? undefined : { offset, length: 0, crc: 0 };
+    if (this.lastRun === undefined) return;
+    this.lastRun.length += bytes.length;
+    this.lastRun.crc = crc32(bytes, this.lastRun.crc);
   }
 }
 

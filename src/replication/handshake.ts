@@ -5,6 +5,7 @@ import { type Descent, descentText, parseDescent } from "../base/lineage.ts";
 import { withoutEcho } from "../resp/echo.ts";
 import { COMPARISON_CAPABILITY } from "./comparison/messages.ts";
 import { integerOf, type ReplicationContext } from "./context.ts";
+import { rangeSumText, VERIFIED_WORD } from "./end-check.ts";
 import type { ReplicationHistory } from "./events.ts";
 import { HANDSHAKE_LINE_BYTES_MAX, OFFSET_START_MAX, REPLID_LENGTH } from "./limits.ts";
 import { LineReader } from "./line-reader.ts";
@@ -19,6 +20,7 @@ type ExpectedReply =
   | "ip-address"
   | "version"
   | "lineage"
+  | "unverified"
   | "capa"
   | "psync";
 
@@ -35,7 +37,12 @@ export type HandshakeOutcome =
       readonly descent?: Descent | undefined;
     }
   /** The stream follows, under this ID. An empty ID means that it has not changed. `descent.offset` is the primary's own. */
-  | { readonly kind: "continue"; readonly replid: string; readonly descent?: Descent | undefined }
+  | {
+      readonly kind: "continue";
+      readonly replid: string;
+      readonly descent?: Descent | undefined;
+      readonly isEndVerified?: true;
+    }
   /** The primary lacks our writes after this offset (`catch-up.ts`). */
   | { readonly kind: "rewind"; readonly offset: number };
 
@@ -136,6 +143,7 @@ export class Handshake {
       case "ip-address":
       case "version":
       case "lineage":
+      case "unverified":
       case "capa":
         if (reply.startsWith("-")) {
           const what = `(Non critical) Master does not understand REPLCONF ${step}`;
@@ -176,6 +184,8 @@ export class Handshake {
     if (this.sendsVersion) this.request("version", ["REPLCONF", "version", valkeyVersion]);
     if (this.claim !== undefined)
       this.request("lineage", ["REPLCONF", "lineage", descentText(this.claim)]);
+    if (streamLog.unverifiedSum !== undefined)
+      this.request("unverified", ["REPLCONF", "unverified", rangeSumText(streamLog.unverifiedSum)]);
     const modules = builtInModules.map(({ group }) => group);
     const names = [
       "eof",
@@ -228,7 +238,12 @@ export class Handshake {
     if (reply.startsWith("+FULLRESYNC")) return this.onFullResync(reply);
     const [word, first = "", second] = reply.split(" ");
     if (reply.startsWith("+CONTINUE") && (this.resumable || this.claim !== undefined))
-      return { kind: "continue", replid: first, descent: parseDescent(second) };
+      return {
+        kind: "continue",
+        replid: first,
+        descent: parseDescent(second),
+        ...(reply.endsWith(` ${VERIFIED_WORD}`) && { isEndVerified: true }),
+      };
     const offset = word === "-REWIND" ? integerOf(first) : null;
     if (offset !== null && this.claim !== undefined && offset >= this.claim.offset)
       return { kind: "rewind", offset };

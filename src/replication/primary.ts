@@ -6,6 +6,7 @@ import { descentText } from "../base/lineage.ts";
 import { encodeCommand } from "../resp/command.ts";
 import { planCatchUp } from "./catch-up.ts";
 import { integerOf, type ReplicationContext, secondsSince } from "./context.ts";
+import { streamMatches, VERIFIED_WORD } from "./end-check.ts";
 import type { ReplicationEvent } from "./events.ts";
 import { expiringFieldsText, lacksExpiringFields, lacksHiddenSamples } from "./readers.ts";
 import { applyReplconf } from "./replconf.ts";
@@ -418,7 +419,8 @@ export class PrimarySide implements SnapshotReplicas {
 
   private continueFrom(link: ReplicaLink, position: number): void {
     const { history, streamLog } = this.context;
-    const { capaPsync2, capaLineage } = link.traits;
+    const { capaPsync2, capaLineage, unverifiedSum: sum } = link.traits;
+    const isVerified = sum && this.canServe(sum.offset) && streamMatches(this.context, sum);
     const isInFile = position < (history.backlog?.start ?? 0);
     // Memory takes over between two commands. Its oldest byte may be in the middle of a ping, which the file lacks.
     if (isInFile) link.reader = streamLog.open(position, history.offset);
@@ -428,7 +430,8 @@ export class PrimarySide implements SnapshotReplicas {
     this.attach(link);
     const name = capaPsync2 ? ` ${history.replid}` : "";
     const descent = capaLineage ? ` ${descentText(history)}` : "";
-    this.context.send(link.clientId, `+CONTINUE${name}${descent}\r\n`);
+    const verdict = isVerified ? ` ${VERIFIED_WORD}` : "";
+    this.context.send(link.clientId, `+CONTINUE${name}${descent}${verdict}\r\n`);
     this.context.emit({ kind: "streamReady", clientId: link.clientId });
     const source = isInFile ? "the append only file" : "backlog";
     this.context.log(

@@ -3,6 +3,7 @@ import { moduleOfGroup } from "../base/built-in-modules.ts";
 import { parseDescent } from "../base/lineage.ts";
 import { COMPARISON_CAPABILITY } from "./comparison/messages.ts";
 import { integerOf } from "./context.ts";
+import { parseRangeSum } from "./end-check.ts";
 import { ANNOUNCED_IP_BYTES_MAX } from "./limits.ts";
 import type { ReplicaTraits } from "./replica-link.ts";
 
@@ -83,6 +84,11 @@ function applyOption(traits: ReplicaTraits, option: string, value: string): Repl
       traits.claim = claim;
       return ok;
     }
+    case "unverified":
+      traits.unverifiedSum = parseRangeSum(value);
+      return traits.unverifiedSum
+        ? ok
+        : failed("ERR REPLCONF unverified needs a range and a checksum");
     case "getack":
       return { kind: "getack" };
     case "rdb-only":

@@ -5,7 +5,7 @@ import type { BuiltInModule } from "../base/built-in-modules.ts";
 import type { Descent } from "../base/lineage.ts";
 import { secondsSince } from "./context.ts";
 import type { SnapshotFilter } from "./events.ts";
-import type { StreamLogReader } from "./stream-log.ts";
+import type { RangeSum, StreamLogReader } from "./stream-log.ts";
 
 /**
  * Redis's SLAVE_STATE_*: waiting for a snapshot to start; waiting for its end, while a streamed one is being received;
@@ -28,6 +28,8 @@ export interface ReplicaTraits {
   capaComparison?: boolean;
   /** `REPLCONF lineage`: its data is exactly that of its PSYNC, and it can cut it back to this offset. */
   claim?: Descent;
+  /** `REPLCONF unverified`: see `end-check.ts`. */
+  unverifiedSum?: RangeSum | undefined;
   /** It is an Atoll or a Redis 8. */
   isLaterRedis: boolean;
   /** What Valkey announces since 8.0; empty: nothing. */

@@ -508,6 +508,8 @@ export class ReplicaSide {
       this.failLink();
       return nothing;
     }
+    if (outcome.kind === "continue" && outcome.isEndVerified)
+      this.context.streamLog.acceptUnverified();
     const { unverifiedFrom } = this.context.streamLog;
     if (keepsData && unverifiedFrom !== undefined) {
       const sharedUntil = outcome.kind === "rewind" ? outcome.offset : unverifiedFrom;

@@ -5,15 +5,23 @@
 export interface StreamLog {
   /** False: this node keeps no such record, and talks to its primary as Redis does. */
   readonly isKept: boolean;
-  /** After a crash: the offset from which on the loaded writes had no checksum. A replica must fetch them again. */
+  /** After a crash: the offset from which on the loaded writes had no checksum. A replica must verify or fetch them. */
   readonly unverifiedFrom: number | undefined;
-  /** Called when this node serves as a primary. From then on, those writes are the data of its shard. */
+  /** The checksum of all those writes, if it is known. */
+  readonly unverifiedSum?: RangeSum | undefined;
+  /** Called when this node serves as a primary, or its primary has the same bytes. From then on, those writes are the data of its shard. */
   acceptUnverified(): void;
   /** Undefined unless the files have the present data, as a record. */
   reach(): StreamReach | undefined;
   /** Returns true if they have the stream from this offset on. */
   has(offset: number): boolean;
   open(offset: number, until: number): StreamLogReader;
+}
+
+export interface RangeSum {
+  readonly offset: number;
+  readonly length: number;
+  readonly crc: number;
 }
 
 export interface StreamReach {

@@ -2,7 +2,12 @@ import { attempt } from "../../base/attempt.ts";
 import type { Logger } from "../../base/log.ts";
 import type { QuietLineage } from "../../persistence/stream-index.ts";
 import { StreamReader } from "../../persistence/stream-reader.ts";
-import type { StreamLog, StreamLogReader, StreamReach } from "../../replication/stream-log.ts";
+import type {
+  RangeSum,
+  StreamLog,
+  StreamLogReader,
+  StreamReach,
+} from "../../replication/stream-log.ts";
 import type { Journal } from "../journal/journal.ts";
 import type { AofWriter } from "./aof-writer.ts";
 import type { SnapshotSource } from "./files.ts";
@@ -30,6 +35,11 @@ export class FileStream implements StreamLog {
 
   get unverifiedFrom(): number | undefined {
     return this.modules.marks.unverifiedFrom;
+  }
+
+  get unverifiedSum(): RangeSum | undefined {
+    const { lastLoadedRun: run, unverifiedFrom } = this.modules.marks;
+    return run?.offset === unverifiedFrom ? run : undefined;
   }
 
   acceptUnverified(): void {

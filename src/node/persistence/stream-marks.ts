@@ -7,6 +7,7 @@ import type { AofManifest } from "../../persistence/manifest.ts";
 import { type FilePoint, isRestore, type Worth } from "../../persistence/recovery.ts";
 import { type QuietLineage, StreamIndex } from "../../persistence/stream-index.ts";
 import { type Match, StreamMatcher } from "../../persistence/stream-matcher.ts";
+import type { RangeSum } from "../../replication/stream-log.ts";
 import { encodeCommand } from "../../resp/command.ts";
 import type { BareNode } from "../bare-node.ts";
 import { hasCheckedLog } from "./aof-directory.ts";
@@ -22,6 +23,8 @@ export class StreamMarks {
   hasNewHistory = false;
   /** The stream offset from which on the loaded commands had no checksum (`unverified-end.ts`). */
   unverifiedFrom: number | undefined;
+  /** The last commands of the loaded files. */
+  lastLoadedRun: RangeSum | undefined;
   /** True if the loaded files already state that offset. */
   private isUnverifiedRecorded = false;
   /** Set by a rewind, which has verified the commands before its cut, although it may have cut off their checksum. */
@@ -47,6 +50,7 @@ export class StreamMarks {
     // Restored files must not get a new line yet: after a crash, the next start recognizes them by their digest.
     const isEndAccepted = this.isCutVerified || isRestore(kind);
     this.unverifiedFrom = isEndAccepted ? unverified?.recordedFrom : unverified?.from;
+    this.lastLoadedRun = unverified?.lastRun;
     this.isUnverifiedRecorded = unverified?.recordedFrom !== undefined;
     this.isCutVerified = false;
     this.hasLoadedClientWrites = facts.isApart === true && this.index.isApartByClient;

@@ -165,6 +165,9 @@ function pause(site: Site): void {
   world.heal();
   for (const box of site.members) box.start();
   world.run(3000);
+  // A box that has only just restarted has not heard of the pause yet.
+  if (running(site.members).some(({ keeper }) => keeper?.outlook.state === "forming"))
+    world.run(3000);
   for (const { name, keeper } of running(site.members)) {
     const isPaused = keeper?.outlook.state === "paused" || keeper?.outlook.text.includes("restart");
     demand(isPaused === true, () => `${name} does not show the pause\n${world.describe()}`);

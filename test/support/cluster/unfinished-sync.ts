@@ -25,12 +25,12 @@ async function writePhoto(primary: ClusterMember): Promise<string> {
 }
 
 /** Overwrites one page inside the photo, and ends the file inside the next write, with no mark between the two. */
-function tear(member: ClusterMember, photo: string, filler: number): void {
+function tear(member: ClusterMember, photo: string, filler: number | undefined): void {
   const bytes = readFileSync(logOf(member));
   const start = bytes.lastIndexOf(photo);
   const next = bytes.lastIndexOf("*3\r\n$3\r\nSET\r\n$4\r\nnext");
   const page = Math.ceil(start / PAGE) * PAGE;
-  bytes.fill(filler, page, page + PAGE);
+  if (filler !== undefined) bytes.fill(filler, page, page + PAGE);
   const parts = [bytes.subarray(0, start + photo.length + 2), bytes.subarray(next, next + 1000)];
   writeFileSync(logOf(member), Buffer.concat(parts));
 }
@@ -67,6 +67,16 @@ export function testUnfinishedSyncs(settled: () => Promise<ClusterMember[]>): vo
       expect(replica.log).not.toContain("Full resync");
     },
   );
+
+  test("a replica keeps an unverified end that equals the stream of its primary", async () => {
+    const [primary, replica] = await settled();
+    const photo = await writePhoto(primary);
+    await replica.kill();
+    tear(replica, photo, undefined);
+    await replica.start();
+    await expectEverywhere(photo);
+    expect(replica.log).not.toMatch(/taking them back|Full resync/);
+  });
 
   test("a primary with a hole does not win after all nodes have lost power", async () => {
     const members = await settled();

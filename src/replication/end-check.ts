@@ -1,0 +1,46 @@
+/**
+ * After a crash, a replica sends the checksum of its unverified end: `REPLCONF unverified <offset>:<length>:<CRC-32>`. If the
+ * primary's stream has the same bytes there, it adds a word to `+CONTINUE`, and the replica need not cut its file. A cut
+ * would take sound writes away from it until it has loaded its files again, and a second failure could then lose them.
+ *
+ * Only a client that may run PSYNC gets the answer, because checksums of short ranges would reveal the data.
+ */
+import { crc32 } from "../base/crc32.ts";
+import type { ReplicationContext } from "./context.ts";
+import type { RangeSum } from "./stream-log.ts";
+
+export const VERIFIED_WORD = "verified";
+/** The range is read in one step. A replica with a longer end cuts it off. */
+const RANGE_BYTES_MAX = 16 * 1024 * 1024;
+
+export function rangeSumText({ offset, length, crc }: RangeSum): string {
+  return `${offset}:${length}:${crc}`;
+}
+
+export function parseRangeSum(text: string): RangeSum | undefined {
+  const [, offset, length, crc] =
+    /^(\d{1,15}):(\d{1,15}):(\d{1,10})$/.exec(text)?.map(Number) ?? [];
+  return crc === undefined ? undefined : { offset: offset!, length: length!, crc };
+}
+
+/** The caller has checked that the stream can be served from the start of the range. */
+export function streamMatches(
+  { history, streamLog }: ReplicationContext,
+  range: RangeSum,
+): boolean {
+  const { backlog } = history;
+  const end = range.offset + range.length;
+  if (backlog === null || end > history.offset || range.length > RANGE_BYTES_MAX) return false;
+  const reader = range.offset < backlog.start ? streamLog.open(range.offset, end) : undefined;
+  let crc = 0;
+  let at = range.offset;
+  while (at < end) {
+    const bytes = reader === undefined ? backlog.view(at) : reader.read(at);
+    if (bytes === null || typeof bytes === "string" || bytes.length === 0) break;
+    const part = bytes.subarray(0, end - at);
+    crc = crc32(part, crc);
+    at += part.length;
+  }
+  reader?.close();
+  return at === end && crc === range.crc;
+}
