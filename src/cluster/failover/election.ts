@@ -215,6 +215,7 @@ function winElection(context: ClusterContext): void {
       "warning",
       `The votes of epoch ${election.epoch} are older than the master's epoch.`,
     );
+    election.startMs = context.nowMs;
     requestVotes(context);
     return;
   }

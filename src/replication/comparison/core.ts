@@ -284,7 +284,8 @@ export class ComparisonCore {
    */
   private onReplaced(): ComparisonEffect[] {
     const { facts } = this;
-    const hasOwnVersion = facts.record().isDisputed || (this.last?.versions.length ?? 0) > 1;
+    const hasOwnVersion =
+      facts.record().isDisputed || (this.last !== undefined && this.differing.length > 0);
     const isRepair = this.wasOutvoted && this.last?.repairedId === facts.nodeId();
     this.wasOutvoted = false;
     this.answeredRoundId = undefined;

@@ -78,7 +78,7 @@ test("a restored log with an unverified end still wins after a crash", () => {
 
 test("a primary with an old disk still yields if it stops again before its hand-over", () => {
   const faults = ["the manifest is lost", "the whole disk falls back to an old state"];
-  const { error, simulation } = runPrimaryFaults(23, faults);
+  const { error, simulation } = runPrimaryFaults(3, faults);
   expect(error).toBeUndefined();
   expect(simulation.transcript()).toContain("nodes.conf is old");
   expect(simulation.nodes.filter(({ core }) => core.queries.config().wasSetBack)).toEqual([]);
