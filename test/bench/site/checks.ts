@@ -14,7 +14,8 @@ const SETTLE_MS = 12_000;
 const jobs = [
   { command: "CLUSTER VERIFY DATA", field: "compare_in_progress", everyMs: DAY_MS },
   { command: "CLUSTER VERIFY FILES", field: "file_check_in_progress", everyMs: 7 * DAY_MS },
-  { command: "BGSAVE", field: "rdb_bgsave_in_progress" },
+  // All nodes compare at once, and here they share the cores. So all of them save, too.
+  { command: "BGSAVE", field: "rdb_bgsave_in_progress", isOnAll: true },
 ];
 
 const writtenBy = (pid: number) =>
@@ -36,10 +37,13 @@ export async function checksTable(fill: (site: TestSite) => Promise<void>): Prom
   const written = () => pids.reduce((sum, each) => sum + writtenBy(each), 0);
   const client = await connect(node);
 
-  async function run({ command, field }) {
-    await node.must(...command.split(" "));
-    while (infoNumber(await node.must("INFO", "verification", "persistence"), field))
-      await pace(100);
+  async function run({ command, field, isOnAll }) {
+    const runOn = async (member) => {
+      await member.must(...command.split(" "));
+      while (infoNumber(await member.must("INFO", "verification", "persistence"), field))
+        await pace(100);
+    };
+    await Promise.all((isOnAll ? site.members : [node]).map(runOn));
   }
 
   async function longestWaitMs(job) {
