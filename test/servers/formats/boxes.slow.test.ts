@@ -3,11 +3,17 @@ import { expect, test } from "bun:test";
 import { scaled } from "../../support/machine-speed.ts";
 import { until } from "../../support/server.ts";
 import { SITE_TIMEOUT_MS, TestSite } from "../../support/site.ts";
+import type { TestBox } from "../../support/site-box.ts";
 import { boxesOf, termOf } from "./boxes.ts";
 import { Fixture, movePorts, RELEASES } from "./fixture.ts";
 
 /** No box may count as failed because the machine is busy: roles would change. */
 const NODE_TIMEOUT_MS = scaled(60_000);
+
+async function hasLoaded(box: TestBox): Promise<boolean> {
+  const info = await box.nodes[0]?.must("INFO", "persistence").catch(() => "");
+  return /^loading:0/m.test(`${info}`);
+}
 
 async function open(fixture: Fixture, name: string): Promise<void> {
   const { port, hosts, args, shared, term, boxes } = fixture.expected.sites[name];
@@ -21,7 +27,16 @@ async function open(fixture: Fixture, name: string): Promise<void> {
   for (const [at, box] of site.boxes.entries()) {
     await fixture.unpack(`${name}-${at}`, box.setup.home, move);
   }
-  for (const box of site.boxes) box.start();
+  // A durable primary that still loads its files when both replicas are ready lets one of them take over.
+  const first = site.box(boxes.findIndex(({ nodes }) => nodes[0].place.includes("myself,master")));
+  first.start();
+  if (term !== undefined)
+    await until(
+      () => hasLoaded(first),
+      site.waitMs,
+      () => `the load\n${site.history}`,
+    );
+  for (const box of site.boxes) if (box !== first) box.start();
   await site.untilHealthy();
 
   expect(await boxesOf(site)).toEqual(boxes);
