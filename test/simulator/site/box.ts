@@ -27,6 +27,7 @@ export class SimBox implements Box {
   diskTrouble: string | undefined;
   /** How far its machine's clock is ahead. */
   clockErrorMs = 0;
+  startedMs = 0;
   /** On the disk. */
   record: BoxRecord | undefined;
   /** The nodes that have a folder, by port. */
@@ -75,6 +76,7 @@ export class SimBox implements Box {
     if (this.keeper !== undefined || this.hasEnded) return;
     world.note(`--- ${this.name} starts at ${this.ip}`);
     this.isOff = false;
+    this.startedMs = world.nowMs;
     this.clockOffsetMs = world.prng.below(100_000) - world.nowMs;
     this.keeper = new Keeper(this.settings, world.prng.hex(32), this.record);
     world.options.sabotage?.(this.keeper);

@@ -166,8 +166,8 @@ function pause(site: Site): void {
   for (const box of site.members) box.start();
   world.run(3000);
   // A box that has only just restarted has not heard of the pause yet.
-  if (running(site.members).some(({ keeper }) => keeper?.outlook.state === "forming"))
-    world.run(3000);
+  const lastStartMs = Math.max(...site.members.map(({ startedMs }) => startedMs));
+  world.run(Math.max(0, lastStartMs + 3000 - world.nowMs));
   for (const { name, keeper } of running(site.members)) {
     const isPaused = keeper?.outlook.state === "paused" || keeper?.outlook.text.includes("restart");
     demand(isPaused === true, () => `${name} does not show the pause\n${world.describe()}`);
