@@ -196,6 +196,8 @@ export class ClusterContext {
   electorate!: Electorate;
   private localEffects: ClusterEffect[] = [];
   private outgoingEffects: ClusterEffect[] = [];
+  /** While our data is "older": an offset up to which it is known to equal the data of our primary. */
+  commonOffset = 0;
 
   constructor(
     public options: ClusterOptions,
@@ -213,14 +215,16 @@ export class ClusterContext {
   }
 
   /**
-   * The replication offset to compare with the other replicas of this shard. It is 0 while our data belongs to another
-   * history, and while it is being loaded. A replica with the offset 0 is not shown to clients.
+   * The replication offset to compare with the other replicas of this shard. It is 0 while our data is being loaded, and
+   * usually while it belongs to another history (`held-data.ts`). A replica with the offset 0 is not shown to clients.
    */
   get comparableOffset(): number {
     const { facts, myself, state } = this;
     const isLoading = myself.isReplica && facts.loading;
     if (myself.primary?.isFailed === true && this.standsWithFile) return facts.loadedOffset ?? 0;
-    return state.heldData === "current" && !isLoading ? facts.offset : 0;
+    if (isLoading || state.heldData === "foreign") return 0;
+    if (state.heldData === "current") return facts.offset;
+    return myself.primary?.isFailed === true ? Math.min(this.commonOffset, facts.offset) : 0;
   }
 
   /** True if our primary has not gone on without this replica, however long ago their last contact was (`own-file.ts`). */

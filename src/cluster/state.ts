@@ -92,6 +92,8 @@ export class ClusterNode {
   /** Since when this primary has had no working replica. */
   orphanedMs = 0;
   replicationOffset = 0;
+  /** The last offset that the node showed as a replica. */
+  offsetAsReplica = 0;
   /** The last offsets of a primary in a site, the oldest first (`lag.ts`). */
   readonly offsetSamples: { readonly atMs: number; offset: number }[] = [];
   /** The `gossipCount` of the last message that picked this node. */

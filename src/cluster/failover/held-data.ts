@@ -5,6 +5,9 @@
  * may elect it, because its larger offset from another shard beats the replicas that have the right data.) The same
  * applies to a replica that was away while its primary got more slots, and to one that could not load or follow the data
  * of its primary.
+ *
+ * A new primary may fail before any replica has synchronized with it. The replicas then compare how much they have of the
+ * history that they shared with it before it took over.
  */
 
 import type { ClusterContext } from "../context.ts";
@@ -17,6 +20,9 @@ export function noteNextPrimary(context: ClusterContext, next: ClusterNode): voi
   const { state, myself } = context;
   const last = myself.primary ?? myself;
   if (last === next) return;
+  const heldOffset = state.heldData === "older" ? context.commonOffset : context.facts.offset;
+  // We count one byte less, so that a replica that has synchronized with the new primary wins a tie.
+  context.commonOffset = Math.max(0, Math.min(heldOffset, next.offsetAsReplica - 1));
   setFileFollows(context, false);
   setHeldData(
     context,

@@ -33,3 +33,23 @@ test("the data is only older when another replica of the shard has taken over", 
   expect(teller.core.queries.primaryId).toBe(replica);
   expect(teller.core.queries.config().heldData).toBe("older");
 });
+
+test.each([
+  ["less than", 800, 800],
+  ["as much as", 1000, 999],
+  ["more than", 5000, 999],
+])(
+  "a replica that had %s a new primary shows their common part when that fails",
+  (_, offset, shown) => {
+    const teller = replicaOfA();
+    const shownOffset = () => teller.core.context.comparableOffset;
+    const facts = { offset, lastContactMs: teller.nowMs, linkUp: false, loading: false };
+    teller.handle({ kind: "replication", facts });
+    teller.pong(replica, { replicationOffset: 1000 });
+    const claim = { flags: NodeFlag.primary, primaryId: "", configEpoch: 6, currentEpoch: 6 };
+    teller.pong(replica, { ...claim, replicationOffset: 2000 });
+    expect(shownOffset()).toBe(0);
+    teller.hear(b, { type: "fail", nodeId: replica });
+    expect(shownOffset()).toBe(shown);
+  },
+);
