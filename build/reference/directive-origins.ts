@@ -15,6 +15,8 @@ export const ownDirectives: ReadonlySet<string> = new Set([
   "cluster-plain-tls-port",
   "cluster-replicas-vote",
   "cluster-require-tls",
+  "cluster-sentinel-name",
+  "cluster-sentinel-port",
   "cluster-secret-tls",
   "cluster-secret-users",
   "cluster-shared-users",

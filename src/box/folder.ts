@@ -165,6 +165,8 @@ function wordsOf(options: BoxOptions): string[] {
     "plain-port": options.plainPort,
     "dashboard-port": options.dashboardPort,
     "probe-port": options.probePort,
+    "sentinel-port": options.sentinelPort,
+    "sentinel-name": options.sentinelName,
     bind: options.bind,
     "node-timeout": nodeTimeoutMs === 5000 ? undefined : nodeTimeoutMs,
   };

@@ -61,6 +61,7 @@ interface Ports {
   readonly port: number;
   readonly bind?: string | undefined;
   readonly plainPort?: number | undefined;
+  readonly sentinelPort?: number | undefined;
 }
 
 export function placesOf(directory: string, ports: Ports, count: number): NodePlace[] {
@@ -68,6 +69,7 @@ export function placesOf(directory: string, ports: Ports, count: number): NodePl
     host: ports.bind ?? "127.0.0.1",
     port: ports.port + index,
     plainPort: ports.plainPort && ports.plainPort + index,
+    sentinelPort: index === 0 ? ports.sentinelPort : undefined,
     directory: join(directory, String(ports.port + index)),
   }));
 }

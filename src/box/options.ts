@@ -15,6 +15,7 @@ export interface BoxOptions extends BoxSettings {
   /** 0: the dashboard is off. */
   readonly dashboardPort: number | undefined;
   readonly probePort?: number | undefined;
+  readonly sentinelPort?: number | undefined;
   readonly directory: string;
   readonly detach: boolean;
   readonly serverArguments: readonly string[];

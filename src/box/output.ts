@@ -51,7 +51,7 @@ export function adviceOf(
   record: BoxRecord | undefined,
   boxes: readonly BoxLine[],
 ): string[] {
-  const { port, plainPort, bind, isWitness, secretFile } = options;
+  const { port, plainPort, sentinelPort, sentinelName, bind, isWitness, secretFile } = options;
   // The ranges leave room for the extra nodes that a box runs while another box is missing.
   const count = isWitness
     ? 1
@@ -69,6 +69,7 @@ export function adviceOf(
   const address = [...(target.host ? ["-h", target.host] : []), "-p", String(target.port)];
   const host = own === undefined ? (bind ?? "127.0.0.1") : splitAddress(own).host;
   const clients = [range(port), ...(plainPort === undefined ? [] : [range(plainPort)])];
+  if (sentinelPort !== undefined) clients.push(`${sentinelPort}`);
   const between = range(port + BOX_PORT_DISTANCE, count + busPortIncrement - BOX_PORT_DISTANCE);
   return [
     `Password         ${password}`,
@@ -77,6 +78,9 @@ export function adviceOf(
     ...(plainPort === undefined || isWitness
       ? []
       : [`Plain port       redis://${addressText(host, plainPort)}, like a single server`]),
+    ...(sentinelPort === undefined
+      ? []
+      : [`Sentinel port    ${addressText(host, sentinelPort)}, with the name ${sentinelName}`]),
     `Firewall         allow TCP ${clients.join(" and ")} from clients and boxes, ${between} from boxes`,
   ];
 }

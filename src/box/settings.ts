@@ -43,6 +43,8 @@ const RESERVED: ReadonlyMap<string, string> = new Map([
   ...["port", "dir", "bind"].map((name) => [name, `use --${name} of atoll up`] as const),
   ["bind-source-addr", "use --bind of atoll up"],
   ["cluster-plain-port", "use --plain-port of atoll up"],
+  ["cluster-sentinel-port", "use --sentinel-port of atoll up"],
+  ["cluster-sentinel-name", "use --sentinel-name of atoll up"],
   ["cluster-node-timeout", "use --node-timeout of atoll up"],
   ["cluster-witness", "use --witness of atoll up"],
   ["cluster-require-tls", "use --require-tls of atoll up"],
@@ -65,7 +67,10 @@ const RESERVED: ReadonlyMap<string, string> = new Map([
   ...reserve(ITS_OWN, "cluster-enabled cluster-config-file cluster-bus-site cluster-replicas-vote"),
   ...reserve(ITS_OWN, "cluster-allow-replica-migration pidfile supervised"),
   ...reserve("the boxes choose the replicas", "replicaof slaveof"),
-  ...reserve("a box runs no sentinel", "sentinel"),
+  ...reserve(
+    "a box runs no sentinel, but --sentinel-port of atoll up answers their clients",
+    "sentinel",
+  ),
 ]);
 
 function reserve(reason: string, names: string): [string, string][] {
@@ -212,6 +217,7 @@ export function settingsProblem(
   return typeof read === "string"
     ? read
     : (httpPortsProblem(read.settings.get("http-port"), options) ??
+        sentinelPortClash(read.settings.get("http-port"), options) ??
         tlsProblem(read, resolve(directory, String(options.port))));
 }
 
@@ -246,12 +252,26 @@ function httpPortsProblem(first: number, options: BoxOptions): string | undefine
   return `http-port counts up from ${first} to ${last} for the nodes, but ${reason}`;
 }
 
+function sentinelPortClash(httpPort: number, options: BoxOptions): string | undefined {
+  const { port, plainPort, dashboardPort, probePort, sentinelPort } = options;
+  if (sentinelPort === undefined) return undefined;
+  const isInRange = [port, port + busPortIncrement, plainPort, dashboardPort, httpPort].some(
+    (first) => first && sentinelPort >= first && sentinelPort < first + PORTS_PER_BOX,
+  );
+  if (!isInRange && ![port + BOX_PORT_DISTANCE, probePort].includes(sentinelPort)) return undefined;
+  return `the box needs port ${sentinelPort} for something else; choose another --sentinel-port`;
+}
+
 /** Returns the options for the node on this port. Throws if the settings have become wrong since the box has started. */
 export function argumentsOf(directory: string, options: BoxOptions, port: number): string[] {
   const read = readSettings(directory, options);
   if (typeof read === "string") throw new Error(read);
   const first = read.settings.get("http-port");
   const own = first === 0 ? [] : ["--http-port", String(first + port - options.port)];
+  const { sentinelPort, sentinelName } = options;
+  // The first node is the only one that a box always has.
+  if (port === options.port && sentinelName !== undefined)
+    own.push("--cluster-sentinel-port", `${sentinelPort}`, "--cluster-sentinel-name", sentinelName);
   return [...options.serverArguments, ...own];
 }
 

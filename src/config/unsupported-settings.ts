@@ -153,6 +153,15 @@ const refusals: readonly Check[] = [
     },
   },
   {
+    names: ["cluster-sentinel-port"],
+    text(configuration) {
+      const isInSite =
+        configuration.get("cluster-enabled") && configuration.get("cluster-bus-site") !== "";
+      if (isInSite || configuration.get("cluster-sentinel-port") === 0) return undefined;
+      return "cluster-sentinel-port needs a site of 'atoll up --join'.";
+    },
+  },
+  {
     names: ["cluster-durable", "appendonly"],
     text(configuration) {
       const hasBase = configuration.get("cluster-enabled") && configuration.get("appendonly");

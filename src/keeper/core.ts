@@ -232,6 +232,7 @@ export class Keeper {
       release,
       nodeTimeoutMs,
       hasOwnPassword,
+      sentinelName: this.settings.sentinelName ?? "",
       backup: this.backups.report,
       uplink: this.uplink.report,
       wantsRestart,
@@ -287,6 +288,7 @@ export class Keeper {
       backup: this.backups.standing,
       isEncrypted: this.record?.site.isEncrypted,
       isDurable: survey?.site.isDurable && mayTellMode(survey),
+      ...survey?.sentinelOrders(),
     };
   }
 

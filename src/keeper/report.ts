@@ -32,6 +32,8 @@ export interface BoxSettings {
   readonly nodeTimeoutMs: number;
   /** The clients' password does not follow from the secret. */
   readonly hasOwnPassword?: boolean | undefined;
+  /** `--sentinel-name`. It is set only for a box with a Sentinel port. */
+  readonly sentinelName?: string | undefined;
   /** `--require-tls`. Such a box joins only an encrypted site. */
   readonly requiresTls?: boolean | undefined;
   /** `--durable`. Such a box founds or joins only a durable site. */
@@ -216,6 +218,8 @@ export interface BoxReport {
   /** Settings that should be the same on all boxes. */
   readonly nodeTimeoutMs?: number | undefined;
   readonly hasOwnPassword?: boolean | undefined;
+  /** Empty if the box has no Sentinel port. Releases before 0.4.0 do not send it. */
+  readonly sentinelName?: string | undefined;
   readonly backup?: BackupReport | undefined;
   readonly uplink?: UplinkReport | undefined;
   /** `atoll restart` waits for its turn. */

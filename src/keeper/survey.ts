@@ -3,6 +3,7 @@
 import { addressText, splitAddress } from "../base/address.ts";
 import { SLOT_COUNT } from "../base/hash-slot.ts";
 import type { SlotRange } from "../resp/node-lines.ts";
+import type { SiteOrders } from "../resp/site-orders.ts";
 import type { BoxLine } from "./effects.ts";
 import { common, countOf, without } from "./ranges.ts";
 import type { AbsentNode, Answer, BoxReport, NodeReport } from "./report.ts";
@@ -258,6 +259,17 @@ export class Survey {
     return this.replicas.filter(({ primaryId }) => primaryId === id);
   }
 
+  /** Returns what the Sentinel port of this box needs to know, if it has one. */
+  sentinelOrders(): Pick<SiteOrders, "nodePorts" | "boxCount"> {
+    if (!this.own.nodes.some(({ site }) => site?.sentinelPort)) return {};
+    const nodePorts = this.nodes.map(({ id, site }) => ({
+      id,
+      plainPort: site?.plainPort ?? 0,
+      sentinelPort: site?.sentinelPort ?? 0,
+    }));
+    return { nodePorts, boxCount: this.boxes.length + this.awaited.length };
+  }
+
   lines(): BoxLine[] {
     const lineOf = ({ id, name, isWitness, state }: Member): BoxLine => {
       const box = this.boxes.find((each) => each.member.id === id);
@@ -287,6 +299,10 @@ export class Survey {
         hasClients && hasOwnPassword !== own.hasOwnPassword
           ? `clients need another password on ${shown} than on this box`
           : [],
+        // An earlier release cannot have the port.
+        report.sentinelName === undefined || report.sentinelName === own.sentinelName
+          ? []
+          : `${shown} has ${sentinelText(report)}, but this box has ${sentinelText(own)}`,
       ].flat();
     });
   }
@@ -311,6 +327,10 @@ export class Survey {
     const count = `${this.boxes.length} of ${this.boxes.length + boxes.length} boxes`;
     return [...(isCounted && boxes.length > 0 ? [count] : []), ...boxes, ...nodes];
   }
+}
+
+function sentinelText({ sentinelName }: BoxReport): string {
+  return sentinelName ? `a Sentinel port for the name ${sentinelName}` : "no Sentinel port";
 }
 
 const absenceTexts = { starting: "starts", loading: "loads its data", down: "is down" };

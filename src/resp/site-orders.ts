@@ -2,6 +2,7 @@
 
 import { infoNumber, infoText } from "./info-fields.ts";
 import { type BackupStanding, type Health, healthLevels, readBackup } from "./keeper-info.ts";
+import { type NodePorts, readNodePorts, textOfNodePorts } from "./node-ports.ts";
 
 /** Set for a node that a box starts. It then waits for the site's time before it lets any key expire. */
 export const BOX_VARIABLE = "ATOLL_BOX";
@@ -30,6 +31,9 @@ export interface SiteOrders {
   readonly isEncrypted?: boolean | undefined;
   readonly isDurable?: boolean | undefined;
   readonly backup?: BackupStanding | undefined;
+  /** For a box with a Sentinel port: the ports of the nodes that answer, and the number of the site's boxes. */
+  readonly nodePorts?: readonly NodePorts[] | undefined;
+  readonly boxCount?: number | undefined;
   /** A `NodeShare` as JSON, for a node that may lack it. */
   readonly share?: string | undefined;
 }
@@ -39,6 +43,7 @@ export function wordsOfOrders({
   voterIds,
   isUnfit,
   backup,
+  nodePorts,
   ...rest
 }: SiteOrders): string[] {
   const values = {
@@ -46,6 +51,7 @@ export function wordsOfOrders({
     voterIds: voterIds?.join(),
     isUnfit,
     ...rest,
+    nodePorts: nodePorts && textOfNodePorts(nodePorts),
     backup_state: backup?.state,
     backup_age_seconds: backup?.ageSeconds,
     backup_number: backup?.number,
@@ -60,14 +66,16 @@ export function wordsOfOrders({
 export function ordersOfWords(words: readonly string[]): SiteOrders | undefined {
   const values = new Map<string | undefined, string | undefined>();
   for (let at = 0; at < words.length; at += 2) values.set(words[at], words[at + 1]);
-  const numbers = ["bootMs", "machineBytes", "shares", "roomBytes"].map((name) =>
+  const numbers = ["bootMs", "machineBytes", "shares", "roomBytes", "boxCount"].map((name) =>
     values.has(name) ? Number(values.get(name)) : undefined,
   );
-  const [bootMs, machineBytes, shares, roomBytes] = numbers;
+  const [bootMs, machineBytes, shares, roomBytes, boxCount] = numbers;
+  const nodePorts = values.get("nodePorts");
   const level = healthLevels.find((each) => each === values.get("level"));
   const areNumbers = numbers.every((each) => Number.isSafeInteger(each ?? 0));
   if (level === undefined || words.length % 2 !== 0 || !areNumbers) return undefined;
-  if (Math.min(shares ?? 1, machineBytes ?? 1) < 1 || (roomBytes ?? 0) < 0) return undefined;
+  if (Math.min(shares ?? 1, machineBytes ?? 1, boxCount ?? 1) < 1 || (roomBytes ?? 0) < 0)
+    return undefined;
   return {
     health: { level, reason: values.get("reason") ?? "" },
     voterIds: values.get("voterIds")?.split(","),
@@ -77,7 +85,12 @@ export function ordersOfWords(words: readonly string[]): SiteOrders | undefined 
     isDurable: values.get("isDurable") === "true" || undefined,
     backup: readBackup((word) => values.get(`backup_${word}`)),
     share: values.get("share"),
-    ...{ bootMs, machineBytes, shares, roomBytes },
+    nodePorts: nodePorts === undefined ? undefined : readNodePorts(nodePorts),
+    boxCount,
+    bootMs,
+    machineBytes,
+    shares,
+    roomBytes,
   };
 }
 
@@ -98,6 +111,9 @@ export interface SiteFacts {
   readonly configVersion?: string | undefined;
   /** The directives of the shared text that have another value here. */
   readonly oddSettings?: readonly string[] | undefined;
+  /** Boxes report these two since release 0.4.0. */
+  readonly plainPort?: number | undefined;
+  readonly sentinelPort?: number | undefined;
   /** For a replica, "disk" and "memory" say what it would do as a primary. */
   readonly refusal?: Refusal | undefined;
 }
@@ -114,6 +130,8 @@ export function readSiteFacts(info: string): SiteFacts | undefined {
     configVersion: infoText(info, "cluster_site_config_version"),
     oddSettings: infoText(info, "cluster_site_config_differs")?.match(/\S+/g) ?? undefined,
     replicasMin: infoNumber(info, "cluster_site_replicas_min"),
+    plainPort: infoNumber(info, "cluster_plain_port") || undefined,
+    sentinelPort: infoNumber(info, "cluster_site_sentinel_port") || undefined,
     refusal: refusals.find((each) => each === infoText(info, "cluster_site_refusal")),
   };
 }

@@ -26,15 +26,7 @@ export class PlainPort {
     private readonly server: ServerProcess,
     others: OtherConnections,
   ) {
-    const { configuration, log } = node;
-    const modules = {
-      configuration,
-      log,
-      loop: server.polledLoop,
-      openEither: server.tls.forEither,
-    };
-    const openSession = server.tls.forClient;
-    this.listener = new Listener(this.host(others), { ...modules, openSession }, plainPorts);
+    this.listener = new Listener(this.host(others), server.listenerModules, plainPorts);
     node.cron.add({ cron: () => this.dropIdleHandshakes() });
   }
 

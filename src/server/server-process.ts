@@ -11,7 +11,7 @@ import { type EventLoop, runtimeLoop } from "../io/event-loop.ts";
 import { removeFile } from "../io/files/disk-steps.ts";
 import { absolutePath, lastingPath } from "../io/files/path.ts";
 import { HttpPort } from "../io/net/http-port.ts";
-import { Listener } from "../io/net/listener.ts";
+import { Listener, type ListenerModules } from "../io/net/listener.ts";
 import { ServerTls } from "../io/net/server-tls.ts";
 import { CompilerPolicy } from "../io/process/compiler-policy.ts";
 import { isDaemon, reportReady, setProcessName } from "../io/process/daemon.ts";
@@ -146,18 +146,20 @@ export class ServerProcess {
     return true;
   }
 
-  /** Opens the ports for clients. Returns undefined if that fails; the reason is in the log. */
-  listen(counts?: OtherConnections): Listener<Client> | undefined {
+  get listenerModules(): ListenerModules {
     const { configuration, log, polledLoop, tls } = this;
-    const host = nodeClients(this.node, counts);
-    const openSession = tls.forClient;
-    this.listener = new Listener(host, {
+    return {
       configuration,
       log,
       loop: polledLoop,
-      openSession,
+      openSession: tls.forClient,
       openEither: tls.forEither,
-    });
+    };
+  }
+
+  /** Opens the ports for clients. Returns undefined if that fails; the reason is in the log. */
+  listen(counts?: OtherConnections): Listener<Client> | undefined {
+    this.listener = new Listener(nodeClients(this.node, counts), this.listenerModules);
     return this.listener.open() ? this.listener : undefined;
   }
 

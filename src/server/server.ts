@@ -13,6 +13,7 @@ import { loadData } from "./load-data.ts";
 import { type OpenCluster, openCluster } from "./open-cluster.ts";
 import { setTitle } from "./pid-and-title.ts";
 import { PlainPort } from "./plain-port.ts";
+import { SentinelPort } from "./sentinel-port.ts";
 import { needsDaemon, type ServerOptions, ServerProcess } from "./server-process.ts";
 import { onSignal } from "./signals.ts";
 import { loadStart } from "./start-configuration.ts";
@@ -36,9 +37,10 @@ function start(server: ServerProcess): number | undefined {
   if (!server.prepare()) return 1;
   let joined: OpenCluster | undefined;
   let plainPort: PlainPort | undefined;
+  let sentinelPort: SentinelPort | undefined;
   const others = {
     busLinkCount: () => joined?.cluster.router.linkCount,
-    plainCount: () => plainPort?.countWithoutClient ?? 0,
+    plainCount: () => (plainPort?.countWithoutClient ?? 0) + (sentinelPort?.clientCount ?? 0),
   };
   const listener = server.listen(others);
   if (listener === undefined) return 1;
@@ -50,6 +52,7 @@ function start(server: ServerProcess): number | undefined {
     reportStopping: () => server.supervision.reportStopping(),
     closeEverything: () => {
       plainPort?.close();
+      sentinelPort?.listener.close();
       server.close();
     },
     exit: (code: number) => process.exit(code),
@@ -57,6 +60,10 @@ function start(server: ServerProcess): number | undefined {
   const node = assembleNode(data, joined?.cluster, ending);
   plainPort = new PlainPort(node, server, others);
   if (!plainPort.open()) return 1;
+  if (joined !== undefined && configuration.get("cluster-sentinel-port") !== 0) {
+    sentinelPort = new SentinelPort(node, joined.cluster, server, others);
+    if (!sentinelPort.listener.openPorts()) return 1;
+  }
   const routeModules = {
     node,
     certificateExpiryMs: tls.expiryMs,
@@ -74,7 +81,10 @@ function start(server: ServerProcess): number | undefined {
   const oomScore = new OomScore(node);
   server.runCron(
     () => oomScore.followRole(),
-    () => (joined?.bus.openedCount ?? 0) + plainPort.acceptedCount,
+    () =>
+      (joined?.bus.openedCount ?? 0) +
+      plainPort.acceptedCount +
+      (sentinelPort?.listener.acceptedCount ?? 0),
   );
   loadData(node, data, () => server.reportReady());
   return undefined;

@@ -28,13 +28,16 @@ export function portProblem(
   return undefined;
 }
 
-/** Does the same for the plain ports of these nodes. */
+/** Does the same for the plain ports and the Sentinel ports of these nodes. */
 export function plainPortProblem(places: readonly NodePlace[]): string | undefined {
-  for (const { host, port, plainPort } of places) {
-    const problem = plainPort === undefined ? undefined : listenProblem(host, plainPort);
-    if (problem === undefined) continue;
-    const what = `port ${plainPort} (plain port of ${port})`;
-    return problemText(host, what, problem, "another --plain-port");
+  for (const place of places) {
+    for (const use of ["plain", "sentinel"] as const) {
+      const port = place[`${use}Port`];
+      const problem = port === undefined ? undefined : listenProblem(place.host, port);
+      if (problem === undefined) continue;
+      const what = `port ${port} (${use} port of ${place.port})`;
+      return problemText(place.host, what, problem, `another --${use}-port`);
+    }
   }
   return undefined;
 }

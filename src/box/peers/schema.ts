@@ -107,6 +107,8 @@ const siteFacts = fields<SiteFacts>({
   hasTls: z.optional(flag),
   configVersion: z.optional(word),
   oddSettings: z.optional(listOf(word)),
+  plainPort: z.optional(port),
+  sentinelPort: z.optional(port),
   replicasMin: z.optional(count),
   refusal: z.catch(z.optional(z.enum(refusals)), undefined),
 });
@@ -234,6 +236,7 @@ export const reportSchema: z.ZodMiniType<BoxReport> = fields<BoxReport>({
   release: z.optional(sentence),
   nodeTimeoutMs: z.optional(count),
   hasOwnPassword: z.optional(flag),
+  sentinelName: z.optional(sentence),
   backup: z.optional(backup),
   uplink: z.optional(uplink),
   wantsRestart: flag,

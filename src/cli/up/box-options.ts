@@ -18,7 +18,8 @@ const FIRST_PORT_MAX = PORT_MAX - busPortIncrement;
 
 const REFUSED = {
   tls: "a site has TLS by itself, and --require-tls refuses clients without it",
-  sentinel: "boxes form a cluster; for a single primary, use --shards 1",
+  sentinel:
+    "boxes form a cluster; for a single primary, use --shards 1, and for Sentinel clients --sentinel-port",
   nodes: "each box runs as many nodes as --shards and --replicas need",
   host: "--bind chooses the address of a box",
 } as const;
@@ -51,8 +52,29 @@ export function boxOptionsOf(values: OptionValues, serverArguments: readonly str
     bind: bind && (normalIp(bind) ?? bind),
     plainPort: plainPort || undefined,
     probePort: parseCount("--probe-port", values["probe-port"], 1, PORT_MAX),
+    ...parseSentinel(values, Boolean(plainPort)),
     serverArguments,
   };
+}
+
+function parseSentinel(
+  values: OptionValues,
+  hasPlainPort: boolean,
+): Pick<BoxOptions, "sentinelPort" | "sentinelName"> {
+  const sentinelPort = parseCount("--sentinel-port", values["sentinel-port"], 1, PORT_MAX);
+  if (sentinelPort === undefined) {
+    if ("sentinel-name" in values) throw new BadArgument("--sentinel-name needs --sentinel-port");
+    return {};
+  }
+  if (!hasPlainPort && !values.witness)
+    throw new BadArgument("--sentinel-port needs --plain-port, to which it sends the clients");
+  const sentinelName = values["sentinel-name"] ?? "mymaster";
+  if (!/^\w[\w.:/@-]{0,99}$/.test(sentinelName)) {
+    throw new BadArgument(
+      `--sentinel-name must begin with a letter or a digit, and have at most 100 letters, digits and the signs _ . : / @ -, not "${sentinelName}"`,
+    );
+  }
+  return { sentinelPort, sentinelName };
 }
 
 function parseList(texts: readonly string[], port: number): string[] {

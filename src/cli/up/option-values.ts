@@ -19,6 +19,8 @@ export const OPTIONS = {
   "plain-port": { type: "string" },
   "dashboard-port": { type: "string" },
   "probe-port": { type: "string" },
+  "sentinel-port": { type: "string" },
+  "sentinel-name": { type: "string" },
   host: { type: "string" },
   tls: { type: "boolean" },
   dir: { type: "string" },

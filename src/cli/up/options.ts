@@ -99,6 +99,8 @@ box that comes later.
   --bind ADDRESS       use only this address of the machine (default: all)
   --require-tls        refuse clients of other machines that connect without TLS
   --probe-port P       answer /healthz and /readyz for this box, as Kubernetes asks them
+  --sentinel-port P    tell clients in Sentinel mode which plain port to use; usually 26379
+  --sentinel-name NAME the name for which these clients ask (default mymaster)
   --durable            found a site of one shard that loses no confirmed write with any one box
   --witness            this box holds no data and only votes, as the third beside two others
   --shards N           number of primaries (default: one for each box)
@@ -151,9 +153,17 @@ export function parseUpArguments(argv: readonly string[]): UpArguments {
 
 function localOptionsOf(values: OptionValues, serverArguments: readonly string[]): UpArguments {
   const { sentinel } = values;
-  const forBox = (["secret-file", "bind", "witness", "require-tls", "probe-port"] as const).find(
-    (name) => name in values,
-  );
+  const forBox = (
+    [
+      "secret-file",
+      "bind",
+      "witness",
+      "require-tls",
+      "probe-port",
+      "sentinel-port",
+      "sentinel-name",
+    ] as const
+  ).find((name) => name in values);
   if (forBox !== undefined) {
     const hint = forBox === "bind" ? "; on a single machine, --host sets the address" : "";
     return failure(`--${forBox} needs --join with the list of the boxes${hint}`);

@@ -14,7 +14,7 @@ import type { AdminReply, LinkId, SlotState } from "../effects.ts";
 import { failReportCount } from "../failover/failure.ts";
 import { isHandingOver } from "../failover/hand-over.ts";
 import { currentReplicas, missesWrites } from "../failover/lag.ts";
-import { canFailOver, reachableVoters } from "../failover/voters.ts";
+import { canFailOver, isReachable as isHeard, reachableVoters } from "../failover/voters.ts";
 import { nodeLine } from "../file/node-line.ts";
 import type { ClusterConfig } from "../file/nodes-conf.ts";
 import { toConfig, toRecord } from "../file/saved-state.ts";
@@ -103,6 +103,16 @@ export class ClusterQueries {
 
   get missesWrites(): boolean {
     return missesWrites(this.context);
+  }
+
+  get reachesMajority(): boolean {
+    return reachableVoters(this.context).length >= this.context.electorate.quorum;
+  }
+
+  /** Returns true if that node has sent a message since our start, and is not suspected. */
+  reaches(nodeId: string): boolean {
+    const node = this.context.state.find(nodeId);
+    return node !== null && isHeard(this.context.state, node);
   }
 
   get siteFacts(): SiteFacts {

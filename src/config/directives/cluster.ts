@@ -25,6 +25,8 @@ export const clusterDirectives = {
   "cluster-port": integer(0, portNumber, "port", { immutable: true }),
   "cluster-plain-port": integer(0, portNumber, "port"),
   "cluster-plain-tls-port": integer(0, portNumber, "port"),
+  "cluster-sentinel-port": integer(0, portNumber, "port", { immutable: true }),
+  "cluster-sentinel-name": text("mymaster", { immutable: true }),
   "cluster-bus-port-protected-mode": yesOrNo(false),
   "cluster-bus-secret-file": optionalText(),
   "cluster-bus-accept-open": yesOrNo(false),

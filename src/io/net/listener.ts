@@ -21,10 +21,11 @@ import { TlsSocket } from "./tls-socket.ts";
 export const usualPorts = { TCP: "port", TLS: "tls-port" } as const;
 export const plainPorts = { TCP: "cluster-plain-port", TLS: "cluster-plain-tls-port" } as const;
 type PortKind = keyof typeof usualPorts;
+type PortDirective = (typeof usualPorts | typeof plainPorts)[PortKind] | "cluster-sentinel-port";
 type SocketKind = PortKind | "unix";
 const portKinds: readonly PortKind[] = ["TCP", "TLS"];
 
-interface ListenerModules {
+export interface ListenerModules {
   readonly configuration: Configuration;
   readonly log: Logger;
   /** Serves the sockets; if undefined, the runtime's loop does. */
@@ -48,7 +49,7 @@ export class Listener<Client> {
   constructor(
     private readonly host: ClientHost<Client>,
     private readonly modules: ListenerModules,
-    private readonly ports: typeof usualPorts | typeof plainPorts = usualPorts,
+    private readonly ports: Partial<Record<PortKind, PortDirective>> = usualPorts,
   ) {}
 
   /** Opens the configured ports and unix socket. Returns false if that fails; the reason is in the log. */
@@ -66,12 +67,12 @@ export class Listener<Client> {
 
   /** Does the same without the unix socket. Both ports may be off. */
   openPorts(): boolean {
-    const { configuration, log } = this.modules;
+    const { log } = this.modules;
     const failed = portKinds.find((kind) => !this.openTcp(kind));
     if (failed === undefined) return true;
     const name = this.ports[failed];
     const label = this.ports === usualPorts ? failed : name;
-    log.warning(`Failed listening on port ${configuration.get(name)} (${label}), aborting.`);
+    log.warning(`Failed listening on port ${this.portOf(failed)} (${label}), aborting.`);
     return false;
   }
 
@@ -93,9 +94,14 @@ export class Listener<Client> {
     this.unixPath = undefined;
   }
 
+  private portOf(kind: PortKind): number {
+    const name = this.ports[kind];
+    return name === undefined ? 0 : this.modules.configuration.get(name);
+  }
+
   private openTcp(kind: PortKind): boolean {
     const { configuration, log } = this.modules;
-    const port = configuration.get(this.ports[kind]);
+    const port = this.portOf(kind);
     if (port === 0) return true;
     const allowHalfOpen = kind === "TCP" && this.host.onInputEnd !== undefined;
     const opened = listenOnAll(

@@ -5,7 +5,7 @@ import type { Configuration } from "../../config/configuration.ts";
 import type { Client } from "../clients/client.ts";
 
 /** Returns where a client comes from, which decides the addresses in its redirections and CLUSTER replies. */
-export function originOf({ link }: Client, configuration: Configuration): Origin {
+export function originOf({ link }: Pick<Client, "link">, configuration: Configuration): Origin {
   if (link.isInternal) return "internal";
   const { remoteAddress } = link;
   const list = configuration.get("cluster-internal-networks");

@@ -12,6 +12,7 @@ import { printable } from "../../base/printable.ts";
 import type { ClusterCore } from "../../cluster/core.ts";
 import type { ClusterEvent } from "../../cluster/events.ts";
 import type { BackupStanding, Health } from "../../resp/keeper-info.ts";
+import type { NodePorts } from "../../resp/node-ports.ts";
 import type { Refusal, SiteFacts, SiteOrders } from "../../resp/site-orders.ts";
 import type { DataNode } from "../data-node.ts";
 import { clusterOptions } from "./options.ts";
@@ -26,6 +27,9 @@ interface SiteModules {
 
 export class SiteMember {
   readonly config: SiteConfig;
+  /** By node ID. An entry stays while its box is silent, until the cluster forgets the node. */
+  readonly nodePorts = new Map<string, NodePorts>();
+  boxCount = 1;
   private orders: SiteOrders | undefined;
   private toldMs = 0;
   private loggedErrorMs = 0;
@@ -69,6 +73,7 @@ export class SiteMember {
     const { voterIds, isUnfit, bootMs } = orders;
     this.orders = orders;
     this.toldMs = node.clock.steadyMs();
+    this.notePorts(orders);
     if (before?.isUnfit !== isUnfit || String(before.voterIds) !== String(voterIds)) {
       this.modules.dispatch({ kind: "site", voterIds: voterIds ?? null, isUnfit });
     }
@@ -89,6 +94,14 @@ export class SiteMember {
     if (errorMs !== this.loggedErrorMs) node.log.warning(clockText(errorMs));
     this.loggedErrorMs = errorMs;
     if (this.awaitsTime) this.setAwaitsTime(false);
+  }
+
+  private notePorts({ nodePorts = [], boxCount = this.boxCount }: SiteOrders): void {
+    this.boxCount = boxCount;
+    for (const ports of nodePorts) this.nodePorts.set(ports.id, ports);
+    for (const id of this.nodePorts.keys()) {
+      if (this.core.queries.node(id) === null) this.nodePorts.delete(id);
+    }
   }
 
   /** Passes the directives to the core. The bus keeps the port it was opened on, even if `port` changes. */

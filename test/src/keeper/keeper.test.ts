@@ -334,6 +334,13 @@ test("settings that differ between the boxes are named", () => {
   });
 });
 
+test("a Sentinel port that this box lacks is named", () => {
+  const boxes = { b: { sentinelName: "shop" }, c: { sentinelName: "" } };
+  expect(new Bench(usual, { boxes }).keeper.outlook.text).toBe(
+    "nothing to do; b has a Sentinel port for the name shop, but this box has no Sentinel port",
+  );
+});
+
 describe("the verdict", () => {
   test("does not outlast the rounds, here or in an answer", () => {
     const { keeper } = new Bench(usual);

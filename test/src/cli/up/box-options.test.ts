@@ -30,6 +30,13 @@ test("a password for clients does not become that of the replicas", () => {
 
 test.each([
   [["--join", "a,b,c"], "--join needs --secret-file"],
+  [["--join", "a", "--sentinel-port", "26379", ...secret], "--sentinel-port needs --plain-port"],
+  [["--join", "a", "--sentinel-name", "shop", ...secret], "--sentinel-name needs --sentinel-port"],
+  [
+    ["--join", "a", "--witness", "--sentinel-port=1", "--sentinel-name=a b", ...secret],
+    'not "a b"',
+  ],
+  [["--sentinel-port", "26379"], "--sentinel-port needs --join"],
   [["--join", " , ", ...secret], "--join needs the names"],
   [["--join", "a,b,A:7000", ...secret], "--join names a:7000 twice"],
   [["--join", "a:0", ...secret], 'the port of "a:0" in --join must be'],

@@ -1,0 +1,135 @@
+/** The replies of a site's Sentinel port that describe the site. They have the fields that clients of Redis Sentinel read. */
+import {
+  array,
+  bulk,
+  bulks,
+  emptyArray,
+  error,
+  nullArray,
+  type ReplyValue,
+  simple,
+  verbatim,
+} from "../../base/reply.ts";
+import { majorityOf } from "../../base/votes.ts";
+import { fieldMap } from "../../sentinel/commands/describe.ts";
+import type { NamedPort } from "./directory.ts";
+
+/** The site as one client is shown it. */
+export interface SiteView {
+  readonly name: string;
+  readonly ownId: string;
+  /** The version of Redis that the server reports. */
+  readonly version: string;
+  readonly boxCount: number;
+  /** Undefined while this box is cut off or not sure. */
+  readonly primary: NamedPort | undefined;
+  readonly otherSentinels: readonly NamedPort[];
+}
+
+export const refusal: ReplyValue = error(
+  "ERR This is the Sentinel port of a site. It only tells clients where to connect, and has no such command",
+);
+const unknownName = error("ERR No such master with that name");
+const unsureText = "This box is cut off, or does not know a working primary. Ask another box";
+
+export function wrongCount(command: string): ReplyValue {
+  return error(`ERR wrong number of arguments for '${command}' command`);
+}
+
+type Question = (view: SiteView) => ReplyValue;
+
+const withoutName = new Map<string, Question>([
+  ["masters", (view) => array(view.primary ? [describePrimary(view, view.primary)] : [])],
+  ["myid", ({ ownId }) => bulk(ownId)],
+]);
+
+const addressQuestion = "get-master-addr-by-name";
+
+const withName = new Map<string, Question>([
+  [
+    addressQuestion,
+    ({ primary }) => (primary ? bulks([primary.host, `${primary.port}`]) : nullArray),
+  ],
+  [
+    "master",
+    (view) =>
+      view.primary ? describePrimary(view, view.primary) : error(`IDONTKNOW ${unsureText}`),
+  ],
+  ["sentinels", ({ otherSentinels }) => array(otherSentinels.map(describeSentinel))],
+  // Every plain port has the role of a primary, so a client that checks the role of a replica would refuse it.
+  ["replicas", () => emptyArray],
+  [
+    "ckquorum",
+    ({ primary }) =>
+      primary
+        ? simple("OK This box reaches the majority of the site")
+        : error(`NOQUORUM ${unsureText}`),
+  ],
+]);
+
+const aliases = new Map([
+  ["get-primary-addr-by-name", addressQuestion],
+  ["primaries", "masters"],
+  ["primary", "master"],
+  ["slaves", "replicas"],
+]);
+
+/** `words` follow the word SENTINEL. */
+export function answerSentinel(view: SiteView, words: readonly string[]): ReplyValue {
+  const given = words[0]?.toLowerCase();
+  if (given === undefined) return wrongCount("sentinel");
+  const subcommand = aliases.get(given) ?? given;
+  const question = withName.get(subcommand) ?? withoutName.get(subcommand);
+  if (question === undefined) return refusal;
+  const takesName = withName.has(subcommand);
+  if (words.length !== (takesName ? 2 : 1)) return wrongCount(`sentinel|${given}`);
+  if (!takesName || words[1] === view.name) return question(view);
+  return subcommand === addressQuestion ? nullArray : unknownName;
+}
+
+function describePrimary({ name, boxCount }: SiteView, { id, host, port }: NamedPort): ReplyValue {
+  return fieldMap({
+    name,
+    ip: host,
+    port,
+    runid: id,
+    flags: "master",
+    "role-reported": "master",
+    "num-slaves": 0,
+    "num-other-sentinels": boxCount - 1,
+    quorum: majorityOf(boxCount),
+  });
+}
+
+function describeSentinel({ id, host, port, isReached }: NamedPort): ReplyValue {
+  const flags = isReached ? "sentinel" : "s_down,sentinel,disconnected";
+  return fieldMap({ name: id, ip: host, port, runid: id, flags });
+}
+
+export function answerInfo(view: SiteView, wanted: readonly string[]): ReplyValue {
+  const { name, primary, boxCount } = view;
+  const address = primary && `${primary.host}:${primary.port}`;
+  const sections = {
+    server: [
+      "# Server",
+      `redis_version:${view.version}`,
+      "redis_mode:sentinel",
+      `run_id:${view.ownId}`,
+    ],
+    sentinel: [
+      "# Sentinel",
+      `sentinel_masters:${address ? 1 : 0}`,
+      "sentinel_tilt:0",
+      ...(address
+        ? [`master0:name=${name},status=ok,address=${address},slaves=0,sentinels=${boxCount}`]
+        : []),
+    ],
+  };
+  const isWanted = (section: string): boolean =>
+    wanted.length === 0 ||
+    wanted.some((word) => [section, "all", "default", "everything"].includes(word.toLowerCase()));
+  const texts = Object.entries(sections)
+    .filter(([section]) => isWanted(section))
+    .map(([, lines]) => `${lines.join("\r\n")}\r\n`);
+  return verbatim(texts.join("\r\n"));
+}

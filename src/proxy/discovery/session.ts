@@ -1,0 +1,180 @@
+/**
+ * One connection to a site's Sentinel port. It needs no login, so it never reaches the engine, and all that it holds has a small
+ * limit. Passwords are accepted without a check: the port then cannot be used to guess them.
+ */
+import { globMatch } from "../../base/glob.ts";
+import {
+  array,
+  bulk,
+  bulkMap,
+  bulks,
+  emptyArray,
+  encodeReply,
+  error,
+  integer,
+  nullValue,
+  ok,
+  type Protocol,
+  push,
+  type ReplyValue,
+  simple,
+} from "../../base/reply.ts";
+import type { ClientLink } from "../../node/clients/client.ts";
+import { RequestReader } from "../spread/request.ts";
+import { answerInfo, answerSentinel, refusal, type SiteView, wrongCount } from "./answers.ts";
+import type { NamedPort } from "./directory.ts";
+
+const commandBytesMax = 16 * 1024;
+const unreadBytesMax = 64 * 1024;
+const subscriptionsMax = 64;
+const nameBytesMax = 256;
+const switchChannel = "+switch-master";
+
+export class DiscoverySession {
+  private readonly reader = new RequestReader();
+  private readonly channels = new Set<string>();
+  private readonly patterns = new Set<string>();
+  private protocol: Protocol = 2;
+  private isClosed = false;
+
+  constructor(
+    readonly link: ClientLink,
+    private readonly id: number,
+    private readonly view: () => SiteView,
+  ) {}
+
+  get subscriptionCount(): number {
+    return this.channels.size + this.patterns.size;
+  }
+
+  receive(chunk: Uint8Array): void {
+    const { reader } = this;
+    for (let at = 0; at < chunk.length && !this.isClosed; ) {
+      const part = chunk.subarray(at, at + commandBytesMax - reader.length);
+      at += part.length;
+      reader.push(part);
+      this.runCommands();
+      if (reader.isMalformed || reader.length >= commandBytesMax)
+        this.end(
+          error(
+            `ERR Protocol error: the command is malformed, or longer than ${commandBytesMax} bytes`,
+          ),
+        );
+    }
+  }
+
+  publishSwitch(name: string, from: NamedPort, to: NamedPort): void {
+    const text = `${name} ${from.host} ${from.port} ${to.host} ${to.port}`;
+    if (this.channels.has(switchChannel))
+      this.send(push(["message", switchChannel, text].map(bulk)));
+    for (const pattern of this.patterns) {
+      if (globMatch(pattern, switchChannel))
+        this.send(push(["pmessage", pattern, switchChannel, text].map(bulk)));
+    }
+  }
+
+  private runCommands(): void {
+    while (!this.isClosed) {
+      const request = this.reader.peek(commandBytesMax, true);
+      if (request === undefined) return;
+      const [name = "", ...words] = Array.from({ length: request.count }, (_, at) =>
+        request.text(at),
+      );
+      this.reader.consume();
+      const command = name.toLowerCase();
+      if (command === "quit") this.end(ok);
+      else for (const reply of [this.answer(command, words)].flat()) this.send(reply);
+    }
+  }
+
+  private answer(command: string, words: readonly string[]): ReplyValue | ReplyValue[] {
+    const [first] = words;
+    switch (command) {
+      case "sentinel":
+        return answerSentinel(this.view(), words);
+      case "info":
+        return answerInfo(this.view(), words);
+      case "role":
+        return array([bulk("sentinel"), bulks([this.view().name])]);
+      case "hello":
+        return this.hello(first);
+      case "auth":
+        return words.length === 1 || words.length === 2 ? ok : wrongCount(command);
+      case "client":
+        if (/^id$/i.test(first ?? "")) return integer(this.id);
+        // Libraries send these when they connect. The port has no list of clients that could show the names.
+        return /^set(?:name|info)$/i.test(first ?? "") ? ok : refusal;
+      case "ping":
+        if (this.protocol === 2 && this.subscriptionCount > 0) return bulks(["pong", first ?? ""]);
+        return first === undefined ? simple("PONG") : bulk(first);
+      case "subscribe":
+        return this.subscribe(command, this.channels, words);
+      case "psubscribe":
+        return this.subscribe(command, this.patterns, words);
+      case "unsubscribe":
+        return this.unsubscribe(command, this.channels, words);
+      case "punsubscribe":
+        return this.unsubscribe(command, this.patterns, words);
+      default:
+        return refusal;
+    }
+  }
+
+  private hello(wanted = `${this.protocol}`): ReplyValue {
+    if (wanted !== "2" && wanted !== "3") return error("NOPROTO unsupported protocol version");
+    this.protocol = wanted === "2" ? 2 : 3;
+    return bulkMap([
+      ["server", bulk("redis")],
+      ["version", bulk(this.view().version)],
+      ["proto", integer(this.protocol)],
+      ["id", integer(this.id)],
+      ["mode", bulk("sentinel")],
+      ["modules", emptyArray],
+    ]);
+  }
+
+  private subscribe(command: string, names: Set<string>, words: readonly string[]): ReplyValue[] {
+    if (words.length === 0) return [wrongCount(command)];
+    const added = new Set(words).difference(names);
+    if (
+      this.subscriptionCount + added.size > subscriptionsMax ||
+      words.some(({ length }) => length > nameBytesMax)
+    )
+      return [
+        error(
+          `ERR This port allows ${subscriptionsMax} subscriptions, each of at most ${nameBytesMax} bytes`,
+        ),
+      ];
+    return words.map((name) => {
+      names.add(name);
+      return this.confirmation(command, bulk(name));
+    });
+  }
+
+  private unsubscribe(command: string, names: Set<string>, words: readonly string[]): ReplyValue[] {
+    const removed = words.length > 0 ? words : [...names];
+    if (removed.length === 0) return [this.confirmation(command, nullValue)];
+    return removed.map((name) => {
+      names.delete(name);
+      return this.confirmation(command, bulk(name));
+    });
+  }
+
+  private confirmation(command: string, name: ReplyValue): ReplyValue {
+    return push([bulk(command), name, integer(this.subscriptionCount)]);
+  }
+
+  private send(reply: ReplyValue): void {
+    if (this.isClosed) return;
+    const bytes = encodeReply(reply, this.protocol);
+    this.isClosed = this.link.pendingBytes + bytes.length > unreadBytesMax;
+    if (this.isClosed) this.link.destroy();
+    else this.link.send(bytes, 0, bytes.length);
+  }
+
+  private end(lastReply: ReplyValue): void {
+    this.send(lastReply);
+    if (!this.isClosed) this.link.closeAfterSending();
+    this.isClosed = true;
+  }
+}

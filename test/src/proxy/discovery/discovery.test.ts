@@ -1,0 +1,110 @@
+/** The protocol of a site's Sentinel port. */
+import { expect, test } from "bun:test";
+import { DiscoverySession } from "../../../../src/proxy/discovery/session.ts";
+import { TestLink } from "../../../support/plain-front.ts";
+import { parseReply } from "../../../support/resp-client.ts";
+
+const primary = { id: "p", host: "192.0.2.1", port: 6379, isReached: true };
+const other = { id: "o", host: "192.0.2.2", port: 26_379, isReached: false };
+
+function connect(changes = {}) {
+  const view = {
+    name: "shop",
+    ownId: "me",
+    version: "7.4.0",
+    boxCount: 3,
+    primary,
+    otherSentinels: [other],
+    ...changes,
+  };
+  const link = new TestLink();
+  const session = new DiscoverySession(link, 7, () => view);
+  link.client = { receive: (chunk) => session.receive(chunk), close() {} };
+  const ask = (line) => parseReply(Buffer.from(link.say(line)), 0).value;
+  return { link, session, ask };
+}
+
+test("it names the plain port under its name only", () => {
+  const { ask, link } = connect();
+  expect(ask("SENTINEL get-master-addr-by-name shop")).toEqual(["192.0.2.1", "6379"]);
+  expect(ask("sentinel GET-PRIMARY-ADDR-BY-NAME shop")).toEqual(["192.0.2.1", "6379"]);
+  const fields = ask("SENTINEL MASTER shop");
+  expect(fields.join(" ")).toMatch(
+    /^name shop ip 192.0.2.1 port 6379 .*flags master .*num-other-sentinels 2 quorum 2$/,
+  );
+  expect(ask("SENTINEL MASTERS")).toEqual([fields]);
+  expect(ask("SENTINEL SLAVES shop")).toEqual([]);
+  expect(ask("SENTINEL SENTINELS shop")[0].join(" ")).toMatch(/ip 192.0.2.2 port 26379 .*s_down/);
+  expect(ask("ROLE")).toEqual(["sentinel", ["shop"]]);
+  expect(ask("INFO sentinel")).toMatch(/^# Sentinel.*status=ok,address=192.0.2.1:6379/s);
+  expect(link.say("SENTINEL get-master-addr-by-name mymaster")).toBe("*-1\r\n");
+  expect(link.say("SENTINEL MASTER mymaster")).toBe("-ERR No such master with that name\r\n");
+  expect(link.say("SENTINEL MASTER")).toContain("wrong number of arguments for 'sentinel|master'");
+});
+
+test("a box that is not sure names nothing", () => {
+  const { link } = connect({ primary: undefined });
+  expect(link.say("SENTINEL get-master-addr-by-name shop", "SENTINEL MASTERS")).toBe(
+    "*-1\r\n*0\r\n",
+  );
+  expect(link.say("SENTINEL MASTER shop")).toStartWith("-IDONTKNOW ");
+  expect(link.say("SENTINEL CKQUORUM shop")).toStartWith("-NOQUORUM ");
+  expect(link.say("INFO")).not.toContain("master0");
+});
+
+test.each([
+  "SENTINEL FAILOVER shop",
+  "SENTINEL MONITOR other 192.0.2.9 6379 2",
+  "SENTINEL SET shop quorum 1",
+  "SENTINEL constructor",
+  "PUBLISH +switch-master forged",
+  "CONFIG GET *",
+  "CLIENT LIST",
+  "GET key",
+  "SHUTDOWN",
+])("%s is refused", (line) => {
+  expect(connect().link.say(line)).toStartWith("-ERR This is the Sentinel port of a site.");
+});
+
+test("the greetings of libraries succeed with any password", () => {
+  const { link } = connect();
+  expect(link.say("AUTH one", "AUTH user two", "CLIENT SETINFO LIB-NAME x")).toBe(
+    "+OK\r\n".repeat(3),
+  );
+  expect(link.say("HELLO 4")).toStartWith("-NOPROTO");
+  expect(link.say("HELLO 3 AUTH default three")).toMatch(/^%6.*sentinel/s);
+  expect(link.say("SENTINEL MASTER shop")).toStartWith("%");
+  expect(link.say("QUIT", "PING")).toBe("+OK\r\n");
+  expect(link.isClosed).toBe(true);
+});
+
+test("subscribers of the channel and of patterns are told of a switch", () => {
+  const { link, session, ask } = connect();
+  const published = () => {
+    session.publishSwitch("shop", primary, { ...primary, host: "192.0.2.3" });
+    return parseReply(Buffer.from(link.say()), 0)?.value;
+  };
+  const text = "shop 192.0.2.1 6379 192.0.2.3 6379";
+  expect(ask("PSUBSCRIBE +sdown*")).toEqual(["psubscribe", "+sdown*", 1]);
+  expect(published()).toBeUndefined();
+  link.say("SUBSCRIBE +switch-master");
+  expect(published()).toEqual(["message", "+switch-master", text]);
+  expect(ask("PING")).toEqual(["pong", ""]);
+  link.say("UNSUBSCRIBE", "PSUBSCRIBE *");
+  expect(published()).toEqual(["pmessage", "*", "+switch-master", text]);
+});
+
+test("commands, subscriptions and unread replies are bounded", () => {
+  const { link } = connect();
+  expect(link.say(...Array(5000).fill("PING"))).toBe("+PONG\r\n".repeat(5000));
+  expect(link.say(`SUBSCRIBE ${[...Array(65).keys()].join(" ")}`)).toStartWith(
+    "-ERR This port allows 64",
+  );
+  expect(link.say(`SUBSCRIBE ${"x".repeat(257)}`)).toStartWith("-ERR This port allows 64");
+  expect(link.say(`*9999\r\n${"$1\r\nx\r\n".repeat(5000)}`)).toContain("longer than 16384 bytes");
+  expect(link.isClosed).toBe(true);
+  const slow = connect().link;
+  slow.pendingBytes = 64 * 1024;
+  expect(slow.say("PING")).toBe("");
+  expect(slow.isClosed).toBe(true);
+});
