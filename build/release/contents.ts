@@ -39,6 +39,7 @@ export function writeContents(
     "share/atoll/atoll-site.default": fill("system/atoll-site.default"),
     "share/atoll/atoll.conf": fill("system/atoll.conf"),
     "share/atoll/sentinel.conf": fill("system/sentinel.conf"),
+    "share/atoll/haproxy/haproxy.cfg": readFileSync(join(root, "build/haproxy/haproxy.cfg")),
     "share/atoll/monitoring/alerts.yml": readFileSync(join(root, "build/monitoring/alerts.yml")),
     "share/atoll/monitoring/grafana.json": readFileSync(
       join(root, "build/monitoring/grafana.json"),

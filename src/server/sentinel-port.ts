@@ -12,10 +12,19 @@ import { DiscoverySession } from "../proxy/discovery/session.ts";
 import { nodeClients, type OtherConnections } from "./node-clients.ts";
 import type { ServerProcess } from "./server-process.ts";
 
+/**
+ * A new connection is told of a switch only at this age. Its client may just have got the new address from another box, and
+ * ioredis loses its subscriptions if the event makes it disconnect while it restores them.
+ */
+const settledAfterMs = 2000;
+
 interface Visitor {
   readonly session: DiscoverySession;
   readonly origin: Origin;
+  readonly acceptedMs: number;
   lastInputMs: number;
+  /** The old address for its next `+switch-master`. */
+  known: NamedPort | undefined;
 }
 
 export class SentinelPort {
@@ -58,9 +67,9 @@ export class SentinelPort {
         const session = new DiscoverySession(link, this.listener.acceptedCount, () =>
           this.view(origin),
         );
-        const visitor = { session, origin, lastInputMs: node.clock.steadyMs() };
-        // A subscriber may never ask, and must still be told the old address with the new one.
-        this.primaryFor(origin);
+        const nowMs = node.clock.steadyMs();
+        const known = this.primaryFor(origin) ?? this.named.get(origin);
+        const visitor = { session, origin, acceptedMs: nowMs, lastInputMs: nowMs, known };
         visitors.add(visitor);
         return visitor;
       },
@@ -86,23 +95,27 @@ export class SentinelPort {
     };
   }
 
-  /** Returns the current answer. If that has changed, the subscribers are told first. */
   private primaryFor(origin: Origin): NamedPort | undefined {
     const primary = this.directory.primary(origin);
-    if (primary === undefined) return undefined;
-    const before = this.named.get(origin) ?? primary;
-    this.named.set(origin, primary);
-    if (before.host === primary.host && before.port === primary.port) return primary;
-    const name = this.node.configuration.get("cluster-sentinel-name");
-    for (const visitor of this.visitors) {
-      if (visitor.origin === origin) visitor.session.publishSwitch(name, before, primary);
-    }
+    if (primary !== undefined) this.named.set(origin, primary);
     return primary;
   }
 
   private publishChanges(): void {
-    const origins = new Set(this.visitors.values().map(({ origin }) => origin));
-    for (const origin of origins) this.primaryFor(origin);
+    const { configuration, clock } = this.node;
+    const settledMs = clock.steadyMs() - settledAfterMs;
+    for (const [origin, visitors] of Map.groupBy(this.visitors, (each) => each.origin)) {
+      const primary = this.primaryFor(origin);
+      if (primary === undefined) continue;
+      for (const visitor of visitors) {
+        visitor.known ??= primary;
+        const { known, session, acceptedMs } = visitor;
+        const isSame = known.host === primary.host && known.port === primary.port;
+        if (isSame || acceptedMs > settledMs) continue;
+        visitor.known = primary;
+        session.publishSwitch(configuration.get("cluster-sentinel-name"), known, primary);
+      }
+    }
   }
 
   private cron(nowMs: number): void {

@@ -56,13 +56,16 @@ describeWith({ programs: ["dpkg-deb"] }, "npm run release", () => {
     );
   });
 
-  test.each(["alerts.yml", "grafana.json"])("the archive and the package have %s", async (name) => {
-    const path = `share/atoll/monitoring/${name}`;
-    const sum = Bun.MD5.hash(readFileSync(join(root, "build/monitoring", name)), "hex");
-    expect(Bun.MD5.hash(readFileSync(join(work, "x64", path)), "hex")).toBe(sum);
-    const sums = await outputOf(["dpkg-deb", "--info", fileEndingWith("_amd64.deb"), "md5sums"]);
-    expect(sums).toContain(`${sum}  usr/${path}`);
-  });
+  test.each(["monitoring/alerts.yml", "monitoring/grafana.json", "haproxy/haproxy.cfg"])(
+    "the archive and the package have %s",
+    async (name) => {
+      const path = `share/atoll/${name}`;
+      const sum = Bun.MD5.hash(readFileSync(join(root, "build", name)), "hex");
+      expect(Bun.MD5.hash(readFileSync(join(work, "x64", path)), "hex")).toBe(sum);
+      const sums = await outputOf(["dpkg-deb", "--info", fileEndingWith("_amd64.deb"), "md5sums"]);
+      expect(sums).toContain(`${sum}  usr/${path}`);
+    },
+  );
 
   test.each([
     ["st", "status"],

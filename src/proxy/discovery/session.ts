@@ -28,7 +28,6 @@ const commandBytesMax = 16 * 1024;
 const unreadBytesMax = 64 * 1024;
 const subscriptionsMax = 64;
 const nameBytesMax = 256;
-const switchChannel = "+switch-master";
 
 export class DiscoverySession {
   private readonly reader = new RequestReader();
@@ -64,12 +63,17 @@ export class DiscoverySession {
   }
 
   publishSwitch(name: string, from: NamedPort, to: NamedPort): void {
-    const text = `${name} ${from.host} ${from.port} ${to.host} ${to.port}`;
-    if (this.channels.has(switchChannel))
-      this.send(push(["message", switchChannel, text].map(bulk)));
+    const address = `${to.host} ${to.port}`;
+    this.publish("+switch-master", `${name} ${from.host} ${from.port} ${address}`);
+    // This says that the new primary is up. The npm package `redis` asks again after this event, but not after the first.
+    this.publish("-sdown", `master ${name} ${address}`);
+  }
+
+  private publish(channel: string, text: string): void {
+    if (this.channels.has(channel)) this.send(push(["message", channel, text].map(bulk)));
     for (const pattern of this.patterns) {
-      if (globMatch(pattern, switchChannel))
-        this.send(push(["pmessage", pattern, switchChannel, text].map(bulk)));
+      if (globMatch(pattern, channel))
+        this.send(push(["pmessage", pattern, channel, text].map(bulk)));
     }
   }
 

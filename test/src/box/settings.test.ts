@@ -84,6 +84,18 @@ test("http-port counts up, and no node starts with settings that have become wro
   expect(() => third("cluster-bus-accept-open yes")).toThrow("always closed");
 });
 
+test("the first node gets the Sentinel port, which must not be one of the other ports", () => {
+  const withPort = (port) => boxOptions("--plain-port", "6379", "--sentinel-port", `${port}`);
+  const wordsOf = (port) => argumentsOf(newFolder(), withPort(26_379), port).join(" ");
+  expect(wordsOf(7000)).toBe("--cluster-sentinel-port 26379 --cluster-sentinel-name mymaster");
+  expect(wordsOf(7001)).toBe("");
+  expect(settingsProblem(newFolder(), withPort(26_379))).toBeUndefined();
+  for (const port of [6380, 7000, 16_999, 17_009])
+    expect(settingsProblem(newFolder(), withPort(port))).toContain(
+      "choose another --sentinel-port",
+    );
+});
+
 test("a durable box needs appendonly, by its flag or by its site", () => {
   const words = ["--", "--appendonly", "no", "--save", "60 1"];
   const text = "durable writes need appendonly yes";

@@ -147,6 +147,11 @@ export class QueueRun {
     return this.earlierLogs + this.text("worker") + this.text("worker-errors");
   }
 
+  get logs(): string {
+    const ends = [this.text("producer-errors"), this.workerLog].map((log) => log.slice(-4000));
+    return [`The logs of ${this.system.name}:`, ...ends].join("\n");
+  }
+
   private async call(...command: readonly string[]): Promise<unknown> {
     const client = await RespClient.connect({ port: this.port });
     return await client.call(...command).finally(() => client.close());
@@ -170,8 +175,7 @@ export class QueueRun {
       const size = this.text("done").length + this.text("producer").length;
       if (size > progress.size) progress = { size, atMs: Date.now() };
       if (Date.now() - progress.atMs > PROGRESS_WITHIN_MS || this.producer.exitCode !== null) {
-        const logs = [this.text("producer-errors"), this.workerLog].map((log) => log.slice(-4000));
-        throw new Error(`${this.system.name}: waited in vain for ${what}\n${logs.join("\n")}`);
+        throw new Error(`waited in vain for ${what}\n${this.logs}`);
       }
       // Long files are read less often.
       await pace(POLL_MS + size / 1000);

@@ -1,6 +1,11 @@
 # A Sidekiq job that records its number. Run as a program, it enqueues the numbers of standard input: see `scenario.ts`.
 require "sidekiq"
 
+if ENV["SENTINEL_HOSTS"]
+  sentinels = ENV["SENTINEL_HOSTS"].split(",").map { |host| { host: host, port: 26379 } }
+  Sidekiq.redis = { url: "redis://mymaster", sentinels: sentinels, password: ENV["PASSWORD"] }
+end
+
 class Record
   include Sidekiq::Worker
 

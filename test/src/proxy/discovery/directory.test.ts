@@ -17,6 +17,7 @@ function siteWith(plainPorts: Record<string, number>, heard = [a, b, c]) {
   ).connect();
   const hearOnly = (ids: string[]) => {
     for (let round = 0; round < 30; round++) {
+      teller.openLinks();
       for (const id of ids) teller.pong(id);
       teller.wait(100);
     }

@@ -1,0 +1,150 @@
+/** Applications on another machine keep working without the primary's box, through the Sentinel port or through HAProxy. */
+import { expect, test } from "bun:test";
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { root } from "../../../build/tools.ts";
+import { missingProgram, unless } from "../../support/needs.ts";
+import { missingNetwork } from "../../support/network.ts";
+import { freePort } from "../../support/ports.ts";
+import { RespClient } from "../../support/resp-client.ts";
+import { until } from "../../support/server.ts";
+import { inOwnSession } from "../../support/sessions.ts";
+import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site.ts";
+import type { TestBox } from "../../support/site-box.ts";
+import { pace } from "../../support/time.ts";
+import { QueueRun } from "../applications/queues/scenario.ts";
+import { queueSystems } from "../applications/queues/systems.ts";
+
+const SENTINEL_PORT = 26_379;
+const scripts = join(root, "test/servers/applications/queues");
+
+function startProxy(site: TestSite, port: number) {
+  const path = join(site.directory, "haproxy.cfg");
+  const text = readFileSync(join(root, "build/haproxy/haproxy.cfg"), "utf8")
+    .replace("bind 127.0.0.1:6379", `bind 127.0.0.1:${port}`)
+    .replace(/192\.0\.2\.1(\d)/g, (_, index) => site.box(Number(index)).host);
+  writeFileSync(path, text);
+  return Bun.spawn({
+    ...inOwnSession(["haproxy", "-W", "-db", "-f", path], "TERM"),
+    stderr: "ignore",
+  });
+}
+
+/** The first of `boxes` is the one that the applications ask first. */
+function startApplications(boxes: TestBox[], proxyPort: number): QueueRun[] {
+  const hosts = boxes.map(({ host }) => host);
+  const env = [
+    "env",
+    `SENTINEL_HOSTS=${hosts}`,
+    `PASSWORD=${boxes[0].password}`,
+    `PROXY_PORT=${proxyPort}`,
+  ];
+  const own = (name, ...command) => ({
+    name,
+    producer: [...command, "producer"],
+    worker: [...command, "worker"],
+  });
+  const systems = [
+    ...["ioredis", "redis", "proxy"].map((kind) =>
+      own(kind, "node", join(scripts, "messages.mjs"), kind),
+    ),
+    own("redis-py", "/usr/bin/python3", join(scripts, "redis_py_jobs.py")),
+    ...queueSystems.filter(({ name }) => name !== "RQ"),
+  ];
+  return systems.map(({ name, producer, worker }) => {
+    const run = new QueueRun(
+      { name, producer: [...env, ...producer], worker: [...env, ...worker] },
+      proxyPort,
+    );
+    run.startWorker();
+    return run;
+  });
+}
+
+/** Sends jobs until the worker, which must never have ended, has done one of them. */
+async function untilWorking(run: QueueRun, occasion: string): Promise<void> {
+  const first = run.lines("producer").length;
+  let next = first;
+  const hasNewJob = async () => {
+    if (run.lines("producer").length === next) {
+      if (run.lines("done").some(([number]) => Number(number) >= first)) return true;
+      run.enqueue(next, ++next);
+    }
+    await pace(250);
+    return false;
+  };
+  const t0 = Date.now();
+  await until(hasNewJob, 120_000, () => `a job after ${occasion}\n${run.logs}`);
+  console.log("TIME", occasion, run.system.name, Date.now() - t0);
+}
+
+async function answerOf({ host }: TestBox) {
+  const client = await RespClient.connect({ host, port: SENTINEL_PORT });
+  return await client
+    .must("SENTINEL", "GET-MASTER-ADDR-BY-NAME", "mymaster")
+    .finally(() => client.close());
+}
+
+/** Waits until these boxes all name one of them, and returns that one. */
+async function agreedPrimary(site: TestSite, boxes: TestBox[]): Promise<TestBox> {
+  let named: TestBox | undefined;
+  const doAgree = async () => {
+    await pace(100);
+    const answers = await Promise.all(boxes.map(answerOf));
+    named = boxes.find(({ host }) => answers.every((answer) => `${answer}` === `${host},6379`));
+    return named !== undefined;
+  };
+  await until(doAgree, site.waitMs, () => `one answer\n${site.history}`);
+  return named;
+}
+
+unless(missingProgram("haproxy", "sidekiq") ?? missingNetwork(), test)(
+  "Sentinel clients and subscribers behind HAProxy outlast a power cut, a partition and a restart",
+  async () => {
+    await using site = await TestSite.create({
+      args: `--shards 1 --plain-port 6379 --probe-port 8080 --sentinel-port ${SENTINEL_PORT}`.split(
+        " ",
+      ),
+    });
+    await site.found();
+    const othersOf = (box) => site.boxes.filter((other) => other !== box);
+    const healthyPrimary = async () => ownersOf(await site.untilHealthy())[0].node.box;
+    let primary = await healthyPrimary();
+    const proxyPort = freePort();
+    await using _proxy = startProxy(site, proxyPort);
+    const runs = startApplications([primary, ...othersOf(primary)], proxyPort);
+    const untilAllWork = (occasion) => Promise.all(runs.map((run) => untilWorking(run, occasion)));
+    try {
+      await untilAllWork("the start");
+
+      primary = await healthyPrimary();
+      await primary.losePower();
+      await agreedPrimary(site, othersOf(primary));
+      await untilAllWork("a power cut");
+      primary.start();
+
+      // The applications still reach this box, so it must send them away.
+      primary = await healthyPrimary();
+      const listener = await RespClient.connect({ host: primary.host, port: SENTINEL_PORT });
+      await listener.must("SUBSCRIBE", "+switch-master");
+      for (const other of othersOf(primary)) {
+        site.network.cut(site.boxes.indexOf(primary), site.boxes.indexOf(other));
+        site.network.cut(site.boxes.indexOf(other), site.boxes.indexOf(primary));
+      }
+      await agreedPrimary(site, othersOf(primary));
+      await listener.untilClosed(site.waitMs);
+      expect(await answerOf(primary)).toBeNull();
+      await untilAllWork("a partition");
+      site.network.heal();
+
+      // An upgrade is this restart, with another executable.
+      await (await healthyPrimary()).must("restart");
+      await untilAllWork("a restart");
+      await site.untilHealthy();
+      await agreedPrimary(site, site.boxes);
+    } finally {
+      await Promise.all(runs.map((run) => run.end()));
+    }
+  },
+  SITE_TIMEOUT_MS,
+);

@@ -1,0 +1,66 @@
+/** The Sentinel port of one node, to which the test gives the orders of a box. */
+import { afterAll, beforeAll, expect, test } from "bun:test";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { wordsOfOrders } from "../../../src/resp/site-orders.ts";
+import { folders } from "../../support/box-folder.ts";
+import { freePort } from "../../support/ports.ts";
+import { RespClient } from "../../support/resp-client.ts";
+import { startServer, type TestServer, until } from "../../support/server.ts";
+
+const newFolder = folders();
+const port = freePort();
+const question = ["SENTINEL", "GET-MASTER-ADDR-BY-NAME", "shop"];
+let server: TestServer;
+let admin: RespClient;
+
+beforeAll(async () => {
+  const secretFile = join(newFolder(), "site.key");
+  writeFileSync(secretFile, "a-long-secret-of-a-site-for-this-test-only\n", { mode: 0o600 });
+  const options = `--cluster-enabled yes --cluster-bus-secret-file ${secretFile} --cluster-bus-site site
+    --cluster-secret-tls yes --cluster-announce-ip 192.0.2.1 --cluster-sentinel-port ${port} --cluster-sentinel-name shop`;
+  server = await startServer({ args: options.split(/\s+/) });
+  admin = await server.connect();
+  await admin.must("CLUSTER", "ADDSLOTSRANGE", 0, 16_383);
+  await until(
+    async () => `${await admin.must("CLUSTER", "INFO")}`.includes("cluster_state:ok"),
+    30_000,
+  );
+});
+afterAll(() => server.stop());
+
+async function tell(plainPort?: number) {
+  const id = await admin.must("CLUSTER", "MYID");
+  const nodePorts = plainPort ? [{ id, plainPort, sentinelPort: port }] : [];
+  const orders = { health: { level: "healthy", reason: "" }, isUnfit: false, nodePorts };
+  await admin.must("CLUSTER", "KEEPER", "healthy", "", ...wordsOfOrders(orders));
+}
+
+test("it answers with and without TLS, keeps the ports of a silent box, and publishes a change", async () => {
+  const clear = await RespClient.connect({ port });
+  const secure = await RespClient.connect({ port, tls: { rejectUnauthorized: false } });
+  expect(await clear.call(...question)).toBeNull();
+  await tell(6379);
+  await tell();
+  expect(await secure.call(...question)).toEqual(["192.0.2.1", "6379"]);
+  clear.close();
+  const subscriber = await RespClient.connect({ port });
+  await subscriber.must("PSUBSCRIBE", "*");
+  await tell(6380);
+  expect((await subscriber.next()).slice(2)).toEqual([
+    "+switch-master",
+    "shop 192.0.2.1 6379 192.0.2.1 6380",
+  ]);
+  expect((await subscriber.next()).slice(2)).toEqual(["-sdown", "master shop 192.0.2.1 6380"]);
+
+  // Only the connection without a subscription is idle.
+  await admin.must("CONFIG", "SET", "timeout", 1);
+  await secure.untilClosed(30_000);
+  expect(await subscriber.call("PING")).toEqual(["pong", ""]);
+});
+
+test("a server outside of a site refuses the directive", async () => {
+  await expect(startServer({ args: ["--cluster-sentinel-port", `${freePort()}`] })).rejects.toThrow(
+    "needs a site",
+  );
+});
