@@ -1,4 +1,7 @@
-/** One step of SSCAN, HSCAN or ZSCAN in a hash table of members. */
+/**
+ * One step of SSCAN, HSCAN or ZSCAN in a hash table of members. Positions in the table have 32 bits. A step stops only at
+ * an even position, and the cursor is half of it, so that it fits a signed 32-bit integer.
+ */
 import { Streams } from "../../base/frame";
 import { Dict } from "../../structures/dict/layout";
 import { DICT_SCAN_MAX, dictScan } from "../../structures/dict/walk";
@@ -18,21 +21,45 @@ export function collectRecords(d: usize): u32 {
   const found = Streams.output;
   found.length = 0;
   const wanted = min(ScanOptions.count, COUNT_MAX);
-  let cursor = ScanOptions.cursor;
+  const start = positionOfCursor(ScanOptions.cursor);
+  let position = start;
   let count: u64 = 0;
-  let effort = wanted * SCAN_EFFORT;
+  let effort = <i64>(wanted * SCAN_EFFORT);
+  let isLast = false;
   do {
-    const some = dictScan(d, cursor, cells);
+    let some = dictScan(d, position, cells);
+    const next = Dict.cursor;
+    const isEnough = --effort <= 0 || count + some >= wanted;
+    isLast = next == 0 || (isEnough && next > start + 1);
+    if (isLast && (next & 1) != 0) some = dropCellsAt(d, <u32>next - 1, some);
     const bytes = (<usize>some) << 2;
     // Without more memory, reply what was found so far.
     if (!found.canHold(bytes)) break;
     memory.copy(found.spaceFor(bytes), cells, bytes);
     found.length += bytes;
     count += some;
-    cursor = Dict.cursor;
-  } while (cursor != 0 && --effort > 0 && count < wanted);
-  replyScanCursor(cursor);
+    position = next;
+  } while (!isLast);
+  replyScanCursor(position >> 1);
   return <u32>count;
+}
+
+/** A cursor of 32 bits comes from a release up to 0.3.0, and restarts the walk. A larger one lies beyond the end. */
+function positionOfCursor(cursor: u64): u64 {
+  if (cursor <= <u64>i32.MAX_VALUE) return cursor << 1;
+  return cursor <= <u64>u32.MAX_VALUE ? 0 : cursor;
+}
+
+/** Removes the records at the position where the next step begins from `cells`. Returns how many are left. */
+function dropCellsAt(d: usize, position: u32, count: u32): u32 {
+  let kept: u32 = 0;
+  for (let index: u32 = 0; index < count; index++) {
+    const record = load<usize>(cells + (index << 2));
+    if (Dict.positionOf(d, record) == position) continue;
+    store<usize>(cells + (kept << 2), record);
+    kept++;
+  }
+  return kept;
 }
 
 export function collectedRecord(index: u32): usize {

@@ -10,10 +10,12 @@ import { Entry } from "../../keyspace/entry";
 import { HiddenSlots } from "../../keyspace/hidden-slots";
 import { isImportSource } from "../../keyspace/import-mode";
 import { currentDatabase, isExpired, lookupNoStats, slotOf } from "../../keyspace/keyspace";
+import { KeyHash } from "../../keyspace/slot-table";
 import { SCAN_MAX, SlotWalk, scanBucket, scanNext } from "../../keyspace/walk";
 import { globMatch } from "../../protocol/glob";
-import { replyBulk } from "../../protocol/reply";
+import { replyBulk, replyOutOfMemory } from "../../protocol/reply";
 import { typeName } from "./generic";
+import { ScanCursor } from "./scan-cursor";
 import {
   matchesAll,
   parseScanCursor,
@@ -49,7 +51,7 @@ export function keys(): void {
   closeReplyGap(gap, count);
 }
 
-// SCAN. The cursor is slot << 32 | hash, the position at which the walk in order of hash continues.
+// SCAN walks through the slots, and through each slot in order of hash. `scan-cursor.ts` describes the cursor.
 
 const cellsPointer: usize = memory.data(SCAN_MAX * 4, 16);
 /** Redis examines up to ten times COUNT buckets per call. */
@@ -57,10 +59,30 @@ const SCAN_EFFORT: u64 = 10;
 
 export function scan(): void {
   if (!parseScanCursor(1) || !parseScanOptions(2, true)) return;
-  KeyScan.begin(<u32>min<u64>(ScanOptions.cursor >> 32, SLOT_COUNT), <u32>ScanOptions.cursor);
+  ScanCursor.decode(ScanOptions.cursor);
+  KeyScan.begin(ScanCursor.slot, ScanCursor.hash);
   KeyScan.collect(SLOT_COUNT);
-  replyScanCursor(KeyScan.slot < SLOT_COUNT ? ((<u64>KeyScan.slot) << 32) | KeyScan.hash : 0);
+  if (!stopAtCursor()) {
+    Streams.output.clear();
+    return replyOutOfMemory();
+  }
+  replyScanCursor(ScanCursor.encode(KeyScan.slot, KeyScan.hash));
   KeyScan.reply();
+}
+
+/**
+ * A short cursor cannot name every hash, so the call continues to one that it can name. In a crowded slot, that adds
+ * about a 65 536th of its keys at most. Returns false if memory is too short for any progress.
+ */
+function stopAtCursor(): bool {
+  const slot = KeyScan.slot;
+  if (slot == SLOT_COUNT) return true;
+  const reached = KeyScan.hash;
+  while (ScanCursor.roundDown(slot, KeyScan.hash) < reached && KeyScan.collectBucket()) {
+    if (KeyScan.slot > slot) return true;
+  }
+  KeyScan.rewind(ScanCursor.roundDown(slot, KeyScan.hash));
+  return slot > ScanCursor.slot || KeyScan.hash > ScanCursor.hash;
 }
 
 /** One call of SCAN or CLUSTERSCAN, with `ScanOptions`. It collects entries in the output region. */
@@ -69,11 +91,14 @@ export class KeyScan {
   static slot: u32 = 0;
   static hash: u32 = 0;
   private static buckets: u64 = 0;
+  /** Where the entries of the current slot begin in the output region. */
+  private static slotOffset: usize = 0;
 
   static begin(slot: u32, hash: u32): void {
     KeyScan.slot = slot;
     KeyScan.hash = hash;
     KeyScan.buckets = 0;
+    KeyScan.slotOffset = 0;
     Streams.output.length = 0;
   }
 
@@ -91,16 +116,42 @@ export class KeyScan {
         KeyScan.hash = 0;
         continue;
       }
-      const bytes = (<usize>scanBucket(database.table(occupied), KeyScan.hash, cellsPointer)) << 2;
       // Without more memory, reply what was found so far.
-      if (!found.canHold(bytes)) return false;
-      memory.copy(found.spaceFor(bytes), cellsPointer, bytes);
-      found.length += bytes;
-      KeyScan.buckets++;
-      KeyScan.hash = scanNext;
-      if (scanNext == 0) KeyScan.slot++;
+      if (!KeyScan.collectBucket()) return false;
     }
     return true;
+  }
+
+  /** Collects the next bucket of the current slot. Returns false if memory is short. */
+  static collectBucket(): bool {
+    const found = Streams.output;
+    const table = currentDatabase().table(KeyScan.slot);
+    const bytes = (<usize>scanBucket(table, KeyScan.hash, cellsPointer)) << 2;
+    if (!found.canHold(bytes)) return false;
+    memory.copy(found.spaceFor(bytes), cellsPointer, bytes);
+    found.length += bytes;
+    KeyScan.buckets++;
+    KeyScan.hash = scanNext;
+    if (scanNext == 0) {
+      KeyScan.slot++;
+      KeyScan.slotOffset = found.length;
+    }
+    return true;
+  }
+
+  /** Goes back to a hash of the current slot, and leaves the entries from there on to the next call. */
+  static rewind(hash: u32): void {
+    if (hash == KeyScan.hash) return;
+    const found = Streams.output;
+    let kept = KeyScan.slotOffset;
+    for (let at = kept; at < found.length; at += 4) {
+      const entry = load<usize>(found.base + at);
+      if (KeyHash.ofEntry(entry) >= hash) continue;
+      store<usize>(found.base + kept, entry);
+      kept += 4;
+    }
+    found.length = kept;
+    KeyScan.hash = hash;
   }
 
   static reply(): void {

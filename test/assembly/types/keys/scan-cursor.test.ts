@@ -1,0 +1,103 @@
+/** Cursors fit a C `int`, and those of earlier releases skip nothing. */
+import { expect, test } from "bun:test";
+import { ClientFlag } from "../../../../assembly/abi.ts";
+import { Setting } from "../../../../assembly/settings.ts";
+import { keyHashSlot } from "../../../../src/base/hash-slot.ts";
+import { Session, startEngines } from "../../../support/engine/harness.ts";
+import { batch } from "../../../support/engine/keyspace.ts";
+import { testEngines } from "../../../support/engine/transcript.ts";
+
+type Page = [cursor: string, elements: string[]];
+
+const names = (prefix: string, length: number) =>
+  Array.from({ length }, (_, index) => `${prefix}${index}`).sort();
+
+function fill(session: Session, keys: string[]): string[] {
+  for (let at = 0; at < keys.length; at += 1000)
+    batch(
+      session,
+      keys.slice(at, at + 1000).map((key) => ["SET", key, "v"]),
+    );
+  return keys;
+}
+
+/** Reads a number as glibc's `atoi` does, which keeps the lowest 32 bits. */
+const atoi = (text: string) => Number(BigInt.asIntN(32, BigInt(text)));
+
+/** Returns the pages of a walk, in the loop of a C program unless `parse` is given. */
+function pages(session: Session, command: string[], start = 0, parse = atoi): string[][] {
+  const found: string[][] = [];
+  let cursor = start;
+  do {
+    const [next, elements] = session.call(...command, String(cursor)) as Page;
+    found.push(elements);
+    cursor = parse(next);
+    if (found.length > 100_000) throw new Error("The walk does not end");
+  } while (cursor > 0);
+  return found;
+}
+
+testEngines("a loop with atoi gets each key once, in small pages", (session) => {
+  const keys = fill(session, [...names("k", 100), ...names("{a}", 1500), ...names("{b}", 20_000)]);
+  const found = pages(session, ["SCAN"]);
+  expect(found.flat().sort()).toEqual(keys);
+  expect(Math.max(...found.map((page) => page.length))).toBeLessThan(50);
+});
+
+testEngines("a walk that deletes its keys neither restarts nor misses any", (session) => {
+  const kept = fill(session, names("k", 100));
+  const deleted = fill(session, names("{a}", 5000));
+  const found: string[] = [];
+  let cursor = 0;
+  do {
+    const [next, keys] = session.call("SCAN", String(cursor), "COUNT", "1") as Page;
+    found.push(...keys);
+    session.call("DEL", "none", ...keys.filter((key) => key.startsWith("{a}")));
+    cursor = atoi(next);
+  } while (cursor > 0);
+  expect(found.sort()).toEqual([...kept, ...deleted]);
+});
+
+testEngines("a loop with atoi gets each member once, also after a 32-bit cursor", (session) => {
+  const members = names("m", 2000);
+  session.call("SADD", "SSCAN", ...members);
+  session.call("HSET", "HSCAN", ...members.flatMap((member) => [member, "1"]));
+  session.call("ZADD", "ZSCAN", ...members.flatMap((member) => ["1", member]));
+  for (const name of ["SSCAN", "HSCAN", "ZSCAN"]) {
+    for (const start of [0, 3_000_000_000]) {
+      const found = pages(session, [name, name], start).flat();
+      expect(found.filter((word) => word !== "1").sort()).toEqual(members);
+    }
+  }
+});
+
+testEngines("a cursor of 0.3.0 restarts the walk, even a small one in slot 0", (session) => {
+  const keys = fill(session, names("k", 100));
+  const inSlotZero = [2, 3, 5, 7, 27, 200].map((buckets) => Math.ceil(2 ** 32 / buckets));
+  for (const start of [5158255722496, ...inSlotZero])
+    expect(pages(session, ["SCAN"], start).flat().sort()).toEqual(keys);
+});
+
+test("for a cluster client, a long cursor restarts its slot and stays long", async () => {
+  const session = new Session((await startEngines())[0]!);
+  fill(session, ["b"]);
+  const keys = fill(session, names("{c}", 300));
+  session.instance.engine.setSetting(Setting.ClusterEnabled, 1);
+  const start = (keyHashSlot("c") + 0.5) * 2 ** 32;
+  expect(pages(session, ["SCAN"], start, Number).flat().sort()).toEqual(keys);
+  expect(Number((session.call("SCAN", String(start)) as Page)[0])).toBeGreaterThan(start);
+});
+
+testEngines(
+  "a forwarding link gets long cursors, except those that reach its client",
+  (session) => {
+    const keys = fill(session, names("{a}", 300));
+    session.instance.engine.setClientFlag(session.handle, ClientFlag.Forwarded, true);
+    const [next, first] = session.call("SCAN", "0") as Page;
+    expect(Math.floor(Number(next) / 2 ** 32)).toBe(keyHashSlot("a"));
+    expect([first, ...pages(session, ["SCAN"], Number(next), Number)].flat().sort()).toEqual(keys);
+    session.call("MULTI");
+    session.call("SCAN", "0");
+    expect(Number((session.call("EXEC") as [Page])[0][0])).toBeLessThan(2 ** 31);
+  },
+);
