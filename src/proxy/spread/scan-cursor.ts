@@ -13,6 +13,8 @@ export interface Cursor {
   readonly position: bigint;
 }
 
+export const fingerprintMax = 0xffff;
+
 export function cursorAt(slot: number, isAtTarget = false): Cursor {
   return { slot, isAtTarget, fingerprint: 0, position: 0n };
 }
@@ -60,7 +62,7 @@ export interface CursorForm {
   decode(cursor: bigint): { readonly slot: number; readonly position: bigint };
 }
 
-/** The position is a hash. */
+/** The long form of `assembly/types/keys/scan-cursor.ts`, which forwarding links get. The position is a hash. */
 const atollForm: CursorForm = {
   encode: (slot, position) => (BigInt(slot) << 32n) | reversed(position),
   decode: (cursor) => ({ slot: Number(cursor >> 32n), position: reversed(cursor) }),

@@ -1,11 +1,19 @@
 /**
  * SCAN over all shards, in the order of the slots. After each step the owner is asked which slots it has: only those that
  * were wholly there count as walked. So no key is missed while slots move.
+ *
+ * A cursor at the beginning of a slot is below 2^31, so a call ends there if it can. In the middle of a slot the cursor
+ * needs a position and a fingerprint, which do not fit. With one shard, a ticket stands for them (`scan-tickets.ts`).
  */
 
 import { latin1Text } from "../../base/bytes.ts";
 import { keyHashSlot, SLOT_COUNT } from "../../base/hash-slot.ts";
-import { forwardRetryMsMax, scanRangesMax, scanStepsMax } from "../../base/limits.ts";
+import {
+  forwardRetryMsMax,
+  scanRangesMax,
+  scanSlotKeysMax,
+  scanStepsMax,
+} from "../../base/limits.ts";
 import { array, bulk, bulks, encodeReply } from "../../base/reply.ts";
 import { infoText } from "../../resp/info-fields.ts";
 import type { Reply } from "../../resp/reply.ts";
@@ -20,9 +28,11 @@ import {
   cursorAt,
   cursorFormOf,
   cursorText,
+  fingerprintMax,
   parseCursor,
   shortened,
 } from "./scan-cursor.ts";
+import { ScanTickets } from "./scan-tickets.ts";
 
 /** The slots from a first one up to `end` that a node has, and where the first one is being moved to. */
 interface Holding {
@@ -35,26 +45,52 @@ interface Server {
   readonly form: CursorForm | undefined;
 }
 
-/** A step gives keys and the next cursor, an error for the client, or the reason to try again. */
-type Step =
-  | { readonly keys: string[]; readonly next: Cursor; readonly isKnownKind?: boolean }
-  | Uint8Array
-  | string;
+interface Page {
+  readonly keys: string[];
+  readonly next: Cursor;
+}
+
+/** A step gives a page, an error for the client, or the reason to try again. `server` is set if it has stopped by itself. */
+type Step = (Page & { readonly server?: Server }) | Uint8Array | string;
 
 /** A link ends with its process. */
 const servers = new WeakMap<OwnerLink, Server>();
+const ticketsOfClients = new WeakMap<Asker, ScanTickets>();
 
 export async function scan(asker: Asker, words: readonly Uint8Array[]): Promise<Uint8Array> {
-  const { shards, node } = asker.parts;
   const texts = words.map(latin1Text);
-  let cursor = parseCursor(texts[1] ?? "");
-  if (cursor === undefined) return errorBytes("ERR invalid cursor");
+  const given = parseCursor(texts[1] ?? "");
+  if (given === undefined) return errorBytes("ERR invalid cursor");
+  const tickets = ticketsOfClients.get(asker) ?? new ScanTickets();
+  ticketsOfClients.set(asker, tickets);
+  const remembered = tickets.find(given);
+  const page = await pageFrom(asker, remembered ?? given, texts);
+  if (page instanceof Uint8Array) return page;
+  tickets.drop(given);
+  let { next } = page;
+  // A walk that changes its connection at each call would never leave the slot with tickets, so it gets full cursors.
+  const hasMoved = remembered === undefined && given.fingerprint !== 0 && next.slot === given.slot;
+  if (next.position !== 0n && !hasMoved && asker.parts.shards.all().length === 1)
+    next = tickets.issue(next);
+  return encodeReply(array([bulk(cursorText(next)), bulks(page.keys)]), 2);
+}
+
+/** Takes the steps of one call. Bytes are an error for the client. */
+async function pageFrom(
+  asker: Asker,
+  start: Cursor,
+  texts: readonly string[],
+): Promise<Page | Uint8Array> {
+  const { shards, node } = asker.parts;
   const countAt = texts.findLastIndex((text, at) => at % 2 === 0 && /^count$/i.test(text));
   const count = countAt < 0 ? 10 : Number(texts[countAt + 1]);
   const dueMs = node.clock.steadyMs() + shards.patienceMs;
+  let cursor = start;
   let keys: string[] = [];
+  let askedKeys = count;
+  let command = texts;
   for (let steps = 0; steps < scanStepsMax; ) {
-    const step: Step = await walk(asker, cursor, texts);
+    const step: Step = await walk(asker, cursor, command);
     if (step instanceof Uint8Array) return step;
     if (typeof step === "string") {
       if (node.clock.steadyMs() > dueMs || shards.isHopeless(cursor.slot))
@@ -64,14 +100,29 @@ export async function scan(asker: Asker, words: readonly Uint8Array[]): Promise<
     }
     steps++;
     keys = keys.concat(step.keys);
-    const short: Cursor | undefined = step.isKnownKind ? shortened(step.next, cursor) : step.next;
+    command = texts;
+    if (step.server?.form !== undefined) {
+      const { slot } = step.next;
+      // The next call takes the slot that this one has only begun.
+      if (slot > start.slot)
+        return { keys: keys.filter((key) => keyHashSlot(key) < slot), next: cursorAt(slot) };
+      if (start.position === 0n && askedKeys < scanSlotKeysMax) {
+        // Doubling the work finishes a small slot in a few round trips.
+        const more = Math.min(askedKeys, scanSlotKeysMax - askedKeys);
+        askedKeys += more;
+        command = [...texts, "COUNT", String(more)];
+        cursor = step.next;
+        continue;
+      }
+    }
+    const short: Cursor | undefined = step.server?.runId ? shortened(step.next, cursor) : step.next;
     cursor = short ?? step.next;
     if (short === undefined) continue;
     if (steps >= scanRangesMax) break;
     // A node that has stopped by itself has done the work that COUNT asks for.
     if (cursor.slot >= SLOT_COUNT || cursor.fingerprint !== 0 || keys.length >= count) break;
   }
-  return encodeReply(array([bulk(cursorText(cursor)), bulks(keys)]), 2);
+  return { keys, next: cursor };
 }
 
 async function walk(asker: Asker, cursor: Cursor, texts: readonly string[]): Promise<Step> {
@@ -96,7 +147,7 @@ async function walk(asker: Asker, cursor: Cursor, texts: readonly string[]): Pro
   if (form === undefined) before ??= await ask();
   if (typeof before === "string") return before;
   const print = `${link.ownerId} ${runId} ${form === undefined ? before?.end : ""}`;
-  const fingerprint = 1 + (Bun.hash.crc32(print) % 0xffff);
+  const fingerprint = 1 + (Bun.hash.crc32(print) % fingerprintMax);
   const position = fingerprint === cursor.fingerprint ? cursor.position : 0n;
   const start = String(form?.encode(slot, position) ?? position);
   const call = callOf([texts[0] ?? "", start, ...texts.slice(2)], -1);
@@ -117,7 +168,7 @@ async function walk(asker: Asker, cursor: Cursor, texts: readonly string[]): Pro
   const isAtTarget = link.ownerId !== owner;
   if (next.position >= 2n ** 33n) return unknownCursor;
   if (reached !== 0n && next.slot < end)
-    return { keys, next: { ...next, isAtTarget, fingerprint }, isKnownKind: runId !== "" };
+    return { keys, next: { ...next, isAtTarget, fingerprint }, server };
   return { keys, next: target === undefined || isAtTarget ? cursorAt(end) : cursorAt(slot, true) };
 }
 

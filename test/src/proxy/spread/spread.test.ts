@@ -26,7 +26,7 @@ async function scanAll(from: () => RespClient, ...options: (string | number)[]) 
   let cursor = "0";
   do {
     const [next, some] = (await from().must("SCAN", cursor, ...options)) as [string, string[]];
-    expect(Number.isSafeInteger(Number(next))).toBe(true);
+    expect(Number(next)).toBeLessThan(2 ** 31);
     found.push(...some);
     cursor = next;
   } while (cursor !== "0");
