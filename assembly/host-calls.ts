@@ -18,15 +18,16 @@ import { initMemory } from "./base/pages";
 import { freeHeldInput, freeQueue, releaseReservedInput } from "./base/pending-input";
 import { seedRandom } from "./base/random";
 import { Stats } from "./base/stats";
-import { refreshStats } from "./execution/completion";
+import { settleMemory } from "./execution/completion";
 import { releaseWaits } from "./keyspace/blocking";
 import {
   countDatabases,
+  Database,
   databaseAt,
-  databaseBytes,
   databaseExists,
   find,
   initDatabases,
+  nextExisting,
   SLOT_COUNT,
 } from "./keyspace/database";
 import { Entry } from "./keyspace/entry";
@@ -59,10 +60,9 @@ export function init(seedLow: u32, seedHigh: u32, databaseCount: u32): i32 {
   initFrame();
   initDatabases(databaseCount, seed);
   seedRandom(seed);
-  databaseAt(0);
   Stats.set(Stat.StartupMemory, <f64>usedMemory());
   Stats.set(Stat.MemoryMax, dataMax());
-  refreshStats();
+  settleMemory();
   return 1;
 }
 
@@ -116,8 +116,13 @@ export function tableBytes(index: u32): u32 {
   if (!databaseExists(index)) return 0;
   const database = databaseAt(index);
   let buckets: u32 = 0;
-  for (let slot: u32 = 0; slot < SLOT_COUNT; slot++) buckets += database.table(slot).allBuckets;
-  return <u32>databaseBytes() + buckets * BUCKET;
+  for (
+    let slot = database.nextAllocated(0);
+    slot < SLOT_COUNT;
+    slot = database.nextAllocated(slot + 1)
+  )
+    buckets += database.table(slot).allBuckets;
+  return <u32>offsetof<Database>() + <u32>database.directoryBytes + buckets * BUCKET;
 }
 
 export function expiresCount(index: u32): u32 {
@@ -132,8 +137,8 @@ export function averageTtl(index: u32): f64 {
 export function countKeysInSlot(slot: u32, index: i32): u32 {
   if (index >= 0) return databaseExists(index) ? databaseAt(index).factsOf(slot).used : 0;
   let keys: u32 = 0;
-  for (let each: u32 = 0; each < countDatabases(); each++) {
-    if (databaseExists(each)) keys += databaseAt(each).factsOf(slot).used;
+  for (let each = nextExisting(0); each < countDatabases(); each = nextExisting(each + 1)) {
+    keys += databaseAt(each).factsOf(slot).used;
   }
   return keys;
 }
@@ -177,7 +182,8 @@ const DELETE_MAX: u32 = 512;
 export function deleteKeysInSlot(slot: u32, nowMs: f64, notifies: bool): u32 {
   setNow(<i64>nowMs);
   let index: u32 = 0;
-  while (index < countDatabases() && countKeysInSlot(slot, index) == 0) index++;
+  while (index < countDatabases() && countKeysInSlot(slot, index) == 0)
+    index = nextExisting(index + 1);
   if (index == countDatabases()) return 0;
   const database = databaseAt(index);
   let count: u32 = 0;
@@ -201,7 +207,7 @@ export function deleteKeysInSlot(slot: u32, nowMs: f64, notifies: bool): u32 {
     deleteFound(database, slot, e);
     Stats.add(Stat.Dirty, 1);
   }
-  refreshStats();
+  settleMemory();
   publishFrame();
   return deleted;
 }
@@ -211,7 +217,7 @@ export function evictMore(nowMs: f64): i32 {
   setNow(<i64>nowMs);
   refreshClock();
   const outcome = evict();
-  refreshStats();
+  settleMemory();
   publishFrame();
   return outcome;
 }
@@ -222,7 +228,7 @@ export function evictMore(nowMs: f64): i32 {
  */
 export function resizeTables(budget: u32): u32 {
   const more = continueMoves(budget) != 0 || (budget > 0 && packTables(budget)) ? 1 : 0;
-  refreshStats();
+  settleMemory();
   publishFrame();
   return more;
 }
@@ -240,7 +246,7 @@ export function expireCycle(nowMs: f64, budget: u32): u32 {
   const messages = SnapshotMarks.mark != 0 || MovingKeys.any ? 0 : expireMessages(budget);
   const series = isReplica ? 0 : reviewHolds(budget) + sweepSeries(budget);
   Stats.add(Stat.ExpireCycles, 1);
-  refreshStats();
+  settleMemory();
   publishFrame();
   expireExamined = expiringExamined + fields + messages + series;
   return deleted + fields + messages + series;

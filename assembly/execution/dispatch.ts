@@ -70,9 +70,9 @@ import {
   countCall,
   countConsumed,
   NO_REPLY_FLAGS,
-  refreshStats,
   replaceLostReply,
   setCommandStat,
+  settleMemory,
 } from "./completion";
 import { denyCommand, denyQueued } from "./denials";
 import {
@@ -187,7 +187,7 @@ function finish(outcome: i32): i32 {
   const insideExec = (clientFlags & ClientFlag.Executing) != 0;
   setFrame(Frame.InsideExec, insideExec ? 1 : 0);
   endCheckedAllocations();
-  refreshStats();
+  settleMemory();
   publishFrame();
   return outcome;
 }

@@ -9,6 +9,7 @@ import { Command } from "../command-ids";
 import { CommandRow } from "../command-table";
 import { freeForAllocation } from "../keyspace/eviction";
 import { Journal } from "../keyspace/journal";
+import { SlotDirectory } from "../keyspace/slot-directory";
 import { largestTable } from "../keyspace/slot-table";
 
 const MEMORY_MAX: u64 = 0xf0000000;
@@ -48,8 +49,9 @@ function keepsValue(id: u32): bool {
 }
 
 /**
- * Checks the memory that a write may need without asking for it. For each argument: the argument itself, an entry and a
- * bucket. Once: a larger table. In the journal: the arguments, and a DEL for each key that has expired.
+ * Checks the memory that a write may need without asking for it. For each argument: the argument itself, an entry, a
+ * bucket and a block of slots. Once: a larger table. In the journal: the arguments, and a DEL for each key
+ * that has expired.
  */
 function hasEnoughMemory(row: CommandRow): bool {
   let bytes: u64 = (<u64>argc) << 7;
@@ -68,7 +70,7 @@ function hasEnoughMemory(row: CommandRow): bool {
     longest = 0;
   }
   const table = largestTable << 1;
-  bytes += <u64>table + ENTRY_BYTES;
+  bytes += <u64>table + ENTRY_BYTES + SlotDirectory.bytesFor(argc);
   longest = max(max(longest, <u32>table), <u32>ENTRY_BYTES);
   if (bytes <= MEMORY_MAX && canAllocateAll(<usize>bytes, longest)) return true;
   return onlyRemoves(row.id);

@@ -4,9 +4,16 @@
  */
 import { alloc, free } from "../base/memory";
 import { signalDatabase } from "./blocking";
-import { countDatabases, Database, databaseAt, newDatabase, putDatabase } from "./database";
+import {
+  countDatabases,
+  Database,
+  databaseAt,
+  markTracked,
+  newDatabase,
+  putDatabase,
+} from "./database";
 import { flush, retire } from "./flush";
-import { exchangeWatchers, touchDatabase } from "./watch";
+import { moveWatchers, touchDatabase } from "./watch";
 
 /** The addresses of the databases, u32 each; 0: no key was loaded into it. */
 let databases: usize = 0;
@@ -40,7 +47,8 @@ export function adoptAside(lazily: i32): void {
     if (loaded == 0) continue;
     const empty = databaseAt(index);
     putDatabase(index, changetype<Database>(loaded));
-    exchangeWatchers(empty, changetype<Database>(loaded));
+    moveWatchers(empty, changetype<Database>(loaded));
+    markTracked(changetype<Database>(loaded));
     touchDatabase(index, -1);
     signalDatabase(index, false, -1);
     retire(empty, false);

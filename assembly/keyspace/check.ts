@@ -1,6 +1,6 @@
 /** Checks the invariants of databases and of all values in them, for tests. */
 
-import { ValueType } from "../abi";
+import { Interest, ValueType } from "../abi";
 import { BUCKET, OVERFLOW_MAX, WIDTH } from "../base/bucket";
 import { alloc, canAllocate, free } from "../base/memory";
 import { checkBloom } from "../structures/bloom/filter";
@@ -20,9 +20,12 @@ import {
   databaseExists,
   fieldTick,
   find,
+  isTracked,
+  nextExisting,
   SLOT_COUNT,
 } from "./database";
 import { Entry } from "./entry";
+import { checkSharedParts } from "./slot-directory";
 import { KeyHash, nextBucket, SlotTable } from "./slot-table";
 import { valueCount } from "./value";
 import { SlotWalk } from "./walk";
@@ -132,13 +135,18 @@ function checkDatabase(database: Database): bool {
   for (let group: u32 = 0; group < SLOT_COUNT >> 7; group++) {
     let used: u32 = 0;
     for (let at: u32 = 0; at < 128; at++) used += database.factsOf((group << 7) + at).used;
-    if (used != load<u32>(database.groups + ((<usize>group) << 2))) return false;
+    if (used != database.keysInGroup(group << 7)) return false;
   }
-  for (let slot: u32 = 0; slot < SLOT_COUNT; slot++) {
+  for (
+    let slot = database.nextAllocated(0);
+    slot < SLOT_COUNT;
+    slot = database.nextAllocated(slot + 1)
+  ) {
     const table = database.table(slot);
     const facts = database.factsOf(slot);
-    const bit = (load<u32>(database.occupied + ((<usize>slot >> 5) << 2)) >> (slot & 31)) & 1;
-    if ((bit == 1) != facts.used > 0) return false;
+    if (((table.interest & Interest.Tracking) != 0) != isTracked) return false;
+    if (((table.interest & Interest.Watch) != 0) != (facts.watchers != 0)) return false;
+    if (database.isOccupied(slot) != facts.used > 0) return false;
     if ((table.buckets == 0) != (table.bucketCount == 0)) return false;
     let used: u32 = 0;
     let expiring: u32 = 0;
@@ -171,7 +179,8 @@ export function checkDatabases(): bool {
   detours = 0;
   beginHashes();
   for (let index: u32 = 0; index < countDatabases(); index++) {
+    if (databaseExists(index) != (nextExisting(index) == index)) return false;
     if (databaseExists(index) && !checkDatabase(databaseAt(index))) return false;
   }
-  return checkNames();
+  return checkNames() && checkSharedParts(isTracked ? Interest.Tracking : 0);
 }

@@ -1,6 +1,7 @@
 /**
  * A database consists of 16 384 small hash tables, one per hash slot, in standalone mode too. `slot-table.ts` describes
- * the tables.
+ * the tables, and `slot-directory.ts` how they are found. A database is created when a command uses it, and
+ * `releaseUnused` frees it again when it is empty.
  */
 
 import { Interest, Stat } from "../abi";
@@ -12,6 +13,7 @@ import { NEVER } from "../structures/hash/expiring-fields";
 import { hashNextExpiry } from "../structures/hash/value";
 import { Entry } from "./entry";
 import { ExpiryWalks } from "./expiry-walk";
+import { SlotDirectory, SlotFacts } from "./slot-directory";
 import {
   addToTable,
   continueMove,
@@ -28,61 +30,40 @@ import { SnapshotMarks } from "./snapshot-marks";
 
 export const SLOT_COUNT: u32 = 16384;
 
-/** 24 bytes. Data about a slot that is needed only by writes that add, remove or expire keys. */
 @unmanaged
-class SlotFacts {
-  used: u32;
-  expires: u32;
-  /** Lower bound of the expiry times of the slot's entries, in milliseconds. */
-  nextExpiry: f64;
-  /** First watched key of the slot; see `watch.ts`. */
-  watchers: usize;
-  /** Lower bound of the expiry times of hash fields in the slot, as a tick (see `fieldTick`); 0: no field expires. */
-  fieldExpiry: u32;
-}
-if (offsetof<SlotFacts>() > 24) ERROR("SlotFacts must fit in 24 bytes");
-
-const TABLES_BYTES: usize = 16384 * 8;
-const FACTS_BYTES: usize = 16384 * 24;
-const OCCUPIED_BYTES: usize = 2048;
-const GROUPS_BYTES: usize = 512;
-
-/**
- * 48 bytes. In the same allocation follow: slot tables, slot facts, occupancy bits, numbers of keys per group of 128
- * slots.
- */
-@unmanaged
-export class Database {
+export class Database extends SlotDirectory {
   index: u32;
   keys: u32;
   expires: u32;
-  tables: usize;
-  facts: usize;
-  /** One bit per slot, set when the slot holds keys. */
-  occupied: usize;
-  /** Number of keys per 128 slots, u32 each. Used to select random keys. */
-  groups: usize;
   /** Average time to live in milliseconds, calculated by the expiry cycle. */
   averageTtl: f64;
   /** As in `SlotFacts`, for all slots. */
   fieldExpiry: u32;
-
-  @inline table(slot: u32): SlotTable {
-    return changetype<SlotTable>(this.tables + ((<usize>slot) << 3));
-  }
-  @inline factsOf(slot: u32): SlotFacts {
-    return changetype<SlotFacts>(this.facts + <usize>slot * 24);
-  }
+  /** Position among the databases of the running snapshot, which holds this address; -1: not among them. */
+  savedPosition: i32;
+  /** Link in the list of flushed databases; see `flush.ts`. */
+  nextFlushed: usize;
+  /** Link in the list of databases that `releaseUnused` will examine. */
+  nextToRelease: usize;
+  isToRelease: bool;
 }
 
 let databaseCount: u32 = 0;
+/** The address of each database, or 0. */
 let databases: usize = 0;
+/** One bit per database that exists, in words of 64 bits. */
+let existingBits: usize = 0;
+export let existingCount: u32 = 0;
+let firstToRelease: usize = 0;
 
 export function initDatabases(count: u32, seed: u64): void {
   databaseCount = count;
   setHashSeed(seed);
   databases = alloc((<usize>count) << 2);
   memory.fill(databases, 0, (<usize>count) << 2);
+  const bitsBytes = ((<usize>count + 63) >> 6) << 3;
+  existingBits = alloc(bitsBytes);
+  memory.fill(existingBits, 0, bitsBytes);
 }
 
 export function countDatabases(): u32 {
@@ -90,16 +71,34 @@ export function countDatabases(): u32 {
 }
 
 /**
- * Returns the database with that index, and creates it on first use. The caller has checked the index and the memory.
+ * Returns the database with that index, which the caller has checked. A missing one is created; it is small enough to
+ * need no check of the memory. The address is valid until the next `releaseUnused`.
  */
 export function databaseAt(index: u32): Database {
-  const cell = databases + ((<usize>index) << 2);
-  const known = load<usize>(cell);
-  if (known != 0) return changetype<Database>(known);
+  const known = load<usize>(databases + ((<usize>index) << 2));
+  return known != 0 ? changetype<Database>(known) : createDatabase(index);
+}
+
+function createDatabase(index: u32): Database {
   const made = newDatabase(index);
-  if (isTracked) markTracked(made);
-  store<usize>(cell, changetype<usize>(made));
+  putDatabase(index, made);
+  toggleExisting(index);
+  existingCount++;
   return made;
+}
+
+function toggleExisting(index: u32): void {
+  const word = existingBits + ((<usize>index >> 6) << 3);
+  store<u64>(word, load<u64>(word) ^ ((<u64>1) << (index & 63)));
+}
+
+/** Returns the first index from `from` on whose database exists, or the number of databases. */
+export function nextExisting(from: u32): u32 {
+  for (let index = from; index < databaseCount; index = (index | 63) + 1) {
+    const bits = load<u64>(existingBits + ((<usize>index >> 6) << 3)) >> (index & 63);
+    if (bits != 0) return index + <u32>ctz(bits);
+  }
+  return databaseCount;
 }
 
 /** Whether all slots of the databases in use have `Interest.Tracking`. */
@@ -107,46 +106,46 @@ export let isTracked: bool = false;
 
 export function setTracked(on: bool): void {
   isTracked = on;
+  SlotDirectory.setDefaultInterest(on ? Interest.Tracking : 0);
   for (let index: u32 = 0; index < databaseCount; index++) {
     if (databaseExists(index)) markTracked(databaseAt(index));
   }
 }
 
-function markTracked(database: Database): void {
+export function markTracked(database: Database): void {
   const bit = <u32>Interest.Tracking;
-  for (let slot: u32 = 0; slot < SLOT_COUNT; slot++) {
+  for (
+    let slot = database.nextAllocated(0);
+    slot < SLOT_COUNT;
+    slot = database.nextAllocated(slot + 1)
+  ) {
     const table = database.table(slot);
     table.interest = isTracked ? table.interest | bit : table.interest & ~bit;
   }
 }
 
-/** Returns whether the database was ever used. A database that was not is empty. */
+/** Returns whether the database is allocated. A database that is not is empty. */
 export function databaseExists(index: u32): bool {
   return index < databaseCount && load<usize>(databases + ((<usize>index) << 2)) != 0;
 }
 
-export function databaseBytes(): usize {
-  return offsetof<Database>() + TABLES_BYTES + FACTS_BYTES + OCCUPIED_BYTES + GROUPS_BYTES;
-}
-
 /** Creates an empty database that is not in use yet. The caller has checked the memory. */
 export function newDatabase(index: u32): Database {
-  const bytes = databaseBytes();
+  const bytes = offsetof<Database>();
   const ptr = alloc(bytes);
   memory.fill(ptr, 0, bytes);
   Stats.add(Stat.TableMemory, <f64>bytes);
   const database = changetype<Database>(ptr);
   database.index = index;
-  database.tables = ptr + offsetof<Database>();
-  database.facts = database.tables + TABLES_BYTES;
-  database.occupied = database.facts + FACTS_BYTES;
-  database.groups = database.occupied + OCCUPIED_BYTES;
+  database.savedPosition = -1;
+  database.initDirectory();
   return database;
 }
 
 /** Puts a database in the place of the one with that index, which then belongs to the caller. */
 export function putDatabase(index: u32, database: Database): void {
   store<usize>(databases + ((<usize>index) << 2), changetype<usize>(database));
+  releaseLater(database);
 }
 
 /** Exchanges two databases, for SWAPDB. */
@@ -166,10 +165,58 @@ export function replaceDatabase(database: Database): Database {
   return fresh;
 }
 
+/** Frees a database that has no keys and is not in use any more. */
 export function freeDatabase(database: Database): void {
-  ExpiryWalks.stopAll();
-  Stats.add(Stat.TableMemory, -(<f64>databaseBytes()));
+  if (database.isToRelease) cancelRelease(database);
+  database.freeBlocks();
+  Stats.add(Stat.TableMemory, -(<f64>offsetof<Database>()));
   free(changetype<usize>(database));
+}
+
+// Releasing memory. A command keeps using its database and tables after it has deleted their last key, so they are
+// only listed then, and freed between commands.
+
+/** Asks the next `releaseUnused` to examine the database. */
+export function releaseLater(database: Database): void {
+  if (database.isToRelease) return;
+  database.isToRelease = true;
+  database.nextToRelease = firstToRelease;
+  firstToRelease = changetype<usize>(database);
+}
+
+/** Must be called when an allocated slot has lost its last key, watcher or moving key. */
+export function releaseSlotLater(database: Database, slot: u32): void {
+  if (database.listIfVacant(slot)) releaseLater(database);
+}
+
+function cancelRelease(database: Database): void {
+  let before = changetype<Database>(firstToRelease);
+  if (before == database) {
+    firstToRelease = database.nextToRelease;
+    return;
+  }
+  while (before.nextToRelease != changetype<usize>(database)) {
+    before = changetype<Database>(before.nextToRelease);
+  }
+  before.nextToRelease = database.nextToRelease;
+}
+
+/** Frees empty blocks of slots and empty databases. No caller may hold a `Database`, `SlotTable` or `SlotFacts`. */
+export function releaseUnused(): void {
+  while (firstToRelease != 0) {
+    const database = changetype<Database>(firstToRelease);
+    firstToRelease = database.nextToRelease;
+    database.isToRelease = false;
+    database.releaseBlocks();
+    if (database.blockCount > 0 || database.savedPosition >= 0) continue;
+    const cell = databases + ((<usize>database.index) << 2);
+    // A database that was flushed, or is being loaded aside, is freed by its owner.
+    if (load<usize>(cell) != changetype<usize>(database)) continue;
+    store<usize>(cell, 0);
+    toggleExisting(database.index);
+    existingCount--;
+    freeDatabase(database);
+  }
 }
 
 // Searching. `find` stores the position where it ended, so that insert, replace and remove need no second search.
@@ -257,6 +304,7 @@ export function replaceFound(database: Database, slot: u32, e: usize): void {
   const mask = <u32>load<u16>(maskPtr);
   const had = (mask & bit) != 0;
   const has = Entry.expires(e);
+  if (!had && !has) return;
   const facts = database.factsOf(slot);
   if (has) noteExpiry(facts, Entry.expireAt(e));
   if (had == has) return;
@@ -275,6 +323,7 @@ function noteExpiry(facts: SlotFacts, expireAt: i64): void {
 
 /** Adds an entry for the key that was just searched and not found. */
 export function insertSearched(database: Database, slot: u32, e: usize): void {
+  database.allocateSlot(slot);
   const table = database.table(slot);
   const facts = database.factsOf(slot);
   const count = table.bucketCount;
@@ -290,12 +339,8 @@ export function insertSearched(database: Database, slot: u32, e: usize): void {
     SnapshotMarks.markNew(changetype<usize>(database), slot, e, searchHash);
   facts.used = used + 1;
   database.keys++;
-  const group = database.groups + ((<usize>slot >> 7) << 2);
-  store<u32>(group, load<u32>(group) + 1);
-  if (used == 0) {
-    const word = database.occupied + ((<usize>slot >> 5) << 2);
-    store<u32>(word, load<u32>(word) | (1 << (slot & 31)));
-  }
+  database.countInGroup(slot, 1);
+  if (used == 0) database.markOccupied(slot);
   if (Entry.expires(e)) {
     noteExpiry(facts, Entry.expireAt(e));
     facts.expires++;
@@ -354,12 +399,11 @@ export function removeFound(database: Database, slot: u32): void {
   const used = facts.used - 1;
   facts.used = used;
   database.keys--;
-  const group = database.groups + ((<usize>slot >> 7) << 2);
-  store<u32>(group, load<u32>(group) - 1);
+  database.countInGroup(slot, -1);
   if (used == 0) {
     dropTable(table);
-    const word = database.occupied + ((<usize>slot >> 5) << 2);
-    store<u32>(word, load<u32>(word) & ~(1 << (slot & 31)));
+    database.markVacant(slot);
+    releaseSlotLater(database, slot);
     return;
   }
   const bucketCount = table.bucketCount;

@@ -24,7 +24,16 @@ import { randomBelow } from "../base/random";
 import { Stats } from "../base/stats";
 import { Gate, MaxMemoryPolicy, Setting } from "../settings";
 import { SnapshotOutput } from "../snapshot/output";
-import { countDatabases, Database, databaseAt, databaseExists, find } from "./database";
+import {
+  countDatabases,
+  Database,
+  databaseAt,
+  databaseExists,
+  existingCount,
+  find,
+  nextExisting,
+  releaseUnused,
+} from "./database";
 import { Entry } from "./entry";
 import { freeSomeGarbage } from "./flush";
 import { HiddenSlots } from "./hidden-slots";
@@ -208,6 +217,7 @@ export function evict(): EvictionResult {
   // Later commands of the file that is being loaded may depend on any key.
   if (!mayEvict() || (gates & Gate.Loading) != 0) return EvictionResult.Enough;
   let left = keysMax();
+  releaseUnused();
   while (overLimit()) {
     if (left-- == 0) return continueLater();
     if (hasGarbage()) {
@@ -251,8 +261,7 @@ function evictOne(sparesLasting: bool): Victim {
   while (true) {
     let keys: u32 = 0;
     let held = true;
-    for (let index: u32 = 0; index < countDatabases(); index++) {
-      if (!databaseExists(index)) continue;
+    for (let index = nextExisting(0); index < countDatabases(); index = nextExisting(index + 1)) {
       const database = databaseAt(index);
       const count = isVolatile(policy) ? database.expires : database.keys;
       if (count == 0) continue;
@@ -287,10 +296,10 @@ function drop(chosen: Candidate, volatile: bool, sparesLasting: bool): Victim {
 }
 
 function evictAny(volatile: bool, sparesLasting: bool): Victim {
-  for (let tries: u32 = 0; tries < countDatabases(); tries++) {
-    const index = nextDatabase % countDatabases();
+  for (let tries: u32 = 0; tries < existingCount; tries++) {
+    let index = nextExisting(nextDatabase);
+    if (index == countDatabases()) index = nextExisting(0);
     nextDatabase = index + 1;
-    if (!databaseExists(index)) continue;
     const database = databaseAt(index);
     const found = sampleKeys(database, 8, volatile);
     if (found == 0) continue;
@@ -321,6 +330,8 @@ function evictFound(database: Database, slot: u32, e: usize, sparesLasting: bool
   notify(Notify.Evicted, "evicted", database.index, key, length);
   Stats.add(Stat.EvictedKeys, 1);
   deleteFound(database, slot, e);
+  // The memory of an emptied block must count at once, or more keys would be evicted than necessary.
+  releaseUnused();
   return Victim.Evicted;
 }
 

@@ -63,8 +63,11 @@ export class ExpiryWalks {
     if (ExpiryWalks.fields.table == table) ExpiryWalks.fields.skip(count);
   }
 
-  static stopAll(): void {
-    ExpiryWalks.keys.stop();
-    ExpiryWalks.fields.stop();
+  /** Ends the walks in the tables from address `start` up to `end`, which are about to be freed. */
+  static stopBetween(start: usize, end: usize): void {
+    const keys = ExpiryWalks.keys;
+    const fields = ExpiryWalks.fields;
+    if (keys.table >= start && keys.table < end) keys.stop();
+    if (fields.table >= start && fields.table < end) fields.stop();
   }
 }

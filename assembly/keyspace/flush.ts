@@ -1,7 +1,6 @@
 /**
  * Emptying databases. A flushed database is replaced by an empty one at once. The old one is freed immediately, or
- * lazily, in slices between event loop iterations. While a snapshot runs, it is kept, because the snapshot still reads
- * it.
+ * lazily, in slices between event loop iterations. It is kept while a running snapshot still reads it.
  */
 import { Stat } from "../abi";
 import { canAllocate } from "../base/memory";
@@ -11,20 +10,24 @@ import {
   countDatabases,
   Database,
   databaseAt,
-  databaseBytes,
   databaseExists,
+  existingCount,
   freeDatabase,
+  releaseUnused,
   replaceDatabase,
 } from "./database";
 import { freeGarbage } from "./lazy-free";
 import { invalidateDatabase } from "./tracking";
 import { freeEntries } from "./walk";
-import { exchangeWatchers, touchDatabase } from "./watch";
+import { exchangeBytes, exchangeWatchers, touchDatabase } from "./watch";
 import { forgetReplicaKeys } from "./writable-replica-keys";
 
-/** Number of flushed databases that may wait to be freed. When there are more, they are freed immediately. */
+/**
+ * Number of flushed databases that may wait to be freed, or as many as exist if that is more. Further ones are freed
+ * immediately, unless the running snapshot reads them.
+ */
 const GARBAGE_MAX: u32 = 64;
-const garbage: usize = memory.data(64 * 4, 16);
+let firstGarbage: usize = 0;
 let garbageCount: u32 = 0;
 let keepsFlushed: bool = false;
 
@@ -45,12 +48,12 @@ export function keepFlushedDatabases(on: bool): void {
 /** Empties the database with that index; -1: all databases. */
 export function flush(index: i32, lazily: i32): void {
   invalidateDatabase(index);
-  if (index >= 0) {
-    flushOne(<u32>index, lazily != 0);
-    return;
+  if (index >= 0) flushOne(<u32>index, lazily != 0);
+  else {
+    forgetReplicaKeys();
+    for (let each: u32 = 0; each < countDatabases(); each++) flushOne(each, lazily != 0);
   }
-  forgetReplicaKeys();
-  for (let each: u32 = 0; each < countDatabases(); each++) flushOne(each, lazily != 0);
+  releaseUnused();
 }
 
 function flushOne(index: u32, lazily: bool): void {
@@ -59,8 +62,8 @@ function flushOne(index: u32, lazily: bool): void {
   if (database.keys == 0) return;
   touchDatabase(index, -1);
   signalDatabase(index, true, -1);
-  if (!canAllocate(databaseBytes())) {
-    // There is no memory for a second directory, so empty the database in place.
+  if (!canAllocate(exchangeBytes(database))) {
+    // There is no memory for a second database, so empty the database in place.
     if (keepsFlushed) freedEarlyHook(database);
     freeEntries(database, u32.MAX_VALUE);
     return;
@@ -72,19 +75,16 @@ function flushOne(index: u32, lazily: bool): void {
 
 /** Frees a database that is not in use any more, or keeps it for the running snapshot. */
 export function retire(database: Database, lazily: bool): void {
-  if ((!lazily && !keepsFlushed) || garbageCount == GARBAGE_MAX) {
-    discard(database);
+  const mayWait = lazily && garbageCount < max(GARBAGE_MAX, existingCount);
+  if (!mayWait && database.savedPosition < 0) {
+    freeEntries(database, u32.MAX_VALUE);
+    freeDatabase(database);
     return;
   }
   Stats.add(Stat.LazyfreePending, database.keys);
-  store<usize>(garbage + ((<usize>garbageCount) << 2), changetype<usize>(database));
+  database.nextFlushed = firstGarbage;
+  firstGarbage = changetype<usize>(database);
   garbageCount++;
-}
-
-function discard(database: Database): void {
-  if (keepsFlushed) freedEarlyHook(database);
-  freeEntries(database, u32.MAX_VALUE);
-  freeDatabase(database);
 }
 
 /** Frees about `budget` keys or elements of large values. Returns how many keys and values still wait to be freed. */
@@ -92,12 +92,15 @@ export function lazyFree(budget: u32): u32 {
   const elements = freeGarbage(budget);
   if (elements > 0) return <u32>Stats.get(Stat.LazyfreePending);
   if (keepsFlushed || garbageCount == 0) return 0;
-  const last = garbage + ((<usize>(garbageCount - 1)) << 2);
-  const database = changetype<Database>(load<usize>(last));
-  const freed = freeEntries(database, budget);
-  Stats.add(Stat.LazyfreePending, -(<f64>freed));
-  Stats.add(Stat.LazyfreedKeys, freed);
-  if (database.keys == 0) {
+  let left = budget;
+  while (firstGarbage != 0) {
+    const database = changetype<Database>(firstGarbage);
+    const freed = freeEntries(database, left);
+    Stats.add(Stat.LazyfreePending, -(<f64>freed));
+    Stats.add(Stat.LazyfreedKeys, freed);
+    if (database.keys > 0) break;
+    left -= min(left, freed);
+    firstGarbage = database.nextFlushed;
     freeDatabase(database);
     garbageCount--;
   }

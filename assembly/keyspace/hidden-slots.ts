@@ -30,7 +30,11 @@ export class HiddenSlots {
   static visibleKeys(database: Database, volatile: bool = false): u32 {
     let keys = volatile ? database.expires : database.keys;
     if (!any) return keys;
-    for (let slot: u32 = 0; slot < SLOT_COUNT; slot++) {
+    for (
+      let slot = database.nextAllocated(0);
+      slot < SLOT_COUNT;
+      slot = database.nextAllocated(slot + 1)
+    ) {
       if (!HiddenSlots.has(slot)) continue;
       keys -= volatile ? database.factsOf(slot).expires : database.factsOf(slot).used;
     }

@@ -7,7 +7,7 @@ import { bytesEqual, copyBytes } from "../base/bytes";
 import { setOwnGate } from "../base/frame";
 import { alloc, free } from "../base/memory";
 import { Gate } from "../settings";
-import { Database, databaseAt } from "./database";
+import { Database, databaseAt, releaseSlotLater } from "./database";
 
 /* MovingKey, 96 bytes, then the key */
 @unmanaged
@@ -76,7 +76,11 @@ export class MovingKeys {
     }
     if (before == 0) first = moving.next;
     else MovingKey.at(before).next = moving.next;
-    if (!shared) databaseAt(moving.database).table(moving.slot).interest &= ~(<u32>Interest.Moving);
+    if (!shared) {
+      const database = databaseAt(moving.database);
+      database.table(moving.slot).interest &= ~(<u32>Interest.Moving);
+      releaseSlotLater(database, moving.slot);
+    }
     free(ptr);
     if (first == 0) setOwnGate(Gate.Moving, false);
   }

@@ -4,7 +4,8 @@ import { Bucket } from "../base/bucket";
 import { nextRandom, randomBelow } from "../base/random";
 import { Database, SLOT_COUNT } from "./database";
 import { HiddenSlots } from "./hidden-slots";
-import { randomSlot } from "./walk";
+import { BLOCK_SLOTS, SlotFacts } from "./slot-directory";
+import { nextOccupied, randomSlot } from "./walk";
 
 /** Maximum number of keys per call. */
 export const SAMPLE_MAX: u32 = 64;
@@ -52,8 +53,17 @@ export function sampleKeys(database: Database, wanted: u32, volatile: bool): u32
 }
 
 function nextExpiring(database: Database, from: u32): u32 {
-  for (let slot = from; slot < SLOT_COUNT; slot++) {
-    if (database.factsOf(slot).expires != 0 && !HiddenSlots.has(slot)) return slot;
+  for (
+    let slot = nextOccupied(database, from);
+    slot < SLOT_COUNT;
+    slot = nextOccupied(database, slot)
+  ) {
+    // The facts of one block are adjacent.
+    let factsPtr = changetype<usize>(database.factsOf(slot));
+    do {
+      if (changetype<SlotFacts>(factsPtr).expires != 0 && !HiddenSlots.has(slot)) return slot;
+      factsPtr += offsetof<SlotFacts>();
+    } while (++slot % BLOCK_SLOTS != 0);
   }
   return SLOT_COUNT;
 }

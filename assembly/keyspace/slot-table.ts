@@ -81,7 +81,7 @@ function reachesAll(bucketCount: u32): bool {
 }
 
 /**
- * 8 bytes. The slots' tables lie next to each other. They hold only what a search needs, so that all tables of a
+ * 8 bytes. The tables of 16 slots lie next to each other. They hold only what a search needs, so that all tables of a
  * database (128 KiB) stay in the cache. Another cache miss would double the cost of a GET.
  */
 @unmanaged

@@ -25,20 +25,23 @@ export function packTables(budget: u32): bool {
     freedBefore = freedBuckets;
     isPassing = true;
     nextDatabase = 0;
+    nextSlot = 0;
   }
   for (let steps: u32 = 0; steps / STEPS_PER_BUCKET < budget; steps++) {
     while (!databaseExists(nextDatabase)) {
+      nextSlot = 0;
       if (++nextDatabase < countDatabases()) continue;
       isPassing = false;
       return false;
     }
-    const table = databaseAt(nextDatabase).table(nextSlot);
+    const database = databaseAt(nextDatabase);
+    const table = database.table(nextSlot);
     if (table.bucketCount != 0 && !table.isMoving) {
       const buckets = compact(table.buckets);
       if (buckets != table.buckets) steps += table.bucketCount;
       table.buckets = buckets;
     }
-    nextSlot = (nextSlot + 1) % SLOT_COUNT;
+    nextSlot = database.nextOccupied(nextSlot + 1) % SLOT_COUNT;
     if (nextSlot == 0) nextDatabase++;
   }
   return true;

@@ -28,6 +28,7 @@ import {
 } from "../protocol/reply";
 import { beginUnit, endUnit } from "./journal";
 import { slotOf } from "./keyspace";
+import { SlotDirectory } from "./slot-directory";
 import { unwatchAll, watchedExpired, watchKey } from "./watch";
 
 /**
@@ -123,7 +124,7 @@ export function watch(): void {
     replyError("ERR WATCH inside MULTI is not allowed");
     return;
   }
-  if (!canAllocate(queuedSize() + ((<usize>argc) << 6))) {
+  if (!canAllocate(queuedSize() + ((<usize>argc) << 6) + SlotDirectory.bytesFor(argc))) {
     replyOutOfMemory();
     return;
   }

@@ -6,9 +6,10 @@
 import { BUCKET, Bucket, WIDTH } from "../base/bucket";
 import { PAGE_SHIFT, PageMeta } from "../base/pages";
 import { randomBelow } from "../base/random";
-import { Database, SLOT_COUNT } from "./database";
+import { Database, releaseSlotLater, SLOT_COUNT } from "./database";
 import { Entry, freeEntry } from "./entry";
 import {
+  dropTable,
   KeyHash,
   nextBucket,
   SlotTable,
@@ -19,14 +20,7 @@ import {
 
 /** Returns the first slot from `slot` on that holds keys, or `SLOT_COUNT`. */
 export function nextOccupied(database: Database, slot: u32): u32 {
-  if (slot >= SLOT_COUNT) return SLOT_COUNT;
-  let word = slot >> 5;
-  let bits = load<u32>(database.occupied + ((<usize>word) << 2)) & (~0 << (slot & 31));
-  while (bits == 0) {
-    if (++word == SLOT_COUNT >> 5) return SLOT_COUNT;
-    bits = load<u32>(database.occupied + ((<usize>word) << 2));
-  }
-  return (word << 5) + <u32>ctz(bits);
+  return database.nextOccupied(slot);
 }
 
 /**
@@ -144,20 +138,7 @@ export let scanNext: u32 = 0;
 
 /** Returns a random slot. Slots with more keys are more likely. The database must not be empty. */
 export function randomSlot(database: Database): u32 {
-  let rank = randomBelow(database.keys);
-  let group: u32 = 0;
-  while (true) {
-    const keys = load<u32>(database.groups + ((<usize>group) << 2));
-    if (rank < keys) break;
-    rank -= keys;
-    group++;
-  }
-  let slot = group << 7;
-  while (rank >= database.factsOf(slot).used) {
-    rank -= database.factsOf(slot).used;
-    slot++;
-  }
-  return slot;
+  return database.slotOfRank(randomBelow(database.keys));
 }
 
 /** Returns a random key's entry, or 0 when the database is empty. */
@@ -216,15 +197,15 @@ function freeBuckets(database: Database, slot: u32, budget: u32): u32 {
     }
   }
   facts.used -= freed;
-  if (table.isMoving) shortenFresh(table, count - old);
-  else shortenTable(table, facts.used == 0 ? 0 : count);
+  if (facts.used == 0) dropTable(table);
+  else if (table.isMoving) shortenFresh(table, count - old);
+  else shortenTable(table, count);
   database.keys -= freed;
-  const group = database.groups + ((<usize>slot >> 7) << 2);
-  store<u32>(group, load<u32>(group) - freed);
+  database.countInGroup(slot, -(<i32>freed));
   if (table.bucketCount > 0) return freed;
   database.expires -= facts.expires;
   facts.expires = 0;
-  const word = database.occupied + ((<usize>slot >> 5) << 2);
-  store<u32>(word, load<u32>(word) & ~(1 << (slot & 31)));
+  database.markVacant(slot);
+  releaseSlotLater(database, slot);
   return freed;
 }

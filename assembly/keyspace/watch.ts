@@ -10,9 +10,17 @@ import { ClientState } from "../base/client";
 import { client, now, setClient } from "../base/frame";
 import { alloc, free } from "../base/memory";
 import { Stats } from "../base/stats";
-import { Database, databaseAt, databaseExists, find, SLOT_COUNT } from "./database";
+import {
+  Database,
+  databaseAt,
+  databaseExists,
+  find,
+  releaseSlotLater,
+  SLOT_COUNT,
+} from "./database";
 import { Entry } from "./entry";
 import { MovingKeys } from "./moving-keys";
+import { BLOCK_SLOTS } from "./slot-directory";
 import { isSaved } from "./snapshot-progress";
 import { invalidateKey } from "./tracking";
 
@@ -158,6 +166,7 @@ function isOwnRecord(ptr: usize, key: usize, length: u32): bool {
 export function watchKey(slot: u32, key: usize, length: u32): void {
   const state = ClientState.at(client);
   const database = databaseAt(state.database);
+  database.allocateSlot(slot);
   const facts = database.factsOf(slot);
   const isKnown = isWatched(facts.watchers, key, length);
   // A key that the client watches already is in both lists, so the search ends with the shorter one.
@@ -204,6 +213,7 @@ export function unwatchAll(ptr: usize): void {
     } else {
       facts.watchers = watched.slotNext;
       if (facts.watchers == 0) database.table(watched.slot).interest &= ~(<u32>Interest.Watch);
+      releaseSlotLater(database, watched.slot);
     }
     if (!isWatched(facts.watchers, watched.key, watched.keyLength)) Stats.add(Stat.WatchedKeys, -1);
     free(node);
@@ -230,7 +240,7 @@ export function watchedExpired(ptr: usize): bool {
   return false;
 }
 
-export function isAnyWatched(): bool {
+function isAnyWatched(): bool {
   return Stats.get(Stat.WatchingClients) != 0;
 }
 
@@ -243,7 +253,11 @@ export function touchDatabase(index: u32, other: i32): void {
   MovingKeys.noteDatabase(index);
   if (!isAnyWatched()) return;
   const database = databaseAt(index);
-  for (let slot: u32 = 0; slot < SLOT_COUNT; slot++) {
+  for (
+    let slot = database.nextAllocated(0);
+    slot < SLOT_COUNT;
+    slot = database.nextAllocated(slot + 1)
+  ) {
     for (let ptr = database.factsOf(slot).watchers; ptr != 0; ptr = WatchedKey.at(ptr).slotNext) {
       const watched = WatchedKey.at(ptr);
       const here = find(database, slot, watched.key, watched.keyLength);
@@ -266,8 +280,39 @@ export function touchDatabase(index: u32, other: i32): void {
  * with a certain index, whatever its content.
  */
 export function exchangeWatchers(a: Database, b: Database): void {
-  const bits = <u32>Interest.Watch | Interest.Moving | Interest.Tracking;
-  for (let slot: u32 = 0; slot < SLOT_COUNT; slot++) {
+  if (!isAnyWatched() && !MovingKeys.any) return;
+  for (let first: u32 = 0; first < SLOT_COUNT; first += BLOCK_SLOTS) {
+    if (a.isAllocated(first) || b.isAllocated(first)) exchangeInBlock(a, b, first);
+  }
+}
+
+/** Returns the most memory that `exchangeWatchers` needs to give the watchers of this database to another one. */
+export function exchangeBytes(database: Database): usize {
+  return isAnyWatched() || MovingKeys.any ? database.directoryBytes : 0;
+}
+
+/**
+ * Gives the watched and moving keys of a database without keys to the one that replaces it. This needs no check of the
+ * memory, because a block is freed for each one that is allocated.
+ */
+export function moveWatchers(source: Database, target: Database): void {
+  source.releaseBlocks();
+  for (
+    let first = source.nextAllocated(0);
+    first < SLOT_COUNT;
+    first = source.nextAllocated(first + BLOCK_SLOTS)
+  ) {
+    exchangeInBlock(source, target, first);
+    source.releaseBlocks();
+  }
+}
+
+function exchangeInBlock(a: Database, b: Database, firstSlot: u32): void {
+  const bits = <u32>Interest.Watch | Interest.Moving;
+  for (let slot = firstSlot; slot < firstSlot + BLOCK_SLOTS; slot++) {
+    if (((a.table(slot).interest | b.table(slot).interest) & bits) == 0) continue;
+    a.allocateSlot(slot);
+    b.allocateSlot(slot);
     const left = a.factsOf(slot);
     const right = b.factsOf(slot);
     const watchers = left.watchers;
@@ -278,5 +323,7 @@ export function exchangeWatchers(a: Database, b: Database): void {
     const interest = first.interest;
     first.interest = (interest & ~bits) | (second.interest & bits);
     second.interest = (second.interest & ~bits) | (interest & bits);
+    releaseSlotLater(a, slot);
+    releaseSlotLater(b, slot);
   }
 }

@@ -12,7 +12,6 @@ import {
   countDatabases,
   Database,
   databaseAt,
-  databaseBytes,
   databaseExists,
   find,
   insertSearched,
@@ -22,6 +21,7 @@ import { valueBytes as bytesOfValue, freeEntry } from "../keyspace/entry";
 import { isImportMode } from "../keyspace/import-mode";
 import { Journal } from "../keyspace/journal";
 import { journalExpired } from "../keyspace/keyspace";
+import { SlotDirectory } from "../keyspace/slot-directory";
 import { beforeAddition, beforeRemoval } from "../keyspace/watch";
 import { keySlot } from "../protocol/crc16";
 import { Setting } from "../settings";
@@ -39,7 +39,8 @@ import { canSkip } from "./skip";
 export let loadNow: i64 = 0;
 /** `LoadMode` */
 let mode: u32 = 0;
-let database: usize = 0;
+/** An index and not an address, because an empty database may be freed between two parts of the file. */
+let selected: u32 = 0;
 let keys: u32 = 0;
 let expiredKeys: u32 = 0;
 let valueBytes: f64 = 0;
@@ -55,7 +56,7 @@ export class NextKey {
 export function beginKeys(nowMs: i64, loadMode: u32): void {
   loadNow = nowMs;
   mode = loadMode;
-  database = 0;
+  selected = 0;
   keys = 0;
   expiredKeys = 0;
   valueBytes = 0;
@@ -93,14 +94,14 @@ export function selectDatabase(index: u64): bool {
     LoadFault.detail = index;
     return RdbReader.refuse(LoadStatus.NoDatabase);
   }
-  if ((mode & LoadMode.Check) != 0) return true;
-  const isAside = (mode & LoadMode.Aside) != 0;
-  const exists = isAside ? asideDatabase(<u32>index) != 0 : databaseExists(<u32>index);
-  // Another one may be needed when the old data set is replaced.
-  if (!exists && !canAllocate(databaseBytes() * 2)) return RdbReader.outOfMemory();
-  if (!isAside) database = changetype<usize>(databaseAt(<u32>index));
-  else database = exists ? asideDatabase(<u32>index) : createAside(<u32>index);
+  selected = <u32>index;
   return true;
+}
+
+function selectedDatabase(): Database {
+  if ((mode & LoadMode.Aside) == 0) return databaseAt(selected);
+  const known = asideDatabase(selected);
+  return changetype<Database>(known != 0 ? known : createAside(selected));
 }
 
 /** Reads a key of this type: a string with its value, any other type with the beginning of its value. */
@@ -108,7 +109,6 @@ export function readKey(type: u32): bool {
   if (valueTypeOf(type) < 0 && !(canSkip(type) && Settings.isOn(Setting.RdbLoadUnknown))) {
     return refuseType(type);
   }
-  if (database == 0 && !selectDatabase(0)) return false;
   if (!RdbReader.string(0)) return false;
   const key = RdbString.ptr;
   const length = RdbString.length;
@@ -201,10 +201,10 @@ function putEntry(key: usize, length: u32, e: usize): bool {
   const expired = NextKey.hasExpiry && NextKey.expireAt < loadNow;
   if (expired && !isContinued && Journal.reserve(length)) {
     // When merging, an existing key stays.
-    if ((mode & LoadMode.Merge) == 0) journalExpired(changetype<Database>(database), key, length);
+    if ((mode & LoadMode.Merge) == 0) journalExpired(selectedDatabase(), key, length);
     freeEntry(e);
     expiredKeys++;
-  } else stored = insert(changetype<Database>(database), key, length, e);
+  } else stored = insert(selectedDatabase(), key, length, e);
   if (stored) forgetKeyFacts();
   return stored;
 }
@@ -223,7 +223,8 @@ function insert(target: Database, key: usize, length: u32, e: usize): bool {
   let reason = LoadStatus.More;
   const known = find(target, slot, key, length);
   if (known != 0 && (mode & LoadMode.Merge) == 0) reason = LoadStatus.DuplicateKey;
-  else if (!canAllocate(<usize>table.allBuckets * 96 + 128)) reason = LoadStatus.OutOfMemory;
+  else if (!canAllocate(<usize>table.allBuckets * 96 + 128 + SlotDirectory.bytesFor(1)))
+    reason = LoadStatus.OutOfMemory;
   if (reason != LoadStatus.More) {
     freeEntry(e);
     return RdbReader.refuse(reason);
@@ -233,7 +234,9 @@ function insert(target: Database, key: usize, length: u32, e: usize): bool {
     removeFound(target, slot);
     if (!kept) freeEntry(known);
     find(target, slot, key, length);
-  } else if (table.interest != 0) beforeAddition(target, slot, key, length);
+  } else if (table.interest != 0 && (mode & LoadMode.Aside) == 0) {
+    beforeAddition(target, slot, key, length);
+  }
   insertSearched(target, slot, e);
   keys++;
   return true;

@@ -9,6 +9,8 @@ import {
   Database,
   databaseAt,
   databaseExists,
+  existingCount,
+  releaseLater,
   SLOT_COUNT,
 } from "../keyspace/database";
 import { Entry } from "../keyspace/entry";
@@ -50,7 +52,7 @@ export class SavedDatabases {
 
   /** Returns how many bytes `begin` allocates. */
   static bytes(): usize {
-    return <usize>countDatabases() * SAVED_BYTES;
+    return <usize>existingCount * SAVED_BYTES;
   }
 
   /**
@@ -71,22 +73,30 @@ export class SavedDatabases {
   static end(): void {
     for (let each: u32 = 0; each < listCount; each++) {
       const ptr = SavedDatabase.at(each).database;
-      if (ptr == 0) continue;
-      const database = changetype<Database>(ptr);
-      for (let slot: u32 = 0; slot < SLOT_COUNT; slot++) {
-        database.table(slot).interest &= ~(<u32>Interest.Snapshot);
-      }
+      if (ptr != 0) SavedDatabases.forget(changetype<Database>(ptr));
     }
     free(list);
     list = 0;
     listCount = 0;
   }
 
-  static positionOf(database: Database): u32 {
-    for (let each: u32 = 0; each < listCount; each++) {
-      if (SavedDatabase.at(each).database == changetype<usize>(database)) return each;
+  /** Removes the marks of the database's slots, and allows it to be freed. */
+  static forget(database: Database): void {
+    for (
+      let slot = database.nextAllocated(0);
+      slot < SLOT_COUNT;
+      slot = database.nextAllocated(slot + 1)
+    ) {
+      database.table(slot).interest &= ~(<u32>Interest.Snapshot);
     }
-    return unreachable();
+    SavedDatabase.at(database.savedPosition).database = 0;
+    database.savedPosition = -1;
+    releaseLater(database);
+  }
+
+  static positionOf(database: Database): u32 {
+    if (database.savedPosition < 0) unreachable();
+    return database.savedPosition;
   }
 
   /** Removes the marks that earlier, incomplete snapshots have left on entries. */
@@ -105,6 +115,7 @@ export class SavedDatabases {
 
 function add(database: Database, slots: usize): void {
   const saved = SavedDatabase.at(listCount);
+  database.savedPosition = listCount;
   listCount++;
   saved.database = changetype<usize>(database);
   saved.index = database.index;

@@ -174,7 +174,7 @@ function step(until: usize): bool {
 function advance(): void {
   const saved = SavedDatabase.at(position);
   const database = changetype<Database>(saved.database);
-  for (; nextSlot < SLOT_COUNT; nextSlot++) {
+  for (; nextSlot < SLOT_COUNT; nextSlot = database.nextAllocated(nextSlot + 1)) {
     const table = database.table(nextSlot);
     if ((table.interest & Interest.Snapshot) == 0) continue;
     if (table.bucketCount != 0) {
@@ -308,16 +308,13 @@ export function snapshotHasWaitingClient(): i32 {
 }
 
 /**
- * Called when a flushed database is freed although `keepFlushedDatabases` is set (there was too much garbage, or no
- * memory). Fails if the snapshot still needs the database.
+ * Called when a flushed database is freed although `keepFlushedDatabases` is set (there was no memory).
+ * Fails if the snapshot still needs the database.
  */
 function databaseFreedEarly(database: Database): void {
-  for (let each: u32 = 0; each < SavedDatabases.count; each++) {
-    if (SavedDatabase.at(each).database != changetype<usize>(database)) continue;
-    if (running && !finished && !failed && each >= position) fail();
-    // A database that no longer exists has no marks to remove.
-    SavedDatabase.at(each).database = 0;
-  }
+  if (database.savedPosition < 0) return;
+  if (running && !finished && !failed && <u32>database.savedPosition >= position) fail();
+  SavedDatabases.forget(database);
 }
 
 /** Returns how many keys the running snapshot has saved, or begun to save. */

@@ -16,8 +16,8 @@ import { signalDatabase } from "../../keyspace/blocking";
 import {
   countDatabases,
   databaseAt,
-  databaseBytes,
   databaseExists,
+  releaseUnused,
   swapDatabases,
 } from "../../keyspace/database";
 import { Entry } from "../../keyspace/entry";
@@ -25,11 +25,10 @@ import { flush } from "../../keyspace/flush";
 import { HiddenSlots } from "../../keyspace/hidden-slots";
 import { Journal } from "../../keyspace/journal";
 import { currentDatabase, lookupNoStats, slotOf } from "../../keyspace/keyspace";
-import { MovingKeys } from "../../keyspace/moving-keys";
 import { notifyFlushed } from "../../keyspace/notify";
 import { invalidateDatabase } from "../../keyspace/tracking";
 import { randomEntry } from "../../keyspace/walk";
-import { exchangeWatchers, isAnyWatched, touchDatabase } from "../../keyspace/watch";
+import { exchangeBytes, exchangeWatchers, touchDatabase } from "../../keyspace/watch";
 import { ParseArg } from "../../protocol/arguments";
 import { parsedInt64, parseInt64 } from "../../protocol/number";
 import {
@@ -84,12 +83,6 @@ export function parseDatabase(argument: u32): i32 {
     replyOutOfRange();
     return -1;
   }
-  if (!databaseExists(<u32>index) && !canAllocate(databaseBytes())) {
-    replyOutOfMemory();
-    return -1;
-  }
-  // Creates the database now, so that a client that selects it can also use it when memory is short later.
-  databaseAt(<u32>index);
   return <i32>index;
 }
 
@@ -107,6 +100,8 @@ export function select(): void {
   const index = parseDatabase(1);
   if (index < 0) return;
   ClientState.at(client).database = index;
+  // Otherwise a script or a pipeline that reads many empty databases would keep all of them until it ends.
+  releaseUnused();
   replyOk();
 }
 
@@ -167,7 +162,9 @@ export function swapDb(): void {
     replyOutOfRange();
     return;
   }
-  if (!canAllocate(databaseBytes() * 2)) {
+  const one = databaseAt(<u32>first);
+  const other = databaseAt(<u32>second);
+  if (!canAllocate(exchangeBytes(one) + exchangeBytes(other))) {
     replyOutOfMemory();
     return;
   }
@@ -178,9 +175,7 @@ export function swapDb(): void {
     signalDatabase(<u32>first, true, <i32>second);
     signalDatabase(<u32>second, true, <i32>first);
     swapDatabases(<u32>first, <u32>second);
-    if (isAnyWatched() || MovingKeys.any) {
-      exchangeWatchers(databaseAt(<u32>first), databaseAt(<u32>second));
-    }
+    exchangeWatchers(one, other);
     signalDatabase(<u32>first, false, -1);
     signalDatabase(<u32>second, false, -1);
   }

@@ -3,9 +3,10 @@ import { Encoding, ValueType } from "../../abi";
 import { copyBytes, writeText } from "../../base/bytes";
 import { publishFrame, scratchPointer, setNow } from "../../base/frame";
 import { alloc, canAllocate } from "../../base/memory";
-import { databaseAt, databaseBytes, databaseExists, find } from "../../keyspace/database";
+import { databaseAt, find } from "../../keyspace/database";
 import { Entry, INLINE_MAX, RAW_HEADER } from "../../keyspace/entry";
 import { addEntry, refreshClock } from "../../keyspace/keyspace";
+import { SlotDirectory } from "../../keyspace/slot-directory";
 import { keySlot } from "../../protocol/crc16";
 import { writeUint64 } from "../../protocol/number";
 
@@ -21,7 +22,6 @@ const valueBuffer: usize = memory.data(32, 16);
  * Existing keys do not change. Returns 0 when memory is short.
  */
 export function populate(index: u32, count: f64, prefixLength: u32, size: u32, nowMs: f64): i32 {
-  if (!databaseExists(index) && !canAllocate(databaseBytes())) return 0;
   setNow(<i64>nowMs);
   refreshClock();
   const database = databaseAt(index);
@@ -37,7 +37,10 @@ export function populate(index: u32, count: f64, prefixLength: u32, size: u32, n
     const textLength = digitsAt + <u32>writeUint64(valueBuffer + digitsAt, number);
     const length = size == 0 ? textLength : size;
     const table = database.table(slot);
-    if (!canAllocate(<usize>length + <usize>table.allBuckets * 96 + 1024)) return 0;
+    if (
+      !canAllocate(<usize>length + <usize>table.allBuckets * 96 + 1024 + SlotDirectory.bytesFor(1))
+    )
+      return 0;
     const inline = length <= INLINE_MAX;
     const encoding: u32 = inline ? Encoding.Inline : Encoding.Raw;
     const e = addEntry(

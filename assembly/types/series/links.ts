@@ -7,13 +7,7 @@
 import { KeyEvent, SlotState } from "../../abi";
 import { clusterEnabled } from "../../base/frame";
 import { free } from "../../base/memory";
-import {
-  countDatabases,
-  Database,
-  databaseAt,
-  databaseExists,
-  find,
-} from "../../keyspace/database";
+import { countDatabases, Database, databaseAt, find, nextExisting } from "../../keyspace/database";
 import { HiddenSlots } from "../../keyspace/hidden-slots";
 import { isImportSource, isReplayed } from "../../keyspace/import-mode";
 import { Journal } from "../../keyspace/journal";
@@ -44,8 +38,8 @@ export class Located {
 /** Returns the entry of a series in any database; 0 if clients cannot reach it, as after its key was deleted. */
 export function locate(series: Series): usize {
   if (HiddenSlots.has(slotOf(series.key.bytes, series.key.length))) return 0;
-  for (let index: u32 = 0; index < countDatabases(); index++) {
-    const e = databaseExists(index) ? seriesNamed(databaseAt(index), series.key, false) : 0;
+  for (let index = nextExisting(0); index < countDatabases(); index = nextExisting(index + 1)) {
+    const e = seriesNamed(databaseAt(index), series.key, false);
     if (e == 0 || seriesOf(e).ptr != series.ptr) continue;
     Located.database = databaseAt(index);
     return e;
