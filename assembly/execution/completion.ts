@@ -26,7 +26,7 @@ import { freeOwnedArguments } from "../base/pending-input";
 import { Stats } from "../base/stats";
 import { Command } from "../command-ids";
 import { runsAgain } from "../keyspace/blocking";
-import { releaseUnused } from "../keyspace/database";
+import { firstToRelease, releaseUnused } from "../keyspace/database";
 import { isFromPrimary } from "../keyspace/import-mode";
 import { replyError, replyOutOfMemory } from "../protocol/reply";
 import { Restoring } from "../rdb/restoring";
@@ -162,7 +162,7 @@ let isNearlyFull: bool = false;
 
 /** Frees the tables and databases that have become empty, and updates the statistics. Ends a call of the host. */
 export function settleMemory(): void {
-  releaseUnused();
+  if (firstToRelease != 0) releaseUnused();
   refreshStats();
 }
 

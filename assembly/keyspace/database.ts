@@ -13,7 +13,7 @@ import { NEVER } from "../structures/hash/expiring-fields";
 import { hashNextExpiry } from "../structures/hash/value";
 import { Entry } from "./entry";
 import { ExpiryWalks } from "./expiry-walk";
-import { SlotDirectory, SlotFacts } from "./slot-directory";
+import { initEmptyDirectory, SlotDirectory, SlotFacts } from "./slot-directory";
 import {
   addToTable,
   continueMove,
@@ -46,6 +46,12 @@ export class Database extends SlotDirectory {
   /** Link in the list of databases that `releaseUnused` will examine. */
   nextToRelease: usize;
   isToRelease: bool;
+
+  /** The inlined form of `databaseAt`. */
+  @inline static at(index: u32): Database {
+    const known = load<usize>(databases + ((<usize>index) << 2));
+    return known != 0 ? changetype<Database>(known) : createDatabase(index);
+  }
 }
 
 let databaseCount: u32 = 0;
@@ -54,7 +60,8 @@ let databases: usize = 0;
 /** One bit per database that exists, in words of 64 bits. */
 let existingBits: usize = 0;
 export let existingCount: u32 = 0;
-let firstToRelease: usize = 0;
+/** The first database that `releaseUnused` will examine, or 0. */
+export let firstToRelease: usize = 0;
 
 export function initDatabases(count: u32, seed: u64): void {
   databaseCount = count;
@@ -64,6 +71,8 @@ export function initDatabases(count: u32, seed: u64): void {
   const bitsBytes = ((<usize>count + 63) >> 6) << 3;
   existingBits = alloc(bitsBytes);
   memory.fill(existingBits, 0, bitsBytes);
+  initEmptyDirectory();
+  createDatabase(0);
 }
 
 export function countDatabases(): u32 {
@@ -75,8 +84,7 @@ export function countDatabases(): u32 {
  * need no check of the memory. The address is valid until the next `releaseUnused`.
  */
 export function databaseAt(index: u32): Database {
-  const known = load<usize>(databases + ((<usize>index) << 2));
-  return known != 0 ? changetype<Database>(known) : createDatabase(index);
+  return Database.at(index);
 }
 
 function createDatabase(index: u32): Database {
@@ -209,6 +217,8 @@ export function releaseUnused(): void {
     database.isToRelease = false;
     database.releaseBlocks();
     if (database.blockCount > 0 || database.savedPosition >= 0) continue;
+    // Most clients use database 0, so its few bytes are kept and need not be allocated for each call.
+    if (database.index == 0) continue;
     const cell = databases + ((<usize>database.index) << 2);
     // A database that was flushed, or is being loaded aside, is freed by its owner.
     if (load<usize>(cell) != changetype<usize>(database)) continue;

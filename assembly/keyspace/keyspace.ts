@@ -11,7 +11,7 @@ import { keySlot } from "../protocol/crc16";
 import { replyWrongType } from "../protocol/reply";
 import { Gate, MaxMemoryPolicy, Setting } from "../settings";
 import { signalReady } from "./blocking";
-import { Database, databaseAt, find, insertSearched, removeFound, replaceFound } from "./database";
+import { Database, find, insertSearched, removeFound, replaceFound } from "./database";
 import { Entry, freeEntry, freeValue, newEntry, rebuildEntry, withExpiry } from "./entry";
 import { isImportMode, isImportSource } from "./import-mode";
 import { Journal, journalTargets, setJournalTargets } from "./journal";
@@ -21,7 +21,7 @@ import { noteReplicaHash, noteReplicaKey } from "./writable-replica-keys";
 
 /** Returns the database that the current client has selected. */
 export function currentDatabase(): Database {
-  return databaseAt(ClientState.at(client).database);
+  return Database.at(ClientState.at(client).database);
 }
 
 /** Returns the slot of a key. For the first key of the current command, `slot` has it already. */
@@ -73,6 +73,17 @@ export function refreshClock(): void {
 }
 
 class Access {
+  /** Returns the key's entry for a read, or 0, and counts a hit or a miss. */
+  @inline static findCounted(database: Database, slot: u32, key: usize, length: u32): usize {
+    const e = find(database, slot, key, length);
+    if (e == 0 || (Entry.expires(e) && expireNow(database, slot, e, false))) {
+      Stats.add(Stat.KeyspaceMisses, 1);
+      return 0;
+    }
+    Stats.add(Stat.KeyspaceHits, 1);
+    return e;
+  }
+
   /** Updates the entry's access clock. */
   @inline static stamp(e: usize): void {
     if (!lrmOn) Entry.setClock(e, lfuOn ? lfuTouched(Entry.clock(e)) : lruSeconds);
@@ -108,8 +119,9 @@ function lfuTouched(clock: u32): u32 {
  * Returns the key's entry for a command that only reads, or 0. Counts a hit or a miss, and updates the access clock.
  */
 export function lookupRead(database: Database, slot: u32, key: usize, length: u32): usize {
-  const e = lookupNoTouch(database, slot, key, length);
-  if (e != 0 && touches()) Access.stamp(e);
+  const e = Access.findCounted(database, slot, key, length);
+  if (e == 0) notify(Notify.KeyMiss, "keymiss", database.index, key, length);
+  else if (touches()) Access.stamp(e);
   return e;
 }
 
@@ -129,13 +141,7 @@ export function lookupNoTouch(database: Database, slot: u32, key: usize, length:
 
 /** As `lookupNoTouch`, but a miss causes no notification (OBJECT). */
 export function lookupNoNotify(database: Database, slot: u32, key: usize, length: u32): usize {
-  const e = find(database, slot, key, length);
-  if (e == 0 || (Entry.expires(e) && expireNow(database, slot, e, false))) {
-    Stats.add(Stat.KeyspaceMisses, 1);
-    return 0;
-  }
-  Stats.add(Stat.KeyspaceHits, 1);
-  return e;
+  return Access.findCounted(database, slot, key, length);
 }
 
 /** As `lookupNoTouch`, but counts neither hits nor misses. */

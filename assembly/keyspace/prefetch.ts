@@ -1,7 +1,7 @@
 /**
  * Prefetching for pipelines. A lookup has three cache misses, one after the other: slot table, bucket, entry. The
  * misses of different commands do not depend on each other. So up to 16 complete commands of the input are parsed at
- * once. Then all their tables are read, then all their buckets, then all their entries, and the processor handles the
+ * once. Then all their tables are read, then all their buckets and entries, and the processor handles the
  * misses of each step in parallel. The commands then run one by one with their data in the cache, and reuse the slot
  * and the hash. After Valkey 8's key prefetching, and group prefetching in "Interleaving with coroutines" (VLDB 2017).
  */
@@ -88,7 +88,7 @@ export class Lookahead {
       ahead.end = after;
       ahead.pairs = pairs;
       ahead.count = parsedArgumentCount;
-      noteKey(ahead, database);
+      Lookahead.noteKey(ahead, database);
       queued++;
       pairs += (<usize>parsedArgumentCount) << 3;
       at = after;
@@ -105,6 +105,30 @@ export class Lookahead {
     // The sum is stored so that the compiler keeps the loads.
     touched = sum;
   }
+
+  @inline private static noteKey(ahead: PrefetchedCommand, database: Database): void {
+    ahead.key = 0;
+    ahead.line = 0;
+    if (ahead.count < 2) return;
+    const pair = ahead.pairs + (likelyKey(ahead) << 3);
+    const key = load<usize>(pair);
+    const length = load<u32>(pair, 4);
+    if (length > KEY_MAX) return;
+    ahead.key = key;
+    if (queued > 0 && length == lastLength) {
+      // The data of a repeated key is read only once.
+      const before = PrefetchedCommand.at(queued - 1);
+      if (before.key != 0 && bytesEqual(before.key, key, length)) {
+        ahead.slot = before.slot;
+        ahead.hash = before.hash;
+        return;
+      }
+    }
+    lastLength = length;
+    ahead.slot = keySlot(key, <i32>length);
+    ahead.hash = KeyHash.of(key, length);
+    ahead.line = changetype<usize>(database.table(ahead.slot));
+  }
 }
 
 let touched: u32 = 0;
@@ -117,31 +141,4 @@ function likelyKey(ahead: PrefetchedCommand): u32 {
   if (!Lookahead.isForScripts || ahead.count < 4) return 1;
   const start = load<u32>(load<usize>(ahead.pairs)) | 0x20202020;
   return start == EVAL || start == FCAL ? 3 : 1;
-}
-
-function noteKey(ahead: PrefetchedCommand, database: Database): void {
-  ahead.key = 0;
-  ahead.line = 0;
-  if (ahead.count < 2) return;
-  const pair = ahead.pairs + (likelyKey(ahead) << 3);
-  const key = load<usize>(pair);
-  const length = load<u32>(pair, 4);
-  if (length > KEY_MAX) return;
-  ahead.key = key;
-  if (queued > 0 && length == lastLength) {
-    // The data of a repeated key is read only once.
-    const before = PrefetchedCommand.at(queued - 1);
-    if (before.key != 0 && bytesEqual(before.key, key, length)) {
-      ahead.slot = before.slot;
-      ahead.hash = before.hash;
-      return;
-    }
-  }
-  lastLength = length;
-  ahead.slot = keySlot(key, <i32>length);
-  ahead.hash = KeyHash.of(key, length);
-  // The slot's table is the first of the three reads.
-  const table = database.table(ahead.slot);
-  touched += table.bucketCount;
-  ahead.line = changetype<usize>(table);
 }

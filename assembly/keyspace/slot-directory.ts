@@ -2,7 +2,7 @@
  * Finds the table and the counters of each slot of a database. They are allocated in blocks of 16 slots, and only where
  * needed, so that a database with a few keys is small.
  *
- *   directory   +0 1 024 x u32 distance of the block from `emptyBlock`   +4096 128 x u32 keys per group of 128 slots
+ *   directory   +0 1 024 x u32 address of the block   +4096 128 x u32 keys per group of 128 slots
  *   block       +0 16 x `SlotTable`   +128 16 x `SlotFacts`   +512 `SlotBlock`
  *
  * All missing blocks share `emptyBlock`, and all databases without blocks share `emptyDirectory`. A lookup therefore
@@ -57,6 +57,11 @@ const DIRECTORY_BYTES: usize = 4608;
 const emptyBlock: usize = memory.data(<i32>BLOCK_BYTES, 16);
 const emptyDirectory: usize = memory.data(<i32>DIRECTORY_BYTES, 16);
 
+export function initEmptyDirectory(): void {
+  for (let at: usize = 0; at < GROUPS_OFFSET; at += 4)
+    store<usize>(emptyDirectory + at, emptyBlock);
+}
+
 /** The part of a `Database` that manages its slots. */
 @unmanaged
 export class SlotDirectory {
@@ -90,13 +95,13 @@ export class SlotDirectory {
     return this.directory + ((<usize>slot >> 4) << 2);
   }
   @inline private blockOf(slot: u32): usize {
-    return emptyBlock + load<usize>(this.cellOf(slot));
+    return load<usize>(this.cellOf(slot));
   }
   @inline private groupOf(slot: u32): usize {
     return this.directory + GROUPS_OFFSET + ((<usize>slot >> 7) << 2);
   }
   @inline isAllocated(slot: u32): bool {
-    return load<usize>(this.cellOf(slot)) != 0;
+    return this.blockOf(slot) != emptyBlock;
   }
   @inline table(slot: u32): SlotTable {
     return changetype<SlotTable>(this.blockOf(slot) + ((<usize>slot & 15) << 3));
@@ -176,7 +181,7 @@ export class SlotDirectory {
     if (this.blockCount == 0) this.directory = allocateCopy(emptyDirectory, DIRECTORY_BYTES);
     const ptr = allocateCopy(emptyBlock, BLOCK_BYTES);
     SlotBlock.at(ptr).firstSlot = slot & ~15;
-    store<usize>(this.cellOf(slot), ptr - emptyBlock);
+    store<usize>(this.cellOf(slot), ptr);
     this.blockCount++;
   }
 
@@ -206,7 +211,7 @@ export class SlotDirectory {
     const ptr = this.blockOf(slot);
     ExpiryWalks.stopBetween(ptr, ptr + FACTS_OFFSET);
     freeCounted(ptr, BLOCK_BYTES);
-    store<usize>(this.cellOf(slot), 0);
+    store<usize>(this.cellOf(slot), emptyBlock);
     if (--this.blockCount > 0) return;
     freeCounted(this.directory, DIRECTORY_BYTES);
     this.directory = emptyDirectory;
@@ -251,8 +256,8 @@ export function checkSharedParts(defaultInterest: u32): bool {
   for (let at: usize = 0; at < BLOCK_BYTES; at += 8) {
     if (load<u64>(emptyBlock + at) != <u64>(at < FACTS_OFFSET ? defaultInterest : 0)) return false;
   }
-  for (let at: usize = 0; at < DIRECTORY_BYTES; at += 8) {
-    if (load<u64>(emptyDirectory + at) != 0) return false;
+  for (let at: usize = 0; at < DIRECTORY_BYTES; at += 4) {
+    if (load<usize>(emptyDirectory + at) != (at < GROUPS_OFFSET ? emptyBlock : 0)) return false;
   }
   return true;
 }

@@ -41,7 +41,7 @@ export function packTables(budget: u32): bool {
       if (buckets != table.buckets) steps += table.bucketCount;
       table.buckets = buckets;
     }
-    nextSlot = database.nextOccupied(nextSlot + 1) % SLOT_COUNT;
+    nextSlot = database.nextAllocated(nextSlot + 1) % SLOT_COUNT;
     if (nextSlot == 0) nextDatabase++;
   }
   return true;

@@ -26,7 +26,8 @@ function inEachDatabase(session: Session, commands: string) {
 
 for (const instance of await startEngines(DATABASES)) {
   const { engine, name } = instance;
-  const tableBytes = (): number => engine.counters.stat(Stat.TableMemory);
+  const startupBytes = engine.counters.stat(Stat.TableMemory);
+  const tableBytes = (): number => engine.counters.stat(Stat.TableMemory) - startupBytes;
 
   /** Defines a test after which the databases must take no memory. */
   const endsEmpty = (title: string, body: (session: Session) => void): void => {
