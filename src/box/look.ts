@@ -114,7 +114,8 @@ export class NodeLink {
   isSyncSlow = false;
   /** True if the node last said that its files were damaged repeatedly. */
   isDiskBad = false;
-  private configVersion: string | undefined;
+  /** The version of the shared configuration, and the key events. A change of either outdates the digests. */
+  private sharedState = "";
   /** Whether the node's release has the durable mode. The box asks once for each connection. */
   private mayBeDurable: boolean | undefined;
   private wasSyncing = false;
@@ -144,8 +145,9 @@ export class NodeLink {
       this.wasSyncing = isSyncing;
       this.isDiskBad = readFileCheck(info)?.isDiskBad === true;
       const node = ownNodeOf(this.place.port, `${info}\n${clusterInfo}`, nodes, jobs);
-      if (node.site?.configVersion !== this.configVersion) this.digested = undefined;
-      this.configVersion = node.site?.configVersion;
+      const sharedState = `${node.site?.configVersion} ${infoText(info, "cluster_site_key_events")}`;
+      if (sharedState !== this.sharedState) this.digested = undefined;
+      this.sharedState = sharedState;
       this.mayBeDurable ??=
         (await client.call("CONFIG", "GET", "cluster-durable")).items.length > 0;
       return { ...node, mayBeDurable: this.mayBeDurable, digests: await this.digests(client) };

@@ -168,3 +168,18 @@ export const durableBytesPerMs = 1000;
 
 /** A replica that was told to leave its shard asks for this long not to be counted any more. */
 export const durableLeaveMs = 10_000;
+
+/** The scripts that a site keeps: those that programs use by their SHA-1, and those that were only sent with EVAL. */
+export const namedScriptsBytesMax = 2 * 1024 * 1024;
+export const evalScriptsBytesMax = 512 * 1024;
+/** A longer script is not shared, because it would delay the pings on its link. */
+export const sharedScriptBytesMax = 256 * 1024;
+/** Each script counts as this much more than its text, which also limits the number of scripts. */
+export const scriptOverheadBytes = 1024;
+/** A node may send this much to each peer at once, and then at this rate. Each of its three kinds of news has such a budget. */
+export const setupBurstBytes = 2 * 1024 * 1024;
+export const setupBytesPerSecond = 1024;
+/** After this wait for a script, a node asks the next peer. */
+export const scriptRequestMsMax = 5000;
+/** A peer that leaves a greeting unanswered for this long is taken for one of an earlier release. */
+export const greetingReplyMsMax = 1000;

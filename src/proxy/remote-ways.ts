@@ -18,7 +18,9 @@ export function remoteWays(cluster: ClusterRuntime, connect: Connect<PrimarySock
     },
     openSpread: () => {
       const { Spread }: typeof import("./spread/spread.ts") = require("./spread/spread.ts");
-      return new Spread(node, core.queries, connect);
+      return new Spread(node, core.queries, connect, (letters) =>
+        cluster.setup?.onEventsSet(letters),
+      );
     },
   };
 }

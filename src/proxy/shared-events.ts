@@ -1,4 +1,5 @@
 /** An application sets `notify-keyspace-events` once. With one shard, the nodes that may become its primary need the value, too. */
+import { shortEventClasses } from "../config/keyspace-events.ts";
 import type { ClusterRuntime } from "../node/cluster/cluster.ts";
 import { callPeer } from "../node/migration/peer.ts";
 import type { Connect } from "../resp/link.ts";
@@ -11,7 +12,8 @@ export function eventSharing(
   connect: Connect,
 ): () => void {
   const busy = new Set<string>();
-  const current = (): string => node.configuration.matching([directive])[0]?.[1] ?? "";
+  // The text of CONFIG GET would lose the class `n` beside `A`.
+  const current = (): string => shortEventClasses(node.configuration.get(directive));
   const tell = (id: string): void => {
     const other = queries.node(id);
     if (other === null || other.host === "" || id === queries.myId || busy.has(id)) return;

@@ -97,6 +97,14 @@ export class ClusterQueries {
     return this.context.myself.isPrimary;
   }
 
+  get currentEpoch(): number {
+    return this.context.state.currentEpoch;
+  }
+
+  get ownSlotCount(): number {
+    return this.context.myself.slotCount;
+  }
+
   get busPort(): number {
     return this.context.options.busPort;
   }
@@ -403,6 +411,10 @@ export class ClusterQueries {
       shards.push({ slots: slotRanges(node.slots).flat(), nodes });
     }
     return shards;
+  }
+
+  hasLink(linkId: LinkId): boolean {
+    return this.context.state.links.has(linkId);
   }
 
   /** CLUSTER LINKS: returns the links of known nodes, for each node the outbound one first. */

@@ -1,17 +1,19 @@
 import { assert, unreachable } from "../../base/assert.ts";
 import { SLOT_COUNT } from "../../base/hash-slot.ts";
 import { Prng } from "../../base/prng.ts";
-import type { BusMessage } from "../../cluster/bus/message.ts";
+import { type BusMessage, isPing } from "../../cluster/bus/message.ts";
 import { ClusterCore } from "../../cluster/core.ts";
 import type { AdminReply, ClusterEffect, LinkId } from "../../cluster/effects.ts";
 import type { AdminCommand, ClusterEvent } from "../../cluster/events.ts";
 import type { ClusterConfig } from "../../cluster/file/nodes-conf.ts";
 import { offsetSamplePeriodMs, tickMs } from "../../cluster/limits.ts";
+import { SETUP_FORMAT, SETUP_MODULE_ID } from "../../cluster/setup/messages.ts";
 import { isLoss } from "../../persistence/recovery.ts";
 import type { Connect } from "../../resp/link.ts";
 import type { ShareReply, ShareRequest } from "../../resp/site-orders.ts";
 import type { DataNode } from "../data-node.ts";
 import { DurableWrites } from "../durable/durable.ts";
+import { callPeer } from "../migration/peer.ts";
 import { SlotDeletions } from "../migration/slot-deletions.ts";
 import { SlotMigrations } from "../migration/slot-migrations.ts";
 import { Observers } from "../observers.ts";
@@ -26,6 +28,7 @@ import { ReplicationReport } from "./replication-report.ts";
 import { ClusterRouter } from "./router.ts";
 import { SavedConfig } from "./saved-config.ts";
 import { SiteMember } from "./site-member.ts";
+import { SiteSetup } from "./site-setup.ts";
 import { publishSlots } from "./slots.ts";
 import { StartFiles } from "./start-files.ts";
 import { stepDown } from "./step-down.ts";
@@ -64,6 +67,8 @@ export class ClusterRuntime implements BusEvents {
   readonly slotDeletions: SlotDeletions;
   readonly migrations: SlotMigrations;
   readonly site: SiteMember;
+  /** Undefined outside a site. */
+  readonly setup: SiteSetup | undefined;
   readonly comparison: Comparison;
   readonly fileCheck: FileCheck;
   durable: DurableWrites | undefined;
@@ -118,6 +123,7 @@ export class ClusterRuntime implements BusEvents {
       isStartedByBox: this.isInSite,
       stepDown: (occasion, done) => stepDown(this, modules.connect, occasion, done),
     });
+    this.setup = this.isInSite ? this.openSetup() : undefined;
     this.router = new ClusterRouter(node, this.core, dispatch, modules.bus);
     this.report = new ReplicationReport(
       node,
@@ -177,6 +183,31 @@ export class ClusterRuntime implements BusEvents {
     this.site.configure();
     this.openDurable().begin();
     return undefined;
+  }
+
+  private openSetup(): SiteSetup {
+    const { node } = this;
+    const { queries } = this.core;
+    return new SiteSetup(node, {
+      config: this.site.config,
+      queries,
+      send: (targetId, payload) =>
+        this.dispatch({
+          kind: "sendModule",
+          targetId,
+          moduleId: SETUP_MODULE_ID,
+          type: SETUP_FORMAT,
+          payload,
+        }),
+      call: (targetId, words) => {
+        const peer = queries.node(targetId);
+        if (peer === null || peer.host === "") return;
+        callPeer(node, this.modules.connect, peer, words, ({ type, text }) => {
+          if (type === "error")
+            node.log.warning(`${words.join(" ")} failed on ${peer.host}:${peer.port}: ${text}`);
+        });
+      },
+    });
   }
 
   private openDurable(): DurableWrites {
@@ -282,6 +313,7 @@ export class ClusterRuntime implements BusEvents {
   onLinkClosed(linkId: LinkId, reason: string): void {
     // The next tick connects again. Until then a peer that has failed is not suspected.
     this.node.system.hurryCron();
+    this.setup?.onLinkClosed(linkId);
     this.dispatch({ kind: "linkClosed", linkId, reason });
   }
 
@@ -289,6 +321,8 @@ export class ClusterRuntime implements BusEvents {
     if (this.duringScript.isActive) this.router.postponeStall();
     const admitted = this.migrations.admit(this.duringScript.admit(messages));
     this.dispatch({ kind: "messages", linkId, messages: admitted });
+    if (this.setup === undefined || !this.core.queries.hasLink(linkId)) return;
+    for (const { body, sender } of admitted) if (isPing(body)) this.setup.onPing(linkId, sender);
   }
 
   onBadMessage(linkId: LinkId, reason: string): void {
@@ -329,6 +363,7 @@ export class ClusterRuntime implements BusEvents {
         bus.open(effect.linkId, effect.host, effect.busPort);
         return;
       case "closeLink":
+        this.setup?.onLinkClosed(effect.linkId);
         bus.closeLink(effect.linkId);
         return;
       case "send":
@@ -372,6 +407,7 @@ export class ClusterRuntime implements BusEvents {
         this.recordHistory();
         this.migrations.leftovers.deleteSoon();
         this.migrations.primaryMoves.takeOver("failover");
+        this.setup?.onPromoted();
         return;
       case "pauseWrites":
         node.replication.pausePings(true);
@@ -396,7 +432,8 @@ export class ClusterRuntime implements BusEvents {
         this.router.deliver(effect.body);
         return;
       case "deliverModule":
-        // Atoll has no modules that use the bus.
+        if (effect.moduleId === SETUP_MODULE_ID && effect.type === SETUP_FORMAT)
+          this.setup?.onMessage(effect.senderId, effect.payload);
         return;
       case "reply":
         this.adminReply = effect.reply;
@@ -450,6 +487,7 @@ export class ClusterRuntime implements BusEvents {
     this.dispatch({ kind: "tick" });
     this.migrations.cron(this.report.lastFacts);
     this.site.cron(nowMs);
+    this.setup?.cron(nowMs);
     const { isPrimary, state } = this.core.queries;
     if (this.durable !== undefined) this.durable.cron(nowMs);
     else if (isPrimary && state === "ok") {

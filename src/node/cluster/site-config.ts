@@ -6,17 +6,21 @@ import { newUser, type User } from "../../acl/user.ts";
 import { attempt } from "../../base/attempt.ts";
 import { fromByteText } from "../../base/bytes.ts";
 import { hasChangedJson } from "../../base/checksums.ts";
-import { findDirective } from "../../config/directives.ts";
+import { type DirectiveName, directiveOf, findDirective } from "../../config/directives.ts";
 import { setFailureText } from "../../config/errors.ts";
 import type { NodeShare } from "../../resp/site-orders.ts";
 import type { BareNode } from "../bare-node.ts";
+import { Observers } from "../observers.ts";
 
 export class SiteConfig {
   /** Stays the old one while a part is missing, so that the box sends the share again. */
   version = "0";
+  /** Gets the name of each directive that a new text has changed, while `version` is still the old one. */
+  readonly settingChanged = new Observers<string>();
   /** The rules of each user; null for a deleted one. */
   private readonly users = new Map<string, string | null>();
   private settings: NodeShare["settings"] = {};
+  private fallbacks: NodeShare["fallbacks"] = {};
   /** Directives that have left the text, and could not return to this value yet. */
   private readonly leftovers = new Map<string, string>();
 
@@ -39,6 +43,17 @@ export class SiteConfig {
   get oddSettings(): string[] {
     const wanted = [...Object.entries(this.settings), ...this.leftovers];
     return wanted.filter(([name, value]) => this.valueOf(name) !== value).map(([name]) => name);
+  }
+
+  /** The number of `version`, which grows with each change of the text. */
+  get number(): number {
+    return Number.parseInt(this.version, 10);
+  }
+
+  /** Returns the value that a directive has without any CONFIG SET. */
+  configured(name: DirectiveName): string {
+    const directive = directiveOf(name);
+    return this.settings[name] ?? this.fallbacks[name] ?? directive.format(directive.initial);
   }
 
   private valueOf(name: string): string | undefined {
@@ -87,17 +102,20 @@ export class SiteConfig {
 
   private followSettings({ settings, fallbacks }: NodeShare): void {
     const { configuration, log } = this.node;
-    for (const name of Object.keys({ ...this.settings, ...settings })) {
-      const directive = findDirective(name)?.directive;
-      if (directive === undefined || settings[name] === this.settings[name]) continue;
-      const value = settings[name] ?? fallbacks[name] ?? directive.format(directive.initial);
+    const before = this.settings;
+    this.settings = settings;
+    this.fallbacks = fallbacks;
+    for (const name of Object.keys({ ...before, ...settings })) {
+      const entry = findDirective(name);
+      if (entry === undefined || settings[name] === before[name]) continue;
+      const value = this.configured(entry.name);
       this.leftovers.delete(name);
       const outcome = this.valueOf(name) === value ? undefined : configuration.set([name, value]);
+      this.settingChanged.notify(name);
       if (outcome?.ok !== false) continue;
       if (settings[name] === undefined) this.leftovers.set(name, value);
-      if (!directive.flags.immutable)
+      if (!entry.directive.flags.immutable)
         log.warning(`The site's ${name} has no effect here: ${setFailureText(outcome.error)}`);
     }
-    this.settings = settings;
   }
 }

@@ -53,7 +53,10 @@ function set(call: HostCall): ReplyValue {
   const setsEvents = call
     .textsFrom(2)
     .some((word, at) => at % 2 === 0 && /^notify-keyspace-events$/i.test(word));
-  if (setsEvents && call.client.plain === "any slots") call.node.plain.shareEvents();
+  if (setsEvents && call.client.plain === "any slots") {
+    call.node.cluster?.setup?.onEventsSet(configuration.get("notify-keyspace-events"));
+    call.node.plain.shareEvents();
+  }
   const limit = configuration.get("maxmemory");
   if (outcome.value.includes("maxmemory") && limit > 0 && limit < engine.usedMemory) {
     log.warning(

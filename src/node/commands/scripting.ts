@@ -54,6 +54,7 @@ function scriptHandler(): Handler {
         return error("ERR SCRIPT FLUSH only support SYNC|ASYNC option");
       }
       call.node.scripts.flush();
+      call.node.cluster?.setup?.onScriptsFlushed();
       return ok;
     },
     kill: (call) => call.node.scripts.kill(false) ?? ok,

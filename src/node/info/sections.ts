@@ -248,6 +248,8 @@ function site(node: Node): string {
     cluster_site_tls:${node.configuration.get("cluster-secret-tls")}
     cluster_site_config_version:${facts.configVersion ?? ""}
     cluster_site_config_differs:${facts.oddSettings?.join(" ") ?? ""}
+    cluster_site_databases:${node.configuration.get("cluster-databases")}
+    cluster_site_key_events:${node.configuration.text("notify-keyspace-events")}
   `;
 }
 

@@ -35,11 +35,11 @@ export class ScriptCache {
     return this.byText.get(text);
   }
 
-  /** Adds a script that is new. One that `isLoaded` takes the place of no other. */
+  /** Adds a script that is new. One that is loaded or held takes the place of no other. */
   add(script: Script): void {
     this.byName.set(script.name, script);
     this.byText.set(script.text, script);
-    if (script.isLoaded) return;
+    if (script.isLoaded || script.isHeld) return;
     if (this.evictable.length === evalScriptsMax) this.evict();
     this.evictable.push(script);
     this.noteUse(script);
@@ -49,7 +49,16 @@ export class ScriptCache {
   keep(script: Script): void {
     if (script.isLoaded) return;
     script.isLoaded = true;
-    this.evictable.splice(this.evictable.indexOf(script), 1);
+    const index = this.evictable.indexOf(script);
+    if (index >= 0) this.evictable.splice(index, 1);
+  }
+
+  /** Ends the site's hold on a script. If clients of this node have used it, the usual rules apply to it again. */
+  release(script: Script): void {
+    script.isHeld = false;
+    if (script.isLoaded || this.evictable.includes(script)) return;
+    if (script.lastUse === 0) this.remove(script);
+    else if (this.evictable.push(script) > evalScriptsMax) this.evict();
   }
 
   /** A use only leaves a number. The search is left to `evict`, which follows a compilation that costs far more. */
@@ -67,7 +76,7 @@ export class ScriptCache {
     const { evictable } = this;
     const oldest = evictable.reduce((old, each) => (each.lastUse < old.lastUse ? each : old));
     evictable.splice(evictable.indexOf(oldest), 1);
-    this.remove(oldest, true);
+    if (!oldest.isHeld) this.remove(oldest, true);
   }
 
   private remove(script: Script, isEvicted = false): void {

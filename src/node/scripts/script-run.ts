@@ -17,6 +17,8 @@ export interface Script {
   reference: number | undefined;
   /** Sent by SCRIPT LOAD: it stays until SCRIPT FLUSH. */
   isLoaded: boolean;
+  /** The site keeps it, so it stays even when it is evicted from the scripts of EVAL. */
+  isHeld: boolean;
   /** Orders the scripts by their last use. */
   lastUse: number;
 }

@@ -47,6 +47,8 @@ export class Scripts implements ScriptHost {
   current: ScriptRun | undefined;
   /** The last call. It has its own copy of the arguments if other clients were served meanwhile. */
   last: ScriptRun | undefined;
+  /** Tells the site about a client's script. `isNamed` is true if the client has loaded it, or asked for it by its SHA-1. */
+  onWanted: ((script: Script, isNamed: boolean) => void) | undefined;
 
   constructor(
     private readonly node: Commons,
@@ -108,7 +110,9 @@ export class Scripts implements ScriptHost {
 
   /** Finds a script by its SHA-1, in upper or lower case. */
   find(name: string): Script | undefined {
-    return this.cache.find(name);
+    const script = this.cache.find(name);
+    if (script !== undefined) this.onWanted?.(script, true);
+    return script;
   }
 
   findText(text: string): Script | undefined {
@@ -128,29 +132,56 @@ export class Scripts implements ScriptHost {
     const known = this.cache.findText(text);
     if (known !== undefined) {
       if (isLoaded) this.cache.keep(known);
+      this.onWanted?.(known, isLoaded);
       return known;
     }
+    const script = this.parse(text, isLoaded);
+    if (!("name" in script)) return script;
+    const problem = this.compile(script);
+    if (problem !== undefined) return problem;
+    this.add(script);
+    this.onWanted?.(script, isLoaded);
+    return script;
+  }
+
+  /** Keeps a script of the site until `release` or `flush`. It is compiled at its first call, so a replica needs no Lua. */
+  hold(text: string): void {
+    const known = this.cache.findText(text);
+    const script = known ?? this.parse(text, false);
+    if (!("name" in script)) return;
+    script.isHeld = true;
+    if (known === undefined) this.add(script);
+  }
+
+  release(name: string): void {
+    const script = this.cache.find(name);
+    if (script !== undefined) this.cache.release(script);
+  }
+
+  private parse(text: string, isLoaded: boolean): Script | ReplyValue {
     const garbage = garbagePerScript + 3 * text.length;
     this.node.system.garbage?.add(garbage, garbage);
     const body = latin1(text);
     const shebang = readShebang(body);
     if (typeof shebang === "string") return error(`ERR ${shebang}`);
-    const script: Script = {
+    return {
       name: sha1(body),
       text,
       flags: shebang.flags,
       shebang: shebang.length,
       reference: undefined,
       isLoaded,
+      isHeld: false,
       lastUse: 0,
     };
-    const problem = this.compile(script);
-    if (problem !== undefined) return problem;
+  }
+
+  private add(script: Script): void {
+    const { text } = script;
     this.cache.add(script);
     this.bytes += text.length;
     this.countText(text.length);
     if (script.flags !== 0) this.engine.scripts.declare("script", script.name, script.flags);
-    return script;
   }
 
   private compile(script: Script): ReplyValue | undefined {

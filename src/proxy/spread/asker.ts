@@ -19,6 +19,8 @@ export interface SpreadParts {
   /** By client ID: those whose command may wait for ever. */
   readonly blocked: Map<number, Asker>;
   readonly counts: { forwarded: number; unknownFates: number };
+  /** Called when all shards have accepted a client's `notify-keyspace-events`. */
+  readonly onEventsSet?: ((letters: string) => void) | undefined;
 }
 
 /**

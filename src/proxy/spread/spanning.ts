@@ -11,6 +11,7 @@ import {
   type Protocol,
   verbatim,
 } from "../../base/reply.ts";
+import { parseEventClasses } from "../../config/keyspace-events.ts";
 import { infoDatabases } from "../../resp/info-fields.ts";
 import type { Asker } from "./asker.ts";
 import { type Call, callOf, decode, errorBytes, isErrorBytes, withoutBypass } from "./call.ts";
@@ -86,7 +87,11 @@ async function setEvents(asker: Asker, words: Words): Promise<Uint8Array> {
     if (isErrorBytes(own)) return own;
   }
   const at = eventsAt(words);
-  return everywhere(asker, [...words.slice(0, 2), ...words.slice(at, at + 2)], false);
+  const reply = await everywhere(asker, [...words.slice(0, 2), ...words.slice(at, at + 2)], false);
+  if (isErrorBytes(reply)) return reply;
+  const letters = parseEventClasses(latin1Text(words[at + 1] as Uint8Array));
+  if (letters !== undefined) asker.parts.onEventsSet?.(letters);
+  return reply;
 }
 
 /** A cluster without slots is asked for the first one, which fails with the reason. */

@@ -20,12 +20,18 @@ export class Spread {
   private readonly parts: SharedParts;
   private sweptMs = 0;
 
-  constructor(node: BareNode, queries: ShardQueries, connect: Connect<OwnerSocket>) {
+  constructor(
+    node: BareNode,
+    queries: ShardQueries,
+    connect: Connect<OwnerSocket>,
+    onEventsSet?: SharedParts["onEventsSet"],
+  ) {
     const shards = new Shards(node, queries);
     this.parts = {
       node,
       shards,
       connect,
+      onEventsSet,
       links: new Links(node, shards, connect),
       rules: new Rules(node.commands),
       counts: { forwarded: 0, unknownFates: 0 },

@@ -1,0 +1,131 @@
+/** The scripts that a site keeps, as one node knows them. `site-setup.ts` exchanges them with the other nodes. */
+import {
+  evalScriptsBytesMax,
+  namedScriptsBytesMax,
+  sharedScriptBytesMax,
+} from "../../cluster/limits.ts";
+import { compareVersions, type ScriptLabel, type Version } from "../../cluster/setup/messages.ts";
+import { ScriptPool, type SharedScript } from "../../cluster/setup/script-pool.ts";
+import type { BareNode } from "../bare-node.ts";
+import type { Script } from "../scripts/script-run.ts";
+
+export class SiteScripts {
+  /** The version of the last SCRIPT FLUSH. */
+  flush: Version = { epoch: 0, count: 0 };
+  /** There are two pools, so that a flood of EVAL neither displaces nor delays the scripts that programs rely on. */
+  private readonly named = new ScriptPool(namedScriptsBytesMax);
+  private readonly unnamed = new ScriptPool(evalScriptsBytesMax);
+  /** The node's cache may have scripts from before the last flush. */
+  private isCacheStale = false;
+  private readonly warnings = new Set<string>();
+
+  constructor(private readonly node: BareNode) {}
+
+  all(): SharedScript[] {
+    return [...this.named.all(), ...this.unnamed.all()];
+  }
+
+  find(name: string): SharedScript | undefined {
+    return this.named.find(name) ?? this.unnamed.find(name);
+  }
+
+  takeUnsent(nowMs: number): SharedScript[] {
+    return [...this.named.takeUnsent(nowMs), ...this.unnamed.takeUnsent(nowMs)];
+  }
+
+  get hasUnsent(): boolean {
+    return this.named.unsent.size + this.unnamed.unsent.size > 0;
+  }
+
+  /** Returns true if the script is valid, and this node lacks it or has an outdated label for it. */
+  lacks(label: ScriptLabel): boolean {
+    if (compareVersions(label, this.flush) < 0) return false;
+    const own = this.find(label.name)?.label;
+    return own === undefined || compareVersions(label, own) > 0 || (label.isNamed && !own.isNamed);
+  }
+
+  /** Adds a script that a client of this primary has used. Returns true if the other nodes must be told. */
+  offer({ name, text }: Script, isNamed: boolean, epoch: number): boolean {
+    const version = epoch > this.flush.epoch ? { epoch, count: 0 } : this.flush;
+    const label = { name, isNamed, epoch: version.epoch, count: version.count };
+    if (!this.lacks(label)) return false;
+    if (text.length > sharedScriptBytesMax) {
+      this.warnOnce(
+        `A script of more than ${sharedScriptBytesMax / 1024} KB is not shared with the site`,
+      );
+      return false;
+    }
+    const script = this.put({ label, text });
+    this.poolOf(script.label).unsent.add(script);
+    return true;
+  }
+
+  /** Adds a script of another node. Only a primary's may displace others, because a returning node has old ones. */
+  learn(script: SharedScript, isFromPrimary: boolean): void {
+    const { label, text } = script;
+    if (!this.lacks(label) || text.length > sharedScriptBytesMax) return;
+    if (isFromPrimary || this.poolOf(label).hasRoomFor(text)) this.put(script);
+  }
+
+  /** Called after a client has emptied the cache of this primary. */
+  onOwnFlush(epoch: number): void {
+    const { flush } = this;
+    // Clients send one flush to all primaries. Counting it again could invalidate the script that they load next.
+    const isRepeated = flush.count > 0 && flush.epoch >= epoch && this.all().length === 0;
+    if (!isRepeated)
+      this.learnFlush({ epoch: Math.max(epoch, flush.epoch), count: flush.count + 1 });
+    this.isCacheStale = false;
+  }
+
+  /** Stops sharing the scripts from before this flush. Returns false if the flush is not new. */
+  learnFlush(flush: Version): boolean {
+    if (compareVersions(flush, this.flush) <= 0) return false;
+    this.flush = flush;
+    this.isCacheStale = true;
+    for (const { label } of this.all()) {
+      if (compareVersions(label, flush) >= 0) continue;
+      this.poolOf(label).delete(label.name);
+      this.node.scripts.release(label.name);
+    }
+    return true;
+  }
+
+  /** Applies another node's flush to the scripts that this node's own clients have sent. */
+  dropStale(): void {
+    if (!this.isCacheStale) return;
+    this.isCacheStale = false;
+    this.node.scripts.flush();
+    this.fillCache();
+  }
+
+  fillCache(): void {
+    for (const { text } of this.all()) this.node.scripts.hold(text);
+  }
+
+  private put({ label, text }: SharedScript): SharedScript {
+    const own = this.find(label.name)?.label ?? label;
+    const latest = compareVersions(own, label) > 0 ? own : label;
+    const script = { label: { ...latest, isNamed: own.isNamed || label.isNamed }, text };
+    this.poolOf(own).delete(label.name);
+    this.node.scripts.hold(text);
+    const dropped = this.poolOf(script.label).add(script);
+    for (const name of dropped) this.node.scripts.release(name);
+    if (dropped.length > 0 && script.label.isNamed)
+      this.warnOnce(
+        `The site keeps only the latest ${namedScriptsBytesMax / 1024} KB of loaded scripts`,
+      );
+    return script;
+  }
+
+  private poolOf({ isNamed }: ScriptLabel): ScriptPool {
+    return isNamed ? this.named : this.unnamed;
+  }
+
+  private warnOnce(cause: string): void {
+    if (this.warnings.has(cause)) return;
+    this.warnings.add(cause);
+    this.node.log.warning(
+      `${cause}. After a failover, a program may get NOSCRIPT, and must load its script again.`,
+    );
+  }
+}
