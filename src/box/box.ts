@@ -27,6 +27,7 @@ import { fail, type UpModules } from "../supervisor/modules.ts";
 import { directoryProblem } from "../supervisor/texts.ts";
 import { BoxBackups } from "./backups.ts";
 import { type BoxState, type ControlReply, serveControl } from "./control-socket.ts";
+import { wantedDatabases } from "./databases.ts";
 import { Executable } from "./executable.ts";
 import { findTwin, hearMajority } from "./first-calls.ts";
 import { RecordStore, rejoinText } from "./folder.ts";
@@ -38,7 +39,7 @@ import { BOX_LOG } from "./paths.ts";
 import { isOwnAddress } from "./peers/addresses.ts";
 import { Peers } from "./peers/peers.ts";
 import { silences } from "./peers/settings.ts";
-import { hasOwnPassword, ownSettings, settingsProblem } from "./settings.ts";
+import { hasOwnPassword, ownSettings, settingsProblem, settingsWarnings } from "./settings.ts";
 import { ShareDesk } from "./share/desk.ts";
 import { takeStep } from "./steps.ts";
 import { BoxUplink } from "./uplink.ts";
@@ -93,12 +94,13 @@ export class Box {
     private readonly modules: UpModules,
   ) {
     const { options, directory, record, secrets } = start;
+    const own = ownSettings(directory, options)?.values ?? {};
     this.keeper = new Keeper(
       {
         ...options,
-        databases: options.plainPort === undefined ? 1 : plainDatabases,
+        databases: wantedDatabases(own) ?? (options.plainPort === undefined ? 1 : plainDatabases),
         hasOwnPassword: hasOwnPassword(options),
-        lacksLog: ownSettings(directory, options)?.values["appendonly"] === "no" || undefined,
+        lacksLog: own["appendonly"] === "no" || undefined,
         machineName: hostname(),
         release: RELEASE,
       },
@@ -156,6 +158,8 @@ export class Box {
       this.output.greet(record);
       if (this.start.secrets.secrets.some(({ isGenerated }) => !isGenerated()))
         this.output.log(guessableText);
+      for (const line of settingsWarnings(directory, this.start.options, record))
+        this.output.log(`[WARNING] In the settings of this box: ${line}`);
       if (record !== undefined) await this.startNodes();
       const garbage = new IdleGarbage({ youngEveryMs: 2000, allEveryMs: 30_000 });
       for (let rounds = 0; this.ending === undefined; rounds++) {
@@ -412,6 +416,7 @@ export class Box {
     return (
       directoryProblem(options.directory) ??
       settingsProblem(directory, options, site) ??
+      (await this.nodes.databasesProblem()) ??
       (await this.executable.problem(site?.isEncrypted === true, site?.isDurable))
     );
   }

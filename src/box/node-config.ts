@@ -20,9 +20,10 @@ import {
   writeIfChanged,
 } from "../supervisor/config-file.ts";
 import { configName, type NodePlace } from "../supervisor/node.ts";
+import { databaseCount, databasesWarning } from "./databases.ts";
 import type { BoxOptions } from "./options.ts";
 import { SITE_CONFIG } from "./paths.ts";
-import { directiveOf, givenDirectives, isReserved } from "./settings.ts";
+import { directiveOf, givenDirectives, isReserved, ownSettings } from "./settings.ts";
 import { linesOf } from "./share/text.ts";
 
 const INCLUDE = `include ../${SITE_CONFIG}`;
@@ -66,7 +67,7 @@ export function ensureSiteConfig(directory: string): void {
 
 /**
  * Creates the node's private directory if necessary. Lines that CONFIG REWRITE or the operator has added are kept.
- * Returns a warning for the log if the old file was not as it should be.
+ * Returns a warning for the log if the old file was not as it should be, or if `databases` cannot be followed.
  */
 export function writeNodeConfig(
   place: NodePlace,
@@ -94,10 +95,13 @@ export function writeNodeConfig(
       ...earlier,
     ]),
   ];
-  const kept = keptLines(isDamaged ? mended(old) : (old ?? DEFAULTS), shared.map(directiveOf));
+  const intact = isDamaged ? mended(old) : (old ?? DEFAULTS);
+  const kept = keptLines(intact, shared.map(directiveOf)).filter((line) => !isDatabasesLine(line));
+  const own = ownSettings(join(place.directory, ".."), options)?.values ?? {};
+  // A running node keeps its number, so a change of site.conf that is taken back before the restart leaves no trace.
+  const databases = databaseCount(isRunning ? {} : own, databasesBefore(intact, site));
   // This goes among the kept lines, so that an earlier release keeps it when it rewrites the file.
-  if (site.databases !== undefined && !kept.map(directiveOf).includes("cluster-databases"))
-    kept.push(`cluster-databases ${site.databases}`);
+  if (databases > 1 || site.databases !== undefined) kept.push(`cluster-databases ${databases}`);
   const lines = [
     ...kept,
     OWN_MARK,
@@ -135,10 +139,21 @@ export function writeNodeConfig(
   if (lines.join("\n") !== old?.join("\n")) writeConfig(place, lines);
   if (isDamaged)
     return `${path} was damaged, and is written again. Settings that you had added may be missing; see ${copy}`;
-  if ([...given, ...lines.map(directiveOf)].includes("appendonly")) return undefined;
+  if ([...given, ...lines.map(directiveOf)].includes("appendonly"))
+    return databasesWarning(own, databases);
   // The box only warns, and does not add the line. The node may have run without it, and would then load an outdated
   // append-only file.
   return `${path} has lost "appendonly yes". Send CONFIG SET appendonly yes and CONFIG REWRITE to that node`;
+}
+
+function isDatabasesLine(line: string): boolean {
+  return directiveOf(line) === "cluster-databases";
+}
+
+/** Returns the number of databases that a node has had. If site.conf had lowered it, the site's number applies again. */
+function databasesBefore(old: readonly string[], { databases = 1 }: Site): number {
+  const stored = Number(splitArguments(old.findLast(isDatabasesLine) ?? "")?.[1]) || databases;
+  return givenIn(old).includes("cluster-databases") ? Math.max(stored, databases) : stored;
 }
 
 function siteDefaults({ sharesUsers }: Site): string[] {

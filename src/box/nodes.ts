@@ -22,6 +22,7 @@ import { suspension } from "../supervisor/processes.ts";
 import { NodeRestarter } from "../supervisor/restarter.ts";
 import { NodeStop } from "../supervisor/stop.ts";
 import { damageOf, setAside } from "./damage.ts";
+import { lostDatabaseProblem, wantedDatabases } from "./databases.ts";
 import { digestsOf } from "./digests.ts";
 import { DiskWatch } from "./disk.ts";
 import { isDamaged, readBoxFile } from "./folder.ts";
@@ -191,6 +192,17 @@ export class BoxNodes {
     return { ...this.own, userNames: [...this.own.userNames, ...stored] };
   }
 
+  /** Returns why the nodes could not load their keys after a restart with the box's present settings. */
+  async databasesProblem(): Promise<string | undefined> {
+    const replies = await Promise.all(
+      this.answering.map((link) => link.call("INFO", "keyspace").catch(() => undefined)),
+    );
+    return lostDatabaseProblem(
+      this.readOwn().values,
+      replies.map((reply) => reply?.text ?? "").join("\n"),
+    );
+  }
+
   private renewShare(): void {
     const shared = this.record?.shared;
     const { values } = this.readOwn();
@@ -241,7 +253,9 @@ export class BoxNodes {
   /** Passes the outlook and the orders to the nodes that answer. `seen` are their reports. */
   tell(outlook: Outlook, orders: SiteOrders, seen: readonly NodeReport[], freeBytes: number): void {
     if (this.record === undefined) return;
-    const all = { ...orders, ...memoryOrders(seen, this.usualCount, freeBytes) };
+    const mayHaveMore = wantedDatabases(this.own.values) !== undefined;
+    const databases = mayHaveMore ? (this.site.databases ?? 1) : undefined;
+    const all = { ...orders, databases, ...memoryOrders(seen, this.usualCount, freeBytes) };
     for (const [port, { link, answers }] of this.kept) {
       const node = seen.find((each) => each.port === port);
       if (answers) this.teller.tell(link, node, outlook, all, this.share);

@@ -23,10 +23,12 @@ import { startProblems } from "../config/unsupported-settings.ts";
 import { configEnvironment } from "../io/files/disk.ts";
 import { fileDirectives, ServerTls } from "../io/net/server-tls.ts";
 import { NEEDS_LOG } from "../keeper/durable.ts";
-import type { Site } from "../keeper/site.ts";
+import type { BoxRecord, Site } from "../keeper/site.ts";
 import { lineThatExplains } from "../supervisor/node.ts";
+import { ignoredSettings } from "./ignored-settings.ts";
 import { BOX_PORT_DISTANCE, type BoxOptions, PORTS_PER_BOX } from "./options.ts";
 import { SITE_CONFIG } from "./paths.ts";
+import { parseText } from "./share/text.ts";
 
 const ITS_OWN = "the box sets it";
 const FROM_SECRET = "it follows from --secret-file";
@@ -316,4 +318,18 @@ export function ownSettings(directory: string, options: BoxOptions): OwnSettings
 export function givenDirectives(directory: string, options: BoxOptions): readonly string[] {
   const read = readSettings(directory, options);
   return typeof read === "string" ? [] : read.names;
+}
+
+/** Returns a line for each of the box's own settings that has no effect. A new box has no record. */
+export function settingsWarnings(
+  directory: string,
+  options: BoxOptions,
+  record?: BoxRecord,
+): string[] {
+  const read = readSettings(directory, options);
+  if (typeof read === "string") return [];
+  return ignoredSettings(read.settings, read.names, {
+    isDurable: (record?.site.isDurable ?? options.wantsDurable) === true,
+    sharedUsers: [...parseText(record?.shared?.text ?? "").users.keys()],
+  });
 }

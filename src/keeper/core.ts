@@ -17,6 +17,7 @@ import { BackupSchedule } from "./backups.ts";
 import { farewells, firstSlots, isFailing, isReached, meetings } from "./chores.ts";
 import { SiteClock } from "./clock.ts";
 import { Contacts } from "./contacts.ts";
+import { commonDatabases } from "./databases.ts";
 import { isWhole } from "./decide.ts";
 import { mayTellMode, switchProblem } from "./durable.ts";
 import type { BoxLine, KeeperEffect, Outlook, Wish } from "./effects.ts";
@@ -447,6 +448,9 @@ export class Keeper {
     const { editor } = this;
     if (!membership.site.isEncrypted && canEncrypt(survey))
       membership.merge({ ...membership.site, isEncrypted: true });
+    const databases = commonDatabases(survey);
+    if (databases > (membership.site.databases ?? 1))
+      membership.merge({ ...membership.site, databases });
     membership.setShared(editor.advance(membership.shared, survey, nowMs));
     return editor
       .takeEnded(membership.shared, survey, nowMs)

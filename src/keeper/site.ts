@@ -39,7 +39,7 @@ export interface Site {
   /** 32 hexadecimal digits. Nodes with different ones refuse each other. */
   readonly id: string;
   readonly shape: Shape;
-  /** `cluster-databases`, if the founders have chosen more than one. Earlier releases drop this field. */
+  /** `cluster-databases`, if the founders have chosen more than one, or all nodes have had more since. Earlier releases drop this field. */
   readonly databases?: number | undefined;
   /** All members have had TLS at one time. From then on nothing passes between them in clear. */
   readonly isEncrypted?: boolean | undefined;

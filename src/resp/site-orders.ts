@@ -30,6 +30,8 @@ export interface SiteOrders {
   readonly roomBytes?: number | undefined;
   readonly isEncrypted?: boolean | undefined;
   readonly isDurable?: boolean | undefined;
+  /** How many databases all nodes of the site have. Undefined: clients may use all of this node's. */
+  readonly databases?: number | undefined;
   readonly backup?: BackupStanding | undefined;
   /** For a box with a Sentinel port: the ports of the nodes that answer, and the number of the site's boxes. */
   readonly nodePorts?: readonly NodePorts[] | undefined;
@@ -66,15 +68,18 @@ export function wordsOfOrders({
 export function ordersOfWords(words: readonly string[]): SiteOrders | undefined {
   const values = new Map<string | undefined, string | undefined>();
   for (let at = 0; at < words.length; at += 2) values.set(words[at], words[at + 1]);
-  const numbers = ["bootMs", "machineBytes", "shares", "roomBytes", "boxCount"].map((name) =>
-    values.has(name) ? Number(values.get(name)) : undefined,
+  const numbers = ["bootMs", "machineBytes", "shares", "roomBytes", "boxCount", "databases"].map(
+    (name) => (values.has(name) ? Number(values.get(name)) : undefined),
   );
-  const [bootMs, machineBytes, shares, roomBytes, boxCount] = numbers;
+  const [bootMs, machineBytes, shares, roomBytes, boxCount, databases] = numbers;
   const nodePorts = values.get("nodePorts");
   const level = healthLevels.find((each) => each === values.get("level"));
   const areNumbers = numbers.every((each) => Number.isSafeInteger(each ?? 0));
   if (level === undefined || words.length % 2 !== 0 || !areNumbers) return undefined;
-  if (Math.min(shares ?? 1, machineBytes ?? 1, boxCount ?? 1) < 1 || (roomBytes ?? 0) < 0)
+  if (
+    Math.min(shares ?? 1, machineBytes ?? 1, boxCount ?? 1, databases ?? 1) < 1 ||
+    (roomBytes ?? 0) < 0
+  )
     return undefined;
   return {
     health: { level, reason: values.get("reason") ?? "" },
@@ -84,6 +89,7 @@ export function ordersOfWords(words: readonly string[]): SiteOrders | undefined 
     isEncrypted: values.get("isEncrypted") === "true" || undefined,
     isDurable: values.get("isDurable") === "true" || undefined,
     backup: readBackup((word) => values.get(`backup_${word}`)),
+    databases,
     share: values.get("share"),
     nodePorts: nodePorts === undefined ? undefined : readNodePorts(nodePorts),
     boxCount,
@@ -114,6 +120,8 @@ export interface SiteFacts {
   /** Boxes report these two since release 0.4.0. */
   readonly plainPort?: number | undefined;
   readonly sentinelPort?: number | undefined;
+  /** `cluster-databases`. Releases before 0.4.0 do not report it. */
+  readonly databases?: number | undefined;
   /** For a replica, "disk" and "memory" say what it would do as a primary. */
   readonly refusal?: Refusal | undefined;
 }
@@ -129,6 +137,7 @@ export function readSiteFacts(info: string): SiteFacts | undefined {
     hasTls: (infoText(info, "cluster_site_tls") ?? "no") !== "no" || undefined,
     configVersion: infoText(info, "cluster_site_config_version"),
     oddSettings: infoText(info, "cluster_site_config_differs")?.match(/\S+/g) ?? undefined,
+    databases: infoNumber(info, "cluster_site_databases"),
     replicasMin: infoNumber(info, "cluster_site_replicas_min"),
     plainPort: infoNumber(info, "cluster_plain_port") || undefined,
     sentinelPort: infoNumber(info, "cluster_site_sentinel_port") || undefined,

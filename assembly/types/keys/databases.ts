@@ -53,8 +53,9 @@ export function hasOneDatabase(): bool {
 
 /** Returns how many databases the current client may name. */
 function usableDatabases(): i64 {
-  const isPlain = (clientFlags & ClientFlag.Plain) != 0;
-  return isPlain ? <i64>Settings.value(Setting.ClusterDatabases) : <i64>countDatabases();
+  if ((clientFlags & ClientFlag.Plain) == 0) return <i64>countDatabases();
+  const withheld = <i64>Settings.value(Setting.WithheldDatabases);
+  return <i64>Settings.value(Setting.ClusterDatabases) - withheld;
 }
 
 /** Returns the database that the argument names, or -1. Replies nothing. */

@@ -109,6 +109,7 @@ const siteFacts = fields<SiteFacts>({
   oddSettings: z.optional(listOf(word)),
   plainPort: z.optional(port),
   sentinelPort: z.optional(port),
+  databases: z.optional(count),
   replicasMin: z.optional(count),
   refusal: z.catch(z.optional(z.enum(refusals)), undefined),
 });

@@ -8,9 +8,9 @@ import { findDirective } from "../../config/directives.ts";
 import { configErrorText } from "../../config/errors.ts";
 import { loadConfiguration } from "../../config/load.ts";
 import { splitArguments, trimLine } from "../../config/quoting.ts";
-import { missingFeatureWarnings } from "../../config/unsupported-settings.ts";
 import { configEnvironment } from "../../io/files/disk.ts";
 import { nodesUser } from "../../secret/derived.ts";
+import { ignoredSettings } from "../ignored-settings.ts";
 import { SITE_CONFIG } from "../paths.ts";
 import { problemAsNode, reservation } from "../settings.ts";
 import { boxLineProblem, boxSettingsOf, isForBoxes } from "./box-settings.ts";
@@ -31,6 +31,7 @@ const clientBytesMin = 4 * 1024 * 1024;
 /** Returns the text, with hashes for its passwords; or what is wrong. */
 export function checkText(
   saved: string,
+  isDurable = false,
 ): (SiteText & { readonly warnings: readonly string[] }) | string {
   const lines = cleanText(saved).split("\n").map(trimLine);
   if (lines.every((line) => /^\0*$/.test(line)))
@@ -53,7 +54,10 @@ export function checkText(
   const names = rows.flatMap(([name = ""]) => findDirective(name)?.name ?? []);
   const problem = problemAsNode(configuration) ?? lockOut(configuration);
   if (problem !== undefined) return problem;
-  const warnings = [...configuration.loadWarnings, ...missingFeatureWarnings(configuration)];
+  const warnings = [
+    ...configuration.loadWarnings,
+    ...ignoredSettings(configuration, names, { isDurable }),
+  ];
   const users = usersOf(configuration, warnings);
   if (typeof users === "string") return users;
   for (const [, name = ""] of rows.filter(isDeletion)) {

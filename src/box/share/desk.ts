@@ -33,6 +33,7 @@ export class ShareDesk {
     const reply = await answerShare(request, {
       text: keeper.shared.text,
       usersOfBoxes: () => [userNames, ...keeper.usersOfMembers],
+      isDurable: this.keeper.record?.site.isDurable === true,
       ownDirectives: Object.keys(values),
       nodes: keeper.lines().flatMap(({ nodes }) => nodes),
       countBackups: (settings) => countBackups(settings, siteId),

@@ -20,6 +20,7 @@ export interface ShareHost {
   usersOfBoxes(): readonly (readonly string[] | undefined)[];
   /** The directives that this box's own files set. */
   readonly ownDirectives: readonly string[];
+  readonly isDurable: boolean;
   readonly nodes: readonly RunningNode[];
   /** Returns how many backups of the site are in the target that these settings name. Undefined if it does not answer. */
   countBackups(settings: SiteText["settings"]): Promise<number | undefined>;
@@ -114,7 +115,7 @@ async function applying(
   { text: file, isTrial, isConfirmed }: ShareRequest & { kind: "apply" },
   host: ShareHost,
 ): Promise<Edit | string> {
-  const checked = checkText(file);
+  const checked = checkText(file, host.isDurable);
   if (typeof checked === "string") return checked;
   const base = new RegExp(`${BASE_MARK}[0-9a-f]{12}`).exec(cleanText(file))?.[0];
   const next: Edit["next"] = (_, before, stored) => {

@@ -84,6 +84,7 @@ export class SiteMember {
       node.configuration.set(["cluster-durable", "yes"]);
     // This comes before the time, without which the node serves no key.
     if (orders.share !== undefined) this.config.follow(orders.share);
+    this.withholdDatabases(orders.databases);
     if (before?.ip !== orders.ip) this.configure();
     if (!node.gates.has(Gate.Loading)) {
       node.diagnostics.memoryWatch.share(orders, !this.core.queries.isPrimary);
@@ -102,6 +103,15 @@ export class SiteMember {
     for (const id of this.nodePorts.keys()) {
       if (this.core.queries.node(id) === null) this.nodePorts.delete(id);
     }
+  }
+
+  /** A write to a database that a replica lacks would stop its replication. Databases that have keys stay usable. */
+  private withholdDatabases(common = Number.POSITIVE_INFINITY): void {
+    const { configuration, engine } = this.node;
+    const count = configuration.get("cluster-databases");
+    let usable = count;
+    while (usable > common && engine.keyCount(usable - 1) === 0) usable--;
+    engine.setSetting(Setting.WithheldDatabases, count - usable);
   }
 
   /** Passes the directives to the core. The bus keeps the port it was opened on, even if `port` changes. */

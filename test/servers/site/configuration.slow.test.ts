@@ -1,7 +1,8 @@
 /** One configuration for real boxes: `atoll config`, ACL SETUSER and ACL DELUSER. */
 import { expect, test } from "bun:test";
-import { mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { appendFileSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { sha1Hex } from "../../../src/base/sha1.ts";
 import { scaled } from "../../support/machine-speed.ts";
 import { freePorts } from "../../support/ports.ts";
 import { RespClient } from "../../support/resp-client.ts";
@@ -31,6 +32,26 @@ function untilAll(site: TestSite, wanted: string, ...words: string[]): Promise<v
   return until(ask, 60_000, () => `${wanted}, not ${replies.join(" | ")}\n${site.history}`);
 }
 
+/** Sets key events and two scripts through the plain port. Returns a function that waits until all nodes have them. */
+async function setUpOnce(site: TestSite, port: number): Promise<() => Promise<void>> {
+  const { host, password } = site.box(0);
+  const client = await RespClient.connect({ host, port });
+  const commands = [
+    ["AUTH", password],
+    ["CONFIG", "SET", "notify-keyspace-events", "Ex"],
+    ["SCRIPT", "LOAD", "return 0"],
+    ["SCRIPT", "FLUSH"],
+    ["SCRIPT", "LOAD", "return 1"],
+    ["EVAL", "return 2", "0"],
+  ];
+  await client.pipeline(commands).finally(() => client.close());
+  const names = ["return 0", "return 1", "return 2"].map(sha1Hex);
+  return async () => {
+    await untilAll(site, "notify-keyspace-events,xE", "CONFIG", "GET", "notify-keyspace-events");
+    await untilAll(site, "0,1,1", "SCRIPT", "EXISTS", ...names);
+  };
+}
+
 /** Returns the first list of users that a box which has just started shows to anybody. */
 async function firstUsers(box: TestBox): Promise<string> {
   let users: unknown;
@@ -42,7 +63,7 @@ async function firstUsers(box: TestBox): Promise<string> {
 }
 
 test(
-  "users reach every node, also after each box has failed, and no deleted one returns",
+  "users, scripts and key events reach every node, also after each box has failed, and no deleted one returns",
   async () => {
     const port = freePorts(10);
     await using site = await TestSite.create({
@@ -51,6 +72,7 @@ test(
     });
     const founders = site.boxes.slice(0, 3);
     for (const box of site.boxes) configure(box, "user early on >pw +ping\n");
+    for (const box of founders) appendFileSync(join(box.directory, "site.conf"), "databases 64\n");
     await site.found();
     const added = founders.map(async ({ host, password }, at) => {
       const client = await RespClient.connect({ host, port });
@@ -65,6 +87,8 @@ test(
     let users = "atoll-node,default,early,u0,u1,u2";
     await untilAll(site, users, "ACL", "USERS");
     for (const node of site.members) await node.must("CONFIG", "REWRITE");
+    const untilSetUp = await setUpOnce(site, port);
+    await untilSetUp();
     for (const [at, name] of ["early", "u0", "u1"].entries()) {
       await site.box(at).kill();
       expect(await site.running[0].nodes[0].must("ACL", "DELUSER", name, "nobody")).toBe(1);
@@ -76,6 +100,8 @@ test(
     site.box(3).start();
     expect(await firstUsers(site.box(3))).toBe("atoll-node,default,u2");
     await untilAll(site, users, "ACL", "USERS");
+    await untilSetUp();
+    await untilAll(site, "cluster-databases,64", "CONFIG", "GET", "cluster-databases");
     const record = join(site.box(3).directory, "atoll-box.json");
     expect([
       readFileSync(record, "utf8").includes("secret-word"),
@@ -91,8 +117,12 @@ test(
     // Thousands of users keep all processes busy at once.
     await using site = await TestSite.create({ nodeTimeoutMs: scaled(3000) });
     const [first, second, third] = site.boxes;
-    configure(second, "hz 30\n");
+    configure(second, "hz 30\ncluster-databases 32\n");
+    for (const box of [first, third]) configure(box, "cluster-databases 32\n");
     await site.found();
+    // The site records the number of databases that all its nodes have.
+    const record = join(first.directory, "atoll-box.json");
+    await until(() => /"databases":\s*32/.test(readFileSync(record, "utf8")), 60_000);
     const applied = await apply(first, "hz 20\nslowlog-max-len 7\nrdbchecksum no\n");
     expect(applied.text).toContain("rdbchecksum: (not set) -> no; waits for atoll restart");
     await untilAll(site, "slowlog-max-len,7", "CONFIG", "GET", "slowlog-max-len");

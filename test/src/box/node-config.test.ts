@@ -140,3 +140,26 @@ test("the site decides on the databases, and site.conf has the last word", () =>
   const lines = write(directory).filter((line) => /^(?:include|cluster-databases)/.test(line));
   expect(lines).toEqual(["cluster-databases 16", "include ../site.conf"]);
 });
+
+test("databases raises the number of databases, and only cluster-databases lowers it", () => {
+  const directory = newFolder();
+  const options = boxOptions();
+  const site = { ...boxRecord(options.shape).site, databases: 16 };
+  const [place] = placesOf(directory, options, 1);
+  for (const [text, count, warning = /^$/] of [
+    ["databases 4", 16, /keeps its 16 databases/],
+    ["databases 64", 64],
+    ["databases 32", 64, /keeps its 64 databases/],
+    ["", 64],
+    ["databases 2000000000", 64, /the limit in a site is 16384/],
+    ["databases 64\ncluster-databases 8", 8, /cluster-databases 8 overrides it/],
+    ["", 16],
+    ["cluster-databases 100", 100],
+    ["", 100],
+  ]) {
+    writeFileSync(join(directory, "site.conf"), text);
+    expect(writeNodeConfig(place, options, site) ?? "").toMatch(warning);
+    const written = readFileSync(join(place.directory, "redis.conf"), "utf8");
+    expect(written.match(/^cluster-databases.*/gm)).toEqual([`cluster-databases ${count}`]);
+  }
+});

@@ -8,6 +8,8 @@ import { clientsPassword, nodesPassword, nodesUser } from "../../../../src/secre
 import { newSecretText } from "../../../../src/secret/secret.ts";
 import { readSecrets } from "../../../../src/secret/secret-file.ts";
 import { folders } from "../../../support/box-folder.ts";
+import { freePorts } from "../../../support/ports.ts";
+import { RespClient } from "../../../support/resp-client.ts";
 import { startServer, until } from "../../../support/server.ts";
 
 const preload = join(import.meta.dir, "../../../support/settable-clock.ts");
@@ -23,7 +25,8 @@ async function startNode(directory, ...more) {
   const server = await startServer({ args, directory, preload, env: { ATOLL_BOX: "1" } });
   const [box, client] = [await server.connect(), await server.connect()];
   await box.must("AUTH", nodesUser, nodesPassword(secrets, ""));
-  await client.must("AUTH", clientsPassword(secrets[0]));
+  const password = clientsPassword(secrets[0]);
+  await client.must("AUTH", password);
   const words = (orders) => {
     const bootMs = Math.round(Date.now() - uptimeMs());
     const all = { health: { level: "healthy", reason: "" }, isUnfit: false, bootMs, ...orders };
@@ -31,7 +34,14 @@ async function startNode(directory, ...more) {
   };
   const untilInfo = (text, ...command) =>
     until(async () => String(await box.call(...command)).includes(text), 20_000);
-  return { server, client, words, untilInfo, tell: (orders) => box.must(...words(orders)) };
+  return {
+    server,
+    client,
+    password,
+    words,
+    untilInfo,
+    tell: (orders) => box.must(...words(orders)),
+  };
 }
 
 test("no key expires by the machine's clock: not when that jumps, and not at a start", async () => {
@@ -76,6 +86,34 @@ test("a node that is never told the time serves in the end, and only its box may
     await node.client.must("CLIENT", "UNPAUSE");
     await node.client.must("CONFIG", "SET", "maxmemory", "1");
     await node.untilInfo("cluster_site_refusal:memory", "INFO", "cluster");
+  } finally {
+    await node.server.stop();
+  }
+});
+
+test("plain clients get only the databases that the whole site has, and those with keys", async () => {
+  const port = freePorts(1);
+  const node = await startNode(
+    newFolder(),
+    "--cluster-databases",
+    "64",
+    "--cluster-plain-port",
+    `${port}`,
+  );
+  try {
+    await node.tell({ databases: 16 });
+    await node.client.must("CLUSTER", "ADDSLOTSRANGE", "0", "16383");
+    await node.client.must("SELECT", "20");
+    await node.untilInfo("cluster_state:ok", "CLUSTER", "INFO");
+    await node.client.must("SET", "k", "v");
+    await node.tell({ databases: 16 });
+    const plain = await RespClient.connect({ port });
+    await plain.must("AUTH", node.password);
+    await plain.must("SELECT", "20");
+    expect(await plain.rawCall("SELECT", "21")).toContain("out of range");
+    await node.tell({ databases: 64 });
+    await plain.must("SELECT", "63");
+    plain.close();
   } finally {
     await node.server.stop();
   }

@@ -1,0 +1,9 @@
+import { expect, test } from "bun:test";
+import { lostDatabaseProblem } from "../../../src/box/databases.ts";
+
+test("a restart is refused only if a database with keys would be gone", () => {
+  const problemOf = (own) => lostDatabaseProblem(own, "db8:keys=1,expires=0,avg_ttl=0\r\n");
+  expect(problemOf({ "cluster-databases": "8" })).toContain("database 8 has keys");
+  expect(problemOf({ "cluster-databases": "9" })).toBeUndefined();
+  expect(problemOf({ databases: "2" })).toBeUndefined();
+});
