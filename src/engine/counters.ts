@@ -27,6 +27,13 @@ export class EngineCounters {
     this.modules.memory.stats[Stat.Commands] = this.stat(Stat.Commands) + 1;
   }
 
+  /** Returns a statistic, and sets it to 0. */
+  takeStat(stat: Stat): number {
+    const value = this.stat(stat);
+    this.resetStat(stat);
+    return value;
+  }
+
   resetStat(stat: Stat): void {
     this.modules.memory.stats[stat] = 0;
   }

@@ -33,8 +33,8 @@ const STATUS_HELP = `usage: atoll status [--dir PATH] [--strict]
 Shows the nodes of the cluster or Sentinel setup in PATH (default ./${DIRECTORY}), and the
 address of their dashboard.
 The exit code is 0 when all nodes reply, the state is ok, and no copy is known to be damaged.
-The password is that of REDISCLI_AUTH
-or VALKEYCLI_AUTH in the environment, or else the one in the files of a Sentinel setup.
+The password is that of REDISCLI_AUTH or VALKEYCLI_AUTH in the environment, or else the one in
+the files of a Sentinel setup.
 
 For a box of atoll up --join it shows all boxes, and the next step or what is awaited. It needs no
 password there. Without ./${DIRECTORY}, the default is the service's box in ${SERVICE_DIRECTORY}.

@@ -138,8 +138,7 @@ export class Downstream {
   /** Called regularly. */
   warnOfLaterCommands(): void {
     const { engine, log } = this.node;
-    if (engine.counters.stat(Stat.LaterEffect) === 0) return;
-    engine.counters.resetStat(Stat.LaterEffect);
+    if (engine.counters.takeStat(Stat.LaterEffect) === 0) return;
     const names = this.modules.olderReplicas().join(", ");
     if (names === "" || names === this.warnedOf) return;
     this.warnedOf = names;
@@ -151,9 +150,8 @@ export class Downstream {
   /** Called regularly, and for each part of a snapshot: a replica may leave as soon as it meets a value of a module. */
   warnOfModules(): void {
     const { engine, log } = this.node;
-    const types = engine.counters.stat(Stat.ModuleTypesWritten);
+    const types = engine.counters.takeStat(Stat.ModuleTypesWritten);
     if (types === 0) return;
-    engine.counters.resetStat(Stat.ModuleTypesWritten);
     for (const module of builtInModules) {
       if ((types & (1 << module.valueType)) === 0) continue;
       const names = this.modules.replicasWithout(module).join(", ");

@@ -331,8 +331,7 @@ export class NodeReplication implements ReplicationStream {
 
   private pollClientWrites(): void {
     const { counters } = this.node.engine;
-    if (counters.stat(Stat.ClientWroteToReplica) === 0) return;
-    counters.resetStat(Stat.ClientWroteToReplica);
+    if (counters.takeStat(Stat.ClientWroteToReplica) === 0) return;
     this.onClientWrite();
   }
 
@@ -452,8 +451,7 @@ export class NodeReplication implements ReplicationStream {
   /** A repair in the files of the start counts too, because replicas may continue from those files. */
   private reportRepair(): void {
     const { counters } = this.node.engine;
-    if (!this.dataLoaded || counters.stat(Stat.SeriesRepaired) === 0) return;
-    counters.resetStat(Stat.SeriesRepaired);
+    if (!this.dataLoaded || counters.takeStat(Stat.SeriesRepaired) === 0) return;
     this.handle({ kind: "seriesRepaired" });
   }
 
