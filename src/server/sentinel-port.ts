@@ -9,22 +9,15 @@ import type { Node } from "../node/node.ts";
 import type { SiteView } from "../proxy/discovery/answers.ts";
 import { Directory, type NamedPort } from "../proxy/discovery/directory.ts";
 import { DiscoverySession } from "../proxy/discovery/session.ts";
+import { SwitchWatch } from "../proxy/discovery/switch-watch.ts";
 import { nodeClients, type OtherConnections } from "./node-clients.ts";
 import type { ServerProcess } from "./server-process.ts";
-
-/**
- * A new connection is told of a switch only at this age. Its client may just have got the new address from another box, and
- * ioredis loses its subscriptions if the event makes it disconnect while it restores them.
- */
-const settledAfterMs = 2000;
 
 interface Visitor {
   readonly session: DiscoverySession;
   readonly origin: Origin;
-  readonly acceptedMs: number;
   lastInputMs: number;
-  /** The old address for its next `+switch-master`. */
-  known: NamedPort | undefined;
+  readonly watch: SwitchWatch;
 }
 
 export class SentinelPort {
@@ -67,9 +60,8 @@ export class SentinelPort {
         const session = new DiscoverySession(link, this.listener.acceptedCount, () =>
           this.view(origin),
         );
-        const nowMs = node.clock.steadyMs();
-        const known = this.primaryFor(origin) ?? this.named.get(origin);
-        const visitor = { session, origin, acceptedMs: nowMs, lastInputMs: nowMs, known };
+        const watch = new SwitchWatch(this.primaryFor(origin) ?? this.named.get(origin));
+        const visitor = { session, origin, lastInputMs: node.clock.steadyMs(), watch };
         visitors.add(visitor);
         return visitor;
       },
@@ -102,18 +94,13 @@ export class SentinelPort {
   }
 
   private publishChanges(): void {
-    const { configuration, clock } = this.node;
-    const settledMs = clock.steadyMs() - settledAfterMs;
+    const name = this.node.configuration.get("cluster-sentinel-name");
+    const nowMs = this.node.clock.steadyMs();
     for (const [origin, visitors] of Map.groupBy(this.visitors, (each) => each.origin)) {
       const primary = this.primaryFor(origin);
-      if (primary === undefined) continue;
-      for (const visitor of visitors) {
-        visitor.known ??= primary;
-        const { known, session, acceptedMs } = visitor;
-        const isSame = known.host === primary.host && known.port === primary.port;
-        if (isSame || acceptedMs > settledMs) continue;
-        visitor.known = primary;
-        session.publishSwitch(configuration.get("cluster-sentinel-name"), known, primary);
+      for (const { watch, session } of visitors) {
+        const change = watch.check(primary, nowMs);
+        if (change !== undefined) session.publishSwitch(name, change.from, change.to);
       }
     }
   }

@@ -73,9 +73,7 @@ async function untilWorking(run: QueueRun, occasion: string): Promise<void> {
     await pace(250);
     return false;
   };
-  const t0 = Date.now();
   await until(hasNewJob, 120_000, () => `a job after ${occasion}\n${run.logs}`);
-  console.log("TIME", occasion, run.system.name, Date.now() - t0);
 }
 
 async function answerOf({ host }: TestBox) {

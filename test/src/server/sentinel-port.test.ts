@@ -3,6 +3,9 @@ import { afterAll, beforeAll, expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { wordsOfOrders } from "../../../src/resp/site-orders.ts";
+import { nodesPassword, nodesUser } from "../../../src/secret/derived.ts";
+import { newSecretText } from "../../../src/secret/secret.ts";
+import { readSecrets } from "../../../src/secret/secret-file.ts";
 import { folders } from "../../support/box-folder.ts";
 import { freePort } from "../../support/ports.ts";
 import { RespClient } from "../../support/resp-client.ts";
@@ -16,11 +19,12 @@ let admin: RespClient;
 
 beforeAll(async () => {
   const secretFile = join(newFolder(), "site.key");
-  writeFileSync(secretFile, "a-long-secret-of-a-site-for-this-test-only\n", { mode: 0o600 });
-  const options = `--cluster-enabled yes --cluster-bus-secret-file ${secretFile} --cluster-bus-site site
+  writeFileSync(secretFile, newSecretText(), { mode: 0o600 });
+  const options = `--cluster-enabled yes --cluster-bus-secret-file ${secretFile} --cluster-bus-site site --cluster-secret-users yes
     --cluster-secret-tls yes --cluster-announce-ip 192.0.2.1 --cluster-sentinel-port ${port} --cluster-sentinel-name shop`;
   server = await startServer({ args: options.split(/\s+/) });
   admin = await server.connect();
+  await admin.must("AUTH", nodesUser, nodesPassword(readSecrets(secretFile).secrets, "site"));
   await admin.must("CLUSTER", "ADDSLOTSRANGE", 0, 16_383);
   await until(
     async () => `${await admin.must("CLUSTER", "INFO")}`.includes("cluster_state:ok"),

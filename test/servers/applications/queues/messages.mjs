@@ -19,14 +19,20 @@ async function connect() {
     return await createSentinel(options).on("error", report).connect();
   }
   const { Redis } = await import("ioredis");
-  const way = kind === "proxy" ? { host: "127.0.0.1", port: Number(PROXY_PORT) } : { sentinels, name, failoverDetector: true };
+  const way =
+    kind === "proxy"
+      ? { host: "127.0.0.1", port: Number(PROXY_PORT) }
+      : { sentinels, name, failoverDetector: true };
   return new Redis({ ...way, password }).on("error", report);
 }
 
 if (role === "producer") {
   const client = await connect();
   for await (const number of createInterface({ input: process.stdin })) {
-    const outcome = await client.publish(kind, number).then(() => "accepted", () => "refused");
+    const outcome = await client.publish(kind, number).then(
+      () => "accepted",
+      () => "refused",
+    );
     console.log(outcome, number);
   }
 } else {
@@ -35,7 +41,8 @@ if (role === "producer") {
   const counts = new Map();
   const record = (number) => {
     counts.set(number, (counts.get(number) ?? 0) + 1);
-    if (counts.get(number) === subscribers) appendFileSync(DONE_FILE, `${number} ${Date.now() / 1000}\n`);
+    if (counts.get(number) === subscribers)
+      appendFileSync(DONE_FILE, `${number} ${Date.now() / 1000}\n`);
   };
   for (let count = 0; count < subscribers; count++) {
     const client = await connect();
