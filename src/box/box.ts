@@ -95,10 +95,11 @@ export class Box {
   ) {
     const { options, directory, record, secrets } = start;
     const own = ownSettings(directory, options)?.values ?? {};
+    const hasPlainClients = (options.plainPort ?? options.plainSocket) !== undefined;
     this.keeper = new Keeper(
       {
         ...options,
-        databases: wantedDatabases(own) ?? (options.plainPort === undefined ? 1 : plainDatabases),
+        databases: wantedDatabases(own) ?? (hasPlainClients ? plainDatabases : 1),
         hasOwnPassword: hasOwnPassword(options),
         lacksLog: own["appendonly"] === "no" || undefined,
         machineName: hostname(),

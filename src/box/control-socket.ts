@@ -9,6 +9,7 @@ import { createServer } from "node:net";
 import * as z from "zod/mini";
 import { attempt } from "../base/attempt.ts";
 import { boxControlLinksMax } from "../base/limits.ts";
+import { withUmask } from "../io/files/umask.ts";
 import {
   callBox,
   isDown,
@@ -126,9 +127,7 @@ async function serveAt(path: string, answer: Answerer): Promise<() => void> {
   rmSync(path, { force: true });
   await new Promise<void>((resolve, reject) => {
     // The umask makes the socket private from its creation, before `chmod` can run.
-    const mask = process.umask(0o177);
-    server.on("error", reject).listen(path, resolve);
-    process.umask(mask);
+    withUmask(0o177, () => server.on("error", reject).listen(path, resolve));
   });
   chmodSync(path, 0o600);
   return () => {

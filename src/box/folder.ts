@@ -8,6 +8,7 @@ import { toByteText } from "../base/bytes.ts";
 import { hasChangedJson, withJsonChecksum } from "../base/checksums.ts";
 import { PORT_MAX } from "../base/ip.ts";
 import { failureOf } from "../io/files/disk.ts";
+import { withUmask } from "../io/files/umask.ts";
 import { codeOf } from "../io/system-error.ts";
 import { NOT_DURABLE } from "../keeper/durable.ts";
 import { type BoxRecord, shortName } from "../keeper/site.ts";
@@ -104,12 +105,8 @@ export function writeBoxFile(directory: string, options: BoxOptions, record: Box
   const text = toByteText(`${JSON.stringify(withJsonChecksum(file), null, 2)}\n`);
   // The shared text has password hashes, so the file must be private. Its replacement inherits the old file's permissions.
   if (record.shared !== undefined) attempt(() => chmodSync(path, 0o600));
-  const mask = process.umask(record.shared === undefined ? process.umask() : 0o077);
-  try {
-    writeIfChanged(path, text);
-  } finally {
-    process.umask(mask);
-  }
+  const mask = record.shared === undefined ? process.umask() : 0o077;
+  withUmask(mask, () => writeIfChanged(path, text));
 }
 
 /** Writes the records of a running box. */
@@ -163,6 +160,11 @@ function wordsOf(options: BoxOptions): string[] {
     ...shape,
     port: port === 7000 ? undefined : port,
     "plain-port": options.plainPort,
+    "plain-socket": options.plainSocket?.path,
+    "socket-permissions": options.plainSocket?.permissions.toString(8),
+    "socket-group": options.plainSocket?.group,
+    "socket-user": options.plainSocket?.user,
+    "loopback-user": options.loopbackUser,
     "dashboard-port": options.dashboardPort,
     "probe-port": options.probePort,
     "sentinel-port": options.sentinelPort,

@@ -64,7 +64,8 @@ export function ownNodeOf(port: number, info: string, nodes: string, jobs: Reply
     warning:
       comparisonWarning(comparison) ??
       warningOf(info, durable) ??
-      fileCheckWarning(readFileCheck(info)),
+      fileCheckWarning(readFileCheck(info)) ??
+      localUserWarning(info),
     comparison: comparison && comparisonReport(comparison),
     hiddenSamples: hiddenSamplesText(info),
     site: readSiteFacts(info),
@@ -89,6 +90,12 @@ function warningOf(info: string, durable: DurableFacts | undefined): string | un
   if (infoNumber(info, "restore_is_unfinished") === 1 && infoText(info, "role") === "master")
     return `is in an unfinished restore: finish it, or delete the key ${UNFINISHED_KEY}`;
   return certificateWarning(info);
+}
+
+function localUserWarning(info: string): string | undefined {
+  const names = infoText(info, "cluster_plain_unusable_users")?.replace(" ", " or ");
+  if (!names) return undefined;
+  return `cannot log local clients in as ${names}: the user is missing or disabled`;
 }
 
 function certificateWarning(info: string): string | undefined {

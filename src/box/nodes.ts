@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { splitAddress } from "../base/address.ts";
 import { attempt } from "../base/attempt.ts";
+import { localAccessDirectives } from "../config/local-access.ts";
 import type { Outlook } from "../keeper/effects.ts";
 import type { AbsentNode, Look, NodeReport, OwnNode } from "../keeper/report.ts";
 import type { BoxRecord, Site } from "../keeper/site.ts";
@@ -27,9 +28,10 @@ import { digestsOf } from "./digests.ts";
 import { DiskWatch } from "./disk.ts";
 import { isDamaged, readBoxFile } from "./folder.ts";
 import { readTraces } from "./former.ts";
+import { outdatedDirectives, takenSocketProblem } from "./local-access.ts";
 import { loginOf, NodeLink } from "./look.ts";
 import { defaultLines, storedUserNames, writeNodeConfig } from "./node-config.ts";
-import type { BoxOptions } from "./options.ts";
+import type { BoxOptions, PlainSocket } from "./options.ts";
 import { argumentsOf, type OwnSettings, ownSettings, siteConfigLines } from "./settings.ts";
 import { nodeShareOf } from "./share/node-share.ts";
 import { memoryOrders, Teller, usualNodeCount } from "./tell.ts";
@@ -57,11 +59,13 @@ const READY_WITHIN_MS = 60_000;
 const STOPPED_WITHIN_MS = 60_000;
 /** A node's directory is renamed to this before it is deleted, so that a crash leaves no partial directory under its port. */
 const REMOVED = "removed-node";
+const OUTDATED = "still has its earlier plain socket or local logins, until it has restarted";
 
 interface Ports {
   readonly port: number;
   readonly bind?: string | undefined;
   readonly plainPort?: number | undefined;
+  readonly plainSocket?: PlainSocket | undefined;
   readonly sentinelPort?: number | undefined;
 }
 
@@ -70,6 +74,7 @@ export function placesOf(directory: string, ports: Ports, count: number): NodePl
     host: ports.bind ?? "127.0.0.1",
     port: ports.port + index,
     plainPort: ports.plainPort && ports.plainPort + index,
+    plainSocketPath: index === 0 ? ports.plainSocket?.path : undefined,
     sentinelPort: index === 0 ? ports.sentinelPort : undefined,
     directory: join(directory, String(ports.port + index)),
   }));
@@ -84,7 +89,8 @@ export function listenProblem(
   const ports = places.map(({ port }) => port);
   return (
     portProblem(bind, ports, { hasBus: true, isFixed: isMember }) ??
-    plainPortProblem(places.map((place) => ({ ...place, host: bind })))
+    plainPortProblem(places.map((place) => ({ ...place, host: bind }))) ??
+    takenSocketProblem(places[0]?.plainSocketPath)
   );
 }
 
@@ -114,6 +120,8 @@ export class BoxNodes {
   /** The last process of each node, by port. */
   readonly processes = new Map<number, NodeProcess>();
   private readonly kept = new Map<number, KeptNode>();
+  /** Processes that an earlier box has started, perhaps with other options. An entry is removed if the options agree. */
+  private readonly adopted = new WeakMap<NodeProcess, "unchecked" | "outdated">();
   private record: BoxRecord | undefined;
   /** The box's own settings, from the last time that they were valid. */
   private own: OwnSettings = { values: {}, userNames: [] };
@@ -230,12 +238,36 @@ export class BoxNodes {
       } else if (seen === "loading") absent.push({ port, reason: "loading" });
       else {
         node.isNew = node.isReported = false;
-        nodes.push(seen);
+        const isOutdated = process !== undefined && (await this.endIfOutdated(node.link, process));
+        nodes.push(isOutdated ? { ...seen, warning: OUTDATED } : seen);
       }
     });
     await Promise.all(looks);
     absent.sort((left, right) => left.port - right.port);
     return { nodes, absent, diskTrouble: this.lookAtDisk(nodes) };
+  }
+
+  /**
+   * Stops an adopted node whose socket or local logins differ from the options, so that it is started again with them. That
+   * also disconnects the clients of a login that the operator has removed. Returns true for such a node.
+   */
+  private async endIfOutdated(link: NodeLink, process: NodeProcess): Promise<boolean> {
+    if (this.adopted.get(process) !== "unchecked") return this.adopted.has(process);
+    const reply = await link.call("CONFIG", "GET", ...localAccessDirectives).catch(() => undefined);
+    // The next round asks again.
+    if (reply === undefined) return false;
+    const words = reply.items.map(({ text }) => text);
+    const names = outdatedDirectives(this.options, link.place.port, words);
+    if (names.length === 0) {
+      this.adopted.delete(process);
+      return false;
+    }
+    this.adopted.set(process, "outdated");
+    this.modules.print(
+      `Restarting node ${process.name}, because the options of this box have changed its ${names.join(", ")}.`,
+    );
+    process.terminate();
+    return true;
   }
 
   private lookAtDisk(nodes: readonly OwnNode[]): string | undefined {
@@ -353,11 +385,17 @@ export class BoxNodes {
   private newRestarter(): NodeRestarter {
     return new NodeRestarter({
       nodes: this.processes,
-      start: (place) => this.watch(NodeProcess.search(place) ?? this.start(place)),
+      start: (place) => this.watch(this.adopt(place) ?? this.start(place)),
       print: this.modules.print,
       login: () => this.login,
       warnings: (node) => this.dashboard.warnings([node]),
     });
+  }
+
+  private adopt(place: NodePlace): NodeProcess | undefined {
+    const process = NodeProcess.search(place);
+    if (process !== undefined) this.adopted.set(process, "unchecked");
+    return process;
   }
 
   private start(place: NodePlace): NodeProcess {

@@ -78,11 +78,20 @@ export function adviceOf(
     ...(plainPort === undefined || isWitness
       ? []
       : [`Plain port       redis://${addressText(host, plainPort)}, like a single server`]),
+    ...localAccessLines(options),
     ...(sentinelPort === undefined
       ? []
       : [`Sentinel port    ${addressText(host, sentinelPort)}, with the name ${sentinelName}`]),
     `Firewall         allow TCP ${clients.join(" and ")} from clients and boxes, ${between} from boxes`,
   ];
+}
+
+function localAccessLines({ plainSocket, loopbackUser }: BoxOptions): string[] {
+  return [
+    plainSocket && `Plain socket     ${plainSocket.path}, like a single server`,
+    plainSocket?.user && `Socket user      ${plainSocket.user}, without a password`,
+    loopbackUser && `Loopback user    ${loopbackUser}, without a password, on the plain port`,
+  ].filter((line) => line !== undefined);
 }
 
 export function protectionLines(

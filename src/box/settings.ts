@@ -26,6 +26,7 @@ import { NEEDS_LOG } from "../keeper/durable.ts";
 import type { BoxRecord, Site } from "../keeper/site.ts";
 import { lineThatExplains } from "../supervisor/node.ts";
 import { ignoredSettings } from "./ignored-settings.ts";
+import { localAccessArguments, plainSocketProblem } from "./local-access.ts";
 import { BOX_PORT_DISTANCE, type BoxOptions, PORTS_PER_BOX } from "./options.ts";
 import { SITE_CONFIG } from "./paths.ts";
 import { parseText } from "./share/text.ts";
@@ -45,6 +46,10 @@ const RESERVED: ReadonlyMap<string, string> = new Map([
   ...["port", "dir", "bind"].map((name) => [name, `use --${name} of atoll up`] as const),
   ["bind-source-addr", "use --bind of atoll up"],
   ["cluster-plain-port", "use --plain-port of atoll up"],
+  ["cluster-plain-socket", "use --plain-socket of atoll up"],
+  ...["socket-permissions", "socket-group", "socket-user", "loopback-user"].map(
+    (name) => [`cluster-plain-${name}`, `use --${name} of atoll up`] as const,
+  ),
   ["cluster-sentinel-port", "use --sentinel-port of atoll up"],
   ["cluster-sentinel-name", "use --sentinel-name of atoll up"],
   ["cluster-node-timeout", "use --node-timeout of atoll up"],
@@ -179,7 +184,7 @@ function socketProblem(settings: Configuration, nodeDirectory: string): string |
   return path === "" ||
     (dirname(resolve(nodeDirectory, path)) === nodeDirectory && !path.startsWith("/"))
     ? undefined
-    : "they cannot share one unixsocket; a name without a directory gives each its own";
+    : "they cannot share one unixsocket; a name without a directory gives each its own, and --plain-socket of atoll up gives the box one for applications";
 }
 
 function usersProblem(settings: Configuration, nodeDirectory: string): string | undefined {
@@ -220,6 +225,7 @@ export function settingsProblem(
     ? read
     : (httpPortsProblem(read.settings.get("http-port"), options) ??
         sentinelPortClash(read.settings.get("http-port"), options) ??
+        plainSocketProblem(options.plainSocket) ??
         tlsProblem(read, resolve(directory, String(options.port))));
 }
 
@@ -274,7 +280,7 @@ export function argumentsOf(directory: string, options: BoxOptions, port: number
   // The first node is the only one that a box always has.
   if (port === options.port && sentinelName !== undefined)
     own.push("--cluster-sentinel-port", `${sentinelPort}`, "--cluster-sentinel-name", sentinelName);
-  return [...options.serverArguments, ...own];
+  return [...options.serverArguments, ...own, ...localAccessArguments(options, port)];
 }
 
 /** Returns true if the password of `default` does not follow from the secret. */

@@ -69,3 +69,9 @@ export const directiveEntries: ReadonlyMap<string, DirectiveEntry> = new Map(
 export function findDirective(name: string): DirectiveEntry | undefined {
   return directiveEntries.get(name.toLowerCase());
 }
+
+/** Returns the default value as CONFIG GET shows it. */
+export function defaultText(name: DirectiveName): string {
+  const { format, initial } = directiveOf(name);
+  return format(initial);
+}

@@ -9,8 +9,9 @@ import type { Logger } from "../base/log.ts";
 import { certificateHostsMax } from "../secret/limits.ts";
 import type { Configuration } from "./configuration.ts";
 import { directivesWithoutEffect } from "./directives/without-effect.ts";
-import { type DirectiveName, directiveOf } from "./directives.ts";
+import { type DirectiveName, defaultText } from "./directives.ts";
 import { unsentClasses } from "./keyspace-events.ts";
+import { localAccessProblem } from "./local-access.ts";
 
 /** Directives that are accepted and stored, but have no effect with any value. */
 export const withoutEffect = Object.keys(directivesWithoutEffect) as readonly DirectiveName[];
@@ -161,6 +162,7 @@ const refusals: readonly Check[] = [
       return "cluster-sentinel-port needs a site of 'atoll up --join'.";
     },
   },
+  { names: ["cluster-plain-port", "cluster-plain-tls-port", "bind"], text: localAccessProblem },
   {
     names: ["cluster-durable", "appendonly"],
     text(configuration) {
@@ -185,10 +187,9 @@ const refusals: readonly Check[] = [
 /** Returns a line that names the directives without effect whose values are not the defaults, if there are any. */
 function ignoredDirectives(configuration: Configuration): string | undefined {
   const turnedOff = alwaysOn.filter((name) => configuration.text(name) !== "yes");
-  const ignored = [...withoutEffect, ...turnedOff].filter((name) => {
-    const { format, initial } = directiveOf(name);
-    return configuration.text(name) !== format(initial);
-  });
+  const ignored = [...withoutEffect, ...turnedOff].filter(
+    (name) => configuration.text(name) !== defaultText(name),
+  );
   if (ignored.length === 0) return undefined;
   return `Directives without effect in Atoll: ${ignored.join(", ")}.`;
 }

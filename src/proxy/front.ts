@@ -1,5 +1,6 @@
 import { latin1 } from "../base/bytes.ts";
 import { plainWaitExtraMs } from "../base/limits.ts";
+import { takesPlainClients } from "../config/local-access.ts";
 import type { BareNode } from "../node/bare-node.ts";
 import type { ClientLink } from "../node/clients/client.ts";
 import type { Login, PlainClient } from "../node/clients/plain-client.ts";
@@ -49,9 +50,9 @@ export class PlainFront implements Front {
 
   get isInUse(): boolean {
     const { configuration } = this.node;
-    const ports =
-      configuration.get("cluster-plain-port") + configuration.get("cluster-plain-tls-port");
-    return ports > 0 || (this.layout !== undefined && this.route !== undefined);
+    return (
+      takesPlainClients(configuration) || (this.layout !== undefined && this.route !== undefined)
+    );
   }
 
   get way(): Way {

@@ -1,7 +1,9 @@
-/** Connects the sockets of `cluster-plain-port` and `cluster-plain-tls-port` to the node's front. */
+/** Connects the sockets of `cluster-plain-port`, `cluster-plain-tls-port` and `cluster-plain-socket` to the node's front. */
 import type { Configuration } from "../config/configuration.ts";
+import { localUserDirectives, takesPlainClients } from "../config/local-access.ts";
 import type { ClientHost } from "../io/net/client-host.ts";
 import { Listener, plainPorts } from "../io/net/listener.ts";
+import { localLogin, unusableLocalUsers } from "../node/access/local-users.ts";
 import type { ClientLink } from "../node/clients/client.ts";
 import type { Login, PlainClient } from "../node/clients/plain-client.ts";
 import { clusterOptions } from "../node/cluster/options.ts";
@@ -20,6 +22,8 @@ interface Visitor {
 export class PlainPort {
   private readonly listener: Listener<Visitor>;
   private readonly inHandshake = new Set<Visitor>();
+  /** For each directive that names a local user, the line that the log has last got about it. */
+  private readonly loggedUsers = new Map<string, string>();
 
   constructor(
     private readonly node: Node,
@@ -28,6 +32,8 @@ export class PlainPort {
   ) {
     this.listener = new Listener(this.host(others), server.listenerModules, plainPorts);
     node.cron.add({ cron: () => this.dropIdleHandshakes() });
+    if (localUserDirectives.some((name) => node.configuration.get(name) !== ""))
+      node.cron.add({ cron: () => this.noteLocalUsers() });
   }
 
   /** Connections that have no `Client` on this node. */
@@ -44,7 +50,7 @@ export class PlainPort {
     const clash = findClash(this.node.configuration);
     if (clash !== undefined) this.node.log.warning(`${clash}, aborting.`);
     this.noteDatabases();
-    return clash === undefined && this.listener.openPorts();
+    return clash === undefined && this.listener.openPorts() && this.listener.openPlainSocket();
   }
 
   close(): void {
@@ -69,10 +75,25 @@ export class PlainPort {
   private noteDatabases(): void {
     const { configuration, cluster, log } = this.node;
     if (cluster === undefined || configuration.get("cluster-databases") > 1) return;
-    if (Object.values(plainPorts).every((name) => configuration.get(name) === 0)) return;
+    if (!takesPlainClients(configuration)) return;
     log.notice(
       "The plain port has only database 0, so SELECT 1 fails. If an application needs more, set cluster-databases on all nodes.",
     );
+  }
+
+  /** Logs whether each local login works, at the start and whenever that changes. */
+  private noteLocalUsers(): void {
+    const { configuration, log } = this.node;
+    const unusable = unusableLocalUsers(this.node);
+    for (const name of localUserDirectives) {
+      const user = configuration.get(name);
+      if (user === "") continue;
+      const line = unusable.includes(user)
+        ? `The user ${user} is missing or disabled, so local clients are not logged in (${name}). Create or enable that user.`
+        : `Local clients are logged in as the user ${user} without a password (${name}).`;
+      if (line !== this.loggedUsers.get(name)) log.warning(line);
+      this.loggedUsers.set(name, line);
+    }
   }
 
   private host(others: OtherConnections): ClientHost<Visitor> {
@@ -88,7 +109,7 @@ export class PlainPort {
       open: (link) => {
         const visitor: Visitor = { link, client: undefined, acceptedMs: node.clock.monotonicMs() };
         if (link.usesTls) inHandshake.add(visitor);
-        else visitor.client = node.plain.open(link);
+        else visitor.client = node.plain.open(link, localLogin(node, link));
         return link.usesTls || visitor.client !== undefined ? visitor : undefined;
       },
       onSecured: (visitor, certificate) => {
@@ -96,7 +117,7 @@ export class PlainPort {
         const { link } = visitor;
         const describe = (): string => `addr=${link.remoteAddress} laddr=${link.localAddress}`;
         const user = certificateUser(node, certificate, describe);
-        this.admit(visitor, user === undefined ? undefined : { user });
+        this.admit(visitor, user === undefined ? localLogin(node, link) : { user });
       },
       input: { receive: ({ client }, chunk) => client?.receive(chunk) },
       onDrained: ({ client }) => client?.onDrained(),

@@ -24,6 +24,7 @@ export interface NodePlace {
   readonly host: string;
   readonly port: number;
   readonly plainPort?: number | undefined;
+  readonly plainSocketPath?: string | undefined;
   readonly sentinelPort?: number | undefined;
   readonly tls?: TlsOptions | undefined;
   /** The node's own directory, as an absolute path. */

@@ -73,9 +73,11 @@ export class PlainCluster {
 }
 
 /** Sends the text and closes the sending half, as `nc -N` does. Returns all that arrives until the server closes. */
-export function sendAndEnd(port: number, text: string): Promise<string> {
+export function sendAndEnd(portOrPath: number | string, text: string): Promise<string> {
   let received = "";
-  const socket = connect({ host: "127.0.0.1", port, allowHalfOpen: true }, () => socket.end(text));
+  const address =
+    typeof portOrPath === "string" ? { path: portOrPath } : { host: "127.0.0.1", port: portOrPath };
+  const socket = connect({ ...address, allowHalfOpen: true }, () => socket.end(text));
   socket.on("data", (bytes) => {
     received += bytes.toString("latin1");
   });

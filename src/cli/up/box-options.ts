@@ -5,6 +5,7 @@ import { addressText, isWellFormedName } from "../../base/address.ts";
 import { normalIp, PORT_MAX } from "../../base/ip.ts";
 import type { BoxOptions } from "../../box/options.ts";
 import { busPortIncrement } from "../../cluster/limits.ts";
+import { parseLocalAccess } from "./local-access.ts";
 import {
   BadArgument,
   checkDurable,
@@ -52,6 +53,7 @@ export function boxOptionsOf(values: OptionValues, serverArguments: readonly str
     bind: bind && (normalIp(bind) ?? bind),
     plainPort: plainPort || undefined,
     probePort: parseCount("--probe-port", values["probe-port"], 1, PORT_MAX),
+    ...parseLocalAccess(values, Boolean(plainPort)),
     ...parseSentinel(values, Boolean(plainPort)),
     serverArguments,
   };

@@ -6,6 +6,7 @@ import { DIRECTORY, NODES_MAX } from "../../supervisor/directory.ts";
 import { PRIMARIES_MIN } from "../cluster/members/formation.ts";
 import { type BadArguments, isBad, readOptions } from "../shared/own-options.ts";
 import { boxOptionsOf } from "./box-options.ts";
+import { LOCAL_ACCESS_OPTIONS } from "./local-access.ts";
 import {
   BadArgument,
   checkDurable,
@@ -101,6 +102,13 @@ box that comes later.
   --probe-port P       answer /healthz and /readyz for this box, as Kubernetes asks them
   --sentinel-port P    tell clients in Sentinel mode which plain port to use; usually 26379
   --sentinel-name NAME the name for which these clients ask (default mymaster)
+  --plain-socket PATH  a unix socket that works like the plain port, for programs on this box
+  --socket-permissions MODE
+                       the permissions of that socket (default 660)
+  --socket-group GROUP the group of the system that owns that socket
+  --socket-user NAME   log the clients of that socket in as this user of the site
+  --loopback-user NAME the same for clients of the plain port at 127.0.0.1 or ::1; beware that a
+                       proxy on this box makes remote clients look local
   --durable            found a site of one shard that loses no confirmed write with any one box
   --witness            this box holds no data and only votes, as the third beside two others
   --shards N           number of primaries (default: one for each box)
@@ -162,6 +170,7 @@ function localOptionsOf(values: OptionValues, serverArguments: readonly string[]
       "probe-port",
       "sentinel-port",
       "sentinel-name",
+      ...LOCAL_ACCESS_OPTIONS,
     ] as const
   ).find((name) => name in values);
   if (forBox !== undefined) {

@@ -90,6 +90,7 @@ export function addInfoMetrics(output: Exposition, lines: readonly string[]): vo
 /** The exporter has no names for these. */
 function addPlain(output: Exposition, field: string, text: string): void {
   const word = field.slice(plainPrefix.length);
+  if (word === "unusable_users") return;
   const [name, help] = [`atoll_plain_${word}`, helpOf(field)];
   if (word === "way") output.gauge(name, help)(1, labelsOf({ way: text }));
   else if (plainCounters.includes(word)) output.counter(`${name}_total`, help)(numberOf(text));

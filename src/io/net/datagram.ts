@@ -2,14 +2,11 @@
 import { FFIType } from "bun:ffi";
 import { latin1 } from "../../base/bytes.ts";
 import { systemFunctions } from "../system-library.ts";
+import { AF_UNIX, SOCK_CLOEXEC, socketPathBytesMax, unixAddress } from "./unix-address.ts";
 
-const AF_UNIX = 1;
 const SOCK_DGRAM = 2;
-const SOCK_CLOEXEC = 0o2000000;
 const MSG_DONTWAIT = 0x40;
 const MSG_NOSIGNAL = 0x4000;
-/** Length of `sun_path` in unix(7). */
-const socketPathMax = 108;
 
 /**
  * Returns a function that sends one datagram, and returns false if that fails. A path that starts with `@` is in the
@@ -26,9 +23,9 @@ export function datagramSender(
     sendto: { args: [i32, pointer, u64_fast, i32, pointer, i32], returns: FFIType.i64_fast },
     close: { args: [i32], returns: i32 },
   });
-  if (system === undefined || name.length === 0 || name.length >= socketPathMax) return () => false;
-  // `struct sockaddr_un`: two bytes for the family, little-endian, then the path.
-  const address = Buffer.concat([Buffer.from([AF_UNIX, 0]), name]);
+  if (system === undefined || name.length === 0 || name.length > socketPathBytesMax)
+    return () => false;
+  const address = unixAddress(name);
   const flags = MSG_NOSIGNAL | (options.waits ? 0 : MSG_DONTWAIT);
   return (message) => {
     const descriptor = system.socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);

@@ -8,13 +8,15 @@ import type { OpenSession } from "../../tls/session.ts";
 import type { PolledLoop } from "../epoll/loop.ts";
 import type { SocketAddress } from "../epoll/system-calls.ts";
 import { pathBytes } from "../files/path.ts";
-import { codeOf, errorCodeText } from "../system-error.ts";
+import { withUmask } from "../files/umask.ts";
+import { codeOf, errorCodeText, systemErrorText } from "../system-error.ts";
 import { acceptOn } from "./accept.ts";
 import type { ClientHost } from "./client-host.ts";
 import type { AcceptedSocket, ClientSocket, ClientSocketEvents } from "./client-socket.ts";
 import { Connection } from "./connection.ts";
 import { FirstByte, needsTls } from "./either-port.ts";
 import { type Listening, listenOnAll, listenOnPath } from "./listen.ts";
+import { openSocketFile } from "./socket-file.ts";
 import { setSocketGroup } from "./socket-group.ts";
 import { TlsSocket } from "./tls-socket.ts";
 
@@ -44,7 +46,9 @@ export class Listener<Client> {
   acceptedCount = 0;
   private readonly tcp: Listening[] = [];
   private unix: Listening | undefined;
+  /** The file of `unixsocket`, which `close` removes. */
   private unixPath: string | undefined;
+  private unixAddress = "";
 
   constructor(
     private readonly host: ClientHost<Client>,
@@ -74,6 +78,22 @@ export class Listener<Client> {
     const label = this.ports === usualPorts ? failed : name;
     log.warning(`Failed listening on port ${this.portOf(failed)} (${label}), aborting.`);
     return false;
+  }
+
+  /** Opens `cluster-plain-socket`, if it is set. Returns false if that fails; the reason is in the log. */
+  openPlainSocket(): boolean {
+    const { configuration, log } = this.modules;
+    const path = configuration.get("cluster-plain-socket");
+    if (path === "") return true;
+    const permissions = configuration.get("cluster-plain-socket-permissions");
+    const group = configuration.get("cluster-plain-socket-group");
+    try {
+      this.unix = openSocketFile({ path, permissions, group }, () => this.listenAt(path));
+      return true;
+    } catch (reason) {
+      log.warning(`Failed opening the plain socket ${path}: ${systemErrorText(reason)}`);
+      return false;
+    }
   }
 
   /** Changes to the configured ports and addresses. Keeps the old ones if that fails. */
@@ -123,23 +143,35 @@ export class Listener<Client> {
     try {
       const file = pathBytes(path);
       if (existsSync(file)) unlinkSync(file);
-      this.unix = this.acceptOn(
-        (socket) => listenOnPath(path, (unix) => Bun.listen({ unix, socket })),
-        "unix",
-      );
+      const permissions = configuration.get("unixsocketperm");
+      // A socket with permissions of its own stays private until it has them.
+      const mask = permissions === 0 ? process.umask() : 0o177;
+      this.unix = withUmask(mask, () => this.listenAt(path));
       this.unixPath = path;
-      const groupFault = setSocketGroup(file, configuration.get("unixsocketgroup"));
+      const groupFault = setSocketGroup(
+        file,
+        configuration.get("unixsocketgroup"),
+        "unixsocketgroup",
+      );
       if (groupFault !== undefined) {
         log.warning(groupFault);
         return false;
       }
-      const permissions = configuration.get("unixsocketperm");
       if (permissions !== 0) chmodSync(file, permissions);
       return true;
     } catch (reason) {
       log.warning(`Failed opening Unix socket: bind: ${errorCodeText(codeOf(reason))}`);
       return false;
     }
+  }
+
+  private listenAt(path: string): Listening {
+    const options = { allowHalfOpen: this.host.onInputEnd !== undefined };
+    this.unixAddress = `${path}:0`;
+    return this.acceptOn(
+      (socket) => listenOnPath(path, (unix) => Bun.listen({ ...options, unix, socket })),
+      "unix",
+    );
   }
 
   private acceptOn(listen: Parameters<typeof acceptOn>[0], kind: SocketKind): Listening {
@@ -160,7 +192,7 @@ export class Listener<Client> {
     const { host } = this;
     const { configuration, log } = this.modules;
     const unixSocket = ends.kind === "unix";
-    const path = unixSocket ? `${this.unixPath}:0` : "";
+    const path = this.unixAddress;
     const remote = unixSocket ? path : addressText(ends.remote.address, ends.remote.port);
     const local = unixSocket ? path : addressText(ends.local.address, ends.local.port);
     this.acceptedCount++;

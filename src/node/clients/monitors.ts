@@ -73,9 +73,7 @@ export class Monitors {
   }
 
   private sourceOf({ link }: Client): string {
-    return link.unixSocket
-      ? `unix:${this.node.configuration.get("unixsocket")}`
-      : link.remoteAddress;
+    return link.unixSocket ? `unix:${link.localAddress.replace(/:0$/, "")}` : link.remoteAddress;
   }
 
   private send(source: string, database: number, argv: readonly Uint8Array[]): void {

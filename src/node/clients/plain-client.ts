@@ -20,8 +20,8 @@ export interface PlainClient {
 }
 
 /**
- * A user whose identity this node has checked already, by a certificate or a token. Other nodes get the password if it
- * is known. Otherwise they must take this node's word.
+ * A user whose identity this node has checked already, by a certificate, a token or a local connection. Other nodes get
+ * the password if it is known. Otherwise they must take this node's word.
  */
 export interface Login {
   readonly user: string;

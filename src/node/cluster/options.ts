@@ -3,6 +3,7 @@ import type { ClusterConfig } from "../../cluster/file/nodes-conf.ts";
 import { busPortIncrement } from "../../cluster/limits.ts";
 import type { ClusterOptions } from "../../cluster/options.ts";
 import type { Configuration } from "../../config/configuration.ts";
+import { takesPlainClients } from "../../config/local-access.ts";
 
 /** Returns the options of the cluster core from the configuration. */
 export function clusterOptions(configuration: Configuration): ClusterOptions {
@@ -43,10 +44,7 @@ export function clusterOptions(configuration: Configuration): ClusterOptions {
 function asksForVotes(configuration: Configuration): boolean {
   const setting = configuration.get("cluster-replicas-vote");
   if (setting !== "auto") return setting === "yes";
-  return (
-    configuration.get("cluster-plain-port") !== 0 ||
-    configuration.get("cluster-plain-tls-port") !== 0
-  );
+  return takesPlainClients(configuration);
 }
 
 /** Returns why other nodes cannot work with this one, if the settings of TLS do not fit together. */

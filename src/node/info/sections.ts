@@ -10,6 +10,7 @@ import {
   reportsAtLeast,
 } from "../../config/reported-version.ts";
 import { escapeSeparators } from "../../resp/keeper-info.ts";
+import { unusableLocalUsers } from "../access/local-users.ts";
 import type { Client } from "../clients/client.ts";
 import { noNews } from "../history/keeper-news.ts";
 import type { AnyNode, Node } from "../node.ts";
@@ -208,6 +209,8 @@ function cluster(node: Node): string {
     fields`
       cluster_plain_port:${configuration.get("cluster-plain-port")}
       cluster_plain_tls_port:${configuration.get("cluster-plain-tls-port")}
+      cluster_plain_socket_enabled:${Number(configuration.get("cluster-plain-socket") !== "")}
+      cluster_plain_unusable_users:${escapeSeparators(unusableLocalUsers(node).join(" "))}
       cluster_plain_way:${plain.way}
       cluster_plain_clients_direct:${counts.direct}
       cluster_plain_clients_tunnel:${counts.tunnel}

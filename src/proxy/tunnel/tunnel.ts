@@ -81,7 +81,9 @@ export class Tunnel extends Wire<EntryLane> {
     do this.lastId = (this.lastId % idMax) + 1;
     while (this.lanes.has(this.lastId));
     const lane = new EntryLane(this.lastId, this, link);
-    const { remoteAddress, localAddress } = link;
+    // An opening cannot carry a path, which would mean nothing on the primary's machine anyway.
+    const remoteAddress = link.unixSocket ? "unix:0" : link.remoteAddress;
+    const localAddress = link.unixSocket ? "unix:0" : link.localAddress;
     const needsPassword = login === undefined && !isOpen(this.node.access.defaultUser);
     const opening = encodeOpening({
       remoteAddress,

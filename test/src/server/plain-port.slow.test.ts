@@ -1,11 +1,16 @@
 import { afterAll, expect, test } from "bun:test";
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { localAccessDirectives } from "../../../src/config/local-access.ts";
+import { folders } from "../../support/box-folder.ts";
 import { outsideAddress, testWithOutsideAddress } from "../../support/network.ts";
-import { sendAndEnd } from "../../support/plain.ts";
+import { PlainCluster, sendAndEnd } from "../../support/plain.ts";
 import { freePort } from "../../support/ports.ts";
 import { RespClient } from "../../support/resp-client.ts";
 import { spawnServer, startServer } from "../../support/server.ts";
 import { TestAuthority, visit } from "../../support/tls.ts";
 
+const newFolder = folders();
 const authority = new TestAuthority();
 afterAll(() => authority.remove());
 
@@ -106,6 +111,64 @@ test("with one database, the log of a cluster node names the directive for more"
   const server = await startServer({ args, cluster: true });
   try {
     await server.untilLogged(/SELECT 1 fails.* set cluster-databases/);
+  } finally {
+    await server.stop();
+  }
+});
+
+test.each([1, 2])(
+  "with %d shards, local logins apply only on the node that has them",
+  async (shards) => {
+    const unix = join(newFolder(), "s");
+    const plain = await PlainCluster.start({
+      shards,
+      replicas: 2 - shards,
+      nodeTimeoutMs: 60_000,
+      ownArgs: [
+        ["--cluster-plain-loopback-user", "app"],
+        ["--cluster-plain-socket", unix, "--cluster-plain-socket-user", "app"],
+      ],
+    });
+    try {
+      for (const index of [0, 1])
+        await plain.member(index).call("ACL", "SETUSER", "app", "on", "~a", "~b", "+mset");
+      for (const client of [await plain.connect(0), await RespClient.connect({ unix })]) {
+        expect(await client.call("MSET", "a", 1, "b", 2)).toBe("OK");
+        expect(String(await client.call("MSET", "c", 1))).toContain("NOPERM");
+      }
+      const forwarded = await plain.connect(1);
+      expect(await forwarded.call("MGET", "a", "b")).toEqual(["1", "2"]);
+      expect(await sendAndEnd(unix, "MSET a 3 b 4\r\n")).toBe("+OK\r\n");
+      await plain.member(0).call("ACL", "SETUSER", "app", "off");
+      expect(await (await plain.connect(0)).call("ACL", "WHOAMI")).toBe("default");
+    } finally {
+      await plain.stop();
+    }
+  },
+);
+
+test("the loopback login works with TLS, CONFIG SET cannot change it, and the socket ends with the server", async () => {
+  const port = freePort();
+  const unix = join(newFolder(), "s");
+  const server = await startServer({
+    config: `cluster-plain-tls-port ${port}\ncluster-plain-loopback-user app\ncluster-plain-socket ${unix}\nuser app on +@all`,
+    args: authority.serverArguments,
+  });
+  try {
+    const { reply } = await visit(port, authority.clientOptions, "ACL WHOAMI\r\nQUIT\r\n");
+    expect(reply).toBe("$3\r\napp\r\n+OK\r\n");
+    const usual = await server.connect();
+    for (const name of localAccessDirectives)
+      expect(String(await usual.call("CONFIG", "SET", name, "600"))).toContain("immutable");
+    expect(String(await usual.call("CONFIG", "SET", "cluster-plain-tls-port", 0))).toContain(
+      "cluster-plain-loopback-user needs",
+    );
+    await usual.call("MONITOR");
+    const line = usual.next();
+    await sendAndEnd(unix, "GET a\r\n");
+    expect(await line).toContain(`unix:${unix}]`);
+    await server.signal("SIGTERM");
+    expect(existsSync(unix)).toBe(false);
   } finally {
     await server.stop();
   }

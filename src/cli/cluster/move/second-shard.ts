@@ -38,6 +38,6 @@ export async function warnOfSecondShard(
 
 async function hasPlainPort(manager: ClusterManager, node: ManagedNode): Promise<boolean> {
   const reply = await manager.tryCall(node, "INFO", "cluster");
-  const fields = ["cluster_plain_port", "cluster_plain_tls_port"];
+  const fields = ["cluster_plain_port", "cluster_plain_tls_port", "cluster_plain_socket_enabled"];
   return fields.some((field) => (infoNumber(reply?.text ?? "", field) ?? 0) > 0);
 }

@@ -37,6 +37,7 @@ test.each([
     'not "a b"',
   ],
   [["--sentinel-port", "26379"], "--sentinel-port needs --join"],
+  [["--plain-socket", "s"], "--plain-socket needs --join"],
   [["--join", " , ", ...secret], "--join needs the names"],
   [["--join", "a,b,A:7000", ...secret], "--join names a:7000 twice"],
   [["--join", "a:0", ...secret], 'the port of "a:0" in --join must be'],
