@@ -147,6 +147,16 @@ if [ "$file" != "${file%.conf}" ] && [ -f "$file" ] && [ ! -L "$file" ]; then
   fi
 fi
 
+# Docker creates the directory of a mount for root. If it is empty and meant for the plain socket,
+# the user gets it. /run itself stays with root, which keeps the copy of the secret there.
+take_socket_directory() {
+  directory=$(realpath -m -- "$(dirname -- "$1")")
+  if [ "$directory" != /run ] && mountpoint -q "$directory" && ! user_can -w "$directory" &&
+    [ -n "$(find "$directory" -maxdepth 0 -type d -user 0 -empty)" ]; then
+    chown "$uid:$gid" "$directory" || true
+  fi
+}
+
 # A mounted secret has the owner and the mode that it has outside. If the user cannot read it, the
 # program gets a copy. Every later program, such as the health check, brings that up to date.
 copy=/run/atoll-secret/site.key
@@ -163,6 +173,10 @@ if [ "$1 ${2-}" = "$programs/atoll up" ]; then
       "--secret-file "*) file=$word ;;
       "$previous --secret-file="*) file=${word#*=} ;;
       *) file= ;;
+    esac
+    case "$previous $word" in
+      "--plain-socket "*) take_socket_directory "$word" ;;
+      "$previous --plain-socket="*) take_socket_directory "${word#*=}" ;;
     esac
     previous=$word
     if [ -f "$file" ] && ! user_can -r "$file" && install -d -m 755 "${copy%/*}" &&

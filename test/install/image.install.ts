@@ -226,6 +226,13 @@ describeWith(
       expect(run.errors).toContain(`${path} has a secret of fewer`);
     });
 
+    test("a box gets no directory for its socket that has other files", async () => {
+      const run = await system.run(`mkdir /tmp/used; mount -t tmpfs -o mode=755 none /tmp/used
+        touch /tmp/used/other; cd /data; atoll secret > key
+        ${entryPoint} up --join 127.0.0.1 --secret-file key --plain-socket=/tmp/used/atoll.sock`);
+      expect(run.errors).toContain("the user 65532 cannot create files in /tmp/used");
+    });
+
     test("the compose file's box forms a cluster with two others", testComposeBoxes, SLOW_MS);
   },
 );
@@ -297,8 +304,9 @@ async function testComposeBoxes(): Promise<void> {
   const up = (address: string): Promise<InstalledBox> =>
     startBox(
       system,
-      `ATOLL_JOIN=${boxAddresses} ATOLL_OPTIONS="--bind ${address}"
+      `ATOLL_JOIN=${boxAddresses} ATOLL_OPTIONS="--bind ${address} --plain-socket /run/atoll/atoll.sock --socket-permissions 666 --socket-user default"
       mount --bind /tmp/${address} /data; mount -t tmpfs -o mode=755 none /run
+      mkdir /run/atoll; mount -t tmpfs -o mode=755 none /run/atoll
       install -D /dev/null ${secret}; mount --bind -o ro /tmp/site.key ${secret}
       cd /data; exec ${entryPoint} ${service.command}`,
     );
@@ -316,6 +324,9 @@ async function testComposeBoxes(): Promise<void> {
     "PONG\nPONG\nOK",
   );
   expect(await first.sh("stat -c '%u' /proc/1 /data/atoll-data/7000 | uniq")).toBe("65532");
+  expect(await first.sh(`${asUser(999)} atoll cli -s /run/atoll/atoll.sock mget hello a`)).toBe(
+    "world",
+  );
   expect(await system.sh("stat -c '%u %a' /tmp/site.key")).toBe("0 600");
 
   await system.sh("atoll secret >> /tmp/site.key");

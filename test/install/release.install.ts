@@ -158,15 +158,18 @@ function lifeOfPackage(): void {
     const unit = await system.sh("cat /usr/lib/systemd/system/atoll-site.service");
     const value = (key: string) => new RegExp(`^${key}=(.*)`, "m").exec(unit)![1]!;
     const [data, options] = [`/var/lib/${value("StateDirectory")}`, value("EnvironmentFile")];
+    const runtime = `/run/${value("RuntimeDirectory")}`;
+    const socket = `--plain-socket ${runtime}/atoll.sock --socket-group users --socket-user default`;
     const box = await startBox(
       system,
       `install -d -o atoll -g atoll -m 750 /tmp/${address}/data /tmp/${address}/etc ${data}
       mount --bind /tmp/${address}/data ${data}; mount --bind /tmp/${address}/etc /etc/atoll
+      install -d -o atoll -g atoll /tmp/${address}/run ${runtime}; mount --bind /tmp/${address}/run ${runtime}
       install -m 600 /tmp/site.key /etc/atoll/site.key
-      eval "$(sed -e 's/^ATOLL_JOIN=$/&${boxAddresses}/' -e 's/^ATOLL_OPTIONS=$/&"--bind ${address}"/' ${options})"
+      eval "$(sed -e 's/^ATOLL_JOIN=$/&${boxAddresses}/' -e 's|^ATOLL_OPTIONS=$|&"--bind ${address} ${socket}"|' ${options})"
       cd ${value("WorkingDirectory")}; umask ${value("UMask")}
       ${value("ExecStartPre").replace(/^-\+/, "")}
-      exec setpriv --reuid ${value("User")} --regid ${value("Group")} --clear-groups --no-new-privs ${value("ExecStart")}`,
+      exec setpriv --reuid ${value("User")} --regid ${value("Group")} --init-groups --no-new-privs ${value("ExecStart")}`,
     );
     return { ...box, reload: () => box.sh(value("ExecReload").replace(/^\+/, "")) };
   }
@@ -213,6 +216,7 @@ function lifeOfPackage(): void {
   test("the site's nodes outlive their box, but not its unit", async () => {
     const read = (name: string) => system.sh(`cat /usr/lib/systemd/system/${name}.service`);
     expect(await read("atoll-site")).toMatch(/^Wants=.* atoll-site-cleanup.*^KillMode=process$/ms);
+    expect(await read("atoll-site")).toMatch(/^RuntimeDirectoryPreserve=yes$/m);
     expect(await read("atoll-site-cleanup")).toMatch(
       /^StopWhenUnneeded=yes$.*^ExecStop=-\S+ down --dir \/var\/lib\/atoll\/site$/ms,
     );
@@ -267,12 +271,18 @@ function lifeOfPackage(): void {
   test(
     "the site's unit forms a cluster, takes a new secret and a new executable, and keeps its data",
     async () => {
-      await system.sh("atoll secret > /tmp/site.key");
+      await system.sh("atoll secret > /tmp/site.key; adduser atoll users");
       const cli = client(boxAddresses[0]!, "/etc/atoll/site.key");
       const boxes = await Promise.all(boxAddresses.map(startSiteUnit));
       const [first] = boxes as [(typeof boxes)[number]];
       await first.until("cd /; atoll status");
       expect(await first.sh(`${cli} set key site`)).toBe("OK");
+      const readAs = (group: string) =>
+        first.sh(
+          `cd /; setpriv --reuid nobody --regid ${group} --clear-groups redis-cli -s /run/atoll/site/atoll.sock mget key a`,
+        );
+      expect(await readAs("users")).toBe("site");
+      await expect(readAs("nogroup")).rejects.toThrow("Permission denied");
 
       await system.sh("atoll secret >> /tmp/site.key");
       for (const box of boxes) {
