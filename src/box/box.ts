@@ -30,7 +30,7 @@ import { type BoxState, type ControlReply, serveControl } from "./control-socket
 import { wantedDatabases } from "./databases.ts";
 import { Executable } from "./executable.ts";
 import { findTwin, hearMajority } from "./first-calls.ts";
-import { RecordStore, rejoinText } from "./folder.ts";
+import { RecordStore, rejoinText, wordsOf } from "./folder.ts";
 import { LogTrimmer } from "./logs.ts";
 import { BoxNodes } from "./nodes.ts";
 import type { BoxOptions } from "./options.ts";
@@ -418,7 +418,7 @@ export class Box {
       directoryProblem(options.directory) ??
       settingsProblem(directory, options, site) ??
       (await this.nodes.databasesProblem()) ??
-      (await this.executable.problem(site?.isEncrypted === true, site?.isDurable))
+      (await this.executable.problem(site?.isEncrypted === true, site?.isDurable, wordsOf(options)))
     );
   }
 

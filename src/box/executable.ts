@@ -2,13 +2,11 @@
 
 import { resolve } from "node:path";
 import { messageOf } from "../base/attempt.ts";
-import { releaseIn, versionNumber } from "../base/version.ts";
+import { atollVersion, releaseIn, versionNumber } from "../base/version.ts";
 import { execAgain, ownCommand, RUNNING_PROGRAM } from "../io/process/own-program.ts";
 import { isSameFile } from "../supervisor/processes.ts";
 
 const CHECK_WITHIN_MS = 20_000;
-/** This release and all later ones have TLS and the durable mode, so they can run any box. */
-const FIRST_FULL_RELEASE = "0.2.0";
 
 export class Executable {
   /** The path by which the user started the program. Links are not resolved, so a restart follows a changed link. */
@@ -35,21 +33,25 @@ export class Executable {
     return ownCommand(words, this.path);
   }
 
-  /** Returns why that file cannot run a box. */
-  async problem(isEncrypted: boolean, isDurable = false): Promise<string | undefined> {
+  /** Returns why that file cannot run a box with the options in `words`. */
+  async problem(
+    isEncrypted: boolean,
+    isDurable = false,
+    words: readonly string[] = [],
+  ): Promise<string | undefined> {
     try {
       const release = releaseIn(await this.outputOf("--version"));
-      if (release !== undefined && versionNumber(release) >= versionNumber(FIRST_FULL_RELEASE))
+      if (release !== undefined && versionNumber(release) >= versionNumber(atollVersion))
         return undefined;
-      // All earlier builds report version 0.1.0, so their help text is the only way to tell which features they have.
+      // Later releases keep all features. An earlier one shows in its help text which of them it has.
       const help = await this.outputOf("up", "--help");
       if (isEncrypted && !help.includes("--require-tls"))
         return `${this.path} is a release without TLS, and this site is encrypted`;
       if (isDurable && !help.includes("--durable"))
         return `${this.path} is a release without the durable mode, which this site has`;
-      return help.includes("--join")
-        ? undefined
-        : `${this.path} is a version without atoll up --join`;
+      if (!help.includes("--join")) return `${this.path} is a version without atoll up --join`;
+      const unknown = words.find((word) => word.startsWith("--") && !help.includes(word));
+      return unknown && `${this.path} is a release without ${unknown}, which this box uses`;
     } catch (error) {
       return `${this.path} does not run (${messageOf(error)})`;
     }

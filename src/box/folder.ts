@@ -152,7 +152,8 @@ function ownPart({ id, site, hasEnded }: BoxRecord): string {
   return [own?.version, own?.state, hasEnded].join();
 }
 
-function wordsOf(options: BoxOptions): string[] {
+/** Returns the options as they are written on the command line. */
+export function wordsOf(options: BoxOptions): string[] {
   const { list, port, shape, nodeTimeoutMs } = options;
   const values = {
     join: list.map((name) => shortName(name, port)).join(),

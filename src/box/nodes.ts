@@ -5,7 +5,6 @@ import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { splitAddress } from "../base/address.ts";
 import { attempt } from "../base/attempt.ts";
-import { localAccessDirectives } from "../config/local-access.ts";
 import type { Outlook } from "../keeper/effects.ts";
 import type { AbsentNode, Look, NodeReport, OwnNode } from "../keeper/report.ts";
 import type { BoxRecord, Site } from "../keeper/site.ts";
@@ -22,13 +21,14 @@ import { plainPortProblem, portProblem } from "../supervisor/ports.ts";
 import { suspension } from "../supervisor/processes.ts";
 import { NodeRestarter } from "../supervisor/restarter.ts";
 import { NodeStop } from "../supervisor/stop.ts";
+import { accessDirectives, outdatedDirectives } from "./access-directives.ts";
 import { damageOf, setAside } from "./damage.ts";
 import { lostDatabaseProblem, wantedDatabases } from "./databases.ts";
 import { digestsOf } from "./digests.ts";
 import { DiskWatch } from "./disk.ts";
 import { isDamaged, readBoxFile } from "./folder.ts";
 import { readTraces } from "./former.ts";
-import { outdatedDirectives, takenSocketProblem } from "./local-access.ts";
+import { takenSocketProblem } from "./local-access.ts";
 import { loginOf, NodeLink } from "./look.ts";
 import { defaultLines, storedUserNames, writeNodeConfig } from "./node-config.ts";
 import type { BoxOptions, PlainSocket } from "./options.ts";
@@ -59,7 +59,7 @@ const READY_WITHIN_MS = 60_000;
 const STOPPED_WITHIN_MS = 60_000;
 /** A node's directory is renamed to this before it is deleted, so that a crash leaves no partial directory under its port. */
 const REMOVED = "removed-node";
-const OUTDATED = "still has its earlier plain socket or local logins, until it has restarted";
+const OUTDATED = "still has its earlier ports or rules of access, until it has restarted";
 
 interface Ports {
   readonly port: number;
@@ -248,16 +248,17 @@ export class BoxNodes {
   }
 
   /**
-   * Stops an adopted node whose socket or local logins differ from the options, so that it is started again with them. That
+   * Stops an adopted node whose ports or rules of access differ from the options, so that it is started again with them. That
    * also disconnects the clients of a login that the operator has removed. Returns true for such a node.
    */
   private async endIfOutdated(link: NodeLink, process: NodeProcess): Promise<boolean> {
     if (this.adopted.get(process) !== "unchecked") return this.adopted.has(process);
-    const reply = await link.call("CONFIG", "GET", ...localAccessDirectives).catch(() => undefined);
+    const wanted = accessDirectives(this.options, link.place.port, this.site.isEncrypted === true);
+    const reply = await link.call("CONFIG", "GET", ...Object.keys(wanted)).catch(() => undefined);
     // The next round asks again.
     if (reply === undefined) return false;
     const words = reply.items.map(({ text }) => text);
-    const names = outdatedDirectives(this.options, link.place.port, words);
+    const names = outdatedDirectives(wanted, words);
     if (names.length === 0) {
       this.adopted.delete(process);
       return false;

@@ -25,8 +25,9 @@ import { fileDirectives, ServerTls } from "../io/net/server-tls.ts";
 import { NEEDS_LOG } from "../keeper/durable.ts";
 import type { BoxRecord, Site } from "../keeper/site.ts";
 import { lineThatExplains } from "../supervisor/node.ts";
+import { accessArguments } from "./access-directives.ts";
 import { ignoredSettings } from "./ignored-settings.ts";
-import { localAccessArguments, plainSocketProblem } from "./local-access.ts";
+import { plainSocketProblem } from "./local-access.ts";
 import { BOX_PORT_DISTANCE, type BoxOptions, PORTS_PER_BOX } from "./options.ts";
 import { SITE_CONFIG } from "./paths.ts";
 import { parseText } from "./share/text.ts";
@@ -276,11 +277,7 @@ export function argumentsOf(directory: string, options: BoxOptions, port: number
   if (typeof read === "string") throw new Error(read);
   const first = read.settings.get("http-port");
   const own = first === 0 ? [] : ["--http-port", String(first + port - options.port)];
-  const { sentinelPort, sentinelName } = options;
-  // The first node is the only one that a box always has.
-  if (port === options.port && sentinelName !== undefined)
-    own.push("--cluster-sentinel-port", `${sentinelPort}`, "--cluster-sentinel-name", sentinelName);
-  return [...options.serverArguments, ...own, ...localAccessArguments(options, port)];
+  return [...options.serverArguments, ...own, ...accessArguments(options, port)];
 }
 
 /** Returns true if the password of `default` does not follow from the secret. */

@@ -13,3 +13,15 @@ test("a later release is not judged by the words of its help", async () => {
   executable.command = ([first]) => ["echo", first === "--version" ? "x (Atoll 0.10.0)" : "Hilfe"];
   expect(await executable.problem(true, true)).toBeUndefined();
 });
+
+test("a box does not restart into an earlier release that lacks one of its options", async () => {
+  const executable = new Executable();
+  executable.command = ([first]) => [
+    "echo",
+    first === "--version" ? "x (Atoll 0.3.0)" : "usage: --join --sentinel",
+  ];
+  expect(await executable.problem(false, false, ["--join", "a"])).toBeUndefined();
+  expect(await executable.problem(false, false, ["--sentinel-port", "1"])).toContain(
+    "without --sentinel-port",
+  );
+});

@@ -1,6 +1,5 @@
 import { expect, test } from "bun:test";
 import { join, resolve } from "node:path";
-import { outdatedDirectives } from "../../../src/box/local-access.ts";
 import { listenProblem, placesOf } from "../../../src/box/nodes.ts";
 import { argumentsOf, settingsProblem } from "../../../src/box/settings.ts";
 import { checkText } from "../../../src/box/share/check.ts";
@@ -50,11 +49,4 @@ test("the box checks the path before it starts a node, but a live socket does no
   expect(listenProblem(placesOf(directory, options, 1), false, "127.0.0.1")).toContain(
     `${unix}: it is in use`,
   );
-});
-
-test("a node of an earlier release is outdated only if the box has one of the options", () => {
-  expect(outdatedDirectives(boxOptions(), 7000, [])).toEqual([]);
-  expect(outdatedDirectives(boxOptions("--plain-socket=s"), 7000, [])).toEqual([
-    "cluster-plain-socket",
-  ]);
 });

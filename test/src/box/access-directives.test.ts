@@ -1,0 +1,16 @@
+import { expect, test } from "bun:test";
+import { accessDirectives, outdatedDirectives } from "../../../src/box/access-directives.ts";
+import { boxOptions } from "../../support/box-folder.ts";
+
+// A node of an earlier release leaves out the directives that it lacks.
+test.each([
+  ["", "", ""],
+  ["--plain-socket=s", "", "cluster-plain-socket"],
+  ["", "cluster-sentinel-port 26379", "cluster-sentinel-port"],
+  ["--require-tls", "cluster-require-tls no", "cluster-require-tls"],
+  ["--plain-port=6379", "cluster-plain-port 0", "cluster-plain-port"],
+  ["--plain-port=6379", "cluster-plain-port 6379", ""],
+])("with the option %j, a running node that has %j differs in %j", (option, reply, names) => {
+  const wanted = accessDirectives(option ? boxOptions(option) : boxOptions(), 7000, true);
+  expect(outdatedDirectives(wanted, reply.split(" ")).join()).toBe(names);
+});
