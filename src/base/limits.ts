@@ -209,8 +209,6 @@ export const scanRangesMax = 64;
 export const scanStepsMax = 1024;
 /** Keys that one call of SCAN examines despite a smaller COUNT, to reach the end of a slot and so a cursor below 2^31. */
 export const scanSlotKeysMax = 512;
-/** Unfinished walks of SCAN whose positions one connection remembers. */
-export const scanTicketsMax = 16;
 
 /** The dashboard's search for keys: COUNT of one SCAN, the nodes that are asked at once, and the pause after that. */
 export const keySearchCountMax = 2000;

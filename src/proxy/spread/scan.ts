@@ -3,7 +3,7 @@
  * were wholly there count as walked. So no key is missed while slots move.
  *
  * A cursor at the beginning of a slot is below 2^31, so a call ends there if it can. In the middle of a slot the cursor
- * needs a position and a fingerprint, which do not fit. With one shard, a ticket stands for them (`scan-tickets.ts`).
+ * needs a position and a fingerprint, which do not fit.
  */
 
 import { latin1Text } from "../../base/bytes.ts";
@@ -32,7 +32,6 @@ import {
   parseCursor,
   shortened,
 } from "./scan-cursor.ts";
-import { ScanTickets } from "./scan-tickets.ts";
 
 /** The slots from a first one up to `end` that a node has, and where the first one is being moved to. */
 interface Holding {
@@ -55,24 +54,14 @@ type Step = (Page & { readonly server?: Server }) | Uint8Array | string;
 
 /** A link ends with its process. */
 const servers = new WeakMap<OwnerLink, Server>();
-const ticketsOfClients = new WeakMap<Asker, ScanTickets>();
 
 export async function scan(asker: Asker, words: readonly Uint8Array[]): Promise<Uint8Array> {
   const texts = words.map(latin1Text);
   const given = parseCursor(texts[1] ?? "");
   if (given === undefined) return errorBytes("ERR invalid cursor");
-  const tickets = ticketsOfClients.get(asker) ?? new ScanTickets();
-  ticketsOfClients.set(asker, tickets);
-  const remembered = tickets.find(given);
-  const page = await pageFrom(asker, remembered ?? given, texts);
+  const page = await pageFrom(asker, given, texts);
   if (page instanceof Uint8Array) return page;
-  tickets.drop(given);
-  let { next } = page;
-  // A walk that changes its connection at each call would never leave the slot with tickets, so it gets full cursors.
-  const hasMoved = remembered === undefined && given.fingerprint !== 0 && next.slot === given.slot;
-  if (next.position !== 0n && !hasMoved && asker.parts.shards.all().length === 1)
-    next = tickets.issue(next);
-  return encodeReply(array([bulk(cursorText(next)), bulks(page.keys)]), 2);
+  return encodeReply(array([bulk(cursorText(page.next)), bulks(page.keys)]), 2);
 }
 
 /** Takes the steps of one call. Bytes are an error for the client. */
