@@ -98,7 +98,7 @@ export enum Setting {
   BloomErrorRate = 64,
   BloomInitialSize = 65,
   BloomExpansion = 66,
-  /** How many of the last databases plain clients cannot select yet, because other nodes of the site lack them. */
+  /** How many of the last databases clients cannot select yet, because other nodes of the site lack them. */
   WithheldDatabases = 79,
   Size = 80,
 }

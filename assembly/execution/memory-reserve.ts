@@ -49,8 +49,8 @@ function keepsValue(id: u32): bool {
 }
 
 /**
- * Checks the memory that a write may need without asking for it. For each argument: the argument itself, an entry, a
- * bucket and a block of slots. Once: a larger table. In the journal: the arguments, and a DEL for each key
+ * Checks the memory that a write may need without asking for it. For each argument: the argument itself, an entry and a
+ * bucket. For each key: a block of slots. Once: a larger table. In the journal: the arguments, and a DEL for each key
  * that has expired.
  */
 function hasEnoughMemory(row: CommandRow): bool {
@@ -70,7 +70,9 @@ function hasEnoughMemory(row: CommandRow): bool {
     longest = 0;
   }
   const table = largestTable << 1;
-  bytes += <u64>table + ENTRY_BYTES + SlotDirectory.bytesFor(argc);
+  // One more key is for a destination that an option names, as in SORT ... STORE.
+  const keys = row.lastKey > 0 ? <u32>row.lastKey + 1 : argc;
+  bytes += <u64>table + ENTRY_BYTES + SlotDirectory.bytesFor(keys);
   longest = max(max(longest, <u32>table), <u32>ENTRY_BYTES);
   if (bytes <= MEMORY_MAX && canAllocateAll(<usize>bytes, longest)) return true;
   return onlyRemoves(row.id);

@@ -23,7 +23,7 @@ export function asideDatabase(index: u32): usize {
   return databases == 0 ? 0 : load<usize>(databases + ((<usize>index) << 2));
 }
 
-/** Creates the database with that index. The caller has checked the memory. */
+/** Creates the database with that index. It is small enough to need no check of the memory. */
 export function createAside(index: u32): usize {
   const bytes = (<usize>countDatabases()) << 2;
   if (databases == 0) {

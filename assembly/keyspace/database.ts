@@ -137,7 +137,7 @@ export function databaseExists(index: u32): bool {
   return index < databaseCount && load<usize>(databases + ((<usize>index) << 2)) != 0;
 }
 
-/** Creates an empty database that is not in use yet. The caller has checked the memory. */
+/** Creates an empty database that is not in use yet. */
 export function newDatabase(index: u32): Database {
   const bytes = offsetof<Database>();
   const ptr = alloc(bytes);
@@ -373,7 +373,7 @@ export function tickStart(tick: u32): f64 {
   return <f64>((<i64>tick - 1) << 9);
 }
 
-/** Registers that a field of a hash in the slot expires at this time. */
+/** Registers that a field of a hash in the slot expires at this time. The hash must already be in the database. */
 export function noteFieldExpiry(database: Database, slot: u32, at: i64): void {
   if (at == NEVER) return;
   Stats.dueBy(<f64>at);

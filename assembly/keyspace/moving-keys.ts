@@ -48,6 +48,7 @@ export class MovingKeys {
     return HEADER + <usize>length;
   }
 
+  /** The key must exist, so that its slot has a table of its own. */
   static add(database: u32, slot: u32, key: usize, length: u32): usize {
     const ptr = alloc(MovingKeys.bytes(length));
     memory.fill(ptr, 0, HEADER);

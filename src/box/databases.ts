@@ -1,4 +1,5 @@
 /** How many databases the nodes of a box get. A cluster node ignores `databases`, so the box turns it into `cluster-databases`. */
+import type { Site } from "../keeper/site.ts";
 import { infoDatabases } from "../resp/info-fields.ts";
 import type { OwnSettings } from "./settings.ts";
 
@@ -19,6 +20,14 @@ export function wantedDatabases(own: Values): number | undefined {
  */
 export function databaseCount(own: Values, before: number): number {
   return Number(own["cluster-databases"] ?? Math.max(before, wantedDatabases(own) ?? 1));
+}
+
+/**
+ * Returns how many databases clients may use, or undefined for all that the node has. The limit also applies after `databases`
+ * has been removed, because the node keeps its number.
+ */
+export function allowedDatabases(own: Values, site: Pick<Site, "databases">): number | undefined {
+  return own["cluster-databases"] === undefined ? (site.databases ?? 1) : undefined;
 }
 
 /** Returns a warning if `databases` asks for another number than the node gets. */

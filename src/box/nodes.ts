@@ -23,7 +23,7 @@ import { NodeRestarter } from "../supervisor/restarter.ts";
 import { NodeStop } from "../supervisor/stop.ts";
 import { accessDirectives, outdatedDirectives } from "./access-directives.ts";
 import { damageOf, setAside } from "./damage.ts";
-import { lostDatabaseProblem, wantedDatabases } from "./databases.ts";
+import { allowedDatabases, lostDatabaseProblem } from "./databases.ts";
 import { digestsOf } from "./digests.ts";
 import { DiskWatch } from "./disk.ts";
 import { isDamaged, readBoxFile } from "./folder.ts";
@@ -286,8 +286,7 @@ export class BoxNodes {
   /** Passes the outlook and the orders to the nodes that answer. `seen` are their reports. */
   tell(outlook: Outlook, orders: SiteOrders, seen: readonly NodeReport[], freeBytes: number): void {
     if (this.record === undefined) return;
-    const mayHaveMore = wantedDatabases(this.own.values) !== undefined;
-    const databases = mayHaveMore ? (this.site.databases ?? 1) : undefined;
+    const databases = allowedDatabases(this.own.values, this.site);
     const all = { ...orders, databases, ...memoryOrders(seen, this.usualCount, freeBytes) };
     for (const [port, { link, answers }] of this.kept) {
       const node = seen.find((each) => each.port === port);

@@ -53,8 +53,9 @@ export function hasOneDatabase(): bool {
 
 /** Returns how many databases the current client may name. */
 function usableDatabases(): i64 {
-  if ((clientFlags & ClientFlag.Plain) == 0) return <i64>countDatabases();
+  if ((clientFlags & (ClientFlag.Primary | ClientFlag.Internal)) != 0) return <i64>countDatabases();
   const withheld = <i64>Settings.value(Setting.WithheldDatabases);
+  if (withheld == 0 && (clientFlags & ClientFlag.Plain) == 0) return <i64>countDatabases();
   return <i64>Settings.value(Setting.ClusterDatabases) - withheld;
 }
 
@@ -67,7 +68,9 @@ export function databaseOfArgument(argument: u32): i32 {
 
 /** A plain client expects 16 databases, and `databases` is not the directive that gives them. */
 function replyOutOfRange(): void {
-  if ((clientFlags & ClientFlag.Plain) != 0 && usableDatabases() == 1)
+  if (Settings.value(Setting.WithheldDatabases) > 0)
+    replyError("ERR DB index is out of range: some boxes of the site have fewer databases");
+  else if ((clientFlags & ClientFlag.Plain) != 0 && usableDatabases() == 1)
     replyError("ERR DB index is out of range: cluster-databases is 1");
   else replyError("ERR DB index is out of range");
 }

@@ -91,7 +91,7 @@ test("a node that is never told the time serves in the end, and only its box may
   }
 });
 
-test("plain clients get only the databases that the whole site has, and those with keys", async () => {
+test("clients get only the databases that the whole site has, and those with keys", async () => {
   const port = freePorts(1);
   const node = await startNode(
     newFolder(),
@@ -101,7 +101,7 @@ test("plain clients get only the databases that the whole site has, and those wi
     `${port}`,
   );
   try {
-    await node.tell({ databases: 16 });
+    await node.tell({ databases: 64 });
     await node.client.must("CLUSTER", "ADDSLOTSRANGE", "0", "16383");
     await node.client.must("SELECT", "20");
     await node.untilInfo("cluster_state:ok", "CLUSTER", "INFO");
@@ -110,7 +110,8 @@ test("plain clients get only the databases that the whole site has, and those wi
     const plain = await RespClient.connect({ port });
     await plain.must("AUTH", node.password);
     await plain.must("SELECT", "20");
-    expect(await plain.rawCall("SELECT", "21")).toContain("out of range");
+    for (const client of [plain, node.client])
+      expect(await client.rawCall("SELECT", "21")).toContain("out of range: some boxes");
     await node.tell({ databases: 64 });
     await plain.must("SELECT", "63");
     plain.close();
