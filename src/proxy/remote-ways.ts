@@ -6,12 +6,11 @@ import type { PrimarySocket } from "../node/replication/primary-stream.ts";
 import type { Connect } from "../resp/link.ts";
 import type { RemoteWays } from "./front.ts";
 import type { Gather } from "./gather/gather.ts";
-import { eventSharing } from "./shared-events.ts";
 
 export function remoteWays(cluster: ClusterRuntime, connect: Connect<PrimarySocket>): RemoteWays {
   const { node, core } = cluster;
   return {
-    shareEvents: eventSharing(cluster, connect),
+    shareEvents: () => core.queries.dataNodeIds().forEach(cluster.tellEvents),
     openTunnel: (owner, events) => {
       const { Tunnel }: typeof import("./tunnel/tunnel.ts") = require("./tunnel/tunnel.ts");
       return new Tunnel(node, connect, owner, events);

@@ -13,7 +13,6 @@ import type { Connect } from "../../resp/link.ts";
 import type { ShareReply, ShareRequest } from "../../resp/site-orders.ts";
 import type { DataNode } from "../data-node.ts";
 import { DurableWrites } from "../durable/durable.ts";
-import { callPeer } from "../migration/peer.ts";
 import { SlotDeletions } from "../migration/slot-deletions.ts";
 import { SlotMigrations } from "../migration/slot-migrations.ts";
 import { Observers } from "../observers.ts";
@@ -27,6 +26,7 @@ import type { BusEvents, ClusterBus, ClusterStore } from "./ports.ts";
 import { ReplicationReport } from "./replication-report.ts";
 import { ClusterRouter } from "./router.ts";
 import { SavedConfig } from "./saved-config.ts";
+import { eventSharing } from "./shared-events.ts";
 import { SiteMember } from "./site-member.ts";
 import { SiteSetup } from "./site-setup.ts";
 import { publishSlots } from "./slots.ts";
@@ -67,6 +67,8 @@ export class ClusterRuntime implements BusEvents {
   readonly slotDeletions: SlotDeletions;
   readonly migrations: SlotMigrations;
   readonly site: SiteMember;
+  /** Sends our `notify-keyspace-events` to another node, which may be of any release. */
+  readonly tellEvents: (id: string) => void;
   /** Undefined outside a site. */
   readonly setup: SiteSetup | undefined;
   readonly comparison: Comparison;
@@ -123,6 +125,7 @@ export class ClusterRuntime implements BusEvents {
       isStartedByBox: this.isInSite,
       stepDown: (occasion, done) => stepDown(this, modules.connect, occasion, done),
     });
+    this.tellEvents = eventSharing(node, this.core.queries, modules.connect);
     this.setup = this.isInSite ? this.openSetup() : undefined;
     this.router = new ClusterRouter(node, this.core, dispatch, modules.bus);
     this.report = new ReplicationReport(
@@ -199,14 +202,7 @@ export class ClusterRuntime implements BusEvents {
           type: SETUP_FORMAT,
           payload,
         }),
-      call: (targetId, words) => {
-        const peer = queries.node(targetId);
-        if (peer === null || peer.host === "") return;
-        callPeer(node, this.modules.connect, peer, words, ({ type, text }) => {
-          if (type === "error")
-            node.log.warning(`${words.join(" ")} failed on ${peer.host}:${peer.port}: ${text}`);
-        });
-      },
+      tellEvents: this.tellEvents,
     });
   }
 

@@ -29,8 +29,8 @@ interface SetupModules {
   };
   /** Sends to one node, or to all if `targetId` is null. */
   readonly send: (targetId: string | null, payload: Uint8Array) => void;
-  /** Sends a command to another node's client port. */
-  readonly call: (targetId: string, words: readonly string[]) => void;
+  /** Sends our present key events to another node's client port, and again if they change meanwhile. */
+  readonly tellEvents: (targetId: string) => void;
 }
 
 export class SiteSetup {
@@ -144,8 +144,7 @@ export class SiteSetup {
       if (nowMs - greetedMs < greetingReplyMsMax) continue;
       this.unanswered.delete(peerId);
       const { value, isRevoked } = this.events.announced;
-      if (this.hasSlots && value !== null && !isRevoked)
-        this.modules.call(peerId, ["CONFIG", "SET", "notify-keyspace-events", value]);
+      if (this.hasSlots && value !== null && !isRevoked) this.modules.tellEvents(peerId);
     }
   }
 

@@ -53,7 +53,7 @@ class Rig {
       config,
       queries,
       send,
-      call: (...command) => this.commands.push(command),
+      tellEvents: (target) => this.commands.push([target, node.configuration.text(directive)]),
     });
     const member = {
       id,
@@ -279,5 +279,5 @@ test("only a node that ignores the greeting, as earlier releases do, gets CONFIG
   for (const member of rig.members.slice(0, 2)) rig.connect(member);
   rig.pass(greetingReplyMsMax);
   rig.pass(greetingReplyMsMax);
-  expect(rig.commands).toEqual([[2, ["CONFIG", "SET", directive, "xE"]]]);
+  expect(rig.commands).toEqual([[2, "xE"]]);
 });

@@ -1,16 +1,19 @@
 /** An application sets `notify-keyspace-events` once. With one shard, the nodes that may become its primary need the value, too. */
-import { shortEventClasses } from "../config/keyspace-events.ts";
-import type { ClusterRuntime } from "../node/cluster/cluster.ts";
-import { callPeer } from "../node/migration/peer.ts";
-import type { Connect } from "../resp/link.ts";
+
+import type { ClusterQueries } from "../../cluster/commands/queries.ts";
+import { shortEventClasses } from "../../config/keyspace-events.ts";
+import type { Connect } from "../../resp/link.ts";
+import type { BareNode } from "../bare-node.ts";
+import { callPeer } from "../migration/peer.ts";
 
 const directive = "notify-keyspace-events";
 
-/** Returns the function that sends this node's value to all others. Each has one call at a time, so the last value wins. */
+/** Returns the function that sends this node's value to another node. Each has one call at a time, so the last value wins. */
 export function eventSharing(
-  { node, core: { queries } }: ClusterRuntime,
+  node: BareNode,
+  queries: ClusterQueries,
   connect: Connect,
-): () => void {
+): (id: string) => void {
   const busy = new Set<string>();
   // The text of CONFIG GET would lose the class `n` beside `A`.
   const current = (): string => shortEventClasses(node.configuration.get(directive));
@@ -28,5 +31,5 @@ export function eventSharing(
         );
     });
   };
-  return () => queries.dataNodeIds().forEach(tell);
+  return tell;
 }
