@@ -39,6 +39,9 @@ export class SentinelPort {
       TCP: "cluster-sentinel-port",
     });
     node.cron.add({ cron: (nowMs) => this.cron(nowMs), slackMs: Number.POSITIVE_INFINITY });
+    node.configuration.onChange(["bind"], () =>
+      this.listener.reopenTcp() ? undefined : "Failed to bind to specified addresses.",
+    );
     cluster.layoutChanging.add(() => node.system.soon(() => this.publishChanges()));
   }
 

@@ -4,7 +4,7 @@ import { expect, test } from "bun:test";
 import { effort, orSoak } from "../support/effort.ts";
 import { BrokenInvariant } from "./checks.ts";
 import { formCluster, must } from "./layout.ts";
-import { runSeed } from "./random.ts";
+import { runSeed, runShardSeed } from "./random.ts";
 import { scenario } from "./scenario.ts";
 import { runSchedule, scheduleOptions } from "./schedule.ts";
 import type { Sabotage } from "./sim-node.ts";
@@ -39,6 +39,10 @@ test.each([
   ["a replica wins its election, and crashes before anybody hears of it", 41_760],
 ])("a seed that has found a bug: %s", (_, seed) => {
   expect(runSeed(seed, undefined, { appendOnly: false, clocksJump: false }).error).toBeUndefined();
+});
+
+test("the best replica wins if a new primary fails before any has synchronized with it", () => {
+  expect(runShardSeed(14_494).error).toBeUndefined();
 });
 
 test("a replica does not take over with votes from before its primary has raised its epoch", () => {

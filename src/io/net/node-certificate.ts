@@ -64,7 +64,14 @@ export class NodeCertificate {
       ...nameDirectives.map((name) => this.configuration.get(name)),
       process.env[BOX_HOSTS_VARIABLE],
     ];
-    const all = ["localhost", hostname(), ...given.join(" ").split(" "), ...this.addresses];
+    // A client that comes through a proxy on its own machine checks the loopback address.
+    const all = [
+      "localhost",
+      "127.0.0.1",
+      hostname(),
+      ...given.join(" ").split(" "),
+      ...this.addresses,
+    ];
     return [...new Set(all)].filter(
       (host) => normalIp(host) !== null || isWellFormedName(host.replace(/^\*\./, "")),
     );

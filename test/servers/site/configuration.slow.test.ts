@@ -35,7 +35,6 @@ function untilAll(site: TestSite, wanted: string, ...words: string[]): Promise<v
 /** Sets key events and two scripts through the plain port. Returns a function that waits until all nodes have them. */
 async function setUpOnce(site: TestSite, port: number): Promise<() => Promise<void>> {
   const { host, password } = site.box(0);
-  const client = await RespClient.connect({ host, port });
   const commands = [
     ["AUTH", password],
     ["CONFIG", "SET", "notify-keyspace-events", "Ex"],
@@ -44,7 +43,12 @@ async function setUpOnce(site: TestSite, port: number): Promise<() => Promise<vo
     ["SCRIPT", "LOAD", "return 1"],
     ["EVAL", "return 2", "0"],
   ];
-  await client.pipeline(commands).finally(() => client.close());
+  await until(async () => {
+    const client = await RespClient.connect({ host, port });
+    const replies = await client.pipeline(commands).catch((error) => [error]);
+    client.close();
+    return !replies.some((reply) => reply instanceof Error);
+  }, site.waitMs);
   const names = ["return 0", "return 1", "return 2"].map(sha1Hex);
   return async () => {
     await untilAll(site, "notify-keyspace-events,xE", "CONFIG", "GET", "notify-keyspace-events");

@@ -3,6 +3,7 @@ import { expect, test } from "bun:test";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { root } from "../../../build/tools.ts";
+import { scaled } from "../../support/machine-speed.ts";
 import { missingProgram, unless } from "../../support/needs.ts";
 import { missingNetwork } from "../../support/network.ts";
 import { freePort } from "../../support/ports.ts";
@@ -100,6 +101,8 @@ unless(missingProgram("haproxy", "sidekiq") ?? missingNetwork(), test)(
   "Sentinel clients and subscribers behind HAProxy outlast a power cut, a partition and a restart",
   async () => {
     await using site = await TestSite.create({
+      // Twelve programs start at once, which must not cause a failover.
+      nodeTimeoutMs: scaled(3000),
       args: `--shards 1 --plain-port 6379 --probe-port 8080 --sentinel-port ${SENTINEL_PORT}`.split(
         " ",
       ),

@@ -24,7 +24,8 @@ beforeAll(async () => {
     --cluster-secret-tls yes --cluster-announce-ip 192.0.2.1 --cluster-sentinel-port ${port} --cluster-sentinel-name shop`;
   server = await startServer({ args: options.split(/\s+/) });
   admin = await server.connect();
-  await admin.must("AUTH", nodesUser, nodesPassword(readSecrets(secretFile).secrets, "site"));
+  const password = nodesPassword(readSecrets(secretFile).secrets, "site");
+  await admin.must("AUTH", nodesUser, password);
   await admin.must("CLUSTER", "ADDSLOTSRANGE", 0, 16_383);
   await until(
     async () => `${await admin.must("CLUSTER", "INFO")}`.includes("cluster_state:ok"),
@@ -39,6 +40,13 @@ async function tell(plainPort?: number) {
   const orders = { health: { level: "healthy", reason: "" }, isUnfit: false, nodePorts };
   await admin.must("CLUSTER", "KEEPER", "healthy", "", ...wordsOfOrders(orders));
 }
+
+test("it follows a change of bind", async () => {
+  await admin.must("CONFIG", "SET", "bind", "127.0.0.2");
+  await expect(RespClient.connect({ port })).rejects.toThrow();
+  (await RespClient.connect({ host: "127.0.0.2", port })).close();
+  await admin.must("CONFIG", "SET", "bind", "127.0.0.1");
+});
 
 test("it answers with and without TLS, keeps the ports of a silent box, and publishes a change", async () => {
   const clear = await RespClient.connect({ port });

@@ -22,7 +22,7 @@ async function connect() {
   const way =
     kind === "proxy"
       ? { host: "127.0.0.1", port: Number(PROXY_PORT) }
-      : { sentinels, name, failoverDetector: true };
+      : { sentinels, name, failoverDetector: true, sentinelRetryStrategy: () => 100 };
   return new Redis({ ...way, password }).on("error", report);
 }
 
