@@ -86,6 +86,7 @@ export class SentinelPort {
       version: reportedVersion(configuration),
       boxCount: this.cluster.site.boxCount,
       primary: this.primaryFor(origin),
+      isUninformed: this.directory.isUninformed,
       otherSentinels: this.directory.otherSentinels(origin),
     };
   }

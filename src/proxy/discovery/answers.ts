@@ -23,6 +23,8 @@ export interface SiteView {
   readonly boxCount: number;
   /** Undefined while this box is cut off or not sure. */
   readonly primary: NamedPort | undefined;
+  /** See `Directory`. */
+  readonly isUninformed: boolean;
   readonly otherSentinels: readonly NamedPort[];
 }
 
@@ -74,8 +76,11 @@ const aliases = new Map([
   ["slaves", "replicas"],
 ]);
 
-/** `words` follow the word SENTINEL. */
-export function answerSentinel(view: SiteView, words: readonly string[]): ReplyValue {
+/**
+ * `words` follow the word SENTINEL. Closing the connection is the only answer after which all libraries ask another box: Predis
+ * fails on nil, and Ruby's client on an error. But Predis then never asks this box again, so an election must not cause that.
+ */
+export function answerSentinel(view: SiteView, words: readonly string[]): ReplyValue | "close" {
   const given = words[0]?.toLowerCase();
   if (given === undefined) return wrongCount("sentinel");
   const subcommand = aliases.get(given) ?? given;
@@ -83,6 +88,7 @@ export function answerSentinel(view: SiteView, words: readonly string[]): ReplyV
   if (question === undefined) return refusal;
   const takesName = withName.has(subcommand);
   if (words.length !== (takesName ? 2 : 1)) return wrongCount(`sentinel|${given}`);
+  if (subcommand === addressQuestion && view.isUninformed) return "close";
   if (!takesName || words[1] === view.name) return question(view);
   return subcommand === addressQuestion ? nullArray : unknownName;
 }

@@ -35,6 +35,11 @@ export class Directory {
     return undefined;
   }
 
+  /** True if the other boxes may know the answer although this one cannot: it is cut off, or has only just started. */
+  get isUninformed(): boolean {
+    return !this.cluster.reachesMajority || !this.ports.has(this.cluster.ownerOf(0) ?? "");
+  }
+
   /** Returns the Sentinel ports of the other boxes, including those that are down. */
   otherSentinels(origin: Origin): NamedPort[] {
     return [...this.ports.values()]

@@ -94,8 +94,12 @@ export class DiscoverySession {
   private answer(command: string, words: readonly string[]): ReplyValue | ReplyValue[] {
     const [first] = words;
     switch (command) {
-      case "sentinel":
-        return answerSentinel(this.view(), words);
+      case "sentinel": {
+        const reply = answerSentinel(this.view(), words);
+        if (reply !== "close") return reply;
+        this.end();
+        return [];
+      }
       case "info":
         return answerInfo(this.view(), words);
       case "role":
@@ -176,8 +180,8 @@ export class DiscoverySession {
     else this.link.send(bytes, 0, bytes.length);
   }
 
-  private end(lastReply: ReplyValue): void {
-    this.send(lastReply);
+  private end(lastReply?: ReplyValue): void {
+    if (lastReply !== undefined) this.send(lastReply);
     if (!this.isClosed) this.link.closeAfterSending();
     this.isClosed = true;
   }

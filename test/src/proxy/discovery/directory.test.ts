@@ -34,11 +34,13 @@ function siteWith(plainPorts: Record<string, number>, heard = [a, b, c]) {
 const all = { [me]: 6000, [a]: 6001, [b]: 6002, [c]: 6003 };
 
 test("it names the primary of slot 0, while it hears that node and the majority", () => {
-  const { namedPort, hearOnly } = siteWith(all);
+  const { directory, namedPort, hearOnly } = siteWith(all);
   expect(namedPort()).toBe(6002);
   hearOnly([a, c]);
   expect(namedPort()).toBeUndefined();
+  expect(directory.isUninformed).toBe(false);
   hearOnly([b]);
+  expect(directory.isUninformed).toBe(true);
   expect(namedPort()).toBeUndefined();
   hearOnly([a, b]);
   expect(namedPort()).toBe(6002);
