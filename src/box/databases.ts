@@ -24,7 +24,7 @@ export function databaseCount(own: Values, before: number): number {
 
 /**
  * Returns how many databases clients may use, or undefined for all that the node has. The limit also applies after `databases`
- * has been removed, because the node keeps its number.
+ * has been removed, because a running node keeps its number.
  */
 export function allowedDatabases(own: Values, site: Pick<Site, "databases">): number | undefined {
   return own["cluster-databases"] === undefined ? (site.databases ?? 1) : undefined;

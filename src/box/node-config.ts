@@ -28,6 +28,7 @@ import { linesOf } from "./share/text.ts";
 
 const INCLUDE = `include ../${SITE_CONFIG}`;
 const OWN_MARK = "# atoll up writes the following lines anew before each start.";
+const RAISED_MARK = "# The databases line of this box has raised cluster-databases from";
 const GIVEN_MARK = "# Set for the whole box:";
 
 /**
@@ -97,9 +98,13 @@ export function writeNodeConfig(
   ];
   const intact = isDamaged ? mended(old) : (old ?? DEFAULTS);
   const kept = keptLines(intact, shared.map(directiveOf)).filter((line) => !isDatabasesLine(line));
-  const own = ownSettings(join(place.directory, ".."), options)?.values ?? {};
-  // A running node keeps its number, so a change of site.conf that is taken back before the restart leaves no trace.
-  const databases = databaseCount(isRunning ? {} : own, databasesBefore(intact, site));
+  const { values = {} } = ownSettings(join(place.directory, ".."), options) ?? {};
+  // A running node keeps its number, so a cluster-databases that is taken back before the restart must leave no trace.
+  const own = isRunning && "cluster-databases" in values ? {} : values;
+  const before = databasesBefore(intact, site);
+  const databases = databaseCount(own, before);
+  if (databases > before && own["cluster-databases"] === undefined)
+    kept.push(`${RAISED_MARK} ${before}`);
   // This goes among the kept lines, so that an earlier release keeps it when it rewrites the file.
   if (databases > 1 || site.databases !== undefined) kept.push(`cluster-databases ${databases}`);
   const lines = [
@@ -147,11 +152,18 @@ export function writeNodeConfig(
 }
 
 function isDatabasesLine(line: string): boolean {
-  return directiveOf(line) === "cluster-databases";
+  return directiveOf(line) === "cluster-databases" || line.startsWith(RAISED_MARK);
 }
 
-/** Returns the number of databases that a node has had. If site.conf had lowered it, the site's number applies again. */
+/**
+ * Returns the number of a node's databases that may have keys. If site.conf had lowered it, the site's number applies again.
+ * A raise counts only once the whole site has it, because clients cannot use it earlier. So a typing error can be undone.
+ */
 function databasesBefore(old: readonly string[], { databases = 1 }: Site): number {
+  const raisedFrom = Number(
+    old.find((line) => line.startsWith(RAISED_MARK))?.slice(RAISED_MARK.length),
+  );
+  if (raisedFrom > 0) return Math.max(raisedFrom, databases);
   const stored = Number(splitArguments(old.findLast(isDatabasesLine) ?? "")?.[1]) || databases;
   return givenIn(old).includes("cluster-databases") ? Math.max(stored, databases) : stored;
 }

@@ -1,7 +1,9 @@
 /** The Sentinel port of one node, to which the test gives the orders of a box. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
+import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { connect } from "node:tls";
 import { wordsOfOrders } from "../../../src/resp/site-orders.ts";
 import { nodesPassword, nodesUser } from "../../../src/secret/derived.ts";
 import { newSecretText } from "../../../src/secret/secret.ts";
@@ -41,10 +43,13 @@ async function tell(plainPort?: number) {
   await admin.must("CLUSTER", "KEEPER", "healthy", "", ...wordsOfOrders(orders));
 }
 
-test("it follows a change of bind", async () => {
+test("it follows a change of bind, and its certificate suits a proxy at 127.0.0.1", async () => {
   await admin.must("CONFIG", "SET", "bind", "127.0.0.2");
   await expect(RespClient.connect({ port })).rejects.toThrow();
-  (await RespClient.connect({ host: "127.0.0.2", port })).close();
+  const socket = connect({ host: "127.0.0.2", port, rejectUnauthorized: false });
+  await once(socket, "secureConnect");
+  expect(socket.getPeerCertificate().subjectaltname).toContain("IP Address:127.0.0.1");
+  socket.destroy();
   await admin.must("CONFIG", "SET", "bind", "127.0.0.1");
 });
 
