@@ -1,5 +1,4 @@
 /** How many databases the nodes of a box get. A cluster node ignores `databases`, so the box turns it into `cluster-databases`. */
-import type { Site } from "../keeper/site.ts";
 import { infoDatabases } from "../resp/info-fields.ts";
 import type { OwnSettings } from "./settings.ts";
 
@@ -22,14 +21,6 @@ export function databaseCount(own: Values, before: number): number {
   return Number(own["cluster-databases"] ?? Math.max(before, wantedDatabases(own) ?? 1));
 }
 
-/**
- * Returns how many databases clients may use, or undefined for all that the node has. The limit also applies after `databases`
- * has been removed, because a running node keeps its number.
- */
-export function allowedDatabases(own: Values, site: Pick<Site, "databases">): number | undefined {
-  return own["cluster-databases"] === undefined ? (site.databases ?? 1) : undefined;
-}
-
 /** Returns a warning if `databases` asks for another number than the node gets. */
 export function databasesWarning(own: Values, count: number): string | undefined {
   const given = own["databases"];
@@ -41,9 +32,14 @@ export function databasesWarning(own: Values, count: number): string | undefined
   return `${start} the node keeps its ${count} databases, which may have keys. To lower the number, use cluster-databases.`;
 }
 
-/** Returns why a node with this INFO keyspace must not restart with the box's settings. */
-export function lostDatabaseProblem(own: Values, keyspace: string): string | undefined {
-  const count = databaseCount(own, Number.POSITIVE_INFINITY);
+/** Returns why a node with this INFO keyspace must not restart with the box's settings. `before` is as for `databaseCount`. */
+export function lostDatabaseProblem(
+  own: Values,
+  keyspace: string,
+  before = Number.POSITIVE_INFINITY,
+): string | undefined {
+  const count = databaseCount(own, before);
   const lost = infoDatabases(keyspace).findLast(({ database }) => database >= count);
-  return lost && `cluster-databases ${count} is too low: database ${lost.database} has keys`;
+  const name = "cluster-databases" in own ? "cluster-databases" : "databases";
+  return lost && `${name} ${count} is too low: database ${lost.database} has keys`;
 }

@@ -98,15 +98,16 @@ export function writeNodeConfig(
   ];
   const intact = isDamaged ? mended(old) : (old ?? DEFAULTS);
   const kept = keptLines(intact, shared.map(directiveOf)).filter((line) => !isDatabasesLine(line));
-  const { values = {} } = ownSettings(join(place.directory, ".."), options) ?? {};
-  // A running node keeps its number, so a cluster-databases that is taken back before the restart must leave no trace.
-  const own = isRunning && "cluster-databases" in values ? {} : values;
+  const own = ownSettings(join(place.directory, ".."), options)?.values ?? {};
   const before = databasesBefore(intact, site);
   const databases = databaseCount(own, before);
-  if (databases > before && own["cluster-databases"] === undefined)
-    kept.push(`${RAISED_MARK} ${before}`);
-  // This goes among the kept lines, so that an earlier release keeps it when it rewrites the file.
-  if (databases > 1 || site.databases !== undefined) kept.push(`cluster-databases ${databases}`);
+  // These go among the kept lines, so that an earlier release keeps them when it rewrites the file.
+  if (isRunning) kept.push(...intact.filter(isDatabasesLine));
+  else if (databases > 1 || site.databases !== undefined) {
+    if (databases > before && own["cluster-databases"] === undefined)
+      kept.push(`${RAISED_MARK} ${before}`);
+    kept.push(`cluster-databases ${databases}`);
+  }
   const lines = [
     ...kept,
     OWN_MARK,
@@ -160,12 +161,19 @@ function isDatabasesLine(line: string): boolean {
  * A raise counts only once the whole site has it, because clients cannot use it earlier. So a typing error can be undone.
  */
 function databasesBefore(old: readonly string[], { databases = 1 }: Site): number {
-  const raisedFrom = Number(
-    old.find((line) => line.startsWith(RAISED_MARK))?.slice(RAISED_MARK.length),
-  );
-  if (raisedFrom > 0) return Math.max(raisedFrom, databases);
-  const stored = Number(splitArguments(old.findLast(isDatabasesLine) ?? "")?.[1]) || databases;
-  return givenIn(old).includes("cluster-databases") ? Math.max(stored, databases) : stored;
+  const stored = Number(splitArguments(old.findLast(isDatabasesLine) ?? "")?.[1]) || 1;
+  return Math.max(raisedFrom(old) ?? stored, databases);
+}
+
+function raisedFrom(lines: readonly string[]): number | undefined {
+  const mark = lines.find((line) => line.startsWith(RAISED_MARK));
+  return Number(mark?.slice(RAISED_MARK.length)) || undefined;
+}
+
+/** Returns how many databases clients may use, if `databases` has given this node more than the site had. */
+export function usableDatabases(place: NodePlace, site: Site): number | undefined {
+  const lines = attempt(() => readConfig(place)) ?? [];
+  return raisedFrom(lines) && databasesBefore(lines, site);
 }
 
 function siteDefaults({ sharesUsers }: Site): string[] {

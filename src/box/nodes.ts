@@ -10,7 +10,12 @@ import type { AbsentNode, Look, NodeReport, OwnNode } from "../keeper/report.ts"
 import type { BoxRecord, Site } from "../keeper/site.ts";
 import { DAMAGES_FILES } from "../resp/file-check-info.ts";
 import type { NodeShare } from "../resp/site-orders.ts";
-import { BOX_HOSTS_VARIABLE, BOX_VARIABLE, type SiteOrders } from "../resp/site-orders.ts";
+import {
+  BOX_DATABASES_VARIABLE,
+  BOX_HOSTS_VARIABLE,
+  BOX_VARIABLE,
+  type SiteOrders,
+} from "../resp/site-orders.ts";
 import type { Secrets } from "../secret/secret.ts";
 import { readSecrets } from "../secret/secret-file.ts";
 import { UpDashboard } from "../supervisor/dashboard.ts";
@@ -23,14 +28,14 @@ import { NodeRestarter } from "../supervisor/restarter.ts";
 import { NodeStop } from "../supervisor/stop.ts";
 import { accessDirectives, outdatedDirectives } from "./access-directives.ts";
 import { damageOf, setAside } from "./damage.ts";
-import { allowedDatabases, lostDatabaseProblem } from "./databases.ts";
+import { lostDatabaseProblem } from "./databases.ts";
 import { digestsOf } from "./digests.ts";
 import { DiskWatch } from "./disk.ts";
 import { isDamaged, readBoxFile } from "./folder.ts";
 import { readTraces } from "./former.ts";
 import { takenSocketProblem } from "./local-access.ts";
 import { loginOf, NodeLink } from "./look.ts";
-import { defaultLines, storedUserNames, writeNodeConfig } from "./node-config.ts";
+import { defaultLines, storedUserNames, usableDatabases, writeNodeConfig } from "./node-config.ts";
 import type { BoxOptions, PlainSocket } from "./options.ts";
 import { argumentsOf, type OwnSettings, ownSettings, siteConfigLines } from "./settings.ts";
 import { nodeShareOf } from "./share/node-share.ts";
@@ -202,13 +207,12 @@ export class BoxNodes {
 
   /** Returns why the nodes could not load their keys after a restart with the box's present settings. */
   async databasesProblem(): Promise<string | undefined> {
-    const replies = await Promise.all(
-      this.answering.map((link) => link.call("INFO", "keyspace").catch(() => undefined)),
-    );
-    return lostDatabaseProblem(
-      this.readOwn().values,
-      replies.map((reply) => reply?.text ?? "").join("\n"),
-    );
+    const { values } = this.readOwn();
+    const problems = this.answering.map(async (link) => {
+      const reply = await link.call("INFO", "keyspace").catch(() => undefined);
+      return lostDatabaseProblem(values, reply?.text ?? "", usableDatabases(link.place, this.site));
+    });
+    return (await Promise.all(problems)).find((problem) => problem !== undefined);
   }
 
   private renewShare(): void {
@@ -286,7 +290,7 @@ export class BoxNodes {
   /** Passes the outlook and the orders to the nodes that answer. `seen` are their reports. */
   tell(outlook: Outlook, orders: SiteOrders, seen: readonly NodeReport[], freeBytes: number): void {
     if (this.record === undefined) return;
-    const databases = allowedDatabases(this.own.values, this.site);
+    const { databases } = this.site;
     const all = { ...orders, databases, ...memoryOrders(seen, this.usualCount, freeBytes) };
     for (const [port, { link, answers }] of this.kept) {
       const node = seen.find((each) => each.port === port);
@@ -411,6 +415,7 @@ export class BoxNodes {
     const variables = {
       ...this.dashboard.environmentOf(place),
       [BOX_VARIABLE]: "1",
+      [BOX_DATABASES_VARIABLE]: `${usableDatabases(place, site) ?? ""}`,
       [BOX_HOSTS_VARIABLE]: hosts,
     };
     const command = this.modules.serverCommand();

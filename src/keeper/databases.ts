@@ -4,14 +4,8 @@ import type { Survey } from "./survey.ts";
 /** Returns how many databases all nodes with data have. Returns 1 while that is not known of some node. */
 export function commonDatabases({ isComplete, boxes }: Survey): number {
   const hosts = boxes.filter(({ member }) => !member.isWitness);
-  const nodes = hosts.flatMap(({ report }) => report.nodes);
-  const counts = nodes.map(({ site, digests }) => {
-    // An earlier release reports only a digest of its number.
-    const digest = digests?.["cluster-databases"];
-    const alike = nodes.find(
-      (other) => digest && other.digests?.["cluster-databases"] === digest && other.site?.databases,
-    );
-    return site?.databases ?? alike?.site?.databases ?? 1;
-  });
+  const counts = hosts.flatMap(({ report }) =>
+    report.nodes.map(({ site }) => site?.databases ?? 1),
+  );
   return isComplete && counts.length > 0 ? Math.min(...counts) : 1;
 }

@@ -10,6 +10,8 @@ export const BOX_VARIABLE = "ATOLL_BOX";
 export const UNFINISHED_KEY = "atoll-restore-is-unfinished";
 /** In the directory of a box. */
 export const BOX_SOCKET = "atoll-box.sock";
+/** For a node that has more databases than the site: how many of them its clients may use, until the orders name more. */
+export const BOX_DATABASES_VARIABLE = "ATOLL_BOX_DATABASES";
 /** The hosts of `--join`, for the node's certificate. */
 export const BOX_HOSTS_VARIABLE = "ATOLL_BOX_HOSTS";
 
@@ -30,7 +32,7 @@ export interface SiteOrders {
   readonly roomBytes?: number | undefined;
   readonly isEncrypted?: boolean | undefined;
   readonly isDurable?: boolean | undefined;
-  /** How many databases all nodes of the site have. Undefined: clients may use all of this node's. */
+  /** How many databases all nodes of the site have. */
   readonly databases?: number | undefined;
   readonly backup?: BackupStanding | undefined;
   /** For a box with a Sentinel port: the ports of the nodes that answer, and the number of the site's boxes. */

@@ -9,7 +9,7 @@ import { TcpClusterBus } from "../io/net/cluster-bus.ts";
 import type { ServerTls } from "../io/net/server-tls.ts";
 import { ClusterRuntime } from "../node/cluster/cluster.ts";
 import { clusterOptions, durableObstacle, tlsProblem } from "../node/cluster/options.ts";
-import { BOX_VARIABLE, SHARE_FILE } from "../resp/site-orders.ts";
+import { BOX_DATABASES_VARIABLE, BOX_VARIABLE, SHARE_FILE } from "../resp/site-orders.ts";
 import { ClusterSecret } from "./cluster-secret.ts";
 import { reportFault } from "./damage.ts";
 import type { DataServices } from "./data-services.ts";
@@ -78,6 +78,7 @@ export function openCluster(
     readBack,
     exit,
     secretInfo,
+    usableDatabases: Number(process.env[BOX_DATABASES_VARIABLE]) || undefined,
     isStartedByBox: process.env[BOX_VARIABLE] === "1",
     askBox: async (request) => (await import("../io/net/box-socket.ts")).askForShare("..", request),
   });

@@ -67,8 +67,8 @@ export function databaseOfArgument(argument: u32): i32 {
 }
 
 /** A plain client expects 16 databases, and `databases` is not the directive that gives them. */
-function replyOutOfRange(): void {
-  if (Settings.value(Setting.WithheldDatabases) > 0)
+function replyOutOfRange(index: i64): void {
+  if (index >= usableDatabases() && index < <i64>Settings.value(Setting.ClusterDatabases))
     replyError("ERR DB index is out of range: some boxes of the site have fewer databases");
   else if ((clientFlags & ClientFlag.Plain) != 0 && usableDatabases() == 1)
     replyError("ERR DB index is out of range: cluster-databases is 1");
@@ -84,7 +84,7 @@ export function parseDatabase(argument: u32): i32 {
     return -1;
   }
   if (index < 0 || index >= usableDatabases()) {
-    replyOutOfRange();
+    replyOutOfRange(index);
     return -1;
   }
   return <i32>index;
@@ -163,7 +163,7 @@ export function swapDb(): void {
   const second = parsedInt64();
   const count = usableDatabases();
   if (first < 0 || second < 0 || first >= count || second >= count) {
-    replyOutOfRange();
+    replyOutOfRange(max(first, second));
     return;
   }
   const one = databaseAt(<u32>first);

@@ -42,6 +42,7 @@ export interface ClusterModules extends FileCheckModules {
   /** Returns the lines of CLUSTER INFO about the secret of the bus. */
   readonly secretInfo?: () => string;
   readonly isStartedByBox?: boolean;
+  readonly usableDatabases?: number | undefined;
   readonly askBox?: (request: ShareRequest) => Promise<ShareReply>;
   /** Ends the process with this exit code. */
   readonly exit: (code: number) => never;
@@ -123,6 +124,7 @@ export class ClusterRuntime implements BusEvents {
     this.site = new SiteMember(node, this.core, {
       dispatch,
       isStartedByBox: this.isInSite,
+      usableDatabases: modules.usableDatabases,
       stepDown: (occasion, done) => stepDown(this, modules.connect, occasion, done),
     });
     this.tellEvents = eventSharing(node, this.core.queries, modules.connect);

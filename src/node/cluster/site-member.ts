@@ -21,6 +21,8 @@ import { SiteConfig } from "./site-config.ts";
 interface SiteModules {
   readonly dispatch: (event: ClusterEvent) => void;
   readonly isStartedByBox: boolean;
+  /** See `BOX_DATABASES_VARIABLE`. */
+  readonly usableDatabases: number | undefined;
   /** Returns false if no replica can take over. */
   readonly stepDown: (occasion: string, done: () => void) => boolean;
 }
@@ -60,6 +62,7 @@ export class SiteMember {
   start(): void {
     if (!this.modules.isStartedByBox) return;
     this.setAwaitsTime(true);
+    this.withholdDatabases();
     const { configuration } = this.node;
     configuration.onChange(["cluster-secret-tls"], () =>
       configuration.get("cluster-secret-tls") === "yes" && this.orders?.isEncrypted
@@ -106,9 +109,10 @@ export class SiteMember {
   }
 
   /** A write to a database that a replica lacks would stop its replication. Databases that have keys stay usable. */
-  private withholdDatabases(common = Number.POSITIVE_INFINITY): void {
+  private withholdDatabases(ofSite = 1): void {
     const { configuration, engine } = this.node;
     const count = configuration.get("cluster-databases");
+    const common = Math.max(ofSite, this.modules.usableDatabases ?? count);
     let usable = count;
     while (usable > common && engine.keyCount(usable - 1) === 0) usable--;
     engine.setSetting(Setting.WithheldDatabases, count - usable);

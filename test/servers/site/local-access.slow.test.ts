@@ -46,7 +46,12 @@ async function replaceBox(box: TestBox, args: readonly string[]): Promise<void> 
 
 beforeAll(async () => {
   const args = ["--shards=1", `--plain-socket=${SOCKET}`, "--socket-user=app"];
-  site = await TestSite.create({ isOnLoopback: true, nodeTimeoutMs: scaled(10_000), args });
+  site = await TestSite.create({
+    isOnLoopback: true,
+    nodeTimeoutMs: scaled(5000),
+    waitMs: 180_000,
+    args,
+  });
   site.box(2).args = [...site.box(2).args, "--witness"];
   for (const box of site.boxes) box.start();
   // The site is not healthy until the user exists.

@@ -104,6 +104,7 @@ unless(missingProgram("haproxy", "sidekiq") ?? missingNetwork(), test)(
     await using site = await TestSite.create({
       // Twelve programs start at once, which must not cause a failover.
       nodeTimeoutMs: scaled(3000),
+      waitMs: 120_000,
       args: `--shards 1 --plain-port 6379 --probe-port 8080 --sentinel-port ${SENTINEL_PORT}`.split(
         " ",
       ),

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { appendFileSync, readFileSync, renameSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { writeNodeConfig } from "../../../src/box/node-config.ts";
+import { usableDatabases, writeNodeConfig } from "../../../src/box/node-config.ts";
 import { placesOf } from "../../../src/box/nodes.ts";
 import { boxOptions, boxRecord, folders } from "../../support/box-folder.ts";
 import { effort } from "../../support/effort.ts";
@@ -164,6 +164,7 @@ test("databases raises the number of databases, and only cluster-databases lower
     expect(writeNodeConfig(place, options, site) ?? "").toMatch(warning);
     const written = readFileSync(join(place.directory, "redis.conf"), "utf8");
     expect(written.match(/^cluster-databases.*/gm)).toEqual([`cluster-databases ${count}`]);
+    expect(usableDatabases(place, site)).toBe(/^databases 640?$/.test(text) ? 16 : undefined);
     // Only this number reaches all boxes.
     if (count === 64) site.databases = 64;
   }

@@ -16,14 +16,3 @@ test.each([
   };
   expect(commonDatabases(surveyOf({ a: "X", b: "x", c }, { nodes }))).toBe(common);
 });
-
-test.each([
-  ["same", 64],
-  ["other", 1],
-])("beside an earlier release with the %s digest, all have %p", (digest, common) => {
-  const nodes = {
-    all: { site: { databases: 64, currentIds: [] }, digests: { "cluster-databases": "same" } },
-    "c:7000": { site: {}, digests: { "cluster-databases": digest } },
-  };
-  expect(commonDatabases(surveyOf({ a: "X", b: "x", c: "x" }, { nodes }))).toBe(common);
-});

@@ -1,4 +1,5 @@
 import type { ManagedNode } from "../../../remote/managed-node.ts";
+import { isError } from "../../../resp/reply.ts";
 import type { ClusterManager } from "./manager.ts";
 
 /**
@@ -16,7 +17,13 @@ export async function forEachDatabase<T>(
   }
   const results: T[] = [];
   for (let database = 0; database < node.databaseCount; database++) {
-    if (database > 0 && !(await manager.call(node, "SELECT", String(database)))) return undefined;
+    if (database > 0) {
+      const reply = await manager.tryCall(node, "SELECT", String(database));
+      // A node of a site withholds its last databases until all boxes have them. They are empty.
+      if (reply !== undefined && isError(reply, /^ERR DB index is out of range/)) break;
+      if (reply?.type === "error") manager.printReplyError(node, reply.text);
+      if (reply?.type !== "status") return undefined;
+    }
     const result = await action(database);
     if (result === undefined) return undefined;
     results.push(result);

@@ -22,7 +22,12 @@ async function startNode(directory, ...more) {
   const { secrets } = readSecrets(file);
   const site = "--cluster-enabled yes --cluster-secret-users yes --cluster-bus-secret-file";
   const args = [...site.split(" "), file, ...more];
-  const server = await startServer({ args, directory, preload, env: { ATOLL_BOX: "1" } });
+  const server = await startServer({
+    args,
+    directory,
+    preload,
+    env: { ATOLL_BOX: "1", ATOLL_BOX_DATABASES: "16" },
+  });
   const [box, client] = [await server.connect(), await server.connect()];
   await box.must("AUTH", nodesUser, nodesPassword(secrets, ""));
   const password = clientsPassword(secrets[0]);
@@ -101,6 +106,7 @@ test("clients get only the databases that the whole site has, and those with key
     `${port}`,
   );
   try {
+    expect(await node.client.rawCall("SELECT", "16")).toContain("out of range");
     await node.tell({ databases: 64 });
     await node.client.must("CLUSTER", "ADDSLOTSRANGE", "0", "16383");
     await node.client.must("SELECT", "20");
