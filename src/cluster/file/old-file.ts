@@ -8,7 +8,7 @@ import type { BusMessage, UpdateBody } from "../bus/message.ts";
 import type { ClusterContext } from "../context.ts";
 import { distrustRole } from "../failover/health.ts";
 import { becomePrimary } from "../membership/roles.ts";
-import { slotNumbers, withoutSlots } from "../slots/slot-bitmap.ts";
+import { countSlots, slotNumbers, withoutSlots } from "../slots/slot-bitmap.ts";
 import type { ClusterNode, Link } from "../state.ts";
 
 /**
@@ -44,6 +44,12 @@ export function onReminder(context: ClusterContext, { configEpoch, slots }: Upda
     context.log("warning", "Discarding UPDATE message about myself.");
     return;
   }
+  let taken = withoutSlots(slots, myself.slots);
+  for (const owner of state.ownersOf(taken)) {
+    if (owner.configEpoch > configEpoch) taken = withoutSlots(taken, owner.slots);
+  }
+  // A failover has overtaken the message. As a primary without slots, this node would never rejoin its shard.
+  if (myself.isReplica && countSlots(taken) === 0) return;
   context.log(
     "warning",
     `nodes.conf is old: other nodes know this one as a master with epoch ${configEpoch}.`,
@@ -54,10 +60,6 @@ export function onReminder(context: ClusterContext, { configEpoch, slots }: Upda
   state.closeAllSlots();
   const lost = withoutSlots(myself.slots, slots);
   state.give(lost, null);
-  let taken = withoutSlots(slots, myself.slots);
-  for (const owner of state.ownersOf(taken)) {
-    if (owner.configEpoch > configEpoch) taken = withoutSlots(taken, owner.slots);
-  }
   state.give(taken, myself);
   const lostSlots = slotNumbers(lost);
   if (lostSlots.length > 0) context.addLocalEffect({ kind: "deleteSlotKeys", slots: lostSlots });

@@ -89,3 +89,7 @@ test("a cut base of commands is noticed although no mark has its length", () => 
   expect(error).toBeUndefined();
   expect(cases).toContain("log fails its checks");
 });
+
+test("a node with an old nodes.conf stays a replica if it was replaced before the reminder arrived", () => {
+  expect(runRecoverySeed(4609).error).toBeUndefined();
+});
