@@ -129,8 +129,11 @@ describe("a durable shard", () => {
     const start = await offset();
     await primary.must("CLUSTER", "VERIFY", "DATA");
     await until(async () => (await offset()) > start + 2048);
-    await primary.must("CONFIG", "SET", "rdb-key-save-delay", 0);
-    expect(await primary.must("BGSAVE")).toBe("Background saving started");
+    // Both commands must run in one turn, or the comparison could finish between them.
+    const client = await primary.running.connect();
+    const replies = await client.pipeline([["CONFIG", "SET", "rdb-key-save-delay", 0], ["BGSAVE"]]);
+    client.close();
+    expect(replies).toEqual(["OK", "Background saving started"]);
     await until(async () => !(await standing()).isRunning);
     expect((await standing()).failure).toContain("saving");
 
