@@ -1,6 +1,7 @@
 /** The directives that follow from a box's options, and decide how clients get into one of its nodes. */
 import { toByteText } from "../base/bytes.ts";
 import { type DirectiveName, defaultText } from "../config/directives.ts";
+import { fieldsOf, type Reply } from "../resp/reply.ts";
 import type { BoxOptions } from "./options.ts";
 
 /** An undefined value stands for the directive's default. */
@@ -43,12 +44,12 @@ export function accessDirectives(
   };
 }
 
-/** Returns the directives in which a running node differs. `reply` has its names and values from CONFIG GET. */
-export function outdatedDirectives(wanted: AccessDirectives, reply: readonly string[]): string[] {
+/** Returns the directives in which a running node differs. `reply` is its reply to CONFIG GET. */
+export function outdatedDirectives(wanted: AccessDirectives, reply: Reply): string[] {
+  const values = fieldsOf(reply);
   return (Object.keys(wanted) as DirectiveName[]).filter((name) => {
-    const at = reply.findIndex((word, index) => index % 2 === 0 && word === name);
     // A node of an earlier release does not have the directive.
-    const actual = at < 0 ? defaultText(name) : reply[at + 1];
+    const actual = values.get(name)?.text ?? defaultText(name);
     return actual !== toByteText(wanted[name] ?? defaultText(name));
   });
 }

@@ -261,8 +261,7 @@ export class BoxNodes {
     const reply = await link.call("CONFIG", "GET", ...Object.keys(wanted)).catch(() => undefined);
     // The next round asks again.
     if (reply === undefined) return false;
-    const words = reply.items.map(({ text }) => text);
-    const names = outdatedDirectives(wanted, words);
+    const names = outdatedDirectives(wanted, reply);
     if (names.length === 0) {
       this.adopted.delete(process);
       return false;

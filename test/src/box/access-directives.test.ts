@@ -12,5 +12,6 @@ test.each([
   ["--plain-port=6379", "cluster-plain-port 6379", ""],
 ])("with the option %j, a running node that has %j differs in %j", (option, reply, names) => {
   const wanted = accessDirectives(option ? boxOptions(option) : boxOptions(), 7000, true);
-  expect(outdatedDirectives(wanted, reply.split(" ")).join()).toBe(names);
+  const items = reply.split(" ").map((text) => ({ text }));
+  expect(outdatedDirectives(wanted, { items }).join()).toBe(names);
 });
