@@ -11,7 +11,7 @@ import { certificateNames } from "../tls/peer-names.ts";
 export interface OtherConnections {
   /** Returns undefined without a cluster. */
   busLinkCount(): number | undefined;
-  /** Clients of the plain ports that another node serves or that wait, and those of the Sentinel port. */
+  /** Counts the plain clients that are forwarded or waiting, and the clients of the Sentinel port. */
   plainCount(): number;
 }
 

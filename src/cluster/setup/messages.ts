@@ -29,7 +29,7 @@ export interface EventsChange extends Version {
   readonly isRevoked: boolean;
 }
 
-/** A script is valid while its version is not below that of the last SCRIPT FLUSH. */
+/** A script is valid unless the last SCRIPT FLUSH has a higher version. */
 export interface ScriptLabel extends Version {
   readonly name: string;
   /** A program has loaded the script, or asked for it by its SHA-1. False if it was only sent with EVAL. */
