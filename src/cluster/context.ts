@@ -120,11 +120,16 @@ export class ClusterContext {
   nextRandomPingMs = 0;
   /** When the configuration last changed. */
   changedMs = 0;
+  /** See `membership/settled.ts`. `unsettledMs` is the time of the last change or trouble of any kind. */
+  isSettled = false;
+  unsettledMs = 0;
   /** The next tick sends all nodes a PONG. Many changes in a row need only one. */
   announcesSoon = false;
   /** Until when gossip names all nodes of a small cluster, because one has just joined. */
   introducesUntilMs = 0;
   lastTickMs = 0;
+  /** The node was settled at its last tick, so the next one was allowed to be late. */
+  wasSettled = false;
   /** Until when this node counts as overloaded, because a tick came very late. */
   overloadedUntilMs = 0;
   /** The number of messages with gossip made so far. */
@@ -137,6 +142,8 @@ export class ClusterContext {
   site: { readonly isUnfit: boolean } | null = null;
   /** Writes wait for the majority (`lease.ts`). */
   lacksLease = false;
+  /** When the lease ends unless it is renewed. Infinite if this node needs none, or already lacks it. */
+  leaseEndMs = Number.POSITIVE_INFINITY;
   election = noElection();
   /** The replica of ours that last asked for votes, until the result is known. */
   candidate: { readonly node: ClusterNode; readonly requestedMs: number } | null = null;
@@ -241,6 +248,11 @@ export class ClusterContext {
     // The primary of a site has compared our file with its own before it asks to be replaced (`hand-over.ts`).
     const isAsked = this.site !== null && this.nowMs - this.dataCurrentMs < 4 * handOverRepeatMs;
     return isAsked || this.hasMissedNothing;
+  }
+
+  unsettle(): void {
+    this.isSettled = false;
+    this.unsettledMs = this.nowMs;
   }
 
   log(level: LogLevel, text: string): void {

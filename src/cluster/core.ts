@@ -19,6 +19,7 @@ import { advanceElection } from "./failover/election.ts";
 import { countReplica, onReplicaAhead } from "./failover/hand-over.ts";
 import { onStalled, updateHealth } from "./failover/health.ts";
 import { noteLoadedSlots, noteSynchronized } from "./failover/held-data.ts";
+import { noteOffset } from "./failover/lag.ts";
 import { keepLease } from "./failover/lease.ts";
 import { advanceManualFailover } from "./failover/manual-failover.ts";
 import { setFileFollows, watchOwnFile } from "./failover/own-file.ts";
@@ -29,6 +30,8 @@ import { onLinkOpened } from "./membership/handshake.ts";
 import { applyIdentity } from "./membership/identity.ts";
 import { onInboundOpened, onLinkClosed, onSendBufferExceeded } from "./membership/links.ts";
 import { replicate } from "./membership/roles.ts";
+import { isRoutineEffect, isRoutineEvent } from "./membership/settled.ts";
+import { onShortPing } from "./membership/short-pings.ts";
 import type { ClusterOptions } from "./options.ts";
 import { publish, sendModule } from "./pubsub.ts";
 import { onMessage } from "./receive.ts";
@@ -75,6 +78,15 @@ export class ClusterCore {
     return tickSlackMs(this.context);
   }
 
+  get isSettled(): boolean {
+    return this.context.isSettled;
+  }
+
+  /** The shell must send `leaseEnded` before it runs a client's command at this time or later. */
+  get leaseEndMs(): number {
+    return this.context.leaseEndMs;
+  }
+
   /** The shell reports the progress of the data directly to its core. */
   get durable(): Durable | null {
     return this.context.state.durable;
@@ -87,17 +99,33 @@ export class ClusterCore {
 
   /** Handles one event and returns its effects. `nowMs` must never decrease, and 0 must be long ago. */
   handle(event: ClusterEvent, nowMs: number): ClusterEffect[] {
-    this.context.nowMs = nowMs;
+    const { context } = this;
+    context.nowMs = nowMs;
     this.eventCount++;
+    if (!isRoutineEvent(context, event)) context.unsettle();
     this.dispatch(event);
+    // A short ping changes only times and offsets.
+    if (event.kind !== "shortPing") this.drawConclusions();
+    keepLease(context);
+    const effects = context.takeEffects();
+    if (!effects.every(isRoutineEffect)) context.unsettle();
+    return effects;
+  }
+
+  private drawConclusions(): void {
     this.doDueWork();
     if (this.durable !== null) {
       keepDurable(this.context, this.durable);
       this.doDueWork();
     }
     this.publishSlots();
-    keepLease(this.context);
-    return this.context.takeEffects();
+  }
+
+  /** Records our offset between two ticks (`lag.ts`). The shell calls it every `offsetSamplePeriodMs` while clients are active. */
+  sampleOffset(offset: number, nowMs: number): void {
+    const { context } = this;
+    context.nowMs = nowMs;
+    noteOffset(context, context.myself, offset, context.state.state === "ok");
   }
 
   /** DEBUG DROP-CLUSTER-PACKET-FILTER: the number of a message type; -1: none. */
@@ -117,6 +145,9 @@ export class ClusterCore {
       case "stalled":
         onStalled(context);
         return;
+      case "leaseEnded":
+        // `keepLease` follows each event.
+        return;
       case "linkOpened":
         onLinkOpened(context, event.linkId, event.localIp, event.remoteIp);
         return;
@@ -128,6 +159,10 @@ export class ClusterCore {
         return;
       case "messages":
         this.onMessages(event.linkId, event.messages);
+        return;
+      case "shortPing":
+        context.facts = { ...context.facts, offset: event.ownOffset };
+        onShortPing(context, event.linkId, event.ping);
         return;
       case "sendBufferExceeded":
         onSendBufferExceeded(context, event.linkId, event.bytes);

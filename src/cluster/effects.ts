@@ -7,6 +7,7 @@
  * Byte arrays in effects are never written to again, so the shell may keep them.
  */
 import type { BusMessage, PublishBody } from "./bus/message.ts";
+import type { ShortPing } from "./bus/short-ping.ts";
 import type { ClusterConfig } from "./file/nodes-conf.ts";
 
 /**
@@ -79,6 +80,7 @@ export type ClusterEffect =
    * still connecting, they wait. A closed linkId is ignored.
    */
   | { readonly kind: "send"; readonly linkId: LinkId; readonly message: BusMessage }
+  | { readonly kind: "sendShortPing"; readonly linkId: LinkId; readonly ping: ShortPing }
   /** Slots whose state has changed since the last such effect. The first one, after `start`, has all slots. */
   | { readonly kind: "slotsChanged"; readonly ranges: readonly SlotStateRange[] }
   /** `cluster_state`, which the engine needs for CLUSTERDOWN. Sent at `start` and on each change. */

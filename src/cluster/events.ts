@@ -7,6 +7,7 @@
  */
 
 import type { BusMessage, PublishBody } from "./bus/message.ts";
+import type { ShortPing } from "./bus/short-ping.ts";
 import type { Position } from "./durable/status.ts";
 import type { LinkId, RequestId } from "./effects.ts";
 import type { ClusterOptions } from "./options.ts";
@@ -87,10 +88,12 @@ export type AdminCommand =
 export type ClusterEvent =
   /** The first event. Its effects pass the loaded or newly created state to the engine and to the disk. */
   | { readonly kind: "start" }
-  /** Sent every 100 ms. */
+  /** Sent every 100 ms, or as much later as `ClusterCore.tickSlackMs` allows. */
   | { readonly kind: "tick" }
   /** The process was stopped for longer than the node timeout. Sent before any other event after that. */
   | { readonly kind: "stalled" }
+  /** `ClusterCore.leaseEndMs` has passed. Sent before any client's command runs after that. */
+  | { readonly kind: "leaseEnded" }
   /** A link requested by `openLink` is connected. The addresses are those of the socket. */
   | {
       readonly kind: "linkOpened";
@@ -115,6 +118,13 @@ export type ClusterEvent =
       readonly kind: "messages";
       readonly linkId: LinkId;
       readonly messages: readonly BusMessage[];
+    }
+  /** It brings our own replication offset, so a settled node whose replication works needs no `replication` before it. */
+  | {
+      readonly kind: "shortPing";
+      readonly linkId: LinkId;
+      readonly ping: ShortPing;
+      readonly ownOffset: number;
     }
   /**
    * The unsent bytes of a link exceed `cluster-link-sendbuf-limit`. The shell counts them, and sends this event only

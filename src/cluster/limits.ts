@@ -7,6 +7,21 @@ export const tickMs = 100;
 /** In a healthy cluster, a tick may come late by the node timeout divided by this. */
 export const tickSlackFraction = 16;
 
+/** A node is settled when nothing has changed for a node timeout, and for at least this long. */
+export const settleMsMin = 3000;
+/** A pong that takes longer counts as a change. */
+export const promptPongMsMax = 250;
+/** Outside a site, a larger cluster never settles. Its gossip saves most pings, and short pings carry no gossip. */
+export const settledNodesMax = 16;
+/**
+ * The longest time between two ticks of a settled node, and the same as a fraction of the node timeout. It is slightly
+ * more than a second, so that the round for the node's other once-a-second work comes first and serves both.
+ */
+export const settledTickMsMax = 1020;
+export const settledTickFraction = 4;
+/** Between short pings, a link gets a full one this often. */
+export const fullPingPeriodMs = 30_000;
+
 /**
  * A tick that is late by the node timeout divided by `lateTickFraction` shows overload. For `overloadNodeTimeouts` after
  * it, silent links are kept `overloadPatience` times as long.
@@ -146,12 +161,13 @@ export const replicaWaitMsMax = 8000;
 export const replicaWaitAfterLossMsMax = 30_000;
 
 /**
- * In a site, a primary confirms writes for this long after a ping that the majority has answered. With the next tick
- * that makes less than two seconds. It pings them this often, and its ticks come late by at most that time.
+ * In a site, a primary confirms writes for this long after a ping that the majority has answered. It pings the voters this
+ * often, or with each tick if they have all agreed on short pings.
  */
 export const leaseMs = 1800;
 export const leasePingPeriodMs = 500;
-export const leaseSlackMs = 300;
+/** A voter pings a primary itself when it has missed such a ping for this long. */
+export const leaseSilenceMsMax = settledTickMsMax + tickMs;
 
 /** In a site, a replica that lacks writes of this age is not current. Offsets are noted this often. */
 export const lagMsMax = 2000;

@@ -36,6 +36,8 @@ import {
 import { senderOf } from "./membership/links.ts";
 import { onForgotten } from "./membership/members.ts";
 import { setNodeAsPrimary, setNodeAsReplica } from "./membership/roles.ts";
+import { notePong } from "./membership/settled.ts";
+import { noteAgreement } from "./membership/short-pings.ts";
 import { adoptClaim, correctStaleClaim, onUpdate } from "./slots/claims.ts";
 import { resolveEpochCollision } from "./slots/epochs.ts";
 import type { ClusterNode, Link } from "./state.ts";
@@ -146,15 +148,12 @@ function onPing(
   if (target?.inHandshake === true) {
     if (!completeHandshake(context, link, target, sender, message)) return;
   }
-  if (target !== null && body.type === "pong") {
-    target.pongReceivedMs = context.nowMs;
-    target.answeredMs = target.pingSentMs || target.answeredMs;
-    target.pingSentMs = 0;
-  }
+  if (target !== null && body.type === "pong") notePong(context, target);
   if (sender === null || sender === context.myself) {
     if (target !== null && body.type === "pong") onNodeReachable(context, target);
     return;
   }
+  noteAgreement(context, link, message);
   noteOwnFlags(context, sender, message.flags);
   const showsAddress = body.type === "ping" || link.byName;
   if (showsAddress && !sender.inHandshake) updateAddress(context, sender, link, message);

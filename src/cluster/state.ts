@@ -42,6 +42,8 @@ export interface Link {
   hasGreeted: boolean;
   /** False while an outbound link is still connecting. */
   open: boolean;
+  /** When both ends last agreed on short pings (`membership/short-pings.ts`); 0: they have not. */
+  agreedMs: number;
   localIp: string;
   remoteIp: string;
 }

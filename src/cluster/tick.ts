@@ -9,19 +9,22 @@ import { advanceElection, watchCandidate } from "./failover/election.ts";
 import { markFailingIfAgreed, suspectIfOverdue } from "./failover/failure.ts";
 import { advanceHandOver } from "./failover/hand-over.ts";
 import { noteOffset } from "./failover/lag.ts";
-import { needsLease } from "./failover/lease.ts";
+import { getsLeasePings, needsLease, nextLeasePingMs, pingForLease } from "./failover/lease.ts";
 import { reviseList } from "./failover/listing.ts";
 import { advanceManualFailover, expireManualFailover } from "./failover/manual-failover.ts";
 import { watchOwnFile } from "./failover/own-file.ts";
 import { countShard, migrateIfSpare, type ShardCounts } from "./failover/spare-replicas.ts";
 import {
   lateTickFraction,
-  leaseSlackMs,
+  leasePingPeriodMs,
+  leaseSilenceMsMax,
   overloadNodeTimeouts,
   overloadPatience,
   randomPingCandidates,
   randomPingPeriodMs,
   recentMessageFraction,
+  settledTickFraction,
+  settledTickMsMax,
   tickMs,
   tickSlackFraction,
 } from "./limits.ts";
@@ -30,13 +33,21 @@ import { handshakeExpired, repeatMeet } from "./membership/handshake.ts";
 import { closeLink, closeOldUnknownLinks, lookupExpired, openLink } from "./membership/links.ts";
 import { deleteNode } from "./membership/members.ts";
 import { replicate } from "./membership/roles.ts";
+import { updateSettled } from "./membership/settled.ts";
+import { probe } from "./membership/short-pings.ts";
 import { followGrandPrimary } from "./slots/claims.ts";
 import type { ClusterNode } from "./state.ts";
 
 export function onTick(context: ClusterContext): void {
   const { state, myself } = context;
+  const hasSlept = context.isSettled && context.nowMs - context.lastTickMs > 2 * tickMs;
   noteOverload(context);
+  updateSettled(context);
+  context.wasSettled = context.isSettled;
   noteOffset(context, myself, context.facts.offset, state.state === "ok");
+  // Each tick after a sleep pings, even early. That keeps the pings in step with whatever else wakes the node.
+  if (context.isSettled && needsLease(context))
+    pingForLease(context, hasSlept ? 0 : leasePingPeriodMs);
   connectNodes(context);
   if (context.nowMs >= context.nextRandomPingMs) {
     // The next time is counted from when this ping was due, so that late ticks do not make pings rarer.
@@ -81,20 +92,29 @@ export function tickSlackMs(context: ClusterContext): number {
   if (durable?.service === "waiting") return 0;
   if (durable?.service === "confirming" && durable.core.commitOffset < durable.neededOffset)
     return 0;
-  for (const node of state.nodes.values()) {
+  const { isSettled, myself } = context;
+  let slackMs = isSettled
+    ? settledTickMs(context) - tickMs
+    : options.nodeTimeoutMs / tickSlackFraction;
+  for (const node of state.nodeList) {
     if (node.is(NodeFlag.myself | NodeFlag.noAddress)) continue;
     const troubled = NodeFlag.handshake | NodeFlag.pfail | NodeFlag.fail;
     if (node.link === null || node.is(troubled)) return 0;
     if (node.pingSentMs !== 0 && node.pingSentMs < nowMs) return 0;
+    if (getsLeasePings(context, node, myself))
+      slackMs = Math.min(slackMs, nextLeasePingMs(context, node) - nowMs - tickMs);
   }
-  const slackMs = options.nodeTimeoutMs / tickSlackFraction;
-  return needsLease(context) ? Math.min(slackMs, leaseSlackMs) : slackMs;
+  return Math.max(slackMs, 0);
+}
+
+function settledTickMs({ options }: ClusterContext): number {
+  return Math.max(Math.min(options.nodeTimeoutMs / settledTickFraction, settledTickMsMax), tickMs);
 }
 
 function noteOverload(context: ClusterContext): void {
   const { nowMs, lastTickMs, options } = context;
   context.lastTickMs = nowMs;
-  const lateMs = nowMs - lastTickMs - tickMs;
+  const lateMs = nowMs - lastTickMs - (context.wasSettled ? settledTickMs(context) : tickMs);
   if (lastTickMs === 0 || lateMs < options.nodeTimeoutMs / lateTickFraction) return;
   context.overloadedUntilMs = nowMs + options.nodeTimeoutMs * overloadNodeTimeouts;
 }
@@ -123,7 +143,7 @@ function pingOldest(context: ClusterContext): void {
   }
   if (oldest?.link == null || isPingNeedless(context, oldest)) return;
   context.log("debug", `Pinging node ${oldest.id}`);
-  sendPing(context, oldest.link, "ping");
+  probe(context, oldest, oldest.link);
 }
 
 /** When nothing has changed for long, a ping only shows that the peer is alive. A recent message from it does that, too. */
@@ -131,9 +151,9 @@ function isPingNeedless(
   { nowMs, changedMs, options, state }: ClusterContext,
   peer: ClusterNode,
 ): boolean {
-  const isSettled =
+  const isUnchanged =
     state.state === "ok" && state.suspectedCount === 0 && nowMs - changedMs > options.nodeTimeoutMs;
-  return isSettled && nowMs - peer.dataReceivedMs < options.nodeTimeoutMs / recentMessageFraction;
+  return isUnchanged && nowMs - peer.dataReceivedMs < options.nodeTimeoutMs / recentMessageFraction;
 }
 
 /**
@@ -152,16 +172,27 @@ function replaceSilentLink(context: ClusterContext, node: ClusterNode): void {
   if (nowMs - link.createdMs > timeoutMs && silentMs > timeoutMs / 2) closeLink(context, link);
 }
 
+/**
+ * The node timeout is counted from the first ping that gets no answer. So that rare ticks do not delay a failover, a settled
+ * node sends the pings that would become due before its next tick, and reacts when a primary's pings for the lease stop.
+ */
+function isPingDue(context: ClusterContext, node: ClusterNode): boolean {
+  const { nowMs, options, myself } = context;
+  const earlyMs = context.isSettled ? settledTickMs(context) - tickMs : 0;
+  if (nowMs - node.pongReceivedMs > options.nodeTimeoutMs / 2 - earlyMs) return true;
+  const isSilent = context.isSettled && nowMs - node.dataReceivedMs > leaseSilenceMsMax;
+  return isSilent && getsLeasePings(context, myself, node);
+}
+
 function checkNode(context: ClusterContext, node: ClusterNode): void {
-  const { nowMs, options, manual, myself } = context;
-  const halfTimeoutMs = options.nodeTimeoutMs / 2;
+  const { manual, myself } = context;
   replaceSilentLink(context, node);
   if (node.link !== null) {
-    const overdue = node.pingSentMs === 0 && nowMs - node.pongReceivedMs > halfTimeoutMs;
+    const overdue = node.pingSentMs === 0 && isPingDue(context, node);
     // The replica that takes over from us is waiting for our offset.
     const needsOffset = manual.endMs !== 0 && myself.isPrimary && manual.replica === node;
     if (overdue || needsOffset) {
-      sendPing(context, node.link, "ping");
+      probe(context, node, node.link);
       return;
     }
   }

@@ -8,7 +8,9 @@ import { SLOT_COUNT } from "../../src/base/hash-slot.ts";
 import { Prng } from "../../src/base/prng.ts";
 import { decodeMessage } from "../../src/cluster/bus/decode.ts";
 import { encodeMessage } from "../../src/cluster/bus/encode.ts";
+import { SHORT_BYTES } from "../../src/cluster/bus/layout.ts";
 import { type BusMessage, NodeFlag } from "../../src/cluster/bus/message.ts";
+import type { ShortPing } from "../../src/cluster/bus/short-ping.ts";
 import { ClusterCore } from "../../src/cluster/core.ts";
 import type { ClusterEffect, LinkId } from "../../src/cluster/effects.ts";
 import type { ClusterEvent } from "../../src/cluster/events.ts";
@@ -163,6 +165,7 @@ export class LargeCluster {
 
   private perform(from: number, effect: ClusterEffect): void {
     if (effect.kind === "send") this.send(from, effect.linkId, effect.message);
+    else if (effect.kind === "sendShortPing") this.sendShort(from, effect.linkId, effect.ping);
     else if (effect.kind === "openLink") this.open(from, effect.linkId, effect.busPort - 10_000);
   }
 
@@ -178,6 +181,15 @@ export class LargeCluster {
     this.bytes += bytesOf(message);
     if (message.body.type === "ping") this.lastPing = message;
     const event: ClusterEvent = { kind: "messages", linkId: end.linkId, messages: [message] };
+    this.after(1 + this.prng.below(delayMaxMs), () => this.handle(end.peer, event));
+  }
+
+  private sendShort(from: number, linkId: LinkId, ping: ShortPing): void {
+    const end = this.peerOf(from, linkId);
+    if (end === undefined) return;
+    this.messages++;
+    this.bytes += SHORT_BYTES;
+    const event: ClusterEvent = { kind: "shortPing", linkId: end.linkId, ping, ownOffset: 1000 };
     this.after(1 + this.prng.below(delayMaxMs), () => this.handle(end.peer, event));
   }
 

@@ -4,6 +4,11 @@ import { Prng } from "../../src/base/prng.ts";
 import { decodeMessage } from "../../src/cluster/bus/decode.ts";
 import { encodeMessage } from "../../src/cluster/bus/encode.ts";
 import type { BusMessage } from "../../src/cluster/bus/message.ts";
+import {
+  decodeShortPing,
+  encodeShortPing,
+  newShortFrame,
+} from "../../src/cluster/bus/short-ping.ts";
 import { ClusterCore } from "../../src/cluster/core.ts";
 import type { AdminReply, ClusterEffect, LinkId } from "../../src/cluster/effects.ts";
 import {
@@ -37,6 +42,8 @@ export interface Sabotage {
   readonly ignoresDivergence?: boolean;
   /** A leader answers reads without asking whether it still leads. */
   readonly skipsReadBarrier?: boolean;
+  /** The write path does not check the lease, so the lease lasts until the next tick. */
+  readonly skipsLeaseCheck?: boolean;
 }
 
 export interface World extends DataWorld {
@@ -65,6 +72,8 @@ export const firstPort = 7000;
 
 const tickMs = 100;
 const settleMs = 150;
+/** The promised length of a lease. It is repeated here, so that a change of the core's constant is noticed. */
+const promisedLeaseMs = 1800;
 /** How often the data is put on the disk. */
 const syncPeriodMs = 1000;
 /** The share of the writes whose client waits for replicas. */
@@ -110,6 +119,10 @@ export class SimNode implements Host, Owner {
   readonly published: string[] = [];
   options: ClusterOptions;
   private life = 0;
+  /** A settled node gives its core no tick before this time. */
+  private nextTickMs = 0;
+  /** By node ID: when that node's last pong arrived. */
+  private readonly pongMs = new Map<string, number>();
   private announcedEpoch = -1;
   private lastFacts: ReplicationFacts | null = null;
   /** True if the current event made this node a primary. */
@@ -226,11 +239,35 @@ export class SimNode implements Host, Owner {
       data.sync();
     }
     data.tick();
+    this.checkDeadlines();
     this.write();
-    this.handle({ kind: "tick" });
+    if (!this.core.isSettled || world.nowMs > this.nextTickMs) {
+      this.handle({ kind: "tick" });
+      this.nextTickMs = world.nowMs + this.core.tickSlackMs;
+    }
     if (this.up && this.core.queries.missesWrites) data.onWritesMissed();
     if (world.clocksJump && world.prng.chance(clockJumpShare)) this.setClock();
     if (this.up && this.waiting === null) this.checkUpstream();
+  }
+
+  /** Does what the server's write path does before a client's commands. */
+  private checkDeadlines(): void {
+    const { core, clockMs, world } = this;
+    if (!this.up || core.leaseEndMs === Number.POSITIVE_INFINITY) return;
+    core.sampleOffset(this.data.facts.offset, clockMs);
+    if (clockMs >= core.leaseEndMs && !world.sabotage.skipsLeaseCheck)
+      this.handle({ kind: "leaseEnded" });
+  }
+
+  /** In a site, a primary confirms a write only if pongs of the majority have arrived within the lease. */
+  private checkLease(): void {
+    const { site, state, electorate, myself } = this.core["context"];
+    if (site === null) return;
+    const isRecent = (id: string): boolean =>
+      id === myself.id || this.world.nowMs - (this.pongMs.get(id) ?? 0) < promisedLeaseMs;
+    const backers = state.nodeList.filter((node) => electorate.hasVote(node) && isRecent(node.id));
+    if (backers.length < electorate.quorum)
+      throw new BrokenInvariant(`${this.name} confirms a write after the end of its lease`);
   }
 
   /** Sets the wall clock wrong by anything from a millisecond to days. */
@@ -352,14 +389,24 @@ export class SimNode implements Host, Owner {
     this.noteAwake();
     const linkId = this.linkIds.get(socket);
     if (linkId === undefined) return;
+    const ping = packet instanceof Uint8Array ? decodeShortPing(packet) : undefined;
+    if (ping !== undefined) {
+      if (this.isOld) throw new BrokenInvariant(`${this.name} cannot read a short ping`);
+      const sender = this.core["context"].state.links.get(linkId)?.node;
+      if (ping.type === "pong" && sender) this.pongMs.set(sender.id, this.world.nowMs);
+      this.handle({ kind: "shortPing", linkId, ping, ownOffset: this.data.facts.offset });
+      return;
+    }
     const decoded = packet instanceof Uint8Array ? decodeMessage(packet) : { message: packet };
     if ("reason" in decoded) throw new Error(`${this.name} cannot read: ${decoded.reason}`);
+    const { body, sender } = decoded.message;
+    if (body.type === "pong") this.pongMs.set(sender, this.world.nowMs);
     this.handle({ kind: "messages", linkId, messages: [this.understood(decoded.message)] });
   }
 
   private understood(message: BusMessage): BusMessage {
     if (!this.isOld) return message;
-    const { stance: _, ...older } = message;
+    const { stance: _stance, isSettled: _isSettled, ...older } = message;
     return older;
   }
 
@@ -502,6 +549,9 @@ export class SimNode implements Host, Owner {
         world.onVote(this);
         return;
       }
+      case "sendShortPing":
+        this.sockets.get(effect.linkId)?.send(encodeShortPing(effect.ping, newShortFrame()));
+        return;
       case "replicate":
         this.data.follow({ nodeId: effect.primaryId, host: effect.ip, port: effect.port });
         return;
@@ -561,6 +611,7 @@ export class SimNode implements Host, Owner {
     }
     for (const slot of watchedSlots) {
       if (!this.serves(slot)) continue;
+      this.checkLease();
       const write = data.write(slot, world.nowMs);
       world.writes.note(write);
       if (world.prng.chance(waitShare)) data.wait(write);

@@ -34,6 +34,7 @@ import {
   PROTOCOL_VERSION,
   PUBLISH_HEADER_BYTES,
   portExtensions,
+  SETTLED_BIT,
   SIGNATURE,
   STANCE_OFFSET,
   StanceBits,
@@ -180,10 +181,11 @@ function readPing(wire: Reader, type: PingBody["type"]): PingBody | undefined {
   return extensions === undefined ? undefined : { type, gossip, extensions };
 }
 
-function readStance({ bytes }: Reader): Pick<MessageHeader, "stance"> {
-  const bits = (bytes[STANCE_OFFSET] ?? 0) & StanceBits.asks;
-  if (bits === StanceBits.asks) return { stance: "asks" };
-  return bits === StanceBits.agrees ? { stance: "agrees" } : {};
+function readStance({ bytes }: Reader): Pick<MessageHeader, "stance" | "isSettled"> {
+  const bits = bytes[STANCE_OFFSET] ?? 0;
+  if ((bits & StanceBits.agrees) === 0) return {};
+  const stance = (bits & StanceBits.asks) === StanceBits.asks ? "asks" : "agrees";
+  return (bits & SETTLED_BIT) === 0 ? { stance } : { stance, isSettled: true };
 }
 
 function readOwnExtension(

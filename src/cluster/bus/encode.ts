@@ -29,6 +29,7 @@ import {
   PORT_EXTENSION_BYTES,
   PROTOCOL_VERSION,
   portExtensions,
+  SETTLED_BIT,
   SIGNATURE,
   STANCE_OFFSET,
   StanceBits,
@@ -79,7 +80,8 @@ export function encodeMessage(message: BusMessage, space?: Uint8Array): Uint8Arr
   wire.uint16(0, Header.flags, message.flags);
   bytes[Header.state.offset] = message.state === "ok" ? 0 : 1;
   bytes[Header.messageFlags.offset] = message.messageFlags;
-  if (message.stance !== undefined) bytes[STANCE_OFFSET] = StanceBits[message.stance];
+  if (message.stance !== undefined)
+    bytes[STANCE_OFFSET] = StanceBits[message.stance] | (message.isSettled ? SETTLED_BIT : 0);
   writeBody(wire, body);
   return bytes;
 }

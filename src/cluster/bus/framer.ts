@@ -2,10 +2,12 @@
  * Splits the bytes that arrive on one bus link into complete messages.
  *
  * The first 8 bytes of a message are checked as in Redis's clusterReadHandler: a wrong signature, or a length less than
- * the header's, ends the link. Memory is allocated for the bytes that have arrived, not for the announced length.
+ * the header's, ends the link. Short pings are the only exception.
+ * Memory is allocated for the bytes that have arrived, not for the announced length.
  */
 import { uint32At } from "../../base/bytes.ts";
-import { HEADER_BYTES, Header, SIGNATURE } from "./layout.ts";
+import { HEADER_BYTES, Header, SHORT_BYTES, SIGNATURE } from "./layout.ts";
+import { startsShortPing } from "./short-ping.ts";
 
 /**
  * Maximum length of a message in bytes. A longer one ends the link. Only PUBLISH and module messages can come near it.
@@ -73,7 +75,7 @@ export class BusFramer {
 
   /** Returns the held message if it is complete, and starts with an empty buffer. */
   private takeComplete(): Uint8Array | undefined {
-    if (this.heldBytes < HEADER_BYTES) return undefined;
+    if (this.heldBytes < SHORT_BYTES) return undefined;
     if (this.heldBytes !== this.messageLength(this.held, 0)) return undefined;
     const frame = this.held.subarray(0, this.heldBytes);
     // The frame is a view of the old buffer, and the current chunk may end with the start of another message.
@@ -83,6 +85,7 @@ export class BusFramer {
   }
 
   private messageLength(bytes: Uint8Array, at: number): number | string {
+    if (startsShortPing(bytes, at)) return SHORT_BYTES;
     for (let i = 0; i < SIGNATURE.length; i++) {
       if (bytes[at + i] !== SIGNATURE.charCodeAt(i)) return "no RCmb signature";
     }

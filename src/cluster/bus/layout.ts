@@ -103,6 +103,19 @@ export const EXTENSION_STATUS = 0xa702;
 export const STANCE_OFFSET = Header.messageFlags.offset + 2;
 export const StanceBits = { agrees: 0x80, asks: 0xc0 } as const;
 
+/** In the same byte: the sender is settled, and accepts short pings. */
+export const SETTLED_BIT = 0x20;
+
+/** Atoll's own: a short ping. It has no header, and begins with a signature of its own. */
+export const SHORT_SIGNATURE = "RCms";
+export const SHORT_BYTES = 17;
+export const Short = layout(SHORT_BYTES, {
+  signature: Header.signature,
+  totalLength: Header.totalLength,
+  replicationOffset: { offset: 8, bytes: 8 },
+  type: { offset: 16, bytes: 1 },
+});
+
 /** The body of FAIL is one node ID. */
 export const FAIL_BYTES = NODE_ID_BYTES;
 

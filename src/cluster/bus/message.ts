@@ -196,6 +196,8 @@ export interface MessageHeader {
   messageFlags: number;
   /** Undefined for Redis, Valkey and older versions of Atoll. */
   stance?: Stance;
+  /** Only in pings and pongs with a stance: the sender accepts short pings (`membership/short-pings.ts`). */
+  isSettled?: true;
 }
 
 export interface BusMessage extends MessageHeader {

@@ -11,6 +11,8 @@ import { lagMsMax, offsetSamplePeriodMs } from "../limits.ts";
 import type { ClusterNode } from "../state.ts";
 
 const earlyMsMax = 20;
+/** Pings may be a second apart. If one that is slightly too young did not count, a replica could lack a whole second more. */
+const pingJitterMs = 200;
 
 /**
  * Notes the offset that a node shows now. It may be our own. `isOk` is its state: a primary that has restarted shows 0
@@ -34,7 +36,8 @@ export function noteOffset(
   if (last === undefined || nowMs - last.atMs >= offsetSamplePeriodMs - earlyMsMax) {
     samples.push({ atMs: nowMs, offset });
   }
-  while (nowMs - (samples[1]?.atMs ?? nowMs) >= lagMsMax) samples.shift();
+  const ageMs = node === context.myself ? lagMsMax : lagMsMax - pingJitterMs;
+  while (nowMs - (samples[1]?.atMs ?? nowMs) >= ageMs) samples.shift();
 }
 
 /** Returns the offset that a current replica of this primary has reached. */

@@ -58,7 +58,9 @@ export function sendPing(
   // In the durable mode it waits until the last clients have their replies. They would be closed without them.
   const holdsReplies = durable?.willRelease(context.facts.offset) === true;
   const flags = MessageFlag.extensions | (isPausedFor && !holdsReplies ? MessageFlag.paused : 0);
-  context.send(link, context.message({ type, gossip, extensions }, flags));
+  const message = context.message({ type, gossip, extensions }, flags);
+  if (context.isSettled) message.isSettled = true;
+  context.send(link, message);
 }
 
 /**
@@ -70,6 +72,7 @@ export function broadcastPong(
   more: Pick<PingExtensions, "forgotten"> = {},
 ): void {
   const { myself } = context;
+  context.unsettle();
   for (const node of context.state.nodes.values()) {
     if (node.link === null || node === myself || node.inHandshake) continue;
     const inShard =

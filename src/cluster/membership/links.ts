@@ -40,6 +40,7 @@ export function openLink(context: ClusterContext, node: ClusterNode): void {
     node,
     hasGreeted: false,
     open: false,
+    agreedMs: 0,
     localIp: "",
     remoteIp: node.ip,
   };
@@ -77,6 +78,7 @@ export function onInboundOpened(
     node: null,
     hasGreeted: false,
     open: true,
+    agreedMs: 0,
     localIp,
     remoteIp,
   });

@@ -2,6 +2,12 @@ import type { SocketHandler } from "bun";
 import { SendQueue } from "../../base/send-queue.ts";
 import { encodeMessage } from "../../cluster/bus/encode.ts";
 import { type BusMessage, isPublish } from "../../cluster/bus/message.ts";
+import {
+  decodeShortPing,
+  encodeShortPing,
+  newShortFrame,
+  type ShortPing,
+} from "../../cluster/bus/short-ping.ts";
 import type { LinkId } from "../../cluster/effects.ts";
 import type { BusEvents, ClusterBus, LinkBuffers } from "../../node/cluster/ports.ts";
 import { startsSealed } from "../../secret/sealed.ts";
@@ -27,6 +33,7 @@ export class TcpClusterBus implements ClusterBus {
   private nextInbound = -1;
   private encoded: { readonly message: BusMessage; readonly bytes: Uint8Array } | undefined;
   private readonly space = new Uint8Array(spaceBytes);
+  private readonly shortFrame = newShortFrame();
   private events: BusEvents | undefined;
   /** Messages to send after this turn's replies to clients. */
   private queue: { readonly link: BusLink; readonly message: BusMessage }[] = [];
@@ -137,19 +144,31 @@ export class TcpClusterBus implements ClusterBus {
     else if (this.queue.length === 1) this.loop.soon(() => this.sendQueued());
   }
 
-  private sendQueued(): void {
-    const { queue, events } = this;
-    this.queue = [];
+  sendShortPing(linkId: LinkId, ping: ShortPing): void {
+    if (this.queue.length > 0) this.sendQueued();
+    const link = this.links.get(linkId);
+    if (link === undefined) return;
+    link.send(encodeShortPing(ping, this.shortFrame), true);
+    if (link.unsent.bytes > 0) this.checkSendBuffer(link);
+  }
+
+  private checkSendBuffer({ id, unsentBytes }: BusLink): void {
+    const { events } = this;
     const limit = events?.sendBufferLimit() ?? 0;
+    if (limit === 0 || unsentBytes <= limit) return;
+    // Called later, because the effects of another event may be running now.
+    queueMicrotask(() => events?.onSendBufferExceeded(id, unsentBytes));
+  }
+
+  private sendQueued(): void {
+    const { queue } = this;
+    this.queue = [];
     for (const { link, message } of queue) {
       if (link.closed) continue;
       const encoded = this.encode(message);
       const { body } = message;
       link.send(encoded, encoded.length <= spaceBytes, isPublish(body) ? body.items : undefined);
-      const bytes = link.unsentBytes;
-      if (limit === 0 || bytes <= limit) continue;
-      // Called later, because the effects of another event may be running now.
-      queueMicrotask(() => events?.onSendBufferExceeded(link.id, bytes));
+      this.checkSendBuffer(link);
     }
   }
 
@@ -280,7 +299,20 @@ export class TcpClusterBus implements ClusterBus {
     this.onEnded(link, `Bad message length or signature received: ${reason}`);
   }
 
+  /** Passes on the frames in their order: each short ping by itself, and the full messages between them together. */
   private onFrames(link: BusLink, frames: readonly Uint8Array[]): void {
+    let start = 0;
+    for (let at = 0; at < frames.length; at++) {
+      const ping = decodeShortPing(frames[at] as Uint8Array);
+      if (ping === undefined) continue;
+      if (at > start) this.onFullFrames(link, frames.slice(start, at));
+      start = at + 1;
+      if (!link.closed) this.events?.onShortPing(link.id, ping);
+    }
+    if (start < frames.length) this.onFullFrames(link, start === 0 ? frames : frames.slice(start));
+  }
+
+  private onFullFrames(link: BusLink, frames: readonly Uint8Array[]): void {
     if (link.closed) return;
     const messages = link.decoder.decode(frames, (reason) =>
       this.events?.onBadMessage(link.id, reason),

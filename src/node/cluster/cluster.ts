@@ -2,11 +2,13 @@ import { assert, unreachable } from "../../base/assert.ts";
 import { SLOT_COUNT } from "../../base/hash-slot.ts";
 import { Prng } from "../../base/prng.ts";
 import { type BusMessage, isPing } from "../../cluster/bus/message.ts";
+import type { ShortPing } from "../../cluster/bus/short-ping.ts";
 import { ClusterCore } from "../../cluster/core.ts";
 import type { AdminReply, ClusterEffect, LinkId } from "../../cluster/effects.ts";
 import type { AdminCommand, ClusterEvent } from "../../cluster/events.ts";
 import type { ClusterConfig } from "../../cluster/file/nodes-conf.ts";
-import { offsetSamplePeriodMs, tickMs } from "../../cluster/limits.ts";
+import { tickMs } from "../../cluster/limits.ts";
+import { isRoutineEffect } from "../../cluster/membership/settled.ts";
 import { SETUP_FORMAT, SETUP_MODULE_ID } from "../../cluster/setup/messages.ts";
 import { isLoss } from "../../persistence/recovery.ts";
 import type { Connect } from "../../resp/link.ts";
@@ -214,6 +216,7 @@ export class ClusterRuntime implements BusEvents {
       state: () => core.durable!,
       trouble: () => core.queries.durableTrouble,
       step: () => this.report.send(),
+      isSettled: () => core.isSettled,
     });
     return this.durable;
   }
@@ -279,15 +282,22 @@ export class ClusterRuntime implements BusEvents {
     // No sync ends during a script, so that time says nothing about the copies.
     if (this.core.durable !== null && this.duringScript.isActive)
       this.core.durable.lookedMs = nowMs;
-    // In the durable mode any event may begin a term, which needs the present offset.
-    const needsFacts = event.kind === "tick" || event.kind === "messages" || event.kind === "admin";
-    if (needsFacts || this.durable !== undefined) {
+    const wasSettled = this.core.isSettled;
+    if (this.needsFacts(event)) {
       const facts = this.report.takeChanged();
       if (facts !== undefined)
         this.perform(this.core.handle({ kind: "replication", facts }, nowMs));
     }
     this.perform(this.core.handle(event, nowMs));
     if (this.core.queries.isCatchingUp) this.report.sendSoon();
+    if (wasSettled && !this.core.isSettled) this.node.system.hurryCron();
+    this.router.updateDeadline();
+  }
+
+  private needsFacts({ kind }: ClusterEvent): boolean {
+    if (kind === "shortPing") return !this.core.isSettled || !this.report.isFlowing;
+    // In the durable mode any event may begin a term, which needs the present offset.
+    return kind === "tick" || kind === "messages" || kind === "admin" || this.durable !== undefined;
   }
 
   /** Runs a CLUSTER subcommand that changes state. */
@@ -323,6 +333,12 @@ export class ClusterRuntime implements BusEvents {
     for (const { body, sender } of admitted) if (isPing(body)) this.setup.onPing(linkId, sender);
   }
 
+  onShortPing(linkId: LinkId, ping: ShortPing): void {
+    if (this.duringScript.isActive) this.router.postponeStall();
+    const ownOffset = this.node.replication.updateOffset();
+    this.dispatch({ kind: "shortPing", linkId, ping, ownOffset });
+  }
+
   onBadMessage(linkId: LinkId, reason: string): void {
     this.node.log.debug(`Ignored a message on cluster link ${linkId}: ${reason}`);
   }
@@ -339,7 +355,7 @@ export class ClusterRuntime implements BusEvents {
 
   private perform(effects: readonly ClusterEffect[]): void {
     for (const effect of effects) {
-      if (effect.kind !== "send" && effect.kind !== "deliverPublish") this.node.system.hurryCron();
+      if (!isRoutineEffect(effect) || effect.kind === "deliverModule") this.node.system.hurryCron();
       if (this.duringScript.holds(effect)) continue;
       if (layoutEffects.has(effect.kind)) this.layoutChanging.notify();
       this.performOne(effect);
@@ -366,6 +382,9 @@ export class ClusterRuntime implements BusEvents {
         return;
       case "send":
         bus.send(effect.linkId, effect.message);
+        return;
+      case "sendShortPing":
+        bus.sendShortPing(effect.linkId, effect.ping);
         return;
       case "slotsChanged":
         publishSlots(node, effect.ranges, this.slotDeletions);
@@ -507,12 +526,8 @@ export class ClusterRuntime implements BusEvents {
     return this.node.configuration.get("cluster-shared-users") ? this.modules.askBox : undefined;
   }
 
-  /** In a site, ticks note the offset and renew the lease. That must be exact while there are writes. */
   get slackMs(): number {
-    if (this.owesTick) return 0;
-    const { replicationOutput } = this.node.diagnostics.stats;
-    const isWritten = this.isInSite && replicationOutput.perSecond > idleStreamBytesMax;
-    return Math.min(this.core.tickSlackMs, isWritten ? offsetSamplePeriodMs - tickMs : Infinity);
+    return this.owesTick ? 0 : this.core.tickSlackMs;
   }
 
   stepDown(done: () => void): boolean {
@@ -531,6 +546,3 @@ export class ClusterRuntime implements BusEvents {
     this.modules.store.close();
   }
 }
-
-/** Bytes a second to the replicas that pings alone do not reach. */
-const idleStreamBytesMax = 50;

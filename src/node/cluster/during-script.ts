@@ -8,6 +8,7 @@ const harmless: ReadonlySet<ClusterEffect["kind"]> = new Set([
   "openLink",
   "closeLink",
   "send",
+  "sendShortPing",
   "deliverPublish",
   "deliverModule",
   "reply",

@@ -1,5 +1,6 @@
 /** Interfaces that the cluster uses: its sockets and its file. */
 import type { BusMessage } from "../../cluster/bus/message.ts";
+import type { ShortPing } from "../../cluster/bus/short-ping.ts";
 import type { LinkId } from "../../cluster/effects.ts";
 import type { ClusterConfig } from "../../cluster/file/nodes-conf.ts";
 import type { StoredFile } from "../../persistence/file-sum.ts";
@@ -11,6 +12,7 @@ export interface BusEvents {
   onLinkClosed(linkId: LinkId, reason: string): void;
   /** Called with all messages of one read. */
   onMessages(linkId: LinkId, messages: readonly BusMessage[]): void;
+  onShortPing(linkId: LinkId, ping: ShortPing): void;
   onBadMessage(linkId: LinkId, reason: string): void;
   onSendBufferExceeded(linkId: LinkId, bytes: number): void;
   /** Returns `cluster-link-sendbuf-limit` in bytes; 0 if there is no limit. */
@@ -32,6 +34,7 @@ export interface ClusterBus {
   /** Opens a connection. `host` is an address or a name. */
   open(linkId: LinkId, host: string, port: number): void;
   send(linkId: LinkId, message: BusMessage): void;
+  sendShortPing(linkId: LinkId, ping: ShortPing): void;
   /** Receives and sends what is waiting, in the middle of a script that runs long. */
   serveNow(): void;
   closeLink(linkId: LinkId): void;

@@ -49,6 +49,12 @@ export class ReplicationReport {
     this.dispatch({ kind: "replication", facts: this.readFacts() });
   }
 
+  /** True if our offset is that of a running stream, and so means the same as at the last report. */
+  get isFlowing(): boolean {
+    const { replication, persistence } = this.node;
+    return !persistence.isLoading && (!replication.isReplica || replication.core.isCaughtUp);
+  }
+
   private readFacts(): ReplicationFacts {
     const { replication, persistence, appendOnly } = this.node;
     const offset = replication.updateOffset();

@@ -4,7 +4,7 @@ import type { PublishBody } from "../../cluster/bus/message.ts";
 import { PublicationRun, readPublications } from "../../cluster/bus/publications.ts";
 import type { ClusterCore } from "../../cluster/core.ts";
 import type { ClusterEvent } from "../../cluster/events.ts";
-import { tickMs } from "../../cluster/limits.ts";
+import { offsetSamplePeriodMs, tickMs } from "../../cluster/limits.ts";
 import type { BareNode } from "../bare-node.ts";
 import type { Client } from "../clients/client.ts";
 import type { Router } from "../execution/parts.ts";
@@ -15,7 +15,10 @@ import { redirectBlocked } from "./slots.ts";
 
 /** Sends clients and their messages to other nodes, and notices when those may have replaced this one. */
 export class ClusterRouter implements Router {
-  stallDeadlineMs = Number.POSITIVE_INFINITY;
+  deadlineMs = Number.POSITIVE_INFINITY;
+  /** After this time without a tick, the cluster may have replaced this node. */
+  private stallDeadlineMs = Number.POSITIVE_INFINITY;
+  private nextSampleMs = 0;
   /** What clients have published in this turn. */
   private readonly run = new PublicationRun();
   private runType: PublishBody["type"] = "publish";
@@ -106,7 +109,25 @@ export class ClusterRouter implements Router {
     this.bus.serveNow();
   }
 
-  onStalled(): void {
+  onDeadline(nowMs: number): void {
+    const { core, node } = this;
+    if (nowMs > this.stallDeadlineMs) this.onStalled();
+    if (nowMs >= core.leaseEndMs) this.dispatch({ kind: "leaseEnded" });
+    if (nowMs >= this.nextSampleMs) {
+      this.nextSampleMs = nowMs + offsetSamplePeriodMs;
+      core.sampleOffset(node.journal.stream.streamOffset, node.clock.steadyMs());
+    }
+    this.updateDeadline();
+  }
+
+  /** Called after each event of the core. Only a primary that holds a lease samples its offset between ticks. */
+  updateDeadline(): void {
+    const { leaseEndMs } = this.core;
+    const sampleMs = leaseEndMs === Number.POSITIVE_INFINITY ? leaseEndMs : this.nextSampleMs;
+    this.deadlineMs = Math.min(this.stallDeadlineMs, leaseEndMs, sampleMs);
+  }
+
+  private onStalled(): void {
     // The next tick sets a new deadline.
     this.stallDeadlineMs = Number.POSITIVE_INFINITY;
     if (!this.node.cron.paused) this.dispatch({ kind: "stalled" });

@@ -11,6 +11,7 @@ export interface DurableModules {
   readonly state: () => Durable;
   readonly trouble: () => string;
   readonly step: () => void;
+  readonly isSettled: () => boolean;
 }
 
 /** The figures of one moment, for those of the last seconds. */
@@ -71,8 +72,9 @@ export class DurableWrites {
       () => "the files of a durable copy must stay with its nodes.conf",
     );
     journal.onTaken = () => {
-      // Only the cluster's tick notices a write that stays uncommitted.
-      this.node.system.hurryCron();
+      // Only the cluster's tick notices a write that stays uncommitted. In a settled cluster that can wait for the next
+      // round, because the reply is held back in any case.
+      if (!modules.isSettled()) system.hurryCron();
       if (replication.isReplica) return;
       modules.state().writtenOffset = this.held.writtenOffset = replication.streamOffset;
       if (this.service === "refusing") node.gates.set(Gate.Unconfirmed, true);

@@ -129,10 +129,17 @@ export class Execution {
     call.chunkCommands = 0;
     call.client = client;
     // After the line above: what this does to clients, also to the current one, then waits for the end of the turn.
-    if (router !== undefined && started > router.stallDeadlineMs) router.onStalled();
+    if (router !== undefined && started >= router.deadlineMs) router.onDeadline(started);
     if (client.kind === "replica" && call.input()[0] === newline) {
       this.replicaNewline.notify(client);
     }
+  }
+
+  /** Called before a client that had to wait continues. It must be the current client. */
+  checkDeadline(): void {
+    const { router } = this;
+    const nowMs = this.call.segmentStartMs;
+    if (router !== undefined && nowMs >= router.deadlineMs) router.onDeadline(nowMs);
   }
 
   private receivePieces(client: Client, chunk: Uint8Array): void {

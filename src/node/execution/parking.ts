@@ -22,6 +22,7 @@ interface Running {
   receive(client: Client, chunk: Uint8Array): void;
   run(client: Client, first: Yield | -1, measuredBefore: number): void;
   endTurn(): void;
+  checkDeadline(): void;
 }
 
 /**
@@ -151,6 +152,7 @@ export class Parking {
       client.parked = false;
       call.beginSegment();
       call.client = client;
+      running.checkDeadline();
       const { handle } = client;
       const first = skips
         ? this.engine.skipBlocked(handle, call.nowMs)

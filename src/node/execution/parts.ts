@@ -39,12 +39,12 @@ export interface Router {
   redirect(slot: number, kind: RedirectKind, client: Client): string;
   /** Sends the engine's current command, a PUBLISH or SPUBLISH, to the other nodes that may have subscribers. */
   publish(isSharded: boolean): void;
-  /** Monotonic time in milliseconds. Input that arrives later may find that the cluster has already replaced this node. */
-  readonly stallDeadlineMs: number;
   /**
-   * Called when input arrives after `stallDeadlineMs`: this process did nothing for longer than the node timeout.
+   * Monotonic time in milliseconds. From then on, `onDeadline` must be called before a client's commands run. The lease may
+   * have ended, or the process may have stood still for so long that the cluster has replaced this node.
    */
-  onStalled(): void;
+  readonly deadlineMs: number;
+  onDeadline(nowMs: number): void;
   /** Answers other nodes in the middle of a script that runs long, so that they do not replace this one. */
   serveDuringScript(): void;
 }

@@ -87,8 +87,8 @@ test("when the way ends, paused, blocked and idle clients are closed before they
 test("a client whose own read finds that the node has stalled runs nothing", () => {
   const rig = new FrontRig();
   const direct = rig.open();
-  const onStalled = (): void => rig.change(down);
-  rig.node.execution.routeWith({ stallDeadlineMs: -1, onStalled } as never);
+  const onDeadline = (): void => rig.change(down);
+  rig.node.execution.routeWith({ deadlineMs: -1, onDeadline } as never);
   expect([direct.say("SET a 1"), direct.isClosed]).toEqual(["", true]);
   expect(rig.node.engine.keyCount(0)).toBe(0);
 });

@@ -1,0 +1,52 @@
+/**
+ * The short pings of a settled cluster, and their bytes on the bus. They are Atoll's own, and are sent only to a node that
+ * has offered to accept them. `membership/short-pings.ts` has the rules.
+ */
+import { uint32At, writeLatin1, writeUint32 } from "../../base/bytes.ts";
+import { SHORT_BYTES, SHORT_SIGNATURE, Short } from "./layout.ts";
+
+/** In the order of their numbers on the wire. "retry" answers a ping, and asks for a full one instead. */
+const types = ["ping", "pong", "retry"] as const;
+
+export interface ShortPing {
+  readonly type: (typeof types)[number];
+  /** The sender's replication offset. */
+  readonly offset: number;
+}
+
+const wordRange = 2 ** 32;
+
+/** Returns a buffer for `encodeShortPing`, which already has the fields that never change. */
+export function newShortFrame(): Uint8Array {
+  const frame = new Uint8Array(new ArrayBuffer(SHORT_BYTES));
+  writeLatin1(frame, SHORT_SIGNATURE, Short.signature.offset);
+  writeUint32(frame, Short.totalLength.offset, SHORT_BYTES);
+  return frame;
+}
+
+export function encodeShortPing({ type, offset }: ShortPing, frame: Uint8Array): Uint8Array {
+  const at = Short.replicationOffset.offset;
+  writeUint32(frame, at, Math.floor(offset / wordRange));
+  writeUint32(frame, at + 4, offset % wordRange);
+  frame[Short.type.offset] = types.indexOf(type);
+  return frame;
+}
+
+const signatureWord = uint32At(newShortFrame(), Short.signature.offset);
+
+/** Returns true if a short ping begins at `at`. The signature and the length field must have arrived. */
+export function startsShortPing(bytes: Uint8Array, at: number): boolean {
+  return (
+    uint32At(bytes, at) === signatureWord &&
+    uint32At(bytes, at + Short.totalLength.offset) === SHORT_BYTES
+  );
+}
+
+/** Returns undefined unless the frame is a valid short ping. */
+export function decodeShortPing(frame: Uint8Array): ShortPing | undefined {
+  if (frame.length !== SHORT_BYTES || !startsShortPing(frame, 0)) return undefined;
+  const at = Short.replicationOffset.offset;
+  const offset = uint32At(frame, at) * wordRange + uint32At(frame, at + 4);
+  const type = types[frame[Short.type.offset] as number];
+  return type === undefined || offset > Number.MAX_SAFE_INTEGER ? undefined : { type, offset };
+}
