@@ -174,13 +174,13 @@ function replaceSilentLink(context: ClusterContext, node: ClusterNode): void {
 
 /**
  * The node timeout is counted from the first ping that gets no answer. So that rare ticks do not delay a failover, a settled
- * node sends the pings that would become due before its next tick, and reacts when a primary's pings for the lease stop.
+ * node sends the pings that would become due before its next tick. Any node reacts when a primary's pings for the lease stop.
  */
 function isPingDue(context: ClusterContext, node: ClusterNode): boolean {
   const { nowMs, options, myself } = context;
   const earlyMs = context.isSettled ? settledTickMs(context) - tickMs : 0;
   if (nowMs - node.pongReceivedMs > options.nodeTimeoutMs / 2 - earlyMs) return true;
-  const isSilent = context.isSettled && nowMs - node.dataReceivedMs > leaseSilenceMsMax;
+  const isSilent = nowMs - node.dataReceivedMs > leaseSilenceMsMax;
   return isSilent && getsLeasePings(context, myself, node);
 }
 

@@ -18,3 +18,23 @@ export function tell(node: SimNode, simulation: Simulation): void {
   const voterIds = [..."ABC"].map((name) => simulation.node(name).id);
   node.handle({ kind: "site", voterIds, isUnfit: false });
 }
+
+/** Waits until the nodes are settled and have agreed on short pings, and then for a random part of a second. */
+export function settle(simulation: Simulation): void {
+  const isSettled = () => simulation.nodes.every(({ core }) => core.isSettled);
+  simulation.until("all nodes are settled", 30_000, isSettled);
+  simulation.run(6000 + simulation.prng.below(1000));
+}
+
+/** Runs the simulation, and returns how often the node's core got each kind of event meanwhile. */
+export function countEvents(simulation: Simulation, node: SimNode, durationMs: number) {
+  const counts = { tick: 0, messages: 0, shortPing: 0 };
+  const { handle } = node;
+  node.handle = (event) => {
+    counts[event.kind]++;
+    handle.call(node, event);
+  };
+  simulation.run(durationMs);
+  node.handle = handle;
+  return counts;
+}

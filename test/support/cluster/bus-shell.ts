@@ -8,6 +8,11 @@ import { Prng } from "../../../src/base/prng.ts";
 import { decodeMessage } from "../../../src/cluster/bus/decode.ts";
 import { encodeMessage } from "../../../src/cluster/bus/encode.ts";
 import { BusFramer } from "../../../src/cluster/bus/framer.ts";
+import {
+  decodeShortPing,
+  encodeShortPing,
+  newShortFrame,
+} from "../../../src/cluster/bus/short-ping.ts";
 import { ClusterCore } from "../../../src/cluster/core.ts";
 import type { AdminReply, ClusterEffect, LinkId } from "../../../src/cluster/effects.ts";
 import type { AdminCommand, ClusterEvent } from "../../../src/cluster/events.ts";
@@ -99,8 +104,12 @@ export class BusShell {
           this.sockets.get(effect.linkId)?.end();
           this.sockets.delete(effect.linkId);
           break;
-        case "send": {
-          const bytes = encodeMessage(effect.message);
+        case "send":
+        case "sendShortPing": {
+          const bytes =
+            effect.kind === "send"
+              ? encodeMessage(effect.message)
+              : encodeShortPing(effect.ping, newShortFrame());
           const socket = this.sockets.get(effect.linkId);
           if (socket === undefined) this.waiting.get(effect.linkId)?.push(bytes);
           else {
@@ -169,7 +178,10 @@ export class BusShell {
     const { frames, reason } = framer.push(bytes);
     for (const frame of frames) {
       const decoded = decodeMessage(frame);
-      if ("reason" in decoded) this.log.push(`undecodable: ${decoded.reason}`);
+      const ping = decodeShortPing(frame);
+      if (ping !== undefined)
+        this.handle({ kind: "shortPing", linkId, ping, ownOffset: this.offset });
+      else if ("reason" in decoded) this.log.push(`undecodable: ${decoded.reason}`);
       else this.handle({ kind: "messages", linkId, messages: [decoded.message] });
     }
     if (reason !== undefined) socket.end();

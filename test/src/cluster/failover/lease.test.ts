@@ -1,6 +1,6 @@
 import { expect } from "bun:test";
 import { scenario } from "../../../simulator/scenario.ts";
-import { formBoxes, siteDirectives, tell } from "../../../support/cluster/boxes.ts";
+import { formBoxes, settle, siteDirectives, tell } from "../../../support/cluster/boxes.ts";
 
 const options = { runs: 10, directives: siteDirectives, isQuick: true };
 
@@ -91,5 +91,30 @@ scenario(
       simulation.run(1);
     }
     network.connect = connect;
+  },
+);
+
+function cutOffWhenSettled(simulation) {
+  const [[a, f], [, d]] = formBoxes(simulation);
+  settle(simulation);
+  simulation.network.isolate([a, f]);
+  simulation.until("its replica takes over", 8000, () => d.serves(100));
+  return simulation.writes.countLost(100, d.data.values.get(100));
+}
+
+scenario("the lease of a settled primary ends between two ticks", options, (simulation) => {
+  expect(cutOffWhenSettled(simulation)).toBeLessThanOrEqual(18);
+});
+
+scenario(
+  "the simulator catches a lease that lasts until the next tick",
+  { ...options, sabotage: { skipsLeaseCheck: true } },
+  (simulation) => {
+    const [[a]] = formBoxes(simulation);
+    settle(simulation);
+    simulation.network.isolate([a]);
+    // Without changed facts, nothing but its ticks reaches the core.
+    a.onReplicationChanged = () => {};
+    expect(() => simulation.run(3000)).toThrow("after the end of its lease");
   },
 );
