@@ -128,6 +128,7 @@ export class ClusterContext {
   /** Until when gossip names all nodes of a small cluster, because one has just joined. */
   introducesUntilMs = 0;
   lastTickMs = 0;
+  lastFullTickMs = 0;
   /** The node was settled at its last tick, so the next one was allowed to be late. */
   wasSettled = false;
   /** Until when this node counts as overloaded, because a tick came very late. */

@@ -78,6 +78,11 @@ export class ClusterCore {
     return tickSlackMs(this.context);
   }
 
+  /** False if the last tick has only sent pings. */
+  get wasTickFull(): boolean {
+    return this.context.lastFullTickMs === this.context.lastTickMs;
+  }
+
   get isSettled(): boolean {
     return this.context.isSettled;
   }
@@ -85,6 +90,10 @@ export class ClusterCore {
   /** The shell must send `leaseEnded` before it runs a client's command at this time or later. */
   get leaseEndMs(): number {
     return this.context.leaseEndMs;
+  }
+
+  isLinkFromPrimary(linkId: LinkId): boolean {
+    return this.context.myself.primary?.inboundLink?.id === linkId;
   }
 
   /** The shell reports the progress of the data directly to its core. */
@@ -104,8 +113,9 @@ export class ClusterCore {
     this.eventCount++;
     if (!isRoutineEvent(context, event)) context.unsettle();
     this.dispatch(event);
-    // A short ping changes only times and offsets.
-    if (event.kind !== "shortPing") this.drawConclusions();
+    // These events change only times and offsets.
+    const isBrief = event.kind === "shortPing" || (event.kind === "tick" && !this.wasTickFull);
+    if (!isBrief) this.drawConclusions();
     keepLease(context);
     const effects = context.takeEffects();
     if (!effects.every(isRoutineEffect)) context.unsettle();

@@ -19,6 +19,8 @@ export const settledNodesMax = 16;
  */
 export const settledTickMsMax = 1020;
 export const settledTickFraction = 4;
+/** Most ticks of a settled node only send pings. It does the rest of a tick this often. */
+export const fullTickPeriodMs = 5000;
 /** Between short pings, a link gets a full one this often. */
 export const fullPingPeriodMs = 30_000;
 

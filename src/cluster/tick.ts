@@ -15,6 +15,7 @@ import { advanceManualFailover, expireManualFailover } from "./failover/manual-f
 import { watchOwnFile } from "./failover/own-file.ts";
 import { countShard, migrateIfSpare, type ShardCounts } from "./failover/spare-replicas.ts";
 import {
+  fullTickPeriodMs,
   lateTickFraction,
   leasePingPeriodMs,
   leaseSilenceMsMax,
@@ -48,14 +49,31 @@ export function onTick(context: ClusterContext): void {
   // Each tick after a sleep pings, even early. That keeps the pings in step with whatever else wakes the node.
   if (context.isSettled && needsLease(context))
     pingForLease(context, hasSlept ? 0 : leasePingPeriodMs);
-  connectNodes(context);
-  if (context.nowMs >= context.nextRandomPingMs) {
-    // The next time is counted from when this ping was due, so that late ticks do not make pings rarer.
-    const dueMs = context.nextRandomPingMs + randomPingPeriodMs;
-    context.nextRandomPingMs = dueMs > context.nowMs ? dueMs : context.nowMs + randomPingPeriodMs;
-    pingOldest(context);
-    closeOldUnknownLinks(context);
+  if (needsFullTick(context)) {
+    context.lastFullTickMs = context.nowMs;
+    doFullTick(context);
+    return;
   }
+  pingOldestIfDue(context);
+  for (const node of state.nodeList) {
+    if (node.link !== null && node.pingSentMs === 0 && isPingDue(context, node))
+      probe(context, node, node.link);
+  }
+}
+
+/** A settled node has no link to open, nobody to suspect and no election to advance. But a durable write may be overdue. */
+function needsFullTick({ isSettled, nowMs, lastFullTickMs, state }: ClusterContext): boolean {
+  if (!isSettled || nowMs - lastFullTickMs >= fullTickPeriodMs) return true;
+  const { durable } = state;
+  if (durable?.service !== "confirming") return false;
+  return durable.waitedMs > 0 || durable.core.commitOffset < durable.neededOffset;
+}
+
+function doFullTick(context: ClusterContext): void {
+  const { state, myself } = context;
+  connectNodes(context);
+  if (context.nowMs >= context.nextRandomPingMs) closeOldUnknownLinks(context);
+  pingOldestIfDue(context);
   const census: ShardCounts = { orphanedPrimaries: 0, replicasMax: 0, ownReplicas: 0 };
   for (const node of state.nodeList) {
     if (node.is(NodeFlag.myself | NodeFlag.handshake)) continue;
@@ -132,7 +150,13 @@ function connectNodes(context: ClusterContext): void {
 }
 
 /** Pings, out of a few random peers, the one with the oldest pong. So every node gets a ping regularly. */
-function pingOldest(context: ClusterContext): void {
+function pingOldestIfDue(context: ClusterContext): void {
+  const { nowMs, nextRandomPingMs } = context;
+  // In a settled site, the leases already show that the primaries are alive, and there is no news to spread.
+  if (nowMs < nextRandomPingMs || (context.isSettled && context.site !== null)) return;
+  // The next time is counted from when this ping was due, so that late ticks do not make pings rarer.
+  const dueMs = nextRandomPingMs + randomPingPeriodMs;
+  context.nextRandomPingMs = dueMs > nowMs ? dueMs : nowMs + randomPingPeriodMs;
   const nodes = context.state.nodeList;
   let oldest: ClusterNode | null = null;
   for (let i = 0; i < randomPingCandidates; i++) {

@@ -99,6 +99,12 @@ export class Cron {
     this.planLook();
   }
 
+  /** The latest time of the next round, on the monotonic clock. Infinite unless the cron is sleeping. */
+  get sleepEndMs(): number {
+    const isAsleep = this.lateUntilMs > this.lookedMs;
+    return isAsleep ? this.lateUntilMs + this.intervalMs : Number.POSITIVE_INFINITY;
+  }
+
   /** Sets a timer if keys are due well before the next round. It comes no more often than rounds that are on time. */
   private planLook(): void {
     const { clock, engine, system, journal, configuration } = this.node;

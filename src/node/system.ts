@@ -42,6 +42,8 @@ export interface NodeSystem {
   after(milliseconds: number, action: () => void): void;
   /** Makes the next cron call come on time: there is new work that the cron may have to continue. */
   hurryCron(): void;
+  /** Ends the cron's sleep because the process is awake anyway. The sleep after that round may last slightly longer. */
+  wakeCron(): void;
   /** Runs `action` after all sockets that are readable now have been read. */
   soon(action: () => void): void;
   /** Returns the compiled Lua, which is loaded when the first script comes. */

@@ -9,11 +9,14 @@ import type { BareNode } from "../node/bare-node.ts";
 /** More than this in a millisecond is no light load. */
 const lightCommandsMax = 2;
 const lightBytesMax = 2560;
+/** After `wake`, the timer waits this much longer, so that the next `wake` comes first even if it is a little late. */
+const wakeMarginMs = 25;
 
 export class CronTimer {
   /** The load was light before the last round. */
   isLight = true;
   private isWanted = false;
+  private isWoken = false;
   private before = { nowMs: 0, commands: 0, bytes: 0 };
 
   constructor(
@@ -27,6 +30,12 @@ export class CronTimer {
     this.loop.cancelSlack();
   }
 
+  /** Something that wakes the process regularly has done so again, and the round can share that wake-up. */
+  wake(): void {
+    this.isWoken = true;
+    this.loop.cancelSlack();
+  }
+
   /** `afterRound` follows each round. */
   start(node: BareNode, afterRound: () => void): void {
     const { cron } = node;
@@ -35,7 +44,9 @@ export class CronTimer {
       this.measureLoad(node);
       cron.tick();
       afterRound();
-      const slackMs = this.isWanted || !this.isLight ? 0 : Math.floor(cron.slackMs);
+      let slackMs = this.isWanted || !this.isLight ? 0 : Math.floor(cron.slackMs);
+      if (slackMs > 0 && this.isWoken) slackMs += wakeMarginMs;
+      this.isWoken = false;
       this.loop.after(cron.intervalMs, round, slackMs);
       cron.expectDelay(slackMs);
     };

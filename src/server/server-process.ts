@@ -110,6 +110,7 @@ export class ServerProcess {
       startDirectory: loaded.directory,
       supervisor: this.supervision.supervisor,
       hurryCron: () => this.timer.hurry(),
+      wakeCron: () => this.timer.wake(),
       expectLoad: () => this.compiler.expectLoad(),
       serveDuringScript: () => this.http?.serveDuringScript(),
     });

@@ -42,6 +42,7 @@ export function bareNode(engine: Engine = newEngine(), loop: EventLoop = runtime
       loop,
       supervisor: "no",
       hurryCron: () => loop.cancelSlack(),
+      wakeCron: () => loop.cancelSlack(),
       expectLoad: () => undefined,
     }),
   });

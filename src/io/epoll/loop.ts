@@ -10,11 +10,11 @@ import { WaitPolicy } from "./wait-policy.ts";
 
 /** The runtime's loop runs after so many milliseconds of work, and with the first turn after `lightTurnMs`. */
 const busyTurnMs = 10;
-const lightTurnMs = 250;
+const lightTurnMs = 1000;
 /** The loop is busy if it has had `busyTurnMs` of work within this time. */
 const busySpanMs = 50;
-/** No wait is longer than this, in milliseconds. */
-const idleTurnMs = 1000;
+/** No wait is longer than this, in milliseconds. It is more than the cron's longest sleep. */
+const idleTurnMs = 1100;
 
 const napsMax = 2;
 /** The pause between two looks for clients that may join a sync. */
@@ -48,7 +48,7 @@ interface Timer {
  * An event loop for clients' sockets, inside the runtime's loop. The runtime's loop costs more per socket event than
  * the engine needs for a command. This loop waits for our descriptors and for the runtime's own epoll instance, and
  * lets the runtime's loop run one turn whenever that has events. Timers of the runtime are not visible there. So `soon`
- * and `after` are implemented here, and any other timer may fire about a second late.
+ * and `after` are implemented here, and any other timer may fire up to two seconds late.
  */
 export class PolledLoop implements EventLoop {
   private readonly polled: (Polled | undefined)[] = [];

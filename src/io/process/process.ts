@@ -23,6 +23,7 @@ export function nodeSystem(options: {
   readonly loop: EventLoop;
   readonly supervisor: string;
   readonly hurryCron: () => void;
+  readonly wakeCron: () => void;
   readonly expectLoad: () => void;
   /** Serves what the loop does not, while a script runs long. */
   readonly serveDuringScript?: () => void;
@@ -50,6 +51,7 @@ export function nodeSystem(options: {
     soon: (action) => loop.soon(action),
     after: (milliseconds, action) => loop.after(milliseconds, action),
     hurryCron: options.hurryCron,
+    wakeCron: options.wakeCron,
     expectLoad: options.expectLoad,
     garbage: new TrafficGarbage((action) => loop.soon(action)),
     luaModule,

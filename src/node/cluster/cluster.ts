@@ -294,8 +294,10 @@ export class ClusterRuntime implements BusEvents {
     this.router.updateDeadline();
   }
 
-  private needsFacts({ kind }: ClusterEvent): boolean {
-    if (kind === "shortPing") return !this.core.isSettled || !this.report.isFlowing;
+  private needsFacts(event: ClusterEvent): boolean {
+    const { kind } = event;
+    if (kind === "shortPing")
+      return event.ping.type === "retry" || !this.core.isSettled || !this.report.isFlowing;
     // In the durable mode any event may begin a term, which needs the present offset.
     return kind === "tick" || kind === "messages" || kind === "admin" || this.durable !== undefined;
   }
@@ -329,6 +331,7 @@ export class ClusterRuntime implements BusEvents {
     if (this.duringScript.isActive) this.router.postponeStall();
     const admitted = this.migrations.admit(this.duringScript.admit(messages));
     this.dispatch({ kind: "messages", linkId, messages: admitted });
+    if (admitted[0]?.isSettled) this.joinRound(linkId);
     if (this.setup === undefined || !this.core.queries.hasLink(linkId)) return;
     for (const { body, sender } of admitted) if (isPing(body)) this.setup.onPing(linkId, sender);
   }
@@ -337,6 +340,18 @@ export class ClusterRuntime implements BusEvents {
     if (this.duringScript.isActive) this.router.postponeStall();
     const ownOffset = this.node.replication.updateOffset();
     this.dispatch({ kind: "shortPing", linkId, ping, ownOffset });
+    this.joinRound(linkId);
+  }
+
+  /**
+   * A settled primary pings its replicas once a second. A replica runs its own round at that moment, so it wakes only once,
+   * and its acknowledgement finds the primary still awake.
+   */
+  private joinRound(linkId: LinkId): void {
+    if (!this.isInSite || !this.core.isLinkFromPrimary(linkId)) return;
+    const { clock, replication, system } = this.node;
+    replication.core.nextCronMs = clock.steadyMs();
+    system.wakeCron();
   }
 
   onBadMessage(linkId: LinkId, reason: string): void {
@@ -511,9 +526,10 @@ export class ClusterRuntime implements BusEvents {
       this.node.appendOnly.stream.acceptUnverified();
       this.node.appendOnly.renewSuspectFiles();
     }
-    this.comparison.handle({ kind: "tick" });
+    const { wasTickFull } = this.core;
+    if (wasTickFull || this.comparison.core.isRunning) this.comparison.handle({ kind: "tick" });
     this.saved.tick();
-    this.fileCheck.handle({ kind: "tick" });
+    if (wasTickFull || this.fileCheck.isRunning) this.fileCheck.handle({ kind: "tick" });
     this.router.redirectBlocked();
   }
 

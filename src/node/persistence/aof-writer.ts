@@ -58,6 +58,7 @@ export class AofWriter {
   /** Counts the changes that need a sync, and those of them that are on disk. */
   private changes = 0;
   private syncedChanges = 0;
+  private syncingChanges = 0;
   private lastSyncMs: number;
   /** Why the disk does not accept what is held. */
   private writeFailure: string | undefined;
@@ -105,6 +106,11 @@ export class AofWriter {
   /** True if something that was appended is not on disk yet, even if its sync has begun. */
   get isDirty(): boolean {
     return this.syncedChanges < this.changes || this.heldBytes > 0 || this.lost;
+  }
+
+  /** True if the file will still be dirty when the running sync, if any, has ended. */
+  get needsSync(): boolean {
+    return this.isSyncing ? this.syncingChanges < this.changes || this.heldBytes > 0 : this.isDirty;
   }
 
   /** True after an error, until the disk has accepted everything. */
@@ -197,8 +203,8 @@ export class AofWriter {
     return this.lastSyncMs + aofSyncPeriodMs - this.host.monotonicMs();
   }
 
-  /** Called regularly: starts the next sync, and writes what was held too long. */
-  tick(): void {
+  /** Called regularly: starts the next sync, and writes what was held too long. With `isEarly`, the sync need not be due. */
+  tick(isEarly = false): void {
     const nowMs = this.host.monotonicMs();
     if (this.heldBytes > 0) {
       const isWaiting = this.isSyncing || this.previous !== undefined;
@@ -207,7 +213,7 @@ export class AofWriter {
       if (isWaiting) this.host.onDelayed();
       if (!this.writeHeld()) return;
     }
-    const isDue = nowMs - this.lastSyncMs >= aofSyncPeriodMs;
+    const isDue = isEarly || nowMs - this.lastSyncMs >= aofSyncPeriodMs;
     if (this.isDirty && isDue && this.host.policy !== "no") this.startSync();
   }
 
@@ -225,6 +231,7 @@ export class AofWriter {
     if (this.hasFailed) return;
     const { changes } = this;
     this.isSyncing = true;
+    this.syncingChanges = changes;
     this.lastSyncMs = this.host.monotonicMs();
     this.file.sync((failure) => {
       this.isSyncing = false;

@@ -15,9 +15,10 @@ import { FileStream } from "./file-stream.ts";
 import { PositionLog, type PositionOwner } from "./position-log.ts";
 import type { Snapshots } from "./snapshots.ts";
 import { StreamMarks } from "./stream-marks.ts";
+import { SyncTimer } from "./sync-timer.ts";
 
-/** The first write after a quiet time waits this long for its sync, so that the next ones share it. */
-const syncDelayMs = 100;
+/** A durable copy checks that its files are still there with each late round of the cron, but not with each early one. */
+const fileCheckPeriodMs = 900;
 
 /** An offset of the stream, or the last mark of a durable copy. */
 export type CutPoint = number | "lastPosition";
@@ -59,7 +60,8 @@ export class AppendOnly implements StartedLog {
   /** That base file. The manifest may have a later one, of a rewrite that was stopped at its end. */
   private baseSequence = 0;
   private syncedOffset = 0;
-  private isSyncPlanned = false;
+  private readonly syncTimer: SyncTimer;
+  private nextFileCheckMs = 0;
   /** The replication offset at which the snapshot of the last rewrite began. */
   private baseOffset = 0;
   /** Seconds in the last annotation (`aof-timestamp-enabled`). */
@@ -77,6 +79,7 @@ export class AppendOnly implements StartedLog {
   ) {
     const { configuration, log } = node;
     this.marks = new StreamMarks(node);
+    this.syncTimer = new SyncTimer(node, this);
     this.directory = new AofDirectory(configuration, { ...modules, log });
     this.stream = new FileStream({
       log,
@@ -166,7 +169,7 @@ export class AppendOnly implements StartedLog {
     if (this.writer === undefined) return;
     this.marks.append(this.writer, bytes, isStream);
     this.rewriter.onWritten();
-    if (!this.isSyncPlanned) this.planSync(this.writer);
+    if (!this.syncTimer.isPlanned) this.syncTimer.plan(this.writer);
   }
 
   /** Appends a line that is not part of the stream. */
@@ -194,18 +197,6 @@ export class AppendOnly implements StartedLog {
     this.marks.reset(this.directory.manifest, this.baseSequence, this.olderBytes);
   }
 
-  /** The cron's rounds may be late, so a file with new writes has its own timer. */
-  private planSync(writer: AofWriter): void {
-    const { cron, system, clock, configuration } = this.node;
-    const syncs = configuration.get("appendfsync") !== "no";
-    this.isSyncPlanned = true;
-    system.after(syncs ? Math.max(writer.syncInMs + 1, syncDelayMs) : cronSlackMs, () => {
-      if (!cron.paused) this.cron(clock.steadyMs());
-      this.isSyncPlanned = false;
-      if (syncs && this.writer?.isDirty === true) this.planSync(this.writer);
-    });
-  }
-
   get slackMs(): number {
     const isUrgent =
       this.rewriter.scheduled || (this.positions !== undefined && this.writer?.isDirty === true);
@@ -213,12 +204,20 @@ export class AppendOnly implements StartedLog {
   }
 
   cron(nowMs: number): void {
+    this.syncTimer.onRound(nowMs);
+  }
+
+  /** The periodic work on the files. `SyncTimer` decides when it runs. */
+  maintain(nowMs: number, syncsEarly: boolean): void {
     this.marks.settle(this.writer);
     this.positions?.sync();
-    this.writer?.tick();
+    this.writer?.tick(syncsEarly);
     // Not at once: a writer may be lost in the middle of a command, or of a step of the rewrite.
     if (this.writer?.isLost === true) this.abandonFiles();
-    this.abandonChangedFiles();
+    if (nowMs >= this.nextFileCheckMs) {
+      this.nextFileCheckMs = nowMs + fileCheckPeriodMs;
+      this.abandonChangedFiles();
+    }
     this.followOffset();
     if (this.start.loading === undefined) this.rewriter.cron(nowMs);
   }

@@ -41,7 +41,7 @@ function timed(hz = 10) {
   };
   // Ends just after a round.
   run("", 100, 10_100);
-  return { node, run, say };
+  return { node, run, say, timer };
 }
 
 test.each([
@@ -164,7 +164,7 @@ function withFile({ node, say }, policy = "everysec") {
   return syncs;
 }
 
-test("a write after a quiet time is synced soon, and further ones once a second", () => {
+test("a write after a quiet time is synced soon, and further ones with the rounds", () => {
   const rig = timed();
   const syncs = withFile(rig);
   rig.run("", 100, 2100);
@@ -175,7 +175,47 @@ test("a write after a quiet time is synced soon, and further ones once a second"
     syncs.at(-1)?.done?.(undefined);
     if (syncs.length > 0) syncs.at(-1).done = undefined;
   }
-  expect(syncs.map(({ atMs }) => atMs - startedMs)).toEqual([110, 1120, 2130, 3140]);
+  expect(syncs.map(({ atMs }) => atMs - startedMs)).toEqual([110, 1000, 2000, 3000]);
+});
+
+test.each([
+  [900, 0],
+  [400, 10],
+  [0, 10],
+])(
+  "with a slack of %d ms, steady writes are synced once a second, by at most %d timers",
+  (slackMs, timersMax) => {
+    const rig = timed();
+    const syncs = withFile(rig);
+    rig.node.cron.add({ cron: () => undefined, slackMs });
+    const write = (steps) => {
+      for (let at = 0; at < steps; at++) {
+        rig.run("INCR a", 10, 10);
+        syncs.at(-1)?.done?.(undefined);
+        if (syncs.length > 0) syncs.at(-1).done = undefined;
+      }
+    };
+    write(300);
+    const first = syncs.length;
+    const after = spyOn(rig.node.system, "after");
+    write(1000);
+    expect(syncs.length - first).toBeWithin(9, 11);
+    for (let at = first; at < syncs.length; at++)
+      expect(syncs[at].atMs - syncs[at - 1].atMs).toBeWithin(1000, 1051);
+    expect(after.mock.calls.filter(([delayMs]) => delayMs > 0).length).toBeLessThanOrEqual(
+      timersMax,
+    );
+  },
+);
+
+test("rounds share a wake-up that comes about once a second, and go on without it", () => {
+  const { run, timer } = timed();
+  run("", 10, 300);
+  for (const periodMs of [1000, 1020, 980, 1010]) {
+    timer.wake();
+    expect([run("", 1, 1)[0], run("", 1, periodMs - 1)[0]]).toEqual([1, 0]);
+  }
+  expect(run()[0]).toBe(10);
 });
 
 test("a file that is never synced does not keep a timer running", () => {
@@ -263,26 +303,16 @@ test("clients that have left do not delay the check of the others", () => {
 });
 
 /** The cluster side of a node whose core does nothing, and allows each tick to be 300 ms late. */
-function calmCluster(isStartedByBox: boolean) {
+function calmCluster() {
   const node = wholeNode();
-  const cluster = new ClusterRuntime(node, null, { isStartedByBox, store: { syncLater() {} } });
+  const cluster = new ClusterRuntime(node, null, { store: { syncLater() {} } });
   cluster.dispatch = () => undefined;
   Object.defineProperty(cluster.core, "tickSlackMs", { value: 300 });
-  return { cluster, stream: node.diagnostics.stats.replicationOutput };
+  return cluster;
 }
 
-test.each([
-  ["a site, with writes", true, 500, 150],
-  ["a site, with pings alone", true, 14, 300],
-  ["another cluster, with writes", false, 500, 300],
-])("the slack of the ticks that renew a lease: %s", (_, isInSite, bytesPerSecond, slackMs) => {
-  const { cluster, stream } = calmCluster(isInSite);
-  for (const second of [0, 1, 2]) stream.sample(second * bytesPerSecond, second * 1000);
-  expect(cluster.slackMs).toBe(slackMs);
-});
-
 test("a round that comes too early for the cluster's tick leaves no slack", () => {
-  const { cluster } = calmCluster(false);
+  const cluster = calmCluster();
   const slacks = [1000, 1010, 1100].map((nowMs) => {
     cluster.cron(nowMs);
     return cluster.slackMs;
