@@ -44,6 +44,7 @@ import { measureSaving } from "./saving.ts";
 import { measureSentinel } from "./sentinel.ts";
 import { measureSeries } from "./series.ts";
 import { BenchServer, type Mode } from "./server.ts";
+import { measureSiteMemory } from "./site/memory.ts";
 import { measureSite } from "./site/site.ts";
 import { measureStops } from "./stops.ts";
 import { measureTurns } from "./turns.ts";
@@ -58,20 +59,23 @@ const HELP = `usage: npm run bench -- [options]
                      beside Redis 8.8 and Valkey 9.1: light, cost, commands (each one), files, items;
                      beside Redis 8.8: start, memory, values, sync, rdb, turns, saving, arguments, failover, stops, json, series,
                      migration, sentinel, rest (with webdis), forwarding (with nutcracker), durable (with etcd);
-                     alone: replies, growth, rest-memory, closed-bus, dashboard (needs chromium), site, backup, uplink
+                     alone: replies, growth, rest-memory, closed-bus, dashboard (needs chromium), site, backup, uplink;
+                     beside --release: site-memory (takes two hours)
   --profile FOLDER   for light and cost: leaves a profile of Atoll's processes for each row there (needs perf)
   --only PATTERN     for light, cost, items, commands, replies and growth: the rows whose names match this regular expression;
                      for dashboard such names as "open: overview", "nodes: slots" and "keys: node";
                      for site: "founding", "founding, kill", "fourth", "return", "restarts", "consumers", "checks" and "idle";
                      for uplink: "backlog" and "idle" (these need vde-switch and vde-wirefilter), "outage" and "cost";
-                     for durable: "writes", "reads", "ratios" and "pauses"
+                     for durable: "writes", "reads", "ratios" and "pauses";
+                     for site-memory: "idle" sends no requests
   --keys N           keys for memory, items, saving and migration; members of the set for turns (default 5000000);
                      keys for dashboard (default 10000000)
   --nodes N          nodes for dashboard (default 100)
   --node-timeouts L  list of milliseconds, for failover (default 1000,5000); durable takes the first
   --gap SECONDS      the longest time between the starts of two boxes, for site (default 60)
   --megabytes N      the data for "fourth", "restarts", "consumers" and "checks" of site (default 1024)
-  --release PATH     the executable of the last release, for light, cost, forwarding, durable, json and series
+  --minutes N        the length of site-memory (default 120)
+  --release PATH     the executable of the last release, for light, cost, forwarding, durable, json, series and site-memory
 `;
 
 interface Plan {
@@ -83,6 +87,7 @@ interface Plan {
   readonly profile: string | undefined;
   readonly release: string | undefined;
   readonly keys: number;
+  readonly minutes: number;
   readonly fleet: { readonly nodes: number; readonly keys: number };
   readonly boxes: { readonly gapMsMax: number; readonly megabytes: number };
   /** Factor for the number of requests. */
@@ -129,6 +134,7 @@ const NAMED: ReadonlyMap<string, Benchmark> = new Map<string, Benchmark>([
   ["forwarding", measureForwarding],
   ["closed-bus", measureClosedBus],
   ["site", measureSite],
+  ["site-memory", measureSiteMemory],
   // It loads the driver of the browser, which the others do not need.
   [
     "dashboard",
@@ -287,6 +293,7 @@ function parsePlan(argv: readonly string[]): Plan | undefined {
       keys: { type: "string" },
       nodes: { type: "string" },
       "node-timeouts": { type: "string", default: "1000,5000" },
+      minutes: { type: "string", default: "120" },
       gap: { type: "string" },
       megabytes: { type: "string" },
       release: { type: "string" },
@@ -309,6 +316,7 @@ function parsePlan(argv: readonly string[]): Plan | undefined {
       .split(",")
       .map((text) => count("--node-timeouts", text)),
     release: values.release,
+    minutes: count("--minutes", values.minutes),
     profile: values.profile,
     keys: count("--keys", values.keys ?? (values.quick ? "500000" : "5000000")),
     fleet: {

@@ -1,8 +1,9 @@
 /** Servers for the benchmark: all are started in the same way and measured from outside through /proc. */
 import { FFIType, ptr } from "bun:ffi";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { attempt } from "../../src/base/attempt.ts";
 import { systemFunctions } from "../../src/io/system-library.ts";
 import { RespClient } from "../../src/remote/resp-client.ts";
 import { freePort } from "../support/ports.ts";
@@ -49,6 +50,19 @@ export function cpuMsOf(pid: number): number {
 export function ownBytesOf(pid: number): number {
   const rollup = readFileSync(`/proc/${pid}/smaps_rollup`, "utf8");
   return Number(/^Pss_Anon:\s+(\d+) kB/m.exec(rollup)?.[1] ?? 0) * 1024;
+}
+
+/** Returns the context switches so far of each thread of these processes, by the ID of the thread. */
+export function switchesOf(pids: readonly number[]): Map<string, number> {
+  const switches = new Map<string, number>();
+  for (const pid of pids) {
+    for (const thread of readdirSync(`/proc/${pid}/task`)) {
+      const status = attempt(() => readFileSync(`/proc/${pid}/task/${thread}/status`, "latin1"));
+      const counts = /^voluntary_ctxt_switches:\s+(\d+)\nnonvoluntary\D+(\d+)/m.exec(status ?? "");
+      if (counts !== null) switches.set(thread, Number(counts[1]) + Number(counts[2]));
+    }
+  }
+  return switches;
 }
 
 const READY_WITHIN_MS = 20_000;

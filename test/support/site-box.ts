@@ -69,6 +69,11 @@ export class TestBox {
     return this.child!.pid;
   }
 
+  /** The processes that it has started and that still run. */
+  get childPids(): number[] {
+    return childrenOf(this.pid).filter(isAlive);
+  }
+
   get isRunning(): boolean {
     return this.child?.exitCode === null && this.child.signalCode === null;
   }

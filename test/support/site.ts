@@ -38,6 +38,8 @@ export interface TestSiteOptions {
   readonly nameOf?: (index: number) => string;
   /** Also where the boxes could have networks of their own. */
   readonly isOnLoopback?: boolean;
+  /** The first port of boxes on the loopback interface. Default: a free one. */
+  readonly port?: number;
 }
 
 let hasNetworks: boolean | undefined;
@@ -61,13 +63,14 @@ export class TestSite implements WrittenCluster {
       args = [],
       nodeTimeoutMs = scaled(1000),
       waitMs = 60_000,
+      port,
       nameOf = (index) => `box${index}`,
     }: TestSiteOptions,
   ) {
     this.waitMs = waitMs;
     symlinkSync(executable, this.program);
     // The first port is left out: with it the one for the boxes is free.
-    this.port = network === undefined ? freePorts(20) + 1 : 7000;
+    this.port = network === undefined ? (port ?? freePorts(20) + 1) : 7000;
     this.secret = this.newSecret();
     this.boxes = Array.from({ length: boxes }, (_, index) => {
       const name = network === undefined ? this.placeOf(index).host : nameOf(index);

@@ -6,8 +6,8 @@ import { until } from "../../support/server.ts";
 import { ownersOf, TestSite } from "../../support/site.ts";
 import { elapse, pace } from "../../support/time.ts";
 import { type Programs, progress, say } from "../pair.ts";
-import { table, times } from "../report.ts";
-import { cpuMsOf, ownBytesOf } from "../server.ts";
+import { table, times, verdict } from "../report.ts";
+import { cpuMsOf, ownBytesOf, switchesOf } from "../server.ts";
 import { type Application, hasSidekiq, openBullMq, openSidekiq } from "./applications.ts";
 import { type Choice, profile } from "./cost.ts";
 import { type Arrangement, type Deployment, withPeersOpenSsl } from "./deployment.ts";
@@ -23,7 +23,7 @@ import {
 
 const SCRIPT = "local n = redis.call('INCR', KEYS[1]) redis.call('EXPIRE', KEYS[1], 60) return n";
 /** GET reads the key that SET has written last. */
-const MIX: readonly ((at: number) => (string | number)[])[] = [
+export const MIX: readonly ((at: number) => (string | number)[])[] = [
   (at) => ["GET", `state:${(at + 992) % 1000}`],
   (at) => ["SET", `state:${at % 1000}`, `value ${at}`, "EX", 300],
   (at) => ["HSET", `device:${at % 100}`, `field${at % 7}`, at],
@@ -41,13 +41,15 @@ interface Load {
   readonly perSecond: number;
   /** Default: `GOAL`. */
   readonly goal?: number;
+  /** The highest ratio to the release. A load with this goal has no peers, and runs only with `--release`. */
+  readonly releaseGoal?: number;
   readonly on?: Arrangement;
   /** Six periods of ten minutes, instead of two short ones. It runs only if `--only` names the hour. */
   readonly lastsAnHour?: boolean;
   /** Each request has a connection of its own. */
   readonly isLikePhp?: boolean;
-  /** Atoll is a site of three boxes with one shard, and all their processes count. */
-  readonly site?: "usual" | "plain" | "durable";
+  /** Atoll is a site of three boxes, and all their processes count. It has one shard, unless it is "sharded". */
+  readonly site?: "usual" | "plain" | "durable" | "sharded";
   /** Its workers wait for jobs. */
   readonly application?: (port: number) => Promise<Application>;
   /** Each server is asked for its metrics every 15 seconds. The peers need their exporter, whose time counts. */
@@ -59,36 +61,45 @@ const EXPORTER = Bun.which("prometheus-redis-exporter");
 const SITE_TIMEOUT = "--cluster-node-timeout 5000";
 const AS_SITE: Arrangement = { replicas: 2, tls: "nodes", directives: SITE_TIMEOUT };
 
-function atRates(name: string, site: Load["site"], on: Arrangement, rates: number[]): Load[] {
-  return rates.map((perSecond) => {
+/** `goals` has the goal for each number of requests a second. */
+function atRates(
+  name: string,
+  site: Load["site"],
+  on: Arrangement,
+  goals: Record<number, number>,
+): Load[] {
+  return Object.entries(goals).map(([key, goal]) => {
+    const perSecond = Number(key);
     const rate = perSecond === 0 ? "idle" : `${perSecond} a second`;
-    return { name: `${name}, ${rate}`, perSecond, site, on };
+    return { name: `${name}, ${rate}`, perSecond, goal, site, on };
   });
 }
 
+const GOAL = 1.3;
 const LOADS: readonly Load[] = [
   { name: "idle", perSecond: 0, goal: 0.8 },
-  { name: "10 a second", perSecond: 10 },
+  { name: "10 a second", perSecond: 10, goal: 1.2 },
   { name: "100 a second", perSecond: 100, goal: 1.2 },
   { name: "an hour at 100 a second", perSecond: 100, goal: 1.2, lastsAnHour: true },
-  { name: "1000 a second", perSecond: 1000, goal: 1 },
+  { name: "1000 a second", perSecond: 1000, goal: 1.2 },
   { name: "a connection each, 10 a second", perSecond: 10, isLikePhp: true },
   { name: "BullMQ waits", perSecond: 0, application: openBullMq },
   ...(hasSidekiq
     ? [{ name: "Sidekiq waits", perSecond: 0, application: openSidekiq, on: { isSingle: true } }]
     : []),
   ...(EXPORTER ? [{ name: "Prometheus every 15 s", perSecond: 0, isWatched: true }] : []),
-  ...atRates("site", "usual", AS_SITE, [0, 10, 100]),
-  ...atRates("plain port of a replica", "plain", AS_SITE, [10]),
+  ...atRates("site", "usual", AS_SITE, { 0: 1.5, 10: 1.7, 100: 1.3 }),
+  { name: "three shards, idle", perSecond: 0, site: "sharded", releaseGoal: 0.33 },
+  ...atRates("plain port of a replica", "plain", AS_SITE, { 10: GOAL }),
   ...atRates(
     "durable",
     "durable",
     { ...AS_SITE, directives: `${SITE_TIMEOUT} --appendfsync always` },
-    [10, 100],
+    { 0: 1.8, 10: 3.5, 100: 3 },
   ),
 ];
-const GOAL = 1.3;
 const SECONDS_PER_ROUND = 12;
+const THREAD_POLL_MS = 4000;
 const WATCH_SECONDS = 15;
 const OWN_MEGABYTES_MAX = 22;
 
@@ -112,7 +123,8 @@ async function siteTarget(
   stack: AsyncDisposableStack,
 ): Promise<Target> {
   const plainPort = freePorts(10);
-  const args = load.site === "durable" ? ["--durable"] : ["--shards", "1"];
+  const shards = load.site === "sharded" ? "3" : "1";
+  const args = load.site === "durable" ? ["--durable"] : ["--shards", shards];
   if (load.site === "plain") args.push("--plain-port", `${plainPort}`);
   const site = stack.use(
     await TestSite.create({ executable, args, nodeTimeoutMs: "default", isOnLoopback: true }),
@@ -191,6 +203,20 @@ async function send(target: Target, load: Load, seconds: number, phase: number):
   if (tookSeconds > seconds * 1.02) throw new Error(`${load.name}: the load took ${tookSeconds} s`);
 }
 
+/** Lets the time pass, and returns the context switches per second. It polls, because a thread's count ends with the thread. */
+async function countWakeUps(pids: readonly number[], seconds: number): Promise<number> {
+  const endMs = performance.now() + seconds * 1000;
+  let before = switchesOf(pids);
+  let sum = 0;
+  while (performance.now() < endMs) {
+    await elapse(Math.min(THREAD_POLL_MS, endMs - performance.now()));
+    const now = switchesOf(pids);
+    for (const [thread, count] of now) sum += count - (before.get(thread) ?? 0);
+    before = now;
+  }
+  return sum / seconds;
+}
+
 async function rowOf(
   load: Load,
   targets: Map<Contender, Target>,
@@ -199,11 +225,16 @@ async function rowOf(
 ): Promise<string[]> {
   const seconds = load.lastsAnHour ? 600 : choice.rounds * SECONDS_PER_ROUND;
   await using _ = profile(choice, load.name, targets.get("atoll")!.pids);
+  const wakeUps = new Map<Contender, string>();
   const used = await Promise.all(
     [...targets].map(async ([name, target], at) => {
       const cpuMs = () => target.pids.reduce((sum, pid) => sum + cpuMsOf(pid), 0);
       const beforeMs = cpuMs();
-      await Promise.all([send(target, load, seconds, at / targets.size), elapse(seconds * 1000)]);
+      const [perSecond] = await Promise.all([
+        countWakeUps(target.pids, seconds),
+        send(target, load, seconds, at / targets.size),
+      ]);
+      wakeUps.set(name, perSecond.toFixed(0));
       return [name, (cpuMs() - beforeMs) / seconds / 10];
     }),
   );
@@ -211,23 +242,38 @@ async function rowOf(
   const megabytes = (name: Contender) =>
     Math.max(...targets.get(name)!.nodePids.map(ownBytesOf)) / 2 ** 20;
   const own = megabytes("atoll");
+  const { releaseGoal } = load;
+  const hasPeers = releaseGoal === undefined;
+  const toRelease = percent.atoll / percent.release;
   return [
     load.name,
     `${period * seconds}-${(period + 1) * seconds}`,
-    ...figureCells(percent, load.goal ?? GOAL),
+    ...(hasPeers
+      ? figureCells(percent, load.goal ?? GOAL)
+      : ["-", "-", percent.atoll.toFixed(2), "-", ""]),
+    wakeUps.get("atoll")!,
+    wakeUps.get(percent.redis8 <= percent.valkey9 ? "redis8" : "valkey9") ?? "-",
     `${own.toFixed(1)}${own > OWN_MEGABYTES_MAX ? ` (> ${OWN_MEGABYTES_MAX})` : ""}`,
-    Math.min(megabytes("redis8"), megabytes("valkey9")).toFixed(1),
-    targets.has("release") ? times(percent.atoll / percent.release) : "",
+    hasPeers ? Math.min(megabytes("redis8"), megabytes("valkey9")).toFixed(1) : "-",
+    wakeUps.get("release") ?? "",
+    targets.has("release") ? times(toRelease) : "",
+    hasPeers ? "" : verdict(toRelease <= releaseGoal, `<= ${releaseGoal}`),
   ];
 }
 
 export async function measureLight(choice: Choice, programs: Programs): Promise<void> {
+  const releaseHeader = programs.release ? ["release wake-ups", "to release"] : [];
   const rows = [
-    ["load", "seconds", ...FIGURES_HEADER, "own MB", "peers", programs.release ? "to release" : ""],
+    ["load", "seconds", ...FIGURES_HEADER, "wake-ups", "peer", "own MB", "peers", ...releaseHeader],
   ];
-  const names = namesOf(programs);
   for (const load of LOADS.filter(({ name }) => choice.only.test(name))) {
     if (load.lastsAnHour && !choice.only.source.includes("hour")) continue;
+    const hasPeers = load.releaseGoal === undefined;
+    if (!hasPeers && programs.release === undefined) {
+      rows.push([`${load.name}: needs --release`]);
+      continue;
+    }
+    const names = namesOf(programs).filter((name) => hasPeers || isAtoll(name));
     progress(load.name);
     const isSite = (name: Contender) => load.site !== undefined && isAtoll(name);
     const measure = async (field: Field): Promise<void> => {
@@ -254,5 +300,6 @@ export async function measureLight(choice: Choice, programs: Programs): Promise<
     "\nPercent of a core for a primary and its replica, from their start. A site has three boxes,\n",
   );
   say("and its peers two replicas and TLS. The memory is that of the largest node.\n");
+  say("Wake-ups are context switches of all threads per second, also of the better peer.\n");
   say(table(rows));
 }
