@@ -17,7 +17,10 @@ import type {
 import { Failover } from "./failover.ts";
 import { StreamHistory } from "./history.ts";
 import { infoReplication, type RoleReply, roleReply } from "./info.ts";
-import { CRON_PERIOD_MS } from "./limits.ts";
+import type { LazyGrants } from "./lazy-grants.ts";
+import { LazyReplica } from "./lazy-replica.ts";
+import type { LazyHost } from "./lazy-rules.ts";
+import { CRON_EARLY_MS_MAX, CRON_PERIOD_MS } from "./limits.ts";
 import { PrimarySide } from "./primary.ts";
 import { mayLackLaterCommands, mayLackModule } from "./readers.ts";
 import { ReplicaSide } from "./replica.ts";
@@ -40,6 +43,8 @@ export interface ReplicationStart {
   readonly streamLog?: StreamLog | undefined;
   /** Returns true if a field of any hash has an expiry time. */
   readonly holdsExpiringFields?: () => boolean;
+  /** Without it, this node is never a lazy replica. */
+  readonly lazyHost?: LazyHost | undefined;
 }
 
 import { PORT_MAX } from "../base/ip.ts";
@@ -69,6 +74,8 @@ type FailoverEvent = Extract<ReplicationEvent, { kind: "failover" }>;
  */
 export class ReplicationCore {
   readonly history: Readonly<Pick<StreamHistory, "replid" | "offset">>;
+  readonly lazy: Readonly<Pick<LazyReplica, "isLazy" | "isStreamLive">>;
+  readonly grants: Pick<LazyGrants, "wake" | "areAllLazy">;
   private readonly context: ReplicationContext;
   private readonly primarySide: PrimarySide;
   private readonly replicaSide: ReplicaSide;
@@ -76,6 +83,7 @@ export class ReplicationCore {
   /** The first tick runs the cron, so that a replica connects at once. */
   nextCronMs = 0;
   private cronLoops = 0;
+  private lastTickMs = 0;
 
   constructor(start: ReplicationStart) {
     const oldestReader = (): number => this.primarySide.oldestReader();
@@ -98,7 +106,10 @@ export class ReplicationCore {
       start.holdsExpiringFields ?? (() => false),
     );
     this.primarySide.noReplicasSinceMs = start.nowMs;
-    this.replicaSide = new ReplicaSide(this.context, this.primarySide);
+    this.grants = this.primarySide.grants;
+    const lazy = new LazyReplica(this.context, start.lazyHost);
+    this.lazy = lazy;
+    this.replicaSide = new ReplicaSide(this.context, this.primarySide, lazy);
     this.failover = new Failover(this.context, this.primarySide, this.replicaSide);
     const { primary, restored } = start;
     if (primary !== null)
@@ -502,6 +513,13 @@ export class ReplicationCore {
       case "ackRequested":
         replica.onAckRequested(event.linkId);
         return;
+      case "lazyGranted":
+        replica.lazy.onGrant(event.tickets);
+        return;
+      case "lazyEnded":
+        replica.lazy.withdraw();
+        replica.sendAck();
+        return;
       case "fsynced":
         replica.onFsynced(event.offset);
         return;
@@ -525,9 +543,11 @@ export class ReplicationCore {
     this.failover.check();
     // Clients are paused meanwhile, so a failed attempt to connect is repeated at once.
     if (this.failover.active) this.replicaSide.cron();
-    if (nowMs < this.nextCronMs) return;
+    const earlyMs = nowMs - this.lastTickMs > CRON_PERIOD_MS / 2 ? CRON_EARLY_MS_MAX : 0;
+    this.lastTickMs = nowMs;
+    if (nowMs < this.nextCronMs - earlyMs) return;
     // Counted from when this call was due, so that late ticks do not make the calls rarer.
-    const dueMs = this.nextCronMs + CRON_PERIOD_MS;
+    const dueMs = Math.min(this.nextCronMs, nowMs) + CRON_PERIOD_MS;
     this.nextCronMs = dueMs > nowMs ? dueMs : nowMs + CRON_PERIOD_MS;
     this.replicaSide.cron();
     this.primarySide.cron(this.cronLoops);

@@ -212,6 +212,10 @@ export type ReplicationEvent =
    * `appendExecuted` for the command itself, because Redis replies with the offset before it.
    */
   | { readonly kind: "ackRequested"; readonly linkId: number }
+  /** The stream contains a grant of these tickets (`lazy-rules.ts`). */
+  | { readonly kind: "lazyGranted"; readonly tickets: string }
+  /** This replica is lazy, but `mayBeLazy` no longer holds. */
+  | { readonly kind: "lazyEnded" }
   /** The primary's stream is not valid RESP or could not be executed. */
   | {
       readonly kind: "streamBroken";

@@ -7,6 +7,7 @@ import { COMPARISON_CAPABILITY } from "./comparison/messages.ts";
 import { integerOf, type ReplicationContext } from "./context.ts";
 import { rangeSumText, VERIFIED_WORD } from "./end-check.ts";
 import type { ReplicationHistory } from "./events.ts";
+import { LAZY_CAPABILITY } from "./lazy-rules.ts";
 import { HANDSHAKE_LINE_BYTES_MAX, OFFSET_START_MAX, REPLID_LENGTH } from "./limits.ts";
 import { LineReader } from "./line-reader.ts";
 
@@ -68,6 +69,8 @@ const valkeyVersion = "9.0.0";
  * then PSYNC, or SYNC for a primary that does not know PSYNC.
  */
 export class Handshake {
+  /** True if the primary has replied that it can wake a lazy replica. */
+  allowsLazy = false;
   private readonly lines = new LineReader(HANDSHAKE_LINE_BYTES_MAX);
   private readonly expected: ExpectedReply[] = [];
 
@@ -76,6 +79,7 @@ export class Handshake {
   private readonly claim: Descent | undefined;
   private readonly nodeId: string | null;
   private readonly sendsVersion: boolean;
+  private readonly offersLazy: boolean;
   private handsOver: boolean;
 
   constructor(
@@ -94,6 +98,8 @@ export class Handshake {
       readonly handsOver: boolean;
       /** True: announce `valkeyVersion`. */
       readonly sendsVersion: boolean;
+      /** True: announce `LAZY_CAPABILITY`. */
+      readonly offersLazy: boolean;
     },
   ) {
     this.resumable = options.resumable;
@@ -102,6 +108,7 @@ export class Handshake {
     this.nodeId = options.nodeId;
     this.handsOver = options.handsOver;
     this.sendsVersion = options.sendsVersion;
+    this.offersLazy = options.offersLazy;
     this.request("ping", ["PING"]);
   }
 
@@ -149,7 +156,9 @@ export class Handshake {
           const what = `(Non critical) Master does not understand REPLCONF ${step}`;
           this.context.log("notice", `${what}: ${reply}`);
         }
-        if (step === "capa") this.sendPsync();
+        if (step !== "capa") return more;
+        this.allowsLazy = reply === `+OK ${LAZY_CAPABILITY}`;
+        this.sendPsync();
         return more;
       case "psync":
         return this.onPsyncReply(reply);
@@ -196,6 +205,7 @@ export class Handshake {
       ...(streamLog.isKept ? ["lineage"] : []),
     ];
     if (this.context.options.clusterEnabled) names.push(COMPARISON_CAPABILITY);
+    if (this.offersLazy) names.push(LAZY_CAPABILITY);
     this.request("capa", ["REPLCONF", ...names.flatMap((name) => ["capa", name])]);
     return more;
   }

@@ -28,6 +28,9 @@ export const OFFSET_START_MAX = 2 ** 52;
 /** The period of replicationCron, in milliseconds. */
 export const CRON_PERIOD_MS = 1000;
 
+/** When ticks are rare, the cron may run this many milliseconds early, so that it needs no tick of its own. */
+export const CRON_EARLY_MS_MAX = 120;
+
 /** After failed synchronizations in a row, a replica waits 2, 4, 8 ... times the first value, up to the second, in milliseconds. */
 export const RETRY_MS_MIN = 1000;
 export const RETRY_MS_MAX = 60_000;

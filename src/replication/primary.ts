@@ -8,6 +8,8 @@ import { planCatchUp } from "./catch-up.ts";
 import { integerOf, type ReplicationContext, secondsSince } from "./context.ts";
 import { streamMatches, VERIFIED_WORD } from "./end-check.ts";
 import type { ReplicationEvent } from "./events.ts";
+import { LazyGrants } from "./lazy-grants.ts";
+import { LAZY_CAPABILITY } from "./lazy-rules.ts";
 import { expiringFieldsText, lacksExpiringFields, lacksHiddenSamples } from "./readers.ts";
 import { applyReplconf } from "./replconf.ts";
 import {
@@ -41,6 +43,7 @@ const getAckBytes = encodeCommand(["REPLCONF", "GETACK", "*"]);
 export class PrimarySide implements SnapshotReplicas {
   readonly links = new Map<number, ReplicaLink>();
   readonly snapshots: SnapshotSync;
+  readonly grants: LazyGrants;
   /** Since when there has been no replica, for `repl-backlog-ttl`. */
   noReplicasSinceMs = 0;
   pingsPaused = false;
@@ -58,6 +61,7 @@ export class PrimarySide implements SnapshotReplicas {
     private readonly holdsExpiringFields: () => boolean,
   ) {
     this.snapshots = new SnapshotSync(context, this);
+    this.grants = new LazyGrants(context, this.links);
   }
 
   // --- commands ---
@@ -70,7 +74,10 @@ export class PrimarySide implements SnapshotReplicas {
     const outcome = applyReplconf(traits, args);
     switch (outcome.kind) {
       case "ok":
-        this.context.send(clientId, "+OK\r\n");
+        this.context.send(
+          clientId,
+          args.includes(LAZY_CAPABILITY) ? `+OK ${LAZY_CAPABILITY}\r\n` : "+OK\r\n",
+        );
         break;
       case "error":
         this.context.send(clientId, `-${outcome.text}\r\n`);
@@ -86,7 +93,9 @@ export class PrimarySide implements SnapshotReplicas {
               offset: link.fsyncedOffset,
             });
         }
-        if (outcome.offset !== null) this.onAck(link, outcome.offset);
+        if (outcome.offset === null) break;
+        this.grants.noteTicket(clientId, outcome.lazyTicket);
+        this.onAck(link, outcome.offset);
         break;
       case "getack":
         return true;
@@ -148,6 +157,7 @@ export class PrimarySide implements SnapshotReplicas {
   requestAcks(): void {
     if (this.upstream.isReplica() || this.links.size === 0) return;
     const { history } = this.context;
+    this.grants.wake();
     history.append(getAckBytes);
     this.ackRequestEnd = history.offset;
   }
@@ -296,7 +306,7 @@ export class PrimarySide implements SnapshotReplicas {
   cron(loop: number): void {
     const { options, nowMs } = this.context;
     const pingDue = loop % Math.max(1, options.pingPeriodSeconds) === 0;
-    if (pingDue && this.links.size > 0) this.ping();
+    if (pingDue && this.links.size > 0 && this.ping()) this.grants.grant();
     this.snapshots.keepAlive();
     for (const link of [...this.links.values()]) this.dropIfTimedOut(link);
     for (const link of this.links.values()) this.warnIfItLacksData(link);
@@ -492,6 +502,7 @@ export class PrimarySide implements SnapshotReplicas {
   private removeLink(link: ReplicaLink): void {
     const { clientId } = link;
     this.links.delete(clientId);
+    this.grants.noteTicket(clientId, undefined);
     closeReader(link);
     const nodeId = link.traits.member?.nodeId;
     const isSame = ({ traits }: ReplicaLink): boolean => traits.member?.nodeId === nodeId;

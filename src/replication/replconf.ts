@@ -4,6 +4,7 @@ import { parseDescent } from "../base/lineage.ts";
 import { COMPARISON_CAPABILITY } from "./comparison/messages.ts";
 import { integerOf } from "./context.ts";
 import { parseRangeSum } from "./end-check.ts";
+import { LAZY_CAPABILITY } from "./lazy-rules.ts";
 import { ANNOUNCED_IP_BYTES_MAX } from "./limits.ts";
 import type { ReplicaTraits } from "./replica-link.ts";
 
@@ -14,7 +15,12 @@ export type ReplconfOutcome =
    * `REPLCONF ACK <offset> [FACK <offset>]` gets no reply. Null: not a number, so it is ignored, or not sent. FACK is
    * the offset up to which the replica's append-only file is on disk (Redis 7.2).
    */
-  | { readonly kind: "ack"; readonly offset: number | null; readonly fsyncedOffset: number | null }
+  | {
+      readonly kind: "ack";
+      readonly offset: number | null;
+      readonly fsyncedOffset: number | null;
+      readonly lazyTicket?: string | undefined;
+    }
   /** REPLCONF GETACK from a client gets no reply. */
   | { readonly kind: "getack" };
 
@@ -36,13 +42,11 @@ export function applyReplconf(traits: ReplicaTraits, args: readonly string[]): R
   return ok;
 }
 
-function acknowledgement([
-  offset = "",
-  next = "",
-  fsynced = "",
-]: readonly string[]): ReplconfOutcome {
+function acknowledgement(args: readonly string[]): ReplconfOutcome {
+  const [offset = "", next = "", fsynced = ""] = args;
+  const lazyTicket = args.at(-2) === LAZY_CAPABILITY ? args.at(-1) : undefined;
   const fsyncedOffset = next.toLowerCase() === "fack" ? integerOf(fsynced) : null;
-  return { kind: "ack", offset: integerOf(offset), fsyncedOffset };
+  return { kind: "ack", offset: integerOf(offset), fsyncedOffset, lazyTicket };
 }
 
 function applyOption(traits: ReplicaTraits, option: string, value: string): ReplconfOutcome {

@@ -9,6 +9,8 @@ import type { ReplicationContext } from "./context.ts";
 import { DatasetTransfer } from "./dataset-transfer.ts";
 import type { FileHistory, ReplicationHistory } from "./events.ts";
 import { Handshake, isReplid } from "./handshake.ts";
+import type { LazyReplica } from "./lazy-replica.ts";
+import { LAZY_CAPABILITY } from "./lazy-rules.ts";
 import { CLIENT_WRITE_DELAY_MS, REPLID_LENGTH } from "./limits.ts";
 import { Shortfall } from "./shortfall.ts";
 
@@ -95,6 +97,7 @@ export class ReplicaSide {
   constructor(
     private readonly context: ReplicationContext,
     private readonly subReplicas: SubReplicas,
+    readonly lazy: LazyReplica,
   ) {}
 
   get linkUp(): boolean {
@@ -260,6 +263,7 @@ export class ReplicaSide {
       nodeId: this.primary?.nodeId ?? null,
       handsOver: this.onTakeover !== null,
       sendsVersion: this.wasTransferCut,
+      offersLazy: this.lazy.host !== undefined,
     });
   }
 
@@ -391,6 +395,7 @@ export class ReplicaSide {
 
   onAckRequested(linkId: number): void {
     if (linkId !== this.linkId) return;
+    this.lazy.withdraw();
     this.sendAck();
     const { offset } = this.context.history;
     this.fsyncAwaited = (this.fsyncedOffset ?? offset) < offset ? offset : null;
@@ -430,7 +435,9 @@ export class ReplicaSide {
     if (this.state !== "connected" || !this.offsetsKnown) return;
     const fsyncedOffset = this.context.termState === null ? this.fsyncedOffset : this.heldOffset;
     const synced = fsyncedOffset === null ? [] : ["FACK", String(fsyncedOffset)];
-    this.sendCommand(["REPLCONF", "ACK", String(this.context.history.offset), ...synced]);
+    const { ticket } = this.lazy;
+    const lazy = ticket === undefined ? [] : [LAZY_CAPABILITY, ticket];
+    this.sendCommand(["REPLCONF", "ACK", String(this.context.history.offset), ...synced, ...lazy]);
   }
 
   // --- once a second ---
@@ -441,6 +448,7 @@ export class ReplicaSide {
     if (nowMs - this.lastIoMs > options.timeoutMs) this.onTimeout();
     this.replaceChangedData();
     this.connectIfKnown();
+    this.lazy.cron();
     this.sendAck();
     if (this.transfer?.rdbStarted && !this.transfer.linkLost) this.send(latin1("\n"));
   }
@@ -615,6 +623,7 @@ export class ReplicaSide {
   private beginStream(resumed: boolean): void {
     this.state = "connected";
     this.heldOffset = null;
+    if (this.handshake?.allowsLazy) this.lazy.begin(this.linkId);
     this.shortfall.onLinkUp(this.context.nowMs);
     this.downSinceMs = null;
     this.lastIoMs = this.context.nowMs;
@@ -625,6 +634,7 @@ export class ReplicaSide {
   /** Ends the stream. Our replicas stay connected, because we may continue where we stopped. */
   private loseStream(): void {
     this.context.log("warning", "Connection with master lost.");
+    this.lazy.end();
     if (this.resumable) this.context.log("notice", "Caching the disconnected master state.");
     this.context.emit({ kind: "streamEnd", linkId: this.linkId });
     this.readOffset = this.context.history.offset;

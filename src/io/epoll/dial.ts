@@ -3,6 +3,7 @@ import { FFIType } from "bun:ffi";
 import { assert } from "../../base/assert.ts";
 import { latin1 } from "../../base/bytes.ts";
 import { tlsHandshakeSecondsMax } from "../../base/limits.ts";
+import type { LazyReading } from "../../node/replication/primary-stream.ts";
 import { channelOf } from "../../tls/runtime-socket.ts";
 import type { OpenSession } from "../../tls/session.ts";
 import { TlsStream } from "../../tls/stream.ts";
@@ -17,6 +18,7 @@ import {
 } from "../net/dial.ts";
 import { errorNumberText } from "../system-error.ts";
 import { systemFunctionsOnDemand } from "../system-library.ts";
+import { LazyInput } from "./lazy-input.ts";
 import type { PolledLoop } from "./loop.ts";
 import { PolledSocket } from "./socket.ts";
 import {
@@ -54,13 +56,34 @@ export function dialIn(loop: PolledLoop, waitsForScripts = false): Dial {
     const fd = await connect(loop, target, events);
     const socket = new PolledSocket(loop, fd);
     const local = loop.system.localName(fd);
-    const dialed = { channel: socket, options: socket, fileDescriptor: fd, remote: target, local };
+    const dialed: Dialed = {
+      channel: socket,
+      options: socket,
+      fileDescriptor: fd,
+      remote: target,
+      local,
+      readLazily: (reading) => readLazily(loop, socket, reading, target.tls !== undefined),
+    };
     if (target.tls !== undefined) secure(loop, socket, target.tls, dialed, events);
     else if (socket.open({ ...events, onClose: () => events.onClose(resetText) })) {
       events.onOpen(dialed);
     }
     return events.onAbortable(() => socket.end());
   };
+}
+
+function readLazily(
+  loop: PolledLoop,
+  socket: PolledSocket,
+  reading: LazyReading | undefined,
+  usesTls: boolean,
+): void {
+  if (socket.isClosed) return;
+  loop.lazy = reading && new LazyInput(loop.system, socket, reading, usesTls);
+  if (reading !== undefined) return;
+  loop.system.setLowWater(socket.fd, 1);
+  // Older kernels do not report the input that was below the mark.
+  loop.soon(() => socket.onReady(EpollEvent.In));
 }
 
 /** Returns the descriptor when the connection is made. After an abort, the promise is rejected. */

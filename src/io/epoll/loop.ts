@@ -4,6 +4,7 @@ import type { TCPSocketListener } from "bun";
 import type { EventLoop } from "../event-loop.ts";
 import { descriptorOf } from "../net/socket.ts";
 import { descriptorTargets } from "../process/open-files.ts";
+import type { LazyInput } from "./lazy-input.ts";
 import { Outbox, type PolledSocket } from "./socket.ts";
 import { descriptorWord, EpollEvent, eventWords, SystemCalls } from "./system-calls.ts";
 import { WaitPolicy } from "./wait-policy.ts";
@@ -66,6 +67,8 @@ export class PolledLoop implements EventLoop {
   readonly outbox: Outbox;
   /** Sockets with input that waits for a later turn. During a script none comes, so `serveNow` reads them. */
   readonly unread = new Set<PolledSocket>();
+  /** Set while this process is a lazy replica. */
+  lazy: LazyInput | undefined;
   /** True within `serveNow`. */
   isDuringScript = false;
   readonly counts = { turns: 0, busyMs: 0 };
@@ -195,6 +198,7 @@ export class PolledLoop implements EventLoop {
   unwatch(descriptor: number): void {
     this.system.unwatch(this.epoll, descriptor);
     this.polled[descriptor] = undefined;
+    if (this.lazy?.socket.fd === descriptor) this.lazy = undefined;
   }
 
   /** Makes the runtime's loop stop watching a descriptor that it has opened. */
@@ -219,6 +223,7 @@ export class PolledLoop implements EventLoop {
       const wokeMs = performance.now();
       outbox.isOpen = true;
       try {
+        this.lazy?.catchUp();
         this.serve();
         if (outbox.barrier?.log !== undefined) this.serveLateWriters();
       } finally {
@@ -246,7 +251,7 @@ export class PolledLoop implements EventLoop {
     }
     if (count === 0) {
       const milliseconds = leftMs <= 0 ? 0 : leftMs < idleTurnMs ? (leftMs | 0) + 1 : idleTurnMs;
-      count = this.system.wait(this.epoll, milliseconds);
+      count = (this.lazy ?? this.system).wait(this.epoll, milliseconds);
     }
     // A signal has interrupted the wait. The runtime's handler must run.
     if (count < 0) this.runtimeWaits = true;

@@ -120,6 +120,24 @@ export class PolledSocket implements AcceptedSocket {
     return 0;
   }
 
+  get isPaused(): boolean {
+    return this.paused;
+  }
+
+  get isClosed(): boolean {
+    return this.closed;
+  }
+
+  /** True if the owner takes input, and does not wait for room to write. */
+  get isFlowing(): boolean {
+    return !this.paused && !this.writing;
+  }
+
+  /** Passes on input that `LazyInput` has read. */
+  deliver(bytes: Uint8Array): void {
+    this.events?.onData(bytes);
+  }
+
   private readAgain(): void {
     this.loop.soon(() => this.readRest());
   }

@@ -39,6 +39,7 @@ export const AF_INET6 = 10;
 const INET6_ADDRSTRLEN = 46;
 const SOL_SOCKET = 1;
 const SO_KEEPALIVE = 9;
+const SO_RCVLOWAT = 18;
 const IPPROTO_TCP = 6;
 const TCP_NODELAY = 1;
 const PR_SET_TIMERSLACK = 29;
@@ -245,6 +246,11 @@ export class SystemCalls {
     this.setOption(descriptor, IPPROTO_TCP, TCP_KEEPIDLE, seconds);
     this.setOption(descriptor, IPPROTO_TCP, TCP_KEEPINTVL, Math.max(1, Math.floor(seconds / 3)));
     this.setOption(descriptor, IPPROTO_TCP, TCP_KEEPCNT, 3);
+  }
+
+  /** `wait` reports input only when the socket has this many bytes. `receive` still returns fewer. */
+  setLowWater(descriptor: number, bytes: number): void {
+    this.setOption(descriptor, SOL_SOCKET, SO_RCVLOWAT, bytes);
   }
 
   private setOption(descriptor: number, level: number, name: number, value: number): void {

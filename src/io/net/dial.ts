@@ -1,5 +1,6 @@
 /** Opens a connection to one address. `ServerConnection` does the rest, in the same way for both event loops. */
 import type { Socket } from "bun";
+import type { LazyReading } from "../../node/replication/primary-stream.ts";
 import { socketHandler } from "../../tls/runtime-socket.ts";
 import type { OpenSession } from "../../tls/session.ts";
 import type { SocketAddress } from "../epoll/system-calls.ts";
@@ -24,6 +25,8 @@ export interface Dialed {
   readonly fileDescriptor: number;
   readonly remote: SocketAddress;
   readonly local: SocketAddress;
+  /** See `PrimarySocket`. */
+  readonly readLazily?: (reading: LazyReading | undefined) => void;
 }
 
 export interface DialEvents {

@@ -17,6 +17,7 @@ export class ServerConnection implements PrimarySocket {
   remoteIp = "";
   localIp = "";
   fileDescriptor = -1;
+  readLazily: Dialed["readLazily"];
   private abort: (() => void) | undefined;
   private channel: DialedChannel | undefined;
   private readonly unsent = new SendQueue();
@@ -125,7 +126,7 @@ export class ServerConnection implements PrimarySocket {
     else this.channel.end();
   }
 
-  private onOpen({ channel, options, fileDescriptor, remote, local }: Dialed): void {
+  private onOpen({ channel, options, fileDescriptor, remote, local, readLazily }: Dialed): void {
     if (this.closed) return;
     this.channel = channel;
     const { keepAliveMs = 0 } = this.modules;
@@ -137,6 +138,7 @@ export class ServerConnection implements PrimarySocket {
     this.remoteAddress = addressText(remote.address, remote.port);
     this.localAddress = addressText(local.address, local.port);
     this.fileDescriptor = fileDescriptor;
+    this.readLazily = readLazily;
     this.events.onOpen();
     // What was written before the connection was open.
     if (this.unsent.bytes > 0) this.onDrain();

@@ -162,6 +162,8 @@ export class Client {
   onClosed: (() => void) | undefined;
   /** Called when input that had to wait for a later turn has been executed. */
   onCaughtUp: (() => void) | undefined;
+  /** Until this monotonic time its input is executed without a break for other clients. */
+  keepsTurnUntilMs = 0;
   /** Runs its CLIENT UNBLOCK for a client that waits at another node. Returns false if that one does not. */
   unblockForwarded: ((id: number, fails: boolean) => boolean) | undefined;
   /** Gets the events of the connection in the state `Diverted`. */

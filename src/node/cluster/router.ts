@@ -1,17 +1,22 @@
 import { RedirectKind } from "../../../assembly/abi.ts";
+import { latin1Text } from "../../base/bytes.ts";
 import { HEADER_BYTES } from "../../cluster/bus/layout.ts";
 import type { PublishBody } from "../../cluster/bus/message.ts";
 import { PublicationRun, readPublications } from "../../cluster/bus/publications.ts";
 import type { ClusterCore } from "../../cluster/core.ts";
+import type { ClusterEffect } from "../../cluster/effects.ts";
 import type { ClusterEvent } from "../../cluster/events.ts";
 import { offsetSamplePeriodMs, tickMs } from "../../cluster/limits.ts";
 import type { BareNode } from "../bare-node.ts";
 import type { Client } from "../clients/client.ts";
+import type { DataNode } from "../data-node.ts";
 import type { Router } from "../execution/parts.ts";
 import { noteGarbage } from "../system.ts";
 import { originOf } from "./origin.ts";
 import type { ClusterBus } from "./ports.ts";
+import { PublicationOrder } from "./publication-order.ts";
 import { redirectBlocked } from "./slots.ts";
+import { ROUTE_MODULE_ID, Route, readItem, StreamPublisher } from "./stream-publisher.ts";
 
 /** Sends clients and their messages to other nodes, and notices when those may have replaced this one. */
 export class ClusterRouter implements Router {
@@ -22,6 +27,8 @@ export class ClusterRouter implements Router {
   /** What clients have published in this turn. */
   private readonly run = new PublicationRun();
   private runType: PublishBody["type"] = "publish";
+  private readonly stream: StreamPublisher;
+  private readonly order: PublicationOrder;
   private isSendDue = false;
   private readonly sendAtTurnEnd = (): void => {
     this.isSendDue = false;
@@ -29,11 +36,26 @@ export class ClusterRouter implements Router {
   };
 
   constructor(
-    private readonly node: BareNode,
+    private readonly node: DataNode,
     private readonly core: ClusterCore,
     private readonly dispatch: (event: ClusterEvent) => void,
     private readonly bus: ClusterBus,
-  ) {}
+  ) {
+    const { replication, system } = node;
+    this.stream = new StreamPublisher(node, core.queries, dispatch);
+    this.order = new PublicationOrder({
+      deliver: (body) => this.deliverNow(body),
+      after: (milliseconds, action) => system.after(milliseconds, action),
+    });
+    replication.lazyLink.cluster = {
+      nodeId: () => core.queries.myId,
+      onPublication: (type) => this.onStreamed(type),
+    };
+    replication.upstream.executed.add(() => this.order.onOffset(replication.streamOffset));
+    replication.performing.add(({ kind }) => {
+      if (kind === "streamEnd") this.order.onStreamLost();
+    });
+  }
 
   /** Number of connections with known nodes. */
   get linkCount(): number {
@@ -60,6 +82,7 @@ export class ClusterRouter implements Router {
     const { run, node } = this;
     const { arguments: given, memory } = node.engine;
     const type = isSharded ? "publishShard" : "publish";
+    if (this.stream.publish(type)) return;
     const bytes =
       HEADER_BYTES * (run.count + 1) + run.length + given.lengthOf(1) + given.lengthOf(2);
     if (type !== this.runType || bytes > runBytesMax) this.sendPublished();
@@ -91,6 +114,27 @@ export class ClusterRouter implements Router {
 
   /** Gives the messages of another node to this node's subscribers. */
   deliver(body: PublishBody): void {
+    this.order.fromBus(body);
+  }
+
+  /** Handles our primary's announcement that its next messages take the other route. */
+  onModuleMessage(message: Extract<ClusterEffect, { kind: "deliverModule" }>): void {
+    const { moduleId, senderId, type, payload } = message;
+    const { linkUp, streamOffset } = this.node.replication;
+    if (moduleId !== ROUTE_MODULE_ID || senderId !== this.core.queries.primaryId || !linkUp) return;
+    if (type === Route.Stream) this.order.onStreamChosen();
+    else this.order.onBusChosen(Number(latin1Text(payload)));
+    this.order.onOffset(streamOffset);
+  }
+
+  private onStreamed(type: PublishBody["type"]): void {
+    const { publisher, engine } = this.node;
+    if (publisher.subscribers.size === 0) return;
+    const body = readItem(type, engine.arguments.latin1(4));
+    if (body !== undefined) this.order.fromStream(body);
+  }
+
+  private deliverNow(body: PublishBody): void {
     const { publisher, system } = this.node;
     noteGarbage(system, body.items.length);
     const isSharded = body.type === "publishShard";

@@ -78,6 +78,11 @@ export class Execution {
     this.gather = gather;
   }
 
+  /** Called once, by replication: see `QuickCalls.runReplconf`. */
+  runReplconfWith(run: (client: Client) => boolean): void {
+    this.quick.runReplconf = run;
+  }
+
   // Input.
 
   /** Executes bytes from a client's connection. The view is copied if the client must wait. */

@@ -72,6 +72,7 @@ export class Parking {
   yieldTurn(client: Client, measuredCommands: number): boolean {
     const divides = client.kind === "normal" || client.kind === "master";
     if (!divides || this.engine.frameWord(Frame.InsideExec) === 1) return false;
+    if (this.node.clients.call.segmentStartMs < client.keepsTurnUntilMs) return false;
     client.measuredCommands = measuredCommands;
     this.parkAs(client, ClientState.Congested);
     if (!client.closed) this.turnShare.wait(client);

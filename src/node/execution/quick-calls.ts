@@ -23,6 +23,8 @@ import { requestBytesMax } from "./yielded-command.ts";
  * that other host commands need.
  */
 export class QuickCalls {
+  /** Runs the current REPLCONF if it is a frequent one without a reply. Returns false otherwise. */
+  runReplconf: ((client: Client) => boolean) | undefined;
   private readonly diagnostics: Diagnostics;
   /** Its PUBLISH has a handler of its own. */
   private readonly isSentinel: boolean;
@@ -41,6 +43,7 @@ export class QuickCalls {
     const { engine } = this.node;
     const id = engine.frameWord(Frame.CommandId);
     if (engine.arguments.count > manyArguments) this.node.system.expectLoad?.();
+    if (id === Command.ReplConf) return this.replconf(client);
     const isScript = id >= Command.Eval && id <= Command.FCall_Ro;
     const publishes = id === Command.Publish || id === Command.SPublish;
     if (!isScript && !publishes && id !== Command.PubSub) return false;
@@ -106,6 +109,16 @@ export class QuickCalls {
     if (!engine.replies.append(listenerCountsReply(engine, topics))) this.node.clients.drop(client);
     this.measure(client, this.diagnostics.commandStats.of(client.hostCommand), 1, startedMs);
     if (this.mayBeLarge()) this.logIfLarge(client);
+    return true;
+  }
+
+  private replconf(client: Client): boolean {
+    if (client.kind !== "replica" && client.kind !== "master") return false;
+    const startedMs = this.timing.beginHost(client);
+    if (this.node.engine.eventsLength > 0) this.replies.takeEvents();
+    if (this.runReplconf?.(client) !== true) return false;
+    client.hostCommand = "replconf";
+    this.measure(client, this.diagnostics.commandStats.of("replconf"), 1, startedMs);
     return true;
   }
 

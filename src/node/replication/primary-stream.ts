@@ -19,7 +19,20 @@ export interface PrimarySocket extends LinkSocket {
   /** Stops reading. Data that was already read may still arrive. */
   pauseReading(): void;
   resumeReading(): void;
+  /** Begins lazy reading, or ends it. Only an open connection in our own event loop has this. */
+  readonly readLazily?: ((reading: LazyReading | undefined) => void) | undefined;
 }
+
+/** What the event loop needs to read the stream lazily. */
+export interface LazyReading {
+  /** A turn must begin when this many bytes have arrived. */
+  readonly bytesMax: number;
+  /** Called before each wait. Returns false if it has ended the lazy reading instead. */
+  maySleep(): boolean;
+}
+
+/** The longest time for which a lazy replica catches up without a break. Its cron wakes it about this often. */
+const catchUpMsMax = 1000;
 
 /** Events of the stream. */
 export interface PrimaryStreamEvents {
@@ -70,6 +83,9 @@ export class PrimaryStream {
   private turn = 0;
   /** Number of bytes of this client's input that have been reported. */
   private reportedBytes = 0;
+  private isLazy = false;
+  /** While `isLazy`: the monotonic time at which the last input was executed. */
+  private idleSinceMs = 0;
 
   constructor(
     private readonly node: BareNode,
@@ -120,7 +136,16 @@ export class PrimaryStream {
     this.node.lifecycle.close(client);
   }
 
+  readLazily(reading: LazyReading | undefined): void {
+    const isLazy = reading !== undefined;
+    if (isLazy === this.isLazy) return;
+    this.isLazy = isLazy;
+    this.idleSinceMs = this.node.clock.monotonicMs();
+    this.socket?.readLazily?.(reading);
+  }
+
   private forget(): void {
+    this.readLazily(undefined);
     this.client = undefined;
     this.socket = undefined;
     this.waiting = [];
@@ -136,7 +161,15 @@ export class PrimaryStream {
    */
   execute(chunk: Uint8Array, kept = false): void {
     if (this.client === undefined) return;
+    const { clock } = this.node;
+    if (this.isLazy && !this.hasWaitingInput) {
+      // An eager replica could have worked on this input all the time. No client may get in before we have done as much.
+      const nowMs = clock.monotonicMs();
+      this.client.keepsTurnUntilMs = nowMs + Math.min(nowMs - this.idleSinceMs, catchUpMsMax);
+    }
     const at = this.hasTimeLeft() ? this.executeSlice(chunk) : 0;
+    if (this.isLazy) this.idleSinceMs = clock.monotonicMs();
+    if (this.client !== undefined) this.client.keepsTurnUntilMs = 0;
     if (at === chunk.length || this.client === undefined) return;
     this.waiting.push(kept ? chunk.subarray(at) : chunk.slice(at));
     this.waitingBytes += chunk.length - at;

@@ -26,6 +26,7 @@ import type { DatasetLoader } from "../persistence/loader.ts";
 import type { Persistence } from "../persistence/persistence.ts";
 import type { Snapshots } from "../persistence/snapshots.ts";
 import { Downstream } from "./downstream.ts";
+import { LazyLink } from "./lazy-link.ts";
 import { replicaGateDirectives, replicationDirectives, replicationOptions } from "./options.ts";
 import { ReplicaOutputs } from "./outputs.ts";
 import type { PrimarySocket } from "./primary-stream.ts";
@@ -36,6 +37,16 @@ import { Upstream } from "./upstream.ts";
 
 /** What a snapshot that is not for replicas is taken for. */
 type SnapshotPurpose = "save" | "rewrite" | "migration";
+
+/** These events come every second. If they lead only to acknowledgements, the role, the links and the gates are unchanged. */
+const routineEvents: ReadonlySet<ReplicationEvent["kind"]> = new Set([
+  "tick",
+  "replconf",
+  "fsynced",
+]);
+
+const isAcknowledgement = ({ kind }: ReplicationEffect): boolean =>
+  kind === "acknowledged" || kind === "sendPrimary";
 
 export interface ReplicationModules {
   readonly connect: Connect<PrimarySocket>;
@@ -67,6 +78,7 @@ export class NodeReplication implements ReplicationStream {
   /** As the core says. Every write reads it. */
   isReplica = false;
   readonly restart: Restart;
+  readonly lazyLink: LazyLink;
   private readonly outputs: ReplicaOutputs;
   readonly upstream: Upstream;
   readonly downstream: Downstream;
@@ -97,6 +109,8 @@ export class NodeReplication implements ReplicationStream {
     private readonly modules: ReplicationModules,
   ) {
     this.primaryAtStart = node.configuration.get("replicaof") ?? null;
+    this.lazyLink = new LazyLink(node, this);
+    node.execution.runReplconfWith((client) => this.lazyLink.runReplconf(client));
     this.core = this.newCore();
     const dispatch = (event: ReplicationEvent): void => this.handle(event);
     const core = (): ReplicationCore => this.core;
@@ -181,6 +195,7 @@ export class NodeReplication implements ReplicationStream {
       spill: new StreamFiles(this.modules.files, node.log),
       streamLog: this.modules.appendOnly.stream,
       holdsExpiringFields: () => node.engine.snapshot.holdsExpiringFields,
+      lazyHost: this.lazyLink.newHost(),
     });
     core.beginLoading();
     this.isReplica = core.isReplica;
@@ -374,6 +389,13 @@ export class NodeReplication implements ReplicationStream {
   /** Adds a command that changes no data to the stream, after all writes so far. The append-only file does not get it. */
   sendToReplicas(words: readonly string[]): void {
     this.node.journal.take();
+    if (!this.isReplica) this.core.grants.wake();
+    this.sendWithoutWaking(words);
+  }
+
+  /** Does the same for a command that lazy replicas need not execute at once. */
+  sendWithoutWaking(words: readonly string[]): void {
+    this.node.journal.take();
     this.core.feed(encodeCommand(words));
     this.flushSoon();
   }
@@ -439,12 +461,15 @@ export class NodeReplication implements ReplicationStream {
     const { linkUp, shortfall } = this.core;
     const effects = this.core.handle(event, this.node.clock.steadyMs());
     this.isReplica = this.core.isReplica;
+    const isRoutine = routineEvents.has(event.kind) && effects.every(isAcknowledgement);
     this.node.execution.asTurn(() => {
       for (const effect of effects) this.perform(effect);
+      if (isRoutine) return;
       this.applyState();
       const isChanged = (!linkUp && this.core.linkUp) || shortfall !== this.core.shortfall;
       if (isChanged) this.synchronized.notify();
     });
+    if (isRoutine && event.kind !== "tick") return;
     if (this.outputs.streaming.length > 0) this.onJournalWaiting();
   }
 
@@ -521,6 +546,7 @@ export class NodeReplication implements ReplicationStream {
   private applyState(): void {
     this.node.journal.setFeedsReplicas(!this.isReplica && this.core.hasBacklog);
     applyGates(this.node, this.core, this.goodReplicas);
+    this.upstream.readLazily(this.core.lazy.isLazy ? this.lazyLink : undefined);
   }
 
   private watchConfiguration(): void {

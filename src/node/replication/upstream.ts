@@ -12,7 +12,7 @@ import type { SnapshotFiles } from "../persistence/files.ts";
 import type { DatasetLoader } from "../persistence/loader.ts";
 import type { Persistence } from "../persistence/persistence.ts";
 import type { Snapshots } from "../persistence/snapshots.ts";
-import { type PrimarySocket, PrimaryStream } from "./primary-stream.ts";
+import { type LazyReading, type PrimarySocket, PrimaryStream } from "./primary-stream.ts";
 import { ReplicaSync } from "./replica-sync.ts";
 import { isDataError, withoutData } from "./stream-errors.ts";
 import { UnsavedWrites } from "./unsaved-writes.ts";
@@ -128,6 +128,14 @@ export class Upstream {
 
   isStreamClient(client: Client): boolean {
     return this.stream.isStreamClient(client);
+  }
+
+  get canReadLazily(): boolean {
+    return this.link?.socket.readLazily !== undefined;
+  }
+
+  readLazily(reading: LazyReading | undefined): void {
+    this.stream.readLazily(reading);
   }
 
   onPromoted(): void {

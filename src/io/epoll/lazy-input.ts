@@ -1,0 +1,71 @@
+/**
+ * Reads the stream of a lazy replica (`src/replication/lazy-rules.ts`). Input from this socket does not begin a turn of the
+ * loop. It is collected during the wait, and passed on at the start of the next turn, whatever has caused that.
+ *
+ * The input cannot simply stay in the socket. Linux delays its ACKs for small segments that nobody reads, and a sender
+ * stops after a congestion window, which is ten segments at first. The rest of a burst would then wait on the primary's
+ * machine for about 40 ms. So the low-water mark (SO_RCVLOWAT) is less than ten of the shortest writes, and the read that
+ * follows makes the system send its ACK. The end or reset of a connection is reported whatever the mark is, and the bytes
+ * before it can still be read.
+ */
+import { drainMicrotasks } from "bun:jsc";
+import type { LazyReading } from "../../node/replication/primary-stream.ts";
+import type { PolledSocket } from "./socket.ts";
+import { descriptorWord, EpollEvent, type SystemCalls } from "./system-calls.ts";
+
+/** `INCR n` has 21 bytes, and its TLS record 43. */
+const lowWaterBytes = { clear: 192, tls: 384 };
+const onlyInput = EpollEvent.In | EpollEvent.Out;
+
+export class LazyInput {
+  private readonly collected: Uint8Array;
+  private length = 0;
+  /** A turn begins at this length. It leaves room for the bytes below the low-water mark. */
+  private readonly lengthMax: number;
+
+  constructor(
+    private readonly system: SystemCalls,
+    readonly socket: PolledSocket,
+    private readonly reading: LazyReading,
+    usesTls: boolean,
+  ) {
+    const lowWater = usesTls ? lowWaterBytes.tls : lowWaterBytes.clear;
+    this.collected = new Uint8Array(2 * reading.bytesMax);
+    this.lengthMax = reading.bytesMax - lowWater;
+    system.setLowWater(socket.fd, lowWater);
+  }
+
+  /** Takes the place of `SystemCalls.wait`. `catchUp` must follow before anything else runs. */
+  wait(epoll: number, milliseconds: number): number {
+    if (!this.reading.maySleep()) return 0;
+    const { system, socket, collected } = this;
+    if (!socket.isFlowing) return system.wait(epoll, milliseconds);
+    const { events } = system;
+    const { fd } = socket;
+    const endMs = performance.now() + milliseconds;
+    for (let leftMs = milliseconds; ; ) {
+      const count = system.wait(epoll, leftMs);
+      if (count !== 1 || events[descriptorWord] !== fd || events[0] !== onlyInput) return count;
+      const length = system.receive(fd, collected, this.length, collected.length - this.length);
+      if (length <= 0) return count;
+      this.length += length;
+      leftMs = Math.ceil(endMs - performance.now());
+      if (this.length >= this.lengthMax || leftMs <= 0) return count;
+    }
+  }
+
+  /** Passes on what was collected, and what has arrived since. The socket itself handles errors and the end of input. */
+  catchUp(): void {
+    const { system, socket, collected } = this;
+    if (socket.isPaused) return;
+    const room = collected.length - this.length;
+    const rest = room === 0 ? 0 : system.receive(socket.fd, collected, this.length, room);
+    const length = this.length + Math.max(rest, 0);
+    if (length === 0) return;
+    this.length = 0;
+    socket.deliver(collected.subarray(0, length));
+    if (length === collected.length) socket.onReady(EpollEvent.In);
+    // The built-in TLS library may pass on its plaintext in a task.
+    drainMicrotasks();
+  }
+}

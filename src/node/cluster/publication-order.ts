@@ -1,0 +1,83 @@
+/**
+ * Keeps published messages in order on a replica while its primary changes between the bus and the replication stream
+ * (`stream-publisher.ts`). Either connection may be the faster one, so messages on the new route wait for the end of the old:
+ *
+ * - Messages in the stream wait until the bus announces the change, because all earlier messages precede that announcement.
+ * - Messages on the bus wait until the stream has reached the offset that the announcement names.
+ *
+ * If the old route is broken, the wait ends after `heldMsMax`, or at `heldBytesMax`.
+ */
+import type { PublishBody } from "../../cluster/bus/message.ts";
+
+const heldMsMax = 1000;
+const heldBytesMax = 4 * 1024 * 1024;
+/** About the memory of a held body without its items. */
+const bodyBytes = 256;
+
+interface OrderModules {
+  deliver(body: PublishBody): void;
+  after(milliseconds: number, action: () => void): void;
+}
+
+export class PublicationOrder {
+  /** The route whose messages are delivered at once. */
+  private route: "bus" | "stream" = "bus";
+  /** Set while the primary has returned to the bus, but the stream still lacks messages up to this offset. */
+  private endOffset: number | undefined;
+  /** Messages of the other route. */
+  private held: PublishBody[] = [];
+  private heldBytes = 0;
+
+  constructor(private readonly modules: OrderModules) {}
+
+  onStreamChosen(): void {
+    this.changeTo("stream");
+  }
+
+  /** `onOffset` must follow. */
+  onBusChosen(endOffset: number): void {
+    this.changeTo("stream");
+    this.endOffset = endOffset;
+  }
+
+  /** Called when the replica has executed the stream up to this offset. */
+  onOffset(offset: number): void {
+    if (this.endOffset !== undefined && offset >= this.endOffset) this.changeTo("bus");
+  }
+
+  onStreamLost(): void {
+    this.changeTo("bus");
+  }
+
+  fromStream(body: PublishBody): void {
+    if (this.route === "stream") this.modules.deliver(body);
+    else this.hold(body, "stream");
+  }
+
+  /** Other nodes publish on the bus also while our primary uses the stream. */
+  fromBus(body: PublishBody): void {
+    if (this.endOffset === undefined) this.modules.deliver(body);
+    else this.hold({ ...body, items: new Uint8Array(body.items) }, "bus");
+  }
+
+  private hold(body: PublishBody, route: "bus" | "stream"): void {
+    const { held } = this;
+    if (held.length === 0) {
+      this.modules.after(heldMsMax, () => {
+        if (this.held === held) this.changeTo(route);
+      });
+    }
+    held.push(body);
+    this.heldBytes += bodyBytes + body.items.length;
+    if (this.heldBytes > heldBytesMax) this.changeTo(route);
+  }
+
+  private changeTo(route: "bus" | "stream"): void {
+    const { held } = this;
+    this.route = route;
+    this.endOffset = undefined;
+    this.held = [];
+    this.heldBytes = 0;
+    for (const body of held) this.modules.deliver(body);
+  }
+}

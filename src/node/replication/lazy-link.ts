@@ -1,0 +1,92 @@
+/** Connects the rules of lazy replicas (`src/replication/lazy-rules.ts`) with a node's clients and its link to the primary. */
+import type { ReplicationCore } from "../../replication/core.ts";
+import type { ReplicationEvent } from "../../replication/events.ts";
+import {
+  LAZY_BYTES_MAX,
+  LAZY_CAPABILITY,
+  type LazyFacts,
+  type LazyHost,
+  mayBeLazy,
+} from "../../replication/lazy-rules.ts";
+import type { BareNode } from "../bare-node.ts";
+import type { Client } from "../clients/client.ts";
+import type { LazyReading } from "./primary-stream.ts";
+import type { Upstream } from "./upstream.ts";
+
+/** The part of `NodeReplication` that is used here. */
+interface Replication {
+  readonly core: ReplicationCore;
+  readonly upstream: Upstream;
+  handle(event: ReplicationEvent): void;
+}
+
+interface ClusterSide {
+  nodeId(): string;
+  /** The engine's current command is `REPLCONF GETACK * <type> <item>`, which carries a published message. */
+  onPublication(type: "publish" | "publishShard"): void;
+}
+
+export class LazyLink implements LazyReading {
+  readonly bytesMax = LAZY_BYTES_MAX;
+  /** Undefined outside a cluster. */
+  cluster: ClusterSide | undefined;
+
+  constructor(
+    private readonly node: BareNode,
+    private readonly replication: Replication,
+  ) {}
+
+  newHost(): LazyHost {
+    return {
+      name: this.node.system.randomHex(12),
+      nodeId: () => this.cluster?.nodeId() ?? "",
+      facts: () => this.facts(),
+    };
+  }
+
+  maySleep(): boolean {
+    if (mayBeLazy(this.facts())) return true;
+    this.replication.handle({ kind: "lazyEnded" });
+    return false;
+  }
+
+  /**
+   * Handles the engine's current command, a REPLCONF, if it is an acknowledgement, a grant or a published message. These
+   * are all that a quiet link carries, so they avoid the general path of host commands. Returns false for any other.
+   */
+  runReplconf(client: Client): boolean {
+    const { replication } = this;
+    const given = this.node.engine.arguments;
+    if (client.kind === "replica") {
+      const isAck = given.count >= 3 && given.latin1(1) === "ACK" && given.latin1(2) !== "-";
+      if (!isAck) return false;
+      replication.handle({ kind: "replconf", clientId: client.id, args: given.texts().slice(1) });
+      return true;
+    }
+    if (given.count !== 5 || !replication.upstream.isStreamClient(client)) return false;
+    const word = given.latin1(3);
+    if (word === LAZY_CAPABILITY) {
+      replication.handle({ kind: "lazyGranted", tickets: given.latin1(4) });
+      return true;
+    }
+    if (word !== "publish" && word !== "publishShard") return false;
+    if (replication.core.lazy.isStreamLive) this.cluster?.onPublication(word);
+    return true;
+  }
+
+  private facts(): LazyFacts {
+    const { publisher, monitors, tracking, clients, configuration } = this.node;
+    const { core, upstream } = this.replication;
+    return {
+      canCatchUp: upstream.canReadLazily,
+      listenerCount:
+        publisher.subscribers.size +
+        Number(monitors.isActive) +
+        tracking.clientCount +
+        clients.blocked.size,
+      replicaCount: core.replicaCount,
+      syncsEachWrite:
+        configuration.get("appendfsync") === "always" || configuration.get("cluster-durable"),
+    };
+  }
+}

@@ -1,0 +1,114 @@
+import { expect, test } from "bun:test";
+import {
+  type Member,
+  numberOf,
+  startMember,
+  untilLazy,
+} from "../../../support/replication/lazy.ts";
+import { until } from "../../../support/server.ts";
+
+const options = { cluster: true, args: ["--appendonly", "yes"] };
+
+async function addNode(stack: AsyncDisposableStack, primary: Member): Promise<Member> {
+  const added = await startMember(stack, options);
+  await primary.client.must("CLUSTER", "MEET", "127.0.0.1", added.server.port);
+  const knows = async (one: Member, other: Member) =>
+    String(await one.client.must("CLUSTER", "NODES")).includes(
+      String(await other.client.must("CLUSTER", "MYID")),
+    );
+  await until(async () => (await knows(added, primary)) && (await knows(primary, added)));
+  return added;
+}
+
+/** Returns when the primary publishes in its stream. */
+async function startShard(stack: AsyncDisposableStack) {
+  const primary = await startMember(stack, options);
+  await primary.client.must("CLUSTER", "ADDSLOTSRANGE", 0, 16_383);
+  const replica = await addNode(stack, primary);
+  await replica.client.must(
+    "CLUSTER",
+    "REPLICATE",
+    String(await primary.client.must("CLUSTER", "MYID")),
+  );
+  await untilLazy(replica);
+  await until(async () => {
+    const before = await countOnBus(primary);
+    await primary.client.must("PUBLISH", "probe", "");
+    return (await countOnBus(primary)) === before;
+  });
+  return { primary, replica };
+}
+
+function countOnBus(member: Member): Promise<number> {
+  return numberOf(member, "cluster_stats_messages_publish_sent", ["CLUSTER", "INFO"]);
+}
+
+test.concurrent.each(["", "S"])(
+  "%sPUBLISH: a new subscriber gets each later message once and in order, from stream and bus",
+  async (prefix) => {
+    await using stack = new AsyncDisposableStack();
+    const { primary, replica } = await startShard(stack);
+    const publish = (text: string) => [`${prefix}PUBLISH`, "news", text];
+    await primary.client.must(...publish("too early"));
+    await primary.client.must("PING");
+    // The primary reads these requests before it learns of the subscriber.
+    primary.server.process.kill("SIGSTOP");
+    const long = "x".repeat(40_000);
+    const sent = primary.client.pipeline([
+      publish("1"),
+      publish(""),
+      ["MULTI"],
+      publish("3"),
+      ["EXEC"],
+      publish("4"),
+    ]);
+    await replica.client.must(`${prefix}SUBSCRIBE`, "news");
+    primary.server.process.kill("SIGCONT");
+    await sent;
+    await primary.client.must(...publish(long));
+    for (const text of ["1", "", "3", "4", long])
+      expect(await replica.client.next()).toEqual([`${prefix.toLowerCase()}message`, "news", text]);
+  },
+);
+
+test.concurrent("a node that is no replica gets messages, and a lazy replica takes over with all writes", async () => {
+  await using stack = new AsyncDisposableStack();
+  const { primary, replica } = await startShard(stack);
+  const other = await addNode(stack, primary);
+  await other.client.must("SUBSCRIBE", "news");
+  await primary.client.must("PUBLISH", "news", "hello");
+  expect(await other.client.next()).toEqual(["message", "news", "hello"]);
+
+  await primary.client.must("SET", "key", "value");
+  await replica.client.must("CLUSTER", "FAILOVER");
+  await until(async () => (await replica.client.call("GET", "key")) === "value");
+});
+
+test.concurrent("a partial resynchronization replays no message", async () => {
+  await using stack = new AsyncDisposableStack();
+  const { primary, replica } = await startShard(stack);
+  await primary.client.must("ACL", "SETUSER", "default", "-psync", "-sync");
+  // The link closes before the end of the turn, so the message stays in the backlog.
+  await primary.client.pipeline([
+    ["PUBLISH", "news", "stale"],
+    ["CLIENT", "KILL", "TYPE", "replica"],
+  ]);
+  await replica.server.untilLogged("Connection with master lost");
+  await replica.client.must("SUBSCRIBE", "news");
+  await primary.client.must("PUBLISH", "news", "while disconnected");
+  await primary.client.must("ACL", "SETUSER", "default", "+psync");
+  await primary.client.pipeline([
+    ["SET", "key", "value"],
+    ["WAIT", 1, 0],
+  ]);
+  expect(await numberOf(primary, "sync_partial_ok")).toBe(1);
+  // The end of a link releases all messages that are held for their order.
+  await primary.client.pipeline([
+    ["CLIENT", "KILL", "TYPE", "replica"],
+    ["DEL", "key"],
+    ["WAIT", 1, 0],
+  ]);
+  await primary.client.must("PUBLISH", "news", "last");
+  for (const text of ["while disconnected", "last"])
+    expect(await replica.client.next()).toEqual(["message", "news", text]);
+});

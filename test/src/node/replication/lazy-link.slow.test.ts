@@ -1,0 +1,117 @@
+import { expect, test } from "bun:test";
+import { LAZY_BYTES_MAX } from "../../../../src/replication/lazy-rules.ts";
+import { freePort } from "../../../support/ports.ts";
+import { numberOf, startMember, untilLazy } from "../../../support/replication/lazy.ts";
+import { until } from "../../../support/server.ts";
+import { elapse, pace } from "../../../support/time.ts";
+import { TestAuthority } from "../../../support/tls.ts";
+
+const transports = ["clear", "default TLS", "built-in"];
+
+async function startPair(stack: AsyncDisposableStack, transport = "clear") {
+  const authority =
+    transport === "clear" ? undefined : stack.adopt(new TestAuthority(), (it) => it.remove());
+  const tls = (port: number) =>
+    authority
+      ? [...authority.serverArguments, "--tls-replication", "yes", "--tls-port", `${port}`]
+      : [];
+  const tlsPort = freePort();
+  const primary = await startMember(stack, { args: tls(tlsPort) });
+  const port = authority ? tlsPort : primary.server.port;
+  const replica = await startMember(stack, {
+    args: [...tls(freePort()), "--replicaof", "127.0.0.1", `${port}`],
+    env: { ATOLL_TLS: transport },
+  });
+  await untilLazy(replica);
+  /** The primary sends to its replicas after its reply, but before it reads the next request. */
+  const write = async (...words: (string | number)[]) => {
+    const reply = await primary.client.must(...words);
+    await primary.client.must("PING");
+    return reply;
+  };
+  return { primary, replica, write };
+}
+
+test.concurrent.each(transports)(
+  "%s: a lazy replica sleeps through writes, but has them for a reader and after a crash",
+  async (transport) => {
+    await using stack = new AsyncDisposableStack();
+    const { primary, replica, write } = await startPair(stack, transport);
+    await until(async () => {
+      const before = await numberOf(replica, "eventloop_cycles");
+      for (let left = 60; left > 0; left--) await Promise.all([write("INCR", "n"), pace(2)]);
+      return (await numberOf(replica, "eventloop_cycles")) - before < 20;
+    });
+    // The long burst exceeds the congestion window.
+    for (const burst of [1, 3, 100]) {
+      await until(async () => {
+        for (let left = burst; left > 0; left--) await write("INCR", "n");
+        return (await replica.client.must("GET", "n")) === (await primary.client.must("GET", "n"));
+      });
+    }
+
+    await write("SET", "last", "write");
+    await primary.server.signal("SIGKILL");
+    await replica.server.untilLogged("Connection with master lost");
+    expect(await replica.client.must("GET", "last")).toBe("write");
+  },
+);
+
+test.concurrent("a reader does not get in while the replica catches up with slow commands", async () => {
+  await using stack = new AsyncDisposableStack();
+  const { primary, replica, write } = await startPair(stack);
+  await write("SETBIT", "bits", 8_000_000, 1);
+  const slow = Array.from({ length: 60 }, () => [
+    ["BITOP", "NOT", "bits", "bits"],
+    ["PUBLISH", "a", "b"],
+  ]).flat();
+  // On a busy machine even an eager replica may be behind, so this has several attempts.
+  await until(async () => {
+    await elapse(200);
+    await primary.client.pipeline(slow);
+    const count = await write("INCR", "n");
+    return (await replica.client.must("GET", "n")) === String(count);
+  });
+});
+
+test.concurrent("WAIT wakes a lazy replica", async () => {
+  await using stack = new AsyncDisposableStack();
+  const { primary, replica, write } = await startPair(stack);
+  await replica.client.must("DEBUG", "PAUSE-CRON", 1);
+  const before = await numberOf(primary, "master_repl_offset");
+  await write("SET", "key", "value");
+  expect(await primary.client.must("WAIT", 1, 0)).toBe(1);
+  expect(await numberOf(primary, "master_repl_offset")).toBeGreaterThan(before + LAZY_BYTES_MAX);
+  await replica.server.untilLogged("stream eagerly");
+});
+
+test.concurrent("FAILOVER to a lazy replica needs no copy", async () => {
+  await using stack = new AsyncDisposableStack();
+  const { primary, replica, write } = await startPair(stack);
+  await write("SET", "key", "value");
+  await primary.client.must("FAILOVER");
+  await until(async () => (await numberOf(replica, "sync_partial_ok")) === 1);
+  expect(await replica.client.must("GETDEL", "key")).toBe("value");
+});
+
+test.concurrent("a replica stops being lazy as soon as anybody listens", async () => {
+  await using stack = new AsyncDisposableStack();
+  const primary = await startMember(stack);
+  const commands = [
+    "PSUBSCRIBE *",
+    "MONITOR",
+    "CLIENT TRACKING on",
+    "XREAD BLOCK 0 STREAMS s $",
+    "PSYNC ? -1",
+    "CONFIG SET appendfsync always",
+  ];
+  const args = ["--replicaof", "127.0.0.1", `${primary.server.port}`];
+  const check = async (command: string) => {
+    const replica = await startMember(stack, { args });
+    await untilLazy(replica);
+    await replica.client.must("DEBUG", "PAUSE-CRON", 1);
+    replica.client.send(`${command}\r\n`);
+    await replica.server.untilLogged("stream eagerly");
+  };
+  await Promise.all(commands.map(check));
+});
