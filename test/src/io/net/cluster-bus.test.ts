@@ -10,6 +10,7 @@ import { Secret } from "../../../../src/secret/secret.ts";
 import { TestCluster } from "../../../support/cluster/cluster.ts";
 import { plainMessage } from "../../../support/cluster/messages.ts";
 import { freePort } from "../../../support/ports.ts";
+import { until } from "../../../support/server.ts";
 
 const nothing = (): void => undefined;
 
@@ -101,4 +102,26 @@ test("a node knows another one by the address that its link comes from", async (
   } finally {
     await cluster.stop();
   }
+});
+
+test("short pings keep their place among full messages", async () => {
+  const bus = new TcpClusterBus({ soon: nothing });
+  const port = freePort();
+  const received = [];
+  bus.listen(["127.0.0.1"], port, {
+    onLinkOpened: nothing,
+    onInboundOpened: nothing,
+    onLinkClosed: nothing,
+    onMessages: (_, messages) => received.push(...messages.map(({ body }) => body.type)),
+    onShortPing: (_, { offset }) => received.push(offset),
+    sendBufferLimit: () => 0,
+  });
+  bus.open(1, "127.0.0.1", port);
+  for (const offset of [1, 2]) {
+    bus.send(1, plainMessage({ type: "mfStart" }));
+    bus.sendShortPing(1, { type: "ping", offset });
+  }
+  await until(() => received.length === 4);
+  bus.close();
+  expect(received).toEqual(["mfStart", 1, "mfStart", 2]);
 });
