@@ -42,7 +42,7 @@ export const keeperPassingMs = 5000;
 /** The text of CLUSTER KEEPER and the reason of UPLINK REPORT are cut to this length. */
 export const keeperTextBytesMax = 512;
 /**
- * A box repeats CLUSTER KEEPER every second. After the first time without it, the node no longer calls the site healthy.
+ * A box sends its orders or a heartbeat every second. After the first time without either, the node no longer calls the site healthy.
  * After the second, it calls the keeper absent.
  */
 export const siteHealthMsMax = 2500;

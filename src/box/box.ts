@@ -1,6 +1,7 @@
 /**
  * The process of a box, which does the I/O for its keeper. In each round it reads the state of its nodes, exchanges reports
- * with the other boxes, and performs the effects that the keeper returns.
+ * with the other boxes, and performs the effects that the keeper returns. While the site is healthy, heartbeats replace most
+ * rounds (`resting.ts`).
  */
 
 import { hostname } from "node:os";
@@ -39,6 +40,7 @@ import { BOX_LOG } from "./paths.ts";
 import { isOwnAddress } from "./peers/addresses.ts";
 import { Peers } from "./peers/peers.ts";
 import { silences } from "./peers/settings.ts";
+import { startHeartbeats } from "./resting.ts";
 import { hasOwnPassword, ownSettings, settingsProblem, settingsWarnings } from "./settings.ts";
 import { ShareDesk } from "./share/desk.ts";
 import { takeStep } from "./steps.ts";
@@ -57,6 +59,12 @@ const IDLE_MEMORY_EVERY_MS = 30_000;
 const RETRY_MS = 1_000;
 /** An event can start the next round early, but rounds are at least this far apart. */
 const PAUSE_MS_MIN = 10;
+/**
+ * After a rest, the answer to another box waits at most this long for a look at the nodes, and the answer to a tool for a whole
+ * round. A silent node or box must not make this box seem silent, too.
+ */
+const FRESH_LOOK_MS_MAX = 200;
+const FRESH_ROUND_MS_MAX = 500;
 
 export class Box {
   private readonly runId = hex(randomBytes(16));
@@ -88,6 +96,9 @@ export class Box {
   private news = Promise.withResolvers<void>();
   /** Resolves when the next round to start has ended, or when the box stops. */
   private nextRound = Promise.withResolvers<void>();
+  /** Set from the start of a rest until the next look, and the next round, have ended. Figures may be old until then. */
+  private freshLook: PromiseWithResolvers<void> | undefined;
+  private freshRound: Promise<void> | undefined;
 
   constructor(
     private readonly start: BoxStart,
@@ -163,9 +174,11 @@ export class Box {
         this.output.log(`[WARNING] In the settings of this box: ${line}`);
       if (record !== undefined) await this.startNodes();
       const garbage = new IdleGarbage({ youngEveryMs: 2000, allEveryMs: 30_000 });
-      for (let rounds = 0; this.ending === undefined; rounds++) {
-        garbage.check(rounds, performance.now());
-        await this.roundAndPause();
+      let turns = 0;
+      const collect = (nowMs: number): void => garbage.check(turns++, nowMs);
+      while (this.ending === undefined) {
+        collect(performance.now());
+        await this.roundAndPause(collect);
       }
       return await this.end();
     } finally {
@@ -226,6 +239,16 @@ export class Box {
       ...(options.bind !== undefined && { bind: options.bind }),
       secrets: () => secrets.secrets,
       needsTls: () => this.keeper.record?.site.isEncrypted ?? options.requiresTls ?? false,
+      beforeAnswer: (report) => {
+        if (this.keeper.isWokenBy(report, performance.now())) this.news.resolve();
+        const look = this.keeper.rest.isResting ? undefined : this.freshLook;
+        return look && atMost(look.promise, FRESH_LOOK_MS_MAX);
+      },
+      onHeartbeat: (runId, wallMs, ownIp) =>
+        this.keeper.onHeartbeat(runId, wallMs, performance.now(), ownIp),
+      onLoss: () => {
+        if (this.outlook.state === "healthy") this.news.resolve();
+      },
       onCall: (report, ip, ownIp) => {
         if (this.keeper.isNews(report)) this.news.resolve();
         return this.keeper.onCall(report, ip, performance.now(), ownIp);
@@ -243,7 +266,7 @@ export class Box {
     this.peers = undefined;
   }
 
-  private async roundAndPause(): Promise<void> {
+  private async roundAndPause(collect: (nowMs: number) => void): Promise<void> {
     const news = Promise.withResolvers<void>();
     this.news = news;
     const thisRound = this.nextRound;
@@ -252,14 +275,14 @@ export class Box {
     this.store.retry();
     this.backups.tidy();
     this.keeper.isUnsaved = this.store.isBehind;
-    const nodeLogs = [...this.nodes.processes.values()].map(({ logPath }) => logPath);
-    this.logs.trim([join(this.start.directory, BOX_LOG), ...nodeLogs], performance.now());
+    this.trimLogs(performance.now());
     if (this.obstacle !== undefined) {
       this.perform([]);
       if (this.effects.length === 0) this.obstacle = this.openPeers();
     }
     if (this.obstacle === undefined) await this.round();
     thisRound.resolve();
+    this.freshRound = undefined;
     if (this.ending !== undefined) return;
     this.hasLooked = true;
     this.tellNodes();
@@ -272,9 +295,31 @@ export class Box {
       ...this.advice,
       ...this.nodes.dashboard.describe(this.nodes.running),
     ]);
+    if (this.keeper.rest.isResting && this.peers) return await this.rest(this.peers, collect);
     const timer = setTimeout(news.resolve, this.obstacle ? RETRY_MS : this.keeper.pauseMs);
     await Promise.all([news.promise, Bun.sleep(PAUSE_MS_MIN)]);
     clearTimeout(timer);
+  }
+
+  private async rest(peers: Peers, collect: (nowMs: number) => void): Promise<void> {
+    const { keeper, nodes, news } = this;
+    this.freshLook = Promise.withResolvers<void>();
+    this.freshRound = this.nextRound.promise;
+    const housekeep = (nowMs: number): boolean => {
+      collect(nowMs);
+      this.trimLogs(nowMs);
+      return this.checkSecrets();
+    };
+    const stop = startHeartbeats({ keeper, nodes, peers, housekeep, wake: news.resolve });
+    await Promise.all([news.promise, Bun.sleep(PAUSE_MS_MIN)]);
+    stop();
+    keeper.rest.end();
+  }
+
+  private trimLogs(nowMs: number): void {
+    if (!this.logs.isDue(nowMs)) return;
+    const nodeLogs = [...this.nodes.processes.values()].map(({ logPath }) => logPath);
+    this.logs.trim([join(this.start.directory, BOX_LOG), ...nodeLogs], nowMs);
   }
 
   private tellNodes(): void {
@@ -298,6 +343,8 @@ export class Box {
     const seen = await this.nodes.look();
     const wallOffsetMs = Date.now() - performance.now();
     keeper.look({ ...seen, freeBytes: this.freeBytes(), wallOffsetMs, ended });
+    this.freshLook?.resolve();
+    this.freshLook = undefined;
     // Answers include the clock. If calls do too, both have the same layout, and one entry of the receiver's cache serves
     // both.
     const report = { ...keeper.report(), clock: keeper.clock.reading(performance.now()) };
@@ -316,14 +363,16 @@ export class Box {
     return this.memory.freeBytes;
   }
 
-  private checkSecrets(): void {
+  /** Returns true if the secret file has changed. */
+  private checkSecrets(): boolean {
     const read = this.start.secrets.check();
-    if (read === undefined) return;
+    if (read === undefined) return false;
     if ("problem" in read) this.output.log(read.problem);
     else
       this.output.log(
         `The secret file has changed: ${read.secrets.length === 1 ? "one secret is" : "two secrets are"} valid now.`,
       );
+    return true;
   }
 
   private perform(added: readonly KeeperEffect[]): void {
@@ -451,6 +500,8 @@ export class Box {
   }
 
   private async answer(wish: Wish | undefined, request?: ShareRequest): Promise<ControlReply> {
+    if (this.keeper.rest.isResting) this.news.resolve();
+    if (this.freshRound !== undefined) await atMost(this.freshRound, FRESH_ROUND_MS_MAX);
     const refusal = wish && (await this.grant(wish));
     const share = request && (await this.desk.answer(request));
     return { refusal, share, state: this.state() };
@@ -502,4 +553,15 @@ export class Box {
       dashboard: addressLines(servedPorts(nodes.running), 17),
     };
   }
+}
+
+/** Waits for the promise, but no longer than `limitMs`. */
+function atMost(promise: Promise<void>, limitMs: number): Promise<void> {
+  return new Promise((resolve) => {
+    const timer = setTimeout(resolve, limitMs);
+    void promise.then(() => {
+      clearTimeout(timer);
+      resolve();
+    });
+  });
 }

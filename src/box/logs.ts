@@ -8,12 +8,16 @@ const EVERY_MS = 10_000;
 export class LogTrimmer {
   private nextMs = 0;
 
+  isDue(nowMs: number): boolean {
+    return nowMs >= this.nextMs;
+  }
+
   /**
    * Moves the text of each long log to `<log>.1`. The file itself stays, because its process keeps it open. A line that
    * is written between the copy and the cut is lost, and so is the text that a full disk has no room for.
    */
   trim(paths: readonly string[], nowMs: number): void {
-    if (nowMs < this.nextMs) return;
+    if (!this.isDue(nowMs)) return;
     this.nextMs = nowMs + EVERY_MS;
     for (const path of paths) {
       attempt(() => {

@@ -1,5 +1,6 @@
 /** A box's connection to one of its nodes, and what it reads there in each round. */
 
+import { HeartbeatPage } from "../io/process/heartbeat-page.ts";
 import type { OwnNode } from "../keeper/report.ts";
 import type { Site } from "../keeper/site.ts";
 import { CallFailure } from "../remote/call-failure.ts";
@@ -121,6 +122,10 @@ export class NodeLink {
   isSyncSlow = false;
   /** True if the node last said that its files were damaged repeatedly. */
   isDiskBad = false;
+  /** Undefined if the node has no heartbeat, as one of an earlier release, or if the box cannot open its page. */
+  page: HeartbeatPage | undefined;
+  /** The node's count of changes at the last look. */
+  changeCount = 0;
   /** The version of the shared configuration, and the key events. A change of either outdates the digests. */
   private sharedState = "";
   /** Whether the node's release has the durable mode. The box asks once for each connection. */
@@ -135,7 +140,8 @@ export class NodeLink {
     private readonly digest?: (users: string[], settings: string[]) => OwnNode["digests"],
   ) {}
 
-  async look(): Promise<OwnNode | "loading" | "silent"> {
+  /** `pid` is that of the node's process. */
+  async look(pid?: number): Promise<OwnNode | "loading" | "silent"> {
     try {
       const client = await this.open();
       const [info, clusterInfo, nodes, jobs] = await client.together(() =>
@@ -151,6 +157,10 @@ export class NodeLink {
       this.isSyncSlow = isSyncing && this.wasSyncing;
       this.wasSyncing = isSyncing;
       this.isDiskBad = readFileCheck(info)?.isDiskBad === true;
+      this.changeCount = infoNumber(info, "cluster_site_changes") ?? 0;
+      const descriptor = infoNumber(info, "cluster_site_heartbeat_fd");
+      if (pid !== undefined && descriptor !== undefined)
+        this.page ??= HeartbeatPage.open(pid, descriptor);
       const node = ownNodeOf(this.place.port, `${info}\n${clusterInfo}`, nodes, jobs);
       const sharedState = `${node.site?.configVersion} ${infoText(info, "cluster_site_key_events")}`;
       if (sharedState !== this.sharedState) this.digested = undefined;
@@ -163,6 +173,11 @@ export class NodeLink {
       this.failure = CallFailure.from(error);
       return this.failure.refusal === "loading" ? "loading" : "silent";
     }
+  }
+
+  /** The change that has ended a rest may be a slow fsync. It then counts as the first of the two looks. */
+  suspectSync(): void {
+    this.wasSyncing = true;
   }
 
   private async digests(client: RespClient): Promise<OwnNode["digests"]> {
@@ -196,6 +211,7 @@ export class NodeLink {
     const client = await known?.catch(() => undefined);
     if (client?.isOpen) return client;
     this.mayBeDurable = undefined;
+    this.page = undefined;
     if (this.client === known) this.client = undefined;
     this.client ??= RespClient.connect({ ...this.place, ...this.login(), timeoutMs: TIMEOUT_MS });
     return this.client;

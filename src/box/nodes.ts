@@ -134,6 +134,8 @@ export class BoxNodes {
   private readonly teller = new Teller();
   private readonly disk: DiskWatch;
   private diskTrouble: string | undefined;
+  /** True while the orders limit the growth of the primaries, by a figure that each round must renew. */
+  private isRoomLimited = false;
   private stopping: NodeStop | undefined;
 
   constructor(
@@ -221,13 +223,13 @@ export class BoxNodes {
     this.share = shared && nodeShareOf(shared, defaultLines(this.site), values);
   }
 
-  async look(): Promise<Pick<Look, "nodes" | "absent" | "diskTrouble">> {
+  async look(): Promise<Pick<Look, "nodes" | "absent" | "diskTrouble" | "changeCount">> {
     const nodes: OwnNode[] = [];
     const absent: AbsentNode[] = [];
     const looks = [...this.kept].map(async ([port, node]) => {
       // Another program may listen on the port of a node that does not run.
       const process = this.running.find(({ place }) => place.port === port);
-      const seen = process === undefined ? "silent" : await node.link.look();
+      const seen = process === undefined ? "silent" : await node.link.look(process.pid);
       node.answers = seen !== "silent";
       if (seen === "silent") {
         if (process !== undefined) this.explainSilence(node, process);
@@ -248,7 +250,22 @@ export class BoxNodes {
     });
     await Promise.all(looks);
     absent.sort((left, right) => left.port - right.port);
-    return { nodes, absent, diskTrouble: this.lookAtDisk(nodes) };
+    return { nodes, absent, diskTrouble: this.lookAtDisk(nodes), changeCount: this.changeCount };
+  }
+
+  /** See `Look.changeCount`. */
+  private get changeCount(): number | undefined {
+    const links = this.answering;
+    const needsRounds =
+      this.isRoomLimited ||
+      links.some(({ page }) => page === undefined) ||
+      this.running.some((process) => this.adopted.has(process));
+    return needsRounds ? undefined : links.reduce((sum, link) => sum + link.changeCount, 0);
+  }
+
+  /** Checks the disk between two rounds. */
+  hasDiskTrouble(nowMs: number): boolean {
+    return this.disk.trouble(nowMs, false) !== undefined;
   }
 
   /**
@@ -291,6 +308,7 @@ export class BoxNodes {
     if (this.record === undefined) return;
     const { databases } = this.site;
     const all = { ...orders, databases, ...memoryOrders(seen, this.usualCount, freeBytes) };
+    this.isRoomLimited = all.roomBytes !== undefined;
     for (const [port, { link, answers }] of this.kept) {
       const node = seen.find((each) => each.port === port);
       if (answers) this.teller.tell(link, node, outlook, all, this.share);

@@ -35,15 +35,20 @@ export class BackupProof {
   begins(known: BackupReport, nowMs: number): boolean {
     if (known.savedMs === undefined || known.doing !== undefined || this.wanted !== undefined)
       return false;
+    if (nowMs < this.dueMs(known)) return false;
+    this.wanted = known;
+    return true;
+  }
+
+  /** When the next check is due. That is in the past while one runs. */
+  dueMs(known: BackupReport): number {
     const backOffMs = Math.min(backupRetryMsMin * 2 ** (this.failures - 1), backupCheckMsMax);
     const retryMs = this.failures === 0 ? backupProofMs : backOffMs;
     const pauseMs = Math.min(
       retryMs,
       known.savedMs === this.triedSavedMs ? Infinity : backupGraceMsMin,
     );
-    if (nowMs - this.endedMs < pauseMs) return false;
-    this.wanted = known;
-    return true;
+    return this.endedMs + pauseMs;
   }
 
   /** A backup of this box ends its check. */

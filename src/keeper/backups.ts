@@ -97,6 +97,15 @@ export class BackupSchedule {
     return this.report !== undefined && this.proof.begins(this.report, nowMs);
   }
 
+  /** When the next backup or check is due. That is in the past while one runs. A witness makes no checks. */
+  dueMs(offsetMs: number, isWitness: boolean): number {
+    const { plan, report } = this;
+    if (plan === undefined || report === undefined) return Infinity;
+    if (report.savedMs === undefined || report.doing !== undefined) return -Infinity;
+    const backupMs = report.savedMs + plan.intervalMs - offsetMs;
+    return isWitness ? backupMs : Math.min(backupMs, this.proof.dueMs(report));
+  }
+
   onChecked(result: CheckResult, nowMs: number): void {
     this.proof.onChecked(result, nowMs);
     this.report &&= { ...this.report, proof: this.proof.report };

@@ -3,7 +3,7 @@
  * takes it when it has the turn.
  *
  * One round is `look`, calling all `contacts` with the `report`, and `round` with their answers. The next begins after
- * `pauseMs`. `onCall` and `wish` may come at any time.
+ * `pauseMs`, or when the rest ends that a healthy box may take (`rest.ts`). `onCall` and `wish` may come at any time.
  *
  * A box without a record only looks for its site (`founding.ts`). With its first record it is a member, and never
  * founds again (`membership.ts`).
@@ -46,6 +46,7 @@ import {
   type NodeReport,
   reportOf,
 } from "./report.ts";
+import { type QuietRound, Rest } from "./rest.ts";
 import {
   compareVersions,
   isNewerText,
@@ -76,6 +77,7 @@ export class Keeper {
   readonly clock = new SiteClock();
   readonly backups = new BackupSchedule();
   readonly uplink = new UplinkDuty();
+  readonly rest: Rest;
   /** Set by the box while its disk lacks the latest record. */
   isUnsaved = false;
   /** Set by the box: see `SharedReport`. */
@@ -110,6 +112,7 @@ export class Keeper {
     record: BoxRecord | undefined,
   ) {
     this.editor = new TextEditor(runId);
+    this.rest = new Rest(Math.min(idlePauseMs, settings.nodeTimeoutMs / 5));
     this.book = new Contacts(settings);
     this.backing = new Backing(Math.max(turnMsMin, turnTimeouts * settings.nodeTimeoutMs));
     this.judge = new Judge(settings.nodeTimeoutMs);
@@ -166,11 +169,13 @@ export class Keeper {
       return {
         refusal: "not all boxes have a release that shares its configuration; upgrade them first",
       };
+    this.rest.end();
     const id = this.editor.add(change, nowMs);
     return id === undefined ? { refusal: "too many changes are waiting" } : { id };
   }
 
   look(look: Look): void {
+    this.rest.end();
     this.seen = look;
     // A report that followed the order of the nodes' replies would seem to change.
     const nodes = look.nodes.toSorted((left, right) => left.port - right.port);
@@ -236,6 +241,7 @@ export class Keeper {
       sentinelName: this.settings.sentinelName ?? "",
       backup: this.backups.report,
       uplink: this.uplink.report,
+      hasHeartbeats: seen.changeCount !== undefined || undefined,
       wantsRestart,
       wantsTurn: (this.asked ?? doing) !== undefined,
       backs: this.backing.runId,
@@ -247,7 +253,8 @@ export class Keeper {
   /** `ip` is the caller's address, and `ownIp` the one that it has called. */
   onCall(caller: BoxReport, ip: string, nowMs: number, ownIp?: string): BoxReport {
     this.hear(caller, ip, nowMs, ownIp);
-    const isStale = this.survey !== undefined && nowMs - this.roundMs > staleMs;
+    const knownMs = Math.max(this.roundMs, this.rest.nodesConfirmedMs);
+    const isStale = this.survey !== undefined && nowMs - knownMs > staleMs;
     const { version, text, editIds } = this.shared;
     const isBehind = caller.shared && compareVersions(version, caller.shared.version) > 0;
     const shared = { ...this.sharedReport, ...(isBehind && { content: { text, editIds } }) };
@@ -263,6 +270,19 @@ export class Keeper {
     };
   }
 
+  /** Must be called as soon as a call arrives. Returns true if it has ended the rest. */
+  isWokenBy(caller: BoxReport, nowMs: number): boolean {
+    const { isResting } = this.rest;
+    if (caller.runId !== this.runId) this.rest.onCall(caller, nowMs);
+    return isResting && !this.rest.isResting;
+  }
+
+  /** A member has sent a heartbeat to our address `ownIp`, at `wallMs` by its clock. */
+  onHeartbeat(runId: string, wallMs: number, nowMs: number, ownIp?: string): void {
+    this.rest.onHeartbeat(runId, wallMs, nowMs);
+    if (ownIp !== undefined) this.book.onCalledAt(ownIp, nowMs);
+  }
+
   /** Returns true if the caller has a new verdict or text, so that the next round should begin now. */
   isNews({ runId, level, shared }: BoxReport): boolean {
     const known = this.survey?.boxes.find(({ report }) => report.runId === runId)?.report;
@@ -270,9 +290,10 @@ export class Keeper {
     return known.level !== level || (shared !== undefined && isNewerText(shared, this.shared));
   }
 
-  /** "Healthy" holds only for as long as the rounds go on. */
+  /** "Healthy" holds only for as long as the rounds or the heartbeats go on. */
   healthAt(nowMs: number): Health {
-    const isOld = this.health.level === "healthy" && nowMs - this.roundMs > staleMs;
+    const knownMs = Math.max(this.roundMs, this.rest.confirmedMs);
+    const isOld = this.health.level === "healthy" && nowMs - knownMs > staleMs;
     return isOld
       ? { level: "at-risk", reason: "this box is slow to look at the site" }
       : this.health;
@@ -313,7 +334,27 @@ export class Keeper {
         ? this.search(stage, answers, nowMs)
         : this.keep(stage, answers, nowMs);
     this.backing.hear(this.report(), nowMs);
-    return [...this.saving(before), ...effects];
+    const all = [...this.saving(before), ...effects];
+    this.rest.onRound(all.length === 0 ? this.quietRound(answers) : undefined, nowMs);
+    return all;
+  }
+
+  /** Returns undefined if the keeper has work, or waits for something that has no deadline here. */
+  private quietRound(answers: readonly Answer[]): QuietRound | undefined {
+    const { offsetMs } = this.clock;
+    const isWaiting =
+      this.outlook.state !== "healthy" ||
+      this.isUnsaved ||
+      this.wantsRestart ||
+      this.editor.isBusy ||
+      this.watch.isWaiting ||
+      this.backing.runId !== undefined ||
+      // A replica may still wait for the site's time, which it gets with the next orders.
+      this.nodes.some(({ site }) => site?.refusal !== undefined);
+    if (isWaiting || offsetMs === undefined) return undefined;
+    const backupMs = this.backups.dueMs(offsetMs, this.settings.isWitness);
+    const dueMs = Math.min(backupMs, this.uplink.dueMs);
+    return { own: this.report(), look: this.seen, answers, siteOffsetMs: offsetMs, dueMs };
   }
 
   wish(wish: Wish): { refusal: string } | { effects: KeeperEffect[] } {
@@ -344,6 +385,7 @@ export class Keeper {
       this.wantsRestart = wish.kind === "restart";
       if (wish.kind === "stay" && state === "leaving") stage.setState(id, "member");
     }
+    this.rest.end();
     this.outlook = { state: "working", text: "looking at the site again" };
     return { effects: this.saving(before) };
   }
@@ -430,7 +472,7 @@ export class Keeper {
       effects.push(...farewells(survey, this.seen.nodes), ...firstSlots(survey));
     }
     effects.push(...this.take(membership, due, survey, nowMs));
-    const idleMs = Math.min(idlePauseMs, this.settings.nodeTimeoutMs / 5);
+    const idleMs = this.rest.periodMs;
     const isFounding = survey.isUnused && survey.awaited.length === 0;
     // The others learn of a new verdict with the next call.
     const isUrgent =

@@ -29,6 +29,24 @@ export const idlePauseMs = 1000;
 /** A box whose last round has ended this long ago is held up, by a node or by its disk. */
 export const staleMs = 2000;
 
+/**
+ * A box rests when nothing has changed for this long. That is longer than it keeps the digests of its nodes, and long enough
+ * to have repeated its orders.
+ */
+export const restAfterMs = 3000;
+/** The longest rest. It is shorter than the minute after which idle links, callers and the uplink's reports expire. */
+export const restMsMax = 45_000;
+/** A heartbeat that is overdue by the first time ends the rest. The box notices that before it is overdue by the second. */
+export const heartbeatLateMs = 400;
+export const heartbeatNoticedMs = 900;
+/**
+ * A heartbeat counts like a round this much later, because it waits for up to one period before it is read. So the verdict
+ * "healthy" ends 2.5 seconds after the oldest heartbeat.
+ */
+export const heartbeatCreditMs = 500;
+/** A clock that has moved by more than this ends the rest. */
+export const clockJumpMs = 250;
+
 /** Clocks agree within this time, of which an answer may take one second on its way. */
 export const clockToleranceMs = 2000;
 /** A clock before 2026, the year of this release, was never set. */

@@ -27,6 +27,11 @@ export class Readiness {
     return isOld ? "the box has not looked at its nodes for some time" : this.problem;
   }
 
+  /** Heartbeats have shown that the last survey is still true. */
+  confirm(nowMs: number): void {
+    this.observedMs = nowMs;
+  }
+
   observe(survey: Survey, nowMs: number): void {
     this.observedMs = nowMs;
     const own = survey.nodes.filter(({ box }) => box.report === survey.own);

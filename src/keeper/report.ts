@@ -135,6 +135,8 @@ export interface Look {
   readonly diskTrouble?: string | undefined;
   /** The machine's clock minus the keeper's `nowMs`. */
   readonly wallOffsetMs?: number | undefined;
+  /** The sum of the nodes' counts of changes. Undefined if some node has no heartbeat, or needs a look in each round. */
+  readonly changeCount?: number | undefined;
   /** Set once, in the first look that began after the step of `begin` had ended. */
   readonly ended?: { readonly problem?: string | undefined } | undefined;
 }
@@ -222,6 +224,8 @@ export interface BoxReport {
   readonly sentinelName?: string | undefined;
   readonly backup?: BackupReport | undefined;
   readonly uplink?: UplinkReport | undefined;
+  /** It understands heartbeats, and its nodes let it rest. Releases before 0.4.0 do not send it. */
+  readonly hasHeartbeats?: boolean | undefined;
   /** `atoll restart` waits for its turn. */
   readonly wantsRestart: boolean;
   /** It asks for the turn to take a step, or is taking one. */
@@ -259,6 +263,39 @@ export function calmed(node: OwnNode, before: readonly NodeReport[]): OwnNode {
   const { usedBytes } = before.find(({ port }) => port === node.port) ?? node;
   const isNear = Math.abs(node.usedBytes - usedBytes) < usedBytesTolerance;
   return { ...node, offset: undefined, usedBytes: isNear ? usedBytes : node.usedBytes };
+}
+
+/**
+ * The fields that move with the time or with ordinary traffic. The verdict depends on none of them. The keeper uses some to
+ * plan a step, but then it makes rounds, and each report has their present values.
+ */
+const driftingFields: ReadonlySet<string> = new Set([
+  "clock",
+  "freeBytes",
+  "usedBytes",
+  "limitBytes",
+  "offset",
+  "hasKeys",
+  "hiddenSamples",
+  "waitUs",
+  "waits",
+  "waitedUs",
+  "heldClients",
+  "heldBytes",
+  "closedClients",
+  "state_seconds",
+  "lag_seconds",
+  "keys",
+  "waiting",
+  "sent",
+  "sent_bytes",
+]);
+
+/** Returns a text that is equal for two reports of a box unless their difference is a reason for a round. */
+export function essenceOf(report: BoxReport | UplinkReport | undefined): string {
+  return JSON.stringify(report ?? null, (name, value) =>
+    driftingFields.has(name) ? undefined : value,
+  );
 }
 
 export function reportOf({ view, ...figures }: OwnNode): NodeReport {

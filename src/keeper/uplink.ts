@@ -61,6 +61,16 @@ export class UplinkDuty {
     return this.latest && agedUplink(this.latest.standing, nowMs - this.latest.atMs);
   }
 
+  /** When a round has work even if no report changes. That is in the past while a check runs, or no tool does. */
+  get dueMs(): number {
+    const { report, outage } = this;
+    if (report === undefined) return Infinity;
+    if (this.vacantMs !== undefined) return -Infinity;
+    if (report.term === undefined)
+      return outage === undefined ? Infinity : Math.min(outage.checkMs, outage.takeoverMs);
+    return this.task === "run" && report.standing?.state !== "stopped" ? Infinity : -Infinity;
+  }
+
   round({ boxes, own }: Survey, nowMs: number): void {
     if (this.report === undefined) return;
     const able = boxes.filter(

@@ -35,6 +35,11 @@ export class Watch {
 
   constructor(private readonly timeoutMs: number) {}
 
+  /** True while the mere passing of time can change what it says. */
+  get isWaiting(): boolean {
+    return this.waits.size > 0 || this.doubtedIds.length > 0;
+  }
+
   /** `failedIds` are the nodes that have failed as primaries, and did not hand over. */
   observe(survey: Survey, failedIds: readonly string[], nowMs: number): void {
     this.timeWaits(survey, nowMs);

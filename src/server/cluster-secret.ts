@@ -49,6 +49,11 @@ export class ClusterSecret {
     else this.apply();
   }
 
+  /** Returns a text that changes when the secret file or the certificate becomes a risk, or stops being one. */
+  state(): string {
+    return this.watcher?.isStale ? "stale" : this.tls.info();
+  }
+
   /** Returns the lines for CLUSTER INFO; none without a secret. */
   info(): string {
     const { watcher } = this;

@@ -7,8 +7,11 @@ import { readBack } from "../io/files/read-back.ts";
 import { BusGuard } from "../io/net/bus-guard.ts";
 import { TcpClusterBus } from "../io/net/cluster-bus.ts";
 import type { ServerTls } from "../io/net/server-tls.ts";
+import { HeartbeatPage } from "../io/process/heartbeat-page.ts";
+import { BoxHeartbeat } from "../node/cluster/box-heartbeat.ts";
 import { ClusterRuntime } from "../node/cluster/cluster.ts";
 import { clusterOptions, durableObstacle, tlsProblem } from "../node/cluster/options.ts";
+import { reportedFacts } from "../node/cluster/reported-facts.ts";
 import { BOX_DATABASES_VARIABLE, BOX_VARIABLE, SHARE_FILE } from "../resp/site-orders.ts";
 import { ClusterSecret } from "./cluster-secret.ts";
 import { reportFault } from "./damage.ts";
@@ -98,6 +101,11 @@ export function openCluster(
     log.warning(`Could not create server TCP listening socket ${failure}`);
     log.warning(`Failed listening on port ${busPort} (cluster), aborting.`);
     return undefined;
+  }
+  const page = isInSite ? HeartbeatPage.create() : undefined;
+  if (page !== undefined) {
+    const readFacts = reportedFacts(cluster, () => secret.state());
+    cluster.site.useHeartbeat(new BoxHeartbeat(page, node.clock, readFacts));
   }
   cluster.start();
   return { cluster, bus };

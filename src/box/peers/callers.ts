@@ -1,24 +1,29 @@
 /** Listens on the box port, and answers the boxes that call. */
 import type { Socket } from "bun";
 import { SendQueue } from "../../base/send-queue.ts";
+import { readWaiting, wakeAtBytes } from "../../io/net/lazy-input.ts";
 import { type Listening, listenOnAll } from "../../io/net/listen.ts";
-import { isDisconnected, throwIfBug } from "../../io/net/socket.ts";
+import { descriptorOf, isDisconnected, throwIfBug } from "../../io/net/socket.ts";
 import type { BoxReport } from "../../keeper/report.ts";
 import { linkToClose, RefusalLog } from "../../secret/strangers.ts";
 import { BOX_PORT_DISTANCE } from "../options.ts";
 import { plainIp } from "./addresses.ts";
 import { Channel } from "./channel.ts";
-import { boxCallersMax, boxReportBytesMax } from "./limits.ts";
+import { boxCallersMax, boxReportBytesMax, boxWakeBytes } from "./limits.ts";
 import { type LinkSettings, type Silence, silences } from "./settings.ts";
 
 interface Caller {
   readonly socket: Socket<Caller | undefined>;
   readonly ip: string;
+  readonly ownIp: string;
   readonly channel: Channel;
   readonly unsent: SendQueue;
   /** Closes the link if the handshake, or the next call, does not come in time. */
   timer: Timer | undefined;
-  hasCalled: boolean;
+  /** Undefined until its first call. */
+  runId: string | undefined;
+  /** True if the last record in the latest chunk was a heartbeat. */
+  isBeating: boolean;
 }
 
 export class Callers {
@@ -26,6 +31,9 @@ export class Callers {
   /** Both sets are ordered by last activity, oldest first. */
   private readonly unproven = new Set<Caller>();
   private readonly proven = new Set<Caller>();
+  /** The callers whose heartbeats wait in their sockets. */
+  private readonly lazy = new Set<Caller>();
+  private readonly input = Buffer.alloc(boxWakeBytes);
   private readonly refusals: RefusalLog;
 
   /** `onArrival` is called after the first call on each link. */
@@ -49,7 +57,7 @@ export class Callers {
           exclusive: true,
           socket: {
             open: (socket) => this.accept(socket),
-            data: ({ data }, chunk) => data?.channel.receive(chunk),
+            data: ({ data }, chunk) => data && this.receive(data, chunk),
             drain: (socket) => socket.data?.unsent.flush(socket),
             close: ({ data }) => data && this.drop(data),
             error: (_, reason) => throwIfBug(reason),
@@ -68,6 +76,27 @@ export class Callers {
     for (const caller of [...this.unproven, ...this.proven]) this.drop(caller);
   }
 
+  readHeartbeats(): void {
+    for (const caller of this.lazy) {
+      const length = readWaiting(descriptorOf(caller.socket), this.input);
+      if (length > 0) this.receive(caller, this.input.subarray(0, length));
+    }
+  }
+
+  /**
+   * A socket is lazy only after a short chunk with a heartbeat. If a report has begun in that chunk, the remainder is long
+   * enough to wake the process. After any other chunk, a single byte may be all that a report lacks.
+   */
+  private receive(caller: Caller, chunk: Uint8Array): void {
+    caller.isBeating = false;
+    caller.channel.receive(chunk);
+    const isLazy = caller.isBeating && chunk.length < boxWakeBytes;
+    if (isLazy === this.lazy.has(caller) || caller.socket.data === undefined) return;
+    if (isLazy) this.lazy.add(caller);
+    else this.lazy.delete(caller);
+    wakeAtBytes(descriptorOf(caller.socket), isLazy ? boxWakeBytes : 1);
+  }
+
   private accept(socket: Socket<Caller | undefined>): void {
     if (isDisconnected(socket)) return;
     const { times } = this.settings;
@@ -77,12 +106,22 @@ export class Callers {
         if (caller.unsent.bytes > 2 * boxReportBytesMax) this.drop(caller);
       },
       onProven: () => this.keepProven(caller),
-      onReport: (report) => this.answer(caller, report),
+      onReport: (report) => this.onCall(caller, report),
+      onHeartbeat: (wallMs) => this.onHeartbeat(caller, wallMs),
       onFault: (silence) => this.refuse(caller, silence),
     });
     const ip = plainIp(socket.remoteAddress);
     const unsent = new SendQueue();
-    const caller: Caller = { socket, ip, channel, unsent, timer: undefined, hasCalled: false };
+    const caller: Caller = {
+      socket,
+      ip,
+      ownIp: plainIp(socket.localAddress),
+      channel,
+      unsent,
+      timer: undefined,
+      runId: undefined,
+      isBeating: false,
+    };
     socket.data = caller;
     socket.setNoDelay(true);
     this.keep(caller, this.unproven, times.proofMs);
@@ -90,14 +129,25 @@ export class Callers {
     if (surplus !== undefined) this.drop(surplus);
   }
 
-  private answer(caller: Caller, report: BoxReport): void {
+  private onHeartbeat(caller: Caller, wallMs: number): void {
+    caller.isBeating = true;
+    if (caller.runId === undefined) this.refuse(caller, silences.unreadable);
+    else this.settings.onHeartbeat?.(caller.runId, wallMs, caller.ownIp);
+  }
+
+  private onCall(caller: Caller, report: BoxReport): void {
+    caller.isBeating = false;
     this.keepProven(caller);
-    caller.channel.send(
-      this.settings.onCall(report, caller.ip, plainIp(caller.socket.localAddress)),
-    );
-    if (caller.hasCalled) return;
-    caller.hasCalled = true;
-    this.onArrival();
+    const ready = this.settings.beforeAnswer?.(report);
+    if (ready === undefined) this.answer(caller, report);
+    else void ready.then(() => caller.socket.data && this.answer(caller, report));
+  }
+
+  private answer(caller: Caller, report: BoxReport): void {
+    caller.channel.send(this.settings.onCall(report, caller.ip, caller.ownIp));
+    const isFirst = caller.runId === undefined;
+    caller.runId = report.runId;
+    if (isFirst) this.onArrival();
   }
 
   private keepProven(caller: Caller): void {
@@ -124,6 +174,7 @@ export class Callers {
     if (socket.data === undefined) return;
     socket.data = undefined;
     this.forget(caller);
+    this.lazy.delete(caller);
     channel.end();
     unsent.clear();
     // Close gracefully. A TCP reset could discard the reply that tells the caller why its handshake failed.

@@ -1,6 +1,9 @@
 /**
  * One end of a link between boxes, without its socket. Each sealed record is a report in MessagePack: the connecting side
  * sends its own, and the listening side answers with its own.
+ *
+ * If that answer has `hasHeartbeats`, the connecting side may also send heartbeats, which get no answer. A heartbeat is a record
+ * of eight bytes: the sender's time in milliseconds, as a big-endian double.
  */
 
 import { tlsWriteBytesMax } from "../../base/limits.ts";
@@ -15,6 +18,7 @@ export interface ChannelOwner {
   write(bytes: Uint8Array): void;
   onProven(): void;
   onReport(report: BoxReport): void;
+  onHeartbeat?(wallMs: number): void;
   /** The owner must close the link. */
   onFault(silence: Silence): void;
 }
@@ -26,7 +30,10 @@ const faultSilences: Readonly<Record<SealFault, Silence>> = {
   altered: silences.altered,
 };
 
+const HEARTBEAT_BYTES = 8;
+
 export class Channel {
+  private readonly heartbeat = Buffer.alloc(HEARTBEAT_BYTES);
   private readonly seal: SealedLink;
   private session: TlsSession | undefined;
   private isEnded = false;
@@ -57,7 +64,16 @@ export class Channel {
   }
 
   send(report: BoxReport): void {
-    const record = this.seal.seal(this.settings.codec.encode(report));
+    this.sendRecord(this.settings.codec.encode(report));
+  }
+
+  sendHeartbeat(wallMs: number): void {
+    this.heartbeat.writeDoubleBE(wallMs);
+    this.sendRecord(this.heartbeat);
+  }
+
+  private sendRecord(bytes: Uint8Array): void {
+    const record = this.seal.seal(bytes);
     if (this.isRefused) this.owner.onFault(silences.noTls);
     else if (this.session === undefined) this.owner.write(record);
     else
@@ -104,6 +120,11 @@ export class Channel {
     else if (!wasProven && seal.secret !== undefined) this.onSecretProven();
     for (const record of records) {
       if (this.isEnded) return;
+      if (record.length === HEARTBEAT_BYTES && owner.onHeartbeat !== undefined) {
+        this.heartbeat.set(record);
+        owner.onHeartbeat(this.heartbeat.readDoubleBE());
+        continue;
+      }
       const report = this.settings.codec.decode(record);
       if (report === undefined) owner.onFault(silences.unreadable);
       else owner.onReport(report);

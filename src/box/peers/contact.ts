@@ -24,6 +24,8 @@ export class Contact {
   private isAwaited = true;
   /** Set if the link leads back to this process. Until `untilMs`, calls on it are answered without the network. */
   private loop: { readonly link: OutgoingLink; readonly untilMs: number } | undefined;
+  /** The link, if its last answer came from another box that understands heartbeats. */
+  private heartbeatLink: OutgoingLink | undefined;
 
   constructor(
     private readonly name: string,
@@ -54,6 +56,7 @@ export class Contact {
     // The backoff is reset by a valid report, not by the handshake. Otherwise a box that sends invalid reports would be
     // redialled in a tight loop.
     this.pauseMs = redialMs;
+    this.heartbeatLink = report.hasHeartbeats && report.runId !== own.runId ? link : undefined;
     const receivedMs = performance.now();
     // Calls on a link without TLS are never skipped, because sending is what closes it once the site requires TLS.
     if (link.usesTls && report.id === own.id && report.runId === own.runId)
@@ -62,6 +65,10 @@ export class Contact {
     // dropped.
     const timely = receivedMs > deadlineMs ? { ...report, clock: undefined } : report;
     return { contact, report: timely, ip, ownIp, receivedMs };
+  }
+
+  sendHeartbeat(wallMs: number): void {
+    this.heartbeatLink?.sendHeartbeat(wallMs);
   }
 
   /** Dials again now, unless the link is open. That also replaces a running dial, which may be waiting for a lost packet. */
@@ -110,6 +117,7 @@ export class Contact {
   }
 
   private onFailure(silence: Silence): void {
+    if (this.link !== undefined) this.settings.onLoss?.();
     this.link = undefined;
     this.silence = silence;
     this.firstDial.resolve();

@@ -12,6 +12,11 @@ export const boxReportBytesMax = 4 * 1024 * 1024;
 export const boxCallersMax = 1024;
 /** The most addresses that are dialled for one name. */
 export const boxAddressesMax = 8;
+/**
+ * A link that carries heartbeats wakes its receiver only at this many bytes. That is more than three heartbeats, and less than
+ * half of any member's report.
+ */
+export const boxWakeBytes = 256;
 export const boxLinkTimes = {
   /**
    * The timeout for connecting and the handshakes, which take four round trips. It exceeds the three seconds that the kernel

@@ -86,6 +86,10 @@ export class OutgoingLink {
     });
   }
 
+  sendHeartbeat(wallMs: number): void {
+    if (this.silence === undefined) this.channel?.sendHeartbeat(wallMs);
+  }
+
   close(silence: Silence = silences.mute): void {
     this.silence ??= silence;
     clearTimeout(this.proofTimer);

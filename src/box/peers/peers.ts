@@ -64,6 +64,16 @@ export class Peers {
     );
   }
 
+  /** `wallMs` is the time by this machine's clock. */
+  sendHeartbeats(wallMs: number): void {
+    for (const contact of this.contacts.values()) contact.sendHeartbeat(wallMs);
+  }
+
+  /** Heartbeats do not wake the process. This passes those that have arrived to `onHeartbeat`. */
+  readHeartbeats(): void {
+    this.callers.readHeartbeats();
+  }
+
   close(): void {
     this.isClosed = true;
     this.callers.close();

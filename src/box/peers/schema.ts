@@ -240,6 +240,7 @@ export const reportSchema: z.ZodMiniType<BoxReport> = fields<BoxReport>({
   sentinelName: z.optional(sentence),
   backup: z.optional(backup),
   uplink: z.optional(uplink),
+  hasHeartbeats: z.optional(flag),
   wantsRestart: flag,
   wantsTurn: flag,
   backs: z.optional(word),

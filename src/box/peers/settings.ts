@@ -19,6 +19,12 @@ export interface LinkSettings {
   readonly needsTls?: () => boolean;
   /** Answers the call of a box at `ip`, which has dialled `ownIp`. */
   readonly onCall: (report: BoxReport, ip: string, ownIp: string) => BoxReport;
+  /** Called when a call arrives. If it returns a promise, the answer waits for that. */
+  readonly beforeAnswer?: (report: BoxReport) => Promise<void> | undefined;
+  /** The box with this run ID has sent a heartbeat to `ownIp`, at `wallMs` by its clock. */
+  readonly onHeartbeat?: (runId: string, wallMs: number, ownIp: string) => void;
+  /** A link that this box had dialled has ended. */
+  readonly onLoss?: () => void;
   /** A link has come up, so the next round should begin early. */
   readonly onNews: () => void;
   readonly log: (text: string) => void;

@@ -133,6 +133,11 @@ export class ClusterQueries {
     };
   }
 
+  /** A text that changes with the flags of any known node, and with whether we have a link to it. */
+  get peerStates(): string {
+    return this.context.state.nodeList.map(({ flags, link }) => (link ? flags : ~flags)).join();
+  }
+
   get durableTrouble(): string {
     return troubleOf(this.context.state);
   }

@@ -53,6 +53,8 @@ export class AccessControl {
   readonly changed = new Observers();
   /** Notified when `secretUsers` has changed. */
   readonly secretChanged = new Observers();
+  /** Grows whenever a user is added, changed or removed. */
+  changeCount = 0;
   /** Set by `setSecretUsers`. */
   secretUsers: SecretUsers | undefined;
   /** The garbage that work on users has left so far, in units of what a closed connection leaves. */
@@ -67,7 +69,9 @@ export class AccessControl {
   constructor(
     private readonly node: Commons,
     private readonly publisher: Publisher,
-  ) {}
+  ) {
+    this.changed.add(() => this.changeCount++);
+  }
 
   // Users.
 
@@ -136,6 +140,7 @@ export class AccessControl {
     if (account === undefined) return false;
     const old = this.accounts.get(name);
     this.accounts.set(name, account);
+    this.changeCount++;
     if (old === undefined) return true;
     this.updateClients(name);
     this.release([old]);

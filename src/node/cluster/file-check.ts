@@ -18,7 +18,7 @@ export interface FileCheckModules {
 }
 
 export class FileCheck {
-  private readonly core: FileCheckCore;
+  readonly core: FileCheckCore;
 
   constructor(
     private readonly node: DataNode,

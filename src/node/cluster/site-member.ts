@@ -15,6 +15,7 @@ import type { BackupStanding, Health } from "../../resp/keeper-info.ts";
 import type { NodePorts } from "../../resp/node-ports.ts";
 import type { Refusal, SiteFacts, SiteOrders } from "../../resp/site-orders.ts";
 import type { DataNode } from "../data-node.ts";
+import type { BoxHeartbeat } from "./box-heartbeat.ts";
 import { clusterOptions } from "./options.ts";
 import { SiteConfig } from "./site-config.ts";
 
@@ -32,8 +33,12 @@ export class SiteMember {
   /** By node ID. An entry stays while its box is silent, until the cluster forgets the node. */
   readonly nodePorts = new Map<string, NodePorts>();
   boxCount = 1;
+  /** Undefined outside a site, and if the system has refused the shared page. The box then keeps polling. */
+  heartbeat: BoxHeartbeat | undefined;
   private orders: SiteOrders | undefined;
   private toldMs = 0;
+  /** When the orders were last known to be right, because they were new or the box sent a heartbeat. */
+  private confirmedMs = 0;
   private loggedErrorMs = 0;
   private state: "ok" | "fail" = "fail";
   /** The machine's clock may be wrong. Until the box has compared it, no key expires, and none is served. */
@@ -76,6 +81,7 @@ export class SiteMember {
     const { voterIds, isUnfit, bootMs } = orders;
     this.orders = orders;
     this.toldMs = node.clock.steadyMs();
+    this.confirmedMs = this.toldMs;
     this.notePorts(orders);
     if (before?.isUnfit !== isUnfit || String(before.voterIds) !== String(voterIds)) {
       this.modules.dispatch({ kind: "site", voterIds: voterIds ?? null, isUnfit });
@@ -98,6 +104,17 @@ export class SiteMember {
     if (errorMs !== this.loggedErrorMs) node.log.warning(clockText(errorMs));
     this.loggedErrorMs = errorMs;
     if (this.awaitsTime) this.setAwaitsTime(false);
+  }
+
+  useHeartbeat(heartbeat: BoxHeartbeat): void {
+    this.heartbeat = heartbeat;
+    heartbeat.confirmed.add((atMs) => {
+      this.confirmedMs = Math.max(this.confirmedMs, atMs);
+    });
+  }
+
+  private get isBoxSilent(): boolean {
+    return this.node.clock.steadyMs() - this.confirmedMs > siteHealthMsMax;
   }
 
   private notePorts({ nodePorts = [], boxCount = this.boxCount }: SiteOrders): void {
@@ -132,6 +149,7 @@ export class SiteMember {
   }
 
   cron(nowMs: number): void {
+    this.heartbeat?.beat();
     if (this.awaitsTime) this.limitWaitForTime(nowMs);
     if (this.orders !== undefined || this.core.durable !== null) this.leaveBadDisk(nowMs);
     if (this.orders === undefined) return;
@@ -202,7 +220,7 @@ export class SiteMember {
     const sinceMs = this.node.clock.steadyMs() - this.toldMs;
     const ageSeconds =
       told.ageSeconds === undefined ? undefined : told.ageSeconds + Math.floor(sinceMs / 1000);
-    if (sinceMs > siteHealthMsMax && told.state === "ok")
+    if (this.isBoxSilent && told.state === "ok")
       return { ...told, ageSeconds, state: "failing", note: "the box of this node is silent" };
     return { ...told, ageSeconds, note: printable(told.note.slice(0, 2 * keeperTextBytesMax)) };
   }
@@ -210,14 +228,13 @@ export class SiteMember {
   /** "Healthy" is a claim about now, so it does not outlast the box that has made it. */
   private get health(): Health {
     const told = this.orders?.health;
-    const isOld = this.node.clock.steadyMs() - this.toldMs > siteHealthMsMax;
-    if (told === undefined || (isOld && told.level === "healthy")) {
+    if (told === undefined || (this.isBoxSilent && told.level === "healthy")) {
       return { level: "at-risk", reason: "the box of this node is silent" };
     }
     return { ...told, reason: printable(told.reason.slice(0, 2 * keeperTextBytesMax)) };
   }
 
-  private get refusal(): Refusal | undefined {
+  get refusal(): Refusal | undefined {
     const { gates, pauses, diagnostics, clients } = this.node;
     if (gates.has(Gate.DiskError | Gate.AofError)) return "disk";
     const isReplica = !this.core.queries.isPrimary;

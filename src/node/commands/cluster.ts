@@ -165,7 +165,10 @@ function keeper({ site }: ClusterRuntime, call: HostCall): ReplyValue {
     const orders = ordersOfWords(call.textsFrom(4));
     if (orders === undefined) return syntaxError;
     site.tell(orders);
+    if (site.heartbeat !== undefined) site.heartbeat.boxClient = call.client;
   }
+  // A resting box must learn that somebody else has replaced its outlook.
+  if (call.count <= 4) site.heartbeat?.countChange();
   call.node.history.keeper.tell(state, call.text(3));
   return simple("OK");
 }

@@ -37,6 +37,7 @@ export function startHistory(node: DataNode, cluster: ClusterRuntime | undefined
     cluster.configChanged.add(() => ofCluster.onChanged());
     node.cron.add(ofCluster);
     node.cron.add(keeper);
+    cluster.site.heartbeat?.confirmed.add((atMs) => keeper.confirm(atMs));
   }
   return { recorder, events, keeper, uplinks: new Map() };
 }

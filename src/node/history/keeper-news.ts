@@ -28,6 +28,11 @@ export class KeeperNews {
     this.change({ state, text: printable(text.slice(0, keeperTextBytesMax)) });
   }
 
+  /** A heartbeat of the box says that its last words were still true at this time. */
+  confirm(atMs: number): void {
+    this.toldMs = Math.max(this.toldMs, atMs);
+  }
+
   cron(nowMs: number): void {
     if (this.latest !== undefined && nowMs - this.toldMs >= keeperAbsentMs) this.change(noNews);
   }

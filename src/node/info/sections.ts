@@ -198,6 +198,7 @@ function cluster(node: Node): string {
   const { configuration, plain } = node;
   const text =
     fields`cluster_enabled:${configuration.get("cluster-enabled") ? 1 : 0}\n` +
+    heartbeat(node) +
     keeper(node) +
     site(node) +
     backup(node) +
@@ -222,6 +223,16 @@ function cluster(node: Node): string {
       cluster_plain_owner_links:${plain.spreadCounts.links}
     `
   );
+}
+
+/** This must come before the verdict, because it also reads the box's latest heartbeat. */
+function heartbeat(node: Node): string {
+  const link = node.cluster?.site.heartbeat;
+  if (link === undefined) return "";
+  return fields`
+    cluster_site_heartbeat_fd:${link.page.descriptor}
+    cluster_site_changes:${link.beat()}
+  `;
 }
 
 function keeper({ configuration, history }: Node): string {

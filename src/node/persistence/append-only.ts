@@ -1,6 +1,6 @@
 import { Frame } from "../../../assembly/abi.ts";
 import { Gate, Setting } from "../../../assembly/settings.ts";
-import { cronSlackMs } from "../../base/limits.ts";
+import { aofSyncPeriodMs, cronSlackMs } from "../../base/limits.ts";
 import type { StoredFile } from "../../persistence/file-sum.ts";
 import type { BareNode } from "../bare-node.ts";
 import { timestampLine } from "./aof-base.ts";
@@ -122,6 +122,11 @@ export class AppendOnly implements StartedLog {
   /** Undefined unless the files should be exactly as this node has loaded and written them. */
   get storedFiles(): StoredFile[] | undefined {
     return this.isCurrent && !this.isSuspect ? this.directory.storedFiles : undefined;
+  }
+
+  /** True if a sync in the background has been running for half of the time between two syncs. */
+  get isSyncSlow(): boolean {
+    return this.writer?.hasPendingSync === true && this.writer.syncInMs < aofSyncPeriodMs / 2;
   }
 
   get currentBytes(): number {

@@ -1,0 +1,65 @@
+/**
+ * The sources of everything that a box reports about its node (`src/box/look.ts`), as values that are cheap to read and to
+ * compare. A resting box looks at the node again when one of them changes, so none may change with ordinary traffic.
+ *
+ * Directives, users and the cluster's layout are covered as a whole, by counts of their changes.
+ */
+import { Gate } from "../../../assembly/settings.ts";
+import { latin1 } from "../../base/bytes.ts";
+import { UNFINISHED_KEY } from "../../resp/site-orders.ts";
+import { hasEnded } from "../migration/slot-job.ts";
+import type { Fact } from "./box-heartbeat.ts";
+import type { ClusterRuntime } from "./cluster.ts";
+
+const unfinishedKey = latin1(UNFINISHED_KEY);
+
+/** Returns the function that reads the facts. `secretState` covers the secret file and the certificate. */
+export function reportedFacts(cluster: ClusterRuntime, secretState: () => string): () => Fact[] {
+  const { node, site, comparison, fileCheck } = cluster;
+  const { configuration, engine, replication, appendOnly } = node;
+  const { queries } = cluster.core;
+  let layoutChanges = 0;
+  cluster.configChanged.add(() => layoutChanges++);
+  cluster.layoutChanging.add(() => layoutChanges++);
+  return () => {
+    const nowMs = node.clock.steadyMs();
+    const { hasVote, voterCount, currentIds } = queries.siteFacts;
+    const isLoading = node.gates.has(Gate.Loading | Gate.AsyncLoading);
+    const facts: Fact[] = [
+      configuration.changeCount,
+      node.access.changeCount,
+      layoutChanges,
+      queries.peerStates,
+      queries.hasOpenSlots,
+      hasVote,
+      voterCount,
+      currentIds.join(),
+      site.config.version,
+      site.refusal,
+      isLoading,
+      node.scripts.current?.isBusy === true,
+      replication.linkUp,
+      replication.shortfall,
+      cluster.migrations.jobs.every(hasEnded),
+      node.clients.size + queries.connectionCount >= configuration.get("maxclients"),
+      engine.typeOf(0, unfinishedKey),
+      node.diagnostics.hiddenSamples.count(),
+      appendOnly.isSyncSlow,
+      appendOnly.isOn && !isLoading && appendOnly.rewriter.room.missingBytes > 0,
+      cluster.startFiles.record.isInDoubt,
+      comparison.core.last?.timeMs,
+      comparison.core.differingIds.length,
+      comparison.core.isOverdue(nowMs),
+      fileCheck.core.damagedFiles,
+      fileCheck.core.isOverdue(nowMs),
+      fileCheck.core.isDiskBad(nowMs),
+      secretState(),
+    ];
+    const durable = cluster.durable?.describe();
+    if (durable !== undefined) {
+      const { state, trouble, hasFreshReads, memberIds } = durable;
+      facts.push(state, trouble, hasFreshReads, memberIds.join(), durable.currentIds.join());
+    }
+    return facts;
+  };
+}
