@@ -15,7 +15,7 @@ type Outcome = number | undefined;
 type Subcommand = (words: readonly string[], name: string) => Outcome | Promise<Outcome>;
 
 const tools: Readonly<Record<(typeof toolNames)[number], Subcommand>> = {
-  up: async (words) => (await import("./cli/up/up.ts")).up(words),
+  up: runUp,
   status: async (words) => (await import("./cli/up/control.ts")).status(words),
   down: async (words) => (await import("./cli/up/control.ts")).down(words),
   restart: async (words) => (await import("./cli/up/restart.ts")).restart(words),
@@ -85,6 +85,13 @@ async function runServer(words: readonly string[], name: string): Promise<Outcom
   );
 }
 
+async function runUp(words: readonly string[]): Promise<Outcome> {
+  // Of the forms of `atoll up`, only a box collects its own garbage, which a quiet runtime requires.
+  if (words.some((word) => /^--join(?:=|$)/.test(word)))
+    (await import("./io/process/quiet-runtime.ts")).quietenRuntime();
+  return (await import("./cli/up/up.ts")).up(words);
+}
+
 async function runSentinel(words: readonly string[], name: string): Promise<Outcome> {
   const [first = ""] = words;
   if (first === "check")
@@ -101,6 +108,7 @@ async function runSentinel(words: readonly string[], name: string): Promise<Outc
 async function startWith(
   start: (engineModule: Promise<WebAssembly.Module>) => Promise<Outcome>,
 ): Promise<Outcome> {
+  (await import("./io/process/quiet-runtime.ts")).quietenRuntime();
   return start((await import("./io/wasm/engine-module.ts")).engineModule());
 }
 

@@ -11,7 +11,7 @@ import { messageOf } from "../base/attempt.ts";
 import { plainDatabases } from "../base/limits.ts";
 import { atollCommit, atollVersion } from "../base/version.ts";
 import { failureOf } from "../io/files/disk.ts";
-import { IdleGarbage } from "../io/process/garbage-collection.ts";
+import { GrowthGarbage } from "../io/process/garbage-collection.ts";
 import { availableMemory, memoryBound } from "../io/process/machine-memory.ts";
 import { uptimeMs } from "../io/process/uptime.ts";
 import { Keeper } from "../keeper/core.ts";
@@ -173,9 +173,8 @@ export class Box {
       for (const line of settingsWarnings(directory, this.start.options, record))
         this.output.log(`[WARNING] In the settings of this box: ${line}`);
       if (record !== undefined) await this.startNodes();
-      const garbage = new IdleGarbage({ youngEveryMs: 2000, allEveryMs: 30_000 });
-      let turns = 0;
-      const collect = (nowMs: number): void => garbage.check(turns++, nowMs);
+      const garbage = new GrowthGarbage();
+      const collect = (nowMs: number): void => garbage.check(nowMs);
       while (this.ending === undefined) {
         collect(performance.now());
         await this.roundAndPause(collect);

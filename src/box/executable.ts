@@ -60,6 +60,8 @@ export class Executable {
   private async outputOf(...words: string[]): Promise<string> {
     const child = Bun.spawn(this.command(words), {
       stdio: ["ignore", "pipe", "ignore"],
+      // The default is the environment at the start, which includes the variables of `quiet-runtime.ts`.
+      env: process.env,
       timeout: CHECK_WITHIN_MS,
       killSignal: "SIGKILL",
     });

@@ -15,7 +15,7 @@ import { Listener, type ListenerModules } from "../io/net/listener.ts";
 import { ServerTls } from "../io/net/server-tls.ts";
 import { CompilerPolicy } from "../io/process/compiler-policy.ts";
 import { isDaemon, reportReady, setProcessName } from "../io/process/daemon.ts";
-import { GarbageWatch, IdleGarbage } from "../io/process/garbage-collection.ts";
+import { GarbageWatch, GrowthGarbage } from "../io/process/garbage-collection.ts";
 import { configureLog } from "../io/process/log-settings.ts";
 import { loadLogSystem } from "../io/process/log-system.ts";
 import { machineMemory } from "../io/process/machine-memory.ts";
@@ -195,17 +195,13 @@ export class ServerProcess {
     const garbage = new GarbageWatch(
       () => listener.acceptedCount + (openedCount?.() ?? 0) + http.garbage + node.access.garbage,
     );
-    // Without the full collections, memory grows by some megabytes an hour.
-    const idleGarbage = new IdleGarbage({ youngEveryMs: 4000, allEveryMs: 60_000, workMin: 500 });
+    const growthGarbage = new GrowthGarbage();
     const orphans = Orphans.ofThisProcess();
     this.timer.start(node, () => {
       orphans?.check(performance.now());
       this.compiler.check(node.journal.stream.isReplica);
       garbage.check();
-      // A reply such as that to INFO leaves as much garbage as many small commands.
-      const work =
-        node.engine.counters.stat(Stat.Commands) + node.diagnostics.stats.netOutputBytes / 64;
-      if (this.timer.isLight) idleGarbage.check(work, performance.now());
+      growthGarbage.check(performance.now(), this.timer.isLight);
       task?.();
       this.tls.reloadIfChanged();
       http.checkConnections();

@@ -14,6 +14,7 @@ import {
 import { join } from "node:path";
 import { attempt } from "../base/attempt.ts";
 import { sharingMemory } from "../io/process/machine-memory.ts";
+import { missingQuietVariables } from "../io/process/quiet-runtime.ts";
 import { RespClient, type RespClientOptions } from "../remote/resp-client.ts";
 import type { TlsOptions } from "../remote/tls-options.ts";
 import { isError } from "../resp/reply.ts";
@@ -93,7 +94,7 @@ export class NodeProcess {
       const logStart = fstatSync(log).size;
       const child = Bun.spawn([...command, configName(place), ...serverArguments], {
         cwd: place.directory,
-        env: { ...sharingMemory(nodeCount), ...variables },
+        env: { ...sharingMemory(nodeCount), ...missingQuietVariables(), ...variables },
         detached: true,
         stdin: "ignore",
         stdout: log,

@@ -10,6 +10,7 @@ import { latin1, latin1Text } from "../../base/bytes.ts";
 import { enterDirectory, pathBytes } from "../files/path.ts";
 import { systemFunctions } from "../system-library.ts";
 import { execAgain, ownCommand, ownWords } from "./own-program.ts";
+import { missingQuietVariables } from "./quiet-runtime.ts";
 
 /** Set in the environment of the second process. */
 const daemonMark = "ATOLL_DAEMON";
@@ -47,7 +48,7 @@ export async function startDaemon(input: StartInput): Promise<number> {
     stdin: Buffer.from(JSON.stringify(input)),
     stdout: "pipe",
     stderr: "inherit",
-    env: { ...process.env, [daemonMark]: "1" },
+    env: { ...process.env, ...missingQuietVariables(), [daemonMark]: "1" },
     argv0: process.argv0,
   });
   // Reads up to the mark, not up to the end: the runtime may keep the pipe open in the daemon.

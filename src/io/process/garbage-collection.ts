@@ -1,4 +1,5 @@
 import { edenGC } from "bun:jsc";
+import { attempt } from "../../base/attempt.ts";
 
 /** Number of connections after which the host's garbage is collected. */
 const connectionsPerCollection = 5000;
@@ -65,36 +66,83 @@ export class TrafficGarbage {
   }
 }
 
-/**
- * Collects what a process with little work leaves. The runtime would do that only twice a minute, and the pages that the
- * garbage has filled by then stay with the process.
- */
-export class IdleGarbage {
-  private youngAtMs = 0;
-  private allAtMs = 0;
-  private workBefore = 0;
+/** How often the memory is measured: while little happens, and under load or after a collection. */
+const calmMeasureMs = 4000;
+const busyMeasureMs = 1000;
+/** Growth of the heap or of the resident memory after which the young objects are collected. */
+const youngGrowthBytes = 512 * 1024;
+/** Growth of the resident memory, despite those collections, after which all objects are collected. */
+const allGrowthBytes = 2 * 1024 * 1024;
+/** Growth that counts as a burst. Its objects may still be in use at the next collection, so further ones follow. */
+const burstBytes = 8 * 1024 * 1024;
+/** Under a heavy load, only this much growth is worth the pause of a full collection. */
+const heavyGrowthBytes = 32 * 1024 * 1024;
+/** When the garbage of the start is collected, and the shortest and longest time between two full collections. */
+const firstAllMs = 10_000;
+const allGapMsMin = 30_000;
+const allGapMsMax = 300_000;
 
-  /** Collecting young objects takes about 3 ms, and all about 20 ms. */
+type MemoryUse = Pick<NodeJS.MemoryUsage, "heapTotal" | "rss">;
+
+/**
+ * Collects garbage when the process has grown, in place of the runtime's timer (see `quiet-runtime.ts`). The runtime has no
+ * counter of allocated bytes, so two sizes stand in for it. The heap shows new objects even if they fill pages that were
+ * resident already. The resident memory also shows the contents of strings and buffers, which lie outside the heap. Growth
+ * counts from the lowest size since the last collection, because the runtime frees memory some time after collecting.
+ *
+ * Objects can also become garbage while nothing grows. So a full collection follows a burst at doubling intervals, and
+ * then every `allGapMsMax`.
+ */
+export class GrowthGarbage {
+  private measureAtMs = 0;
+  private lowestHeapBytes = 0;
+  private lowestResidentBytes = 0;
+  private lowestResidentSinceAllBytes = 0;
+  private allAtMs = firstAllMs - allGapMsMin;
+  private allGapMs = allGapMsMin;
+
+  /** Collecting young objects takes about 3 ms, and all objects about 20 ms. */
   constructor(
-    private readonly options: {
-      readonly youngEveryMs: number;
-      readonly allEveryMs: number;
-      readonly workMin?: number;
-    },
+    private readonly measure: () => MemoryUse = process.memoryUsage,
     private readonly collectYoung: () => void = edenGC,
   ) {}
 
-  /** `workCount` grows with the garbage. Nothing is collected until it has changed by `workMin`. */
-  check(workCount: number, nowMs: number): void {
-    const { youngEveryMs, allEveryMs, workMin = 1 } = this.options;
-    if (Math.abs(workCount - this.workBefore) < workMin || nowMs < this.youngAtMs + youngEveryMs)
-      return;
-    this.workBefore = workCount;
-    this.youngAtMs = nowMs;
-    if (nowMs < this.allAtMs + allEveryMs) this.collectYoung();
-    else {
-      this.allAtMs = nowMs;
-      Bun.gc(true);
+  /** Call this about once a second or more often, with the age of the process. `isLight` describes its load. */
+  check(nowMs: number, isLight = true): void {
+    if (nowMs < this.measureAtMs) return;
+    // Measuring fails without /proc or without a free descriptor. The young objects are then collected every time.
+    const use = attempt(this.measure);
+    const hasGrown = use === undefined || this.recordUse(use) >= youngGrowthBytes;
+    const growthBytes = use === undefined ? 0 : use.rss - this.lowestResidentSinceAllBytes;
+    const gapMs = growthBytes >= allGrowthBytes ? allGapMsMin : this.allGapMs;
+    this.measureAtMs = nowMs + (isLight && !hasGrown ? calmMeasureMs : busyMeasureMs);
+    const mayPause = isLight || growthBytes >= heavyGrowthBytes;
+    if (mayPause && nowMs >= this.allAtMs + gapMs)
+      this.collectAll(nowMs, growthBytes >= burstBytes);
+    else if (hasGrown) {
+      this.collectYoung();
+      this.countFrom(use);
     }
+  }
+
+  /** Returns the growth since the last collection of either kind. */
+  private recordUse({ heapTotal, rss }: MemoryUse): number {
+    this.lowestHeapBytes = Math.min(this.lowestHeapBytes, heapTotal);
+    this.lowestResidentBytes = Math.min(this.lowestResidentBytes, rss);
+    this.lowestResidentSinceAllBytes = Math.min(this.lowestResidentSinceAllBytes, rss);
+    return Math.max(heapTotal - this.lowestHeapBytes, rss - this.lowestResidentBytes);
+  }
+
+  private collectAll(nowMs: number, followsBurst: boolean): void {
+    Bun.gc(true);
+    this.allAtMs = nowMs;
+    this.allGapMs = followsBurst ? allGapMsMin : Math.min(2 * this.allGapMs, allGapMsMax);
+    this.countFrom(attempt(this.measure));
+    this.lowestResidentSinceAllBytes = this.lowestResidentBytes;
+  }
+
+  private countFrom(use: MemoryUse | undefined): void {
+    this.lowestHeapBytes = use?.heapTotal ?? 0;
+    this.lowestResidentBytes = use?.rss ?? 0;
   }
 }

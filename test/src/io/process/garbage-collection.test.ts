@@ -1,7 +1,7 @@
-import { expect, spyOn, test } from "bun:test";
+import { expect, mock, spyOn, test } from "bun:test";
 import {
   GarbageWatch,
-  IdleGarbage,
+  GrowthGarbage,
   TrafficGarbage,
 } from "../../../../src/io/process/garbage-collection.ts";
 
@@ -36,23 +36,83 @@ test("traffic has young objects collected after 8 MB, and all after 64 MB of buf
   expect(turn([8, 1])).toEqual(["young"]);
 });
 
-test("a process with little work collects at intervals, and one without work never", () => {
-  const done: string[] = [];
-  using _ = spyOn(Bun, "gc").mockImplementation(() => void done.push("all"));
-  const garbage = new IdleGarbage({ youngEveryMs: 2, allEveryMs: 6 }, () => done.push("young"));
-  for (let nowMs = 0; nowMs < 100; nowMs++) garbage.check(Math.min(nowMs, 8), nowMs);
-  expect(done).toEqual(["young", "young", "all", "young"]);
+const MB = 2 ** 20;
+
+/** A process whose sizes the test sets. `run` checks once a second, and returns the seconds of the collections. */
+function watchedProcess() {
+  const use = { heapTotal: 5 * MB, rss: 50 * MB };
+  const measure = mock(() => use);
+  let seconds = 0;
+  let young: number[] = [];
+  const garbage = new GrowthGarbage(measure, () => young.push(seconds));
+  const run = (count: number, isLight = true) => {
+    const all: number[] = [];
+    young = [];
+    using _ = spyOn(Bun, "gc").mockImplementation(() => void all.push(seconds));
+    for (let left = count; left > 0; left--) garbage.check(1000 * ++seconds, isLight);
+    return { young, all };
+  };
+  return { use, measure, run };
+}
+
+test("a process that does not grow collects ever more rarely, and measures every four seconds", () => {
+  const { run, measure } = watchedProcess();
+  expect(run(1100)).toEqual({ young: [1], all: [10, 42, 102, 222, 462, 762, 1062] });
+  measure.mockClear();
+  run(100);
+  expect(measure).toHaveBeenCalledTimes(25);
 });
 
-test("little work waits for more before its garbage is collected", () => {
-  let collections = 0;
-  const garbage = new IdleGarbage(
-    { youngEveryMs: 10, allEveryMs: 1000, workMin: 500 },
-    () => void collections++,
-  );
-  const counts = [499, 500, 999].map((work, at) => {
-    garbage.check(work, 100 * (at + 1));
-    return collections;
+test.each(["heapTotal", "rss"])(
+  "young objects are collected when %s has grown from its lowest value",
+  (size) => {
+    const { use, run } = watchedProcess();
+    run(500);
+    const collections = [0.25, 0.25, 0.25, -1, 0.5].map((megabytes) => {
+      use[size] += megabytes * MB;
+      return run(10).young.length;
+    });
+    expect(collections).toEqual([0, 1, 0, 0, 1]);
+  },
+);
+
+test("growth that stays has all objects collected, at most twice a minute", () => {
+  const { use, run } = watchedProcess();
+  run(500);
+  const collections = [1, 1, 2, 2, 0, 0].map((megabytes) => {
+    use.rss += megabytes * MB;
+    return run(12).all.length;
   });
-  expect(counts).toEqual([0, 1, 1]);
+  expect(collections).toEqual([0, 1, 0, 1, 0, 0]);
+});
+
+test("a heavy load has only young objects collected, and full collections follow it", () => {
+  const { use, run } = watchedProcess();
+  run(500);
+  use.rss += 31 * MB;
+  expect(run(500, false)).toEqual({ young: [502], all: [] });
+  expect(run(100).all).toEqual([1001, 1033, 1093]);
+});
+
+test("old garbage is bounded under a heavy load that never ends", () => {
+  const { use, run } = watchedProcess();
+  run(500);
+  use.rss += 32 * MB;
+  expect(run(500, false).all).toEqual([502]);
+});
+
+test("a process that cannot measure its memory collects by the clock", () => {
+  const { run, measure } = watchedProcess();
+  measure.mockImplementation(() => {
+    throw new Error("EMFILE");
+  });
+  expect(run(10)).toEqual({ young: [1, 2, 3, 4, 5, 6, 7, 8, 9], all: [10] });
+});
+
+test("the runtime's size of the heap grows with new objects, without a collection", async () => {
+  const script = `const before = process.memoryUsage().heapTotal;
+    for (let at = 0; at < 40_000; at++) globalThis.last = { at };
+    console.log(String(process.memoryUsage().heapTotal - before));`;
+  await using child = Bun.spawn([process.execPath, "-e", script], { env: { BUN_JSC_useGC: "0" } });
+  expect(Number(await child.stdout.text())).toBeGreaterThan(MB / 2);
 });

@@ -1,0 +1,45 @@
+/**
+ * Stops the runtime from waking a server, a sentinel or a box that has nothing to do. The runtime reads these settings only
+ * from the environment at its start, so a process that was started without them starts itself again.
+ */
+import { repeatStart } from "./repeat-start.ts";
+
+/** These variables are not a stable interface of Bun. The test of this file observes the effect of each one. */
+export const quietVariables: Readonly<Record<string, string>> = {
+  // The timer would collect garbage every second, however little there is. `GrowthGarbage` takes its place.
+  BUN_GC_TIMER_DISABLE: "1",
+  // After the event loop has gone to sleep, a thread of the allocator looks for unused pages. The default is every 100 ms.
+  MIMALLOC_PURGE_HOLES_MIN_INTERVAL: "10000",
+  // Each collection would wake a helper thread for each core, which does not pay for a heap of a few megabytes.
+  BUN_JSC_numberOfGCMarkers: "1",
+  // A collection would pass back and forth between the main thread and a collector thread, with a wake-up each time.
+  BUN_JSC_useConcurrentGC: "0",
+  // A thread would keep half a megabyte of empty heap blocks ready, and wake to replace those that were taken.
+  BUN_JSC_useWarmUpMarkedBlocks: "0",
+  // Under a light load, the last tier of the compiler costs more than it saves. A heavy load still reaches this threshold.
+  BUN_JSC_thresholdForFTLOptimizeAfterWarmUp: "1500000",
+};
+
+/** Lists the variables that Atoll has added, to tell them from those that the user has set. */
+const addedMark = "ATOLL_ADDED_VARIABLES";
+
+/** Returns the variables to add to the environment of a server that this process starts, which saves it the second start. */
+export function missingQuietVariables(): Record<string, string> {
+  const missing = Object.entries(quietVariables).filter(([name]) => !(name in process.env));
+  if (missing.length === 0) return {};
+  return { ...Object.fromEntries(missing), [addedMark]: missing.map(([name]) => name).join() };
+}
+
+/**
+ * Starts the program again with the variables, if that is necessary and possible. When this function returns, `process.env`
+ * is the user's environment, so other programs do not inherit the variables. Call it once, before any input is read.
+ */
+export function quietenRuntime(): void {
+  const added = process.env[addedMark];
+  if (added !== undefined) {
+    for (const name of [...added.split(","), addedMark]) delete process.env[name];
+    return;
+  }
+  const missing = missingQuietVariables();
+  if (addedMark in missing) repeatStart(missing);
+}
