@@ -16,13 +16,14 @@ export class LazyReplica {
   isLazy = false;
   /** Sent with each acknowledgement while we ask to be lazy, or are. */
   ticket: string | undefined;
-  /** True once the primary has granted a ticket of this link. What follows in the stream is not a replay. */
+  /** True once the primary has granted a ticket of this link. From then on it may send published messages. */
   isStreamLive = false;
   /** The start of all tickets of this link. Undefined unless the stream runs, and the primary knows the protocol. */
   private prefix: string | undefined;
   private ticketCount = 0;
   private waitMs = waitMsMin;
   private lastEagerMs = 0;
+  private grantedMs = 0;
   private lastOffset = 0;
 
   constructor(
@@ -64,13 +65,14 @@ export class LazyReplica {
     this.isStreamLive = true;
     if (granted !== this.ticket) return;
     this.isLazy = true;
+    this.grantedMs = this.context.nowMs;
     this.context.log("verbose", "Reading the replication stream lazily.");
   }
 
   withdraw(): void {
     const { nowMs } = this.context;
     if (this.isLazy) {
-      const wasLazyForLong = nowMs - this.lastEagerMs > this.waitMs + waitMsMax;
+      const wasLazyForLong = nowMs - this.grantedMs > waitMsMax;
       this.waitMs = wasLazyForLong ? waitMsMin : Math.min(2 * this.waitMs, waitMsMax);
       this.context.log("verbose", "Reading the replication stream eagerly.");
     }

@@ -20,12 +20,14 @@ import type {
   ReplicationEvent,
   ReplicationHistory,
 } from "../../src/replication/events.ts";
+import { LAZY_CAPABILITY, type LazyHost } from "../../src/replication/lazy-rules.ts";
 import type { StreamLog } from "../../src/replication/stream-log.ts";
 import { encodeCommand } from "../../src/resp/command.ts";
 import { defaultReplicationOptions } from "../support/replication/options.ts";
 import { AppendLog } from "./append-log.ts";
 import { BrokenInvariant } from "./checks.ts";
 import { DurableShell } from "./durable/shell.ts";
+import { LazyStream } from "./lazy-stream.ts";
 import type { Host, Machine, Network, Packet, Socket } from "./network.ts";
 import type { Write, Writes } from "./writes.ts";
 
@@ -45,9 +47,15 @@ export interface DataWorld {
   readonly writes: Writes;
   /** True: machines have append-only files. False: they save a snapshot every second. */
   readonly appendOnly: boolean;
+  /** True: replicas become lazy, because primaries ping often and clients rarely use WAIT. */
+  readonly hasLazyReplicas?: boolean;
   /** Counts how replicas have got their data. */
   readonly catchUps: { copies: number; continued: number; fromFile: number; rewinds: number };
-  readonly sabotage: { readonly ignoresDivergence?: boolean; readonly skipsReadBarrier?: boolean };
+  readonly sabotage: {
+    readonly ignoresDivergence?: boolean;
+    readonly skipsReadBarrier?: boolean;
+    readonly skipsCatchUp?: boolean;
+  };
   note(line: string): void;
   after(delayMs: number, run: () => void): void;
 }
@@ -126,6 +134,9 @@ export class Dataset implements Host {
   private received = "";
   private transferId = 0;
   private waits: Wait[] = [];
+  private readonly unread = new LazyStream((bytes) => {
+    if (this.link !== null) this.handle({ kind: "primaryData", linkId: this.link.id, bytes });
+  });
 
   constructor(
     private readonly owner: Owner,
@@ -174,6 +185,10 @@ export class Dataset implements Host {
     return this.core?.linkUp ?? false;
   }
 
+  get isLazy(): boolean {
+    return this.core?.lazy.isLazy ?? false;
+  }
+
   get facts(): ReplicationFacts {
     const { core } = this;
     const { clockMs } = this.owner;
@@ -203,12 +218,17 @@ export class Dataset implements Host {
   protected begin(copyNeed?: ReplicationEvent): void {
     const { upstream, world, owner, streamLog } = this;
     this.core = new ReplicationCore({
-      options: { ...options, port: owner.port },
+      options: {
+        ...options,
+        port: owner.port,
+        ...(world.hasLazyReplicas && { pingPeriodSeconds: 1 }),
+      },
       random: world.prng,
       nowMs: owner.clockMs,
       primary: upstream,
       restored: null,
       streamLog,
+      lazyHost: world.hasLazyReplicas ? this.newLazyHost() : undefined,
     });
     this.core.beginLoading();
     this.durable ??= this.openDurable();
@@ -217,6 +237,31 @@ export class Dataset implements Host {
     if (owner.machine !== undefined) this.core.vouchForFile(reached);
     this.durable?.apply();
     this.tick();
+  }
+
+  private newLazyHost(): LazyHost {
+    return {
+      name: this.world.prng.hex(12),
+      nodeId: () => this.owner.id,
+      facts: () => ({
+        canCatchUp: true,
+        listenerCount: 0,
+        replicaCount: this.core?.replicaCount ?? 0,
+        syncsEachWrite: this.durable !== undefined,
+      }),
+    };
+  }
+
+  /** Called whenever the process wakes, before it does anything else. */
+  beginTurn(): void {
+    if (!this.world.sabotage.skipsCatchUp) this.unread.catchUp();
+  }
+
+  /** A node must not vote, stand or take over with less data than has reached its machine. */
+  checkCaughtUp(action: string): void {
+    const { bytes } = this.unread;
+    if (bytes > 0)
+      throw new BrokenInvariant(`${this.name} ${action} with ${bytes} unread bytes of its stream`);
   }
 
   /** Returns how far the append-only file reaches. `recovery/data.ts` also loads damaged and restored files. */
@@ -306,6 +351,7 @@ export class Dataset implements Host {
     this.clients.clear();
     this.clientIds.clear();
     this.link = null;
+    this.unread.clear();
     this.stream = "";
     this.waits = [];
     this.transferId++;
@@ -323,6 +369,7 @@ export class Dataset implements Host {
   }
 
   tick(): void {
+    this.beginTurn();
     this.handle({ kind: "tick" });
     if (this.core !== null) this.log?.tick();
   }
@@ -411,6 +458,7 @@ export class Dataset implements Host {
   }
 
   onClosed(socket: Socket, reason: string): void {
+    this.beginTurn();
     if (this.link?.socket === socket) {
       const { id } = this.link;
       this.link = null;
@@ -426,9 +474,10 @@ export class Dataset implements Host {
   onPacket(socket: Socket, bytes: Packet): void {
     if (!(bytes instanceof Uint8Array)) throw new Error(`${this.name} got a message of the bus`);
     if (this.link?.socket === socket) {
-      this.handle({ kind: "primaryData", linkId: this.link.id, bytes });
+      this.unread.receive(bytes, this.isLazy);
       return;
     }
+    this.beginTurn();
     const clientId = this.clientIds.get(socket);
     const client = this.clients.get(clientId ?? 0);
     if (clientId === undefined || client === undefined) return;
@@ -583,6 +632,7 @@ export class Dataset implements Host {
         this.stream = "";
         return;
       case "streamEnd":
+        this.unread.clear();
         this.stream = "";
         return;
       case "streamData":
@@ -657,7 +707,9 @@ export class Dataset implements Host {
       if (command === null) return;
       const bytes = latin1(this.stream.slice(0, command.length));
       this.stream = this.stream.slice(command.length);
-      if (command.words[0] === "REPLCONF") this.handle({ kind: "ackRequested", linkId });
+      const [name, , , option, tickets = ""] = command.words;
+      if (option === LAZY_CAPABILITY) this.handle({ kind: "lazyGranted", tickets });
+      else if (name === "REPLCONF") this.handle({ kind: "ackRequested", linkId });
       this.execute(command.words);
       this.core?.appendExecuted(bytes);
       this.log?.onExecuted(bytes);

@@ -44,6 +44,8 @@ export interface Sabotage {
   readonly skipsReadBarrier?: boolean;
   /** The write path does not check the lease, so the lease lasts until the next tick. */
   readonly skipsLeaseCheck?: boolean;
+  /** A lazy replica does not execute its stream when something else wakes it. */
+  readonly skipsCatchUp?: boolean;
 }
 
 export interface World extends DataWorld {
@@ -78,6 +80,7 @@ const promisedLeaseMs = 1800;
 const syncPeriodMs = 1000;
 /** The share of the writes whose client waits for replicas. */
 const waitShare = 0.1;
+const waitShareWithLazyReplicas = 0.002;
 /** The share of the ticks after which the wall clock is set. */
 const clockJumpShare = 0.005;
 
@@ -354,6 +357,7 @@ export class SimNode implements Host, Owner {
   handle(event: ClusterEvent): void {
     const { core } = this;
     if (!this.up) return;
+    this.data.beginTurn();
     this.onReplicationChanged();
     if (!this.up || core !== this.core) return;
     core.wallOffsetMs = this.world.nowMs + this.clockErrorMs - this.clockMs;
@@ -544,7 +548,9 @@ export class SimNode implements Host, Owner {
           world.invariants.noteEpoch(`${sender} ${this.life}`, currentEpoch);
           this.announcedEpoch = currentEpoch;
         }
+        if (body.type === "failoverAuthRequest") this.data.checkCaughtUp("stands");
         if (body.type !== "failoverAuthAck") return;
+        this.data.checkCaughtUp("votes");
         world.invariants.noteVote(sender, currentEpoch, `link ${effect.linkId}`);
         world.onVote(this);
         return;
@@ -556,6 +562,7 @@ export class SimNode implements Host, Owner {
         this.data.follow({ nodeId: effect.primaryId, host: effect.ip, port: effect.port });
         return;
       case "becomePrimary":
+        this.data.checkCaughtUp("takes over");
         this.data.becomePrimary();
         this.promoted = true;
         return;
@@ -614,7 +621,8 @@ export class SimNode implements Host, Owner {
       this.checkLease();
       const write = data.write(slot, world.nowMs);
       world.writes.note(write);
-      if (world.prng.chance(waitShare)) data.wait(write);
+      if (world.prng.chance(world.hasLazyReplicas ? waitShareWithLazyReplicas : waitShare))
+        data.wait(write);
     }
   }
 

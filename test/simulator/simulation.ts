@@ -12,6 +12,7 @@ export interface SimulationOptions {
   readonly seed: number;
   readonly losesUnsynced?: boolean;
   readonly appendOnly?: boolean;
+  readonly hasLazyReplicas?: boolean;
   readonly clocksJump?: boolean;
   readonly readsFresh?: boolean;
   readonly isQuick?: boolean;
@@ -48,6 +49,7 @@ export class Simulation extends Timeline implements World {
   readonly seed: number;
   readonly losesUnsynced: boolean;
   readonly appendOnly: boolean;
+  readonly hasLazyReplicas: boolean;
   readonly clocksJump: boolean;
   readonly readsFresh: boolean;
   readonly isQuick: boolean;
@@ -63,6 +65,7 @@ export class Simulation extends Timeline implements World {
     this.invariants = new Invariants();
     this.losesUnsynced = options.losesUnsynced ?? false;
     this.appendOnly = options.appendOnly ?? false;
+    this.hasLazyReplicas = options.hasLazyReplicas ?? false;
     this.clocksJump = options.clocksJump ?? false;
     this.readsFresh = options.readsFresh ?? false;
     this.isQuick = options.isQuick ?? false;

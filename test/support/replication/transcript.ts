@@ -15,6 +15,7 @@ export interface TranscriptOptions {
   readonly primary?: ReplicationStart["primary"];
   readonly restored?: ReplicationStart["restored"];
   readonly holdsExpiringFields?: () => boolean;
+  readonly lazyHost?: ReplicationStart["lazyHost"];
 }
 
 export class Transcript {
@@ -33,6 +34,7 @@ export class Transcript {
       primary: options.primary ?? null,
       restored: options.restored ?? null,
       holdsExpiringFields: options.holdsExpiringFields ?? (() => false),
+      lazyHost: options.lazyHost,
     });
   }
 

@@ -8,6 +8,13 @@ import { TestAuthority } from "../../../support/tls.ts";
 
 const transports = ["clear", "default TLS", "built-in"];
 
+/** On a busy machine even an eager replica may be behind. */
+async function expectInSomeAttempt(isCurrent: () => Promise<boolean>): Promise<void> {
+  let left = 10;
+  while (left > 0 && !(await isCurrent())) left--;
+  expect(left).toBeGreaterThan(0);
+}
+
 async function startPair(stack: AsyncDisposableStack, transport = "clear") {
   const authority =
     transport === "clear" ? undefined : stack.adopt(new TestAuthority(), (it) => it.remove());
@@ -44,7 +51,7 @@ test.concurrent.each(transports)(
     });
     // The long burst exceeds the congestion window.
     for (const burst of [1, 3, 100]) {
-      await until(async () => {
+      await expectInSomeAttempt(async () => {
         for (let left = burst; left > 0; left--) await write("INCR", "n");
         return (await replica.client.must("GET", "n")) === (await primary.client.must("GET", "n"));
       });
@@ -65,8 +72,7 @@ test.concurrent("a reader does not get in while the replica catches up with slow
     ["BITOP", "NOT", "bits", "bits"],
     ["PUBLISH", "a", "b"],
   ]).flat();
-  // On a busy machine even an eager replica may be behind, so this has several attempts.
-  await until(async () => {
+  await expectInSomeAttempt(async () => {
     await elapse(200);
     await primary.client.pipeline(slow);
     const count = await write("INCR", "n");

@@ -1,0 +1,40 @@
+import { expect, test } from "bun:test";
+import type { Socket } from "bun";
+import { latin1, latin1Text } from "../../../../src/base/bytes.ts";
+import { dialIn } from "../../../../src/io/epoll/dial.ts";
+import { PolledLoop } from "../../../../src/io/epoll/loop.ts";
+import { ServerConnection } from "../../../../src/io/net/server-connection.ts";
+
+test.each(["end", "reset", "reset that a write meets first"])(
+  "bytes below the low-water mark are read before the %s",
+  async (ending) => {
+    using stack = new DisposableStack();
+    const loop = stack.adopt(PolledLoop.open()!, (it) => it.close());
+    const accepted = Promise.withResolvers<Socket>();
+    const opened = Promise.withResolvers<void>();
+    const closed = Promise.withResolvers<string>();
+    const { port } = stack.use(
+      Bun.listen({ hostname: "127.0.0.1", port: 0, socket: { open: accepted.resolve, data() {} } }),
+    );
+    let received = "";
+    const connection = new ServerConnection(
+      { host: "127.0.0.1", port },
+      {
+        onOpen: opened.resolve,
+        onData: (bytes) => {
+          received += latin1Text(bytes);
+        },
+        onClose: () => closed.resolve(received),
+      },
+      { soon: (action) => loop.soon(action), dial: dialIn(loop, true) },
+    );
+    const [primary] = await Promise.all([accepted.promise, opened.promise]);
+    connection.readLazily!({ bytesMax: 8192, maySleep: () => true });
+    primary.write("last write");
+    if (ending === "end") primary.end();
+    else primary.terminate();
+    if (ending.includes("write")) connection.write(latin1("acknowledgement"));
+    expect(await closed.promise).toBe("last write");
+    expect(loop.lazy).toBeUndefined();
+  },
+);

@@ -1,0 +1,46 @@
+import { expect, test } from "bun:test";
+import type { PublishBody } from "../../../../src/cluster/bus/message.ts";
+import { PublicationOrder } from "../../../../src/node/cluster/publication-order.ts";
+
+/** The count stands for the message. */
+const message = (count: number, bytes = 1): PublishBody => ({
+  type: "publish",
+  count,
+  items: new Uint8Array(bytes),
+});
+
+function open() {
+  const delivered: number[] = [];
+  const timers: (() => void)[] = [];
+  const order = new PublicationOrder({
+    deliver: ({ count }) => delivered.push(count),
+    after: (_, action) => timers.push(action),
+  });
+  return { order, delivered, timers };
+}
+
+test("messages that overtake those of the other route wait for them", () => {
+  const { order, delivered, timers } = open();
+  order.fromStream(message(2));
+  order.fromBus(message(1));
+  order.onStreamChosen();
+  order.onBusChosen(500);
+  order.fromBus(message(4));
+  // The timer of the first wait does not end the second.
+  timers[0]();
+  order.onOffset(499);
+  order.fromStream(message(3));
+  order.onOffset(500);
+  order.fromBus(message(5));
+  expect(delivered).toEqual([1, 2, 3, 4, 5]);
+});
+
+test.each(["time", "size", "loss"])("the wait for a broken stream ends by %s", (cause) => {
+  const { order, delivered, timers } = open();
+  order.onBusChosen(500);
+  order.fromBus(message(1, cause === "size" ? 5_000_000 : 1));
+  if (cause === "time") timers[0]();
+  if (cause === "loss") order.onStreamLost();
+  order.fromBus(message(2));
+  expect(delivered).toEqual([1, 2]);
+});
