@@ -74,8 +74,8 @@ type FailoverEvent = Extract<ReplicationEvent, { kind: "failover" }>;
  */
 export class ReplicationCore {
   readonly history: Readonly<Pick<StreamHistory, "replid" | "offset">>;
-  readonly lazy: Readonly<Pick<LazyReplica, "isLazy" | "isStreamLive">>;
-  readonly grants: Pick<LazyGrants, "wake" | "areAllLazy">;
+  readonly lazy: Readonly<Pick<LazyReplica, "isLazy" | "wasGranted">>;
+  readonly grants: Pick<LazyGrants, "grantCount" | "wake" | "areAllLazy">;
   private readonly context: ReplicationContext;
   private readonly primarySide: PrimarySide;
   private readonly replicaSide: ReplicaSide;
@@ -215,12 +215,24 @@ export class ReplicationCore {
     this.replicaSide.readOffset += byteCount;
   }
 
+  /** Reports that these received bytes were a published message, which no offset counts. */
+  streamSkipped(byteCount: number): void {
+    this.replicaSide.readOffset -= byteCount;
+  }
+
   /**
    * Returns the next stream bytes for a replica, without copying them. Null: there is nothing to send, or the replica
    * is not ready for the stream.
    */
   pending(clientId: number): Uint8Array | null {
     return this.primarySide.pending(clientId);
+  }
+
+  /** True if the socket of every replica has taken the whole stream. */
+  get isAllSent(): boolean {
+    const { offset } = this.context.history;
+    for (const link of this.primarySide.links.values()) if (link.position !== offset) return false;
+    return true;
   }
 
   /** Reports how many bytes of `pending` the replica's socket has taken. */

@@ -14,6 +14,7 @@ const backlogBytesMin = 32 * LAZY_BYTES_MAX;
 const silenceMsMax = 1500;
 
 export class LazyGrants {
+  grantCount = 0;
   /** By client ID: the tickets that wait for a grant. */
   private readonly asked = new Map<number, string>();
   /** By client ID: the tickets of the replicas that may be asleep. */
@@ -40,6 +41,7 @@ export class LazyGrants {
     history.append(encodeCommand([...getAck, LAZY_CAPABILITY, [...asked.values()].join()]));
     for (const [clientId, ticket] of asked) this.granted.set(clientId, ticket);
     asked.clear();
+    this.grantCount++;
   }
 
   /**

@@ -17,7 +17,7 @@ export class LazyReplica {
   /** Sent with each acknowledgement while we ask to be lazy, or are. */
   ticket: string | undefined;
   /** True once the primary has granted a ticket of this link. From then on it may send published messages. */
-  isStreamLive = false;
+  wasGranted = false;
   /** The start of all tickets of this link. Undefined unless the stream runs, and the primary knows the protocol. */
   private prefix: string | undefined;
   private ticketCount = 0;
@@ -42,7 +42,7 @@ export class LazyReplica {
   end(): void {
     this.withdraw();
     this.prefix = undefined;
-    this.isStreamLive = false;
+    this.wasGranted = false;
   }
 
   /** Called once a second, before the acknowledgement. */
@@ -62,7 +62,7 @@ export class LazyReplica {
     if (prefix === undefined) return;
     const granted = tickets.split(",").find((ticket) => ticket.startsWith(prefix));
     if (granted === undefined) return;
-    this.isStreamLive = true;
+    this.wasGranted = true;
     if (granted !== this.ticket) return;
     this.isLazy = true;
     this.grantedMs = this.context.nowMs;

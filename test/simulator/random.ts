@@ -50,7 +50,15 @@ export function runSeed(
 export function runShardSeed(seed: number, nodes = 3 + (seed % 4)): SeedResult {
   const isQuick = seed % encodedSeedPeriod !== 0;
   const appendOnly = seed % 7 < 3;
-  const simulation = new Simulation({ ...scheduleOptions, ...asking, seed, isQuick, appendOnly });
+  const hasLazyReplicas = seed % 3 === 0;
+  const simulation = new Simulation({
+    ...scheduleOptions,
+    ...asking,
+    seed,
+    isQuick,
+    appendOnly,
+    hasLazyReplicas,
+  });
   return attempt(simulation, () => runShardSchedule(simulation, nodes - 1, 1));
 }
 

@@ -3,7 +3,7 @@
  * (`stream-publisher.ts`). Either connection may be the faster one, so messages on the new route wait for the end of the old:
  *
  * - Messages in the stream wait until the bus announces the change, because all earlier messages precede that announcement.
- * - Messages on the bus wait until the stream has reached the offset that the announcement names.
+ * - Messages on the bus wait until the stream has brought the last message that the announcement names.
  *
  * If the old route is broken, the wait ends after `heldMsMax`, or at `heldBytesMax`.
  */
@@ -22,8 +22,9 @@ interface OrderModules {
 export class PublicationOrder {
   /** The route whose messages are delivered at once. */
   private route: "bus" | "stream" = "bus";
-  /** Set while the primary has returned to the bus, but the stream still lacks messages up to this offset. */
-  private endOffset: number | undefined;
+  /** Set while the primary has returned to the bus, but the stream still lacks messages up to this serial number. */
+  private endSerial: number | undefined;
+  private serial = 0;
   /** Messages of the other route. */
   private held: PublishBody[] = [];
   private heldBytes = 0;
@@ -34,18 +35,20 @@ export class PublicationOrder {
     this.changeTo("stream");
   }
 
-  /** `onOffset` must follow. */
-  onBusChosen(endOffset: number): void {
-    this.changeTo("stream");
-    this.endOffset = endOffset;
+  onBusChosen(endSerial: number): void {
+    // If the link was lost since the stream was chosen, its last messages will never come.
+    if (this.route === "bus" || this.serial >= endSerial) this.changeTo("bus");
+    else this.endSerial = endSerial;
   }
 
-  /** Called when the replica has executed the stream up to this offset. */
-  onOffset(offset: number): void {
-    if (this.endOffset !== undefined && offset >= this.endOffset) this.changeTo("bus");
+  /** Called after each message in the stream, also if it was not passed to `fromStream` for lack of subscribers. */
+  onSerial(serial: number): void {
+    this.serial = serial;
+    if (this.endSerial !== undefined && serial >= this.endSerial) this.changeTo("bus");
   }
 
   onStreamLost(): void {
+    this.serial = 0;
     this.changeTo("bus");
   }
 
@@ -56,7 +59,7 @@ export class PublicationOrder {
 
   /** Other nodes publish on the bus also while our primary uses the stream. */
   fromBus(body: PublishBody): void {
-    if (this.endOffset === undefined) this.modules.deliver(body);
+    if (this.endSerial === undefined) this.modules.deliver(body);
     else this.hold({ ...body, items: new Uint8Array(body.items) }, "bus");
   }
 
@@ -75,7 +78,7 @@ export class PublicationOrder {
   private changeTo(route: "bus" | "stream"): void {
     const { held } = this;
     this.route = route;
-    this.endOffset = undefined;
+    this.endSerial = undefined;
     this.held = [];
     this.heldBytes = 0;
     for (const body of held) this.modules.deliver(body);

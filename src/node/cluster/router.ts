@@ -16,7 +16,7 @@ import { originOf } from "./origin.ts";
 import type { ClusterBus } from "./ports.ts";
 import { PublicationOrder } from "./publication-order.ts";
 import { redirectBlocked } from "./slots.ts";
-import { ROUTE_MODULE_ID, Route, readItem, StreamPublisher } from "./stream-publisher.ts";
+import { ROUTE_MODULE_ID, Route, StreamPublisher } from "./stream-publisher.ts";
 
 /** Sends clients and their messages to other nodes, and notices when those may have replaced this one. */
 export class ClusterRouter implements Router {
@@ -51,7 +51,6 @@ export class ClusterRouter implements Router {
       nodeId: () => core.queries.myId,
       onPublication: (type) => this.onStreamed(type),
     };
-    replication.upstream.executed.add(() => this.order.onOffset(replication.streamOffset));
     replication.performing.add(({ kind }) => {
       if (kind === "streamEnd") this.order.onStreamLost();
     });
@@ -120,18 +119,27 @@ export class ClusterRouter implements Router {
   /** Handles our primary's announcement that its next messages take the other route. */
   onModuleMessage(message: Extract<ClusterEffect, { kind: "deliverModule" }>): void {
     const { moduleId, senderId, type, payload } = message;
-    const { linkUp, streamOffset } = this.node.replication;
+    const { linkUp } = this.node.replication;
     if (moduleId !== ROUTE_MODULE_ID || senderId !== this.core.queries.primaryId || !linkUp) return;
     if (type === Route.Stream) this.order.onStreamChosen();
     else this.order.onBusChosen(Number(latin1Text(payload)));
-    this.order.onOffset(streamOffset);
   }
 
   private onStreamed(type: PublishBody["type"]): void {
     const { publisher, engine } = this.node;
-    if (publisher.subscribers.size === 0) return;
-    const body = readItem(type, engine.arguments.latin1(4));
-    if (body !== undefined) this.order.fromStream(body);
+    const { arguments: given, memory } = engine;
+    if (publisher.subscribers.size > 0) {
+      const run = new PublicationRun();
+      run.add(
+        memory.bytes,
+        given.addressOf(3),
+        given.lengthOf(3),
+        given.addressOf(4),
+        given.lengthOf(4),
+      );
+      this.order.fromStream(run.take(type));
+    }
+    this.order.onSerial(Number(given.latin1(2)));
   }
 
   private deliverNow(body: PublishBody): void {

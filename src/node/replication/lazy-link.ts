@@ -10,6 +10,7 @@ import {
 } from "../../replication/lazy-rules.ts";
 import type { BareNode } from "../bare-node.ts";
 import type { Client } from "../clients/client.ts";
+import { commandBytes } from "../clients/registry.ts";
 import type { LazyReading } from "./primary-stream.ts";
 import type { Upstream } from "./upstream.ts";
 
@@ -22,7 +23,7 @@ interface Replication {
 
 interface ClusterSide {
   nodeId(): string;
-  /** The engine's current command is `REPLCONF GETACK * <type> <item>`, which carries a published message. */
+  /** The engine's current command is a published message (`stream-publisher.ts`). */
   onPublication(type: "publish" | "publishShard"): void;
 }
 
@@ -64,13 +65,15 @@ export class LazyLink implements LazyReading {
       return true;
     }
     if (given.count !== 5 || !replication.upstream.isStreamClient(client)) return false;
-    const word = given.latin1(3);
-    if (word === LAZY_CAPABILITY) {
+    const word = given.latin1(1);
+    if (word === "GETACK" && given.latin1(3) === LAZY_CAPABILITY) {
       replication.handle({ kind: "lazyGranted", tickets: given.latin1(4) });
       return true;
     }
     if (word !== "publish" && word !== "publishShard") return false;
-    if (replication.core.lazy.isStreamLive) this.cluster?.onPublication(word);
+    if (!replication.core.lazy.wasGranted) return false;
+    replication.upstream.skipCurrent(commandBytes(given.count, (index) => given.lengthOf(index)));
+    this.cluster?.onPublication(word);
     return true;
   }
 

@@ -83,6 +83,8 @@ export class PrimaryStream {
   private turn = 0;
   /** Number of bytes of this client's input that have been reported. */
   private reportedBytes = 0;
+  /** The commands since the last report that must not be reported, as ranges of this client's input. */
+  private skipped: { readonly start: number; readonly end: number }[] = [];
   private isLazy = false;
   /** While `isLazy`: the monotonic time at which the last input was executed. */
   private idleSinceMs = 0;
@@ -146,6 +148,7 @@ export class PrimaryStream {
 
   private forget(): void {
     this.readLazily(undefined);
+    this.skipped = [];
     this.client = undefined;
     this.socket = undefined;
     this.waiting = [];
@@ -272,19 +275,32 @@ export class PrimaryStream {
     return client !== undefined && this.node.engine.consumed(client.handle) !== this.reportedBytes;
   }
 
+  /** The running host command, which has this length, will not be passed to `onApplied`. */
+  skipCurrent(length: number): void {
+    if (this.client === undefined) return;
+    const start = this.node.engine.consumed(this.client.handle);
+    this.skipped.push({ start, end: start + length });
+  }
+
   /** Reports what has been executed so far, even in the middle of a chunk. */
   reportExecuted(): void {
     const { client, node } = this;
     if (client === undefined) return;
     const consumed = node.engine.consumed(client.handle);
-    let left = consumed - this.reportedBytes;
-    if (left === 0) return;
+    let at = this.reportedBytes;
+    if (at === consumed) return;
     this.reportedBytes = consumed;
     this.database = node.engine.clientWord(client.handle, Field.Database);
-    while (left > 0) {
-      const part = this.takeUnreported(left);
+    while (at < consumed) {
+      const skip = this.skipped[0];
+      if (skip !== undefined && at >= skip.start) {
+        at += this.takeUnreported(Math.min(skip.end, consumed) - at).length;
+        if (at === skip.end) this.skipped.shift();
+        continue;
+      }
+      const part = this.takeUnreported((skip?.start ?? consumed) - at);
       this.events.onApplied(part);
-      left -= part.length;
+      at += part.length;
     }
   }
 

@@ -390,14 +390,23 @@ export class NodeReplication implements ReplicationStream {
   sendToReplicas(words: readonly string[]): void {
     this.node.journal.take();
     if (!this.isReplica) this.core.grants.wake();
-    this.sendWithoutWaking(words);
-  }
-
-  /** Does the same for a command that lazy replicas need not execute at once. */
-  sendWithoutWaking(words: readonly string[]): void {
-    this.node.journal.take();
     this.core.feed(encodeCommand(words));
     this.flushSoon();
+  }
+
+  /** Sends all writes so far. Returns true if every replica's socket has taken them, so that `sendUncounted` may follow. */
+  flushWholeStream(): boolean {
+    const { core, outputs, node } = this;
+    node.journal.take();
+    // A published message may tell of a write, so it waits for the file as a reply does.
+    node.journal.barrier.pass();
+    if (!core.isAllSent) outputs.flush(core);
+    return core.isAllSent && outputs.heldBytes === 0;
+  }
+
+  /** Sends the replicas a command that neither offset nor backlog gets. They must expect it: see `stream-publisher.ts`. */
+  sendUncounted(command: Uint8Array): void {
+    for (const client of this.outputs.streaming) this.outputs.send(client, command);
   }
 
   requestAcknowledgements(): void {

@@ -138,6 +138,12 @@ export class Upstream {
     this.stream.readLazily(reading);
   }
 
+  /** Leaves the running command of the stream, which has this length, out of the offset and the backlog. */
+  skipCurrent(length: number): void {
+    this.stream.skipCurrent(length);
+    this.modules.core().streamSkipped(length);
+  }
+
   onPromoted(): void {
     this.sync.onPromoted();
   }

@@ -48,11 +48,11 @@ test("the grant of a withdrawn ticket, or of an earlier link, does not count", (
   replica.do({ kind: "ackRequested", linkId: replica.linkId });
   const tickets = nextTicket(replica)!;
   replica.do({ kind: "lazyGranted", tickets: withdrawn });
-  expect(replica.core.lazy).toMatchObject({ isLazy: false, isStreamLive: true });
+  expect(replica.core.lazy).toMatchObject({ isLazy: false, wasGranted: true });
   shakeHands(replica, replica.do({ kind: "primaryClosed", linkId: replica.linkId, reason: "" }));
   nextTicket(replica);
   replica.do({ kind: "lazyGranted", tickets });
-  expect(replica.core.lazy).toMatchObject({ isLazy: false, isStreamLive: false });
+  expect(replica.core.lazy).toMatchObject({ isLazy: false, wasGranted: false });
 });
 
 test("a replica waits longer after each time that it is woken", () => {

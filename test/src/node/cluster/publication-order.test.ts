@@ -28,15 +28,16 @@ test("messages that overtake those of the other route wait for them", () => {
   order.fromBus(message(4));
   // The timer of the first wait does not end the second.
   timers[0]();
-  order.onOffset(499);
+  order.onSerial(499);
   order.fromStream(message(3));
-  order.onOffset(500);
+  order.onSerial(500);
   order.fromBus(message(5));
   expect(delivered).toEqual([1, 2, 3, 4, 5]);
 });
 
 test.each(["time", "size", "loss"])("the wait for a broken stream ends by %s", (cause) => {
   const { order, delivered, timers } = open();
+  order.onStreamChosen();
   order.onBusChosen(500);
   order.fromBus(message(1, cause === "size" ? 5_000_000 : 1));
   if (cause === "time") timers[0]();

@@ -5,6 +5,7 @@ import {
   startMember,
   untilLazy,
 } from "../../../support/replication/lazy.ts";
+import { encodeCommand } from "../../../support/resp-client.ts";
 import { until } from "../../../support/server.ts";
 
 const options = { cluster: true, args: ["--appendonly", "yes"] };
@@ -84,11 +85,32 @@ test.concurrent("a node that is no replica gets messages, and a lazy replica tak
   await until(async () => (await replica.client.call("GET", "key")) === "value");
 });
 
+test.concurrent("messages between writes count in no offset", async () => {
+  await using stack = new AsyncDisposableStack();
+  const { primary, replica } = await startShard(stack);
+  await primary.client.must("CONFIG", "SET", "repl-ping-replica-period", 3600);
+  await primary.client.must("INCR", "n");
+  const offset = await numberOf(primary, "master_repl_offset");
+  // The long message takes the replica more than one read.
+  const lengths = [0, 1, 20_000, 9, 10, 100];
+  await primary.client.pipeline(
+    lengths.flatMap((length) => [
+      ["INCR", "n"],
+      ["PUBLISH", "news", "x".repeat(length)],
+    ]),
+  );
+  const written = lengths.length * encodeCommand(["INCR", "n"]).length;
+  expect(await numberOf(primary, "master_repl_offset")).toBe(offset + written);
+  await replica.client.must("READONLY");
+  await until(async () => (await replica.client.call("GET", "n")) === "7");
+  for (const name of ["slave_repl_offset", "slave_read_repl_offset"])
+    await until(async () => (await numberOf(replica, name)) === offset + written);
+});
+
 test.concurrent("a partial resynchronization replays no message", async () => {
   await using stack = new AsyncDisposableStack();
   const { primary, replica } = await startShard(stack);
   await primary.client.must("ACL", "SETUSER", "default", "-psync", "-sync");
-  // The link closes before the end of the turn, so the message stays in the backlog.
   await primary.client.pipeline([
     ["PUBLISH", "news", "stale"],
     ["CLIENT", "KILL", "TYPE", "replica"],
