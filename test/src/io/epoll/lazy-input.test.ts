@@ -2,7 +2,9 @@ import { expect, test } from "bun:test";
 import type { Socket } from "bun";
 import { latin1, latin1Text } from "../../../../src/base/bytes.ts";
 import { dialIn } from "../../../../src/io/epoll/dial.ts";
+import { LazyInput } from "../../../../src/io/epoll/lazy-input.ts";
 import { PolledLoop } from "../../../../src/io/epoll/loop.ts";
+import { descriptorWord, EpollEvent } from "../../../../src/io/epoll/system-calls.ts";
 import { ServerConnection } from "../../../../src/io/net/server-connection.ts";
 
 test.each(["end", "reset", "reset that a write meets first"])(
@@ -36,5 +38,37 @@ test.each(["end", "reset", "reset that a write meets first"])(
     if (ending.includes("write")) connection.write(latin1("acknowledgement"));
     expect(await closed.promise).toBe("last write");
     expect(loop.lazy).toBeUndefined();
+  },
+);
+
+test.each([
+  [false, 21],
+  [true, 43],
+])(
+  "TLS %p: short writes are read within a congestion window, and only the limit begins a turn",
+  (usesTls, writeBytes) => {
+    const socket = { fd: 7, isFlowing: true };
+    const events = new Uint32Array(4);
+    events[0] = EpollEvent.In | EpollEvent.Out;
+    events[descriptorWord] = socket.fd;
+    let writesPerRead = 0;
+    let readBytes = 0;
+    const system = {
+      events,
+      setLowWater(_: number, bytes: number) {
+        writesPerRead = Math.ceil(bytes / writeBytes);
+      },
+      wait: () => 1,
+      receive() {
+        readBytes += writesPerRead * writeBytes;
+        return writesPerRead * writeBytes;
+      },
+    };
+    new LazyInput(system, socket, { bytesMax: 8192, maySleep: () => true }, usesTls).wait(
+      0,
+      60_000,
+    );
+    expect(writesPerRead).toBeWithin(2, 11);
+    expect(readBytes).toBeWithin(7500, 8192 + writeBytes);
   },
 );
