@@ -87,8 +87,10 @@ async function runServer(words: readonly string[], name: string): Promise<Outcom
 
 async function runUp(words: readonly string[]): Promise<Outcome> {
   // Of the forms of `atoll up`, only a box collects its own garbage, which a quiet runtime requires.
-  if (words.some((word) => /^--join(?:=|$)/.test(word)))
-    (await import("./io/process/quiet-runtime.ts")).quietenRuntime();
+  if (words.some((word) => /^--join(?:=|$)/.test(word))) {
+    const { quietBoxVariables, quietenRuntime } = await import("./io/process/quiet-runtime.ts");
+    quietenRuntime(quietBoxVariables);
+  }
   return (await import("./cli/up/up.ts")).up(words);
 }
 

@@ -66,13 +66,14 @@ export class TrafficGarbage {
   }
 }
 
-/** How often the memory is measured: while little happens, and under load or after a collection. */
+/** How often the memory is measured: while little happens, and under a heavy load or after `fastGrowthBytes`. */
 const calmMeasureMs = 4000;
 const busyMeasureMs = 1000;
+const fastGrowthBytes = 1024 * 1024;
 /** Growth of the heap or of the resident memory after which the young objects are collected. */
-const youngGrowthBytes = 512 * 1024;
+const youngGrowthBytes = 256 * 1024;
 /** Growth of the resident memory, despite those collections, after which all objects are collected. */
-const allGrowthBytes = 2 * 1024 * 1024;
+const allGrowthBytes = 1024 * 1024;
 /** Growth that counts as a burst. Its objects may still be in use at the next collection, so further ones follow. */
 const burstBytes = 8 * 1024 * 1024;
 /** Under a heavy load, only this much growth is worth the pause of a full collection. */
@@ -112,14 +113,15 @@ export class GrowthGarbage {
     if (nowMs < this.measureAtMs) return;
     // Measuring fails without /proc or without a free descriptor. The young objects are then collected every time.
     const use = attempt(this.measure);
-    const hasGrown = use === undefined || this.recordUse(use) >= youngGrowthBytes;
+    const growthSinceYoung = use === undefined ? Infinity : this.recordUse(use);
     const growthBytes = use === undefined ? 0 : use.rss - this.lowestResidentSinceAllBytes;
     const gapMs = growthBytes >= allGrowthBytes ? allGapMsMin : this.allGapMs;
-    this.measureAtMs = nowMs + (isLight && !hasGrown ? calmMeasureMs : busyMeasureMs);
+    this.measureAtMs =
+      nowMs + (isLight && growthSinceYoung < fastGrowthBytes ? calmMeasureMs : busyMeasureMs);
     const mayPause = isLight || growthBytes >= heavyGrowthBytes;
     if (mayPause && nowMs >= this.allAtMs + gapMs)
       this.collectAll(nowMs, growthBytes >= burstBytes);
-    else if (hasGrown) {
+    else if (growthSinceYoung >= youngGrowthBytes) {
       this.collectYoung();
       this.countFrom(use);
     }

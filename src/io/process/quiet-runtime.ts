@@ -8,8 +8,6 @@ import { repeatStart } from "./repeat-start.ts";
 export const quietVariables: Readonly<Record<string, string>> = {
   // The timer would collect garbage every second, however little there is. `GrowthGarbage` takes its place.
   BUN_GC_TIMER_DISABLE: "1",
-  // After the event loop has gone to sleep, a thread of the allocator looks for unused pages. The default is every 100 ms.
-  MIMALLOC_PURGE_HOLES_MIN_INTERVAL: "10000",
   // Each collection would wake a helper thread for each core, which does not pay for a heap of a few megabytes.
   BUN_JSC_numberOfGCMarkers: "1",
   // A collection would pass back and forth between the main thread and a collector thread, with a wake-up each time.
@@ -20,12 +18,21 @@ export const quietVariables: Readonly<Record<string, string>> = {
   BUN_JSC_thresholdForFTLOptimizeAfterWarmUp: "1500000",
 };
 
+/**
+ * Whenever the runtime's event loop sleeps, a thread of the allocator looks for unused pages, by default up to every 100 ms.
+ * A server sleeps in its own loop, so a longer interval would save it no wake-ups, and its memory would return later.
+ */
+export const quietBoxVariables: Readonly<Record<string, string>> = {
+  ...quietVariables,
+  MIMALLOC_PURGE_HOLES_MIN_INTERVAL: "10000",
+};
+
 /** Lists the variables that Atoll has added, to tell them from those that the user has set. */
 const addedMark = "ATOLL_ADDED_VARIABLES";
 
 /** Returns the variables to add to the environment of a server that this process starts, which saves it the second start. */
-export function missingQuietVariables(): Record<string, string> {
-  const missing = Object.entries(quietVariables).filter(([name]) => !(name in process.env));
+export function missingQuietVariables(wanted = quietVariables): Record<string, string> {
+  const missing = Object.entries(wanted).filter(([name]) => !(name in process.env));
   if (missing.length === 0) return {};
   return { ...Object.fromEntries(missing), [addedMark]: missing.map(([name]) => name).join() };
 }
@@ -34,12 +41,12 @@ export function missingQuietVariables(): Record<string, string> {
  * Starts the program again with the variables, if that is necessary and possible. When this function returns, `process.env`
  * is the user's environment, so other programs do not inherit the variables. Call it once, before any input is read.
  */
-export function quietenRuntime(): void {
+export function quietenRuntime(wanted = quietVariables): void {
   const added = process.env[addedMark];
   if (added !== undefined) {
     for (const name of [...added.split(","), addedMark]) delete process.env[name];
     return;
   }
-  const missing = missingQuietVariables();
+  const missing = missingQuietVariables(wanted);
   if (addedMark in missing) repeatStart(missing);
 }

@@ -68,7 +68,7 @@ test.each(["heapTotal", "rss"])(
   (size) => {
     const { use, run } = watchedProcess();
     run(500);
-    const collections = [0.25, 0.25, 0.25, -1, 0.5].map((megabytes) => {
+    const collections = [0.125, 0.125, 0.125, -1, 0.25].map((megabytes) => {
       use[size] += megabytes * MB;
       return run(10).young.length;
     });
@@ -79,7 +79,7 @@ test.each(["heapTotal", "rss"])(
 test("growth that stays has all objects collected, at most twice a minute", () => {
   const { use, run } = watchedProcess();
   run(500);
-  const collections = [1, 1, 2, 2, 0, 0].map((megabytes) => {
+  const collections = [0.5, 0.5, 1, 1, 0, 0].map((megabytes) => {
     use.rss += megabytes * MB;
     return run(12).all.length;
   });

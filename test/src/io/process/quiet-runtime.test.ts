@@ -3,16 +3,16 @@ import { expect, test } from "bun:test";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { root } from "../../../../build/tools.ts";
-import { quietVariables } from "../../../../src/io/process/quiet-runtime.ts";
+import { quietBoxVariables, quietVariables } from "../../../../src/io/process/quiet-runtime.ts";
 import { freePort } from "../../../support/ports.ts";
 import { startServer, until } from "../../../support/server.ts";
 import { SITE_TIMEOUT_MS, TestSite } from "../../../support/site.ts";
 
 const PRELUDE = `
   import { readdirSync, readFileSync } from "node:fs";
-  import { quietenRuntime } from ${JSON.stringify(join(root, "src/io/process/quiet-runtime.ts"))};
+  import { quietBoxVariables, quietenRuntime } from ${JSON.stringify(join(root, "src/io/process/quiet-runtime.ts"))};
   import { elapse } from ${JSON.stringify(join(root, "test/support/time.ts"))};
-  quietenRuntime();
+  quietenRuntime(quietBoxVariables);
   const threads = () => readdirSync("/proc/self/task").map((id) => readFileSync("/proc/self/task/" + id + "/status", "latin1"));
   const allocate = (length) => (globalThis.kept = Array.from({ length }, (_, at) => ({ at })));
   const nap = async (count) => { while (count-- > 0) await elapse(10); };`;
@@ -61,7 +61,7 @@ const PROBES = {
   },
 };
 
-test.each(Object.keys(quietVariables))(
+test.each(Object.keys(quietBoxVariables))(
   "%s has its effect, unless the user has set another value",
   async (name) => {
     const { loudValue, env, script, count } = PROBES[name];
@@ -96,8 +96,10 @@ test(
   async () => {
     await using site = await TestSite.create({ args: ["--shards", "1"], isOnLoopback: true });
     await site.found();
-    for (const pid of [site.box(0).pid, await site.members[0].pid()])
-      expect(variablesOf(pid)).toMatchObject(quietVariables);
+    expect(variablesOf(site.box(0).pid)).toMatchObject(quietBoxVariables);
+    const ofNode = variablesOf(await site.members[0].pid());
+    expect(ofNode).toMatchObject(quietVariables);
+    expect(ofNode.MIMALLOC_PURGE_HOLES_MIN_INTERVAL).toBeUndefined();
   },
   SITE_TIMEOUT_MS,
 );
