@@ -8,6 +8,7 @@ import type { EditEnd } from "../../../src/keeper/shared-text.ts";
 import type { BoxRecord } from "../../../src/keeper/site.ts";
 import type { Machine } from "../network.ts";
 import { call } from "./calls.ts";
+import { Heartbeats } from "./heartbeats.ts";
 import type { Box, BoxNode } from "./node.ts";
 import { demand } from "./rules.ts";
 import { commandOf, performStep } from "./steps.ts";
@@ -34,6 +35,9 @@ export class SimBox implements Box {
   readonly nodes: BoxNode[] = [];
   /** Undefined while the process does not run. */
   keeper: Keeper | undefined;
+  heartbeats: Heartbeats | undefined;
+  /** Until then its process does nothing, while its nodes run. */
+  frozenUntilMs = 0;
   /** The step that it is taking. */
   step: Step | undefined;
   /** The answers of its last round. */
@@ -66,6 +70,10 @@ export class SimBox implements Box {
     return this.world.nowMs + this.clockOffsetMs;
   }
 
+  get wallOffsetMs(): number {
+    return trueTimeMs + this.clockErrorMs - this.clockOffsetMs;
+  }
+
   get freeBytes(): number {
     const usedBytes = this.nodes.reduce((sum, node) => sum + (node.up ? node.usedBytes : 0), 0);
     return Math.max(0, this.memoryBytes - usedBytes);
@@ -79,6 +87,7 @@ export class SimBox implements Box {
     this.startedMs = world.nowMs;
     this.clockOffsetMs = world.prng.below(100_000) - world.nowMs;
     this.keeper = new Keeper(this.settings, world.prng.hex(32), this.record);
+    this.heartbeats = new Heartbeats(world, this, this.keeper);
     world.options.sabotage?.(this.keeper);
     this.startNodes();
     this.look(this.keeper);
@@ -90,6 +99,7 @@ export class SimBox implements Box {
     this.world.note(`--- ${this.name} stops`);
     this.world.noteFault();
     this.keeper = undefined;
+    this.heartbeats = undefined;
     this.step = undefined;
     this.ended = undefined;
     this.starting.clear();
@@ -109,6 +119,7 @@ export class SimBox implements Box {
     if (!node.up) return;
     this.world.noteFault();
     node.crash();
+    this.heartbeats?.wake("a node has ended");
     this.later(downMs, () => this.startNodes());
   }
 
@@ -124,10 +135,12 @@ export class SimBox implements Box {
     this.world.noteFault();
     node.crash();
     node.isDamaged = true;
+    this.heartbeats?.wake("a node has ended");
   }
 
   removeNode(node: BoxNode): void {
     node.crash();
+    this.heartbeats?.wake("a node has ended");
     this.nodes.splice(this.nodes.indexOf(node), 1);
     this.world.deleteNode(node);
   }
@@ -148,7 +161,10 @@ export class SimBox implements Box {
   later(delayMs: number, action: () => void): void {
     const { keeper } = this;
     this.world.after(delayMs, () => {
-      if (keeper !== undefined && this.keeper === keeper) action();
+      if (keeper === undefined || this.keeper !== keeper) return;
+      const frozenMs = this.frozenUntilMs - this.world.nowMs;
+      if (frozenMs > 0) this.later(frozenMs, action);
+      else action();
     });
   }
 
@@ -186,18 +202,19 @@ export class SimBox implements Box {
         const damage = isDamaged ? { reason: "zeros", command: `repair ${port}` } : undefined;
         return { port, reason: this.starting.has(port) ? "starting" : "down", damage };
       });
-    const { ended, freeBytes, diskTrouble } = this;
-    const wallOffsetMs = trueTimeMs + this.clockErrorMs - this.clockOffsetMs;
+    const { ended, freeBytes, diskTrouble, wallOffsetMs } = this;
+    const changeCount = this.nodes.reduce((sum, node) => sum + node.changeCount, 0);
+    for (const node of this.nodes) this.heartbeats?.hear(node, node.beatMs);
     this.ended = undefined;
     this.later(this.world.prng.below(lookMaxMs), () => {
-      keeper.look({ nodes, absent, freeBytes, diskTrouble, wallOffsetMs, ended });
+      keeper.look({ nodes, absent, freeBytes, diskTrouble, wallOffsetMs, changeCount, ended });
       this.callAll(keeper);
     });
   }
 
   private callAll(keeper: Keeper): void {
     const contacts = keeper.contacts();
-    const report = keeper.report();
+    const report = { ...keeper.report(), clock: keeper.clock.reading(this.clockMs) };
     const answers: Answer[] = [];
     let awaited = contacts.length;
     for (const [i, contact] of contacts.entries()) {
@@ -214,7 +231,8 @@ export class SimBox implements Box {
     this.perform(keeper.round(answers, this.clockMs));
     this.world.rules.noteRound(this);
     if (this.keeper === keeper) this.tell(keeper);
-    this.later(keeper.pauseMs, () => this.look(keeper));
+    if (keeper.rest.isResting) this.heartbeats?.rest(() => this.look(keeper));
+    else this.later(keeper.pauseMs, () => this.look(keeper));
   }
 
   private tell(keeper: Keeper): void {

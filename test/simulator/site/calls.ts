@@ -5,6 +5,11 @@ import type { Answer, BoxReport } from "../../../src/keeper/report.ts";
 import type { Box } from "./node.ts";
 import type { SiteWorld } from "./world.ts";
 
+/** Decides whether one message arrives. */
+export function passes({ network }: SiteWorld, source: Box, target: Box): boolean {
+  return source === target || (network.connected(source, target) && !network.lost());
+}
+
 /** `onAnswer` is called once, unless the caller's process ends before. */
 export function call(
   world: SiteWorld,
@@ -20,8 +25,7 @@ export function call(
     caller.later(Math.max(0, deadlineMs - world.nowMs), () =>
       onAnswer({ contact, silence: "does not answer" }),
     );
-  const passes = (source: Box, target: Box): boolean =>
-    source === target || (network.connected(source, target) && !network.lost());
+  const calledMs = world.nowMs;
   const carry = (sent: BoxReport): BoxReport =>
     world.isQuick ? sent : JSON.parse(JSON.stringify(sent));
 
@@ -32,16 +36,27 @@ export function call(
     const reply = (action: () => void): void => {
       if (caller.keeper === keeper) action();
     };
-    if (callee === undefined || !passes(caller, callee) || world.isWalled(caller, callee)) {
+    if (
+      callee === undefined ||
+      callee.frozenUntilMs > world.nowMs ||
+      !passes(world, caller, callee) ||
+      world.isWalled(caller, callee)
+    ) {
       reply(timeOut);
       return;
     }
+    const answeredMs = world.nowMs;
+    callee.heartbeats?.hear(caller, calledMs);
+    if (callee.keeper?.isWokenBy(carry(report), callee.clockMs)) callee.heartbeats?.wake("a call");
     const answered = callee.keeper?.onCall(carry(report), ownIp, callee.clockMs);
     const answer: Answer =
       answered === undefined
         ? { contact, silence: "refuses the connection" }
         : { contact, report: carry(answered), ip: callee.ip, ownIp };
-    const arrive = (): void => onAnswer({ ...answer, receivedMs: caller.clockMs });
-    world.after(network.delay(), () => reply(passes(callee, caller) ? arrive : timeOut));
+    const arrive = (): void => {
+      if (answered !== undefined) caller.heartbeats?.hear(callee, answeredMs);
+      onAnswer({ ...answer, receivedMs: caller.clockMs });
+    };
+    world.after(network.delay(), () => reply(passes(world, callee, caller) ? arrive : timeOut));
   });
 }

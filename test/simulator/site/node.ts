@@ -32,6 +32,16 @@ export interface Box extends Machine {
   readonly answers: readonly Answer[];
   readonly hasEnded: boolean;
   readonly clockMs: number;
+  readonly wallOffsetMs: number;
+  readonly frozenUntilMs: number;
+  /** See `Heartbeats`. */
+  readonly heartbeats:
+    | {
+        hear(sender: Box, sentMs: number): void;
+        receive(sender: Box, runId: string, wallMs: number, sentMs: number): void;
+        wake(reason: string): void;
+      }
+    | undefined;
   readonly freeBytes: number;
   readonly nodeLimitBytes: number;
   readonly diskTrouble: string | undefined;
@@ -50,6 +60,10 @@ export class BoxNode extends SimNode {
   isKeeperPaused = false;
   /** The number of jobs that move slots from or to it. */
   jobs = 0;
+  /** What it has last written on the page that it shares with its box. */
+  changeCount = 0;
+  beatMs = 0;
+  private facts: object | undefined;
   /** The watched slots that had keys when it stopped. */
   private saved = new Set<number>();
 
@@ -134,7 +148,21 @@ export class BoxNode extends SimNode {
     this.handle({ kind: "site", voterIds: voterIds ?? null, isUnfit });
   }
 
+  /** A cron round, as far as it concerns the box. */
+  beat(): void {
+    if (this.up && !this.isAsleep) this.look();
+  }
+
   look(): OwnNode {
+    const seen = this.figures();
+    const facts = { ...seen, offset: 0, usedBytes: 0, limitBytes: 0, hasKeys: false };
+    if (!Bun.deepEquals(facts, this.facts)) this.changeCount++;
+    this.facts = facts;
+    this.beatMs = this.cluster.nowMs;
+    return seen;
+  }
+
+  private figures(): OwnNode {
     const view = this.cluster.isQuick
       ? this.state.nodeList.map(lineOf)
       : parseClusterNodes(this.core.queries.nodes(false));

@@ -3,6 +3,7 @@ import { expect, test } from "bun:test";
 import type { Keeper } from "../../../src/keeper/core.ts";
 import type { KeeperEffect, Step } from "../../../src/keeper/effects.ts";
 import type { Answer, BoxReport } from "../../../src/keeper/report.ts";
+import type { Pulse } from "../../../src/keeper/rest.ts";
 import { effort, orSoak } from "../../support/effort.ts";
 import { runSiteSeed } from "./schedules.ts";
 
@@ -200,6 +201,64 @@ test.each(sabotages.slice(effort(2, 0), effort(3, sabotages.length)))(
       errors.push(String(runSiteSeed(seed, { story, sabotage }).error).split("\n")[0] as string);
     }
     expect(errors.join("\n")).toMatch(breach);
+  },
+  600_000,
+);
+
+/** Returns the first breach in so many seeds of the story of resting boxes. */
+function breachAtRest(seeds: number): string | undefined {
+  for (let seed = 1; seed <= seeds; seed++) {
+    const { error } = runSiteSeed(seed, { story: "resting" });
+    if (error !== undefined) return `seed ${seed}: ${error}`;
+  }
+  return undefined;
+}
+
+test("resting boxes notice each fault in time, and never say healthy with old facts", () => {
+  expect(breachAtRest(effort(10, orSoak(40, 300)))).toBeUndefined();
+}, 600_000);
+
+const checking =
+  (change: (rest: Keeper["rest"], nowMs: number) => Partial<Pulse>): Sabotage =>
+  ({ rest }) => {
+    const check = rest.check.bind(rest);
+    rest.check = (pulse, nowMs) => check({ ...pulse, ...change(rest, nowMs) }, nowMs);
+  };
+
+const sleepers: readonly (readonly [string, breach: RegExp, Sabotage])[] = [
+  [
+    "takes the heartbeats of other boxes for granted",
+    /says healthy with facts/,
+    checking((rest, nowMs) => {
+      for (const peer of rest["peers"]) peer.heardMs = nowMs;
+      return {};
+    }),
+  ],
+  [
+    "overlooks a silent node",
+    /a frozen node|says healthy/,
+    checking((_, nowMs) => ({ nodesHeardMs: nowMs })),
+  ],
+  [
+    "overlooks the changes of a node",
+    /a changed directive/,
+    checking((rest) => ({ changeCount: rest["changeCount"] })),
+  ],
+  [
+    "sleeps through calls",
+    /nobody has noticed/,
+    ({ rest }) => {
+      rest.onCall = ({ runId, clock }, nowMs) => rest.onHeartbeat(runId, clock?.wallMs ?? 0, nowMs);
+    },
+  ],
+];
+
+test.each(sleepers.slice(0, effort(1, sleepers.length)))(
+  "the rules catch a resting box that %s",
+  (_, breach, sabotage) => {
+    const isCaught = (seed: number): boolean =>
+      breach.test(String(runSiteSeed(seed, { story: "resting", sabotage }).error));
+    expect(Array.from({ length: 100 }, (_, at) => at + 1).some(isCaught)).toBe(true);
   },
   600_000,
 );

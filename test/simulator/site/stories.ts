@@ -14,6 +14,7 @@ import {
   wishes,
 } from "./faults.ts";
 import { slotBytes } from "./node.ts";
+import { resting } from "./resting.ts";
 import { copiesOf, demand, wantedReplicas } from "./rules.ts";
 import { longQuietMs, running, settlingMaxMs } from "./settling.ts";
 import { Site } from "./site.ts";
@@ -211,5 +212,6 @@ export const stories: readonly (readonly [weight: number, name: string, (site: S
   [2, "memory", littleMemory],
   [2, "pause", pause],
   [1, "neighbours", neighbours],
+  [0, "resting", resting],
   [0, "texts", texts],
 ];

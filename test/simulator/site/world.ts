@@ -30,8 +30,13 @@ export class SiteWorld extends Timeline {
   readonly boxes: Box[] = [];
   /** All nodes that there ever were. */
   readonly nodes: BoxNode[] = [];
-  /** Probabilities. */
-  readonly faults = { crashBetweenEffects: 0, stepFailure: 0 };
+  /** Probabilities, and a delay. */
+  readonly faults = {
+    crashBetweenEffects: 0,
+    stepFailure: 0,
+    heartbeatLoss: 0,
+    heartbeatDelayMs: 0,
+  };
   readonly callTimeoutMs = nodeTimeoutMs / 4;
   readonly isQuick: boolean;
   /** Called when a box begins a step. */
@@ -85,6 +90,8 @@ export class SiteWorld extends Timeline {
     this.onStep = () => {};
     this.faults.crashBetweenEffects = 0;
     this.faults.stepFailure = 0;
+    this.faults.heartbeatLoss = 0;
+    this.faults.heartbeatDelayMs = 0;
   }
 
   newNode(box: Box, port: number): BoxNode {
