@@ -7,6 +7,7 @@ import { byLines } from "../base/by-lines.ts";
 import { fromByteText } from "../base/bytes.ts";
 import { printableUnicode } from "../base/printable.ts";
 import { type RunningTool, startOwnTool } from "../io/process/own-tool.ts";
+import { essenceOf } from "../keeper/report.ts";
 import type { UplinkDuty } from "../keeper/uplink.ts";
 import { CallFailure } from "../remote/call-failure.ts";
 import { uplinkSilenceMs, uplinkText, wordsOfUplink } from "../resp/uplink-info.ts";
@@ -18,7 +19,10 @@ import { parseText } from "./share/text.ts";
 
 const LINE_BYTES_MAX = 4096;
 const EARLY_LINES_MAX = 50;
-/** Nodes get a new state at once, and new figures so often. That also reaches a node that has restarted. */
+/**
+ * Nodes get a new state, a loss or a warning at once. They get the other figures with the first round after this time, which
+ * also reaches a node that has restarted.
+ */
 const TELL_EVERY_MS = 5000;
 
 interface Run {
@@ -100,7 +104,7 @@ export class BoxUplink {
     if (!this.hadUplink) return;
     const nowMs = performance.now();
     const standing = this.duty.standingAt(nowMs);
-    const text = standing ? `${standing.state} ${standing.reason}` : "";
+    const text = standing ? essenceOf({ standing }) : "";
     for (const link of links()) {
       const last = this.told.get(link);
       if (text === last?.text && (!standing || nowMs < last.atMs + TELL_EVERY_MS)) continue;

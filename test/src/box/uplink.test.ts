@@ -71,6 +71,9 @@ test("its reports reach the status and the nodes, and its log lines the log, as 
   expect(box.uplink.lines[0]).toMatch(/; offline for .*: refusé_; 2 keys$/);
   expect(box.log).toEqual(["cut_[2J"]);
   expect(await box.tell()).toEqual(["REPORT state offline"]);
+  // A rest may follow, so a loss must not wait for the next repetition.
+  tool.say(standingOf("offline", { reason: "refusé\x1b", lost: 5 }));
+  expect(await box.tell()).toEqual(["REPORT state offline"]);
   box.uplink.follow("");
   box.node.failure = new CallFailure("lost", "closed");
   expect(await box.tell()).toEqual(["FORGET"]);

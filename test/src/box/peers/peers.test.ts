@@ -42,6 +42,8 @@ function openBox(id: string, { times = {}, ...options } = {}) {
     call: (...names: string[]) => peers.call(names, box.report),
     /** Returns the ID of the box that answers, or the silence. */
     ask: (name: string) => box.call(name).then(([answer]) => answer.report?.id ?? answer.silence),
+    beat: (wallMs: number) => peers.sendHeartbeats(wallMs),
+    read: () => peers.readHeartbeats(),
     close: () => peers.close(),
   };
   const peers = Peers.open({
@@ -100,6 +102,61 @@ function dial({ port }: { port: number }, localAddress = "127.0.0.1") {
   const event = (name: string) => new Promise((resolve) => socket.once(name, resolve));
   return { socket, opened: event("connect"), closed: event("close") };
 }
+
+describe("heartbeats", () => {
+  async function linkedBoxes(changes = {}) {
+    const heard: number[] = [];
+    const a = openBox("a");
+    const b = openBox("b", { onHeartbeat: (_, wallMs) => heard.push(wallMs) });
+    b.report = fullReport({ id: "b", runId: "other", ...changes });
+    await a.ask(b.name);
+    return { a, b, heard };
+  }
+
+  test("after the first they wait in the socket, until they are read or a call follows", async () => {
+    const { a, b, heard } = await linkedBoxes();
+    a.beat(1.5);
+    await until(() => heard.length === 1);
+    a.beat(2);
+    // A call on the other link gives the event loop several turns.
+    await b.ask(a.name);
+    expect(heard).toEqual([1.5]);
+    await until(() => {
+      b.read();
+      return heard.length === 2;
+    });
+    a.beat(3);
+    expect([await a.ask(b.name), heard]).toEqual(["b", [1.5, 2, 3]]);
+  });
+
+  test("a call is answered although its start was read with the heartbeats", async () => {
+    const { a, b, heard } = await linkedBoxes();
+    a.beat(1);
+    await until(() => heard.length === 1);
+    a.beat(2);
+    const answer = a.ask(b.name);
+    b.read();
+    expect(await answer).toBe("b");
+  });
+
+  test("a box of an earlier release gets none", async () => {
+    const { a, b, heard } = await linkedBoxes({ hasHeartbeats: undefined });
+    a.beat(1);
+    expect([await a.ask(b.name), heard]).toEqual(["b", []]);
+  });
+
+  test("a box that has rested may look before it answers, and learns of a closed link", async () => {
+    const lost = Promise.withResolvers<void>();
+    const a = openBox("a", { onLoss: lost.resolve });
+    const look = () => {
+      b.report = fullReport({ id: "fresh" });
+    };
+    const b = openBox("b", { beforeAnswer: () => Promise.resolve().then(look) });
+    expect(await a.ask(b.name)).toBe("fresh");
+    b.close();
+    await lost.promise;
+  });
+});
 
 describe("a call", () => {
   test("brings the report and plain addresses of each box, also of this one", async () => {

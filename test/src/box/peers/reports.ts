@@ -78,6 +78,7 @@ export function fullReport(changes = {}): BoxReport {
     nodeTimeoutMs: 5000,
     hasOwnPassword: false,
     uplink: { term: 1, standing: standingOf("offline", { reason: "refused" }) },
+    hasHeartbeats: true,
     wantsRestart: false,
     wantsTurn: true,
     backs: "b".repeat(32),

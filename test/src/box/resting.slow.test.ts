@@ -1,0 +1,66 @@
+/** Real boxes that rest, and what wakes them. The test asks the nodes, because a question to a box would end its rest. */
+import { expect, test } from "bun:test";
+import { infoText } from "../../../src/resp/info-fields.ts";
+import { until } from "../../support/server.ts";
+import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site.ts";
+import { saysHealthy } from "../../support/site-box.ts";
+import { pace } from "../../support/time.ts";
+
+/** Waits until all nodes have said "healthy" for so long without getting orders. `load` runs meanwhile. */
+async function untilResting(site: TestSite, forMs = 1500, load = async () => {}): Promise<void> {
+  let last = { orders: "", atMs: 0 };
+  const hasRested = async (): Promise<boolean> => {
+    await Promise.all([load(), pace(100)]);
+    const replies = site.members.map((node) => node.must("INFO", "cluster", "commandstats"));
+    const infos = (await Promise.all(replies)).map(String);
+    const orders = infos.map((info) => infoText(info, "cmdstat_cluster|keeper")).join();
+    expect(orders).toContain("calls=");
+    if (orders !== last.orders || !infos.every(saysHealthy)) last = { orders, atMs: Date.now() };
+    return Date.now() - last.atMs > forMs;
+  };
+  await until(hasRested, 120_000, () => `a rest\n${site.history}`);
+}
+
+test(
+  "boxes rest under load, answer with fresh figures, and notice what closes no socket",
+  async () => {
+    await using site = await TestSite.create({ args: ["--shards", "1"], nodeTimeoutMs: "default" });
+    await site.found();
+    const [{ node: primary }] = ownersOf(await site.look());
+    const replica = site.members.find((node) => node !== primary);
+    // Each wait is shorter than the longest rest, whose end would reveal the fault too.
+    const untilSays = (node, text: RegExp) =>
+      until(
+        async () => text.test((await node.look())?.verdict),
+        20_000,
+        () => site.history,
+      );
+
+    // That is longer than orders keep a verdict alive, and than the box's connection may be idle.
+    await primary.must("CONFIG", "SET", "timeout", "3");
+    await untilResting(site, 5500, () => primary.must("APPEND", "log", "x".repeat(2000)));
+    await primary.must("SETRANGE", "large", 12_000_000, "x");
+    await until(
+      async () => /primary.*\| \d\d\.\d MB/.test(await replica.box.must("status")),
+      20_000,
+    );
+    for (const node of site.members) node.disconnect();
+    await primary.must("CONFIG", "SET", "timeout", "0");
+
+    await untilResting(site);
+    await replica.must("CONFIG", "SET", "maxmemory-policy", "allkeys-lru");
+    await untilSays(primary, /differs from .* in maxmemory-policy/);
+    await replica.must("CONFIG", "SET", "maxmemory-policy", "noeviction");
+
+    await untilResting(site);
+    process.kill(replica.box.pid, "SIGSTOP");
+    await untilSays(primary, /does not answer/);
+    await untilSays(replica, /the box of this node is silent/);
+    process.kill(replica.box.pid, "SIGCONT");
+
+    await untilResting(site);
+    primary.box.writeSecrets(site.secret, site.newSecret());
+    await until(() => primary.box.output.includes("two secrets are valid"), 20_000);
+  },
+  SITE_TIMEOUT_MS,
+);

@@ -1,0 +1,33 @@
+import { expect, test } from "bun:test";
+import { closeSync, openSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { HeartbeatPage } from "../../../../src/io/process/heartbeat-page.ts";
+import { folders } from "../../../support/box-folder.ts";
+import { until } from "../../../support/server.ts";
+
+const newFolder = folders();
+
+test("each side reads the other's heartbeat, also after a garbage collection", async () => {
+  const node = HeartbeatPage.create();
+  const box = HeartbeatPage.open(process.pid, node.descriptor);
+  Bun.gc(true);
+  node.beatAsNode(7);
+  expect(box.changeCount).toBe(7);
+  const { nodeAgeMs } = box;
+  await until(() => box.nodeAgeMs > nodeAgeMs);
+
+  expect(node.takeBoxAgeMs()).toBeUndefined();
+  // This goes back to before the start of most machines, so the stored time wraps around.
+  box.beatAsBox(2e9);
+  expect(Math.round(node.takeBoxAgeMs() / 1e9)).toBe(2);
+  expect(node.takeBoxAgeMs()).toBeUndefined();
+});
+
+test("a box maps no other file of its node", () => {
+  const path = join(newFolder(), "data");
+  writeFileSync(path, "x".repeat(100));
+  const descriptor = openSync(path, "r+");
+  expect(HeartbeatPage.open(process.pid, descriptor)).toBeUndefined();
+  closeSync(descriptor);
+  expect(HeartbeatPage.open(process.pid, descriptor)).toBeUndefined();
+});
