@@ -164,12 +164,12 @@ export const replicaWaitAfterLossMsMax = 30_000;
 
 /**
  * In a site, a primary confirms writes for this long after a ping that the majority has answered. It pings the voters this
- * often, or with each tick if they have all agreed on short pings.
+ * often. Once they have agreed on short pings, `settledTickMsMax` is enough, so an interruption of 0.8 s can delay writes.
  */
 export const leaseMs = 1800;
 export const leasePingPeriodMs = 500;
 /** A voter pings a primary itself when it has missed such a ping for this long. */
-export const leaseSilenceMsMax = settledTickMsMax + tickMs;
+export const leaseSilenceMsMax = settledTickMsMax;
 
 /** In a site, a replica that lacks writes of this age is not current. Offsets are noted this often. */
 export const lagMsMax = 2000;

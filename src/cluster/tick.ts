@@ -15,6 +15,7 @@ import { advanceManualFailover, expireManualFailover } from "./failover/manual-f
 import { watchOwnFile } from "./failover/own-file.ts";
 import { countShard, migrateIfSpare, type ShardCounts } from "./failover/spare-replicas.ts";
 import {
+  fullPingPeriodMs,
   fullTickPeriodMs,
   lateTickFraction,
   leasePingPeriodMs,
@@ -204,6 +205,8 @@ function isPingDue(context: ClusterContext, node: ClusterNode): boolean {
   const { nowMs, options, myself } = context;
   const earlyMs = context.isSettled ? settledTickMs(context) - tickMs : 0;
   if (nowMs - node.pongReceivedMs > options.nodeTimeoutMs / 2 - earlyMs) return true;
+  // The node's own pings say nothing about the link that we have opened.
+  if (context.isSettled && nowMs - node.answeredMs >= fullPingPeriodMs) return true;
   const isSilent = nowMs - node.dataReceivedMs > leaseSilenceMsMax;
   return isSilent && getsLeasePings(context, myself, node);
 }

@@ -228,6 +228,11 @@ export class ReplicationCore {
     return this.primarySide.pending(clientId);
   }
 
+  /** Makes the next tick do the work of each second, and count the next second from there. */
+  makeCronDue(): void {
+    this.nextCronMs = 0;
+  }
+
   /** True if the socket of every replica has taken the whole stream. */
   get isAllSent(): boolean {
     const { offset } = this.context.history;

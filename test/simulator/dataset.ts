@@ -422,7 +422,7 @@ export class Dataset implements Host {
     const bytes = encodeCommand(words.map(String));
     this.core?.feed(bytes);
     this.log?.append(bytes);
-    this.durable?.onWritten();
+    this.durable?.onWritten(this.owner.clockMs);
     this.pump();
   }
 

@@ -96,8 +96,10 @@ function serviceOf(context: ClusterContext, durable: Durable): Service {
   const { myself, state, options, nowMs } = context;
   const { core } = durable;
   const { hasMajority } = core;
-  // While this process stands still, acknowledgements wait in its sockets.
-  durable.waitedMs += Math.min(nowMs - (durable.lookedMs || nowMs), 2 * tickMs);
+  // While this process stands still, acknowledgements wait in its sockets. Only a planned sleep counts in full.
+  const hasSlept = context.wasSettled && durable.waitedMs === 0;
+  const stepMsMax = hasSlept ? durableLagMsMax - tickMs : 2 * tickMs;
+  durable.waitedMs += Math.min(nowMs - (durable.lookedMs || nowMs), stepMsMax);
   durable.lookedMs = nowMs;
   if (myself.slotCount === 0 || (hasMajority && core.commitOffset >= durable.awaitedOffset)) {
     durable.waitedMs = 0;

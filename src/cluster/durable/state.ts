@@ -26,6 +26,15 @@ export class Durable {
     this.core = new DurableCore(id, hardState);
   }
 
+  /** Called for each write. If no earlier write waits, the wait is counted from now, however late the next tick comes. */
+  noteWrite(offset: number, nowMs: number): void {
+    this.writtenOffset = offset;
+    if (this.service !== "confirming" || this.core.commitOffset < this.awaitedOffset) return;
+    this.awaitedOffset = offset;
+    this.waitedMs = 0;
+    this.lookedMs = nowMs;
+  }
+
   /** The highest offset that a reply may wait for. */
   get neededOffset(): number {
     return Math.max(this.writtenOffset, this.readOffset);

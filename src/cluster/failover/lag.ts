@@ -11,7 +11,10 @@ import { lagMsMax, offsetSamplePeriodMs } from "../limits.ts";
 import type { ClusterNode } from "../state.ts";
 
 const earlyMsMax = 20;
-/** Pings may be a second apart. If one that is slightly too young did not count, a replica could lack a whole second more. */
+/**
+ * A primary's pings may be a second apart, so the sample from two pings ago may be slightly younger than `lagMsMax`. It still
+ * counts, or a replica could lack a whole second more. The samples that remain must span the time that `offsetDue` requires.
+ */
 const pingJitterMs = 200;
 
 /**
@@ -36,7 +39,8 @@ export function noteOffset(
   if (last === undefined || nowMs - last.atMs >= offsetSamplePeriodMs - earlyMsMax) {
     samples.push({ atMs: nowMs, offset });
   }
-  const ageMs = node === context.myself ? lagMsMax : lagMsMax - pingJitterMs;
+  const isNewest = node !== context.myself && samples.at(-1)?.atMs === nowMs;
+  const ageMs = isNewest ? lagMsMax - pingJitterMs : lagMsMax;
   while (nowMs - (samples[1]?.atMs ?? nowMs) >= ageMs) samples.shift();
 }
 

@@ -349,8 +349,8 @@ export class ClusterRuntime implements BusEvents {
    */
   private joinRound(linkId: LinkId): void {
     if (!this.isInSite || !this.core.isLinkFromPrimary(linkId)) return;
-    const { clock, replication, system } = this.node;
-    replication.core.nextCronMs = clock.steadyMs();
+    const { replication, system } = this.node;
+    replication.core.makeCronDue();
     system.wakeCron();
   }
 
@@ -530,7 +530,7 @@ export class ClusterRuntime implements BusEvents {
     const { wasTickFull } = this.core;
     if (wasTickFull || this.comparison.core.isRunning) this.comparison.handle({ kind: "tick" });
     this.saved.tick();
-    if (wasTickFull || this.fileCheck.isRunning) this.fileCheck.handle({ kind: "tick" });
+    if (wasTickFull || this.fileCheck.core.isRunning) this.fileCheck.handle({ kind: "tick" });
     this.router.redirectBlocked();
   }
 
@@ -544,7 +544,10 @@ export class ClusterRuntime implements BusEvents {
   }
 
   get slackMs(): number {
-    return this.owesTick ? 0 : this.core.tickSlackMs;
+    if (this.owesTick) return 0;
+    // With a low `hz`, the cron's own interval uses up a part of the slack.
+    const usedMs = Math.max(this.node.cron.intervalMs - tickMs, 0);
+    return Math.max(this.core.tickSlackMs - usedMs, 0);
   }
 
   stepDown(done: () => void): boolean {

@@ -41,10 +41,6 @@ export class FileCheck {
     this.core = new FileCheckCore(facts, clock.steadyMs());
   }
 
-  get isRunning(): boolean {
-    return this.core.isRunning;
-  }
-
   get standing(): FileCheckStanding {
     const { core } = this;
     const nowMs = this.node.clock.steadyMs();

@@ -72,11 +72,11 @@ export class DurableWrites {
       () => "the files of a durable copy must stay with its nodes.conf",
     );
     journal.onTaken = () => {
-      // Only the cluster's tick notices a write that stays uncommitted. In a settled cluster that can wait for the next
-      // round, because the reply is held back in any case.
+      // Only the cluster's tick notices a write that stays uncommitted. A settled node's next tick comes soon enough.
       if (!modules.isSettled()) system.hurryCron();
       if (replication.isReplica) return;
-      modules.state().writtenOffset = this.held.writtenOffset = replication.streamOffset;
+      this.held.writtenOffset = replication.streamOffset;
+      modules.state().noteWrite(replication.streamOffset, node.clock.steadyMs());
       if (this.service === "refusing") node.gates.set(Gate.Unconfirmed, true);
       this.syncSoon();
     };

@@ -17,7 +17,7 @@ import type { Snapshots } from "./snapshots.ts";
 import { StreamMarks } from "./stream-marks.ts";
 import { SyncTimer } from "./sync-timer.ts";
 
-/** A durable copy checks that its files are still there with each late round of the cron, but not with each early one. */
+/** A durable copy checks that its files are still there in the first round of the cron after this time. */
 const fileCheckPeriodMs = 900;
 
 /** An offset of the stream, or the last mark of a durable copy. */

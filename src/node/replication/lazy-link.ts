@@ -59,6 +59,7 @@ export class LazyLink implements LazyReading {
     const { replication } = this;
     const given = this.node.engine.arguments;
     if (client.kind === "replica") {
+      // `ACK -` carries the answer to a comparison of the data, which takes the general path.
       const isAck = given.count >= 3 && given.latin1(1) === "ACK" && given.latin1(2) !== "-";
       if (!isAck) return false;
       replication.handle({ kind: "replconf", clientId: client.id, args: given.texts().slice(1) });

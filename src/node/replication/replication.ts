@@ -468,9 +468,13 @@ export class NodeReplication implements ReplicationStream {
     // Without an append-only file, a replica has no journal.
     this.pollClientWrites();
     const { linkUp, shortfall } = this.core;
+    const { isLazy } = this.core.lazy;
     const effects = this.core.handle(event, this.node.clock.steadyMs());
     this.isReplica = this.core.isReplica;
-    const isRoutine = routineEvents.has(event.kind) && effects.every(isAcknowledgement);
+    const isRoutine =
+      routineEvents.has(event.kind) &&
+      isLazy === this.core.lazy.isLazy &&
+      effects.every(isAcknowledgement);
     this.node.execution.asTurn(() => {
       for (const effect of effects) this.perform(effect);
       if (isRoutine) return;

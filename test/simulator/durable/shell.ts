@@ -42,8 +42,8 @@ export class DurableShell {
     if (state.service === "none" || state.service === "refusing") this.held = [];
   }
 
-  onWritten(): void {
-    this.state.writtenOffset = this.machine.replication()!.offset;
+  onWritten(nowMs: number): void {
+    this.state.noteWrite(this.machine.replication()!.offset, nowMs);
     this.machine.soon(this.machine.sync);
   }
 

@@ -311,6 +311,12 @@ function calmCluster() {
   return cluster;
 }
 
+test("a low `hz` does not make the cluster's tick later than it may be", () => {
+  const cluster = calmCluster();
+  cluster.node.configuration.set(["hz", "4"]);
+  expect(cluster.slackMs).toBe(150);
+});
+
 test("a round that comes too early for the cluster's tick leaves no slack", () => {
   const cluster = calmCluster();
   const slacks = [1000, 1010, 1100].map((nowMs) => {

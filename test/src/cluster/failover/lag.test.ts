@@ -1,4 +1,6 @@
-import { expect } from "bun:test";
+import { expect, test } from "bun:test";
+import { Prng } from "../../../../src/base/prng.ts";
+import { isTooFarBehind, noteOffset } from "../../../../src/cluster/failover/lag.ts";
 import { scenario } from "../../../simulator/scenario.ts";
 import { formBoxes, siteDirectives } from "../../../support/cluster/boxes.ts";
 
@@ -28,6 +30,22 @@ scenario(
     simulation.until("it is current again", 4000, isCurrent);
   },
 );
+
+test.each([
+  ["at any time", (prng) => 1 + prng.below(600), 2900],
+  ["about once a second", (prng) => 980 + prng.below(40), 2100],
+])("a voter always has a limit for the lag, if messages come %s", (_, nextGapMs, refusedMs) => {
+  const prng = new Prng(1);
+  const context = { site: {}, nowMs: 0, options: { replicaValidityFactor: 10 } };
+  const primary = { isPrimary: true, offsetSamples: [] };
+  // The primary writes one byte each millisecond.
+  const isRefused = (lagMs) => isTooFarBehind(context, primary, context.nowMs - lagMs);
+  for (; context.nowMs < 300_000; context.nowMs += nextGapMs(prng)) {
+    noteOffset(context, primary, context.nowMs, true);
+    if (context.nowMs > 4000)
+      expect([isRefused(1800), isRefused(refusedMs)]).toEqual([false, true]);
+  }
+});
 
 function fallBehind(simulation) {
   const [[a], [b, d]] = formBoxes(simulation);

@@ -1,4 +1,5 @@
 import { expect } from "bun:test";
+import { durableOptions, formDurable } from "../../../simulator/durable/schedules.ts";
 import { scenario } from "../../../simulator/scenario.ts";
 import { countEvents, formBoxes, settle, siteDirectives } from "../../../support/cluster/boxes.ts";
 
@@ -28,6 +29,22 @@ for (const [name, change] of Object.entries(changes)) {
     expect(countEvents(simulation, f, 3000).tick).toBe(30);
   });
 }
+
+scenario(
+  "a sleep counts towards the wait of a durable write",
+  { ...durableOptions, runs: 10, directives: { isDurable: true, nodeTimeoutMs: 5000 } },
+  (simulation) => {
+    const [primary] = formDurable(simulation);
+    settle(simulation);
+    while (countEvents(simulation, primary, 1).tick === 0);
+    simulation.run(90);
+    simulation.network.isolate([primary]);
+    // The next tick is as late as it may be.
+    primary["nextTickMs"] = simulation.nowMs + 900;
+    simulation.run(1250);
+    expect(primary.core.durable.service).toBe("waiting");
+  },
+);
 
 scenario("a node with slow links does not settle", options, (simulation) => {
   const [[a]] = formBoxes(simulation);

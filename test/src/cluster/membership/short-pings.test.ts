@@ -21,8 +21,9 @@ scenario(
     const [[a], [, d]] = formBoxes(simulation);
     settle(simulation);
     const { messages, shortPing } = countEvents(simulation, a, 64_000);
-    // A has ten links, of which the leases use five.
-    expect(messages).toBeWithin(2 * 5, 3 * 10);
+    // A has ten links, and D never needs its own for a lease.
+    expect(messages).toBeWithin(10, 3 * 10);
+    expect(d.clockMs - viewOf(d, a).answeredMs).toBeLessThan(31_100);
     expect(shortPing).toBeGreaterThan(5 * 60);
     const { offset } = a.data.facts;
     simulation.run(1200);
