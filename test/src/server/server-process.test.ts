@@ -3,13 +3,15 @@ import { ServerProcess } from "../../../src/server/server-process.ts";
 import { wholeNode } from "../../support/bare-node.ts";
 
 test.each([
-  [true, [60, 120]],
+  [true, [55, 115]],
   [false, []],
-])("a server collects all garbage once a minute if its load is light: %p", (isLight, expected) => {
+])("a growing server collects all garbage if its load is light: %p", (isLight, expected) => {
   let seconds = 0;
   const collectedAt = [];
   using _gc = spyOn(Bun, "gc").mockImplementation(() => void collectedAt.push(seconds));
   using _now = spyOn(performance, "now").mockImplementation(() => seconds * 1000);
+  const use = { heapTotal: 0, rss: 0 };
+  using _use = spyOn(process, "memoryUsage").mockImplementation(() => use);
   const node = wholeNode();
   let round = () => {};
   const idle = () => undefined;
@@ -22,7 +24,7 @@ test.each([
     tls: { reloadIfChanged: idle },
   });
   for (seconds of [55, 60, 115, 120]) {
-    node.diagnostics.stats.netOutputBytes += 100_000;
+    use.rss += 2 ** 20;
     round();
   }
   expect(collectedAt).toEqual(expected);
