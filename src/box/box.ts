@@ -149,8 +149,8 @@ export class Box {
       this.news.resolve();
       this.nodes.printWaiting();
     });
-    const closeControl = await serveControl(directory, (wish, share) =>
-      this.answer(wish, share),
+    const closeControl = await serveControl(directory, async (wish, share, isProbe) =>
+      isProbe ? { state: this.state() } : await this.answer(wish, share),
     ).catch(messageOf);
     if (typeof closeControl === "string") {
       return fail(this.modules, `cannot create a socket in ${directory}: ${closeControl}`);
@@ -342,6 +342,7 @@ export class Box {
     const seen = await this.nodes.look();
     const wallOffsetMs = Date.now() - performance.now();
     keeper.look({ ...seen, freeBytes: this.freeBytes(), wallOffsetMs, ended });
+    if (this.freshLook !== undefined) keeper.rest.onFirstLook(performance.now());
     this.freshLook?.resolve();
     this.freshLook = undefined;
     // Answers include the clock. If calls do too, both have the same layout, and one entry of the receiver's cache serves

@@ -68,6 +68,8 @@ export interface NoReply {
 
 const words = z.array(z.string());
 const requestSchema = z.object({
+  /** The caller only wants to know whether the box and its nodes are alive, which a resting box knows from its heartbeats. */
+  isProbe: z.optional(z.boolean()),
   share: z.optional(
     z.union([
       z.object({ kind: z.literal("show") }),
@@ -100,7 +102,11 @@ const requestSchema = z.object({
 const WISH_WITHIN_MS = 30_000;
 const STATE_WITHIN_MS = 5_000;
 
-type Answerer = (wish: Wish | undefined, share?: ShareRequest) => Promise<ControlReply>;
+type Answerer = (
+  wish: Wish | undefined,
+  share?: ShareRequest,
+  isProbe?: boolean,
+) => Promise<ControlReply>;
 
 /** The caller holds the directory's lock. Returns the function that closes the socket. Rejects with the system's error. */
 export async function serveControl(directory: string, answer: Answerer): Promise<() => void> {
@@ -121,7 +127,7 @@ async function serveAt(path: string, answer: Answerer): Promise<() => void> {
     const line = await readLine(socket, WISH_WITHIN_MS).catch(() => undefined);
     const { data } = z.safeParse(requestSchema, line);
     if (data === undefined) socket.destroy();
-    else socket.end(`${JSON.stringify(await answer(data.wish, data.share))}\n`);
+    else socket.end(`${JSON.stringify(await answer(data.wish, data.share, data.isProbe))}\n`);
   });
   server.maxConnections = boxControlLinksMax;
   rmSync(path, { force: true });
@@ -136,11 +142,15 @@ async function serveAt(path: string, answer: Answerer): Promise<() => void> {
   };
 }
 
-export async function askBox(directory: string, wish?: Wish): Promise<ControlReply | NoReply> {
+export async function askBox(
+  directory: string,
+  wish?: Wish,
+  isProbe?: true,
+): Promise<ControlReply | NoReply> {
   try {
     return (await callBox(
       directory,
-      { wish },
+      { wish, isProbe },
       wish === undefined ? STATE_WITHIN_MS : WISH_WITHIN_MS,
     )) as ControlReply;
   } catch (error) {

@@ -4,7 +4,7 @@ import { askBox } from "./control-socket.ts";
 
 /** Returns undefined if the box and its own nodes answer. A box that waits for its site has no nodes. */
 export async function healthProblem(directory: string): Promise<string | undefined> {
-  const reply = await askBox(resolve(directory));
+  const reply = await askBox(resolve(directory), undefined, true);
   if (!("state" in reply)) return reply.problem;
   const { phase, boxes } = reply.state;
   if (phase !== "running") return `the box is ${phase}`;

@@ -36,12 +36,13 @@ export const staleMs = 2000;
 export const restAfterMs = 3000;
 /** The longest rest. It is shorter than the minute after which idle links, callers and the uplink's reports expire. */
 export const restMsMax = 45_000;
-/** A heartbeat that is overdue by the first time ends the rest. The box notices that before it is overdue by the second. */
+/** A heartbeat that is overdue by this time ends the rest. */
 export const heartbeatLateMs = 400;
+/** The box checks often enough to notice a missing heartbeat before it is overdue by this time. */
 export const heartbeatNoticedMs = 900;
 /**
- * A heartbeat counts like a round this much later, because it waits for up to one period before it is read. So the verdict
- * "healthy" ends 2.5 seconds after the oldest heartbeat.
+ * A heartbeat waits in its socket before it is read, so it keeps the verdict "healthy" this much longer than a round does.
+ * With `staleMs`, that verdict ends 2.5 seconds after the oldest heartbeat was sent.
  */
 export const heartbeatCreditMs = 500;
 /** A clock that has moved by more than this ends the rest. */

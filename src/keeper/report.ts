@@ -268,6 +268,7 @@ export function calmed(node: OwnNode, before: readonly NodeReport[]): OwnNode {
 /**
  * The fields that move with the time or with ordinary traffic. The verdict depends on none of them. The keeper uses some to
  * plan a step, but then it makes rounds, and each report has their present values.
+ * A name matches at any depth, so a new field that matters must not reuse one of these.
  */
 const driftingFields: ReadonlySet<string> = new Set([
   "clock",

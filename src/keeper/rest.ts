@@ -105,6 +105,11 @@ export class Rest {
     this.untilMs = undefined;
   }
 
+  /** The box has looked at its nodes after a rest. It answers calls with these facts before its round has ended. */
+  onFirstLook(nowMs: number): void {
+    this.nodesConfirmedMs = nowMs;
+  }
+
   /** Applies rule 5 to the call of another box. A call that brings nothing new also counts as a heartbeat. */
   onCall(caller: BoxReport, nowMs: number): void {
     const { runId, clock } = caller;

@@ -167,6 +167,7 @@ export class AppendLog {
       log: { notice: ignore, warning: note, userData: (text: string) => text },
       clock: { nowMs, steadyMs: nowMs, monotonicMs: nowMs },
       // The machine's cron is never late, so the file needs no timer of its own.
+      cron: { sleepEndMs: Number.POSITIVE_INFINITY },
       system: { pid: 0, soon: (action: () => void) => this.later(action), after: ignore },
       engine: {
         usedMemory: 1,

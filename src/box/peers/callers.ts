@@ -1,8 +1,8 @@
 /** Listens on the box port, and answers the boxes that call. */
 import type { Socket } from "bun";
 import { SendQueue } from "../../base/send-queue.ts";
-import { readWaiting, wakeAtBytes } from "../../io/net/lazy-input.ts";
 import { type Listening, listenOnAll } from "../../io/net/listen.ts";
+import { readWaiting, wakeAtBytes } from "../../io/net/low-water.ts";
 import { descriptorOf, isDisconnected, throwIfBug } from "../../io/net/socket.ts";
 import type { BoxReport } from "../../keeper/report.ts";
 import { linkToClose, RefusalLog } from "../../secret/strangers.ts";

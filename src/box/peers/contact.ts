@@ -22,6 +22,7 @@ export class Contact {
   /** Settles when the first dial has ended, or has taken too long. */
   private readonly firstDial = Promise.withResolvers<void>();
   private isAwaited = true;
+  private isFirstRedial = false;
   /** Set if the link leads back to this process. Until `untilMs`, calls on it are answered without the network. */
   private loop: { readonly link: OutgoingLink; readonly untilMs: number } | undefined;
   /** The link, if its last answer came from another box that understands heartbeats. */
@@ -117,7 +118,9 @@ export class Contact {
   }
 
   private onFailure(silence: Silence): void {
-    if (this.link !== undefined) this.settings.onLoss?.();
+    // A link that was only reset is back after one dial, and should not change the verdict.
+    if (this.isFirstRedial && this.link === undefined) this.settings.onLoss?.();
+    this.isFirstRedial = this.link !== undefined;
     this.link = undefined;
     this.silence = silence;
     this.firstDial.resolve();

@@ -23,7 +23,7 @@ export interface LinkSettings {
   readonly beforeAnswer?: (report: BoxReport) => Promise<void> | undefined;
   /** The box with this run ID has sent a heartbeat to `ownIp`, at `wallMs` by its clock. */
   readonly onHeartbeat?: (runId: string, wallMs: number, ownIp: string) => void;
-  /** A link that this box had dialled has ended. */
+  /** A link that this box had dialled has ended, and the first attempt to replace it has failed. */
   readonly onLoss?: () => void;
   /** A link has come up, so the next round should begin early. */
   readonly onNews: () => void;

@@ -17,7 +17,7 @@ export type Fact = string | number | boolean | null | undefined;
 
 export class BoxHeartbeat {
   /** The connection on which the box last sent its orders. */
-  boxClient: Pick<Client, "closed" | "lastActiveMs"> | undefined;
+  private boxClient: Client | undefined;
   /** Gets the steady time at which the box's last orders were still right. */
   readonly confirmed = new Observers<number>();
   private changeCount = 0;
@@ -29,9 +29,10 @@ export class BoxHeartbeat {
     private readonly readFacts: () => Fact[],
   ) {}
 
-  /** Makes the box look at this node, and repeat its orders. */
-  countChange(): void {
-    this.changeCount++;
+  /** If another client has replaced the box's orders, the box must notice a change, and repeat them. */
+  onToldBy(client: Client): void {
+    if (client !== this.boxClient) this.changeCount++;
+    this.boxClient = client;
   }
 
   /**

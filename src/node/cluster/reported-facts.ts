@@ -43,7 +43,6 @@ export function reportedFacts(cluster: ClusterRuntime, secretState: () => string
       cluster.migrations.jobs.every(hasEnded),
       node.clients.size + queries.connectionCount >= configuration.get("maxclients"),
       engine.typeOf(0, unfinishedKey),
-      node.diagnostics.hiddenSamples.count(),
       appendOnly.isSyncSlow,
       appendOnly.isOn && !isLoading && appendOnly.rewriter.room.missingBytes > 0,
       cluster.startFiles.record.isInDoubt,

@@ -95,9 +95,7 @@ export class SiteMember {
     if (orders.share !== undefined) this.config.follow(orders.share);
     this.withholdDatabases(orders.databases);
     if (before?.ip !== orders.ip) this.configure();
-    if (!node.gates.has(Gate.Loading)) {
-      node.diagnostics.memoryWatch.share(orders, !this.core.queries.isPrimary);
-    }
+    this.shareMemory();
     if (bootMs === undefined) return;
     const errorMs = node.clock.follow(bootMs);
     if (errorMs === undefined) return;
@@ -110,7 +108,15 @@ export class SiteMember {
     this.heartbeat = heartbeat;
     heartbeat.confirmed.add((atMs) => {
       this.confirmedMs = Math.max(this.confirmedMs, atMs);
+      this.shareMemory();
     });
+  }
+
+  /** The ceiling follows the data, so it is renewed with each heartbeat although the orders are the same. */
+  private shareMemory(): void {
+    const { node, orders } = this;
+    if (orders === undefined || node.gates.has(Gate.Loading)) return;
+    node.diagnostics.memoryWatch.share(orders, !this.core.queries.isPrimary);
   }
 
   private get isBoxSilent(): boolean {

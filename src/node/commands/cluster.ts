@@ -165,10 +165,8 @@ function keeper({ site }: ClusterRuntime, call: HostCall): ReplyValue {
     const orders = ordersOfWords(call.textsFrom(4));
     if (orders === undefined) return syntaxError;
     site.tell(orders);
-    if (site.heartbeat !== undefined) site.heartbeat.boxClient = call.client;
   }
-  // A resting box must learn that somebody else has replaced its outlook.
-  if (call.count <= 4) site.heartbeat?.countChange();
+  site.heartbeat?.onToldBy(call.client);
   call.node.history.keeper.tell(state, call.text(3));
   return simple("OK");
 }

@@ -47,7 +47,8 @@ test(
     for (const node of site.members) node.disconnect();
     await primary.must("CONFIG", "SET", "timeout", "0");
 
-    await untilResting(site);
+    // A container's health check must not keep the site awake.
+    await untilResting(site, 2500, () => replica.box.must("ping", "--dir", "atoll-data"));
     await replica.must("CONFIG", "SET", "maxmemory-policy", "allkeys-lru");
     await untilSays(primary, /differs from .* in maxmemory-policy/);
     await replica.must("CONFIG", "SET", "maxmemory-policy", "noeviction");

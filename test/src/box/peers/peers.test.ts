@@ -45,6 +45,7 @@ function openBox(id: string, { times = {}, ...options } = {}) {
     beat: (wallMs: number) => peers.sendHeartbeats(wallMs),
     read: () => peers.readHeartbeats(),
     close: () => peers.close(),
+    reset: (name: string) => peers["contacts"].get(name)["link"].close(),
   };
   const peers = Peers.open({
     port,
@@ -147,7 +148,7 @@ describe("heartbeats", () => {
 
   test("a box that has rested may look before it answers, and learns of a closed link", async () => {
     const lost = Promise.withResolvers<void>();
-    const a = openBox("a", { onLoss: lost.resolve });
+    const a = openBox("a", { onLoss: lost.resolve, times: { redialMs: 1 } });
     const look = () => {
       b.report = fullReport({ id: "fresh" });
     };
@@ -155,6 +156,20 @@ describe("heartbeats", () => {
     expect(await a.ask(b.name)).toBe("fresh");
     b.close();
     await lost.promise;
+  });
+
+  test("a link that is back after one dial is no loss", async () => {
+    const events = [];
+    const a = openBox("a", {
+      times: { redialMs: 1 },
+      onLoss: () => events.push("loss"),
+      onNews: () => events.push("news"),
+    });
+    const b = openBox("b");
+    await a.ask(b.name);
+    a.reset(b.name);
+    await until(() => events.length > 0);
+    expect(events).toEqual(["news"]);
   });
 });
 

@@ -33,7 +33,6 @@ const fieldsByFact = {
   "replication.shortfall": "replica_lacks_data",
   "clients.size": "connected_clients connected_slaves cluster_connections",
   "typeOf(0, unfinishedKey)": "restore_is_unfinished",
-  "hiddenSamples.count": "hidden_series",
   "appendOnly.isSyncSlow": "aof_pending_bio_fsync",
   "room.missingBytes": "aof_rewrite_missing_bytes",
   "record.isInDoubt": "files_may_lack_writes",
@@ -47,7 +46,7 @@ const fieldsByFact = {
     "cluster_bus_secret_file_status cluster_certificate_state cluster_certificate_end",
 };
 /** These are drifting figures, belong to the heartbeat itself, or are read but not reported. */
-const otherFields = `used_memory maxmemory master_repl_offset hidden_series_example cluster_site_changes
+const otherFields = `used_memory maxmemory master_repl_offset hidden_series hidden_series_example cluster_site_changes
   cluster_site_heartbeat_fd compare_in_progress compare_functions_differ file_check_in_progress
   file_check_last_time file_check_damage_found file_check_last_damage file_check_failure`;
 
@@ -102,6 +101,13 @@ test("a node counts each change of its report without being asked, and ignores t
     expect([await report(), link.changeCount]).toEqual(before);
     await changes(run("SETRANGE large 30000000 x"));
     await changes(() => rmSync(file));
+
+    const other = new NodeLink({ host: "127.0.0.1", port: server.port, directory }, () => login);
+    await other.call("CLUSTER", "KEEPER", "healthy", "", ...orders);
+    await until(() => link.page.changeCount > link.changeCount, 20_000);
+    other.close();
+    await link.call("CLUSTER", "KEEPER", "healthy", "", ...orders);
+    await report();
 
     link.close();
     await until(() => link.page.changeCount > link.changeCount, 20_000);
