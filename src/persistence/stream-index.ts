@@ -85,14 +85,20 @@ export class StreamIndex {
     this.tail = undefined;
   }
 
+  /** Returns true if commands at this point simply continue the last ones in this file, and so need no mark. */
+  continuesAt(name: string, replid: string, offset: number): boolean {
+    const { tail, places } = this;
+    if (tail?.offset !== offset || tail.replid !== replid || tail.quietFrom > offset) return false;
+    return tail.spanBytes < markDistanceBytes && places[places.length - 1]?.name === name;
+  }
+
   /** Returns the mark that must precede commands at this point, in this file; undefined if the last one implies it. */
   markFor(name: string, point: QuietLineage, isForced: boolean): CheckMark | undefined {
     const { tail } = this;
     const { replid, offset, ancestors } = point;
-    if (tail?.replid === replid && tail.quietFrom <= offset && this.places.at(-1)?.name === name) {
-      const isImplied = tail.offset === offset && tail.spanBytes < markDistanceBytes;
-      return isImplied && !isForced ? undefined : { offset, spanCrc: tail.crc, history: undefined };
-    }
+    if (!isForced && this.continuesAt(name, replid, offset)) return undefined;
+    if (tail?.replid === replid && tail.quietFrom <= offset && this.places.at(-1)?.name === name)
+      return { offset, spanCrc: tail.crc, history: undefined };
     const goesOn = this.tailOf(point) !== undefined;
     const { quietFrom } = goesOn && tail ? tail : point;
     const history = { replid, ancestors, offset: quietFrom };

@@ -7,7 +7,7 @@ const lightLastsMs = 10_000;
  * After so much light load in one role, its usual way is compiled. Going on would compile rare code for hours, and each piece
  * takes memory. From then on only a heavy load counts, or other work that takes this share of a core.
  */
-const lightMsMax = 240_000;
+const lightMsMax = 45_000;
 const heavyShareMin = 0.2;
 /** Checks may come more often, but rates are not counted for a shorter time. */
 const spanMsMin = 100;

@@ -91,7 +91,7 @@ type MemoryUse = Pick<NodeJS.MemoryUsage, "heapTotal" | "rss">;
  * resident already. The resident memory also shows the contents of strings and buffers, which lie outside the heap. Growth
  * counts from the lowest size since the last collection, because the runtime frees memory some time after collecting.
  *
- * Objects can also become garbage while nothing grows. So a full collection follows a burst at doubling intervals, and
+ * Objects can also become garbage while nothing grows. So a full collection follows a burst at growing intervals, and
  * then every `allGapMsMax`.
  */
 export class GrowthGarbage {
@@ -138,7 +138,7 @@ export class GrowthGarbage {
   private collectAll(nowMs: number, followsBurst: boolean): void {
     Bun.gc(true);
     this.allAtMs = nowMs;
-    this.allGapMs = followsBurst ? allGapMsMin : Math.min(2 * this.allGapMs, allGapMsMax);
+    this.allGapMs = followsBurst ? allGapMsMin : Math.min(4 * this.allGapMs, allGapMsMax);
     this.countFrom(attempt(this.measure));
     this.lowestResidentSinceAllBytes = this.lowestResidentBytes;
   }

@@ -114,6 +114,23 @@ export class StreamMarks {
   /** `isStream` is false if a primary's stream has got other bytes than these. */
   append(writer: AofWriter, bytes: Uint8Array, isStream: boolean): void {
     const { engine, journal } = this.node;
+    const { stream } = journal;
+    const start = stream.streamOffset - bytes.length;
+    // Nearly every write of a primary takes this way.
+    if (
+      isStream &&
+      !stream.isReplica &&
+      this.index.continuesAt(this.name, stream.replicationId, start)
+    ) {
+      this.index.addCommands(bytes);
+      writer.append(bytes);
+      const { database } = engine.journal;
+      if (database >= 0) this.database = database;
+    } else this.appendWithMarks(writer, bytes, isStream);
+  }
+
+  private appendWithMarks(writer: AofWriter, bytes: Uint8Array, isStream: boolean): void {
+    const { engine, journal } = this.node;
     const { keepsStream } = this;
     const lineage = isStream && keepsStream ? journal.stream.lineage : undefined;
     const match = lineage && this.match(bytes, lineage);

@@ -42,7 +42,7 @@ test("the runtime compiles while there is load, and not before or after it", () 
     expect(run(100, 10, 15, 1000)).toEqual([1000]);
     expect(run(90, 10)).toEqual([]);
     expect(run(20, 10)).toEqual([1]);
-    expect(run(100, 100, 3, 1000)).toEqual([]);
+    expect(run(30, 100, 3, 1000)).toEqual([]);
   } finally {
     setPolicy.mockRestore();
   }
@@ -63,7 +63,7 @@ test("at the start, work without commands must last longer to count as load", ()
   expect([0, 1000].map(checksUntilLoad)).toEqual([12, 1]);
 });
 
-test("a light load is compiled for some minutes in all, and a heavy one always", () => {
+test("a light load is compiled for 45 seconds in all, and a heavy one always", () => {
   using setPolicy = spyOn(Bun.unsafe, "setJITPolicy").mockImplementation(() => undefined);
   const now = { commands: 0, usedMs: 0, ms: 0 };
   const policy = new CompilerPolicy(
@@ -82,7 +82,7 @@ test("a light load is compiled for some minutes in all, and a heavy one always",
   };
   expect([run(1000, 0, 500), run(1000, 1000)]).toEqual([[1], []]);
   const never = 1_000_000;
-  expect([run(200, 100), run(1000, 0), run(30, 100), run(30, 100)]).toEqual([
+  expect([run(20, 100), run(1000, 0), run(30, 100), run(30, 100)]).toEqual([
     [],
     [1000],
     [1],

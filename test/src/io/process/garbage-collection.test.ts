@@ -57,7 +57,7 @@ function watchedProcess() {
 
 test("a process that does not grow collects ever more rarely, and measures every four seconds", () => {
   const { run, measure } = watchedProcess();
-  expect(run(1100)).toEqual({ young: [1], all: [10, 42, 102, 222, 462, 762, 1062] });
+  expect(run(1100)).toEqual({ young: [1], all: [10, 42, 162, 462, 762, 1062] });
   measure.mockClear();
   run(100);
   expect(measure).toHaveBeenCalledTimes(25);
@@ -91,7 +91,7 @@ test("a heavy load has only young objects collected, and full collections follow
   run(500);
   use.rss += 31 * MB;
   expect(run(500, false)).toEqual({ young: [502], all: [] });
-  expect(run(100).all).toEqual([1001, 1033, 1093]);
+  expect(run(200).all).toEqual([1001, 1033, 1153]);
 });
 
 test("old garbage is bounded under a heavy load that never ends", () => {
