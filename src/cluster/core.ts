@@ -14,7 +14,7 @@ import { Durable } from "./durable/state.ts";
 import { newHardState } from "./durable/status.ts";
 import type { ClusterEffect, LinkId } from "./effects.ts";
 import { chooseElectorate } from "./electorate/choose.ts";
-import type { ClusterEvent } from "./events.ts";
+import { type ClusterEvent, isPublication } from "./events.ts";
 import { advanceElection } from "./failover/election.ts";
 import { countReplica, onReplicaAhead } from "./failover/hand-over.ts";
 import { onStalled, updateHealth } from "./failover/health.ts";
@@ -111,15 +111,22 @@ export class ClusterCore {
     const { context } = this;
     context.nowMs = nowMs;
     this.eventCount++;
+    const { isSettled: wasSettled } = context;
     if (!isRoutineEvent(context, event)) context.unsettle();
     this.dispatch(event);
-    // These events change only times and offsets.
-    const isBrief = event.kind === "shortPing" || (event.kind === "tick" && !this.wasTickFull);
-    if (!isBrief) this.drawConclusions();
+    if (this.mayChangeState(event, wasSettled)) this.drawConclusions();
     keepLease(context);
     const effects = context.takeEffects();
     if (!effects.every(isRoutineEffect)) context.unsettle();
     return effects;
+  }
+
+  /** Called after the event. Returns false if it has changed only times and offsets. */
+  private mayChangeState(event: ClusterEvent, wasSettled: boolean): boolean {
+    if (event.kind === "shortPing") return false;
+    if (event.kind === "tick") return this.wasTickFull;
+    // The shell has sent no facts before these messages. If a header had news, the next tick acts on it.
+    return !(wasSettled && isPublication(event));
   }
 
   private drawConclusions(): void {

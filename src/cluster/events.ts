@@ -3,10 +3,10 @@
  *
  * Before each `tick` and each `messages`, the shell reports `replication` if those facts have changed since the last
  * report. The offset may change with every write, so in practice it reports them each time. Offsets are part of every
- * message header and decide elections.
+ * message header and decide elections. A settled node needs no such report before published messages.
  */
 
-import type { BusMessage, PublishBody } from "./bus/message.ts";
+import { type BusMessage, isPublish, type PublishBody } from "./bus/message.ts";
 import type { ShortPing } from "./bus/short-ping.ts";
 import type { Position } from "./durable/status.ts";
 import type { LinkId, RequestId } from "./effects.ts";
@@ -192,4 +192,10 @@ export function areSameFacts(left: ReplicationFacts, right: ReplicationFacts): b
     left.lastMark === right.lastMark &&
     left.shortfall === right.shortfall
   );
+}
+
+/** Returns true if the event only carries published messages, to this node or from it. */
+export function isPublication(event: ClusterEvent): boolean {
+  if (event.kind !== "messages") return event.kind === "publish";
+  return event.messages.every(({ body }) => isPublish(body));
 }

@@ -5,7 +5,7 @@ import { type BusMessage, isPing } from "../../cluster/bus/message.ts";
 import type { ShortPing } from "../../cluster/bus/short-ping.ts";
 import { ClusterCore } from "../../cluster/core.ts";
 import type { AdminReply, ClusterEffect, LinkId } from "../../cluster/effects.ts";
-import type { AdminCommand, ClusterEvent } from "../../cluster/events.ts";
+import { type AdminCommand, type ClusterEvent, isPublication } from "../../cluster/events.ts";
 import type { ClusterConfig } from "../../cluster/file/nodes-conf.ts";
 import { tickMs } from "../../cluster/limits.ts";
 import { isRoutineEffect } from "../../cluster/membership/settled.ts";
@@ -298,6 +298,7 @@ export class ClusterRuntime implements BusEvents {
     const { kind } = event;
     if (kind === "shortPing")
       return event.ping.type === "retry" || !this.core.isSettled || !this.report.isFlowing;
+    if (this.core.isSettled && isPublication(event)) return false;
     // In the durable mode any event may begin a term, which needs the present offset.
     return kind === "tick" || kind === "messages" || kind === "admin" || this.durable !== undefined;
   }

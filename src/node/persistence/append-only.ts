@@ -306,7 +306,7 @@ export class AppendOnly implements StartedLog {
       },
       onFree: () => {
         if (this.positions === undefined) this.followOffset();
-        else this.positions.sync();
+        else this.positions.onFree();
       },
       onDelayed: () => this.delayedSyncs++,
     });

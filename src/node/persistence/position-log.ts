@@ -29,6 +29,8 @@ export class PositionLog {
   /** Counts the files, and says which one has a mark on disk. */
   private fileNumber = 0;
   private securedNumber = -1;
+  /** False only while a sync is running that will report the latest position by itself. */
+  private isSyncOwed = true;
 
   constructor(
     readonly owner: PositionOwner,
@@ -40,12 +42,21 @@ export class PositionLog {
     if (writer !== undefined) writer.sum = new RunningSum(writer.endBytes);
     this.last = undefined;
     this.fileNumber++;
+    this.isSyncOwed = true;
   }
 
-  /** Must be called after the position has changed, and when the writer is free again. */
+  /** Must be called when the writer is free again. If the sync that has just ended covers everything, nothing is left to do. */
+  onFree(): void {
+    const isDone = !this.isSyncOwed && this.log.writer?.isDirty === false;
+    this.isSyncOwed = true;
+    if (!isDone) this.sync();
+  }
+
+  /** Must be called after the position has changed. */
   sync(): void {
     const { log, fileNumber } = this;
     const { writer } = log;
+    this.isSyncOwed = true;
     if (writer?.isFree !== true) return;
     const position = this.mark(writer);
     const report = (): void => {
@@ -54,8 +65,10 @@ export class PositionLog {
       if (log.writer === writer && log.isCurrent && writer.isInPlace())
         this.owner.onSynced(position);
     };
-    if (writer.isDirty) writer.startSync(report);
-    else report();
+    if (writer.isDirty) {
+      writer.startSync(report);
+      this.isSyncOwed = !writer.hasPendingSync;
+    } else report();
   }
 
   /** Makes sure that the current file has a mark on disk, so that earlier ones may go. Returns false if that fails. */

@@ -38,15 +38,16 @@ import { Upstream } from "./upstream.ts";
 /** What a snapshot that is not for replicas is taken for. */
 type SnapshotPurpose = "save" | "rewrite" | "migration";
 
-/** These events come every second. If they lead only to acknowledgements, the role, the links and the gates are unchanged. */
+/** These events come every second, or with each durable write. If they lead only to acknowledgements, the role, the links and the gates are unchanged. */
 const routineEvents: ReadonlySet<ReplicationEvent["kind"]> = new Set([
   "tick",
   "replconf",
   "fsynced",
+  "held",
 ]);
 
 const isAcknowledgement = ({ kind }: ReplicationEffect): boolean =>
-  kind === "acknowledged" || kind === "sendPrimary";
+  kind === "acknowledged" || kind === "memberSynced" || kind === "sendPrimary";
 
 export interface ReplicationModules {
   readonly connect: Connect<PrimarySocket>;

@@ -44,7 +44,7 @@ interface Load {
   /** The highest ratio to the release. A load with this goal has no peers, and runs only with `--release`. */
   readonly releaseGoal?: number;
   readonly on?: Arrangement;
-  /** Six periods of ten minutes, instead of two short ones. It runs only if `--only` names the hour. */
+  /** Six periods of ten minutes, instead of a few short ones. It runs only if `--only` names the hour. */
   readonly lastsAnHour?: boolean;
   /** Each request has a connection of its own. */
   readonly isLikePhp?: boolean;
@@ -261,6 +261,12 @@ async function rowOf(
   ];
 }
 
+/** A new site compares its copies in its second minute, and then only once a day. */
+function periodsOf({ lastsAnHour, site }: Load): number {
+  if (lastsAnHour) return 6;
+  return site === undefined ? 2 : 3;
+}
+
 export async function measureLight(choice: Choice, programs: Programs): Promise<void> {
   const releaseHeader = programs.release ? ["release wake-ups", "to release"] : [];
   const rows = [
@@ -285,7 +291,7 @@ export async function measureLight(choice: Choice, programs: Programs): Promise<
           : serversTarget(load, field[name], stack);
         targets.set(name, await target);
       }
-      for (let period = 0; period < (load.lastsAnHour ? 6 : 2); period++)
+      for (let period = 0; period < periodsOf(load); period++)
         rows.push(await rowOf(load, targets, choice, period));
     };
     await withField(
