@@ -20,6 +20,7 @@ const usage = `npm run bad-days -- [options]
   --seed N             (default: a new one)
   --node-timeout MS    (default 1000)
   --wait S             a site that needs longer to serve, or to be healthy, has failed (default 60)
+  --calm S             the pause before every third fault, so that it strikes a quiet site (default 12)
   --only A,B           only these faults: ${faultNames.join(", ")}
   --durable            a durable site, which must lose nothing; adds ${durableFaultNames.slice(faultNames.length).join(", ")}
   --without-mode       with that: the same faults and checks on a usual site of one shard, which must fail
@@ -68,6 +69,7 @@ const { values } = parseArgs({
     seed: { type: "string", default: String(soakSeed) },
     "node-timeout": { type: "string", default: "1000" },
     wait: { type: "string", default: "60" },
+    calm: { type: "string", default: "12" },
     only: { type: "string" },
     durable: { type: "boolean", default: false },
     "without-mode": { type: "boolean", default: false },
@@ -113,6 +115,7 @@ const breaches = await (values.durable ? soakDurableSite : soakSite)({
   names,
   hasMode: !values["without-mode"],
   verifies: true,
+  calmMs: 1000 * number(values.calm),
   keepsGoing: values["keep-going"],
   signal: interruption.signal,
   print: console.log,

@@ -4,7 +4,7 @@ import { copyFileSync, readdirSync, readlinkSync, renameSync, rmSync } from "nod
 import { join } from "node:path";
 import { Prng } from "../../src/base/prng.ts";
 import { readDurableFacts } from "../../src/resp/durable-info.ts";
-import { BadDays, type Outcome, type SoakOptions } from "../servers/site/bad-days.ts";
+import { BadDays, calmDown, type Outcome, type SoakOptions } from "../servers/site/bad-days.ts";
 import { type FaultName, faultNames } from "../servers/site/faults.ts";
 import { LEDGER_ARGS, Ledger } from "../support/ledger.ts";
 import { until } from "../support/server.ts";
@@ -170,6 +170,7 @@ export async function soakDurableSite(options: DurableOptions): Promise<number> 
         if (deck.length === 0) deck.push(...names);
         [name] = deck.splice(random.below(deck.length), 1);
         number++;
+        await calmDown(number, options.calmMs);
         await check(await strike(days, name, random));
         name = "(afterwards)";
         if (random.chance(0.1)) await check(await days.strikeWhenHealthy());

@@ -9,7 +9,7 @@ import { scaled } from "../../support/machine-speed.ts";
 import { until } from "../../support/server.ts";
 import { describe, ownersOf, TestSite, type TestSiteOptions } from "../../support/site.ts";
 import type { NodeState } from "../../support/site-box.ts";
-import { pace } from "../../support/time.ts";
+import { elapse, pace } from "../../support/time.ts";
 import { Verdicts } from "../../support/verdicts.ts";
 import { VerifiedLoad } from "../../support/verified-load.ts";
 import { Machine } from "../../support/weather.ts";
@@ -211,8 +211,15 @@ export interface SoakOptions {
   readonly keepsGoing?: boolean;
   /** Adds writes of all types, and runs `atoll verify` after each fault. */
   readonly verifies?: boolean;
+  /** See `calmDown`. */
+  readonly calmMs?: number;
   readonly signal?: AbortSignal;
   print(line: string): void;
+}
+
+/** Every third fault strikes after a pause, in which boxes begin to rest, nodes settle and replicas become lazy. */
+export async function calmDown(faultNumber: number, calmMs = 0): Promise<void> {
+  if (faultNumber % 3 === 0) await elapse(calmMs);
 }
 
 /** Returns the number of breaches. The seed decides the faults and their lengths, but not the timing of the boxes. */
@@ -247,6 +254,7 @@ export async function soakSite(options: SoakOptions): Promise<number> {
         const lastsMs = random.chance(LONG_FAULT_CHANCE) ? LONG_FAULT_MS : shortMs;
         const cutsAfterwards = random.chance(CUT_WHEN_HEALTHY_CHANCE);
         [number, name] = [number + 1, fault];
+        await calmDown(number, options.calmMs);
         report(name, await days.strike(fault, { lastsMs }));
         if (cutsAfterwards) report("(afterwards)", await days.strikeWhenHealthy());
         await load?.verify();
