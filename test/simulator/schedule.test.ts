@@ -54,7 +54,8 @@ function failOverToBusyReplica(simulation: Simulation): void {
   formCluster(simulation, ["A", "B", "C"]);
   const replica = simulation.node("D");
   replica.data.lagMs = 500;
-  simulation.run(2000);
+  // After a multiple of the lag, the replica would be about to catch up anyway.
+  simulation.run(2250);
   must(replica, { kind: "failover", mode: "normal" });
   simulation.until("D serves", 5000, () => replica.serves(100));
   simulation.healAndAgree();

@@ -398,7 +398,8 @@ export class SimNode implements Host, Owner {
       if (this.isOld) throw new BrokenInvariant(`${this.name} cannot read a short ping`);
       const sender = this.core["context"].state.links.get(linkId)?.node;
       if (ping.type === "pong" && sender) this.pongMs.set(sender.id, this.world.nowMs);
-      this.handle({ kind: "shortPing", linkId, ping, ownOffset: this.data.facts.offset });
+      const { offset: ownOffset } = (this.world.sabotage.facts ?? unchanged)(this.data.facts);
+      this.handle({ kind: "shortPing", linkId, ping, ownOffset });
       return;
     }
     const decoded = packet instanceof Uint8Array ? decodeMessage(packet) : { message: packet };

@@ -20,7 +20,7 @@ export class SyncTimer {
   /** True if a timer or the next round will take care of the writes so far. */
   isPlanned = false;
   private isLeftToRound = false;
-  private lastRoundMs = 0;
+  private lastRoundMs = Number.POSITIVE_INFINITY;
 
   constructor(
     private readonly node: Pick<BareNode, "cron" | "system" | "clock" | "configuration">,

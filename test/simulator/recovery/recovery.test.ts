@@ -1,5 +1,6 @@
 /** The schedules of `--recovery` reach every case of `judgeFiles`, and notice wrong rules. */
-import { expect, test } from "bun:test";
+import { expect, spyOn, test } from "bun:test";
+import * as settled from "../../../src/cluster/membership/settled.ts";
 import { caseNames, isRestore } from "../../../src/persistence/recovery.ts";
 import { CaseCounts, seedsForAllCases } from "./case-counts.ts";
 import type { WrongRule } from "./node.ts";
@@ -55,28 +56,41 @@ test.each([
   expect(found).toMatch(complaint);
 });
 
-test.each([
-  ["at once", 661],
-  ["after another shutdown", 6160],
-])("a primary whose log is cut back to the state of a restore yields %s", (_, seed) => {
-  const { error, cases } = runRecoverySeed(seed);
+/** Some seeds below reach their rare cases only with ten ticks a second, so their nodes must not settle. */
+const keepUnsettled = () => spyOn(settled, "updateSettled").mockImplementation(() => undefined);
+
+test("a primary whose log is cut back to the state of a restore yields", () => {
+  const faults = ["an RDB file is restored", "the incremental files are emptied"];
+  const { error, simulation } = runPrimaryFaults(1, faults);
+  expect(error).toBeUndefined();
+  expect(simulation.transcript()).toMatch(
+    /are emptied.*unchanged since a restore.*should take over/s,
+  );
+});
+
+test("it also yields after another shutdown", () => {
+  using _ticks = keepUnsettled();
+  const { error, cases } = runRecoverySeed(6160);
   expect(error).toBeUndefined();
   expect(cases).toContain("unchanged since a restore");
 });
 
 test("a primary whose disk falls back to its time as a replica yields to restarted replicas", () => {
+  using _ticks = keepUnsettled();
   const { error, simulation } = runRecoverySeed(37);
   expect(error).toBeUndefined();
   expect(simulation.transcript()).toContain("nodes.conf is old");
 });
 
 test("a restored log with an unverified end still wins after a crash", () => {
+  using _ticks = keepUnsettled();
   const { error, cases } = runRecoverySeed(64);
   expect(error).toBeUndefined();
   expect(cases?.slice(0, 2)).toEqual(["log replaced", "unchanged since a restore"]);
 });
 
 test("a primary with an old disk still yields if it stops again before its hand-over", () => {
+  using _ticks = keepUnsettled();
   const faults = ["the manifest is lost", "the whole disk falls back to an old state"];
   const { error, simulation } = runPrimaryFaults(3, faults);
   expect(error).toBeUndefined();
@@ -85,11 +99,13 @@ test("a primary with an old disk still yields if it stops again before its hand-
 });
 
 test("a cut base of commands is noticed although no mark has its length", () => {
+  using _ticks = keepUnsettled();
   const { error, cases } = runPrimaryFaults(39, ["the base file loses its end"]);
   expect(error).toBeUndefined();
   expect(cases).toContain("log fails its checks");
 });
 
 test("a node with an old nodes.conf stays a replica if it was replaced before the reminder arrived", () => {
+  using _ticks = keepUnsettled();
   expect(runRecoverySeed(4609).error).toBeUndefined();
 });

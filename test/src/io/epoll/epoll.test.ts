@@ -554,18 +554,18 @@ test("a timer keeps its slack while the loop has little to do, and loses it when
   expect([...tenths.slice(0, 3), ...tenths.slice(-3)]).toEqual([10, 10, 10, 1, 1, 1]);
 });
 
-test("the runtime's loop gets a turn every quarter of a second of a light load", async () => {
+test("the runtime's loop gets a turn every second of a light load", async () => {
   const script = `
     import { PolledLoop } from "${import.meta.dir}/../../../../src/io/epoll/loop.ts";
     let nowMs = 0;
     performance.now = () => nowMs;
     const loop = PolledLoop.open();
     loop.system.wait = (_, milliseconds) => ((nowMs += milliseconds), 0);
-    const work = () => (nowMs > 1100 ? process.exit(0) : loop.after(49, work));
+    const work = () => (nowMs > 4100 ? process.exit(0) : loop.after(49, work));
     const turn = () => setImmediate(() => (console.log(nowMs), turn()));
     work();
     turn();
   `;
   const child = Bun.spawn([process.execPath, "-e", script], { stdout: "pipe", stderr: "inherit" });
-  expect(await new Response(child.stdout).text()).toBe("250\n500\n750\n1000\n");
+  expect(await new Response(child.stdout).text()).toBe("1000\n2000\n3000\n4000\n");
 });
