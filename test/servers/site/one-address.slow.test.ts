@@ -17,6 +17,8 @@ import { QueueRun } from "../applications/queues/scenario.ts";
 import { queueSystems } from "../applications/queues/systems.ts";
 
 const SENTINEL_PORT = 26_379;
+/** Twelve programs start at once, which must not cause a failover. */
+const NODE_TIMEOUT_MS = scaled(3000);
 const scripts = join(root, "test/servers/applications/queues");
 
 function startProxy(site: TestSite, port: number) {
@@ -38,6 +40,7 @@ function startApplications(boxes: TestBox[], proxyPort: number): QueueRun[] {
     "env",
     `SENTINEL_HOSTS=${hosts}`,
     `PASSWORD=${boxes[0].password}`,
+    `NODE_TIMEOUT_MS=${Math.ceil(NODE_TIMEOUT_MS)}`,
     `PROXY_PORT=${proxyPort}`,
   ];
   const own = (name, ...command) => ({
@@ -102,8 +105,7 @@ unless(missingProgram("haproxy", "sidekiq") ?? missingNetwork(), test)(
   "Sentinel clients and subscribers behind HAProxy outlast a power cut, a partition and a restart",
   async () => {
     await using site = await TestSite.create({
-      // Twelve programs start at once, which must not cause a failover.
-      nodeTimeoutMs: scaled(3000),
+      nodeTimeoutMs: NODE_TIMEOUT_MS,
       waitMs: 120_000,
       args: `--shards 1 --plain-port 6379 --probe-port 8080 --sentinel-port ${SENTINEL_PORT}`.split(
         " ",
