@@ -22,7 +22,7 @@ export async function openBullMq(port: number): Promise<Application> {
   worker.on("completed", () => open--);
   return {
     async run(jobs) {
-      open += jobs;
+      open += Math.ceil(jobs / PRODUCERS) * PRODUCERS;
       for (let added = 0; added < jobs; added += PRODUCERS)
         await Promise.all(Array.from({ length: PRODUCERS }, () => queue.add("job", { added })));
       await until(() => open === 0, DONE_WITHIN_MS);
