@@ -140,7 +140,7 @@ export class NodeLink {
     private readonly digest?: (users: string[], settings: string[]) => OwnNode["digests"],
   ) {}
 
-  /** `pid` is that of the node's process. */
+  /** `pid` is the node's process ID, which is needed to open its heartbeat page. */
   async look(pid?: number): Promise<OwnNode | "loading" | "silent"> {
     try {
       const client = await this.open();

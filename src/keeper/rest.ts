@@ -56,8 +56,9 @@ interface Peer {
 }
 
 export class Rest {
-  /** The times of a round that would be as recent as the heartbeats: those of all, and those of this box's nodes. */
+  /** The heartbeats of all boxes and of this box's nodes count like a round at this time. */
   confirmedMs = Number.NEGATIVE_INFINITY;
+  /** The heartbeats of this box's nodes alone count like a round at this time. */
   nodesConfirmedMs = Number.NEGATIVE_INFINITY;
   /** When `check` must be called next. */
   checkMs = 0;

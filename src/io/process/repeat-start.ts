@@ -1,12 +1,13 @@
 /**
  * Repeats the start of this process with more environment variables, in a way that its parent cannot notice. The runtime's
- * `process.execve` is not suitable: it closes inherited descriptors, such as that of `redis-server <(make-config)`, damages
+ * `process.execve` is not suitable: it closes inherited descriptors, such as the pipe in `redis-server <(make-config)`, damages
  * arguments and variables that are not UTF-8, and prints a warning when it fails.
  */
 import { CString, FFIType, ptr } from "bun:ffi";
-import { readdirSync, readFileSync, readlinkSync, statSync } from "node:fs";
+import { readFileSync, statSync } from "node:fs";
 import { attempt } from "../../base/attempt.ts";
 import { systemFunctions } from "../system-library.ts";
+import { descriptorTargets } from "./open-files.ts";
 
 /** getauxval(3): the path by which the program was started. The kernel derives the name of the process from it. */
 const AT_EXECFN = 31;
@@ -51,11 +52,9 @@ function isRunningProgram(path: string): boolean {
 
 /** Leaves out the three standard streams, which stay open anyway. */
 function inheritedDescriptors(): number[] {
-  const descriptors = readdirSync("/proc/self/fd").map(Number);
-  return descriptors.filter((descriptor) => {
-    const target = attempt(() => readlinkSync(`/proc/self/fd/${descriptor}`));
-    return descriptor > 2 && target !== undefined && !runtimeTargets.test(target);
-  });
+  return [...descriptorTargets()]
+    .filter(([descriptor, target]) => descriptor > 2 && !runtimeTargets.test(target))
+    .map(([descriptor]) => descriptor);
 }
 
 /** Turns strings that each end in a zero byte into an array for C: their addresses, a null pointer, and then the strings. */

@@ -1,6 +1,6 @@
 /**
  * A node's side of the heartbeat with its box (`src/keeper/rest.ts`). In each cron round the node compares the facts that its
- * box reports with those of the round before, and publishes how often they have changed.
+ * box reports with their previous values, and publishes how often they have changed.
  */
 import type { Client } from "../clients/client.ts";
 import type { Clock } from "../clock.ts";

@@ -49,7 +49,7 @@ export class ReplicationReport {
     this.dispatch({ kind: "replication", facts: this.readFacts() });
   }
 
-  /** True if our offset is that of a running stream, and so means the same as at the last report. */
+  /** False while data is loading or a replica has not caught up. The core then needs all facts, not just the offset. */
   get isFlowing(): boolean {
     const { replication, persistence } = this.node;
     return !persistence.isLoading && (!replication.isReplica || replication.core.isCaughtUp);

@@ -121,7 +121,7 @@ export class Execution {
   }
 
   private beginRead(client: Client, length: number): void {
-    const { node, call, router } = this;
+    const { node, call } = this;
     call.beginSegment();
     const started = call.segmentStartMs;
     this.turnShare.begin(started);
@@ -134,13 +134,13 @@ export class Execution {
     call.chunkCommands = 0;
     call.client = client;
     // After the line above: what this does to clients, also to the current one, then waits for the end of the turn.
-    if (router !== undefined && started >= router.deadlineMs) router.onDeadline(started);
+    this.checkDeadline();
     if (client.kind === "replica" && call.input()[0] === newline) {
       this.replicaNewline.notify(client);
     }
   }
 
-  /** Called before a client that had to wait continues. It must be the current client. */
+  /** Called before the current client's commands begin, or continue after a wait. */
   checkDeadline(): void {
     const { router } = this;
     const nowMs = this.call.segmentStartMs;
