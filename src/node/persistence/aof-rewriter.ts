@@ -49,6 +49,12 @@ export interface RewrittenLog {
   readonly positions: PositionLog | undefined;
   /** Continues the log in this file, from this moment on. */
   continueIn(file: AppendFile, name: string): void;
+  /**
+   * Makes sure that the new incremental file states its place in the replication stream on disk, before the files with the
+   * earlier marks are deleted. A power failure would otherwise leave data without an offset, and any replica would seem to
+   * be ahead. Returns false if the sync fails.
+   */
+  secureMarks(): boolean;
   /** Called when the base file is complete; `bytes` is its length. */
   onRewritten(bytes: number): void;
   onFailed(): void;
@@ -272,7 +278,7 @@ export class AofRewriter {
   /** Called when the new base file is durable. */
   private adoptBase(rewrite: Rewrite, failure: string | undefined): void {
     if (this.current !== rewrite) return;
-    if (failure !== undefined || this.log.positions?.secure() === false) {
+    if (failure !== undefined || !this.log.secureMarks()) {
       this.end(failure ?? "the new incremental file cannot be written");
       return;
     }

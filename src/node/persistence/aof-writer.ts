@@ -59,6 +59,7 @@ export class AofWriter {
   private changes = 0;
   private syncedChanges = 0;
   private syncingChanges = 0;
+  private changesBeforeFile = 0;
   private lastSyncMs: number;
   /** Why the disk does not accept what is held. */
   private writeFailure: string | undefined;
@@ -192,6 +193,11 @@ export class AofWriter {
     return true;
   }
 
+  /** Makes sure that the first bytes of the current file are on disk. Blocks if they are not. Returns false if that fails. */
+  syncFileStart(): boolean {
+    return this.syncedChanges > this.changesBeforeFile || this.syncNow();
+  }
+
   /** Takes the result of a sync. Returns false if the file is lost. */
   private hasSynced(failure: string | undefined): boolean {
     if (failure !== undefined) this.lose("sync", failure);
@@ -256,6 +262,7 @@ export class AofWriter {
     if (this.heldBytes > 0 || this.previous !== undefined) this.writeHeld();
     const { file, changes } = this;
     this.file = next;
+    this.changesBeforeFile = changes;
     if (this.lost || changes === this.syncedChanges) {
       file.close();
       return file.length;

@@ -367,6 +367,11 @@ export class AppendOnly implements StartedLog {
     this.marks.write(this.writer);
   }
 
+  secureMarks(): boolean {
+    if (this.positions !== undefined) return this.positions.secure();
+    return !this.marks.keepsStream || this.writer?.syncFileStart() !== false;
+  }
+
   onRewritten(bytes: number): void {
     this.isOutdated = this.isSuspect = false;
     this.olderBytes = bytes;

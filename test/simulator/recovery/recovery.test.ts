@@ -4,7 +4,7 @@ import * as settled from "../../../src/cluster/membership/settled.ts";
 import { caseNames, isRestore } from "../../../src/persistence/recovery.ts";
 import { CaseCounts, seedsForAllCases } from "./case-counts.ts";
 import type { WrongRule } from "./node.ts";
-import { runPrimaryFaults, runRecoverySeed } from "./schedules.ts";
+import { runCrashAfterRewrite, runPrimaryFaults, runRecoverySeed } from "./schedules.ts";
 
 test("a shard recovers in every case of judgeFiles", () => {
   const counts = new CaseCounts();
@@ -54,6 +54,14 @@ test.each([
   for (let seed = 1; seed <= seedsForAllCases && !complaint.test(found); seed++)
     found = String(runRecoverySeed(seed, wrongRule).error);
   expect(found).toMatch(complaint);
+});
+
+test("a power failure right after a rewrite leaves files that know their offset", () => {
+  for (let seed = 1; seed <= 20; seed++) {
+    const { before, loaded } = runCrashAfterRewrite(seed);
+    expect(before).toBeGreaterThan(0);
+    expect(loaded, `seed ${seed}`).toBeGreaterThanOrEqual(before);
+  }
 });
 
 /** Some seeds below reach their rare cases only with ten ticks a second, so their nodes must not settle. */

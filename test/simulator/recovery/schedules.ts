@@ -38,6 +38,21 @@ export function runPrimaryFaults(seed: number, names: readonly string[]): SeedRe
   return { ...attempt(shard, () => shard.runRounds(faults)), cases: shard.cases };
 }
 
+/** Cuts the primary's power as soon as it has rewritten its log. Returns its offset before the rewrite, and that of its files. */
+export function runCrashAfterRewrite(seed: number): { before: number; loaded: number } {
+  const shard = new RecoveryShard(seed, false, undefined);
+  formShard(shard, 2);
+  shard.run(2000);
+  const primary = awaitServer(shard, recoveryMaxMs) as RecoveryNode;
+  const before = primary.data.facts.offset;
+  shard.rewriteLog(primary);
+  primary.crash();
+  shard.run(1);
+  primary.start();
+  shard.until("the files are loaded", recoveryMaxMs, () => primary.data.up);
+  return { before, loaded: primary.startFiles.worth.point?.offset ?? 0 };
+}
+
 class RecoveryShard extends Simulation implements RecoveryWorld {
   declare readonly nodes: RecoveryNode[];
   readonly cases: string[] = [];
@@ -110,9 +125,12 @@ class RecoveryShard extends Simulation implements RecoveryWorld {
    * A restore counts offsets from 0 again, and nodes cannot tell that a higher offset from before it is older. So no later
    * fault may take a log back to that time.
    */
-  private dropOldHistory({ data }: RecoveryNode, source: DataKind): void {
+  private dropOldHistory(node: RecoveryNode, source: DataKind): void {
     this.backups.length = 0;
-    if (source === "rdb") return;
+    if (source !== "rdb") this.rewriteLog(node);
+  }
+
+  rewriteLog({ data }: RecoveryNode): void {
     const { rewriter } = data.appendOnly;
     rewriter.scheduled = true;
     this.until(
