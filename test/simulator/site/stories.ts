@@ -1,5 +1,6 @@
 /** The kinds of schedules. */
 
+import { restMsMax } from "../../../src/keeper/limits.ts";
 import { watchedSlots } from "../dataset.ts";
 import { plentyBytes, type SimBox } from "./box.ts";
 import {
@@ -20,6 +21,7 @@ import { longQuietMs, running, settlingMaxMs } from "./settling.ts";
 import { Site } from "./site.ts";
 import { texts } from "./texts.ts";
 import { ailments, weather } from "./weather.ts";
+import { nodeTimeoutMs } from "./world.ts";
 
 /** The boxes start in any order, and are disturbed from the first moment. */
 function disturbFounding(site: Site): void {
@@ -152,6 +154,9 @@ function littleMemory(site: Site): void {
   world.run(longQuietMs);
   box.memoryBytes = plentyBytes;
   box.nodeLimitBytes = plentyBytes;
+  // Free memory changes all the time, so it ends no rest. A healthy site finds it in its next regular round.
+  world.until("the boxes make a round", restMsMax + longQuietMs, () => !box.keeper?.rest.isResting);
+  world.run(nodeTimeoutMs);
   site.recover();
 }
 
