@@ -54,7 +54,7 @@ export async function startBox(given: BoxOptions, modules: UpModules): Promise<n
       ? fail(modules, record)
       : await detach(options.directory, modules);
   }
-  compileHotCode();
+  compileHotCode((ms, action) => setTimeout(action, ms).unref());
   const secrets = new SecretWatcher(secretFile, read.secrets);
   const box = new Box({ options, directory, record, secrets }, withLateLog(directory, modules));
   const { bind, probePort } = options;

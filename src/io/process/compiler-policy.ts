@@ -9,6 +9,8 @@ const lightLastsMs = 10_000;
  */
 const lightMsMax = 45_000;
 const heavyShareMin = 0.2;
+/** That load must also last for this many checks: after a stall, the requests of a light load arrive in one burst. */
+const heavyChecksMin = 3;
 /** Checks may come more often, but rates are not counted for a shorter time. */
 const spanMsMin = 100;
 /**
@@ -23,6 +25,8 @@ const startChecks = 50;
 const busyChecksAtStartMin = 12;
 /** The load counts as over after so long without it. */
 const calmMsMax = 1000;
+/** How long `compileHotCode` lets the runtime compile. */
+const selectiveMsMax = 300_000;
 
 /** Scales of the runtime's thresholds for compiling. The executable starts with `reluctant`: build/executable.ts. */
 const normal = 1;
@@ -43,6 +47,7 @@ export class CompilerPolicy {
   private processorMsBefore = 0;
   private checkedMs: number | undefined;
   private busyChecks = 0;
+  private heavyChecks = 0;
   private checks = 0;
   private scale = reluctant;
   private loadedMs = 0;
@@ -71,13 +76,14 @@ export class CompilerPolicy {
     const shareMin = isSettled ? heavyShareMin : busyShareMin;
     const isBusy = busyMs >= Math.max(busyMsMin, spanMs * shareMin);
     this.busyChecks = isBusy ? this.busyChecks + 1 : 0;
+    this.heavyChecks = perMs >= heavyPerMs ? this.heavyChecks + 1 : 0;
     this.commandsBefore = count;
     this.processorMsBefore = usedMs;
     this.checkedMs = nowMs;
     if (perMs < lightPerMs || isSettled) this.lightSinceMs = nowMs;
     const checksMin = ++this.checks <= startChecks ? busyChecksAtStartMin : busyChecksMin;
     const isLoaded =
-      perMs >= heavyPerMs ||
+      this.heavyChecks >= (isSettled ? heavyChecksMin : 1) ||
       nowMs - this.lightSinceMs >= lightLastsMs ||
       this.busyChecks >= checksMin;
     if (isLoaded) this.expectLoad();
@@ -108,7 +114,11 @@ export function compileHostCode(): void {
   Bun.unsafe.setJITPolicy(normal);
 }
 
-/** For a process that does little, for months. Compiling more than its inner loops takes megabytes, and saves little time. */
-export function compileHotCode(): void {
+/**
+ * For a process that does little, for months. Compiling more than its inner loops takes megabytes, and saves little time.
+ * Code that has not become hot in the first minutes is not compiled later either, so that the memory stays level.
+ */
+export function compileHotCode(after: (ms: number, action: () => void) => void): void {
+  after(selectiveMsMax, () => Bun.unsafe.setJITPolicy(never));
   Bun.unsafe.setJITPolicy(selective);
 }

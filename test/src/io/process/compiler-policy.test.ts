@@ -1,6 +1,6 @@
 /** An idle server compiles no host code, a busy one does. */
 import { expect, spyOn, test } from "bun:test";
-import { CompilerPolicy } from "../../../../src/io/process/compiler-policy.ts";
+import { CompilerPolicy, compileHotCode } from "../../../../src/io/process/compiler-policy.ts";
 
 test("the runtime compiles while there is load, and not before or after it", () => {
   const setPolicy = spyOn(Bun.unsafe, "setJITPolicy").mockImplementation(() => undefined);
@@ -91,6 +91,17 @@ test("a light load is compiled for 45 seconds in all, and a heavy one always", (
   // A slow core is busy at a light load.
   expect(run(1000, 100, 100)).toEqual([]);
   expect([run(9, 1000), run(9, 100), run(9, 0, 500)]).toEqual([[1], [never], [1]]);
+  // A burst after a stall is not a heavy load.
+  expect([run(9, 100), run(2, 1000), run(9, 100), run(3, 1000)]).toEqual([[never], [], [], [1]]);
   // The other role runs other code.
   expect(run(300, 100, 20, true)).toEqual([1000, 1, never]);
+});
+
+test("a box compiles only in its first minutes", () => {
+  using setPolicy = spyOn(Bun.unsafe, "setJITPolicy").mockImplementation(() => undefined);
+  const timers = new Map();
+  compileHotCode((ms, action) => timers.set(ms, action));
+  expect(setPolicy.mock.calls.flat()).toEqual([200]);
+  timers.get(300_000)();
+  expect(setPolicy.mock.calls.flat()).toEqual([200, 1_000_000]);
 });
