@@ -12,8 +12,8 @@
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
-import { effort, isFull, isSoak } from "../test/support/effort.ts";
-import { measureSlowness } from "../test/support/machine-speed.ts";
+import { effort, isFull, isSoak } from "../test/support/run/effort.ts";
+import { measureSlowness } from "../test/support/run/machine-speed.ts";
 import { buildExecutable, executablePath } from "./executable.ts";
 import { shortReason } from "./short-reason.ts";
 import { type FileTime, readReport, slowestLines } from "./test-report.ts";
@@ -26,7 +26,7 @@ const TEST_TIMEOUT_MS = effort(60_000, 180_000);
 const RUN_MINUTES_MAX = isSoak ? 120 : 60;
 /**
  * Many tests wait for timeouts, so there are more processes than cores. The full sizes keep these busier.
- * `test/support/ports.ts` has ports for eight.
+ * `test/support/run/ports.ts` has ports for eight.
  */
 const PROCESSES = Math.min(Math.floor(availableParallelism() * effort(2.5, 2)), 8);
 /** These take long at any size, and run only with `ATOLL_FULL=1`. */
@@ -217,7 +217,7 @@ function say(line: string): void {
   process.stdout.write(`${line}\n`);
 }
 
-/** Says how many tests were skipped for each reason: see `standIn` in `test/support/needs.ts`. */
+/** Says how many tests were skipped for each reason: see `standIn` in `test/support/run/needs.ts`. */
 function saySkips(skipped: readonly string[]): void {
   const reasonOf = (name: string): string => /\(skipped: (.*)\)$/.exec(name)?.[1] ?? name;
   for (const [reason, { length }] of Map.groupBy(skipped, reasonOf)) {

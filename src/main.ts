@@ -4,7 +4,7 @@
  * `redis-server`. It has no top-level await, because bytecode cannot be compiled with one.
  */
 import { existsSync } from "node:fs";
-import { isCalledAsTool, toolNames } from "./base/tool-names.ts";
+import { isCalledAsTool, toolNames } from "./base/tools/tool-names.ts";
 import { atollVersion, defaultReportedVersion, gitDirty, gitSha } from "./base/version.ts";
 import { testMemory } from "./cli/test-memory.ts";
 

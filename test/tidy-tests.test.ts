@@ -15,7 +15,7 @@ const REGISTRATION = /^(?:test|describe|unless)\w*[.(]/;
 
 /** The files that may sleep directly. */
 const SLEEPERS = [
-  "support/time.ts",
+  "support/run/time.ts",
   // Node.js runs it, and cannot import the helpers. It polls.
   "servers/applications/applications.mjs",
 ];
@@ -69,7 +69,7 @@ function earlyReturns(code: string): string[] {
   });
 }
 
-test("tests sleep only through the helpers of support/time.ts", () => {
+test("tests sleep only through the helpers of support/run/time.ts", () => {
   const found = sources
     .filter(({ path }) => !SLEEPERS.includes(path))
     .flatMap(({ path, code }) => (code.match(SLEEP) ?? []).map((call) => `${path}: ${call}`));
@@ -93,7 +93,7 @@ test.each([
   expect(timedAssertions(code)).toHaveLength(count);
 });
 
-test("no test returns early: one that cannot run says so with `unless` of support/needs.ts", () => {
+test("no test returns early: one that cannot run says so with `unless` of support/run/needs.ts", () => {
   const found = sources.flatMap(({ path, code }) =>
     earlyReturns(code).map((line) => `${path}: ${line.trim()}`),
   );

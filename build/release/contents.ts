@@ -1,7 +1,7 @@
 /** The files that an archive and a Debian package both install. */
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { toolNames } from "../../src/base/tool-names.ts";
+import { toolNames } from "../../src/base/tools/tool-names.ts";
 import { directiveNames } from "../../src/config/directives.ts";
 import { NOTICES_FILE } from "../identity.ts";
 import { root } from "../tools.ts";

@@ -1,7 +1,7 @@
 /** Turns selectors into the bytes that the engine checks commands with: see `assembly/execution/permissions.ts`. */
 import { DatabaseUse, Permit, SelectorFlag, SelectorLayout } from "../../assembly/abi.ts";
 import { CommandFlag } from "../../assembly/command-ids.ts";
-import { latin1 } from "../base/bytes.ts";
+import { latin1 } from "../base/bytes/bytes.ts";
 import { memoize } from "../base/memoize.ts";
 import { type Category, findCategory } from "../commands/flags.ts";
 import type { KeySpec } from "../commands/key-specs.ts";

@@ -1,6 +1,6 @@
 /** Users in files: the ACL file (`aclfile`), and the `user` lines of redis.conf. Error texts are those of Redis 7.0. */
-import { cleanText } from "../base/saved-text.ts";
-import { typingSlip, withSlip } from "../base/typing-slips.ts";
+import { cleanText } from "../base/text/saved-text.ts";
+import { typingSlip, withSlip } from "../base/text/typing-slips.ts";
 import { failure, type Outcome, success } from "../config/directive.ts";
 import { asArgument, trimLine } from "../config/quoting.ts";
 import { type ChannelDefault, hasBlanks, ruleFaults } from "./selector.ts";

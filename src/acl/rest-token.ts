@@ -3,7 +3,7 @@
  * password's hash. So each node that has the user can get the password back and show it to other nodes, no node stores
  * tokens, and a token ends with its password.
  */
-import { latin1, latin1Text } from "../base/bytes.ts";
+import { latin1, latin1Text } from "../base/bytes/bytes.ts";
 import { hashesOf, hashOf, type User } from "./user.ts";
 
 const prefix = "atoll1.";

@@ -4,7 +4,7 @@
  */
 
 import { Permit } from "../../assembly/abi.ts";
-import { moduleOfGroup } from "../base/built-in-modules.ts";
+import { moduleOfGroup } from "../base/redis/built-in-modules.ts";
 import { findCategory } from "../commands/flags.ts";
 import { originalRow } from "../commands/table.ts";
 import { int32Max } from "../config/numbers.ts";

@@ -1,8 +1,8 @@
 /** An ACL user: passwords and selectors, the rules that change them, and the rules that describe them. */
 
 import { Permit } from "../../assembly/abi.ts";
-import { latin1, untilZero } from "../base/bytes.ts";
-import { globMatch } from "../base/glob.ts";
+import { latin1, untilZero } from "../base/bytes/bytes.ts";
+import { globMatch } from "../base/text/glob.ts";
 import type { Outcome } from "../config/directive.ts";
 import { quote, splitArguments } from "../config/quoting.ts";
 import { passwordParts } from "../secret/derived.ts";

@@ -1,7 +1,7 @@
 /** Fetches the data of each shard, checks it, and puts it into the spool. */
 
-import type { Address } from "../base/address.ts";
-import { SLOT_COUNT } from "../base/hash-slot.ts";
+import type { Address } from "../base/net/address.ts";
+import { SLOT_COUNT } from "../base/redis/hash-slot.ts";
 import { slotRanges, slotsText } from "../remote/managed-node.ts";
 import { receiveRdb, startSync } from "../remote/rdb-transfer.ts";
 import { infoKeyCount, infoNumber, infoText, infoVersion } from "../resp/info-fields.ts";

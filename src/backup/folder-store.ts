@@ -12,7 +12,7 @@ import {
   stat,
 } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
-import { toByteText } from "../base/bytes.ts";
+import { toByteText } from "../base/bytes/bytes.ts";
 import { runLater, syncName } from "../io/files/disk-steps.ts";
 import { codeOf, systemErrorText } from "../io/system-error.ts";
 import { filePattern, MANIFEST, numberPattern, sourcePattern } from "./format.ts";

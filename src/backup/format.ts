@@ -3,8 +3,8 @@ import { createCipheriv, createDecipheriv, createHmac } from "node:crypto";
 import { zstdDecompressSync } from "node:zlib";
 import * as z from "zod/mini";
 import { attempt } from "../base/attempt.ts";
-import { freeBuffer, latin1 } from "../base/bytes.ts";
-import { SLOT_COUNT } from "../base/hash-slot.ts";
+import { freeBuffer, latin1 } from "../base/bytes/bytes.ts";
+import { SLOT_COUNT } from "../base/redis/hash-slot.ts";
 import type { Secret, Secrets } from "../secret/secret.ts";
 import { BackupFault, listedMax } from "./store.ts";
 

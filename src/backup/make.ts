@@ -1,7 +1,7 @@
 /** Makes a backup: finishes a cut upload, saves the present data, and only then deletes old backups. */
 import { getPriority, setPriority } from "node:os";
-import type { Address } from "../base/address.ts";
 import { attempt } from "../base/attempt.ts";
+import type { Address } from "../base/net/address.ts";
 import { earliestTimeMs } from "../keeper/limits.ts";
 import { capture, runOf, settledShards, stateOf } from "./capture.ts";
 import { isWhole, nextNumber } from "./catalog.ts";

@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../base/attempt.ts";
-import { freeBuffer } from "../base/bytes.ts";
+import { freeBuffer } from "../base/bytes/bytes.ts";
 import { systemErrorText } from "../io/system-error.ts";
 import { type Manifest, type Packer, pieceBytes, pieceName, type StoredFile } from "./format.ts";
 import { BackupFault } from "./store.ts";

@@ -3,8 +3,8 @@
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { array, number, object, optional, record, safeParse, string } from "zod/mini";
 import { attempt } from "../base/attempt.ts";
-import { fromByteText } from "../base/bytes.ts";
-import { SLOT_COUNT } from "../base/hash-slot.ts";
+import { fromByteText } from "../base/bytes/bytes.ts";
+import { SLOT_COUNT } from "../base/redis/hash-slot.ts";
 import { CheckedFile } from "../io/files/checked-file.ts";
 import { pathBytes } from "../io/files/path.ts";
 import { systemErrorText } from "../io/system-error.ts";

@@ -2,9 +2,9 @@
 
 import { LoadStatus, MoveStatus } from "../../assembly/abi.ts";
 import { Setting } from "../../assembly/settings.ts";
-import { latin1Text } from "../base/bytes.ts";
-import { SLOT_COUNT } from "../base/hash-slot.ts";
+import { latin1Text } from "../base/bytes/bytes.ts";
 import { Prng } from "../base/prng.ts";
+import { SLOT_COUNT } from "../base/redis/hash-slot.ts";
 import { findDirective } from "../config/directives.ts";
 import type { Engine } from "../engine/engine.ts";
 import type { MovingKey } from "../engine/key-transfer.ts";

@@ -1,8 +1,8 @@
 /** Finds out whether a restore would succeed, without changing anything. */
 
-import { latin1 } from "../base/bytes.ts";
-import { keyHashSlot } from "../base/hash-slot.ts";
-import { megabytes } from "../base/megabytes.ts";
+import { latin1 } from "../base/bytes/bytes.ts";
+import { keyHashSlot } from "../base/redis/hash-slot.ts";
+import { megabytes } from "../base/text/megabytes.ts";
 import { quote } from "../config/quoting.ts";
 import { functionDump } from "../engine/function-dump.ts";
 import { encodeAround } from "../resp/command.ts";

@@ -1,5 +1,5 @@
 /** Finds the primary for each key of a backup, and sends it there. */
-import { globMatch } from "../base/glob.ts";
+import { globMatch } from "../base/text/glob.ts";
 import { encodeAround, encodeCommand } from "../resp/command.ts";
 import { infoVersion } from "../resp/info-fields.ts";
 import type { BackupPart } from "./plain-files.ts";

@@ -1,5 +1,5 @@
 /** The key that says that a restore is unfinished. It appears together with the first deletion, in memory and in each file. */
-import { keyHashSlot } from "../base/hash-slot.ts";
+import { keyHashSlot } from "../base/redis/hash-slot.ts";
 import type { ManagedNode } from "../remote/managed-node.ts";
 import { encodeCommand } from "../resp/command.ts";
 import { infoDatabases } from "../resp/info-fields.ts";

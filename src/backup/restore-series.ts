@@ -2,7 +2,7 @@
  * Finds the rules of time series that a restore would stop. A rule runs while its two keys are on one shard and name each
  * other. This keeps the keys of each rule in memory, and with a pattern also those of the matching series.
  */
-import { keyHashSlot } from "../base/hash-slot.ts";
+import { keyHashSlot } from "../base/redis/hash-slot.ts";
 import { infoVersion } from "../resp/info-fields.ts";
 import type { BackupKey } from "./reader.ts";
 import { isWanted } from "./restore-keys.ts";

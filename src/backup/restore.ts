@@ -3,8 +3,8 @@
  * primary that has its slot today. Nothing is deleted before all files have been read once.
  */
 
-import type { Address } from "../base/address.ts";
-import { SLOT_COUNT } from "../base/hash-slot.ts";
+import type { Address } from "../base/net/address.ts";
+import { SLOT_COUNT } from "../base/redis/hash-slot.ts";
 import { slotsText } from "../remote/managed-node.ts";
 import { infoKeyCount, infoNumber, infoText } from "../resp/info-fields.ts";
 import type { BackupPart } from "./plain-files.ts";

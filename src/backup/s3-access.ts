@@ -1,8 +1,8 @@
 /** Finds the keys and the server for S3, where the tools of AWS look for them. No message quotes a value. */
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { fromByteText } from "../base/bytes.ts";
-import { cleanText } from "../base/saved-text.ts";
+import { fromByteText } from "../base/bytes/bytes.ts";
+import { cleanText } from "../base/text/saved-text.ts";
 import { systemErrorText } from "../io/system-error.ts";
 import { BackupFault } from "./store.ts";
 

@@ -1,6 +1,6 @@
 /** The backups of one source in one target. */
 import { attempt } from "../base/attempt.ts";
-import { megabytes } from "../base/megabytes.ts";
+import { megabytes } from "../base/text/megabytes.ts";
 import type { Secrets } from "../secret/secret.ts";
 import {
   type Entry,

@@ -1,8 +1,8 @@
 /** The servers that hold all keys: the primaries of a cluster, or one server, which then counts as the owner of all slots. */
 
-import type { Address } from "../base/address.ts";
 import { messageOf } from "../base/attempt.ts";
-import { fromByteText } from "../base/bytes.ts";
+import { fromByteText } from "../base/bytes/bytes.ts";
+import type { Address } from "../base/net/address.ts";
 import type { ServerConnection } from "../remote/connection.ts";
 import { isPlainPort, ManagedNode } from "../remote/managed-node.ts";
 import { closedByServer } from "../remote/open-link.ts";

@@ -1,7 +1,7 @@
 /** Finds the name under which a source keeps its backups in a target. */
 import { hostname } from "node:os";
-import type { Address } from "../base/address.ts";
-import { isLoopback } from "../base/ip.ts";
+import type { Address } from "../base/net/address.ts";
+import { isLoopback } from "../base/net/ip.ts";
 import { readText } from "../io/files/disk.ts";
 import { type Shard, settingOf } from "./shards.ts";
 import type { BackupTool } from "./tool.ts";

@@ -1,5 +1,5 @@
 /** What a backup and a restore need from the tool that runs them. Texts are Unicode. */
-import type { Address } from "../base/address.ts";
+import type { Address } from "../base/net/address.ts";
 import type { ManagedNode } from "../remote/managed-node.ts";
 import type { Reply } from "../resp/reply.ts";
 

@@ -2,7 +2,7 @@
 import { appendFileSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../base/attempt.ts";
-import { toByteText } from "../base/bytes.ts";
+import { toByteText } from "../base/bytes/bytes.ts";
 import { failureOf, syncDirectory } from "../io/files/disk.ts";
 import { slotRanges } from "../remote/managed-node.ts";
 import { type Place, withBackup } from "./open.ts";

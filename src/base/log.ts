@@ -2,7 +2,7 @@
  * The server's log. Each call writes one line, by default in the format of Redis:
  * `PID:M 20 Nov 2026 18:52:01.123 * text`.
  */
-import { logText } from "./printable.ts";
+import { logText } from "./text/printable.ts";
 
 /** Ordered by rising severity. The mark is written before the text. */
 const levels = [

@@ -1,5 +1,5 @@
 /** The directives that follow from a box's options, and decide how clients get into one of its nodes. */
-import { toByteText } from "../base/bytes.ts";
+import { toByteText } from "../base/bytes/bytes.ts";
 import { type DirectiveName, defaultText } from "../config/directives.ts";
 import { fieldsOf, type Reply } from "../resp/reply.ts";
 import type { BoxOptions } from "./options.ts";

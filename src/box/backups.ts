@@ -3,11 +3,11 @@
 import { rm } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { siteName } from "../backup/source-name.ts";
-import { addressText } from "../base/address.ts";
 import { attempt, messageOf } from "../base/attempt.ts";
-import { byLines } from "../base/by-lines.ts";
-import { fromByteText, toByteText } from "../base/bytes.ts";
-import { printableUnicode } from "../base/printable.ts";
+import { fromByteText, toByteText } from "../base/bytes/bytes.ts";
+import { addressText } from "../base/net/address.ts";
+import { byLines } from "../base/text/by-lines.ts";
+import { printableUnicode } from "../base/text/printable.ts";
 import { type RunningTool, startOwnTool } from "../io/process/own-tool.ts";
 import { type BackupPlan, backupPlanOf } from "../keeper/backup-plan.ts";
 import type { CheckResult } from "../keeper/backup-proof.ts";

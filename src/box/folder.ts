@@ -4,9 +4,9 @@ import { chmodSync, copyFileSync, existsSync, readdirSync, readFileSync, statSyn
 import { join, resolve } from "node:path";
 import * as z from "zod/mini";
 import { attempt, messageOf } from "../base/attempt.ts";
-import { toByteText } from "../base/bytes.ts";
-import { hasChangedJson, withJsonChecksum } from "../base/checksums.ts";
-import { PORT_MAX } from "../base/ip.ts";
+import { toByteText } from "../base/bytes/bytes.ts";
+import { hasChangedJson, withJsonChecksum } from "../base/hashes/checksums.ts";
+import { PORT_MAX } from "../base/net/ip.ts";
 import { failureOf } from "../io/files/disk.ts";
 import { withUmask } from "../io/files/umask.ts";
 import { codeOf } from "../io/system-error.ts";

@@ -1,5 +1,5 @@
 /** Checks the path of `--plain-socket` before a box starts or restarts its nodes. */
-import { fromByteText, toByteText } from "../base/bytes.ts";
+import { fromByteText, toByteText } from "../base/bytes/bytes.ts";
 import { socketFileProblem, socketUseProblem } from "../io/net/socket-file.ts";
 import type { PlainSocket } from "./options.ts";
 

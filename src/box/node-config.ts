@@ -6,8 +6,8 @@
 import { copyFileSync, existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { attempt } from "../base/attempt.ts";
-import { toByteText } from "../base/bytes.ts";
-import { withJsonChecksum } from "../base/checksums.ts";
+import { toByteText } from "../base/bytes/bytes.ts";
+import { withJsonChecksum } from "../base/hashes/checksums.ts";
 import { findDirective } from "../config/directives.ts";
 import { quote, splitArguments } from "../config/quoting.ts";
 import { runNow, syncName } from "../io/files/disk-steps.ts";

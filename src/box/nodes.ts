@@ -3,8 +3,8 @@
 import { renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
-import { splitAddress } from "../base/address.ts";
 import { attempt } from "../base/attempt.ts";
+import { splitAddress } from "../base/net/address.ts";
 import type { Outlook } from "../keeper/effects.ts";
 import type { AbsentNode, Look, NodeReport, OwnNode } from "../keeper/report.ts";
 import type { BoxRecord, Site } from "../keeper/site.ts";

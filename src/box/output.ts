@@ -1,7 +1,7 @@
 /** What a box prints, and the texts that `atoll status`, `restart` and `leave` share with it. */
 
 import { join } from "node:path";
-import { addressText, splitAddress } from "../base/address.ts";
+import { addressText, splitAddress } from "../base/net/address.ts";
 import { busPortIncrement } from "../cluster/limits.ts";
 import { cgroupWarning } from "../io/process/machine-memory.ts";
 import type { BoxLine, Outlook } from "../keeper/effects.ts";

@@ -1,7 +1,7 @@
 /** `atoll up --join`: checks everything that can be checked before the box runs. `box.ts` does the rest. */
 import { resolve } from "node:path";
 import { attempt, messageOf } from "../base/attempt.ts";
-import { PORT_MAX } from "../base/ip.ts";
+import { PORT_MAX } from "../base/net/ip.ts";
 import { compileHotCode } from "../io/process/compiler-policy.ts";
 import { sizeOf } from "../keeper/shape.ts";
 import type { BoxRecord } from "../keeper/site.ts";

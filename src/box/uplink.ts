@@ -1,11 +1,11 @@
 /** Runs `atoll uplink` in a process of its own when that is this box's duty, and tells the box's nodes how the uplink is doing. */
 
 import { resolve } from "node:path";
-import { addressText } from "../base/address.ts";
 import { attempt, messageOf } from "../base/attempt.ts";
-import { byLines } from "../base/by-lines.ts";
-import { fromByteText } from "../base/bytes.ts";
-import { printableUnicode } from "../base/printable.ts";
+import { fromByteText } from "../base/bytes/bytes.ts";
+import { addressText } from "../base/net/address.ts";
+import { byLines } from "../base/text/by-lines.ts";
+import { printableUnicode } from "../base/text/printable.ts";
 import { type RunningTool, startOwnTool } from "../io/process/own-tool.ts";
 import { essenceOf } from "../keeper/report.ts";
 import type { UplinkDuty } from "../keeper/uplink.ts";

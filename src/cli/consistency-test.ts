@@ -3,9 +3,9 @@
  * lost. Known from the cluster tutorial of Redis (consistency-test.rb).
  */
 
-import { splitAddress } from "../base/address.ts";
 import { messageOf } from "../base/attempt.ts";
-import { keyHashSlot } from "../base/hash-slot.ts";
+import { splitAddress } from "../base/net/address.ts";
+import { keyHashSlot } from "../base/redis/hash-slot.ts";
 import { ServerConnection } from "../remote/connection.ts";
 import { TlsOptions, tlsUsage } from "../remote/tls-options.ts";
 import type { Reply } from "../resp/reply.ts";

@@ -4,7 +4,7 @@
  */
 
 import { existsSync, readdirSync, rmSync } from "node:fs";
-import { didYouMean } from "../base/spelling.ts";
+import { didYouMean } from "../base/text/spelling.ts";
 import { sharingMemory } from "../io/process/machine-memory.ts";
 import { ownCommand } from "../io/process/own-program.ts";
 import { poll } from "../remote/poll.ts";

@@ -1,5 +1,5 @@
 /** `atoll help`, the help of the server, and errors for a first argument that is wrong. */
-import { closestName } from "../base/spelling.ts";
+import { closestName } from "../base/text/spelling.ts";
 import { writeText } from "../terminal/visible.ts";
 
 export const overview = `Usage: atoll <subcommand> [arguments]

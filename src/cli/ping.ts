@@ -2,8 +2,8 @@
 
 import { writeSync } from "node:fs";
 import { messageOf } from "../base/attempt.ts";
-import { fromByteText } from "../base/bytes.ts";
-import { PORT_MAX } from "../base/ip.ts";
+import { fromByteText } from "../base/bytes/bytes.ts";
+import { PORT_MAX } from "../base/net/ip.ts";
 import { RespClient } from "../remote/resp-client.ts";
 import { TlsOptions, tlsOptionNames, tlsUsage } from "../remote/tls-options.ts";
 import { isStatus } from "../resp/reply.ts";

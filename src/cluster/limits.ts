@@ -1,5 +1,5 @@
 /** Times and counts of the cluster bus that no directive sets. Source: cluster.h and cluster.c of Redis 7.0. */
-import { VOTERS_MIN } from "../base/votes.ts";
+import { VOTERS_MIN } from "../base/redis/votes.ts";
 
 /** The period of the `tick` event. Redis's clusterCron also runs ten times a second. */
 export const tickMs = 100;

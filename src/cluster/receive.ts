@@ -4,7 +4,7 @@
  */
 
 import { unreachable } from "../base/assert.ts";
-import { equal } from "../base/bytes.ts";
+import { equal } from "../base/bytes/bytes.ts";
 import {
   type BusMessage,
   frameCount,

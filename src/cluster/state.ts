@@ -4,7 +4,7 @@
  */
 
 import { assert } from "../base/assert.ts";
-import { SLOT_COUNT } from "../base/hash-slot.ts";
+import { SLOT_COUNT } from "../base/redis/hash-slot.ts";
 import { NodeFlag, SLOT_BITMAP_BYTES, type Stance } from "./bus/message.ts";
 import type { VoterList } from "./bus/voter-list.ts";
 import type { Durable } from "./durable/state.ts";

@@ -1,5 +1,5 @@
 /** Commands on strings as arrays of bits. */
-import { latin1Text } from "../base/bytes.ts";
+import { latin1Text } from "../base/bytes/bytes.ts";
 import { key, keysFrom } from "./key-specs.ts";
 import { family } from "./row.ts";
 

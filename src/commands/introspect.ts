@@ -1,8 +1,7 @@
 /** The replies of COMMAND and of the HELP subcommands, created from the command table. */
 
-import { moduleOfGroup } from "../base/built-in-modules.ts";
-import { globMatch } from "../base/glob.ts";
 import { memoize } from "../base/memoize.ts";
+import { moduleOfGroup } from "../base/redis/built-in-modules.ts";
 import {
   array,
   bulk,
@@ -17,7 +16,8 @@ import {
   set,
   simple,
   type Text,
-} from "../base/reply.ts";
+} from "../base/redis/reply.ts";
+import { globMatch } from "../base/text/glob.ts";
 import { flagNames } from "./flags.ts";
 import { type FoundKey, findKeys, type KeySpec } from "./key-specs.ts";
 import type { CommandRow } from "./row.ts";

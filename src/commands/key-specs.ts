@@ -4,7 +4,7 @@
  * Source: "Command key specifications" in the Redis documentation; getKeysUsingKeySpecs in db.c.
  */
 import { assert } from "../base/assert.ts";
-import { latin1Text } from "../base/bytes.ts";
+import { latin1Text } from "../base/bytes/bytes.ts";
 import { memoize } from "../base/memoize.ts";
 import { words } from "./flags.ts";
 

@@ -1,5 +1,5 @@
 /** Which commands the history of `atoll cli` and of the dashboard's console must not keep. */
-import { containsSecret } from "../base/secret-text.ts";
+import { containsSecret } from "../base/text/secret-text.ts";
 
 const secretSettings = /^(?:(?:master|primary)(?:auth|user)|requirepass|tls-.*-pass|http-.*token)$/;
 

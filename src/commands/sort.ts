@@ -1,5 +1,5 @@
 /** SORT and SORT_RO, which work on lists, sets and sorted sets. */
-import { latin1Text } from "../base/bytes.ts";
+import { latin1Text } from "../base/bytes/bytes.ts";
 import { type FoundKey, key, unknownKeys } from "./key-specs.ts";
 import { family } from "./row.ts";
 

@@ -1,5 +1,5 @@
 /** Commands on strings, and on numbers stored as strings. */
-import { latin1Text } from "../base/bytes.ts";
+import { latin1Text } from "../base/bytes/bytes.ts";
 import { countedKeys, key, keysFrom, range } from "./key-specs.ts";
 import { family } from "./row.ts";
 import { expiryTimes } from "./syntax.ts";

@@ -2,7 +2,7 @@
 
 import { Command, CommandFlag, CommandGroup, CommandLimit } from "../../assembly/command-ids.ts";
 import { assert } from "../base/assert.ts";
-import { latin1, latin1Text } from "../base/bytes.ts";
+import { latin1, latin1Text } from "../base/bytes/bytes.ts";
 import { memoize } from "../base/memoize.ts";
 import { aclCommands } from "./acl.ts";
 import { bitmapCommands } from "./bitmap.ts";

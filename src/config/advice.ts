@@ -1,6 +1,6 @@
 /** Explains mistakes in the lines of a configuration: where they are, their likely cause, and what was meant. */
-import { closestName } from "../base/spelling.ts";
-import { characterSlip, typingSlip } from "../base/typing-slips.ts";
+import { closestName } from "../base/text/spelling.ts";
+import { characterSlip, typingSlip } from "../base/text/typing-slips.ts";
 import { directiveEntries, findDirective } from "./directives.ts";
 import type { ConfigError, Place } from "./errors.ts";
 import { splitArguments } from "./quoting.ts";

@@ -1,5 +1,5 @@
 /** The server's configuration: the values of all directives, and CONFIG GET and CONFIG SET. */
-import { globMatch } from "../base/glob.ts";
+import { globMatch } from "../base/text/glob.ts";
 import {
   type ConfigEnvironment,
   checked,

@@ -1,7 +1,7 @@
 /** Configuration errors as data, and their texts, which are those of Redis 7.0.15. */
 
-import { untilZero } from "../base/bytes.ts";
-import { hideSecrets } from "../base/secret-text.ts";
+import { untilZero } from "../base/bytes/bytes.ts";
+import { hideSecrets } from "../base/text/secret-text.ts";
 import { atollVersion } from "../base/version.ts";
 
 export type ConfigError =

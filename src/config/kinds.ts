@@ -3,7 +3,7 @@
  */
 
 import { bigint, boolean, enum as choice, gte, lte, refine, safeParse, string } from "zod/mini";
-import { parseInteger } from "../base/integer.ts";
+import { parseInteger } from "../base/text/integer.ts";
 import {
   checked,
   type Directive,

@@ -2,7 +2,7 @@
  * A `loadmodule` line. For a module that is built in, its arguments set the directives that have replaced them in Redis 8.
  * An argument may decide which data is kept, so an unknown one stops the start.
  */
-import { moduleOfLibrary } from "../base/built-in-modules.ts";
+import { moduleOfLibrary } from "../base/redis/built-in-modules.ts";
 import type { Configuration } from "./configuration.ts";
 import { findDirective } from "./directives.ts";
 import type { ConfigError } from "./errors.ts";

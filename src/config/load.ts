@@ -1,8 +1,8 @@
 /** Loads the configuration at the start: redis.conf with its included files, standard input and the command line. */
 
-import { untilZero } from "../base/bytes.ts";
-import { trimEnd } from "../base/characters.ts";
-import { cleanText } from "../base/saved-text.ts";
+import { untilZero } from "../base/bytes/bytes.ts";
+import { trimEnd } from "../base/text/characters.ts";
+import { cleanText } from "../base/text/saved-text.ts";
 import { lineAdvice, pathAdvice, placeText, redacted, redactedError, slipAt } from "./advice.ts";
 import type { Configuration } from "./configuration.ts";
 import { missingFile } from "./directive.ts";

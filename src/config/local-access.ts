@@ -1,5 +1,5 @@
 /** Rules for the directives of the plain socket and of local logins. Both the server and the options of a box follow them. */
-import { isLoopback, normalIp } from "../base/ip.ts";
+import { isLoopback, normalIp } from "../base/net/ip.ts";
 import { nodesUser } from "../secret/derived.ts";
 import type { Configuration } from "./configuration.ts";
 import { defaultText } from "./directives.ts";

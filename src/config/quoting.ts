@@ -3,7 +3,7 @@
  * byte, so that `\xHH` can stand for any byte.
  */
 
-import { escapeByte, trimEnd } from "../base/characters.ts";
+import { escapeByte, trimEnd } from "../base/text/characters.ts";
 
 const escapes: Readonly<Record<string, string>> = {
   n: "\n",

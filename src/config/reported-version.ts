@@ -1,5 +1,5 @@
 import { Redis } from "../../assembly/settings.ts";
-import { type BuiltInModule, builtInModules } from "../base/built-in-modules.ts";
+import { type BuiltInModule, builtInModules } from "../base/redis/built-in-modules.ts";
 import { redisVersion, versionNumber } from "../base/version.ts";
 import type { Configuration } from "./configuration.ts";
 

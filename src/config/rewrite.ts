@@ -1,6 +1,6 @@
 /** CONFIG REWRITE: creates the new text of redis.conf. */
-import { untilZero } from "../base/bytes.ts";
-import { cleanText } from "../base/saved-text.ts";
+import { untilZero } from "../base/bytes/bytes.ts";
+import { cleanText } from "../base/text/saved-text.ts";
 import type { Configuration } from "./configuration.ts";
 import { directiveNames, directiveOf, findDirective } from "./directives.ts";
 import { localAccessDirectives } from "./local-access.ts";

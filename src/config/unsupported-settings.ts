@@ -3,9 +3,9 @@
  * others cause a warning. docs/reference/configuration.md lists both.
  */
 
-import { isIpAddress, isWellFormedName } from "../base/address.ts";
-import { builtInModules, moduleOfLibrary } from "../base/built-in-modules.ts";
 import type { Logger } from "../base/log.ts";
+import { isIpAddress, isWellFormedName } from "../base/net/address.ts";
+import { builtInModules, moduleOfLibrary } from "../base/redis/built-in-modules.ts";
 import { certificateHostsMax } from "../secret/limits.ts";
 import type { Configuration } from "./configuration.ts";
 import { directivesWithoutEffect } from "./directives/without-effect.ts";

@@ -1,7 +1,7 @@
 /** What an action would do to a fleet, and what forbids it. The page says both in its question; the node checks again. */
 
-import { sharesOf } from "../base/slot-shares.ts";
-import { majorityOf } from "../base/votes.ts";
+import { sharesOf } from "../base/redis/slot-shares.ts";
+import { majorityOf } from "../base/redis/votes.ts";
 import { isDurable } from "./findings/durable.ts";
 import { votersOf } from "./findings/votes.ts";
 import {

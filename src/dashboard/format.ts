@@ -1,5 +1,5 @@
 /** Numbers as people read them. */
-import { durationText } from "../base/duration.ts";
+import { durationText } from "../base/text/duration.ts";
 
 const byteUnits = ["B", "KiB", "MiB", "GiB", "TiB"];
 const countUnits = ["", "k", "M", "G", "T"];

@@ -1,5 +1,5 @@
 import { Frame } from "../../assembly/abi.ts";
-import { utf8Text } from "../base/bytes.ts";
+import { utf8Text } from "../base/bytes/bytes.ts";
 import type { EngineMemory } from "./memory.ts";
 
 /** The arguments of the command that the engine has left to the host. */

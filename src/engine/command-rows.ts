@@ -1,5 +1,5 @@
 /** Passes the table of commands to the engine. */
-import { writeLatin1 } from "../base/bytes.ts";
+import { writeLatin1 } from "../base/bytes/bytes.ts";
 import type { EngineRow } from "../commands/table.ts";
 import type { EngineExports } from "./exports.ts";
 import type { EngineMemory } from "./memory.ts";

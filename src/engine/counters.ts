@@ -1,5 +1,5 @@
 import { CommandStat, Stat } from "../../assembly/abi.ts";
-import { latin1Text } from "../base/bytes.ts";
+import { latin1Text } from "../base/bytes/bytes.ts";
 import type { EngineExports } from "./exports.ts";
 import type { EngineMemory } from "./memory.ts";
 

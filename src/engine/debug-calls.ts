@@ -1,4 +1,4 @@
-import { latin1 } from "../base/bytes.ts";
+import { latin1 } from "../base/bytes/bytes.ts";
 import type { Arguments } from "./arguments.ts";
 import type { EngineExports } from "./exports.ts";
 import { type InspectOptions, type KeyFacts, keyFactsIn } from "./key-facts.ts";

@@ -9,7 +9,7 @@ import {
   type Yield,
 } from "../../assembly/abi.ts";
 import { Setting } from "../../assembly/settings.ts";
-import { writeLatin1 } from "../base/bytes.ts";
+import { writeLatin1 } from "../base/bytes/bytes.ts";
 import type { EngineRow } from "../commands/table.ts";
 import { Arguments } from "./arguments.ts";
 import { writeCommands } from "./command-rows.ts";

@@ -1,5 +1,5 @@
 /** Function libraries as an RDB file and FUNCTION DUMP have them. */
-import { concat } from "../base/bytes.ts";
+import { concat } from "../base/bytes/bytes.ts";
 import type { Engine } from "./engine.ts";
 
 const functionOpcode = 0xf5;

@@ -1,4 +1,4 @@
-import { unlessRefused } from "../base/allocation.ts";
+import { unlessRefused } from "../base/bytes/allocation.ts";
 import { engineBytesMin } from "../base/limits.ts";
 import type { EngineExports } from "./exports.ts";
 import { EngineMemory } from "./memory.ts";

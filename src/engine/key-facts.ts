@@ -1,5 +1,5 @@
 import { Inspect, ValueType } from "../../assembly/abi.ts";
-import { latin1Text } from "../base/bytes.ts";
+import { latin1Text } from "../base/bytes/bytes.ts";
 
 export interface InspectOptions {
   readonly serialize?: boolean;

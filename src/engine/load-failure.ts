@@ -1,5 +1,5 @@
 import { LoadStatus } from "../../assembly/abi.ts";
-import { latin1Text } from "../base/bytes.ts";
+import { latin1Text } from "../base/bytes/bytes.ts";
 import { quote } from "../config/quoting.ts";
 import type { RdbFault } from "./rdb-file-reader.ts";
 

@@ -1,6 +1,6 @@
 import { Frame, Stat } from "../../assembly/abi.ts";
-import { copyBytes } from "../base/bytes.ts";
-import { RecentTexts } from "../base/recent-texts.ts";
+import { copyBytes } from "../base/bytes/bytes.ts";
+import { RecentTexts } from "../base/text/recent-texts.ts";
 import type { EngineExports } from "./exports.ts";
 
 /** Maximum length of one read of commands, so that all clients are served. */

@@ -1,4 +1,4 @@
-import { latin1 } from "../base/bytes.ts";
+import { latin1 } from "../base/bytes/bytes.ts";
 import type { EngineExports } from "./exports.ts";
 import type { EngineMemory } from "./memory.ts";
 

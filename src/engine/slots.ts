@@ -1,5 +1,5 @@
-import { latin1Text } from "../base/bytes.ts";
-import { keyHashSlot, SLOT_COUNT } from "../base/hash-slot.ts";
+import { latin1Text } from "../base/bytes/bytes.ts";
+import { keyHashSlot, SLOT_COUNT } from "../base/redis/hash-slot.ts";
 import type { EngineExports } from "./exports.ts";
 import { lend } from "./lend.ts";
 import type { EngineMemory } from "./memory.ts";

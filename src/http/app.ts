@@ -5,8 +5,8 @@
 import type { Context, ErrorHandler } from "hono";
 import { Hono } from "hono/tiny";
 import { getPath } from "hono/utils/url";
-import type { HttpPeer } from "../base/http-peer.ts";
-import { printableUnicode } from "../base/printable.ts";
+import type { HttpPeer } from "../base/net/http-peer.ts";
+import { printableUnicode } from "../base/text/printable.ts";
 import type { BareNode } from "../node/bare-node.ts";
 import { requireCommand } from "./access.ts";
 import type { DashboardModules, HttpEnv, HttpModules } from "./context.ts";

@@ -1,9 +1,9 @@
-import { ipv6Words } from "../base/ip.ts";
 import {
   dashboardAttemptsOfAll,
   dashboardAttemptsOfOne,
   dashboardSessionsMax,
 } from "../base/limits.ts";
+import { ipv6Words } from "../base/net/ip.ts";
 import type { BareNode } from "../node/bare-node.ts";
 
 interface Rate {

@@ -1,5 +1,5 @@
 /** What the routes of the HTTP port work with. */
-import type { HttpPeer } from "../base/http-peer.ts";
+import type { HttpPeer } from "../base/net/http-peer.ts";
 import type { RunningTool, ToolStart } from "../io/process/own-tool.ts";
 import type { BareNode } from "../node/bare-node.ts";
 import type { EventLog } from "../node/history/event-log.ts";

@@ -1,4 +1,4 @@
-import type { HttpPeer } from "../base/http-peer.ts";
+import type { HttpPeer } from "../base/net/http-peer.ts";
 import type { PlainClient } from "../node/clients/plain-client.ts";
 import { SocketlessLink } from "../node/clients/socketless-link.ts";
 import type { Way } from "../node/front.ts";

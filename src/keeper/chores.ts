@@ -1,5 +1,5 @@
 /** What each box does for its own nodes without asking for the turn, because it is harmless at any time. */
-import { SLOT_COUNT } from "../base/hash-slot.ts";
+import { SLOT_COUNT } from "../base/redis/hash-slot.ts";
 import type { NodeLine } from "../resp/node-lines.ts";
 import type { KeeperEffect } from "./effects.ts";
 import { common, countOf } from "./ranges.ts";

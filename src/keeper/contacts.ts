@@ -1,7 +1,7 @@
 /** Whom a box calls, and by which name the others should call it. */
 
-import { addressText, firstLabel, splitAddress } from "../base/address.ts";
-import { isLoopback } from "../base/ip.ts";
+import { addressText, firstLabel, splitAddress } from "../base/net/address.ts";
+import { isLoopback } from "../base/net/ip.ts";
 import { boxesMax, callBackMs, calledMs, staleNamesMs } from "./limits.ts";
 import type { Answer, BoxReport, BoxSettings } from "./report.ts";
 import type { Member } from "./site.ts";

@@ -3,8 +3,8 @@
  * nodes know which replica may take over. It gives out only slots of which no copy can exist.
  */
 
-import { splitAddress } from "../base/address.ts";
 import { assert } from "../base/assert.ts";
+import { splitAddress } from "../base/net/address.ts";
 import { rangesText } from "../resp/node-lines.ts";
 import { isFree, release } from "./arrange.ts";
 import { areSeatsClaiming, isAbandoned } from "./chores.ts";

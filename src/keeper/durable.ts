@@ -1,5 +1,5 @@
 /** What the keeper must know of the durable mode. The nodes keep its promise; the keeper must leave them the copies for it. */
-import { majorityOf } from "../base/votes.ts";
+import { majorityOf } from "../base/redis/votes.ts";
 import { durableReplicasMax, durableReplicasMin } from "./limits.ts";
 import type { BoxReport } from "./report.ts";
 import type { Shape, Site } from "./site.ts";

@@ -3,7 +3,7 @@
  * fact that is missing or old counts against that. `atoll status`, the dashboard and the metrics only show this verdict.
  */
 
-import { majorityOf, votesByRole } from "../base/votes.ts";
+import { majorityOf, votesByRole } from "../base/redis/votes.ts";
 import type { Health } from "../resp/keeper-info.ts";
 import type { Refusal } from "../resp/site-orders.ts";
 import type { BackupSchedule } from "./backups.ts";

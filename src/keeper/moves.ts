@@ -1,8 +1,8 @@
 /** The next move of slots, towards equal shares. */
 
 import { assert } from "../base/assert.ts";
-import { megabytes } from "../base/megabytes.ts";
-import { sharesOf, transfersOf } from "../base/slot-shares.ts";
+import { sharesOf, transfersOf } from "../base/redis/slot-shares.ts";
+import { megabytes } from "../base/text/megabytes.ts";
 import { moveBytesMax, slotTolerance } from "./limits.ts";
 import { bytesNeeded, isLive, type Shard } from "./placement.ts";
 import { countOf, lastOf } from "./ranges.ts";

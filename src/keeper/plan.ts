@@ -1,6 +1,6 @@
 /** What a site that serves all slots should become: which shards it has, and on which boxes. `decide.ts` finds the way. */
 
-import { megabytes } from "../base/megabytes.ts";
+import { megabytes } from "../base/text/megabytes.ts";
 import { Arrangement, isFree } from "./arrange.ts";
 import { ailingBoxes } from "./fitness.ts";
 import { staying } from "./membership.ts";

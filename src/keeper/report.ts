@@ -3,7 +3,7 @@
  * upgrade: fields may be added, but not changed.
  */
 
-import { SLOT_COUNT } from "../base/hash-slot.ts";
+import { SLOT_COUNT } from "../base/redis/hash-slot.ts";
 import type { ComparisonReport } from "../resp/comparison-info.ts";
 import type { DurableFacts } from "../resp/durable-info.ts";
 import type { Health } from "../resp/keeper-info.ts";

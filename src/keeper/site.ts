@@ -3,7 +3,7 @@
  * into it. Merging gives the same result in any order, so the record needs no leader.
  */
 
-import { splitAddress } from "../base/address.ts";
+import { splitAddress } from "../base/net/address.ts";
 import type { SharedText } from "./shared-state.ts";
 
 /** `--shards` and `--replicas`. What is undefined follows from the number of boxes (`shape.ts`). */

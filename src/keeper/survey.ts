@@ -1,7 +1,7 @@
 /** The site as one box sees it after a round of calls. */
 
-import { addressText, splitAddress } from "../base/address.ts";
-import { SLOT_COUNT } from "../base/hash-slot.ts";
+import { addressText, splitAddress } from "../base/net/address.ts";
+import { SLOT_COUNT } from "../base/redis/hash-slot.ts";
 import type { SlotRange } from "../resp/node-lines.ts";
 import type { SiteOrders } from "../resp/site-orders.ts";
 import type { BoxLine } from "./effects.ts";

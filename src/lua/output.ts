@@ -1,5 +1,5 @@
 import { LuaWord } from "../../assembly/lua-abi.ts";
-import { writeLatin1 } from "../base/bytes.ts";
+import { writeLatin1 } from "../base/bytes/bytes.ts";
 import { type LuaApi, LuaOutOfMemory, type LuaState } from "./api.ts";
 
 /** For less, a loop is faster than a call into the runtime. */

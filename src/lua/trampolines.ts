@@ -2,7 +2,7 @@
  * Turns functions of the host into WebAssembly functions, which alone may be entries of a module's function table. For
  * this, a small module imports them and exports them again (WebAssembly specification, "Binary Format").
  */
-import { latin1 } from "../base/bytes.ts";
+import { latin1 } from "../base/bytes/bytes.ts";
 
 type HostFunction = (...values: number[]) => unknown;
 

@@ -4,7 +4,7 @@
  * them as a `WebAssembly.Exception`, which they must not catch.
  */
 import { LuaName } from "../../assembly/lua-abi.ts";
-import { latin1, latin1Part, latin1Text } from "../base/bytes.ts";
+import { latin1, latin1Part, latin1Text } from "../base/bytes/bytes.ts";
 import {
   type LuaApi,
   type LuaFunction,

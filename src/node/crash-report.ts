@@ -1,6 +1,6 @@
 /** The report about a bug that ends the process: where it happened, and what the server was doing. */
 import { Client as Field, Frame, Logged } from "../../assembly/abi.ts";
-import { latin1Text } from "../base/bytes.ts";
+import { latin1Text } from "../base/bytes/bytes.ts";
 import { atollCommit, atollVersion } from "../base/version.ts";
 import { quote } from "../config/quoting.ts";
 import type { BareNode } from "./bare-node.ts";

@@ -2,7 +2,7 @@
 
 import type { Command } from "../../assembly/command-ids.ts";
 import { assert } from "../base/assert.ts";
-import type { ReplyValue } from "../base/reply.ts";
+import type { ReplyValue } from "../base/redis/reply.ts";
 import type { CommandRow } from "../commands/row.ts";
 import type { Client } from "./clients/client.ts";
 

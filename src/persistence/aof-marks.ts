@@ -13,8 +13,8 @@
  *   #FRONT:<sequence number of the base file>:<bytes of all earlier files> CRLF
  */
 
-import { latin1, latin1Text } from "../base/bytes.ts";
-import type { StreamPoint } from "../base/lineage.ts";
+import { latin1, latin1Text } from "../base/bytes/bytes.ts";
+import type { StreamPoint } from "../base/redis/lineage.ts";
 
 /** The bytes of a file. A view is valid until the next call; it is empty at the end. */
 export interface ReadableFile {

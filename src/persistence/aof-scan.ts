@@ -8,7 +8,7 @@
  *   *2 CRLF $4 CRLF INCR CRLF $1 CRLF a CRLF    the number of arguments, then each argument after its length
  *   #TS:1700000000 CRLF                         the time of the following commands, in seconds
  */
-import { latin1Text } from "../base/bytes.ts";
+import { latin1Text } from "../base/bytes/bytes.ts";
 
 /** What is wrong with a file, in Redis's words, and the offset of the line or argument. */
 export interface AofFault {

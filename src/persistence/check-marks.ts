@@ -6,7 +6,7 @@
  *
  * A span is the commands between two check marks, also across files. Where its checksum is empty, a new record begins.
  * What the stream has between two spans changes no data, such as pings. The first mark of each file and of each history
- * has the lineage (`src/base/lineage.ts`), with the offset at which the last write ended.
+ * has the lineage (`src/base/redis/lineage.ts`), with the offset at which the last write ended.
  *
  * The marks of `aof-marks.ts` follow each check mark, for earlier releases. Without one before it, such a mark ends the
  * record: its writer has not kept to these rules.
@@ -23,11 +23,11 @@
  *
  *   #UNVERIFIED:[<offset>] CRLF
  */
-import { latin1 } from "../base/bytes.ts";
-import { crcDigits } from "../base/checksums.ts";
-import { crc32 } from "../base/crc32.ts";
+import { latin1 } from "../base/bytes/bytes.ts";
+import { crcDigits } from "../base/hashes/checksums.ts";
+import { crc32 } from "../base/hashes/crc32.ts";
 import { loadChunkBytes } from "../base/limits.ts";
-import { type Descent, descentText, parseDescent } from "../base/lineage.ts";
+import { type Descent, descentText, parseDescent } from "../base/redis/lineage.ts";
 import type { ReadableFile } from "./aof-marks.ts";
 import { type Annotation, AofScanner } from "./aof-scan.ts";
 

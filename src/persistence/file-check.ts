@@ -5,7 +5,7 @@
  * meanwhile, so a mismatch counts only if the file is still current when the result arrives. A check is one pass and, after
  * damage, one repair and a second pass. The second pass never repairs, so a bad disk cannot cause a loop of rewrites.
  */
-import { dayMs } from "../base/duration.ts";
+import { dayMs } from "../base/text/duration.ts";
 import type { FileSum, StoredFile } from "./file-sum.ts";
 
 const minuteMs = 60_000;

@@ -1,6 +1,6 @@
 /** Reads what the append-only files say about themselves, for `recovery.ts`. */
-import { wholenessOf } from "../base/checksums.ts";
-import type { StreamPoint } from "../base/lineage.ts";
+import { wholenessOf } from "../base/hashes/checksums.ts";
+import type { StreamPoint } from "../base/redis/lineage.ts";
 import { type ReadableFile, reachedPoint } from "./aof-marks.ts";
 import { type AofFileEntry, type AofManifest, manifestComment } from "./manifest.ts";
 import { lastPosition, type PositionMark } from "./position-marks.ts";

@@ -9,8 +9,8 @@
  * The base file (`b`) has the data as it was at the last rewrite; the incremental files (`i`) have all later writes, in
  * this order. History files (`h`) are no longer needed and will be deleted. The text has one character per byte.
  */
-import { cleanText } from "../base/saved-text.ts";
-import { withSlip } from "../base/typing-slips.ts";
+import { cleanText } from "../base/text/saved-text.ts";
+import { withSlip } from "../base/text/typing-slips.ts";
 import { quote, splitArguments, trimLine } from "../config/quoting.ts";
 
 export interface AofFileEntry {

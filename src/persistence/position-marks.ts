@@ -6,7 +6,7 @@
  *
  * It reaches the disk with the data, so it never claims more than the file has. Files of another node claim nothing.
  */
-import { latin1 } from "../base/bytes.ts";
+import { latin1 } from "../base/bytes/bytes.ts";
 import { lastMark, type ReadableFile } from "./aof-marks.ts";
 
 export interface PositionMark {

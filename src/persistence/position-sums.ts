@@ -6,9 +6,9 @@
  *   #SUM:<start>:<CRC-32>#HELD:...
  */
 
-import { latin1, latin1Text } from "../base/bytes.ts";
-import { crcDigits } from "../base/checksums.ts";
-import { crc32 } from "../base/crc32.ts";
+import { latin1, latin1Text } from "../base/bytes/bytes.ts";
+import { crcDigits } from "../base/hashes/checksums.ts";
+import { crc32 } from "../base/hashes/crc32.ts";
 import { loadChunkBytes } from "../base/limits.ts";
 import { lastMark, matchBefore, type ReadableFile } from "./aof-marks.ts";
 import { type PositionMark, positionLine, positionPattern } from "./position-marks.ts";

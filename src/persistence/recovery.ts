@@ -4,7 +4,7 @@
  *
  * It is asked twice. Before the load, the result tells which files to load. After it, it also has the facts of the log.
  */
-import type { StreamPoint } from "../base/lineage.ts";
+import type { StreamPoint } from "../base/redis/lineage.ts";
 import type { FileRecord, FolderStamps, Stop } from "./file-record.ts";
 import type { LogFacts } from "./log-facts.ts";
 import type { PositionMark } from "./position-marks.ts";

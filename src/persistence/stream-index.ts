@@ -1,6 +1,6 @@
 /** Which part of the replication stream the append-only files have, and where. Their reader and their writer both keep it. */
-import { crc32 } from "../base/crc32.ts";
-import { commonOffset, type Lineage } from "../base/lineage.ts";
+import { crc32 } from "../base/hashes/crc32.ts";
+import { commonOffset, type Lineage } from "../base/redis/lineage.ts";
 import { markDistanceBytes, type ReadableFile } from "./aof-marks.ts";
 import { type CheckMark, itemsOf } from "./check-marks.ts";
 import type { UnverifiedEnd } from "./unverified-end.ts";

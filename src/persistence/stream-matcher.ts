@@ -2,8 +2,8 @@
  * The file of a replica gets its own journal, not the bytes of its primary. Mostly the two are equal, but for what changes
  * no data. This finds out where they are, so that the file is a record of the stream only where that is true.
  */
-import { ByteSink } from "../base/byte-sink.ts";
-import { equal, latin1Text } from "../base/bytes.ts";
+import { ByteSink } from "../base/bytes/byte-sink.ts";
+import { equal, latin1Text } from "../base/bytes/bytes.ts";
 import { loadChunkBytes, matchedBytesMax } from "../base/limits.ts";
 
 /** Whole commands, and their offset in the stream. They are valid until the matcher is called again. */

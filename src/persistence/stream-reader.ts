@@ -1,5 +1,5 @@
 /** Reads the replication stream back from append-only files (`check-marks.ts`): for a replica, or to find where to cut. */
-import { crc32 } from "../base/crc32.ts";
+import { crc32 } from "../base/hashes/crc32.ts";
 import { loadChunkBytes } from "../base/limits.ts";
 import type { ReadableFile } from "./aof-marks.ts";
 import { itemsOf } from "./check-marks.ts";

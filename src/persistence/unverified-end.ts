@@ -2,7 +2,7 @@
  * The unverified end of the append-only files is the commands after their last checksum. A disk that loses power during a
  * sync may have stored only some of their pages. `StreamIndex` finds where that end begins, and the loader looks for holes in it.
  */
-import { crc32 } from "../base/crc32.ts";
+import { crc32 } from "../base/hashes/crc32.ts";
 import { lastMark, markPattern, matchBefore, type ReadableFile } from "./aof-marks.ts";
 import { AofScanner } from "./aof-scan.ts";
 import { isTorn, scanUntil } from "./aof-tail.ts";

@@ -1,6 +1,6 @@
 /** The options of REPLCONF with which the proxy of another node introduces itself. */
 
-import { error, ok } from "../base/reply.ts";
+import { error, ok } from "../base/redis/reply.ts";
 import { type Handler, type HostCall, syntaxError } from "../node/commands/host-call.ts";
 import type { HostReply } from "../node/host-command.ts";
 import type { PlainFront } from "./front.ts";

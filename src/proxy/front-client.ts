@@ -1,4 +1,4 @@
-import { latin1 } from "../base/bytes.ts";
+import { latin1 } from "../base/bytes/bytes.ts";
 import { plainEndingMsMax, plainGiveUpMs, plainWaitingBytesMax } from "../base/limits.ts";
 import type { BareNode } from "../node/bare-node.ts";
 import type { ClientLink } from "../node/clients/client.ts";

@@ -1,4 +1,4 @@
-import { latin1 } from "../base/bytes.ts";
+import { latin1 } from "../base/bytes/bytes.ts";
 import { plainWaitExtraMs } from "../base/limits.ts";
 import { takesPlainClients } from "../config/local-access.ts";
 import type { BareNode } from "../node/bare-node.ts";

@@ -1,5 +1,5 @@
 /** What the cluster's layout means for plain clients. */
-import { SLOT_COUNT } from "../base/hash-slot.ts";
+import { SLOT_COUNT } from "../base/redis/hash-slot.ts";
 import type { ClusterRuntime } from "../node/cluster/cluster.ts";
 import { hasEnded } from "../node/migration/slot-job.ts";
 import type { Observers } from "../node/observers.ts";

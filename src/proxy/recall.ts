@@ -2,7 +2,7 @@
  * How a node takes back the forwarded commands that a pause holds at an owner. A server drops the paused write of a client
  * that leaves, but a shared link stays open. Just closing the link would leave the fate of the other writes unknown.
  */
-import { latin1 } from "../base/bytes.ts";
+import { latin1 } from "../base/bytes/bytes.ts";
 import { plainEndingMsMax } from "../base/limits.ts";
 import type { BareNode } from "../node/bare-node.ts";
 import { ClientState } from "../node/clients/client.ts";

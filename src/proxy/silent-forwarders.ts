@@ -1,5 +1,5 @@
 /** The owner's side of forwarded commands that wait for a key. What it gave to a node that has failed would be lost. */
-import { error } from "../base/reply.ts";
+import { error } from "../base/redis/reply.ts";
 import { forwarderPrefix } from "../node/clients/plain-client.ts";
 import type { ClusterRuntime } from "../node/cluster/cluster.ts";
 

@@ -1,5 +1,5 @@
 /** When this node takes another node's word for who a client is: a login by certificate or token has no password to pass on. */
-import { latin1 } from "../base/bytes.ts";
+import { latin1 } from "../base/bytes/bytes.ts";
 import type { BareNode } from "../node/bare-node.ts";
 import type { Client } from "../node/clients/client.ts";
 

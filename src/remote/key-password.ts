@@ -2,7 +2,7 @@
 import { closeSync, openSync, readFileSync, readSync, statSync, writeSync } from "node:fs";
 import { ReadStream } from "node:tty";
 import { attempt } from "../base/attempt.ts";
-import { latin1 } from "../base/bytes.ts";
+import { latin1 } from "../base/bytes/bytes.ts";
 import { pathBytes } from "../io/files/path.ts";
 import { isTerminal } from "../terminal/environment.ts";
 import { visible } from "../terminal/visible.ts";

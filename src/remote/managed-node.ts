@@ -1,6 +1,6 @@
 /** A node as the cluster manager knows it: its connection, and its own line of CLUSTER NODES. */
 
-import type { BuiltInModule } from "../base/built-in-modules.ts";
+import type { BuiltInModule } from "../base/redis/built-in-modules.ts";
 import type { DurableFacts } from "../resp/durable-info.ts";
 import { infoNumber } from "../resp/info-fields.ts";
 import type { KeeperState } from "../resp/keeper-info.ts";

@@ -1,6 +1,7 @@
 /** Gives the tools a `Link` over a socket of the runtime. */
-import type { Address } from "../base/address.ts";
-import { SendQueue } from "../base/send-queue.ts";
+
+import { SendQueue } from "../base/bytes/send-queue.ts";
+import type { Address } from "../base/net/address.ts";
 import { Link, type LinkOptions, type Loss, type SocketEvents } from "../resp/link.ts";
 import { type Channel, socketHandler } from "../tls/runtime-socket.ts";
 import type { OpenSession } from "../tls/session.ts";

@@ -1,5 +1,5 @@
 /** Receives an RDB file from a server, as a replica does: SYNC, then the file, with its length or with a mark after it. */
-import { latin1 } from "../base/bytes.ts";
+import { latin1 } from "../base/bytes/bytes.ts";
 import { shortReplyLimits } from "../base/limits.ts";
 import { LineReader } from "../replication/line-reader.ts";
 import type { ServerConnection } from "./connection.ts";

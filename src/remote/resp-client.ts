@@ -3,9 +3,9 @@
  * `CallFailure`, which names the server.
  */
 
-import type { Address } from "../base/address.ts";
-import { fromByteText, utf8 } from "../base/bytes.ts";
+import { fromByteText, utf8 } from "../base/bytes/bytes.ts";
 import { shortReplyLimits } from "../base/limits.ts";
+import type { Address } from "../base/net/address.ts";
 import type { Link, Loss } from "../resp/link.ts";
 import type { Reply } from "../resp/reply.ts";
 import { CallFailure } from "./call-failure.ts";

@@ -1,7 +1,7 @@
 /** The TLS options of redis-cli, which all tools share. */
 
 import { attempt } from "../base/attempt.ts";
-import { fromByteText } from "../base/bytes.ts";
+import { fromByteText } from "../base/bytes/bytes.ts";
 import { nodesUser, toolsPassword } from "../secret/derived.ts";
 import type { Secrets } from "../secret/secret.ts";
 import {

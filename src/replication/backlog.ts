@@ -1,7 +1,7 @@
 /** The replication backlog, from which all replicas read the stream. */
 
 import { assert } from "../base/assert.ts";
-import { freeBuffer } from "../base/bytes.ts";
+import { freeBuffer } from "../base/bytes/bytes.ts";
 import { BACKLOG_BYTES_MIN, SEGMENT_BYTES_MAX, SEGMENT_BYTES_MIN } from "./limits.ts";
 import { noSpill, type StreamSpill } from "./stream-spill.ts";
 

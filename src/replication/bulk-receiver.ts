@@ -1,5 +1,5 @@
 /** Receives the RDB file of a full synchronization. Used by `DatasetTransfer`. */
-import { equal, latin1 } from "../base/bytes.ts";
+import { equal, latin1 } from "../base/bytes/bytes.ts";
 import { HANDSHAKE_LINE_BYTES_MAX, REPLID_LENGTH } from "./limits.ts";
 import { LineReader } from "./line-reader.ts";
 

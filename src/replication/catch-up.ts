@@ -5,7 +5,12 @@
  * In the durable mode the cut removes no confirmed write: the leader has all of them, so they lie before that offset.
  * That is also why the replica keeps its position (`src/cluster/durable/rules.ts`).
  */
-import { commonOffset, type Descent, type Lineage, type StreamPoint } from "../base/lineage.ts";
+import {
+  commonOffset,
+  type Descent,
+  type Lineage,
+  type StreamPoint,
+} from "../base/redis/lineage.ts";
 
 export type CatchUp =
   | { readonly kind: "continue"; readonly offset: number }

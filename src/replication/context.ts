@@ -1,4 +1,4 @@
-import { latin1 } from "../base/bytes.ts";
+import { latin1 } from "../base/bytes/bytes.ts";
 import type { Prng } from "../base/prng.ts";
 import type { LogLevel, ReplicationEffect, ReplicationOptions, TermState } from "./events.ts";
 import type { StreamHistory } from "./history.ts";

@@ -1,9 +1,9 @@
 /** The replication core, the entry point of this folder. The server and the tests call it. */
 
 import { unreachable } from "../base/assert.ts";
-import type { BuiltInModule } from "../base/built-in-modules.ts";
-import type { Lineage } from "../base/lineage.ts";
 import type { Prng } from "../base/prng.ts";
+import type { BuiltInModule } from "../base/redis/built-in-modules.ts";
+import type { Lineage } from "../base/redis/lineage.ts";
 import { integerOf, ReplicationContext } from "./context.ts";
 import type {
   FileHistory,
@@ -47,7 +47,7 @@ export interface ReplicationStart {
   readonly lazyHost?: LazyHost | undefined;
 }
 
-import { PORT_MAX } from "../base/ip.ts";
+import { PORT_MAX } from "../base/net/ip.ts";
 import { noSpill, type StreamSpill } from "./stream-spill.ts";
 
 type ReplicaofEvent = Extract<ReplicationEvent, { kind: "replicaof" }>;

@@ -5,7 +5,7 @@
  *
  * Only a client that may run PSYNC gets the answer, because checksums of short ranges would reveal the data.
  */
-import { crc32 } from "../base/crc32.ts";
+import { crc32 } from "../base/hashes/crc32.ts";
 import type { ReplicationContext } from "./context.ts";
 import type { RangeSum } from "./stream-log.ts";
 

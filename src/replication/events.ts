@@ -10,7 +10,7 @@
  * of one attempt to connect to the primary. Events with an old linkId are ignored, so late socket callbacks do no harm.
  */
 
-import type { StreamPoint } from "../base/lineage.ts";
+import type { StreamPoint } from "../base/redis/lineage.ts";
 
 /** The directives that the core uses. The redis.conf of Redis 7.0 explains each. */
 export interface ReplicationOptions {

@@ -1,5 +1,5 @@
 /** FAILOVER: a primary exchanges roles with one of its replicas. Used by `ReplicationCore`. */
-import type { Address } from "../base/address.ts";
+import type { Address } from "../base/net/address.ts";
 import type { ReplicationContext } from "./context.ts";
 import type { FailoverRequest } from "./events.ts";
 import type { PrimarySide } from "./primary.ts";

@@ -1,7 +1,7 @@
 /** The handshake of a replica with its primary. Used by `ReplicaSide`. */
 
-import { builtInModules } from "../base/built-in-modules.ts";
-import { type Descent, descentText, parseDescent } from "../base/lineage.ts";
+import { builtInModules } from "../base/redis/built-in-modules.ts";
+import { type Descent, descentText, parseDescent } from "../base/redis/lineage.ts";
 import { withoutEcho } from "../resp/echo.ts";
 import { COMPARISON_CAPABILITY } from "./comparison/messages.ts";
 import { integerOf, type ReplicationContext } from "./context.ts";

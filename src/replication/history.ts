@@ -1,7 +1,12 @@
 /** Replication IDs and offsets. */
 
-import { ancestorsAfter, type Descent, type Lineage, type StreamPoint } from "../base/lineage.ts";
 import type { Prng } from "../base/prng.ts";
+import {
+  ancestorsAfter,
+  type Descent,
+  type Lineage,
+  type StreamPoint,
+} from "../base/redis/lineage.ts";
 import { Backlog } from "./backlog.ts";
 import type { ReplicationHistory } from "./events.ts";
 import { REPLID_LENGTH } from "./limits.ts";

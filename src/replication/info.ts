@@ -1,5 +1,5 @@
 /** The replication section of INFO, and the reply of ROLE. */
-import { printable } from "../base/printable.ts";
+import { printable } from "../base/text/printable.ts";
 import { type ReplicationContext, secondsSince } from "./context.ts";
 import type { FailoverState } from "./failover.ts";
 import type { PrimarySide } from "./primary.ts";

@@ -1,4 +1,4 @@
-import { latin1Text } from "../base/bytes.ts";
+import { latin1Text } from "../base/bytes/bytes.ts";
 
 /** Splits bytes into lines that end in `\n`; a `\r` before it is removed. The bytes may arrive in any pieces. */
 export class LineReader {

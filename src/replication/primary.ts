@@ -1,8 +1,8 @@
 /** The primary's side of replication. Used by `ReplicationCore`. */
 
 import { unreachable } from "../base/assert.ts";
-import type { StreamPoint } from "../base/lineage.ts";
-import { descentText } from "../base/lineage.ts";
+import type { StreamPoint } from "../base/redis/lineage.ts";
+import { descentText } from "../base/redis/lineage.ts";
 import { encodeCommand } from "../resp/command.ts";
 import { planCatchUp } from "./catch-up.ts";
 import { integerOf, type ReplicationContext, secondsSince } from "./context.ts";

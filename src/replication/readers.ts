@@ -7,7 +7,7 @@
  *   Redis 7, Valkey 7.2, earlier Atolls    nothing
  *   `--rdb` of each family's cli           rdb-only 1
  */
-import type { BuiltInModule } from "../base/built-in-modules.ts";
+import type { BuiltInModule } from "../base/redis/built-in-modules.ts";
 import type { ReplicationOptions, SnapshotFamily } from "./events.ts";
 import { linkName, type ReplicaLink } from "./replica-link.ts";
 

@@ -1,6 +1,6 @@
 /** Parses the arguments of REPLCONF. Used by `PrimarySide`. */
-import { moduleOfGroup } from "../base/built-in-modules.ts";
-import { parseDescent } from "../base/lineage.ts";
+import { moduleOfGroup } from "../base/redis/built-in-modules.ts";
+import { parseDescent } from "../base/redis/lineage.ts";
 import { COMPARISON_CAPABILITY } from "./comparison/messages.ts";
 import { integerOf } from "./context.ts";
 import { parseRangeSum } from "./end-check.ts";

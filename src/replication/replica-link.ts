@@ -1,8 +1,8 @@
 /** The state that a primary keeps for each of its replicas. */
 
-import { addressText } from "../base/address.ts";
-import type { BuiltInModule } from "../base/built-in-modules.ts";
-import type { Descent } from "../base/lineage.ts";
+import { addressText } from "../base/net/address.ts";
+import type { BuiltInModule } from "../base/redis/built-in-modules.ts";
+import type { Descent } from "../base/redis/lineage.ts";
 import { secondsSince } from "./context.ts";
 import type { SnapshotFilter } from "./events.ts";
 import type { RangeSum, StreamLogReader } from "./stream-log.ts";

@@ -1,9 +1,9 @@
 /** The replica's side of replication. Used by `ReplicationCore`. */
 
 import { unreachable } from "../base/assert.ts";
-import { latin1 } from "../base/bytes.ts";
-import { dayMs } from "../base/duration.ts";
-import type { Descent, Lineage } from "../base/lineage.ts";
+import { latin1 } from "../base/bytes/bytes.ts";
+import type { Descent, Lineage } from "../base/redis/lineage.ts";
+import { dayMs } from "../base/text/duration.ts";
 import { encodeCommand } from "../resp/command.ts";
 import type { ReplicationContext } from "./context.ts";
 import { DatasetTransfer } from "./dataset-transfer.ts";

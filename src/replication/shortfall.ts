@@ -1,4 +1,4 @@
-import { printable } from "../base/printable.ts";
+import { printable } from "../base/text/printable.ts";
 import { RETRY_MS_MAX, RETRY_MS_MIN, SHORTFALL_TEXT_MAX } from "./limits.ts";
 
 /**

@@ -1,5 +1,5 @@
 /** Full synchronizations on the primary. Used by `PrimarySide`. */
-import { descentText } from "../base/lineage.ts";
+import { descentText } from "../base/redis/lineage.ts";
 import type { ReplicationContext } from "./context.ts";
 import type { SnapshotFamily, SnapshotFilter } from "./events.ts";
 import { REPLID_LENGTH } from "./limits.ts";

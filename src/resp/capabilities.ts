@@ -1,5 +1,5 @@
 /** Words by which a node tells tools and other nodes what it can do. */
-import type { BuiltInModule } from "../base/built-in-modules.ts";
+import type { BuiltInModule } from "../base/redis/built-in-modules.ts";
 import type { Reply } from "./reply.ts";
 
 /** In the reply to CLUSTER SYNCSLOTS CAPABILITIES. A source without it replaces the target's libraries. */

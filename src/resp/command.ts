@@ -1,7 +1,7 @@
 /** Encodes commands. A string has one character for each byte, so Unicode text must be passed as `utf8(text)`. */
-import { ByteSink } from "../base/byte-sink.ts";
-import { concat, latin1 } from "../base/bytes.ts";
-import type { Text } from "../base/reply.ts";
+import { ByteSink } from "../base/bytes/byte-sink.ts";
+import { concat, latin1 } from "../base/bytes/bytes.ts";
+import type { Text } from "../base/redis/reply.ts";
 
 /** Commands of texts up to this length are joined as a text, which takes a fraction of the calls. */
 const joinedLengthMax = 1024;

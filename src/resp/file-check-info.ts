@@ -1,5 +1,5 @@
 /** Writes and reads the fields of INFO about the check of a node's own files. */
-import { printable } from "../base/printable.ts";
+import { printable } from "../base/text/printable.ts";
 import { infoNumber, infoText } from "./info-fields.ts";
 
 export interface FileCheckStanding {

@@ -1,5 +1,5 @@
 /** The keeper's outlook in INFO: a node writes it, and the dashboard and the tools read it. */
-import { durationText } from "../base/duration.ts";
+import { durationText } from "../base/text/duration.ts";
 import { infoText } from "./info-fields.ts";
 
 /** What a box can tell its nodes with CLUSTER KEEPER. `idle`: there is no step to take, but the site is not healthy. */

@@ -1,8 +1,8 @@
 /** A connection to another server, as its client. It is given its clock, its timer and its socket. */
 
-import { concat } from "../base/bytes.ts";
+import { concat } from "../base/bytes/bytes.ts";
 import { linkRequestsMax, linkUnsentBytesMax } from "../base/limits.ts";
-import type { Text } from "../base/reply.ts";
+import type { Text } from "../base/redis/reply.ts";
 import { encodeCommand } from "./command.ts";
 import { withoutEcho } from "./echo.ts";
 import { type ReadFault, type ReplyLimits, ReplyReader } from "./reader.ts";

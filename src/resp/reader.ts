@@ -1,4 +1,4 @@
-import { latin1Part } from "../base/bytes.ts";
+import { latin1Part } from "../base/bytes/bytes.ts";
 import { replyBytesMax, replyDepthMax } from "../base/limits.ts";
 import { type ListType, nilArray, type Reply, type ScalarType } from "./reply.ts";
 

@@ -1,5 +1,5 @@
 /** How an uplink is doing. The tool reports it, a node shows it in INFO, and `atoll status`, the dashboard and the metrics read it. */
-import { durationText } from "../base/duration.ts";
+import { durationText } from "../base/text/duration.ts";
 import { infoText } from "./info-fields.ts";
 import { unescaped } from "./keeper-info.ts";
 

@@ -1,5 +1,5 @@
 /** The passwords that follow from a secret. None of them leads back to the secret, or opens a sealed link. */
-import { latin1 } from "../base/bytes.ts";
+import { latin1 } from "../base/bytes/bytes.ts";
 import { secretsMax } from "./limits.ts";
 import { hex, type Secret, type Secrets } from "./secret.ts";
 

@@ -16,8 +16,8 @@
  * that direction (8), the length and the bytes. Its key follows from the secret, the whole handshake and the sender's
  * role. Numbers are big-endian.
  */
-import { ByteSink } from "../base/byte-sink.ts";
-import { concat, latin1, uint32At, writeUint32 } from "../base/bytes.ts";
+import { ByteSink } from "../base/bytes/byte-sink.ts";
+import { concat, latin1, uint32At, writeUint32 } from "../base/bytes/bytes.ts";
 import { secretsMax } from "./limits.ts";
 import { KEY_BYTES, randomBytes, type Secret, type Secrets } from "./secret.ts";
 

@@ -1,8 +1,8 @@
 /** Reads the file of secrets, and notices when it changes. No message quotes what is in the file. */
 import { readFileSync, statSync } from "node:fs";
 import { messageOf } from "../base/attempt.ts";
-import { cleanText } from "../base/saved-text.ts";
-import { containsSecret, secretPrefix } from "../base/secret-text.ts";
+import { cleanText } from "../base/text/saved-text.ts";
+import { containsSecret, secretPrefix } from "../base/text/secret-text.ts";
 import { secretFileBytesMax, secretLengthMin, secretsMax } from "./limits.ts";
 import { KEY_BYTES, Secret, type Secrets } from "./secret.ts";
 

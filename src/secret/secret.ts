@@ -2,8 +2,8 @@
  * One secret, as the source of keys. Its text is not kept. What follows from a secret must stay the same in all
  * releases: nodes of different ones share a cluster, and clients store the password.
  */
-import { latin1 } from "../base/bytes.ts";
-import { secretPrefix } from "../base/secret-text.ts";
+import { latin1 } from "../base/bytes/bytes.ts";
+import { secretPrefix } from "../base/text/secret-text.ts";
 
 export const KEY_BYTES = 32;
 

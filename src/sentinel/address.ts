@@ -1,5 +1,5 @@
-import type { Address } from "../base/address.ts";
-import { PORT_MAX } from "../base/ip.ts";
+import type { Address } from "../base/net/address.ts";
+import { PORT_MAX } from "../base/net/ip.ts";
 
 /** Returns undefined without a host, or for what is no port. A host is a name only with `resolve-hostnames`. */
 export function addressOf(

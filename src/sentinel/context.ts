@@ -1,10 +1,10 @@
 /** What all parts of the core use: the state, the time of the current event, and its effects. */
 
-import type { Address } from "../base/address.ts";
-import { addressText, isHostName, isIpAddress } from "../base/address.ts";
-import { normalIp } from "../base/ip.ts";
 import { sentinelNamesMax, sentinelScriptsMax, sentinelWarningsMax } from "../base/limits.ts";
 import type { LogLevel } from "../base/log.ts";
+import type { Address } from "../base/net/address.ts";
+import { addressText, isHostName, isIpAddress } from "../base/net/address.ts";
+import { normalIp } from "../base/net/ip.ts";
 import type { Prng } from "../base/prng.ts";
 import type { Effect, Purpose } from "./events.ts";
 import type { Group, Instance, Peer, Server, State, Wire } from "./state.ts";

@@ -1,10 +1,10 @@
 /** Gives the core its events, and performs its effects with links of `src/resp/`. The process and the simulator use it. */
 
-import type { Address } from "../base/address.ts";
 import { assert, unreachable } from "../base/assert.ts";
 import { sentinelReplyBytesMax } from "../base/limits.ts";
 import type { LogLevel } from "../base/log.ts";
-import type { ReplyValue } from "../base/reply.ts";
+import type { Address } from "../base/net/address.ts";
+import type { ReplyValue } from "../base/redis/reply.ts";
 import { type Connect, Link, type LinkModules, type LinkSocket } from "../resp/link.ts";
 import type { Reply } from "../resp/reply.ts";
 import type { SentinelCore } from "./core.ts";

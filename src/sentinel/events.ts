@@ -1,8 +1,8 @@
 /** What the Sentinel core is told, and what it returns. `driver.ts` translates both. */
 
-import type { Address } from "../base/address.ts";
 import type { LogLevel } from "../base/log.ts";
-import type { ReplyValue } from "../base/reply.ts";
+import type { Address } from "../base/net/address.ts";
+import type { ReplyValue } from "../base/redis/reply.ts";
 import type { Reply } from "../resp/reply.ts";
 import type { Options } from "./state.ts";
 

@@ -1,8 +1,8 @@
 /** Adds, finds and removes groups and their members. The caller saves and announces. */
 
-import type { Address } from "../base/address.ts";
 import { sentinelMembersMax } from "../base/limits.ts";
-import { sentinelVotesNeeded } from "../base/votes.ts";
+import type { Address } from "../base/net/address.ts";
+import { sentinelVotesNeeded } from "../base/redis/votes.ts";
 import type { Context } from "./context.ts";
 import { Contact, Group, type Instance, Peer, Server } from "./state.ts";
 

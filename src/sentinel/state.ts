@@ -1,5 +1,5 @@
 /** What a sentinel knows. Times are monotonic milliseconds, where 0 means never. Text has one character for each byte. */
-import type { Address } from "../base/address.ts";
+import type { Address } from "../base/net/address.ts";
 import { defaultPeriods, type Periods } from "./periods.ts";
 import type { Role, ServerInfo } from "./watch/server-info.ts";
 

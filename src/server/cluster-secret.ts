@@ -1,6 +1,6 @@
 /** Reads `cluster-bus-secret-file`, and passes its secrets to the bus and the users whenever file or directives change. */
 
-import { fromByteText, toByteText } from "../base/bytes.ts";
+import { fromByteText, toByteText } from "../base/bytes/bytes.ts";
 import { absolutePath } from "../io/files/path.ts";
 import type { TcpClusterBus } from "../io/net/cluster-bus.ts";
 import type { ServerTls } from "../io/net/server-tls.ts";

@@ -1,5 +1,5 @@
 /** Starts `atoll cluster` for the dashboard, with this node's settings for TLS. A shutdown stops it first. */
-import { fromByteText } from "../base/bytes.ts";
+import { fromByteText } from "../base/bytes/bytes.ts";
 import { jobShutdownMsMax } from "../base/limits.ts";
 import type { Configuration } from "../config/configuration.ts";
 import type { StartTool } from "../http/context.ts";

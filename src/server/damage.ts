@@ -1,5 +1,5 @@
 /** Reports why a start fails: in the log, and to the box of a node if its files are the cause. */
-import { fromByteText } from "../base/bytes.ts";
+import { fromByteText } from "../base/bytes/bytes.ts";
 import { leaveDamageNote } from "../io/files/damage-note.ts";
 import type { NodeModules } from "../node/modules.ts";
 import type { StartFault } from "../persistence/fault.ts";

@@ -2,7 +2,7 @@
 
 import { Stat } from "../../assembly/abi.ts";
 import { assert } from "../base/assert.ts";
-import { toByteText } from "../base/bytes.ts";
+import { toByteText } from "../base/bytes/bytes.ts";
 import type { Logger } from "../base/log.ts";
 import type { Configuration } from "../config/configuration.ts";
 import { SystemClock } from "../io/clock.ts";

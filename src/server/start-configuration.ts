@@ -1,6 +1,6 @@
 /** The configuration that a server starts with: from files, standard input and the command line. */
 import { readFileSync, readSync } from "node:fs";
-import { latin1Text, toByteText } from "../base/bytes.ts";
+import { latin1Text, toByteText } from "../base/bytes/bytes.ts";
 import { Logger } from "../base/log.ts";
 import { CommandTable, sentinelRows } from "../commands/table.ts";
 import { parseCommandLine } from "../config/command-line.ts";

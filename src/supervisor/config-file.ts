@@ -3,8 +3,8 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../base/attempt.ts";
-import { toByteText } from "../base/bytes.ts";
-import { cleanText } from "../base/saved-text.ts";
+import { toByteText } from "../base/bytes/bytes.ts";
+import { cleanText } from "../base/text/saved-text.ts";
 import { quote } from "../config/quoting.ts";
 import { runNow } from "../io/files/disk-steps.ts";
 import { replaceContent } from "../io/files/replace-file.ts";

@@ -17,7 +17,7 @@ import {
 import { join } from "node:path";
 import * as z from "zod/mini";
 import { attempt } from "../base/attempt.ts";
-import { toByteText } from "../base/bytes.ts";
+import { toByteText } from "../base/bytes/bytes.ts";
 import { type DamageNote, damageNoteName } from "../io/files/damage-note.ts";
 import { freeRoom, syncDirectory } from "../io/files/disk.ts";
 import { withFile } from "../io/files/disk-steps.ts";

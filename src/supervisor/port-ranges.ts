@@ -1,5 +1,5 @@
 /** The ranges of ports that the nodes of one machine use, and which of them are possible together. */
-import { PORT_MAX } from "../base/ip.ts";
+import { PORT_MAX } from "../base/net/ip.ts";
 import { busPortIncrement } from "../cluster/limits.ts";
 
 export interface PortRanges {

@@ -1,6 +1,6 @@
 /** Checks whether the ports of nodes and of a box are free, before they are started. */
 
-import { PORT_MAX } from "../base/ip.ts";
+import { PORT_MAX } from "../base/net/ip.ts";
 import { busPortIncrement } from "../cluster/limits.ts";
 import { listenErrorCode } from "../io/net/listen.ts";
 import { errorCodeText } from "../io/system-error.ts";

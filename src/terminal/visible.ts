@@ -3,9 +3,9 @@
  * title, fill the clipboard. So the tools show these as escapes there. Files and pipes get the bytes as they are.
  */
 
-import { fromByteText, latin1, toByteText } from "../base/bytes.ts";
-import { escapeByte } from "../base/characters.ts";
-import { printable } from "../base/printable.ts";
+import { fromByteText, latin1, toByteText } from "../base/bytes/bytes.ts";
+import { escapeByte } from "../base/text/characters.ts";
+import { printable } from "../base/text/printable.ts";
 import { isTerminal } from "./environment.ts";
 
 /** What a terminal only shows: tabs, line ends, letters of Latin-1, and the separators and directions of Unicode. */

@@ -10,7 +10,7 @@ import {
   sign,
   X509Certificate,
 } from "node:crypto";
-import { ipBytes } from "../base/ip.ts";
+import { ipBytes } from "../base/net/ip.ts";
 
 export interface Identity {
   readonly name: string;

@@ -1,5 +1,5 @@
 /** Sessions that learn from the peer's first bytes what they are. */
-import { latin1 } from "../base/bytes.ts";
+import { latin1 } from "../base/bytes/bytes.ts";
 import type { OpenSession, TlsSession, TlsSessionEvents } from "./session.ts";
 
 /** A server that takes TLS on its usual port answers with one "+". Others answer with an error. */

@@ -1,8 +1,8 @@
 /** The names in a peer's certificate, which the library has already found to be signed by a trusted authority. */
 import type { X509Certificate } from "node:crypto";
 import { attempt } from "../base/attempt.ts";
-import { toByteText } from "../base/bytes.ts";
-import { ipBytes } from "../base/ip.ts";
+import { toByteText } from "../base/bytes/bytes.ts";
+import { ipBytes } from "../base/net/ip.ts";
 import type { OpenSession } from "./session.ts";
 
 /** Returns undefined if there is no certificate, or the runtime cannot read it. */

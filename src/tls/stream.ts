@@ -1,6 +1,7 @@
 /** TLS over one socket: passes bytes between the socket and the session, and keeps what the socket does not accept. */
+
+import { type ByteWriter, SendQueue } from "../base/bytes/send-queue.ts";
 import { tlsUnsentBytesMax, tlsWriteBytesMax } from "../base/limits.ts";
-import { type ByteWriter, SendQueue } from "../base/send-queue.ts";
 import type { InputSpace, OpenSession, TlsSession, TlsSessionEvents } from "./session.ts";
 
 /** The socket that carries the encrypted bytes. */

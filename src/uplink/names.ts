@@ -1,7 +1,7 @@
 /** The names of the hashes that an uplink keeps beside a key. Each is in the slot of its key. */
-import { latin1 } from "../base/bytes.ts";
-import { crc32 } from "../base/crc32.ts";
-import { keyHashSlot } from "../base/hash-slot.ts";
+import { latin1 } from "../base/bytes/bytes.ts";
+import { crc32 } from "../base/hashes/crc32.ts";
+import { keyHashSlot } from "../base/redis/hash-slot.ts";
 
 /** All these names contain this word. */
 export const namePart = "atoll-uplink:";

@@ -1,6 +1,6 @@
 /** The values of `atoll uplink`, which the `uplink-*` lines of a site's text have, too. Problems are clauses that quote no value. */
-import { type Address, isHostName, withoutBrackets } from "../base/address.ts";
-import { ipBytes, PORT_MAX } from "../base/ip.ts";
+import { type Address, isHostName, withoutBrackets } from "../base/net/address.ts";
+import { ipBytes, PORT_MAX } from "../base/net/ip.ts";
 
 export interface Centre extends Address {
   readonly hasTls: boolean;

@@ -2,7 +2,7 @@
  * A stream at the site. On Atoll its stamps are the names of the consumers in a hidden group. Redis and Valkey cannot hide a
  * group, and applications act on the groups that they see. So there the stamps are in a hash beside the stream.
  */
-import { sha1Hex } from "../base/sha1.ts";
+import { sha1Hex } from "../base/hashes/sha1.ts";
 import type { Reply } from "../resp/reply.ts";
 import { nowhere, type Position, parsePosition, parseStamp, type Stamp } from "./marks.ts";
 import { namePart, stampsKeyOf } from "./names.ts";

@@ -12,13 +12,13 @@ import { Coverage } from "../compat/differential/coverage.ts";
 import { generateSteps } from "../compat/differential/generate.ts";
 import { spokenBy } from "../compat/differential/later/dialects.ts";
 import type { Step } from "../compat/differential/step.ts";
-import { firstOf, orSoak } from "../support/effort.ts";
 import { type Instance, Session, startEngine } from "../support/engine/harness.ts";
 import { isRefusal, type PressedEngine } from "../support/engine/little-memory.ts";
 import { runWithLittleMemory } from "../support/engine/little-memory-run.ts";
 import { header, loadAll, NOW, takeSnapshotBytes } from "../support/engine/rdb.ts";
 import { type Build, entry, loadBuilds } from "../support/engine/unit-module.ts";
-import { laterServers, laterTitles } from "../support/later-servers.ts";
+import { firstOf, orSoak } from "../support/run/effort.ts";
+import { laterServers, laterTitles } from "../support/servers/later-servers.ts";
 
 /** ATOLL_SEED repeats one seed; ATOLL_SEEDS sets how many seeds to run. */
 const firstSeed = Number(process.env["ATOLL_SEED"] ?? 1);

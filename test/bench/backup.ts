@@ -2,8 +2,8 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { attempt } from "../../src/base/attempt.ts";
 import { newSecretText } from "../../src/secret/secret.ts";
-import { BackupRig, noise } from "../support/backups.ts";
-import { encodeCommand } from "../support/resp-client.ts";
+import { encodeCommand } from "../support/clients/resp-client.ts";
+import { BackupRig, noise } from "../support/tools/backups.ts";
 import { fill, runLoad } from "./load.ts";
 import { type Programs, progress, say } from "./pair.ts";
 import { median, table, times, verdict } from "./report.ts";

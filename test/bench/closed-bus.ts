@@ -5,7 +5,7 @@
 import { newSecretText } from "../../src/secret/secret.ts";
 import { TestCluster } from "../support/cluster/cluster.ts";
 import { SecretFiles } from "../support/cluster/secrets.ts";
-import { elapse } from "../support/time.ts";
+import { elapse } from "../support/run/time.ts";
 import { progress, say } from "./pair.ts";
 import { median, table, times, verdict } from "./report.ts";
 import { cpuMsOf } from "./server.ts";

@@ -1,5 +1,5 @@
 /** Ratios of two measurements that take turns, and what a new data type costs those who do not use it. */
-import { elapse } from "../support/time.ts";
+import { elapse } from "../support/run/time.ts";
 import { runLoad } from "./load.ts";
 import { type Programs, progress } from "./pair.ts";
 import { median, times } from "./report.ts";

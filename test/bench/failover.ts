@@ -3,10 +3,10 @@
  * redis-server at the same time on the same machine.
  */
 import { Prng } from "../../src/base/prng.ts";
+import { keyOfPart } from "../support/clients/hash-slot.ts";
 import { type NodeKind, TestCluster } from "../support/cluster/cluster.ts";
-import { keyOfPart } from "../support/hash-slot.ts";
-import { until } from "../support/server.ts";
-import { elapse, randomMoment } from "../support/time.ts";
+import { elapse, randomMoment } from "../support/run/time.ts";
+import { until } from "../support/servers/server.ts";
 import { progress, type Size, say } from "./pair.ts";
 import { percentile, table, times, verdict } from "./report.ts";
 

@@ -5,9 +5,9 @@
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { freePort } from "../support/ports.ts";
-import { RespClient } from "../support/resp-client.ts";
-import { until } from "../support/server.ts";
+import { RespClient } from "../support/clients/resp-client.ts";
+import { freePort } from "../support/run/ports.ts";
+import { until } from "../support/servers/server.ts";
 import { fill, KEYSPACE, type Measured, runLoad, type Target } from "./load.ts";
 import { type Programs, progress, say } from "./pair.ts";
 import { median, medians, percentile, table, times, verdict } from "./report.ts";

@@ -1,6 +1,6 @@
 /** Measures how long a full synchronization takes: from REPLICAOF until the replica has loaded all data. */
 
-import { pace } from "../support/time.ts";
+import { pace } from "../support/run/time.ts";
 import { type BatchOf, fill, smallKeys } from "./load.ts";
 import { median, times, verdict } from "./report.ts";
 import type { BenchServer } from "./server.ts";

@@ -1,7 +1,8 @@
 /** Work whose cost for each item must not rise with the number of items. */
-import { watchPeak } from "../support/peak-memory.ts";
-import { PlainCluster } from "../support/plain.ts";
-import type { RespClient } from "../support/resp-client.ts";
+
+import type { RespClient } from "../support/clients/resp-client.ts";
+import { PlainCluster } from "../support/plain/plain.ts";
+import { watchPeak } from "../support/servers/peak-memory.ts";
 import { type Programs, progress, say } from "./pair.ts";
 import { table } from "./report.ts";
 import { cpuMsOf } from "./server.ts";

@@ -1,6 +1,6 @@
 /** JSON documents: their memory, the cost of reading and changing a field, and what other commands pay for the type. */
 import { Prng } from "../../src/base/prng.ts";
-import { RespClient } from "../support/resp-client.ts";
+import { RespClient } from "../support/clients/resp-client.ts";
 import { compared, comparedWithRelease, throughput } from "./compared.ts";
 import { type Programs, progress, type Size, say, startPair, stopPair } from "./pair.ts";
 import { table, times } from "./report.ts";

@@ -1,11 +1,11 @@
 /** Peak memory and time of replies that are far larger than their requests, on each way into a cluster. */
 import { connect } from "node:net";
-import { DashboardClient, dashboardArgs } from "../support/dashboard.ts";
-import { type LargeReply, largeKey, largeReplies } from "../support/large-replies.ts";
-import { watchPeak } from "../support/peak-memory.ts";
-import { PlainCluster } from "../support/plain.ts";
-import { freePorts } from "../support/ports.ts";
-import { encodeCommand } from "../support/resp-client.ts";
+import { encodeCommand } from "../support/clients/resp-client.ts";
+import { DashboardClient, dashboardArgs } from "../support/dashboard/dashboard.ts";
+import { PlainCluster } from "../support/plain/plain.ts";
+import { freePorts } from "../support/run/ports.ts";
+import { type LargeReply, largeKey, largeReplies } from "../support/samples/large-replies.ts";
+import { watchPeak } from "../support/servers/peak-memory.ts";
 import { type Programs, progress, say } from "./pair.ts";
 import { table } from "./report.ts";
 

@@ -2,7 +2,7 @@
  * Processor time of host commands with an argument of 2 MB. No other client is served meanwhile, so they should cost
  * about as much as ECHO, which only copies its argument a few times.
  */
-import { type Argument, RespClient } from "../support/resp-client.ts";
+import { type Argument, RespClient } from "../support/clients/resp-client.ts";
 import { type Programs, progress, type Size, say, startPair, stopPair } from "./pair.ts";
 import { median, table, times, verdict } from "./report.ts";
 import type { BenchServer } from "./server.ts";

@@ -6,9 +6,9 @@
 import { statSync } from "node:fs";
 import { parseArgs } from "node:util";
 import { executablePath } from "../../build/executable.ts";
-import { laterProgram, laterServers, missingLater } from "../support/later-servers.ts";
-import { requireTool } from "../support/oracle.ts";
-import { elapse } from "../support/time.ts";
+import { elapse } from "../support/run/time.ts";
+import { laterProgram, laterServers, missingLater } from "../support/servers/later-servers.ts";
+import { requireTool } from "../support/servers/oracle.ts";
 import { type AggregateRow, aggregateRows } from "./aggregates.ts";
 import { measureBackup } from "./backup.ts";
 import { measureClosedBus } from "./closed-bus.ts";

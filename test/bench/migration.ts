@@ -2,11 +2,12 @@
  * Moves 1000 slots between two nodes: key by key with `redis-cli --cluster reshard`, and between Atoll nodes also
  * atomically, which redis-server 7.0 cannot.
  */
+
+import { hashSlot } from "../support/clients/hash-slot.ts";
 import { type NodeKind, TestCluster } from "../support/cluster/cluster.ts";
-import { hashSlot } from "../support/hash-slot.ts";
-import { requireTool } from "../support/oracle.ts";
-import { outputOf } from "../support/programs.ts";
-import { until } from "../support/server.ts";
+import { outputOf } from "../support/run/programs.ts";
+import { requireTool } from "../support/servers/oracle.ts";
+import { until } from "../support/servers/server.ts";
 import { progress, type Size, say } from "./pair.ts";
 import { median, table, times, verdict } from "./report.ts";
 

@@ -1,9 +1,10 @@
 /** Peak memory and time of REST with long requests, with replies that grow as JSON, and with peers that do not read. */
-import { machineOf, watchPeak } from "../support/peak-memory.ts";
-import { freePorts } from "../support/ports.ts";
-import type { Argument, RespClient } from "../support/resp-client.ts";
-import { startServer } from "../support/server.ts";
-import { unreadRequests } from "../support/unread-http.ts";
+
+import type { Argument, RespClient } from "../support/clients/resp-client.ts";
+import { unreadRequests } from "../support/clients/unread-http.ts";
+import { freePorts } from "../support/run/ports.ts";
+import { machineOf, watchPeak } from "../support/servers/peak-memory.ts";
+import { startServer } from "../support/servers/server.ts";
 import { type Programs, progress, say } from "./pair.ts";
 import { table } from "./report.ts";
 

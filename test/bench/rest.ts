@@ -1,8 +1,8 @@
 /** REST: GET and SET with keep-alive, beside `webdis` before redis-server. The load comes from `wrk`. */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { freePort } from "../support/ports.ts";
-import { until } from "../support/server.ts";
+import { freePort } from "../support/run/ports.ts";
+import { until } from "../support/servers/server.ts";
 import { CLIENTS, fill, KEYSPACE } from "./load.ts";
 import { type Programs, progress, say, startPair, stopPair } from "./pair.ts";
 import { median, percentile, table, times, verdict } from "./report.ts";

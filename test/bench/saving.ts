@@ -1,5 +1,5 @@
 /** What a snapshot or a rewrite of the append-only file costs 50 clients that write in pipelines of 16. */
-import { RespClient } from "../support/resp-client.ts";
+import { RespClient } from "../support/clients/resp-client.ts";
 import { fill, parseCsv } from "./load.ts";
 import {
   type Programs,

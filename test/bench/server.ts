@@ -6,8 +6,8 @@ import { join } from "node:path";
 import { attempt } from "../../src/base/attempt.ts";
 import { systemFunctions } from "../../src/io/system-library.ts";
 import { RespClient } from "../../src/remote/resp-client.ts";
-import { freePort } from "../support/ports.ts";
-import { pace, within } from "../support/time.ts";
+import { freePort } from "../support/run/ports.ts";
+import { pace, within } from "../support/run/time.ts";
 
 export type Mode = "standalone" | "cluster";
 

@@ -3,9 +3,9 @@
  * `shutdown-on-sigterm failover`, and redis-server by CLUSTER FAILOVER, which its operators send before a stop.
  */
 import { type ClusterMember, type NodeKind, TestCluster } from "../support/cluster/cluster.ts";
-import { until } from "../support/server.ts";
-import { elapse } from "../support/time.ts";
-import { PlainPool, plainWriter, type Writer } from "../support/writers.ts";
+import { elapse } from "../support/run/time.ts";
+import { until } from "../support/servers/server.ts";
+import { PlainPool, plainWriter, type Writer } from "../support/workloads/writers.ts";
 import { progress, type Size, say } from "./pair.ts";
 import { percentile, table, times, verdict } from "./report.ts";
 

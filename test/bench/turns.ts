@@ -3,10 +3,10 @@
  * event loop in processor time, which depends less on what else the machine does.
  */
 import { Prng } from "../../src/base/prng.ts";
-import { type Argument, RespClient } from "../support/resp-client.ts";
-import { until } from "../support/server.ts";
-import { pace } from "../support/time.ts";
-import { meterFields } from "../support/turns.ts";
+import { type Argument, RespClient } from "../support/clients/resp-client.ts";
+import { pace } from "../support/run/time.ts";
+import { until } from "../support/servers/server.ts";
+import { meterFields } from "../support/servers/turns.ts";
 import {
   type Programs,
   progress,

@@ -4,8 +4,8 @@ import { mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { root } from "../../build/tools.ts";
-import { missingProgram, unless } from "../support/needs.ts";
-import { runProgram } from "../support/programs.ts";
+import { missingProgram, unless } from "../support/run/needs.ts";
+import { runProgram } from "../support/run/programs.ts";
 
 unless(missingProgram("shellcheck"), test)("shellcheck finds nothing", async () => {
   const scripts = [".ci/*", "build/docker/**", "build/release/**", "test/guests/*"]

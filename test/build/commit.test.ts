@@ -5,8 +5,8 @@ import { join } from "node:path";
 import { commitName, findCommit } from "../../build/commit.ts";
 import { releaseVersion } from "../../build/release/release.ts";
 import { root } from "../../build/tools.ts";
-import { missingProgram, unless } from "../support/needs.ts";
-import { commitAll, outputOf } from "../support/programs.ts";
+import { missingProgram, unless } from "../support/run/needs.ts";
+import { commitAll, outputOf } from "../support/run/programs.ts";
 
 const test = unless(missingProgram("git", "tar"), anyTest);
 

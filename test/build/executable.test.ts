@@ -7,9 +7,9 @@ import { findCommit } from "../../build/commit.ts";
 import { buildExecutable } from "../../build/executable.ts";
 import { BUNDLED_PACKAGES } from "../../build/notices/notices.ts";
 import { root } from "../../build/tools.ts";
-import { freePort } from "../support/ports.ts";
-import { outputOf, runProgram } from "../support/programs.ts";
-import { until } from "../support/server.ts";
+import { freePort } from "../support/run/ports.ts";
+import { outputOf, runProgram } from "../support/run/programs.ts";
+import { until } from "../support/servers/server.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "atoll-executable-"));
 let atoll: string;

@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { readReport, slowestLines } from "../../build/test-report.ts";
-import { runProgram } from "../support/programs.ts";
+import { runProgram } from "../support/run/programs.ts";
 
 test("a real report gives the results, and one time for each file", async () => {
   const cwd = mkdtempSync(join(tmpdir(), "atoll-report-"));

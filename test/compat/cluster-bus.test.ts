@@ -17,9 +17,9 @@ import { addSlot, hasSlot, slotRangesText } from "../../src/cluster/slots/slot-b
 import { BusPeer, type Heard } from "../support/cluster/bus-peer.ts";
 import { runOf, textsIn } from "../support/cluster/messages.ts";
 import { dumpFixtures, fixturePath } from "../support/cluster/recorded.ts";
-import { scaled } from "../support/machine-speed.ts";
-import { describeWithTools } from "../support/oracle.ts";
-import { startServer, type TestServer, until } from "../support/server.ts";
+import { scaled } from "../support/run/machine-speed.ts";
+import { describeWithTools } from "../support/servers/oracle.ts";
+import { startServer, type TestServer, until } from "../support/servers/server.ts";
 
 const peerId = "a70110000000000000000000000000000000beef";
 

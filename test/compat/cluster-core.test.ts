@@ -1,12 +1,12 @@
 /** Tests the core as a member of a cluster of real redis-server nodes. All of them must accept it as a normal node. */
 import { afterAll, expect, test } from "bun:test";
 import { parseClusterNodes } from "../../src/resp/node-lines.ts";
+import type { RespClient } from "../support/clients/resp-client.ts";
 import { BusShell } from "../support/cluster/bus-shell.ts";
-import { scaled } from "../support/machine-speed.ts";
-import { describeWithTools } from "../support/oracle.ts";
-import { freePort } from "../support/ports.ts";
-import type { RespClient } from "../support/resp-client.ts";
-import { startServer, type TestServer, until } from "../support/server.ts";
+import { scaled } from "../support/run/machine-speed.ts";
+import { freePort } from "../support/run/ports.ts";
+import { describeWithTools } from "../support/servers/oracle.ts";
+import { startServer, type TestServer, until } from "../support/servers/server.ts";
 
 const nodeTimeoutMs = scaled(1000);
 

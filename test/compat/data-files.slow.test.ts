@@ -4,10 +4,10 @@ import { afterAll, expect, test } from "bun:test";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { firstOf } from "../support/effort.ts";
-import { describeWithRedis } from "../support/oracle.ts";
-import type { RespClient } from "../support/resp-client.ts";
-import { startServer, until } from "../support/server.ts";
+import type { RespClient } from "../support/clients/resp-client.ts";
+import { firstOf } from "../support/run/effort.ts";
+import { describeWithRedis } from "../support/servers/oracle.ts";
+import { startServer, until } from "../support/servers/server.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "atoll-crossing-"));
 afterAll(() => rmSync(directory, { recursive: true, force: true }));

@@ -1,10 +1,10 @@
 /** Host commands compared with redis-server 7.0.15: the same input must give the same bytes, in RESP2 and RESP3. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { withLaterValues } from "../src/config/directives/later-versions.ts";
-import { asOracle, describeWithRedis } from "../support/oracle.ts";
-import type { RespClient } from "../support/resp-client.ts";
-import { startServer, type TestServer } from "../support/server.ts";
-import { infoFields } from "../support/shared-server.ts";
+import type { RespClient } from "../support/clients/resp-client.ts";
+import { asOracle, describeWithRedis } from "../support/servers/oracle.ts";
+import { startServer, type TestServer } from "../support/servers/server.ts";
+import { infoFields } from "../support/servers/shared-server.ts";
 
 /** One command per line, words separated by spaces; `~` is an empty word. */
 const sameReplies = `

@@ -1,9 +1,9 @@
 /** Replicas of Redis 7.0, Redis 8.8 and Valkey 9.1 follow the writes that only some of these servers know. */
 import { expect, test } from "bun:test";
-import { describeWithLater, laterServers } from "../support/later-servers.ts";
-import { asOracle, describeWithRedis } from "../support/oracle.ts";
-import { RespClient } from "../support/resp-client.ts";
-import { startServer, until } from "../support/server.ts";
+import { RespClient } from "../support/clients/resp-client.ts";
+import { describeWithLater, laterServers } from "../support/servers/later-servers.ts";
+import { asOracle, describeWithRedis } from "../support/servers/oracle.ts";
+import { startServer, until } from "../support/servers/server.ts";
 
 const writes = [
   "MSETEX 4 a foo b bar c quux gone 1 EX 1000",

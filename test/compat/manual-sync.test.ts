@@ -1,7 +1,7 @@
 /** SYNC, PSYNC and REPLCONF as a person types them, or redis-cli sends them. The bytes must be redis-server's. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { describeWithRedis } from "../support/oracle.ts";
-import { startServer, type TestServer, until } from "../support/server.ts";
+import { describeWithRedis } from "../support/servers/oracle.ts";
+import { startServer, type TestServer, until } from "../support/servers/server.ts";
 
 /** The RDB file, after its length or between two marks. */
 const file = /\$\d+\r\nREDIS00.*?k.v\xff.{8}|\$EOF:(\w{40})\r\nREDIS00.*\1/s;

@@ -4,8 +4,8 @@
  */
 import { expect } from "bun:test";
 import { Prng } from "../../src/base/prng.ts";
-import { testWithRedis } from "../support/oracle.ts";
-import { startServer, type TestServer } from "../support/server.ts";
+import { testWithRedis } from "../support/servers/oracle.ts";
+import { startServer, type TestServer } from "../support/servers/server.ts";
 import { genericCommands, stringCommands, withoutSoon } from "./differential/commands.ts";
 import { choose } from "./differential/generate.ts";
 import { tinyEncodings } from "./differential/settings.ts";

@@ -1,9 +1,9 @@
 /** What Redis has changed in old commands since 7.0. Atoll and the real servers must pass the same table. */
 import { expect, test } from "bun:test";
 import { connect } from "node:net";
-import { testWithLater } from "../support/later-servers.ts";
-import { asOracle, testWithRedis } from "../support/oracle.ts";
-import { type ServerOptions, startServer, until } from "../support/server.ts";
+import { testWithLater } from "../support/servers/later-servers.ts";
+import { asOracle, testWithRedis } from "../support/servers/oracle.ts";
+import { type ServerOptions, startServer, until } from "../support/servers/server.ts";
 
 /** Commands are inline, with `;` between them. Replies have a blank for each line end, and no lengths of strings. */
 interface VersionChange {

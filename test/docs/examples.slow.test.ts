@@ -4,7 +4,7 @@
  */
 import { describe, expect, test } from "bun:test";
 import { buildExecutable } from "../../build/executable.ts";
-import { describeWith } from "../support/needs.ts";
+import { describeWith } from "../support/run/needs.ts";
 import { examplesOf, readPages } from "./markdown.ts";
 import { needsOf, PAGE_MS_MAX, problemsOf } from "./reader.ts";
 

@@ -7,8 +7,8 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { stripVTControlCharacters } from "node:util";
-import type { Needs } from "../support/needs.ts";
-import { pythonWithRedis } from "../support/writers.ts";
+import type { Needs } from "../support/run/needs.ts";
+import { pythonWithRedis } from "../support/workloads/writers.ts";
 import { type Example, root } from "./markdown.ts";
 
 /** For a page that hangs. */

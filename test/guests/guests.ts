@@ -16,8 +16,8 @@ import { root, runProgram } from "../../build/tools.ts";
 import { outputDirectory } from "../../build/wasm.ts";
 import { certificatesOf } from "../../src/secret/authority.ts";
 import { newSecretText, Secret } from "../../src/secret/secret.ts";
-import { startServer } from "../support/server.ts";
-import { within } from "../support/time.ts";
+import { within } from "../support/run/time.ts";
+import { startServer } from "../support/servers/server.ts";
 import { type Architecture, busyboxDisk, cache, dockerDisk, kernel } from "./debian.ts";
 
 interface Guest {

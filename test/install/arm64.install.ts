@@ -5,9 +5,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { buildExecutable } from "../../build/executable.ts";
 import { RespClient } from "../../src/remote/resp-client.ts";
-import { requireTool, testWithTools } from "../support/oracle.ts";
-import { freePort } from "../support/ports.ts";
-import { pace } from "../support/time.ts";
+import { freePort } from "../support/run/ports.ts";
+import { pace } from "../support/run/time.ts";
+import { requireTool, testWithTools } from "../support/servers/oracle.ts";
 
 const LIBRARIES = "/usr/aarch64-linux-gnu";
 /** The emulated program takes seconds to start, and the first build downloads its runtime. */

@@ -1,5 +1,5 @@
 /** Three boxes in one scratch root. Each has an address of the loopback network, and its own mounts and processes. */
-import { until } from "../support/server.ts";
+import { until } from "../support/servers/server.ts";
 import type { ScratchRoot } from "./scratch-root.ts";
 
 export const boxAddresses = ["127.0.0.2", "127.0.0.3", "127.0.0.4"];

@@ -3,13 +3,13 @@ import { expect } from "bun:test";
 import { mkdtempSync, readFileSync, readlinkSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
-import { fromByteText } from "../../src/base/bytes.ts";
+import { fromByteText } from "../../src/base/bytes/bytes.ts";
 import { RespClient } from "../../src/remote/resp-client.ts";
-import type { Needs } from "../support/needs.ts";
-import { freePorts } from "../support/ports.ts";
-import { outputOf } from "../support/programs.ts";
-import { until } from "../support/server.ts";
-import { pace } from "../support/time.ts";
+import type { Needs } from "../support/run/needs.ts";
+import { freePorts } from "../support/run/ports.ts";
+import { outputOf } from "../support/run/programs.ts";
+import { pace } from "../support/run/time.ts";
+import { until } from "../support/servers/server.ts";
 
 export interface Emulator {
   readonly program: string;

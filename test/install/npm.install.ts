@@ -13,9 +13,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { buildExecutable } from "../../build/executable.ts";
 import { root } from "../../build/tools.ts";
-import { freePorts } from "../support/ports.ts";
-import { commitAll, outputOf, runProgram } from "../support/programs.ts";
-import { until } from "../support/server.ts";
+import { freePorts } from "../support/run/ports.ts";
+import { commitAll, outputOf, runProgram } from "../support/run/programs.ts";
+import { until } from "../support/servers/server.ts";
 import { expectKeyAfterKilledPrimary } from "./first-cluster.ts";
 import { SLOW_MS } from "./slow.ts";
 

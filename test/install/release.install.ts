@@ -4,9 +4,9 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { root } from "../../build/tools.ts";
-import { orSoak } from "../support/effort.ts";
-import { describeWith } from "../support/needs.ts";
-import { outputOf, runProgram } from "../support/programs.ts";
+import { orSoak } from "../support/run/effort.ts";
+import { describeWith } from "../support/run/needs.ts";
+import { outputOf, runProgram } from "../support/run/programs.ts";
 import { boxAddresses, client, startBox } from "./boxes.ts";
 import { ARM64, emulation, expectKeyAfterKilledPrimary, WITHOUT_AVX } from "./first-cluster.ts";
 import { ScratchRoot, scratchRootNeeds } from "./scratch-root.ts";

@@ -5,9 +5,9 @@
 import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmdirSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import type { Probe } from "../support/needs.ts";
-import { outputOf, type ProgramRun, runProgram } from "../support/programs.ts";
-import { until } from "../support/server.ts";
+import type { Probe } from "../support/run/needs.ts";
+import { outputOf, type ProgramRun, runProgram } from "../support/run/programs.ts";
+import { until } from "../support/servers/server.ts";
 
 const NAMESPACES = ["--mount", "--net", "--pid"];
 const ENVIRONMENT = [

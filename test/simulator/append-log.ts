@@ -3,7 +3,7 @@
  * files. Only the engine is replaced: by the commands of `dataset.ts`.
  */
 
-import { latin1, latin1Text } from "../../src/base/bytes.ts";
+import { latin1, latin1Text } from "../../src/base/bytes/bytes.ts";
 import type { Prng } from "../../src/base/prng.ts";
 import type { ReplicationFacts } from "../../src/cluster/events.ts";
 import type { DirectiveName } from "../../src/config/directives.ts";

@@ -8,7 +8,7 @@
  *   DEL slot          the keys of a slot that has moved away
  */
 
-import { latin1, latin1Text } from "../../src/base/bytes.ts";
+import { latin1, latin1Text } from "../../src/base/bytes/bytes.ts";
 import type { Prng } from "../../src/base/prng.ts";
 import type { ClusterCore } from "../../src/cluster/core.ts";
 import type { ReplicationFacts } from "../../src/cluster/events.ts";

@@ -1,5 +1,5 @@
 /** The files of a simulated machine. A sync takes time, and a loss of power tears off what was not synced. */
-import { latin1, latin1Text } from "../../src/base/bytes.ts";
+import { latin1, latin1Text } from "../../src/base/bytes/bytes.ts";
 import type { Prng } from "../../src/base/prng.ts";
 import type { AppendFile, AppendFiles } from "../../src/node/persistence/append-files.ts";
 import type {

@@ -1,5 +1,5 @@
 /** Creates standard clusters: primaries A, B and C with a third of the slots each, and replicas. */
-import { latin1 } from "../../src/base/bytes.ts";
+import { latin1 } from "../../src/base/bytes/bytes.ts";
 import { firstPort, type SimNode } from "./sim-node.ts";
 import type { Simulation } from "./simulation.ts";
 

@@ -4,8 +4,8 @@
  * starts complete, as after hours of work, because a thousand nodes would take long to meet.
  */
 
-import { SLOT_COUNT } from "../../src/base/hash-slot.ts";
 import { Prng } from "../../src/base/prng.ts";
+import { SLOT_COUNT } from "../../src/base/redis/hash-slot.ts";
 import { decodeMessage } from "../../src/cluster/bus/decode.ts";
 import { encodeMessage } from "../../src/cluster/bus/encode.ts";
 import { SHORT_BYTES } from "../../src/cluster/bus/layout.ts";

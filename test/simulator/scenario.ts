@@ -7,7 +7,7 @@
  */
 
 import { test } from "bun:test";
-import { effort, orSoak } from "../support/effort.ts";
+import { effort, orSoak } from "../support/run/effort.ts";
 import { Simulation, type SimulationOptions } from "./simulation.ts";
 
 const fullRunsMax = 4;

@@ -1,7 +1,7 @@
 /** A few of the random schedules of `npm run simulate`. Faults planted into the cores must make them fail. */
 
 import { expect, test } from "bun:test";
-import { effort, orSoak } from "../support/effort.ts";
+import { effort, orSoak } from "../support/run/effort.ts";
 import { BrokenInvariant } from "./checks.ts";
 import { formCluster, must } from "./layout.ts";
 import { runSeed, runShardSeed } from "./random.ts";

@@ -8,7 +8,7 @@
 import { test } from "bun:test";
 import { Prng } from "../../src/base/prng.ts";
 import { accidents, runAccidents, singleAccidents } from "../servers/cluster/accidents.ts";
-import { soakSeed } from "../support/seed.ts";
+import { soakSeed } from "../support/run/seed.ts";
 
 const clusters = Number(process.env["SOAK_CLUSTERS"] ?? 12);
 const rounds = Number(process.env["SOAK_ROUNDS"] ?? 30);

@@ -6,7 +6,7 @@
  */
 import { expect, test } from "bun:test";
 import { runCrashes } from "../servers/persistence/crash-rounds.ts";
-import { soakSeed as seed } from "../support/seed.ts";
+import { soakSeed as seed } from "../support/run/seed.ts";
 
 const rounds = Number(process.env["SOAK_ROUNDS"] ?? 300);
 

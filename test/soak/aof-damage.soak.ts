@@ -6,7 +6,7 @@
  */
 import { test } from "bun:test";
 import { loadDamaged } from "../servers/persistence/simulation-process.ts";
-import { soakSeed as seed } from "../support/seed.ts";
+import { soakSeed as seed } from "../support/run/seed.ts";
 
 const count = Number(process.env["SOAK_ROUNDS"] ?? 20_000);
 

@@ -7,10 +7,10 @@ import { soakSite } from "../servers/site/bad-days.ts";
 import { type FaultName, faultNames } from "../servers/site/faults.ts";
 import { changeSecret, replaceAndRestart, underLoad } from "../servers/site/scenarios.ts";
 import { useExecutable } from "../support/cluster/cluster.ts";
-import { soakSeed } from "../support/seed.ts";
-import { until } from "../support/server.ts";
-import { TestSite, type TestSiteOptions } from "../support/site.ts";
-import { Machine, missingWeather } from "../support/weather.ts";
+import { soakSeed } from "../support/run/seed.ts";
+import { until } from "../support/servers/server.ts";
+import { TestSite, type TestSiteOptions } from "../support/site/site.ts";
+import { Machine, missingWeather } from "../support/site/weather.ts";
 import { durableFaultNames, soakDurableSite, upgradeDurableSite } from "./durable-days.ts";
 import { whileForwarding } from "./upgrade-uplink.ts";
 

@@ -7,7 +7,7 @@
 import { test } from "bun:test";
 import { runFuzz } from "../assembly/types/bloom/fuzz.ts";
 import { Session, startEngines } from "../support/engine/harness.ts";
-import { soakSeed } from "../support/seed.ts";
+import { soakSeed } from "../support/run/seed.ts";
 
 const lengthMs = Number(process.env["SOAK_MINUTES"] ?? 5) * 60_000;
 

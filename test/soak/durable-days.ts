@@ -6,13 +6,13 @@ import { Prng } from "../../src/base/prng.ts";
 import { readDurableFacts } from "../../src/resp/durable-info.ts";
 import { BadDays, calmDown, type Outcome, type SoakOptions } from "../servers/site/bad-days.ts";
 import { type FaultName, faultNames } from "../servers/site/faults.ts";
-import { LEDGER_ARGS, Ledger } from "../support/ledger.ts";
-import { until } from "../support/server.ts";
-import { ownersOf, type TestSite, type TestSiteOptions } from "../support/site.ts";
-import type { BoxNode, TestBox } from "../support/site-box.ts";
-import { elapse, randomMoment } from "../support/time.ts";
-import { VerifiedLoad } from "../support/verified-load.ts";
-import type { Machine } from "../support/weather.ts";
+import { elapse, randomMoment } from "../support/run/time.ts";
+import { until } from "../support/servers/server.ts";
+import { ownersOf, type TestSite, type TestSiteOptions } from "../support/site/site.ts";
+import type { BoxNode, TestBox } from "../support/site/site-box.ts";
+import type { Machine } from "../support/site/weather.ts";
+import { LEDGER_ARGS, Ledger } from "../support/workloads/ledger.ts";
+import { VerifiedLoad } from "../support/workloads/verified-load.ts";
 
 const BOOT_MS_MAX = 700;
 /** For the writes that are under way. */

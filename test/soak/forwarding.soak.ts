@@ -7,7 +7,7 @@
 import { test } from "bun:test";
 import { Prng } from "../../src/base/prng.ts";
 import { type Failover, runUpheaval } from "../servers/forwarding/upheaval.ts";
-import { soakSeed as seed } from "../support/seed.ts";
+import { soakSeed as seed } from "../support/run/seed.ts";
 
 const count = Number(process.env["SOAK_ROUNDS"] ?? 100);
 

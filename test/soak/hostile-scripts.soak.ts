@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { bombs, Victim } from "../servers/hostile/scripts.ts";
-import { soakSeed as seed } from "../support/seed.ts";
+import { soakSeed as seed } from "../support/run/seed.ts";
 
 let victim: Victim;
 

@@ -6,7 +6,7 @@
  */
 import { test } from "bun:test";
 import { commands, members, primary, replicas } from "../servers/hostile/attacks.ts";
-import { soakSeed as first } from "../support/seed.ts";
+import { soakSeed as first } from "../support/run/seed.ts";
 
 const count = Number(process.env["SOAK_SEEDS"] ?? 20);
 const timeoutMs = 10 * 60_000;

@@ -8,8 +8,8 @@ import { expect } from "bun:test";
 import { runDifferential } from "../compat/differential/differential.ts";
 import { replicasFollow } from "../compat/differential/follow.ts";
 import { Pair } from "../compat/differential/pair.ts";
-import { laterServers, laterTitles, testWithLater } from "../support/later-servers.ts";
-import { soakSeed as seed } from "../support/seed.ts";
+import { soakSeed as seed } from "../support/run/seed.ts";
+import { laterServers, laterTitles, testWithLater } from "../support/servers/later-servers.ts";
 
 const commands = Number(process.env["SOAK_COMMANDS"] ?? 100_000);
 const HOUR_MS = 60 * 60_000;

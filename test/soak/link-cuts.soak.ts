@@ -7,7 +7,7 @@
  */
 import { test } from "bun:test";
 import { runCuts } from "../servers/replication/link-cuts.ts";
-import { soakSeed as seed } from "../support/seed.ts";
+import { soakSeed as seed } from "../support/run/seed.ts";
 
 const cuts = Number(process.env["SOAK_CUTS"] ?? 1000);
 

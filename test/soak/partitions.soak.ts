@@ -6,8 +6,8 @@
  */
 import { Prng } from "../../src/base/prng.ts";
 import { faults, runPartitions } from "../servers/cluster/partitions.ts";
-import { testWithNetwork } from "../support/network.ts";
-import { soakSeed } from "../support/seed.ts";
+import { testWithNetwork } from "../support/faults/network.ts";
+import { soakSeed } from "../support/run/seed.ts";
 
 const schedules = Number(process.env["SOAK_SCHEDULES"] ?? 20);
 

@@ -7,7 +7,7 @@
 import { test } from "bun:test";
 import { loadDamaged } from "../assembly/rdb/damage.ts";
 import { startEngines } from "../support/engine/harness.ts";
-import { soakSeed as first } from "../support/seed.ts";
+import { soakSeed as first } from "../support/run/seed.ts";
 
 const count = Number(process.env["SOAK_SEEDS"] ?? 20);
 

@@ -10,7 +10,7 @@
 
 import { expect, test } from "bun:test";
 import { runConvergence } from "../servers/replication/convergence.ts";
-import { soakSeed as seed } from "../support/seed.ts";
+import { soakSeed as seed } from "../support/run/seed.ts";
 
 test(
   "replicas of both kinds agree with their primary",

@@ -1,6 +1,6 @@
 /** Moves 4000 slots by `reshard`, and others by `rebalance`, while clients write: see `test/servers/cluster/resharding.ts`. */
 import { reshardings, runResharding } from "../servers/cluster/resharding.ts";
-import { testWithRedis } from "../support/oracle.ts";
+import { testWithRedis } from "../support/servers/oracle.ts";
 
 for (const each of reshardings) {
   testWithRedis(

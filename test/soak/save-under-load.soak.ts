@@ -8,10 +8,10 @@ import { expect, test } from "bun:test";
 import { executablePath } from "../../build/executable.ts";
 import { fill } from "../bench/load.ts";
 import { BenchServer } from "../bench/server.ts";
-import { requireTool } from "../support/oracle.ts";
-import { RespClient } from "../support/resp-client.ts";
-import { until } from "../support/server.ts";
-import { infoFields } from "../support/shared-server.ts";
+import { RespClient } from "../support/clients/resp-client.ts";
+import { requireTool } from "../support/servers/oracle.ts";
+import { until } from "../support/servers/server.ts";
+import { infoFields } from "../support/servers/shared-server.ts";
 
 const KEYS = Number(process.env["SOAK_KEYS"] ?? 2_000_000);
 const ROUNDS = 5;

@@ -6,11 +6,11 @@
  */
 import { describe } from "bun:test";
 import { type Fault, runRounds } from "../servers/sentinel/rounds.ts";
-import { scaled } from "../support/machine-speed.ts";
-import type { NodeKind } from "../support/member.ts";
-import { testWithNetwork } from "../support/network.ts";
-import { describeWithRedis, testWithRedis } from "../support/oracle.ts";
-import { soakSeed as seed } from "../support/seed.ts";
+import { testWithNetwork } from "../support/faults/network.ts";
+import { scaled } from "../support/run/machine-speed.ts";
+import { soakSeed as seed } from "../support/run/seed.ts";
+import type { NodeKind } from "../support/servers/member.ts";
+import { describeWithRedis, testWithRedis } from "../support/servers/oracle.ts";
 
 const rounds = Number(process.env["SOAK_ROUNDS"] ?? 15);
 

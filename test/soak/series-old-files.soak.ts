@@ -7,7 +7,7 @@
 import { test } from "bun:test";
 import { fuzzOldVersions } from "../assembly/types/series/fuzz.ts";
 import { startEngines } from "../support/engine/harness.ts";
-import { soakSeed } from "../support/seed.ts";
+import { soakSeed } from "../support/run/seed.ts";
 
 const lengthMs = Number(process.env["SOAK_MINUTES"] ?? 10) * 60_000;
 const ROUNDS = 500;

@@ -8,7 +8,7 @@ import { test } from "bun:test";
 import { runFuzz } from "../assembly/types/series/fuzz.ts";
 import { runModel } from "../assembly/types/series/model.ts";
 import { startEngines } from "../support/engine/harness.ts";
-import { soakSeed } from "../support/seed.ts";
+import { soakSeed } from "../support/run/seed.ts";
 
 const lengthMs = Number(process.env["SOAK_MINUTES"] ?? 5) * 60_000;
 

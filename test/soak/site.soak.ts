@@ -8,8 +8,8 @@
  */
 import { Prng } from "../../src/base/prng.ts";
 import { runSiteAccidents, siteAccidents } from "../servers/site/accidents.ts";
-import { testWithNetwork } from "../support/network.ts";
-import { soakSeed } from "../support/seed.ts";
+import { testWithNetwork } from "../support/faults/network.ts";
+import { soakSeed } from "../support/run/seed.ts";
 
 const sites = Number(process.env["SOAK_SITES"] ?? 6);
 const rounds = Number(process.env["SOAK_ROUNDS"] ?? 12);

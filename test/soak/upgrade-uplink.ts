@@ -4,10 +4,10 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Cluster } from "ioredis";
 import { readUplinkInfo, uplinkReportMs } from "../../src/resp/uplink-info.ts";
-import { startServer, until } from "../support/server.ts";
-import type { TestSite } from "../support/site.ts";
-import { pace } from "../support/time.ts";
-import { type Call, entriesOf, PREFIX, samplesOf } from "../support/uplink.ts";
+import { pace } from "../support/run/time.ts";
+import { startServer, until } from "../support/servers/server.ts";
+import type { TestSite } from "../support/site/site.ts";
+import { type Call, entriesOf, PREFIX, samplesOf } from "../support/tools/uplink.ts";
 
 /** Each of three shards owns one of these tags. */
 const tags = ["{a}", "{b}", "{c}"];

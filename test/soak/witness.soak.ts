@@ -6,7 +6,7 @@
  */
 import { test } from "bun:test";
 import { runWitnessKills } from "../servers/cluster/witness-kills.ts";
-import { soakSeed as seed } from "../support/seed.ts";
+import { soakSeed as seed } from "../support/run/seed.ts";
 
 const rounds = Number(process.env["SOAK_ROUNDS"] ?? 100);
 

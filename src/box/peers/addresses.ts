@@ -1,9 +1,9 @@
 /** Finds the addresses at which the box of a name is dialled. */
 
 import { hostname, networkInterfaces } from "node:os";
-import { firstLabel, splitAddress } from "../../base/address.ts";
 import { attempt } from "../../base/attempt.ts";
-import { isLoopback, normalIp } from "../../base/ip.ts";
+import { firstLabel, splitAddress } from "../../base/net/address.ts";
+import { isLoopback, normalIp } from "../../base/net/ip.ts";
 import { boxAddressesMax } from "./limits.ts";
 import type { LinkSettings } from "./settings.ts";
 

@@ -1,6 +1,6 @@
 /** Listens on the box port, and answers the boxes that call. */
 import type { Socket } from "bun";
-import { SendQueue } from "../../base/send-queue.ts";
+import { SendQueue } from "../../base/bytes/send-queue.ts";
 import { type Listening, listenOnAll } from "../../io/net/listen.ts";
 import { readWaiting, wakeAtBytes } from "../../io/net/low-water.ts";
 import { descriptorOf, isDisconnected, throwIfBug } from "../../io/net/socket.ts";

@@ -5,7 +5,7 @@
 
 import { decode, encode } from "@msgpack/msgpack";
 import { attempt } from "../../base/attempt.ts";
-import { checkMessagePack } from "../../base/message-pack.ts";
+import { checkMessagePack } from "../../base/bytes/message-pack.ts";
 import { boxesMax } from "../../keeper/limits.ts";
 import type { BoxReport } from "../../keeper/report.ts";
 import { boxReportBytesMax } from "./limits.ts";

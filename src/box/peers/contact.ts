@@ -1,6 +1,6 @@
 /** Keeps a link to the box of one name. Dialling runs in the background, so that no round waits for it. */
 
-import { splitAddress } from "../../base/address.ts";
+import { splitAddress } from "../../base/net/address.ts";
 import type { Answer, BoxReport } from "../../keeper/report.ts";
 import { BOX_PORT_DISTANCE } from "../options.ts";
 import { addressesFor } from "./addresses.ts";

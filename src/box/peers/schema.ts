@@ -4,10 +4,10 @@
  */
 
 import * as z from "zod/mini";
-import { toByteText } from "../../base/bytes.ts";
-import { SLOT_COUNT } from "../../base/hash-slot.ts";
-import { PORT_MAX } from "../../base/ip.ts";
-import { printableUnicode } from "../../base/printable.ts";
+import { toByteText } from "../../base/bytes/bytes.ts";
+import { PORT_MAX } from "../../base/net/ip.ts";
+import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";
+import { printableUnicode } from "../../base/text/printable.ts";
 import { sharedTextBytesMax } from "../../keeper/limits.ts";
 import type {
   AbsentNode,

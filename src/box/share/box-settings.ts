@@ -1,6 +1,6 @@
 /** The lines of the site's text that are for the boxes: those of backups and of the uplink. No node gets them. */
-import { fromByteText } from "../../base/bytes.ts";
-import { didYouMean } from "../../base/spelling.ts";
+import { fromByteText } from "../../base/bytes/bytes.ts";
+import { didYouMean } from "../../base/text/spelling.ts";
 import { backupSettings, pathProblem } from "../../keeper/backup-plan.ts";
 import {
   centreProblem,

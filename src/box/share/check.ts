@@ -2,7 +2,7 @@
 
 import { listSlip, parseUserLine } from "../../acl/files.ts";
 import { defaultUser } from "../../acl/user.ts";
-import { cleanText } from "../../base/saved-text.ts";
+import { cleanText } from "../../base/text/saved-text.ts";
 import { Configuration } from "../../config/configuration.ts";
 import { findDirective } from "../../config/directives.ts";
 import { configErrorText } from "../../config/errors.ts";

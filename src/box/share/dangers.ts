@@ -1,5 +1,5 @@
 /** Compares a change of the site's settings with the running nodes, and finds what would destroy data, stop writes or fill a line. */
-import { megabytes } from "../../base/megabytes.ts";
+import { megabytes } from "../../base/text/megabytes.ts";
 import { backupsKept } from "../../keeper/backup-plan.ts";
 import type { NodeReport } from "../../keeper/report.ts";
 

@@ -2,7 +2,7 @@
 
 import { parseUserLine } from "../../acl/files.ts";
 import { newUser, ruleFaultText, withRules } from "../../acl/user.ts";
-import { cleanText } from "../../base/saved-text.ts";
+import { cleanText } from "../../base/text/saved-text.ts";
 import { findDirective } from "../../config/directives.ts";
 import { asArgument } from "../../config/quoting.ts";
 import { sharedTextBytesMax } from "../../keeper/limits.ts";

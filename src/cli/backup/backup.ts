@@ -7,7 +7,7 @@ import { makeBackup } from "../../backup/make.ts";
 import { timeText } from "../../backup/open.ts";
 import { BackupFault } from "../../backup/store.ts";
 import { unpackBackup } from "../../backup/unpack.ts";
-import { megabytes } from "../../base/megabytes.ts";
+import { megabytes } from "../../base/text/megabytes.ts";
 import { commonHelp, type Job, runJob } from "./job.ts";
 
 const HELP = `usage: atoll backup HOST:PORT TARGET [--keep N] [--if-older TIME]

@@ -4,7 +4,7 @@ import { withBackup } from "../../backup/open.ts";
 import { type BackupPart, isPlainBackup, openBackup } from "../../backup/plain-files.ts";
 import { restoreParts, unchanged } from "../../backup/restore.ts";
 import { findShards } from "../../backup/shards.ts";
-import { toByteText } from "../../base/bytes.ts";
+import { toByteText } from "../../base/bytes/bytes.ts";
 import { commonHelp, runJob } from "./job.ts";
 
 const HELP = `usage: atoll restore HOST:PORT SOURCE [--number N] [--keys PATTERN] [--yes]

@@ -1,9 +1,9 @@
 /** `atoll benchmark`, also as `redis-benchmark`: measures a server with many parallel connections. */
 
 import { messageOf } from "../../base/attempt.ts";
-import { latin1 } from "../../base/bytes.ts";
-import { keyHashSlot, SLOT_COUNT } from "../../base/hash-slot.ts";
-import { didYouMean } from "../../base/spelling.ts";
+import { latin1 } from "../../base/bytes/bytes.ts";
+import { keyHashSlot, SLOT_COUNT } from "../../base/redis/hash-slot.ts";
+import { didYouMean } from "../../base/text/spelling.ts";
 import { redisVersion } from "../../base/version.ts";
 import { ServerConnection } from "../../remote/connection.ts";
 import { encodeCommand } from "../../resp/command.ts";

@@ -1,4 +1,4 @@
-import { concat, latin1 } from "../../base/bytes.ts";
+import { concat, latin1 } from "../../base/bytes/bytes.ts";
 import { systemText } from "../../remote/system-text.ts";
 import type { TlsOptions } from "../../remote/tls-options.ts";
 import { encodeCommand } from "../../resp/command.ts";

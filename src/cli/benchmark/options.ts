@@ -2,7 +2,7 @@
 
 import { messageOf } from "../../base/attempt.ts";
 import { Prng } from "../../base/prng.ts";
-import { didYouMean } from "../../base/spelling.ts";
+import { didYouMean } from "../../base/text/spelling.ts";
 import { TlsOptions, tlsOptionNames } from "../../remote/tls-options.ts";
 import { integerOf } from "../client/options.ts";
 import { parseUri } from "../client/uri.ts";

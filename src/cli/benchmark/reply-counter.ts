@@ -1,4 +1,4 @@
-import { latin1Part } from "../../base/bytes.ts";
+import { latin1Part } from "../../base/bytes/bytes.ts";
 import { ReplyEnds, ReplyMark } from "../../resp/reply-ends.ts";
 
 /** Counts the replies in a stream of RESP. `ReplyReader` would copy every value, and so slow the benchmark down. */

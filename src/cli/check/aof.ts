@@ -5,7 +5,7 @@
 
 import { readSync, utimesSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
-import { latin1Text, toByteText } from "../../base/bytes.ts";
+import { latin1Text, toByteText } from "../../base/bytes/bytes.ts";
 import { CheckedFile } from "../../io/files/checked-file.ts";
 import { failureOf, readText } from "../../io/files/disk.ts";
 import { pathBytes } from "../../io/files/path.ts";

@@ -1,6 +1,6 @@
 /** The options and the output that `atoll check-rdb` and `atoll check-aof` share. */
 import { existsSync } from "node:fs";
-import { didYouMean } from "../../base/spelling.ts";
+import { didYouMean } from "../../base/text/spelling.ts";
 import { redisVersion } from "../../base/version.ts";
 import { writeBytes, writeText } from "../../terminal/visible.ts";
 

@@ -4,7 +4,7 @@
  */
 import { LoadStatus } from "../../../assembly/abi.ts";
 import { Setting } from "../../../assembly/settings.ts";
-import { latin1Text, toByteText } from "../../base/bytes.ts";
+import { latin1Text, toByteText } from "../../base/bytes/bytes.ts";
 import type { Engine } from "../../engine/engine.ts";
 import { loadFailure } from "../../engine/load-failure.ts";
 import { CheckedFile } from "../../io/files/checked-file.ts";

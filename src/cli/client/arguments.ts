@@ -1,6 +1,6 @@
 /** The program's arguments as bytes. */
 import { readFileSync } from "node:fs";
-import { latin1Text, toByteText } from "../../base/bytes.ts";
+import { latin1Text, toByteText } from "../../base/bytes/bytes.ts";
 
 /**
  * Returns `words`, the last arguments of this process, as Latin-1. The runtime decodes arguments as UTF-8 and so damages

@@ -1,6 +1,6 @@
 /** `atoll cli`, also called `redis-cli` or `valkey-cli`: a client for the command line. */
 
-import { toByteText } from "../../base/bytes.ts";
+import { toByteText } from "../../base/bytes/bytes.ts";
 import { redisVersion } from "../../base/version.ts";
 import { clientVariable, isTerminal } from "../../terminal/environment.ts";
 import { byteArguments } from "./arguments.ts";

@@ -3,8 +3,8 @@
  * prints the replies, and connects again when necessary.
  */
 
-import { addressText } from "../../base/address.ts";
 import { messageOf } from "../../base/attempt.ts";
+import { addressText } from "../../base/net/address.ts";
 import { isPlainText } from "../../commands/plain-text.ts";
 import { ServerConnection, type Target } from "../../remote/connection.ts";
 import { withoutEcho } from "../../resp/echo.ts";

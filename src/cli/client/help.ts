@@ -1,6 +1,6 @@
 /** `help`: the syntax of commands, from the server's COMMAND DOCS. */
 
-import { didYouMean } from "../../base/spelling.ts";
+import { didYouMean } from "../../base/text/spelling.ts";
 import { redisVersion } from "../../base/version.ts";
 import type { CommandHelp } from "../../commands/help.ts";
 import { loadCommandHelp } from "./command-help.ts";

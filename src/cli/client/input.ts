@@ -3,8 +3,8 @@
  * of a file, also when another program has read a part of it.
  */
 import { read } from "node:fs";
-import { latin1Text } from "../../base/bytes.ts";
-import { withoutMark } from "../../base/saved-text.ts";
+import { latin1Text } from "../../base/bytes/bytes.ts";
+import { withoutMark } from "../../base/text/saved-text.ts";
 import { failWith } from "./output.ts";
 
 const READ_BYTES = 64 * 1024;

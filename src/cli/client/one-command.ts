@@ -1,6 +1,6 @@
 /** Runs the command of the command line, or the script of --eval. */
 import { readFileSync } from "node:fs";
-import { latin1Text } from "../../base/bytes.ts";
+import { latin1Text } from "../../base/bytes/bytes.ts";
 import { systemText } from "../../remote/system-text.ts";
 import type { Conversation } from "./conversation.ts";
 import { Exit } from "./exit.ts";

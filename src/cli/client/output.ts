@@ -3,7 +3,7 @@
  * values can be any bytes.
  */
 import { writeSync } from "node:fs";
-import { latin1 } from "../../base/bytes.ts";
+import { latin1 } from "../../base/bytes/bytes.ts";
 import { systemText } from "../../remote/system-text.ts";
 import { isTerminal } from "../../terminal/environment.ts";
 import { visible } from "../../terminal/visible.ts";

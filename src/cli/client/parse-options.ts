@@ -1,5 +1,5 @@
 /** Reads the command line of the client. */
-import { didYouMean } from "../../base/spelling.ts";
+import { didYouMean } from "../../base/text/spelling.ts";
 import { tlsOptionNames } from "../../remote/tls-options.ts";
 import { Exit } from "./exit.ts";
 import { optionsWithValue, plainOptions } from "./option-table.ts";

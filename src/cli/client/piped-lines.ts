@@ -1,7 +1,7 @@
 /** Reads standard input line by line: a pipe, a file, or a terminal that edits the lines itself. */
-import { latin1Text } from "../../base/bytes.ts";
-import { outsideQuotes, withoutMark } from "../../base/saved-text.ts";
-import { characterSlip, commentSlip } from "../../base/typing-slips.ts";
+import { latin1Text } from "../../base/bytes/bytes.ts";
+import { outsideQuotes, withoutMark } from "../../base/text/saved-text.ts";
+import { characterSlip, commentSlip } from "../../base/text/typing-slips.ts";
 import { readSome } from "./input.ts";
 import { asPlainText, type ByteSource } from "./text-input.ts";
 

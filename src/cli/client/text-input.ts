@@ -1,7 +1,7 @@
 /** Standard input as editors and shells save it: the counterpart of `cleanText` for input that is still arriving. */
-import { latin1, latin1Text } from "../../base/bytes.ts";
+import { latin1, latin1Text } from "../../base/bytes/bytes.ts";
 import { inputHeadBytesMax } from "../../base/limits.ts";
-import { returnsEndLines, utf16Decoder, withoutMark } from "../../base/saved-text.ts";
+import { returnsEndLines, utf16Decoder, withoutMark } from "../../base/text/saved-text.ts";
 
 /** Returns the next bytes, or undefined at the end. */
 export type ByteSource = () => Promise<Uint8Array | undefined>;

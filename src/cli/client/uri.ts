@@ -1,6 +1,6 @@
 /** Server addresses of the form `redis://[[user:]password@][host[:port]][/database][?name=value&...]`. */
-import { withoutBrackets } from "../../base/address.ts";
-import { PORT_MAX } from "../../base/ip.ts";
+import { withoutBrackets } from "../../base/net/address.ts";
+import { PORT_MAX } from "../../base/net/ip.ts";
 import { integerOf } from "./options.ts";
 
 export interface ServerAddress {

@@ -1,6 +1,6 @@
 /** `atoll cluster`, also called `redis-trib.rb`: help and typing errors. The client runs the commands. */
 
-import { didYouMean } from "../../base/spelling.ts";
+import { didYouMean } from "../../base/text/spelling.ts";
 import { writeText } from "../../terminal/visible.ts";
 import { cli } from "../client/client.ts";
 import { commands } from "./commands.ts";

@@ -1,6 +1,6 @@
 /** `--cluster <command>` and `atoll cluster <command>`: the cluster manager of redis-cli 7.0. */
 
-import { didYouMean } from "../../base/spelling.ts";
+import { didYouMean } from "../../base/text/spelling.ts";
 import { clientVariable } from "../../terminal/environment.ts";
 import { Exit } from "../client/exit.ts";
 import type { Options } from "../client/options.ts";

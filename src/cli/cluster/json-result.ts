@@ -1,5 +1,5 @@
 /** `--json` for cluster commands: one object on standard output. What people read goes to standard error. */
-import { fromByteText, toByteText } from "../../base/bytes.ts";
+import { fromByteText, toByteText } from "../../base/bytes/bytes.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { describeAsJson } from "./backup/backup.ts";
 import type { ClusterManager } from "./manager/manager.ts";

@@ -2,10 +2,10 @@
 
 import { lookup } from "node:dns/promises";
 import { networkInterfaces } from "node:os";
-import type { Address } from "../../base/address.ts";
 import { attempt } from "../../base/attempt.ts";
-import { fromByteText } from "../../base/bytes.ts";
-import { isLoopback, normalIp } from "../../base/ip.ts";
+import { fromByteText } from "../../base/bytes/bytes.ts";
+import type { Address } from "../../base/net/address.ts";
+import { isLoopback, normalIp } from "../../base/net/ip.ts";
 import { CallFailure } from "../../remote/call-failure.ts";
 import { RespClient } from "../../remote/resp-client.ts";
 import type { TlsOptions } from "../../remote/tls-options.ts";

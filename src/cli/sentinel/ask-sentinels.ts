@@ -1,6 +1,6 @@
 /** Asks a sentinel about one primary, then the sentinels that it knows, and so on. */
 
-import { fromByteText } from "../../base/bytes.ts";
+import { fromByteText } from "../../base/bytes/bytes.ts";
 import { sentinelMembersMax } from "../../base/limits.ts";
 import type { RespClient } from "../../remote/resp-client.ts";
 import { infoText } from "../../resp/info-fields.ts";

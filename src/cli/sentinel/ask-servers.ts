@@ -1,6 +1,6 @@
 /** Asks the servers that the sentinels name what a failover would need of them. No command here changes anything. */
 
-import { fromByteText } from "../../base/bytes.ts";
+import { fromByteText } from "../../base/bytes/bytes.ts";
 import { sentinelMembersMax } from "../../base/limits.ts";
 import type { RespClient } from "../../remote/resp-client.ts";
 import { infoParts, infoText } from "../../resp/info-fields.ts";

@@ -1,9 +1,9 @@
 /** `atoll sentinel check`: says whether a failover would succeed now, and if not, why. */
 
-import type { Address } from "../../base/address.ts";
-import { addressText } from "../../base/address.ts";
 import { messageOf } from "../../base/attempt.ts";
-import { PORT_MAX } from "../../base/ip.ts";
+import type { Address } from "../../base/net/address.ts";
+import { addressText } from "../../base/net/address.ts";
+import { PORT_MAX } from "../../base/net/ip.ts";
 import { TlsOptions, tlsOptionNames, tlsUsage } from "../../remote/tls-options.ts";
 import { clientVariable } from "../../terminal/environment.ts";
 import { writeText } from "../../terminal/visible.ts";

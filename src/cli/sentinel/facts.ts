@@ -1,6 +1,6 @@
 /** What `atoll sentinel check` has learned about one primary, and what it concludes. Texts come from servers. */
 
-import { type Address, addressText } from "../../base/address.ts";
+import { type Address, addressText } from "../../base/net/address.ts";
 import type { ServerInfo } from "../../sentinel/watch/server-info.ts";
 
 /** Why something could not be asked. */

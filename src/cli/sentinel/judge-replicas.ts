@@ -1,5 +1,5 @@
 /** Decides which replica the sentinels would promote, by the rules that those of Redis, Valkey and Atoll share. */
-import { addressText } from "../../base/address.ts";
+import { addressText } from "../../base/net/address.ts";
 import {
   at,
   distinct,

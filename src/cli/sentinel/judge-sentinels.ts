@@ -1,8 +1,8 @@
 /** Decides which sentinels could win an election, and finds what is wrong between them. */
 
-import { addressText } from "../../base/address.ts";
-import { isLoopback } from "../../base/ip.ts";
-import { sentinelVotesNeeded } from "../../base/votes.ts";
+import { addressText } from "../../base/net/address.ts";
+import { isLoopback } from "../../base/net/ip.ts";
+import { sentinelVotesNeeded } from "../../base/redis/votes.ts";
 import {
   at,
   distinct,

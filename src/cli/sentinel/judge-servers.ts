@@ -1,5 +1,5 @@
 /** Finds what keeps a server from being watched, from being promoted, or from following a new primary. */
-import { addressText } from "../../base/address.ts";
+import { addressText } from "../../base/net/address.ts";
 import {
   at,
   distinct,

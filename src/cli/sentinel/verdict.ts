@@ -1,7 +1,8 @@
 /** The answer of `atoll sentinel check`, as a pure function of the facts, and its text. */
-import { addressText } from "../../base/address.ts";
-import { fromByteText, toByteText } from "../../base/bytes.ts";
-import { logText } from "../../base/printable.ts";
+
+import { fromByteText, toByteText } from "../../base/bytes/bytes.ts";
+import { addressText } from "../../base/net/address.ts";
+import { logText } from "../../base/text/printable.ts";
 import { distinct, type Facts, type Finding, listed, type Place } from "./facts.ts";
 import { chooseReplica } from "./judge-replicas.ts";
 import { electable, judgeSentinels } from "./judge-sentinels.ts";

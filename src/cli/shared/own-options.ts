@@ -1,6 +1,6 @@
 /** Reads the options of Atoll's own tools, with errors that are shorter than those of `parseArgs`. */
 import { type ParseArgsOptionsConfig, parseArgs } from "node:util";
-import { didYouMean } from "../../base/spelling.ts";
+import { didYouMean } from "../../base/text/spelling.ts";
 import { writeText } from "../../terminal/visible.ts";
 
 export interface BadArguments {

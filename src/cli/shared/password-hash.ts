@@ -1,4 +1,4 @@
-import { latin1 } from "../../base/bytes.ts";
+import { latin1 } from "../../base/bytes/bytes.ts";
 
 /** Returns a password as ACL GETUSER and `user` lines have it. It takes one character per byte. */
 export function passwordHash(password: string): string {

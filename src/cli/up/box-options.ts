@@ -1,8 +1,8 @@
 /** Parses the options of `atoll up --join`. */
 
 import { isIP } from "node:net";
-import { addressText, isWellFormedName } from "../../base/address.ts";
-import { normalIp, PORT_MAX } from "../../base/ip.ts";
+import { addressText, isWellFormedName } from "../../base/net/address.ts";
+import { normalIp, PORT_MAX } from "../../base/net/ip.ts";
 import type { BoxOptions } from "../../box/options.ts";
 import { busPortIncrement } from "../../cluster/limits.ts";
 import { parseLocalAccess } from "./local-access.ts";

@@ -1,7 +1,7 @@
 /** `atoll status` for a box. */
 
-import { addressText, splitAddress } from "../../base/address.ts";
-import { megabytes } from "../../base/megabytes.ts";
+import { addressText, splitAddress } from "../../base/net/address.ts";
+import { megabytes } from "../../base/text/megabytes.ts";
 import { askBox, type NoReply } from "../../box/control-socket.ts";
 import { endedText, readBoxFile, startCommand } from "../../box/folder.ts";
 import { NodeLink } from "../../box/look.ts";

@@ -1,6 +1,6 @@
 /** The cluster of `atoll up`: creates it, and lets a replica take over before a dead primary returns. */
-import { addressText } from "../../base/address.ts";
-import { VOTERS_MIN } from "../../base/votes.ts";
+import { addressText } from "../../base/net/address.ts";
+import { VOTERS_MIN } from "../../base/redis/votes.ts";
 import { ManagedNode } from "../../remote/managed-node.ts";
 import { poll } from "../../remote/poll.ts";
 import { RespClient } from "../../remote/resp-client.ts";

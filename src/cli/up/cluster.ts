@@ -1,5 +1,5 @@
 /** Makes a cluster of the running nodes of `atoll up`, and checks it, with the steps of `atoll cluster`. */
-import { SLOT_COUNT } from "../../base/hash-slot.ts";
+import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";
 import { ManagedNode } from "../../remote/managed-node.ts";
 import { poll } from "../../remote/poll.ts";
 import type { RespClient } from "../../remote/resp-client.ts";

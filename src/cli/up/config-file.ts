@@ -1,7 +1,7 @@
 /** What `atoll up` writes into the configuration files of its nodes. Lines have one character per byte. */
 
-import { isLoopback } from "../../base/ip.ts";
 import { plainDatabases } from "../../base/limits.ts";
+import { isLoopback } from "../../base/net/ip.ts";
 import { splitArguments } from "../../config/quoting.ts";
 import { directoryLine, readConfig, writeConfig } from "../../supervisor/config-file.ts";
 import type { NodePlace } from "../../supervisor/node.ts";

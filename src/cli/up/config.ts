@@ -3,7 +3,7 @@
 import { openSync, readSync } from "node:fs";
 import { isatty } from "node:tty";
 import { messageOf } from "../../base/attempt.ts";
-import { fromByteText } from "../../base/bytes.ts";
+import { fromByteText } from "../../base/bytes/bytes.ts";
 import { holdsBox, SERVICE_DIRECTORY } from "../../box/paths.ts";
 import { askForShare } from "../../io/net/box-socket.ts";
 import { sharedTextBytesMax } from "../../keeper/limits.ts";

@@ -1,5 +1,5 @@
 /** `atoll durable`: switches a running site of one shard to durable writes. */
-import { VOTERS_MIN } from "../../base/votes.ts";
+import { VOTERS_MIN } from "../../base/redis/votes.ts";
 import { askBox, type BoxState } from "../../box/control-socket.ts";
 import { SERVICE_DIRECTORY } from "../../box/paths.ts";
 import { DIRECTORY } from "../../supervisor/directory.ts";

@@ -6,7 +6,7 @@
 import { existsSync, mkdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { attempt } from "../../base/attempt.ts";
-import { toByteText } from "../../base/bytes.ts";
+import { toByteText } from "../../base/bytes/bytes.ts";
 import { splitArguments } from "../../config/quoting.ts";
 import {
   directoryLine,

@@ -1,6 +1,6 @@
 /** Parses the options of `atoll up --join` for programs on the box itself: the plain socket, and logins without a password. */
 import { resolve } from "node:path";
-import { isLoopback, normalIp } from "../../base/ip.ts";
+import { isLoopback, normalIp } from "../../base/net/ip.ts";
 import type { BoxOptions, PlainSocket } from "../../box/options.ts";
 import { defaultText } from "../../config/directives.ts";
 import { localUserProblem } from "../../config/local-access.ts";

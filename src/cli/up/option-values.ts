@@ -2,7 +2,7 @@
 
 import { isIP } from "node:net";
 import type { parseArgs } from "node:util";
-import { PORT_MAX } from "../../base/ip.ts";
+import { PORT_MAX } from "../../base/net/ip.ts";
 import { durableShapeProblem } from "../../keeper/durable.ts";
 import type { Shape } from "../../keeper/site.ts";
 import { DIRECTORY, NODES_MAX } from "../../supervisor/directory.ts";

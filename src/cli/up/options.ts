@@ -1,5 +1,5 @@
 /** Parses the arguments of `atoll up`. */
-import { PORT_MAX } from "../../base/ip.ts";
+import { PORT_MAX } from "../../base/net/ip.ts";
 import { BOX_PORT_DISTANCE, type BoxOptions } from "../../box/options.ts";
 import { busPortIncrement } from "../../cluster/limits.ts";
 import { DIRECTORY, NODES_MAX } from "../../supervisor/directory.ts";

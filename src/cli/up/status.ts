@@ -1,6 +1,6 @@
 /** The status of a running cluster: reads the status of each node, adds them up and formats the result. */
 
-import { megabytes } from "../../base/megabytes.ts";
+import { megabytes } from "../../base/text/megabytes.ts";
 import { CallFailure, type Refusal } from "../../remote/call-failure.ts";
 import { RespClient } from "../../remote/resp-client.ts";
 import {

@@ -1,7 +1,7 @@
 /** `atoll uplink --check`: tests whether the centre would take the site's data. */
-import { addressText } from "../../base/address.ts";
-import { keyHashSlot } from "../../base/hash-slot.ts";
-import { printableUnicode } from "../../base/printable.ts";
+import { addressText } from "../../base/net/address.ts";
+import { keyHashSlot } from "../../base/redis/hash-slot.ts";
+import { printableUnicode } from "../../base/text/printable.ts";
 import { poll } from "../../remote/poll.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { writeText } from "../../terminal/visible.ts";

@@ -1,5 +1,5 @@
 /** Finds the streams and time series of a site that match, again and again. */
-import { globMatch } from "../../base/glob.ts";
+import { globMatch } from "../../base/text/glob.ts";
 import { namePart, streamOfStampsKey } from "../../uplink/names.ts";
 import type { Source } from "../../uplink/source.ts";
 import type { Peer } from "./peer.ts";

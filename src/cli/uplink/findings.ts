@@ -1,5 +1,5 @@
 /** Collects what is wrong with an uplink. A trouble makes its state `failing`. A warning is shown beside any state. */
-import { addressText } from "../../base/address.ts";
+import { addressText } from "../../base/net/address.ts";
 import { type Forwarder, keysMax } from "./forwarder.ts";
 import type { Key } from "./key.ts";
 import { evictsAnyKey, isList, reasons } from "./messages.ts";

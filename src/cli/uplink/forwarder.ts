@@ -1,7 +1,8 @@
 /** Performs what the tracks of all keys ask for: visits each key once in a round, and again while it has a backlog. */
-import { addressText } from "../../base/address.ts";
+
 import { unreachable } from "../../base/assert.ts";
-import { keyHashSlot } from "../../base/hash-slot.ts";
+import { addressText } from "../../base/net/address.ts";
+import { keyHashSlot } from "../../base/redis/hash-slot.ts";
 import { TrafficGarbage } from "../../io/process/garbage-collection.ts";
 import { scripts } from "../../uplink/centre.ts";
 import type { Verdict } from "../../uplink/copy.ts";

@@ -5,7 +5,7 @@
  * the previous heartbeat, or to the last key written before it. So it is enough to ask for these keys, however many are idle.
  */
 
-import { dayMs } from "../../base/duration.ts";
+import { dayMs } from "../../base/text/duration.ts";
 import type { Key } from "./key.ts";
 
 export function keysToAsk(keys: readonly Key[], lastBeatMs: number): Key[] {

@@ -1,5 +1,5 @@
 /** What an uplink sends to the centre leaves in order, within the rate, and with a bounded amount under way. */
-import { sha1Hex } from "../../base/sha1.ts";
+import { sha1Hex } from "../../base/hashes/sha1.ts";
 import { isError, type Reply } from "../../resp/reply.ts";
 import { partBytes } from "../../uplink/large-entry.ts";
 import { bytesOf, type Command } from "../../uplink/source.ts";

@@ -1,7 +1,8 @@
 /** Reads the arguments of `atoll uplink`, and the files that they name. */
-import { type Address, isIpAddress } from "../../base/address.ts";
-import { toByteText } from "../../base/bytes.ts";
-import { cleanText } from "../../base/saved-text.ts";
+
+import { toByteText } from "../../base/bytes/bytes.ts";
+import { type Address, isIpAddress } from "../../base/net/address.ts";
+import { cleanText } from "../../base/text/saved-text.ts";
 import { TlsOptions, tlsOptionNames } from "../../remote/tls-options.ts";
 import { readSmallFile } from "../../secret/secret-file.ts";
 import { clientVariable } from "../../terminal/environment.ts";

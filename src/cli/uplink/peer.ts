@@ -1,8 +1,9 @@
 /** One server at either end of an uplink. A peer connects and logs in, and decides when to do so again after a failure. */
-import { type Address, addressText } from "../../base/address.ts";
+
 import { messageOf } from "../../base/attempt.ts";
-import { toByteText } from "../../base/bytes.ts";
+import { toByteText } from "../../base/bytes/bytes.ts";
 import { shortReplyLimits } from "../../base/limits.ts";
+import { type Address, addressText } from "../../base/net/address.ts";
 import { openLink } from "../../remote/open-link.ts";
 import type { TlsOptions } from "../../remote/tls-options.ts";
 import type { Command } from "../../uplink/source.ts";

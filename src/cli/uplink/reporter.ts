@@ -1,6 +1,6 @@
 /** Sums up how an uplink is doing, and tells its log, and the site's nodes or its box. */
-import { toByteText } from "../../base/bytes.ts";
-import { printableUnicode } from "../../base/printable.ts";
+import { toByteText } from "../../base/bytes/bytes.ts";
+import { printableUnicode } from "../../base/text/printable.ts";
 import {
   type UplinkStanding,
   uplinkReportMs,

@@ -1,5 +1,5 @@
 /** Decides when a key that has failed tries again, so that a lasting failure costs a metered line little. */
-import { dayMs } from "../../base/duration.ts";
+import { dayMs } from "../../base/text/duration.ts";
 import type { Erasures, Failure, Key } from "./key.ts";
 
 /** A pause doubles up to this many rounds, or to this long for each byte that a retry wastes, which is 1.4 MB a day. */

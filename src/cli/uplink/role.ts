@@ -1,5 +1,5 @@
 /** Asks a server of the site whether it is a primary, a replica or a sentinel. */
-import type { Address } from "../../base/address.ts";
+import type { Address } from "../../base/net/address.ts";
 import { infoReplicas, infoText } from "../../resp/info-fields.ts";
 import { fieldsOf, type Reply } from "../../resp/reply.ts";
 import type { Connection } from "./connection.ts";

@@ -1,8 +1,8 @@
 /** Tells, without connecting, where an address that a server announces leads from this machine. */
 import { networkInterfaces } from "node:os";
-import type { Address } from "../../base/address.ts";
 import { attempt } from "../../base/attempt.ts";
-import { isLoopback, normalIp } from "../../base/ip.ts";
+import type { Address } from "../../base/net/address.ts";
+import { isLoopback, normalIp } from "../../base/net/ip.ts";
 import { addressesOf } from "../../io/net/addresses.ts";
 
 /** `centre` is the address in the URL. A user who gives a node of the site there wants the copies in the site. */

@@ -2,8 +2,8 @@
  * One end of an uplink: a server, or the nodes of a cluster and their slots. It finds them again after each failure.
  * `SiteServers` and `CentreServers` add what only one of the two ends needs.
  */
-import { type Address, addressText, splitAddress } from "../../base/address.ts";
-import { SLOT_COUNT } from "../../base/hash-slot.ts";
+import { type Address, addressText, splitAddress } from "../../base/net/address.ts";
+import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { End } from "./options.ts";
 import { Peer, type PeerEvent, type PeerOwner } from "./peer.ts";

@@ -1,5 +1,5 @@
 /** The servers of the site. If the site is a primary with replicas, as under Sentinel, this follows its failovers. */
-import { type Address, addressText } from "../../base/address.ts";
+import { type Address, addressText } from "../../base/net/address.ts";
 import { poll } from "../../remote/poll.ts";
 import type { Connection } from "./connection.ts";
 import type { End } from "./options.ts";

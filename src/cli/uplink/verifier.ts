@@ -2,7 +2,7 @@
  * Asks the centre about keys: for their cursors before they are sent, and now and then whether it still has them. Only a few
  * questions are under way at a time, and keys with a backlog come first, so that even a short connection carries data.
  */
-import { dayMs } from "../../base/duration.ts";
+import { dayMs } from "../../base/text/duration.ts";
 import { policyScript, scripts } from "../../uplink/centre.ts";
 import type { Verdict } from "../../uplink/copy.ts";
 import type { Connection } from "./connection.ts";

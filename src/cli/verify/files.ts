@@ -1,6 +1,7 @@
 /** Lets a node check and repair its files, and explains the result. */
-import type { Address } from "../../base/address.ts";
+
 import { messageOf } from "../../base/attempt.ts";
+import type { Address } from "../../base/net/address.ts";
 import { poll } from "../../remote/poll.ts";
 import { type FileCheckStanding, readFileCheck } from "../../resp/file-check-info.ts";
 import { type Nodes, nameOf, type Outcome, POLL_MS, say, WORK_MS_MAX } from "./nodes.ts";

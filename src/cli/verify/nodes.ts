@@ -1,5 +1,5 @@
 /** The nodes that `atoll verify` talks to. */
-import { type Address, addressText } from "../../base/address.ts";
+import { type Address, addressText } from "../../base/net/address.ts";
 import { RespClient, type RespClientOptions } from "../../remote/resp-client.ts";
 import { type NodeLine, parseClusterNodes } from "../../resp/node-lines.ts";
 import type { Reply } from "../../resp/reply.ts";

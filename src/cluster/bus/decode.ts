@@ -7,10 +7,10 @@
  * only lengths and the version, but sends nothing that the additional checks reject.
  */
 
-import { isAddressText, isAnnouncedName } from "../../base/address.ts";
 import { unreachable } from "../../base/assert.ts";
-import { latin1Part, untilZero } from "../../base/bytes.ts";
-import { isNodeId } from "../../base/identifiers.ts";
+import { latin1Part, untilZero } from "../../base/bytes/bytes.ts";
+import { isAddressText, isAnnouncedName } from "../../base/net/address.ts";
+import { isNodeId } from "../../base/redis/identifiers.ts";
 import { parseStatus } from "../durable/status.ts";
 import {
   EXTENSION_ALIGNMENT,

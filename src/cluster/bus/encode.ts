@@ -3,10 +3,10 @@
  * The layouts are in `bus/layout.ts`.
  */
 
-import { isAnnouncedName } from "../../base/address.ts";
 import { assert, unreachable } from "../../base/assert.ts";
-import { copyBytes, writeLatin1, writeUint32 } from "../../base/bytes.ts";
-import { isNodeId } from "../../base/identifiers.ts";
+import { copyBytes, writeLatin1, writeUint32 } from "../../base/bytes/bytes.ts";
+import { isAnnouncedName } from "../../base/net/address.ts";
+import { isNodeId } from "../../base/redis/identifiers.ts";
 import { statusText } from "../durable/status.ts";
 import {
   EXTENSION_ALIGNMENT,

@@ -5,7 +5,7 @@
  * the header's, ends the link. Short pings are the only exception.
  * Memory is allocated for the bytes that have arrived, not for the announced length.
  */
-import { uint32At } from "../../base/bytes.ts";
+import { uint32At } from "../../base/bytes/bytes.ts";
 import { HEADER_BYTES, Header, SHORT_BYTES, SIGNATURE } from "./layout.ts";
 import { startsShortPing } from "./short-ping.ts";
 

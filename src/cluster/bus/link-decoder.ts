@@ -1,4 +1,4 @@
-import { equal } from "../../base/bytes.ts";
+import { equal } from "../../base/bytes/bytes.ts";
 import { decodeMessage } from "./decode.ts";
 import { frameBytes } from "./framer.ts";
 import { HEADER_BYTES, Header, PUBLISH_HEADER_BYTES, SIGNATURE } from "./layout.ts";

@@ -4,7 +4,7 @@
  * replica where the protocol says master and slave.
  */
 
-import { SLOT_COUNT } from "../../base/hash-slot.ts";
+import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";
 import type { Status } from "../durable/status.ts";
 import type { VoterList } from "./voter-list.ts";
 

@@ -2,8 +2,8 @@
  * Published messages pass through the node in runs, because each has a header of 2256 bytes on the bus. A run is made,
  * judged and decoded once. On the wire it is a row of ordinary messages whose headers differ only in their length.
  */
-import { ByteSink } from "../../base/byte-sink.ts";
-import { uint32At, writeUint32 } from "../../base/bytes.ts";
+import { ByteSink } from "../../base/bytes/byte-sink.ts";
+import { uint32At, writeUint32 } from "../../base/bytes/bytes.ts";
 import { PUBLISH_HEADER_BYTES, Publish } from "./layout.ts";
 import type { PublishBody } from "./message.ts";
 

@@ -2,7 +2,7 @@
  * The short pings of a settled cluster, and their bytes on the bus. They are Atoll's own, and are sent only to a node that
  * has offered to accept them. `membership/short-pings.ts` has the rules.
  */
-import { uint32At, writeLatin1, writeUint32 } from "../../base/bytes.ts";
+import { uint32At, writeLatin1, writeUint32 } from "../../base/bytes/bytes.ts";
 import { SHORT_BYTES, SHORT_SIGNATURE, Short } from "./layout.ts";
 
 /** In the order of their numbers on the wire. "retry" answers a ping, and asks for a full one instead. */

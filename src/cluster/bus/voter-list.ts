@@ -2,7 +2,7 @@
  * The nodes that vote in a cluster of one shard (`failover/listing.ts`). The bus and nodes.conf have the list as the same
  * text: `primary,epoch,version,id,id,...`.
  */
-import { isNodeId } from "../../base/identifiers.ts";
+import { isNodeId } from "../../base/redis/identifiers.ts";
 import { listedVotersMax } from "../limits.ts";
 
 export interface VoterList {

@@ -1,7 +1,7 @@
 /** CLUSTER ADDSLOTS, DELSLOTS, their RANGE forms, FLUSHSLOTS and SETSLOT, with the replies of Redis 7.0. */
 
-import { SLOT_COUNT } from "../../base/hash-slot.ts";
-import { parseInteger } from "../../base/integer.ts";
+import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";
+import { parseInteger } from "../../base/text/integer.ts";
 import type { ClusterContext } from "../context.ts";
 import type { AdminReply } from "../effects.ts";
 import type { AdminCommand } from "../events.ts";

@@ -1,7 +1,7 @@
 /** The CLUSTER subcommands that change state, with the replies of Redis 7.0's clusterCommand. */
 
 import { unreachable } from "../../base/assert.ts";
-import { parseInteger } from "../../base/integer.ts";
+import { parseInteger } from "../../base/text/integer.ts";
 import { NodeFlag } from "../bus/message.ts";
 import { type ClusterContext, noElection } from "../context.ts";
 import { Durable } from "../durable/state.ts";

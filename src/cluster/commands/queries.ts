@@ -1,6 +1,6 @@
 /** The data for the CLUSTER subcommands that only read state, in the order of Redis 7.0's replies. */
 
-import { SLOT_COUNT } from "../../base/hash-slot.ts";
+import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";
 import type { SiteFacts } from "../../resp/site-orders.ts";
 import {
   MESSAGE_TYPE_LABELS,

@@ -22,7 +22,7 @@
  */
 
 import { assert } from "../../base/assert.ts";
-import { isMajority, majorityOf } from "../../base/votes.ts";
+import { isMajority, majorityOf } from "../../base/redis/votes.ts";
 import { changeMembers, without } from "../electorate/member-change.ts";
 import { listedVotersMax, listedVotersMin } from "../limits.ts";
 import { hasMoreData, type LeaderStream, rules } from "./rules.ts";

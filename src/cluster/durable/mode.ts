@@ -3,7 +3,7 @@
  * become the leader. It also decides how long clients wait. A mistake here stops writes, but loses none.
  */
 
-import { isMajority, majorityOf } from "../../base/votes.ts";
+import { isMajority, majorityOf } from "../../base/redis/votes.ts";
 import { NodeFlag } from "../bus/message.ts";
 import type { ClusterContext } from "../context.ts";
 import { chooseElectorate } from "../electorate/choose.ts";

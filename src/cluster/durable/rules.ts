@@ -15,7 +15,7 @@
  *
  * Sources: Ongaro, "Consensus: Bridging Theory and Practice", 3.6 and 6.4; for the members, arXiv 2102.11960.
  */
-import { majorityOf } from "../../base/votes.ts";
+import { majorityOf } from "../../base/redis/votes.ts";
 import type { Position, Status } from "./status.ts";
 
 /** The stream of a leader: its term, and the offset at which that term began. */

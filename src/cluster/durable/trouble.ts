@@ -1,7 +1,7 @@
 /** Tells an operator why a shard in the durable mode confirms no writes. */
 
-import { addressText } from "../../base/address.ts";
-import { majorityOf } from "../../base/votes.ts";
+import { addressText } from "../../base/net/address.ts";
+import { majorityOf } from "../../base/redis/votes.ts";
 import { NodeFlag } from "../bus/message.ts";
 import { isReachable } from "../failover/voters.ts";
 import type { ClusterNode, ClusterState } from "../state.ts";

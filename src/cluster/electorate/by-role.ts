@@ -5,7 +5,7 @@
  * While a witness is known and one primary has all slots, its replicas also vote. A primary, a replica and a witness are
  * then three voters, and any one of them may fail. With only two voters the loss of either would stop the cluster.
  */
-import { majorityOf, votesByRole } from "../../base/votes.ts";
+import { majorityOf, votesByRole } from "../../base/redis/votes.ts";
 import { type BusMessage, NodeFlag } from "../bus/message.ts";
 import type { ClusterContext } from "../context.ts";
 import { lacksData } from "../failover/held-data.ts";

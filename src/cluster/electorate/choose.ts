@@ -9,7 +9,7 @@
  * a box that has taken over a second primary would be the majority, and nothing could replace it. The boxes change them
  * one at a time (`src/keeper/voters.ts`).
  */
-import { doReplicasVote } from "../../base/votes.ts";
+import { doReplicasVote } from "../../base/redis/votes.ts";
 import { NodeFlag } from "../bus/message.ts";
 import type { ClusterContext } from "../context.ts";
 import { shardList } from "../failover/voters.ts";

@@ -6,7 +6,7 @@
  * Source: Ongaro, "Consensus: Bridging Theory and Practice", 4.1.
  */
 import { assert } from "../../base/assert.ts";
-import { isMajority } from "../../base/votes.ts";
+import { isMajority } from "../../base/redis/votes.ts";
 
 /** Returns the list that `propose` wants, or null if it wants none or must wait. An empty one ends the use of lists. */
 export function changeMembers(

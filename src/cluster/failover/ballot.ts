@@ -3,7 +3,7 @@
  * Source: Redis Cluster Specification, "Masters reply to replica vote request".
  */
 
-import { SLOT_COUNT } from "../../base/hash-slot.ts";
+import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";
 import { type BusMessage, isForced } from "../bus/message.ts";
 import type { ClusterContext } from "../context.ts";
 import { listedVotePauseMs, votePauseNodeTimeouts } from "../limits.ts";

@@ -4,7 +4,7 @@
  * replaced before it accepts writes that would be lost.
  */
 
-import { SLOT_COUNT } from "../../base/hash-slot.ts";
+import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";
 import type { ClusterContext } from "../context.ts";
 import { chooseElectorate } from "../electorate/choose.ts";
 import { rejoinDelayMaxMs, rejoinDelayMinMs, writableDelayMs } from "../limits.ts";

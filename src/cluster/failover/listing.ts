@@ -10,7 +10,7 @@
  *
  * Redis, Valkey and older versions of Atoll announce no stance. They get no lists, and are on none.
  */
-import { majorityOf } from "../../base/votes.ts";
+import { majorityOf } from "../../base/redis/votes.ts";
 import { type BusMessage, NodeFlag } from "../bus/message.ts";
 import { isNewerList, type VoterList } from "../bus/voter-list.ts";
 import type { ClusterContext } from "../context.ts";

@@ -1,6 +1,6 @@
 /** Which voters this node reaches. `electorate/` says who they are. */
 
-import { majorityOf } from "../../base/votes.ts";
+import { majorityOf } from "../../base/redis/votes.ts";
 import { NodeFlag } from "../bus/message.ts";
 import type { VoterList } from "../bus/voter-list.ts";
 import type { Electorate } from "../electorate/electorate.ts";

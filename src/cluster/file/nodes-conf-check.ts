@@ -1,6 +1,6 @@
 /** Decides whether a nodes.conf that parses is also what its node has saved. A node with half of it would forget its votes. */
-import { wholenessOf, withChecksum } from "../../base/checksums.ts";
-import { cleanText } from "../../base/saved-text.ts";
+import { wholenessOf, withChecksum } from "../../base/hashes/checksums.ts";
+import { cleanText } from "../../base/text/saved-text.ts";
 import type { ClusterConfig } from "./nodes-conf.ts";
 
 /** Redis takes any number of such lines, and passes over variables that it does not know. */

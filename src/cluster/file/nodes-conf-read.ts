@@ -9,13 +9,13 @@
  * unknown: the node itself will announce the right ones.
  */
 
-import { isAddressText, isAnnouncedName } from "../../base/address.ts";
-import { latin1Text } from "../../base/bytes.ts";
-import { SLOT_COUNT } from "../../base/hash-slot.ts";
-import { isNodeId } from "../../base/identifiers.ts";
-import { PORT_MAX } from "../../base/ip.ts";
-import { cleanText } from "../../base/saved-text.ts";
-import { withSlip } from "../../base/typing-slips.ts";
+import { latin1Text } from "../../base/bytes/bytes.ts";
+import { isAddressText, isAnnouncedName } from "../../base/net/address.ts";
+import { PORT_MAX } from "../../base/net/ip.ts";
+import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";
+import { isNodeId } from "../../base/redis/identifiers.ts";
+import { cleanText } from "../../base/text/saved-text.ts";
+import { withSlip } from "../../base/text/typing-slips.ts";
 import { splitArguments } from "../../config/quoting.ts";
 import { NodeFlag } from "../bus/message.ts";
 import { parseVoterList, type VoterList } from "../bus/voter-list.ts";

@@ -4,7 +4,7 @@
  * `nodes-conf-read.ts` reads it.
  */
 
-import { latin1 } from "../../base/bytes.ts";
+import { latin1 } from "../../base/bytes/bytes.ts";
 import { NodeFlag } from "../bus/message.ts";
 import { type VoterList, voterListText } from "../bus/voter-list.ts";
 import { type HardState, hardStateText } from "../durable/status.ts";

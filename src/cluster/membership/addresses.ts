@@ -2,7 +2,7 @@
  * Addresses of nodes: what a node announces, what other nodes report about it, and what changes when a node has moved.
  */
 
-import { PORT_MAX } from "../../base/ip.ts";
+import { PORT_MAX } from "../../base/net/ip.ts";
 import { type BusMessage, NodeFlag } from "../bus/message.ts";
 import type { ClusterContext } from "../context.ts";
 import { busPortIncrement } from "../limits.ts";

@@ -5,7 +5,7 @@
  * Source: Redis Cluster Specification, "Nodes handshake".
  */
 
-import { normalIp, PORT_MAX } from "../../base/ip.ts";
+import { normalIp, PORT_MAX } from "../../base/net/ip.ts";
 import { type BusMessage, NodeFlag } from "../bus/message.ts";
 import type { ClusterContext } from "../context.ts";
 import type { LinkId } from "../effects.ts";

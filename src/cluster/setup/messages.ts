@@ -3,7 +3,7 @@
  * which no client can send and which earlier releases ignore. The payload is one line of JSON, followed by a script's text.
  */
 import { attempt } from "../../base/attempt.ts";
-import { latin1, latin1Text } from "../../base/bytes.ts";
+import { latin1, latin1Text } from "../../base/bytes/bytes.ts";
 
 /** "AtollSet" in ASCII. */
 export const SETUP_MODULE_ID = 0x41746f6c6c536574n;

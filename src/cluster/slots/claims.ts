@@ -5,7 +5,7 @@
  * Source: Redis Cluster Specification, "Hash slots configuration propagation" and "UPDATE messages".
  */
 
-import { SLOT_COUNT } from "../../base/hash-slot.ts";
+import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";
 import type { BusMessage, UpdateBody } from "../bus/message.ts";
 import type { ClusterContext } from "../context.ts";
 import type { SlotOwner, SlotState, SlotStateRange } from "../effects.ts";

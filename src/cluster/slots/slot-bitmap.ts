@@ -1,7 +1,7 @@
 /** Slot bitmaps, in the format of message headers: slot `s` is bit `s & 7` of byte `s >> 3`. */
 
-import { latin1Text } from "../../base/bytes.ts";
-import { SLOT_COUNT } from "../../base/hash-slot.ts";
+import { latin1Text } from "../../base/bytes/bytes.ts";
+import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";
 import { SLOT_BITMAP_BYTES } from "../bus/message.ts";
 
 export function emptySlots(): Uint8Array {

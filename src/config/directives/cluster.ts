@@ -1,6 +1,6 @@
-import { HOST_NAME_LENGTH_MAX, isAddressText, isAnnouncedName } from "../../base/address.ts";
-import { isIpv4, isIpv6 } from "../../base/ip.ts";
-import { parseNetworks } from "../../base/networks.ts";
+import { HOST_NAME_LENGTH_MAX, isAddressText, isAnnouncedName } from "../../base/net/address.ts";
+import { isIpv4, isIpv6 } from "../../base/net/ip.ts";
+import { parseNetworks } from "../../base/net/networks.ts";
 import {
   enumeration,
   integer,

@@ -1,6 +1,6 @@
 /** What the nodes that answer say of themselves: memory, saves, replication and versions. */
 
-import { durationText } from "../../base/duration.ts";
+import { durationText } from "../../base/text/duration.ts";
 import {
   type Fleet,
   type FleetNode,

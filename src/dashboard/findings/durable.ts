@@ -1,5 +1,5 @@
 /** Whether a shard in the durable mode confirms writes, and would after one more failure. */
-import { majorityOf } from "../../base/votes.ts";
+import { majorityOf } from "../../base/redis/votes.ts";
 import type { DurableFacts } from "../../resp/durable-info.ts";
 import type { Fleet } from "../fleet.ts";
 import { about, type Finding } from "./finding.ts";

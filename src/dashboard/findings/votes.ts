@@ -7,7 +7,7 @@ import {
   VOTERS_MIN,
   type VoterRole,
   votesByRole,
-} from "../../base/votes.ts";
+} from "../../base/redis/votes.ts";
 import { type Fleet, type FleetNode, type Group, nodeAt, roleOf } from "../fleet.ts";
 import { counted } from "../format.ts";
 import { isDurable } from "./durable.ts";

@@ -1,9 +1,9 @@
 /** One connection of the dashboard to a node. It passes replies on as they are, and only finds their ends. */
 
-import { concat, latin1Text } from "../../base/bytes.ts";
+import { concat, latin1Text } from "../../base/bytes/bytes.ts";
 import { dashboardBatchBytesMax } from "../../base/limits.ts";
-import { megabytes } from "../../base/megabytes.ts";
-import { printableUnicode } from "../../base/printable.ts";
+import { megabytes } from "../../base/text/megabytes.ts";
+import { printableUnicode } from "../../base/text/printable.ts";
 import type { Failure, Words } from "../../dashboard/protocol.ts";
 import { encodeCommands } from "../../resp/command.ts";
 import type { SocketEvents } from "../../resp/link.ts";

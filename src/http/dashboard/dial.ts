@@ -1,8 +1,8 @@
 /** Opens the connections of the dashboard, and logs them in as the visitor. */
 
-import { splitAddress } from "../../base/address.ts";
-import { isLoopback } from "../../base/ip.ts";
 import { dashboardLoginMsMax } from "../../base/limits.ts";
+import { splitAddress } from "../../base/net/address.ts";
+import { isLoopback } from "../../base/net/ip.ts";
 import { clientName, type Failure, type Words, wholeFleet } from "../../dashboard/protocol.ts";
 import type { AnyNode } from "../../node/node.ts";
 import { DirectClient } from "../../proxy/local-client.ts";

@@ -1,6 +1,7 @@
 /** Makes one list of the events that several nodes remember. */
-import { splitAddress } from "../../base/address.ts";
+
 import { catchUpMs, historyEventsMax, sameEventMs } from "../../base/limits.ts";
+import { splitAddress } from "../../base/net/address.ts";
 import type { HistoryEvent } from "../../resp/history.ts";
 
 /** The events of one node, with addresses of the fleet and times of one clock. */

@@ -1,9 +1,9 @@
 /** Reads the reply to HISTORY EVENTS. It may come from any release, or from something that is not Atoll at all. */
 import { decode } from "@msgpack/msgpack";
-import { latin1 } from "../../base/bytes.ts";
-import { SLOT_COUNT } from "../../base/hash-slot.ts";
+import { latin1 } from "../../base/bytes/bytes.ts";
+import { checkMessagePack } from "../../base/bytes/message-pack.ts";
 import { eventListBytesMax, historyEventsMax, keeperTextBytesMax } from "../../base/limits.ts";
-import { checkMessagePack } from "../../base/message-pack.ts";
+import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";
 import { type EventList, eventKinds, type HistoryEvent, ownName } from "../../resp/history.ts";
 import { keeperStates } from "../../resp/keeper-info.ts";
 import type { Reply } from "../../resp/reply.ts";

@@ -1,9 +1,9 @@
 /** The bodies of calls, and what they must contain. */
 import { decode } from "@msgpack/msgpack";
 import * as z from "zod/mini";
-import type { HttpRequest } from "../../base/http-messages.ts";
+import { checkMessagePack } from "../../base/bytes/message-pack.ts";
 import { dashboardBatchesMax, dashboardElementsMax, httpBodyBytesMax } from "../../base/limits.ts";
-import { checkMessagePack } from "../../base/message-pack.ts";
+import type { HttpRequest } from "../../base/net/http-messages.ts";
 import type { Action, Batch, Words } from "../../dashboard/protocol.ts";
 import { CallRefusal } from "./visitor.ts";
 

@@ -1,5 +1,5 @@
-import { addressText } from "../../base/address.ts";
-import { normalIp } from "../../base/ip.ts";
+import { addressText } from "../../base/net/address.ts";
+import { normalIp } from "../../base/net/ip.ts";
 import type { DashboardModules } from "../context.ts";
 
 /** Returns the address under which the other nodes know this one, with the port that the dashboard's links use. */

@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import stylePath from "../../../build/out/dashboard.css.gz" with { type: "file" };
 import scriptPath from "../../../build/out/dashboard.js.gz" with { type: "file" };
-import { WholeResponse } from "../../base/http-messages.ts";
+import { WholeResponse } from "../../base/net/http-messages.ts";
 
 const policy = [
   "default-src 'none'",

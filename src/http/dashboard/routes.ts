@@ -1,8 +1,8 @@
 /** The routes of `http-dashboard`: the page, and the calls of `src/dashboard/protocol.ts`. */
 import { encode } from "@msgpack/msgpack";
 import { Hono } from "hono/tiny";
-import { apiPath, WholeResponse } from "../../base/http-messages.ts";
-import type { HttpPeer } from "../../base/http-peer.ts";
+import { apiPath, WholeResponse } from "../../base/net/http-messages.ts";
+import type { HttpPeer } from "../../base/net/http-peer.ts";
 import { atollVersion } from "../../base/version.ts";
 import { apiType, type OutputOf } from "../../dashboard/protocol.ts";
 import type { DashboardModules, HttpEnv } from "../context.ts";

@@ -1,6 +1,6 @@
 /** Runs batches on the nodes, and remembers for a moment which nodes have failed. */
 
-import { concat } from "../../base/bytes.ts";
+import { concat } from "../../base/bytes/bytes.ts";
 import {
   dashboardBatchBytesMax,
   dashboardCallBytesMax,

@@ -1,7 +1,7 @@
 /** Where a call comes from. Only the dashboard's own page, under a name of this node, may make calls. */
 import { hostname } from "node:os";
-import type { HttpPeer } from "../../base/http-peer.ts";
-import { isIpv4, isLoopback } from "../../base/ip.ts";
+import type { HttpPeer } from "../../base/net/http-peer.ts";
+import { isIpv4, isLoopback } from "../../base/net/ip.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import { apiType } from "../../dashboard/protocol.ts";
 import { hostOf, isNobodysName } from "../access.ts";

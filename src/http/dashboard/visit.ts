@@ -1,5 +1,5 @@
 /** A session, as it is used from one address. The calls may keep what they have learnt by this object. */
-import { latin1 } from "../../base/bytes.ts";
+import { latin1 } from "../../base/bytes/bytes.ts";
 import { dashboardDecodedBytesMax } from "../../base/limits.ts";
 import { memoize } from "../../base/memoize.ts";
 import {

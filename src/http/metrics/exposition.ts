@@ -1,5 +1,5 @@
 /** Writes the text format of Prometheus, version 0.0.4. */
-import { printableUnicode } from "../../base/printable.ts";
+import { printableUnicode } from "../../base/text/printable.ts";
 
 export const expositionType = "text/plain; version=0.0.4; charset=utf-8";
 

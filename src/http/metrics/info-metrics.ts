@@ -1,6 +1,6 @@
 /** Metrics from the fields of INFO, so that both always show the same numbers. */
 
-import { printable } from "../../base/printable.ts";
+import { printable } from "../../base/text/printable.ts";
 import { linesOf } from "../../node/info/fields.ts";
 import { sections } from "../../node/info/sections.ts";
 import type { Node } from "../../node/node.ts";

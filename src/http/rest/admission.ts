@@ -1,10 +1,10 @@
 /** Who sends a REST request, and whether it may run commands at all. */
 
 import { nameInRestToken, passwordInRestToken } from "../../acl/rest-token.ts";
-import { latin1Text } from "../../base/bytes.ts";
-import type { HttpPeer } from "../../base/http-peer.ts";
-import { isLoopback } from "../../base/ip.ts";
+import { latin1Text } from "../../base/bytes/bytes.ts";
 import { restCallersMax } from "../../base/limits.ts";
+import type { HttpPeer } from "../../base/net/http-peer.ts";
+import { isLoopback } from "../../base/net/ip.ts";
 import type { BareNode } from "../../node/bare-node.ts";
 import type { Login } from "../../node/clients/plain-client.ts";
 import {

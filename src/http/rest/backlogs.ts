@@ -1,4 +1,4 @@
-import { utf8 } from "../../base/bytes.ts";
+import { utf8 } from "../../base/bytes/bytes.ts";
 import { modestClientBytes } from "../../base/limits.ts";
 import type { HttpMemory } from "../../node/clients/http-memory.ts";
 

@@ -1,7 +1,7 @@
 /** Commands in the body of a request, as JSON or MessagePack. */
 import { decode } from "@msgpack/msgpack";
+import { checkMessagePack } from "../../base/bytes/message-pack.ts";
 import { restArgumentsMax } from "../../base/limits.ts";
-import { checkMessagePack } from "../../base/message-pack.ts";
 import { badRequest, Refusal } from "./refusal.ts";
 import { type Words, wordOf } from "./words.ts";
 

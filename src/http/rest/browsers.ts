@@ -2,7 +2,7 @@
  * What web pages may do. A page can make the browser send requests to any address, and the browser adds the Basic
  * credentials that it has cached. So only a secret token proves that the sender has the rights.
  */
-import { corsHeaders } from "../../base/http-messages.ts";
+import { corsHeaders } from "../../base/net/http-messages.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import { hostOf, isNobodysName } from "../access.ts";
 import { Refusal } from "./refusal.ts";

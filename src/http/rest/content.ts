@@ -1,8 +1,8 @@
 /** Writes replies as the body of a response. That can be six times as long, so it is written in parts, up to a limit. */
 
 import { encode } from "@msgpack/msgpack";
-import { latin1Text } from "../../base/bytes.ts";
-import type { Content } from "../../base/http-messages.ts";
+import { latin1Text } from "../../base/bytes/bytes.ts";
+import type { Content } from "../../base/net/http-messages.ts";
 import type { NodeSystem } from "../../node/system.ts";
 import { ReplyMark } from "../../resp/reply-ends.ts";
 import type { Format } from "./formats.ts";

@@ -1,13 +1,13 @@
 /** Subscriptions and MONITOR as server-sent events. */
-import { concat } from "../../base/bytes.ts";
-import type { HttpPeer } from "../../base/http-peer.ts";
+import { concat } from "../../base/bytes/bytes.ts";
+import { SendQueue } from "../../base/bytes/send-queue.ts";
 import {
   restEventBytesMax,
   restKeepAliveSeconds,
   restResubscribeMs,
   restWaitSecondsMax,
 } from "../../base/limits.ts";
-import { SendQueue } from "../../base/send-queue.ts";
+import type { HttpPeer } from "../../base/net/http-peer.ts";
 import type { Node } from "../../node/node.ts";
 import { ReplyReader } from "../../resp/reader.ts";
 import type { Reply } from "../../resp/reply.ts";

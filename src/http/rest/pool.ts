@@ -1,5 +1,5 @@
-import type { HttpPeer } from "../../base/http-peer.ts";
 import { restIdleClientsMax, restWaitSecondsMax } from "../../base/limits.ts";
+import type { HttpPeer } from "../../base/net/http-peer.ts";
 import type { Node } from "../../node/node.ts";
 import { freePlaces } from "../http-link.ts";
 import type { Caller } from "./admission.ts";

@@ -1,4 +1,4 @@
-import { latin1Part } from "../../base/bytes.ts";
+import { latin1Part } from "../../base/bytes/bytes.ts";
 import { restReplyBytesMax, restWaitSecondsMax } from "../../base/limits.ts";
 import { ReplyEnds } from "../../resp/reply-ends.ts";
 import { Allowance } from "../allowance.ts";

@@ -1,10 +1,10 @@
 /** The routes of `http-rest`, as the SDK `@upstash/redis` and Upstash's documentation use them. */
 import type { Context } from "hono";
 import { Hono } from "hono/tiny";
-import { latin1Text, lengthOf } from "../../base/bytes.ts";
-import { corsHeaders, type HttpRequest, WholeResponse } from "../../base/http-messages.ts";
-import type { HttpPeer } from "../../base/http-peer.ts";
+import { latin1Text, lengthOf } from "../../base/bytes/bytes.ts";
 import { httpGarbageBytes, modestClientBytes, restReplyBytesMax } from "../../base/limits.ts";
+import { corsHeaders, type HttpRequest, WholeResponse } from "../../base/net/http-messages.ts";
+import type { HttpPeer } from "../../base/net/http-peer.ts";
 import { type HttpMemory, httpMemoryOf } from "../../node/clients/http-memory.ts";
 import type { Node } from "../../node/node.ts";
 import { Allowance, holdForTurn } from "../allowance.ts";

@@ -1,5 +1,5 @@
-import type { HttpPeer } from "../../base/http-peer.ts";
 import { restResendMs, restResendsMax } from "../../base/limits.ts";
+import type { HttpPeer } from "../../base/net/http-peer.ts";
 import type { Node } from "../../node/node.ts";
 import { ReplyMark } from "../../resp/reply-ends.ts";
 import type { Allowance } from "../allowance.ts";

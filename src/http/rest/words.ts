@@ -1,5 +1,5 @@
 /** Commands in a URL, and the form that all commands have here. */
-import { latin1Text, toByteText } from "../../base/bytes.ts";
+import { latin1Text, toByteText } from "../../base/bytes/bytes.ts";
 import { badRequest, type Refusal } from "./refusal.ts";
 
 /** A command and its arguments, with one character for each byte. */

@@ -1,7 +1,7 @@
 /** Outgoing connections in our own loop, for links that carry the commands of clients or of a primary. */
 import { FFIType } from "bun:ffi";
 import { assert } from "../../base/assert.ts";
-import { latin1 } from "../../base/bytes.ts";
+import { latin1 } from "../../base/bytes/bytes.ts";
 import { tlsHandshakeSecondsMax } from "../../base/limits.ts";
 import type { LazyReading } from "../../node/replication/primary-stream.ts";
 import { channelOf } from "../../tls/runtime-socket.ts";

@@ -1,5 +1,5 @@
 import { FFIType, type Pointer, ptr, read } from "bun:ffi";
-import { latin1Part } from "../../base/bytes.ts";
+import { latin1Part } from "../../base/bytes/bytes.ts";
 import { systemFunctions } from "../system-library.ts";
 
 /** Constants of the Linux interface, the same on x64 and arm64. */

@@ -15,7 +15,7 @@ import {
 } from "node:fs";
 import { dirname } from "node:path";
 import { attempt } from "../../base/attempt.ts";
-import { latin1 } from "../../base/bytes.ts";
+import { latin1 } from "../../base/bytes/bytes.ts";
 import { loadChunkBytes } from "../../base/limits.ts";
 import type { AppendFile, AppendFiles } from "../../node/persistence/append-files.ts";
 import type { FileSum } from "../../persistence/file-sum.ts";

@@ -10,8 +10,8 @@ import {
   statSync,
 } from "node:fs";
 import { attempt } from "../../base/attempt.ts";
-import { latin1, latin1Text } from "../../base/bytes.ts";
-import { slipWarnings } from "../../base/typing-slips.ts";
+import { latin1, latin1Text } from "../../base/bytes/bytes.ts";
+import { slipWarnings } from "../../base/text/typing-slips.ts";
 import { type ClusterConfig, serializeClusterConfig } from "../../cluster/file/nodes-conf.ts";
 import { checkClusterConfig, withClusterChecksum } from "../../cluster/file/nodes-conf-check.ts";
 import { parseClusterConfig } from "../../cluster/file/nodes-conf-read.ts";

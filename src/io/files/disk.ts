@@ -1,7 +1,7 @@
 import { closeSync, openSync, readFileSync, statfsSync } from "node:fs";
 import { parseUserLine } from "../../acl/files.ts";
 import { attempt } from "../../base/attempt.ts";
-import { latin1Text } from "../../base/bytes.ts";
+import { latin1Text } from "../../base/bytes/bytes.ts";
 import type { ConfigEnvironment } from "../../config/directive.ts";
 import { failure, type Outcome, success } from "../../config/directive.ts";
 import { systemErrorText } from "../system-error.ts";

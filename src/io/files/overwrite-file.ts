@@ -19,7 +19,7 @@ import {
   readSync,
   statSync,
 } from "node:fs";
-import { latin1 } from "../../base/bytes.ts";
+import { latin1 } from "../../base/bytes/bytes.ts";
 import { type DiskSteps, runNow, withFile, writeAll } from "./disk-steps.ts";
 import { pathBytes } from "./path.ts";
 

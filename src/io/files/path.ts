@@ -5,7 +5,7 @@
 import { closeSync, constants, existsSync, openSync, readlinkSync, statSync } from "node:fs";
 import { resolve } from "node:path";
 import { attempt } from "../../base/attempt.ts";
-import { latin1, toByteText, untilZero, utf8 } from "../../base/bytes.ts";
+import { latin1, toByteText, untilZero, utf8 } from "../../base/bytes/bytes.ts";
 
 /** Linux's O_PATH: opens a directory that may be entered even if it cannot be listed. */
 const O_PATH = 0o10000000;

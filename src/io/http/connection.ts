@@ -1,7 +1,7 @@
-import { lengthOf } from "../../base/bytes.ts";
-import { WholeResponse } from "../../base/http-messages.ts";
-import type { HttpPeer } from "../../base/http-peer.ts";
+import { lengthOf } from "../../base/bytes/bytes.ts";
 import { httpEagerBodyBytesMax, httpLingerSeconds } from "../../base/limits.ts";
+import { WholeResponse } from "../../base/net/http-messages.ts";
+import type { HttpPeer } from "../../base/net/http-peer.ts";
 import type { ClientSocket, ClientSocketEvents } from "../net/client-socket.ts";
 import { HttpInput } from "./input.ts";
 import { HttpOutput } from "./output.ts";

@@ -1,5 +1,5 @@
-import { latin1, writeLatin1 } from "../../base/bytes.ts";
-import { SendQueue } from "../../base/send-queue.ts";
+import { latin1, writeLatin1 } from "../../base/bytes/bytes.ts";
+import { SendQueue } from "../../base/bytes/send-queue.ts";
 import type { ClientSocket } from "../net/client-socket.ts";
 
 /** A head and a short body are joined here, and sent in one packet. There is only one write at a time. */

@@ -1,5 +1,5 @@
 /** One request on the HTTP port: the rules of RFC 9112 that the parser leaves to us, and the form that routes get. */
-import type { HttpRequest } from "../../base/http-messages.ts";
+import type { HttpRequest } from "../../base/net/http-messages.ts";
 
 /** Why the port itself answers a request. */
 export interface Refusal {

@@ -1,5 +1,5 @@
 /** The text of responses, and the answers that the HTTP port gives without its routes. */
-import { WholeResponse } from "../../base/http-messages.ts";
+import { WholeResponse } from "../../base/net/http-messages.ts";
 import type { Refusal } from "./request.ts";
 
 /** The reason is optional (RFC 9112, section 4), but some health checks compare the whole line. */

@@ -3,9 +3,7 @@
  * requests to the routes. The runtime's own server can neither count connections nor answer during a script.
  */
 
-import { lengthOf } from "../../base/bytes.ts";
-import { apiPath, corsHeaders, type HttpRequest, WholeResponse } from "../../base/http-messages.ts";
-import type { HttpPeer } from "../../base/http-peer.ts";
+import { lengthOf } from "../../base/bytes/bytes.ts";
 import {
   httpBodyBytesMax,
   httpEagerBodyBytesMax,
@@ -13,6 +11,13 @@ import {
   inputSliceMs,
 } from "../../base/limits.ts";
 import type { Logger } from "../../base/log.ts";
+import {
+  apiPath,
+  corsHeaders,
+  type HttpRequest,
+  WholeResponse,
+} from "../../base/net/http-messages.ts";
+import type { HttpPeer } from "../../base/net/http-peer.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import type { HttpMemory } from "../../node/clients/http-memory.ts";
 import type { NodeSystem } from "../../node/system.ts";

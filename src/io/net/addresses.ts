@@ -1,5 +1,5 @@
 /** Looks host names up, without blocking the event loop. */
-import { isHostName } from "../../base/address.ts";
+import { isHostName } from "../../base/net/address.ts";
 
 /**
  * Returns the addresses of a host. `Bun.connect` would use an old address for 30 seconds, and a primary that restarts in

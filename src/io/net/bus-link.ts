@@ -1,5 +1,5 @@
-import { equal } from "../../base/bytes.ts";
-import { SendQueue } from "../../base/send-queue.ts";
+import { equal } from "../../base/bytes/bytes.ts";
+import { SendQueue } from "../../base/bytes/send-queue.ts";
 import { BusFramer, frameBytes } from "../../cluster/bus/framer.ts";
 import { HEADER_BYTES, Header } from "../../cluster/bus/layout.ts";
 import { LinkDecoder } from "../../cluster/bus/link-decoder.ts";

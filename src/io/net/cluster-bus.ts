@@ -1,5 +1,5 @@
 import type { SocketHandler } from "bun";
-import { SendQueue } from "../../base/send-queue.ts";
+import { SendQueue } from "../../base/bytes/send-queue.ts";
 import { encodeMessage } from "../../cluster/bus/encode.ts";
 import { type BusMessage, isPublish } from "../../cluster/bus/message.ts";
 import {

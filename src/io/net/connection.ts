@@ -1,4 +1,4 @@
-import { SendQueue } from "../../base/send-queue.ts";
+import { SendQueue } from "../../base/bytes/send-queue.ts";
 import type { InputRegion } from "../../engine/memory.ts";
 import type { ClientLink } from "../../node/clients/client.ts";
 import type { ClientHost } from "./client-host.ts";

@@ -1,6 +1,6 @@
 /** Datagrams to the unix sockets of system services: systemd and syslog. */
 import { FFIType } from "bun:ffi";
-import { latin1 } from "../../base/bytes.ts";
+import { latin1 } from "../../base/bytes/bytes.ts";
 import { systemFunctions } from "../system-library.ts";
 import { AF_UNIX, SOCK_CLOEXEC, socketPathBytesMax, unixAddress } from "./unix-address.ts";
 

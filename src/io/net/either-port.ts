@@ -1,6 +1,6 @@
 /** A port that takes connections with and without TLS. The first byte decides. */
-import { equal } from "../../base/bytes.ts";
-import { isLoopback } from "../../base/ip.ts";
+import { equal } from "../../base/bytes/bytes.ts";
+import { isLoopback } from "../../base/net/ip.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import { tlsAnswer, tlsQuestion } from "../../tls/late-sessions.ts";
 import { type InputSpace, TLS_FIRST_BYTE } from "../../tls/session.ts";

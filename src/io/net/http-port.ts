@@ -1,6 +1,6 @@
-import { addressText } from "../../base/address.ts";
-import { latin1 } from "../../base/bytes.ts";
-import { PORT_MAX } from "../../base/ip.ts";
+import { latin1 } from "../../base/bytes/bytes.ts";
+import { addressText } from "../../base/net/address.ts";
+import { PORT_MAX } from "../../base/net/ip.ts";
 import type { OpenSession } from "../../tls/session.ts";
 import type { PolledLoop } from "../epoll/loop.ts";
 import { PolledSocket } from "../epoll/socket.ts";

@@ -1,8 +1,8 @@
 import { chmodSync, existsSync, unlinkSync } from "node:fs";
-import { addressText } from "../../base/address.ts";
-import { latin1 } from "../../base/bytes.ts";
-import { isLoopback } from "../../base/ip.ts";
+import { latin1 } from "../../base/bytes/bytes.ts";
 import type { Logger } from "../../base/log.ts";
+import { addressText } from "../../base/net/address.ts";
+import { isLoopback } from "../../base/net/ip.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import type { OpenSession } from "../../tls/session.ts";
 import type { PolledLoop } from "../epoll/loop.ts";

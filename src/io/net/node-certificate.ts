@@ -1,7 +1,7 @@
 /** The certificate of `cluster-secret-tls`: what it names, and how a node connects with it. */
 import { hostname } from "node:os";
-import { isWellFormedName } from "../../base/address.ts";
-import { normalIp } from "../../base/ip.ts";
+import { isWellFormedName } from "../../base/net/address.ts";
+import { normalIp } from "../../base/net/ip.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import { BOX_HOSTS_VARIABLE } from "../../resp/site-orders.ts";
 import { certificateHostsMax } from "../../secret/limits.ts";

@@ -1,5 +1,5 @@
-import { addressText, isIpAddress } from "../../base/address.ts";
-import { SendQueue } from "../../base/send-queue.ts";
+import { SendQueue } from "../../base/bytes/send-queue.ts";
+import { addressText, isIpAddress } from "../../base/net/address.ts";
 import type { PrimarySocket } from "../../node/replication/primary-stream.ts";
 import type { SocketEvents } from "../../resp/link.ts";
 import type { OpenSession } from "../../tls/session.ts";

@@ -1,7 +1,7 @@
 /** The server's `tls-*` directives: loads the certificates, and decides which connections use them. */
 
 import { readFileSync, statSync } from "node:fs";
-import { toByteText } from "../../base/bytes.ts";
+import { toByteText } from "../../base/bytes/bytes.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import { directiveNames } from "../../config/directives.ts";

@@ -1,6 +1,6 @@
 /** Helpers for the runtime's sockets, for all listeners and links. */
 import type { Socket, TCPSocketConnectOptions } from "bun";
-import { isIpAddress } from "../../base/address.ts";
+import { isIpAddress } from "../../base/net/address.ts";
 import { codeOf } from "../system-error.ts";
 
 /**

@@ -6,7 +6,7 @@
 
 import { FFIType } from "bun:ffi";
 import { closeSync, openSync, readFileSync, writeFileSync, writeSync } from "node:fs";
-import { latin1, latin1Text } from "../../base/bytes.ts";
+import { latin1, latin1Text } from "../../base/bytes/bytes.ts";
 import { enterDirectory, pathBytes } from "../files/path.ts";
 import { systemFunctions } from "../system-library.ts";
 import { execAgain, ownCommand, ownWords } from "./own-program.ts";

@@ -1,7 +1,7 @@
 /** Applies the directives of the log: level, formats, hiding of users' data, and the copy for syslog. */
 
 import type { Logger, LogLevel } from "../../base/log.ts";
-import { logText } from "../../base/printable.ts";
+import { logText } from "../../base/text/printable.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import { datagramSender } from "../net/datagram.ts";
 

@@ -2,7 +2,7 @@
 
 import { existsSync, writeFileSync } from "node:fs";
 import { attempt } from "../../base/attempt.ts";
-import { latin1, latin1Text } from "../../base/bytes.ts";
+import { latin1, latin1Text } from "../../base/bytes/bytes.ts";
 import { ownCommand, RUNNING_PROGRAM } from "./own-program.ts";
 
 /** What the loader, TLS and the runtime need to work as they do in this process. */

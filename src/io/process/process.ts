@@ -2,7 +2,7 @@
 
 import { readFileSync, writeFileSync, writeSync } from "node:fs";
 import { arch, release, totalmem, type } from "node:os";
-import { latin1 } from "../../base/bytes.ts";
+import { latin1 } from "../../base/bytes/bytes.ts";
 import { processTitleBytesMax } from "../../base/limits.ts";
 import type { NodeSystem, ProcessUsage } from "../../node/system.ts";
 import type { EventLoop } from "../event-loop.ts";

@@ -1,5 +1,5 @@
 /** Creates the engine within the process's limits, and explains what a limit prevents. */
-import { isRefusal } from "../../base/allocation.ts";
+import { isRefusal } from "../../base/bytes/allocation.ts";
 import { Engine } from "../../engine/engine.ts";
 import { instantiate } from "../../engine/instantiate.ts";
 import { describeBound, type MemoryBound } from "../../node/stats/memory-limit.ts";

@@ -6,7 +6,7 @@ import { AclLog, type Denied } from "../../acl/log.ts";
 import { type PackedUser, packUser, unpackUser } from "../../acl/packed-user.ts";
 import { allowsEverything } from "../../acl/selector.ts";
 import { acceptsPassword, defaultUser, isOpen, mayListen, type User } from "../../acl/user.ts";
-import { latin1Text } from "../../base/bytes.ts";
+import { latin1Text } from "../../base/bytes/bytes.ts";
 import type { CommandRow } from "../../commands/row.ts";
 import { reportsAtLeast } from "../../config/reported-version.ts";
 import { type PermissionsHandle, unrestricted } from "../../engine/permissions.ts";

@@ -1,6 +1,6 @@
 /** The users as whom local clients of the plain socket and the plain ports are logged in without a password. */
-import { splitAddress } from "../../base/address.ts";
-import { isLoopback } from "../../base/ip.ts";
+import { splitAddress } from "../../base/net/address.ts";
+import { isLoopback } from "../../base/net/ip.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import { localUserDirectives } from "../../config/local-access.ts";
 import type { ClientLink } from "../clients/client.ts";

@@ -2,7 +2,7 @@
 
 import { ClientFlag, Client as Field, KeyEvent } from "../../../assembly/abi.ts";
 import { Gate } from "../../../assembly/settings.ts";
-import { lengthOf } from "../../base/bytes.ts";
+import { lengthOf } from "../../base/bytes/bytes.ts";
 import type { CommandRow } from "../../commands/row.ts";
 import type { Gates } from "../gates.ts";
 import type { NodeModules } from "../modules.ts";

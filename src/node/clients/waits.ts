@@ -1,4 +1,4 @@
-import type { ReplyValue } from "../../base/reply.ts";
+import type { ReplyValue } from "../../base/redis/reply.ts";
 import type { NodeModules } from "../modules.ts";
 import type { Client } from "./client.ts";
 

@@ -1,6 +1,6 @@
 import { assert, unreachable } from "../../base/assert.ts";
-import { SLOT_COUNT } from "../../base/hash-slot.ts";
 import { Prng } from "../../base/prng.ts";
+import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";
 import { type BusMessage, isPing } from "../../cluster/bus/message.ts";
 import type { ShortPing } from "../../cluster/bus/short-ping.ts";
 import { ClusterCore } from "../../cluster/core.ts";

@@ -1,10 +1,10 @@
 /** Connects the comparison of copies (`src/replication/comparison/core.ts`) with the engine, the stream and the cluster. */
 import { SnapshotForm } from "../../../assembly/abi.ts";
-import { addressText } from "../../base/address.ts";
 import { unreachable } from "../../base/assert.ts";
-import { latin1, latin1Text } from "../../base/bytes.ts";
+import { latin1, latin1Text } from "../../base/bytes/bytes.ts";
+import { sha1, sha1Hex } from "../../base/hashes/sha1.ts";
+import { addressText } from "../../base/net/address.ts";
 import { Prng } from "../../base/prng.ts";
-import { sha1, sha1Hex } from "../../base/sha1.ts";
 import type { ClusterQueries } from "../../cluster/commands/queries.ts";
 import {
   ComparisonCore,

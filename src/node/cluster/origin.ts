@@ -1,5 +1,5 @@
-import { splitAddress } from "../../base/address.ts";
-import { isInNetworks, parseNetworks } from "../../base/networks.ts";
+import { splitAddress } from "../../base/net/address.ts";
+import { isInNetworks, parseNetworks } from "../../base/net/networks.ts";
 import type { Origin } from "../../cluster/commands/queries.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import type { Client } from "../clients/client.ts";

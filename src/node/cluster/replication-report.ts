@@ -1,4 +1,4 @@
-import { isNodeId } from "../../base/identifiers.ts";
+import { isNodeId } from "../../base/redis/identifiers.ts";
 import type { ClusterCore } from "../../cluster/core.ts";
 import { areSameFacts, type ClusterEvent, type ReplicationFacts } from "../../cluster/events.ts";
 import type { Connect } from "../../resp/link.ts";

@@ -5,7 +5,7 @@
  * Directives, users and the cluster's layout are covered as a whole, by counts of their changes.
  */
 import { Gate } from "../../../assembly/settings.ts";
-import { latin1 } from "../../base/bytes.ts";
+import { latin1 } from "../../base/bytes/bytes.ts";
 import { UNFINISHED_KEY } from "../../resp/site-orders.ts";
 import { hasEnded } from "../migration/slot-job.ts";
 import type { Fact } from "./box-heartbeat.ts";

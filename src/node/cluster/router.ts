@@ -1,5 +1,5 @@
 import { RedirectKind } from "../../../assembly/abi.ts";
-import { latin1Text } from "../../base/bytes.ts";
+import { latin1Text } from "../../base/bytes/bytes.ts";
 import { HEADER_BYTES } from "../../cluster/bus/layout.ts";
 import type { PublishBody } from "../../cluster/bus/message.ts";
 import { PublicationRun, readPublications } from "../../cluster/bus/publications.ts";

@@ -8,7 +8,7 @@ import {
   siteLinkSilenceMsMax,
   siteTimeWaitMsMax,
 } from "../../base/limits.ts";
-import { printable } from "../../base/printable.ts";
+import { printable } from "../../base/text/printable.ts";
 import type { ClusterCore } from "../../cluster/core.ts";
 import type { ClusterEvent } from "../../cluster/events.ts";
 import type { BackupStanding, Health } from "../../resp/keeper-info.ts";

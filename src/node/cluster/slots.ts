@@ -2,7 +2,7 @@
 import { ClientFlag, SlotState as SlotBit } from "../../../assembly/abi.ts";
 import { CommandFlag } from "../../../assembly/command-ids.ts";
 import { Gate } from "../../../assembly/settings.ts";
-import { error } from "../../base/reply.ts";
+import { error } from "../../base/redis/reply.ts";
 import type { SlotState, SlotStateRange } from "../../cluster/effects.ts";
 import type { BareNode } from "../bare-node.ts";
 import type { Client } from "../clients/client.ts";

@@ -10,7 +10,7 @@
  * - Each change of the route is announced on the bus, so that `PublicationOrder` can keep the messages in order.
  */
 import { Frame } from "../../../assembly/abi.ts";
-import { latin1 } from "../../base/bytes.ts";
+import { latin1 } from "../../base/bytes/bytes.ts";
 import type { PublishBody } from "../../cluster/bus/message.ts";
 import type { ClusterQueries } from "../../cluster/commands/queries.ts";
 import type { ClusterEvent } from "../../cluster/events.ts";

@@ -21,8 +21,8 @@ import {
   ruleFaultText,
   withRules,
 } from "../../acl/user.ts";
-import { builtInModules } from "../../base/built-in-modules.ts";
-import { latin1, untilZero } from "../../base/bytes.ts";
+import { latin1, untilZero } from "../../base/bytes/bytes.ts";
+import { builtInModules } from "../../base/redis/built-in-modules.ts";
 import {
   array,
   bulk,
@@ -35,7 +35,7 @@ import {
   ok,
   type ReplyValue,
   set,
-} from "../../base/reply.ts";
+} from "../../base/redis/reply.ts";
 import { categoryNames, findCategory } from "../../commands/flags.ts";
 import { arityFits, rowsInCategory, statIndex } from "../../commands/table.ts";
 import { announcedModules, reportsAtLeast } from "../../config/reported-version.ts";

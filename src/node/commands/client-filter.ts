@@ -1,9 +1,9 @@
 /** The filters of CLIENT LIST and CLIENT KILL: those of Redis 8.8 and Valkey 9.1. */
 
 import { ClientFlag, Client as Field } from "../../../assembly/abi.ts";
-import { splitAddress } from "../../base/address.ts";
-import { latin1 } from "../../base/bytes.ts";
-import { error, type ReplyValue } from "../../base/reply.ts";
+import { latin1 } from "../../base/bytes/bytes.ts";
+import { splitAddress } from "../../base/net/address.ts";
+import { error, type ReplyValue } from "../../base/redis/reply.ts";
 import type { Client, ClientKind } from "../clients/client.ts";
 import { flagLetters } from "../clients/registry.ts";
 import { type BareCall, parseNumber, syntaxError } from "./host-call.ts";

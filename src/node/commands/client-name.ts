@@ -1,4 +1,4 @@
-import { error } from "../../base/reply.ts";
+import { error } from "../../base/redis/reply.ts";
 
 export const badClientName = error(
   "ERR Client names cannot contain spaces, newlines or special characters.",

@@ -1,6 +1,6 @@
 /** CLIENT TRACKING, CACHING, GETREDIR and TRACKINGINFO. */
 import { ClientFlag } from "../../../assembly/abi.ts";
-import { latin1, untilZero } from "../../base/bytes.ts";
+import { latin1, untilZero } from "../../base/bytes/bytes.ts";
 import { trackingPrefixBytesMax, trackingPrefixesMax } from "../../base/limits.ts";
 import {
   bulk,
@@ -11,7 +11,7 @@ import {
   ok,
   type ReplyValue,
   set,
-} from "../../base/reply.ts";
+} from "../../base/redis/reply.ts";
 import type { BareNode } from "../bare-node.ts";
 import type { TrackingState } from "../clients/client.ts";
 import {

@@ -9,7 +9,7 @@ import {
   ok,
   type ReplyValue,
   verbatim,
-} from "../../base/reply.ts";
+} from "../../base/redis/reply.ts";
 import type { BareNode } from "../bare-node.ts";
 import type { Client } from "../clients/client.ts";
 import { type HostReply, noReply } from "../host-command.ts";

@@ -1,8 +1,8 @@
 /** The CLUSTER command: converts between arguments, the cluster core, and replies. */
 
 import { Command } from "../../../assembly/command-ids.ts";
-import { isHostName } from "../../base/address.ts";
-import { SLOT_COUNT } from "../../base/hash-slot.ts";
+import { isHostName } from "../../base/net/address.ts";
+import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";
 import {
   array,
   bulk,
@@ -15,7 +15,7 @@ import {
   type ReplyValue,
   simple,
   verbatim,
-} from "../../base/reply.ts";
+} from "../../base/redis/reply.ts";
 import type {
   LinkDescription,
   Shard,

@@ -1,5 +1,5 @@
 /** SLOWLOG, and COMMANDLOG of Valkey 8.1, which has the slow log and two more. */
-import { error, integer, ok, type ReplyValue } from "../../base/reply.ts";
+import { error, integer, ok, type ReplyValue } from "../../base/redis/reply.ts";
 import type { CommandLog } from "../stats/command-log.ts";
 import { container, type Handler, type HostCall, subcommandSyntaxError } from "./host-call.ts";
 

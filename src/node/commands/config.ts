@@ -2,9 +2,17 @@
 
 import { Stat } from "../../../assembly/abi.ts";
 import { Gate } from "../../../assembly/settings.ts";
-import { latin1 } from "../../base/bytes.ts";
+import { latin1 } from "../../base/bytes/bytes.ts";
 import { memoize } from "../../base/memoize.ts";
-import { bulk, emptyArray, error, KeptReply, map, ok, type ReplyValue } from "../../base/reply.ts";
+import {
+  bulk,
+  emptyArray,
+  error,
+  KeptReply,
+  map,
+  ok,
+  type ReplyValue,
+} from "../../base/redis/reply.ts";
 import { statCount } from "../../commands/table.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import { missingFile } from "../../config/directive.ts";

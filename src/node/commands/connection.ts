@@ -1,8 +1,16 @@
 import { ClientFlag, Client as Field } from "../../../assembly/abi.ts";
 import { Command } from "../../../assembly/command-ids.ts";
 import { Redis } from "../../../assembly/settings.ts";
-import { latin1 } from "../../base/bytes.ts";
-import { bulk, bulkMap, error, integer, ok, type ReplyValue, simple } from "../../base/reply.ts";
+import { latin1 } from "../../base/bytes/bytes.ts";
+import {
+  bulk,
+  bulkMap,
+  error,
+  integer,
+  ok,
+  type ReplyValue,
+  simple,
+} from "../../base/redis/reply.ts";
 import { reportedVersion, reportsAtLeast } from "../../config/reported-version.ts";
 import { forwarderPrefix, scriptErrorMarkField } from "../clients/plain-client.ts";
 import type { AnyNode } from "../node.ts";

@@ -1,5 +1,5 @@
 /** The DEBUG subcommands that disturb the cluster bus. */
-import { error, ok, type ReplyValue } from "../../base/reply.ts";
+import { error, ok, type ReplyValue } from "../../base/redis/reply.ts";
 import { type HostCall, notAnInteger } from "./host-call.ts";
 
 /** DEBUG DROP-CLUSTER-PACKET-FILTER type: messages of this type are ignored; -1: none. */

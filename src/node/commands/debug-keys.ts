@@ -1,5 +1,5 @@
 /** DEBUG OBJECT. This file has the DEBUG subcommands that describe single keys. */
-import { array, error, type ReplyValue, simple, verbatim } from "../../base/reply.ts";
+import { array, error, type ReplyValue, simple, verbatim } from "../../base/redis/reply.ts";
 import type { ListFacts } from "../../engine/key-facts.ts";
 import type { HostCall } from "./host-call.ts";
 

@@ -1,6 +1,6 @@
 /** The DEBUG subcommands that end the process. */
 import { AssertionError } from "../../base/assert.ts";
-import { error, integer, type ReplyValue } from "../../base/reply.ts";
+import { error, integer, type ReplyValue } from "../../base/redis/reply.ts";
 import { rewriteFile } from "./config.ts";
 import { type HostCall, notAnInteger } from "./host-call.ts";
 

@@ -1,5 +1,5 @@
 import { Client as Field } from "../../../assembly/abi.ts";
-import { array, bulk, integer, ok, type ReplyValue } from "../../base/reply.ts";
+import { array, bulk, integer, ok, type ReplyValue } from "../../base/redis/reply.ts";
 import type { ClientHandle } from "../../engine/engine.ts";
 import type { Commons } from "../commons.ts";
 import type { TurnMeter, TurnReport } from "../system.ts";

@@ -16,7 +16,7 @@ import {
   set,
   simple,
   verbatim,
-} from "../../base/reply.ts";
+} from "../../base/redis/reply.ts";
 import { parseMemory } from "../../config/numbers.ts";
 import { encodeCommand } from "../../resp/command.ts";
 import { isLocal } from "../clients/client.ts";

@@ -3,9 +3,9 @@
  * in slices. Writes are paused meanwhile, so that none of them is deleted with the old keys; reads continue.
  */
 import { isNamed } from "../../acl/selector.ts";
-import { SLOT_COUNT } from "../../base/hash-slot.ts";
 import { slotDeletionMs } from "../../base/limits.ts";
-import { error, ok, type ReplyValue } from "../../base/reply.ts";
+import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";
+import { error, ok, type ReplyValue } from "../../base/redis/reply.ts";
 import type { HostReply } from "../host-command.ts";
 import type { Node } from "../node.ts";
 import { type HostCall, outOfMemory, subcommandSyntaxError, syntaxError } from "./host-call.ts";

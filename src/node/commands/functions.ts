@@ -1,8 +1,7 @@
 import { ClientFlag } from "../../../assembly/abi.ts";
 import { Command } from "../../../assembly/command-ids.ts";
 import { Gate } from "../../../assembly/settings.ts";
-import { latin1 } from "../../base/bytes.ts";
-import { globMatch } from "../../base/glob.ts";
+import { latin1 } from "../../base/bytes/bytes.ts";
 import {
   array,
   bulk,
@@ -15,7 +14,8 @@ import {
   type ReplyValue,
   set,
   simple,
-} from "../../base/reply.ts";
+} from "../../base/redis/reply.ts";
+import { globMatch } from "../../base/text/glob.ts";
 import { functionDump, trailerBytes } from "../../engine/function-dump.ts";
 import { encodeCommand } from "../../resp/command.ts";
 import { type HostReply, noReply } from "../host-command.ts";

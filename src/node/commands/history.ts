@@ -1,6 +1,6 @@
 /** HISTORY, which only Atoll has. */
-import { latin1 } from "../../base/bytes.ts";
-import { bulk, error, type ReplyValue } from "../../base/reply.ts";
+import { latin1 } from "../../base/bytes/bytes.ts";
+import { bulk, error, type ReplyValue } from "../../base/redis/reply.ts";
 import type { Curves, EventList } from "../../resp/history.ts";
 import { container, type Handler, type HostCall } from "./host-call.ts";
 

@@ -2,9 +2,9 @@
 
 import { ClientFlag, Client as Field } from "../../../assembly/abi.ts";
 import type { Command } from "../../../assembly/command-ids.ts";
-import { latin1, latin1Part, latin1Text, untilZero } from "../../base/bytes.ts";
-import { parseInteger } from "../../base/integer.ts";
-import { error, type Protocol, type ReplyValue } from "../../base/reply.ts";
+import { latin1, latin1Part, latin1Text, untilZero } from "../../base/bytes/bytes.ts";
+import { error, type Protocol, type ReplyValue } from "../../base/redis/reply.ts";
+import { parseInteger } from "../../base/text/integer.ts";
 import { helpReply } from "../../commands/introspect.ts";
 import type { CommandRow } from "../../commands/row.ts";
 import type { BareNode } from "../bare-node.ts";

@@ -1,6 +1,6 @@
 /** HOTKEYS of Valkey 9.2. */
-import { latin1 } from "../../base/bytes.ts";
-import { array, bulk, bulkMap, integer, ok } from "../../base/reply.ts";
+import { latin1 } from "../../base/bytes/bytes.ts";
+import { array, bulk, bulkMap, integer, ok } from "../../base/redis/reply.ts";
 import { container, type Handler } from "./host-call.ts";
 
 export const hotKeysHandler: Handler = container({

@@ -1,4 +1,4 @@
-import { type ReplyValue, verbatim } from "../../base/reply.ts";
+import { type ReplyValue, verbatim } from "../../base/redis/reply.ts";
 import type { BareNode } from "../bare-node.ts";
 import type { Section } from "../info/sections.ts";
 import type { HostCall } from "./host-call.ts";

@@ -1,5 +1,5 @@
 /** LATENCY. The report of DOCTOR has words of our own. */
-import { latin1 } from "../../base/bytes.ts";
+import { latin1 } from "../../base/bytes/bytes.ts";
 import type { Histogram } from "../../base/histogram.ts";
 import {
   array,
@@ -11,7 +11,7 @@ import {
   map,
   type ReplyValue,
   verbatim,
-} from "../../base/reply.ts";
+} from "../../base/redis/reply.ts";
 import { commandRows, latencyOf } from "../info/commands.ts";
 import type { LatencySample, LatencySeries } from "../stats/latency-monitor.ts";
 import { container, type HostCall } from "./host-call.ts";

@@ -1,4 +1,4 @@
-import { encodeReply, type ReplyValue } from "../../base/reply.ts";
+import { encodeReply, type ReplyValue } from "../../base/redis/reply.ts";
 import type { Origin } from "../../cluster/commands/queries.ts";
 import { originOf } from "../cluster/origin.ts";
 import type { HostCall } from "./host-call.ts";

@@ -1,4 +1,4 @@
-import { type ReplyValue, verbatim } from "../../base/reply.ts";
+import { type ReplyValue, verbatim } from "../../base/redis/reply.ts";
 import { atollVersion } from "../../base/version.ts";
 import { reportedVersion } from "../../config/reported-version.ts";
 import { type HostCall, notAnInteger } from "./host-call.ts";

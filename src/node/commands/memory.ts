@@ -1,5 +1,5 @@
 import { Command } from "../../../assembly/command-ids.ts";
-import { bulkMap, double, integer, ok, type ReplyValue, verbatim } from "../../base/reply.ts";
+import { bulkMap, double, integer, ok, type ReplyValue, verbatim } from "../../base/redis/reply.ts";
 import { type MemoryFacts, memoryFacts } from "../info/memory.ts";
 import { humanBytes } from "../stats/format.ts";
 import { container, type Handler, type HostCall } from "./host-call.ts";

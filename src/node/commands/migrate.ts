@@ -1,6 +1,6 @@
 /** MIGRATE. Behaviour and errors: Redis 7.0 cluster.c, migrateCommand. */
 import { Command } from "../../../assembly/command-ids.ts";
-import { error, type ReplyValue, simple } from "../../base/reply.ts";
+import { error, type ReplyValue, simple } from "../../base/redis/reply.ts";
 import type { MovingKey } from "../../engine/key-transfer.ts";
 import type { HostReply } from "../host-command.ts";
 import { KeyMigration } from "../migration/key-migration.ts";

@@ -1,6 +1,6 @@
 /** MODULE. Modules are native libraries for Redis's own process, so none can be loaded. The built-in ones are listed. */
 
-import { moduleVersion } from "../../base/built-in-modules.ts";
+import { moduleVersion } from "../../base/redis/built-in-modules.ts";
 import {
   array,
   bulk,
@@ -9,7 +9,7 @@ import {
   error,
   integer,
   type ReplyValue,
-} from "../../base/reply.ts";
+} from "../../base/redis/reply.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import { announcedModules } from "../../config/reported-version.ts";
 import { container, type Handler } from "./host-call.ts";

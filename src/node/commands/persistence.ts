@@ -1,5 +1,5 @@
 import { Command } from "../../../assembly/command-ids.ts";
-import { error, ok, type ReplyValue, simple } from "../../base/reply.ts";
+import { error, ok, type ReplyValue, simple } from "../../base/redis/reply.ts";
 import type { RewriteStart } from "../persistence/aof-rewriter.ts";
 import type { AppendOnly } from "../persistence/append-only.ts";
 import type { Persistence } from "../persistence/persistence.ts";

@@ -1,5 +1,5 @@
 import { Command } from "../../../assembly/command-ids.ts";
-import { array, bulk, bulks, error, integer, type ReplyValue } from "../../base/reply.ts";
+import { array, bulk, bulks, error, integer, type ReplyValue } from "../../base/redis/reply.ts";
 import { publishCurrent } from "../execution/publish.ts";
 import { type HostReply, noReply } from "../host-command.ts";
 import type { AnyNode } from "../node.ts";

@@ -1,6 +1,6 @@
 import { Command } from "../../../assembly/command-ids.ts";
-import { splitAddress } from "../../base/address.ts";
-import { error, type ReplyValue } from "../../base/reply.ts";
+import { splitAddress } from "../../base/net/address.ts";
+import { error, type ReplyValue } from "../../base/redis/reply.ts";
 import { isRestore } from "../../persistence/recovery.ts";
 import { COMPARISON_CAPABILITY } from "../../replication/comparison/messages.ts";
 import type { FailoverRequest, SyncRequest } from "../../replication/events.ts";

@@ -1,5 +1,5 @@
 import { Command } from "../../../assembly/command-ids.ts";
-import { array, bulk, error, integer, ok, type ReplyValue } from "../../base/reply.ts";
+import { array, bulk, error, integer, ok, type ReplyValue } from "../../base/redis/reply.ts";
 import { container, type Handler, type HostCall, notAnInteger } from "./host-call.ts";
 
 /** EVAL, EVALSHA, their forms for reading, and SCRIPT. */

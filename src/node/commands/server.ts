@@ -1,5 +1,5 @@
 import { Command } from "../../../assembly/command-ids.ts";
-import { error, integer, ok } from "../../base/reply.ts";
+import { error, integer, ok } from "../../base/redis/reply.ts";
 import {
   commandCount,
   commandDocs,

@@ -1,6 +1,6 @@
-import { SLOT_COUNT } from "../../base/hash-slot.ts";
 import { replicaViewPollMs } from "../../base/limits.ts";
-import { error, type ReplyValue, simple } from "../../base/reply.ts";
+import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";
+import { error, type ReplyValue, simple } from "../../base/redis/reply.ts";
 import type { ClusterRuntime } from "../cluster/cluster.ts";
 import type { HostReply } from "../host-command.ts";
 import type { HostCall } from "./host-call.ts";

@@ -3,8 +3,8 @@
  * is told.
  */
 
-import { SLOT_COUNT } from "../../base/hash-slot.ts";
-import { array, bulk, error, integer, map, type ReplyValue } from "../../base/reply.ts";
+import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";
+import { array, bulk, error, integer, map, type ReplyValue } from "../../base/redis/reply.ts";
 import type { ClusterRuntime } from "../cluster/cluster.ts";
 import type { HostReply } from "../host-command.ts";
 import {

@@ -2,8 +2,8 @@
  * Atomic migration of slots: the commands of Valkey 9 (CLUSTER MIGRATESLOTS, GETSLOTMIGRATIONS, CANCELSLOTMIGRATIONS), and
  * SYNCSLOTS, by which the two nodes talk (`slot-export.ts`).
  */
-import { untilZero } from "../../base/bytes.ts";
-import { array, bulks, error, integer, ok, type ReplyValue } from "../../base/reply.ts";
+import { untilZero } from "../../base/bytes/bytes.ts";
+import { array, bulks, error, integer, ok, type ReplyValue } from "../../base/redis/reply.ts";
 import { keepsLibraries } from "../../resp/capabilities.ts";
 import type { ClusterRuntime } from "../cluster/cluster.ts";
 import { type HostReply, noReply } from "../host-command.ts";

@@ -10,8 +10,8 @@
  * Only TRIMSLOTS changes data. The keys themselves arrive as ordinary writes.
  */
 import { Command } from "../../../assembly/command-ids.ts";
-import { SLOT_COUNT } from "../../base/hash-slot.ts";
-import { error, ok, type ReplyValue } from "../../base/reply.ts";
+import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";
+import { error, ok, type ReplyValue } from "../../base/redis/reply.ts";
 import type { PrimaryMoves } from "../migration/primary-moves.ts";
 import { SlotDeletions } from "../migration/slot-deletions.ts";
 import { busySlots, parseRanges, slotsOf } from "../migration/slot-job.ts";

@@ -1,6 +1,6 @@
-import { latin1 } from "../../base/bytes.ts";
-import { SLOT_COUNT } from "../../base/hash-slot.ts";
-import { error } from "../../base/reply.ts";
+import { latin1 } from "../../base/bytes/bytes.ts";
+import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";
+import { error } from "../../base/redis/reply.ts";
 import type { ClusterRuntime } from "../cluster/cluster.ts";
 import type { HostReply } from "../host-command.ts";
 import { type UsageMetric, usageMetrics } from "../stats/slot-usage.ts";

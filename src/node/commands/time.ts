@@ -2,7 +2,7 @@
 import { ClientFlag, CommandStat } from "../../../assembly/abi.ts";
 import { Command } from "../../../assembly/command-ids.ts";
 import { Redis } from "../../../assembly/settings.ts";
-import { bulks } from "../../base/reply.ts";
+import { bulks } from "../../base/redis/reply.ts";
 import { reportsAtLeast } from "../../config/reported-version.ts";
 import type { Handler, HostCall } from "./host-call.ts";
 

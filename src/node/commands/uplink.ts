@@ -1,6 +1,6 @@
 /** UPLINK, which only Atoll has. The node keeps the last report of each uplink in memory, and only shows them. */
 import { keeperTextBytesMax } from "../../base/limits.ts";
-import { error, ok } from "../../base/reply.ts";
+import { error, ok } from "../../base/redis/reply.ts";
 import { readUplink, uplinkStates } from "../../resp/uplink-info.ts";
 import { container, type Handler, syntaxError } from "./host-call.ts";
 

@@ -1,6 +1,6 @@
 /** CLUSTER VERIFY: the steps of `atoll verify`. INFO verification shows their results. */
-import { latin1 } from "../../base/bytes.ts";
-import { array, bulk, error, integer, type ReplyValue, simple } from "../../base/reply.ts";
+import { latin1 } from "../../base/bytes/bytes.ts";
+import { array, bulk, error, integer, type ReplyValue, simple } from "../../base/redis/reply.ts";
 import { maySeeKeys } from "../access/key-names.ts";
 import type { ClusterRuntime } from "../cluster/cluster.ts";
 import { type HostCall, subcommandSyntaxError } from "./host-call.ts";

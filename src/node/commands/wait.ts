@@ -1,6 +1,6 @@
 /** WAIT and WAITAOF: a client waits until its writes are on replicas, or on disk. */
 import { Command } from "../../../assembly/command-ids.ts";
-import { array, error, integer, type ReplyValue } from "../../base/reply.ts";
+import { array, error, integer, type ReplyValue } from "../../base/redis/reply.ts";
 import type { WaitProgress } from "../clients/waits.ts";
 import type { HostReply } from "../host-command.ts";
 import { type Handler, type HostCall, notAnInteger } from "./host-call.ts";

@@ -1,6 +1,6 @@
 import { CommandStat, Client as Field, Frame, Yield } from "../../../assembly/abi.ts";
-import { latin1 } from "../../base/bytes.ts";
-import { error, nullArray, type ReplyValue } from "../../base/reply.ts";
+import { latin1 } from "../../base/bytes/bytes.ts";
+import { error, nullArray, type ReplyValue } from "../../base/redis/reply.ts";
 import type { BlockedClient } from "../clients/blocked.ts";
 import { type Client, ClientState } from "../clients/client.ts";
 import type { CurrentCall } from "../clients/current-call.ts";

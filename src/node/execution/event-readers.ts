@@ -1,5 +1,5 @@
 import { Frame, KeyEvent, type Notify } from "../../../assembly/abi.ts";
-import { latin1Text } from "../../base/bytes.ts";
+import { latin1Text } from "../../base/bytes/bytes.ts";
 import { quote } from "../../config/quoting.ts";
 import { faultOf } from "../../engine/load-failure.ts";
 import type { Client } from "../clients/client.ts";

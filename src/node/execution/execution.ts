@@ -1,6 +1,6 @@
 import { Frame, Region, Stat, Yield } from "../../../assembly/abi.ts";
 import { assert, unreachable } from "../../base/assert.ts";
-import type { ReplyValue } from "../../base/reply.ts";
+import type { ReplyValue } from "../../base/redis/reply.ts";
 import type { Engine } from "../../engine/engine.ts";
 import type { InputRegion } from "../../engine/memory.ts";
 import { type Client, ClientState } from "../clients/client.ts";

@@ -1,7 +1,7 @@
 import { Frame, RedirectKind } from "../../../assembly/abi.ts";
 import { CommandFlag } from "../../../assembly/command-ids.ts";
 import { assert } from "../../base/assert.ts";
-import { latin1 } from "../../base/bytes.ts";
+import { latin1 } from "../../base/bytes/bytes.ts";
 import type { CommandRow } from "../../commands/row.ts";
 import type { Engine } from "../../engine/engine.ts";
 import { type Client, ClientState } from "../clients/client.ts";

@@ -7,7 +7,7 @@ import {
   readAheadBytesMax,
   repliesAheadBytesMax,
 } from "../../base/limits.ts";
-import { error, type ReplyValue } from "../../base/reply.ts";
+import { error, type ReplyValue } from "../../base/redis/reply.ts";
 import type { CommandRow } from "../../commands/row.ts";
 import type { Engine } from "../../engine/engine.ts";
 import { type Client, ClientState } from "../clients/client.ts";

@@ -1,5 +1,5 @@
 import { Client as Field } from "../../../assembly/abi.ts";
-import { ByteSink } from "../../base/byte-sink.ts";
+import { ByteSink } from "../../base/bytes/byte-sink.ts";
 import { outboxBytesMax } from "../../base/limits.ts";
 import type { Client } from "../clients/client.ts";
 import type { ExecutionParts, Router } from "./parts.ts";

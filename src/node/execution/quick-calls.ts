@@ -1,9 +1,9 @@
 import { ClientFlag, Frame } from "../../../assembly/abi.ts";
 import { Command, CommandFlag } from "../../../assembly/command-ids.ts";
-import { latin1 } from "../../base/bytes.ts";
+import { latin1 } from "../../base/bytes/bytes.ts";
 import { slowlogArgumentsMax } from "../../base/limits.ts";
 import { memoize } from "../../base/memoize.ts";
-import type { ReplyValue } from "../../base/reply.ts";
+import type { ReplyValue } from "../../base/redis/reply.ts";
 import type { CommandRow } from "../../commands/row.ts";
 import type { Client } from "../clients/client.ts";
 import { commandBytes } from "../clients/registry.ts";

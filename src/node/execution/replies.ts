@@ -5,8 +5,8 @@ import {
   Region,
   replyTooLarge,
 } from "../../../assembly/abi.ts";
-import { latin1Text } from "../../base/bytes.ts";
-import { error, type Protocol, ReplyEncoder, type ReplyValue } from "../../base/reply.ts";
+import { latin1Text } from "../../base/bytes/bytes.ts";
+import { error, type Protocol, ReplyEncoder, type ReplyValue } from "../../base/redis/reply.ts";
 import type { CommandRow } from "../../commands/row.ts";
 import type { Engine } from "../../engine/engine.ts";
 import type { Client } from "../clients/client.ts";

@@ -1,4 +1,4 @@
-import { latin1Part } from "../../base/bytes.ts";
+import { latin1Part } from "../../base/bytes/bytes.ts";
 import type { Engine } from "../../engine/engine.ts";
 import type { Topics } from "../pubsub/topics.ts";
 

@@ -1,6 +1,6 @@
 import { CommandStat, Client as Field, Frame } from "../../../assembly/abi.ts";
 import { Command, CommandFlag } from "../../../assembly/command-ids.ts";
-import { latin1 } from "../../base/bytes.ts";
+import { latin1 } from "../../base/bytes/bytes.ts";
 import { findKeys } from "../../commands/key-specs.ts";
 import type { CommandRow } from "../../commands/row.ts";
 import type { Engine } from "../../engine/engine.ts";

@@ -1,6 +1,6 @@
 import { Frame } from "../../../assembly/abi.ts";
 import type { Command } from "../../../assembly/command-ids.ts";
-import { latin1 } from "../../base/bytes.ts";
+import { latin1 } from "../../base/bytes/bytes.ts";
 import type { CommandRow } from "../../commands/row.ts";
 import type { Engine } from "../../engine/engine.ts";
 import type { Client } from "../clients/client.ts";

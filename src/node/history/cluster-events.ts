@@ -1,5 +1,5 @@
-import { addressText } from "../../base/address.ts";
 import { joinsQuietMs } from "../../base/limits.ts";
+import { addressText } from "../../base/net/address.ts";
 import { NodeFlag } from "../../cluster/bus/message.ts";
 import type { ClusterQueries } from "../../cluster/commands/queries.ts";
 import type { NodeRecord } from "../../cluster/file/node-line.ts";

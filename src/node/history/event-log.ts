@@ -1,4 +1,4 @@
-import { fromByteText } from "../../base/bytes.ts";
+import { fromByteText } from "../../base/bytes/bytes.ts";
 import {
   historyEventsMax,
   keeperEventsMax,

@@ -1,5 +1,5 @@
 import { keeperAbsentMs, keeperTextBytesMax } from "../../base/limits.ts";
-import { printable } from "../../base/printable.ts";
+import { printable } from "../../base/text/printable.ts";
 import type { KeeperState } from "../../resp/keeper-info.ts";
 import type { Clock } from "../clock.ts";
 import type { EventLog } from "./event-log.ts";

@@ -1,4 +1,4 @@
-import { addressText } from "../../base/address.ts";
+import { addressText } from "../../base/net/address.ts";
 import type { ReplicationEffect } from "../../replication/events.ts";
 import { ownName } from "../../resp/history.ts";
 import type { Client } from "../clients/client.ts";

@@ -1,5 +1,5 @@
-import { addressText } from "../../base/address.ts";
 import { joinsQuietMs, sentinelDiscoveryMs } from "../../base/limits.ts";
+import { addressText } from "../../base/net/address.ts";
 import type { HistoryEvent } from "../../resp/history.ts";
 import type { Clock } from "../clock.ts";
 import { EventLog } from "./event-log.ts";

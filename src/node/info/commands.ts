@@ -2,7 +2,7 @@
 import { CommandStat } from "../../../assembly/abi.ts";
 import type { Histogram } from "../../base/histogram.ts";
 import { memoize } from "../../base/memoize.ts";
-import { doubleText } from "../../base/reply.ts";
+import { doubleText } from "../../base/redis/reply.ts";
 import type { CommandRow } from "../../commands/row.ts";
 import { type CommandTable, statCount, statIndex } from "../../commands/table.ts";
 import type { Commons } from "../commons.ts";

@@ -1,6 +1,6 @@
 /** Makes the text of INFO's sections, in which each line ends with CRLF. */
 import { memoize } from "../../base/memoize.ts";
-import { printable } from "../../base/printable.ts";
+import { printable } from "../../base/text/printable.ts";
 import { humanBytes } from "../stats/format.ts";
 
 type Value = number | string;

@@ -2,7 +2,7 @@
 
 import { Stat } from "../../../assembly/abi.ts";
 import { Gate } from "../../../assembly/settings.ts";
-import { latin1 } from "../../base/bytes.ts";
+import { latin1 } from "../../base/bytes/bytes.ts";
 import { UNFINISHED_KEY } from "../../resp/site-orders.ts";
 import type { Node } from "../node.ts";
 import type { AppendOnlyFacts } from "../persistence/facts.ts";

@@ -2,7 +2,7 @@
  * INFO, ROLE and CONFIG GET for plain clients: those of a single primary without replicas. Libraries that find a cluster
  * or the addresses of replicas there would connect to the usual ports.
  */
-import { array, bulk, emptyArray, integer, type ReplyValue } from "../../base/reply.ts";
+import { array, bulk, emptyArray, integer, type ReplyValue } from "../../base/redis/reply.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import type { Client } from "../clients/client.ts";
 import type { Node } from "../node.ts";

@@ -1,7 +1,7 @@
 /** The two sections of INFO about hidden samples of time series: a summary, and the list of the series. */
 import { HoldCause } from "../../../assembly/abi.ts";
-import { escapeByte } from "../../base/characters.ts";
 import { hiddenListKeyBytesMax, hiddenSeriesListedMax } from "../../base/limits.ts";
+import { escapeByte } from "../../base/text/characters.ts";
 import { maySeeKeys } from "../access/key-names.ts";
 import type { Client } from "../clients/client.ts";
 import type { Node } from "../node.ts";

@@ -1,7 +1,7 @@
 /** The sections of INFO. Titles, names and order of the fields follow those of redis-server. */
 import { Stat } from "../../../assembly/abi.ts";
 import { Redis } from "../../../assembly/settings.ts";
-import { moduleVersion } from "../../base/built-in-modules.ts";
+import { moduleVersion } from "../../base/redis/built-in-modules.ts";
 import { atollVersion, gitDirty, gitSha } from "../../base/version.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import {

@@ -3,8 +3,8 @@
  * for both follows a line `:<targets>`.
  */
 import type { JournalTarget } from "../../../assembly/abi.ts";
-import { ByteSink } from "../../base/byte-sink.ts";
-import { equal } from "../../base/bytes.ts";
+import { ByteSink } from "../../base/bytes/byte-sink.ts";
+import { equal } from "../../base/bytes/bytes.ts";
 import { encodeCommand } from "../../resp/command.ts";
 
 const multi = encodeCommand(["MULTI"]);

@@ -5,7 +5,7 @@ import {
   keyByKeyReplyMsMax,
   keyByKeyRetryMs,
 } from "../../base/limits.ts";
-import type { Text } from "../../base/reply.ts";
+import type { Text } from "../../base/redis/reply.ts";
 import { slotStaysText } from "../../resp/capabilities.ts";
 import type { Connect } from "../../resp/link.ts";
 import type { Reply } from "../../resp/reply.ts";

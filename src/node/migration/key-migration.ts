@@ -1,7 +1,7 @@
 import { MoveStatus } from "../../../assembly/abi.ts";
-import { equal, latin1 } from "../../base/bytes.ts";
+import { equal, latin1 } from "../../base/bytes/bytes.ts";
 import { migrationAheadBytes, migrationSliceMs, migrationStepBytes } from "../../base/limits.ts";
-import { error, type ReplyValue, simple } from "../../base/reply.ts";
+import { error, type ReplyValue, simple } from "../../base/redis/reply.ts";
 import type { MovingKey } from "../../engine/key-transfer.ts";
 import { encodeAround, encodeCommand } from "../../resp/command.ts";
 import type { Reply } from "../../resp/reply.ts";

@@ -7,8 +7,8 @@
  * remembers the migration (CLUSTER SYNCSLOTS SETTLED).
  */
 
-import { SLOT_COUNT } from "../../base/hash-slot.ts";
 import { exportRetryMs, leftoversRetryMs } from "../../base/limits.ts";
+import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";
 import type { SlotStateRange } from "../../cluster/effects.ts";
 import { addSlot, emptySlots, removeSlot, slotNumbers } from "../../cluster/slots/slot-bitmap.ts";
 import type { Connect } from "../../resp/link.ts";

@@ -1,6 +1,6 @@
 /** Looks for values of modules before keys move one by one. A value that the target refuses would leave its slot open. */
-import { type BuiltInModule, builtInModules } from "../../base/built-in-modules.ts";
-import { keyHashSlot } from "../../base/hash-slot.ts";
+import { type BuiltInModule, builtInModules } from "../../base/redis/built-in-modules.ts";
+import { keyHashSlot } from "../../base/redis/hash-slot.ts";
 import {
   hasModule,
   moduleQuestion,

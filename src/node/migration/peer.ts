@@ -1,5 +1,5 @@
 import { peerReplyMsMax } from "../../base/limits.ts";
-import type { Text } from "../../base/reply.ts";
+import type { Text } from "../../base/redis/reply.ts";
 import type { Connect } from "../../resp/link.ts";
 import { Link, type LinkModules, type OpenSocket } from "../../resp/link.ts";
 import { isError, type Reply } from "../../resp/reply.ts";

@@ -5,7 +5,7 @@
  *
  * This is not saved. After a restart in the middle, the keys are visible until the primary has ended the migration.
  */
-import { latin1 } from "../../base/bytes.ts";
+import { latin1 } from "../../base/bytes/bytes.ts";
 import { followedMovesMax } from "../../base/limits.ts";
 import { slotNumbers, slotSet } from "../../cluster/slots/slot-bitmap.ts";
 import { encodeCommand } from "../../resp/command.ts";

@@ -1,6 +1,6 @@
-import { latin1 } from "../../base/bytes.ts";
-import { SLOT_COUNT } from "../../base/hash-slot.ts";
+import { latin1 } from "../../base/bytes/bytes.ts";
 import { exportRetryMs, slotDeletionMs } from "../../base/limits.ts";
+import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";
 import type { BareNode } from "../bare-node.ts";
 
 /**

@@ -8,7 +8,7 @@ import {
   exportSilenceNodeTimeouts,
   importTakeOverMsMax,
 } from "../../base/limits.ts";
-import type { Text } from "../../base/reply.ts";
+import type { Text } from "../../base/redis/reply.ts";
 import { slotSet } from "../../cluster/slots/slot-bitmap.ts";
 import { encodeCommand } from "../../resp/command.ts";
 import type { Connect } from "../../resp/link.ts";

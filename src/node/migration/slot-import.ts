@@ -1,5 +1,5 @@
 import { ClientFlag } from "../../../assembly/abi.ts";
-import { equal, latin1 } from "../../base/bytes.ts";
+import { equal, latin1 } from "../../base/bytes/bytes.ts";
 import { importTakeOverMsMax } from "../../base/limits.ts";
 import type { Client } from "../clients/client.ts";
 import { isNameTaken, warnOfLibrary } from "./libraries.ts";

@@ -1,7 +1,7 @@
 /** One migration of slots between two primaries, as CLUSTER GETSLOTMIGRATIONS shows it. */
 
-import { SLOT_COUNT } from "../../base/hash-slot.ts";
-import { bulk, integer, map, type ReplyValue } from "../../base/reply.ts";
+import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";
+import { bulk, integer, map, type ReplyValue } from "../../base/redis/reply.ts";
 import type { ClusterQueries } from "../../cluster/commands/queries.ts";
 
 export type JobState =

@@ -1,10 +1,10 @@
-import { isNodeId } from "../../base/identifiers.ts";
 import {
   exportRetryMs,
   migrationDownMsMin,
   migrationDownNodeTimeouts,
   requestRepeatMs,
 } from "../../base/limits.ts";
+import { isNodeId } from "../../base/redis/identifiers.ts";
 import type { BusMessage } from "../../cluster/bus/message.ts";
 import { hasOneShard } from "../../cluster/commands/admin-slots.ts";
 import type { SlotStateRange } from "../../cluster/effects.ts";

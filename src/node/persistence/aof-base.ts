@@ -1,5 +1,5 @@
 import { SnapshotForm } from "../../../assembly/abi.ts";
-import { concat, latin1 } from "../../base/bytes.ts";
+import { concat, latin1 } from "../../base/bytes/bytes.ts";
 import { encodeCommand } from "../../resp/command.ts";
 import type { BareNode } from "../bare-node.ts";
 import { fileFamily, needsValkeySignature } from "./family.ts";

@@ -1,7 +1,7 @@
-import { latin1, latin1Text } from "../../base/bytes.ts";
-import { withChecksum } from "../../base/checksums.ts";
+import { latin1, latin1Text } from "../../base/bytes/bytes.ts";
+import { withChecksum } from "../../base/hashes/checksums.ts";
 import type { Logger } from "../../base/log.ts";
-import { slipWarnings } from "../../base/typing-slips.ts";
+import { slipWarnings } from "../../base/text/typing-slips.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import type { StartFault } from "../../persistence/fault.ts";
 import { FileSum, type StoredFile } from "../../persistence/file-sum.ts";

@@ -1,7 +1,7 @@
 import { ClientFlag, CommandStat, Client as Field, Stat } from "../../../assembly/abi.ts";
-import { moduleOfGroup } from "../../base/built-in-modules.ts";
-import { latin1Text } from "../../base/bytes.ts";
+import { latin1Text } from "../../base/bytes/bytes.ts";
 import { aofPieceBytes, loadChunkBytes, startLoadSliceMs } from "../../base/limits.ts";
+import { moduleOfGroup } from "../../base/redis/built-in-modules.ts";
 import { originalRows, statIndex } from "../../commands/table.ts";
 import type { BareNode } from "../bare-node.ts";
 import { type Client, ClientState } from "../clients/client.ts";

@@ -1,4 +1,4 @@
-import { freeBuffer } from "../../base/bytes.ts";
+import { freeBuffer } from "../../base/bytes/bytes.ts";
 import { aofDelayMsMax, aofHeldBytesMax, aofSyncPeriodMs } from "../../base/limits.ts";
 import type { RunningSum } from "../../persistence/position-sums.ts";
 import type { AppendFile } from "./append-files.ts";

@@ -1,4 +1,4 @@
-import { concat, latin1 } from "../../base/bytes.ts";
+import { concat, latin1 } from "../../base/bytes/bytes.ts";
 import { redisVersion } from "../../base/version.ts";
 
 /** The position of a data set in a replication stream. */

@@ -1,5 +1,5 @@
 /** `hide-user-data-from-log` for the reports about an RDB file. */
-import { latin1 } from "../../base/bytes.ts";
+import { latin1 } from "../../base/bytes/bytes.ts";
 import { type Logger, redacted } from "../../base/log.ts";
 
 /** Returns the record without the name of its key, if the log must not show that. */

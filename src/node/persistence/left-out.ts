@@ -1,4 +1,4 @@
-import { latin1Text } from "../../base/bytes.ts";
+import { latin1Text } from "../../base/bytes/bytes.ts";
 import { quote } from "../../config/quoting.ts";
 import type { LeftOut } from "../../engine/rdb-file-reader.ts";
 

@@ -1,5 +1,5 @@
 import { LoadStatus } from "../../../assembly/abi.ts";
-import { latin1Text } from "../../base/bytes.ts";
+import { latin1Text } from "../../base/bytes/bytes.ts";
 import { loadChunkBytes, loadSliceMs, loadStepBytes } from "../../base/limits.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Engine } from "../../engine/engine.ts";

@@ -1,5 +1,5 @@
-import { concat } from "../../base/bytes.ts";
-import type { StreamPoint } from "../../base/lineage.ts";
+import { concat } from "../../base/bytes/bytes.ts";
+import type { StreamPoint } from "../../base/redis/lineage.ts";
 import { AofMarks } from "../../persistence/aof-marks.ts";
 import { apartLine, checkLine, unverifiedLine } from "../../persistence/check-marks.ts";
 import type { LogFacts } from "../../persistence/log-facts.ts";

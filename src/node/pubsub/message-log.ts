@@ -9,7 +9,7 @@
  * This is a core without I/O. Messages are written in RESP2. `mark` converts them to RESP3 and back, where only the
  * first byte differs.
  */
-import { copyBytes } from "../../base/bytes.ts";
+import { copyBytes } from "../../base/bytes/bytes.ts";
 import { outboxBytesMax } from "../../base/limits.ts";
 import { pushMark } from "./topics.ts";
 

@@ -1,7 +1,7 @@
 import { ClientFlag, Client as Field, Frame, Notify } from "../../../assembly/abi.ts";
 import { Redis } from "../../../assembly/settings.ts";
-import { ByteSink } from "../../base/byte-sink.ts";
-import { concat, latin1 } from "../../base/bytes.ts";
+import { ByteSink } from "../../base/bytes/byte-sink.ts";
+import { concat, latin1 } from "../../base/bytes/bytes.ts";
 import {
   modestClientBytes,
   outboxBytesMax,
@@ -16,7 +16,7 @@ import {
   type Protocol,
   push,
   ReplyEncoder,
-} from "../../base/reply.ts";
+} from "../../base/redis/reply.ts";
 import { reportsAtLeast } from "../../config/reported-version.ts";
 import type { Client } from "../clients/client.ts";
 import type { Commons } from "../commons.ts";

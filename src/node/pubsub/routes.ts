@@ -1,6 +1,6 @@
-import { latin1Part } from "../../base/bytes.ts";
-import { GlobSieve, globMatch } from "../../base/glob.ts";
+import { latin1Part } from "../../base/bytes/bytes.ts";
 import { routeNameBytesMax, routesMax } from "../../base/limits.ts";
+import { GlobSieve, globMatch } from "../../base/text/glob.ts";
 import type { Topic, Topics } from "./topics.ts";
 
 /** So few patterns are matched faster than a route is stored. */

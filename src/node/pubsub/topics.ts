@@ -3,8 +3,8 @@
  * they subscribed. This is a core without I/O; pub/sub uses three: for channels, patterns and shard channels. Names are
  * Latin-1 text with one character per byte, so every byte string has an exact name.
  */
-import { latin1 } from "../../base/bytes.ts";
-import { globMatch, globStart } from "../../base/glob.ts";
+import { latin1 } from "../../base/bytes/bytes.ts";
+import { globMatch, globStart } from "../../base/text/glob.ts";
 
 export interface Topic<Listener> {
   readonly kind: TopicKind;

@@ -1,8 +1,8 @@
 import { Family, SnapshotForm, Stat } from "../../../assembly/abi.ts";
 import { Setting } from "../../../assembly/settings.ts";
 import { unreachable } from "../../base/assert.ts";
-import { type BuiltInModule, builtInModules } from "../../base/built-in-modules.ts";
-import { latin1Text } from "../../base/bytes.ts";
+import { latin1Text } from "../../base/bytes/bytes.ts";
+import { type BuiltInModule, builtInModules } from "../../base/redis/built-in-modules.ts";
 import type { ReplicationEffect, ReplicationEvent } from "../../replication/events.ts";
 import type { BareNode } from "../bare-node.ts";
 import type { Client } from "../clients/client.ts";

@@ -1,7 +1,7 @@
 import { ClientFlag, Client as Field } from "../../../assembly/abi.ts";
 import { assert } from "../../base/assert.ts";
-import { ByteQueue } from "../../base/byte-queue.ts";
-import { latin1Text } from "../../base/bytes.ts";
+import { ByteQueue } from "../../base/bytes/byte-queue.ts";
+import { latin1Text } from "../../base/bytes/bytes.ts";
 import { inputSliceMs, streamAheadBytesMax, streamPieceBytes } from "../../base/limits.ts";
 import type { LinkSocket } from "../../resp/link.ts";
 import type { BareNode } from "../bare-node.ts";

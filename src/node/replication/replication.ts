@@ -1,8 +1,8 @@
 import { Frame, Stat } from "../../../assembly/abi.ts";
 import { unreachable } from "../../base/assert.ts";
-import type { StreamPoint } from "../../base/lineage.ts";
 import type { Prng } from "../../base/prng.ts";
-import type { ReplyValue } from "../../base/reply.ts";
+import type { StreamPoint } from "../../base/redis/lineage.ts";
+import type { ReplyValue } from "../../base/redis/reply.ts";
 import type { FilePoint } from "../../persistence/recovery.ts";
 import type { QuietLineage } from "../../persistence/stream-index.ts";
 import { ReplicationCore } from "../../replication/core.ts";

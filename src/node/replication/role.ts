@@ -1,7 +1,7 @@
 /** Applies the replication role, primary or replica, to the node, and formats the reply to ROLE. */
 import { ClientFlag } from "../../../assembly/abi.ts";
 import { Gate, Setting } from "../../../assembly/settings.ts";
-import { array, bulk, error, integer, type ReplyValue } from "../../base/reply.ts";
+import { array, bulk, error, integer, type ReplyValue } from "../../base/redis/reply.ts";
 import type { ReplicationCore } from "../../replication/core.ts";
 import type { RoleReply } from "../../replication/info.ts";
 import type { BareNode } from "../bare-node.ts";

@@ -1,9 +1,9 @@
 /** Function libraries: what FUNCTION manages and FCALL calls. */
 
 import { ScriptFlag } from "../../../assembly/abi.ts";
-import { unlessRefused } from "../../base/allocation.ts";
-import { latin1Text } from "../../base/bytes.ts";
-import type { ReplyValue } from "../../base/reply.ts";
+import { unlessRefused } from "../../base/bytes/allocation.ts";
+import { latin1Text } from "../../base/bytes/bytes.ts";
+import type { ReplyValue } from "../../base/redis/reply.ts";
 import { splitArguments } from "../../config/quoting.ts";
 import { functionRecords } from "../../engine/function-dump.ts";
 import { type LuaState, LuaType } from "../../lua/api.ts";

@@ -2,7 +2,7 @@
 
 import { JournalTarget } from "../../../assembly/abi.ts";
 import { LuaWord } from "../../../assembly/lua-abi.ts";
-import { sha1 } from "../../base/sha1.ts";
+import { sha1 } from "../../base/hashes/sha1.ts";
 import { versionNumber } from "../../base/version.ts";
 import { type LuaState, LuaType } from "../../lua/api.ts";
 import type { LuaLibrary } from "../../lua/library.ts";

@@ -11,9 +11,9 @@ import {
   LuaWord,
   MainStack,
 } from "../../../assembly/lua-abi.ts";
-import { latin1, latin1Part, untilZero } from "../../base/bytes.ts";
+import { latin1, latin1Part, untilZero } from "../../base/bytes/bytes.ts";
 import { luaBytesMax } from "../../base/limits.ts";
-import { encodeReply, error, type ReplyValue } from "../../base/reply.ts";
+import { encodeReply, error, type ReplyValue } from "../../base/redis/reply.ts";
 import type { ClientHandle } from "../../engine/engine.ts";
 import { LuaOutOfMemory, type LuaState, LuaStatus, LuaType, registryIndex } from "../../lua/api.ts";
 import { LuaGlobals } from "../../lua/globals.ts";

@@ -1,5 +1,5 @@
 import { ScriptFlag } from "../../../assembly/abi.ts";
-import { latin1Part } from "../../base/bytes.ts";
+import { latin1Part } from "../../base/bytes/bytes.ts";
 import { splitArguments } from "../../config/quoting.ts";
 
 /** What a script may declare about itself, by the names in its first line. */

@@ -1,5 +1,5 @@
 import { ScriptFlag } from "../../../assembly/abi.ts";
-import type { ReplyValue } from "../../base/reply.ts";
+import type { ReplyValue } from "../../base/redis/reply.ts";
 import type { Engine } from "../../engine/engine.ts";
 import type { Client } from "../clients/client.ts";
 

@@ -3,11 +3,11 @@
 import { ClientFlag, Frame } from "../../../assembly/abi.ts";
 import type { Command } from "../../../assembly/command-ids.ts";
 import { Gate } from "../../../assembly/settings.ts";
-import { unlessRefused } from "../../base/allocation.ts";
-import { latin1 } from "../../base/bytes.ts";
+import { unlessRefused } from "../../base/bytes/allocation.ts";
+import { latin1 } from "../../base/bytes/bytes.ts";
+import { sha1 } from "../../base/hashes/sha1.ts";
 import { slowlogArgumentsMax } from "../../base/limits.ts";
-import { error, type ReplyValue } from "../../base/reply.ts";
-import { sha1 } from "../../base/sha1.ts";
+import { error, type ReplyValue } from "../../base/redis/reply.ts";
 import { reportedVersion } from "../../config/reported-version.ts";
 import type { Engine } from "../../engine/engine.ts";
 import type { AccessControl } from "../access/access.ts";

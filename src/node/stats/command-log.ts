@@ -1,6 +1,6 @@
 import { Logged } from "../../../assembly/abi.ts";
-import { concat, latin1 } from "../../base/bytes.ts";
-import { array, bulk, bulks, integer, KeptReply, type ReplyValue } from "../../base/reply.ts";
+import { concat, latin1 } from "../../base/bytes/bytes.ts";
+import { array, bulk, bulks, integer, KeptReply, type ReplyValue } from "../../base/redis/reply.ts";
 
 /** A command, or at least as much of it as `Logged` says. */
 export interface LoggedCommand {

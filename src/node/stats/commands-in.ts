@@ -1,5 +1,5 @@
 /** Finds the commands of a slow pipeline in its input, for the slow log. */
-import { latin1, latin1Text } from "../../base/bytes.ts";
+import { latin1, latin1Text } from "../../base/bytes/bytes.ts";
 import { slowlogBatchMax } from "../../base/limits.ts";
 
 /**

@@ -1,14 +1,14 @@
 /** Reports the samples of time series that a jump in time or a shorter retention has hidden, and gives the engine its running time. */
 import { HoldCause } from "../../../assembly/abi.ts";
-import { latin1Text } from "../../base/bytes.ts";
-import { escapeByte } from "../../base/characters.ts";
-import { durationText } from "../../base/duration.ts";
+import { latin1Text } from "../../base/bytes/bytes.ts";
 import {
   hiddenCountPeriodMs,
   hiddenExampleKeyLengthMax,
   hiddenLogPeriodMs,
   hiddenSeriesListedMax,
 } from "../../base/limits.ts";
+import { escapeByte } from "../../base/text/characters.ts";
+import { durationText } from "../../base/text/duration.ts";
 import type { Hold } from "../../engine/series-holds.ts";
 import type { NodeModules } from "../modules.ts";
 

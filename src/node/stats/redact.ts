@@ -1,6 +1,6 @@
 import { CommandFlag } from "../../../assembly/command-ids.ts";
-import { latin1, latin1Text } from "../../base/bytes.ts";
-import { containsSecret } from "../../base/secret-text.ts";
+import { latin1, latin1Text } from "../../base/bytes/bytes.ts";
+import { containsSecret } from "../../base/text/secret-text.ts";
 import type { CommandRow } from "../../commands/row.ts";
 import { findDirective } from "../../config/directives.ts";
 

@@ -1,4 +1,4 @@
-import { SLOT_COUNT } from "../../base/hash-slot.ts";
+import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";
 
 /** What is counted for each slot, by the names in CLUSTER SLOT-STATS. */
 export const usageMetrics = ["cpu-usec", "network-bytes-in", "network-bytes-out"] as const;

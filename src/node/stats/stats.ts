@@ -1,7 +1,7 @@
-import { latin1Part } from "../../base/bytes.ts";
+import { latin1Part } from "../../base/bytes/bytes.ts";
 import { errorCodesMax, metricPeriodMs, metricSamples } from "../../base/limits.ts";
-import { printable } from "../../base/printable.ts";
-import type { Text } from "../../base/reply.ts";
+import type { Text } from "../../base/redis/reply.ts";
+import { printable } from "../../base/text/printable.ts";
 import type { LoopCounts } from "../system.ts";
 
 /** Redis looks no further for the end of an error's code. */

@@ -1,6 +1,6 @@
 import { ClientFlag, Client as Field } from "../../../assembly/abi.ts";
-import { ByteSink } from "../../base/byte-sink.ts";
-import { latin1 } from "../../base/bytes.ts";
+import { ByteSink } from "../../base/bytes/byte-sink.ts";
+import { latin1 } from "../../base/bytes/bytes.ts";
 import { invalidationBatchBytes, invalidationsHeldBytesMax } from "../../base/limits.ts";
 import type { Client } from "../clients/client.ts";
 import type { Commons } from "../commons.ts";

@@ -1,7 +1,7 @@
 import { ClientFlag, Stat } from "../../../assembly/abi.ts";
 import { Setting } from "../../../assembly/settings.ts";
 import { readableKeys } from "../../acl/user.ts";
-import { latin1, latin1Text } from "../../base/bytes.ts";
+import { latin1, latin1Text } from "../../base/bytes/bytes.ts";
 import { invalidationBatchBytes } from "../../base/limits.ts";
 import type { AccessControl } from "../access/access.ts";
 import type { Client, TrackingOptions } from "../clients/client.ts";

@@ -9,8 +9,8 @@ import {
   type ReplyValue,
   simple,
   verbatim,
-} from "../../base/reply.ts";
-import { majorityOf } from "../../base/votes.ts";
+} from "../../base/redis/reply.ts";
+import { majorityOf } from "../../base/redis/votes.ts";
 import { fieldMap } from "../../sentinel/commands/describe.ts";
 import type { NamedPort } from "./directory.ts";
 

@@ -2,7 +2,7 @@
  * One connection to a site's Sentinel port. It needs no login, so it never reaches the engine, and all that it holds has a small
  * limit. Passwords are accepted without a check: the port then cannot be used to guess them.
  */
-import { globMatch } from "../../base/glob.ts";
+
 import {
   array,
   bulk,
@@ -18,7 +18,8 @@ import {
   push,
   type ReplyValue,
   simple,
-} from "../../base/reply.ts";
+} from "../../base/redis/reply.ts";
+import { globMatch } from "../../base/text/glob.ts";
 import type { ClientLink } from "../../node/clients/client.ts";
 import { RequestReader } from "../spread/request.ts";
 import { answerInfo, answerSentinel, refusal, type SiteView, wrongCount } from "./answers.ts";

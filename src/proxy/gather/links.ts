@@ -1,5 +1,5 @@
 import { queryLinkLifeMs, queryLinksIdleMax } from "../../base/limits.ts";
-import type { Text } from "../../base/reply.ts";
+import type { Text } from "../../base/redis/reply.ts";
 import type { BareNode } from "../../node/bare-node.ts";
 import { type Connect, Link, type Loss, type SocketEvents } from "../../resp/link.ts";
 import type { Reply } from "../../resp/reply.ts";

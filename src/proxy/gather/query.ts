@@ -1,6 +1,5 @@
 import { partMarker, partVersion } from "../../../assembly/abi.ts";
-import { addressText } from "../../base/address.ts";
-import { latin1 } from "../../base/bytes.ts";
+import { latin1 } from "../../base/bytes/bytes.ts";
 import {
   forwardLossesMax,
   hostReplyCopies,
@@ -8,7 +7,8 @@ import {
   queryPartsBytesMax,
   queryRetryMsMax,
 } from "../../base/limits.ts";
-import type { Text } from "../../base/reply.ts";
+import { addressText } from "../../base/net/address.ts";
+import type { Text } from "../../base/redis/reply.ts";
 import type { ClusterQueries } from "../../cluster/commands/queries.ts";
 import { slotNumbers, slotRangesText, slotSet } from "../../cluster/slots/slot-bitmap.ts";
 import type { BareNode } from "../../node/bare-node.ts";

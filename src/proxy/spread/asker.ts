@@ -1,5 +1,5 @@
-import { latin1 } from "../../base/bytes.ts";
-import type { Text } from "../../base/reply.ts";
+import { latin1 } from "../../base/bytes/bytes.ts";
+import type { Text } from "../../base/redis/reply.ts";
 import type { BareNode } from "../../node/bare-node.ts";
 import type { Client } from "../../node/clients/client.ts";
 import { type Call, callOf, withoutBypass } from "./call.ts";

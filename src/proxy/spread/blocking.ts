@@ -1,6 +1,6 @@
 /** Commands that wait for a key. */
 
-import { latin1 } from "../../base/bytes.ts";
+import { latin1 } from "../../base/bytes/bytes.ts";
 import type { Clock } from "../../node/clock.ts";
 import { encodeCommand } from "../../resp/command.ts";
 import type { Asker } from "./asker.ts";

@@ -1,5 +1,5 @@
-import { latin1 } from "../../base/bytes.ts";
-import type { Text } from "../../base/reply.ts";
+import { latin1 } from "../../base/bytes/bytes.ts";
+import type { Text } from "../../base/redis/reply.ts";
 import { encodeCommand } from "../../resp/command.ts";
 import { ReplyReader } from "../../resp/reader.ts";
 import type { Reply } from "../../resp/reply.ts";

@@ -1,6 +1,6 @@
 import { ClientFlag } from "../../../assembly/abi.ts";
 import { CommandFlag } from "../../../assembly/command-ids.ts";
-import { latin1, latin1Text } from "../../base/bytes.ts";
+import { latin1, latin1Text } from "../../base/bytes/bytes.ts";
 import { sharedCommandBytesMax } from "../../base/limits.ts";
 import type { TopicKind } from "../../node/pubsub/topics.ts";
 import type { Asker } from "./asker.ts";

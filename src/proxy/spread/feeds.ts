@@ -1,8 +1,8 @@
 import { SlotState } from "../../../assembly/abi.ts";
-import { concat } from "../../base/bytes.ts";
-import { keyHashSlot } from "../../base/hash-slot.ts";
+import { concat } from "../../base/bytes/bytes.ts";
 import { feedNamesPerCron, feedRefusedMs } from "../../base/limits.ts";
-import { bulk, encodeReply, push } from "../../base/reply.ts";
+import { keyHashSlot } from "../../base/redis/hash-slot.ts";
+import { bulk, encodeReply, push } from "../../base/redis/reply.ts";
 import type { TopicKind } from "../../node/pubsub/topics.ts";
 import { encodeCommand } from "../../resp/command.ts";
 import { type Connect, Link } from "../../resp/link.ts";

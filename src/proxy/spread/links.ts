@@ -4,7 +4,7 @@ import {
   sharedLinkIdleMs,
   sharedLinksMax,
 } from "../../base/limits.ts";
-import type { Protocol } from "../../base/reply.ts";
+import type { Protocol } from "../../base/redis/reply.ts";
 import type { BareNode } from "../../node/bare-node.ts";
 import { forwarderPrefix, scriptErrorMarkField } from "../../node/clients/plain-client.ts";
 import type { Connect } from "../../resp/link.ts";

@@ -1,5 +1,5 @@
 import { ClientFlag } from "../../../assembly/abi.ts";
-import { ByteSink } from "../../base/byte-sink.ts";
+import { ByteSink } from "../../base/bytes/byte-sink.ts";
 import type { BareNode } from "../../node/bare-node.ts";
 import { SocketlessLink } from "../../node/clients/socketless-link.ts";
 import type { SocketEvents } from "../../resp/link.ts";

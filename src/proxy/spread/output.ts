@@ -1,4 +1,4 @@
-import { ByteSink } from "../../base/byte-sink.ts";
+import { ByteSink } from "../../base/bytes/byte-sink.ts";
 import { forwardedBatchBytes } from "../../base/limits.ts";
 import type { ClientLink } from "../../node/clients/client.ts";
 

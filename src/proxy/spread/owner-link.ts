@@ -1,9 +1,9 @@
 import { replyTooLarge } from "../../../assembly/abi.ts";
 import { assert } from "../../base/assert.ts";
-import { ByteSink } from "../../base/byte-sink.ts";
-import { concat, latin1Part } from "../../base/bytes.ts";
+import { ByteSink } from "../../base/bytes/byte-sink.ts";
+import { concat, latin1Part } from "../../base/bytes/bytes.ts";
 import { forwardedBatchBytes } from "../../base/limits.ts";
-import type { Text } from "../../base/reply.ts";
+import type { Text } from "../../base/redis/reply.ts";
 import { scriptErrorMark, scriptErrorMarkField } from "../../node/clients/plain-client.ts";
 import type { NodeModules } from "../../node/modules.ts";
 import { encodeCommand } from "../../resp/command.ts";

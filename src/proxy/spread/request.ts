@@ -1,5 +1,5 @@
-import { latin1, latin1Part } from "../../base/bytes.ts";
-import { bytesHashSlot } from "../../base/hash-slot.ts";
+import { latin1, latin1Part } from "../../base/bytes/bytes.ts";
+import { bytesHashSlot } from "../../base/redis/hash-slot.ts";
 import { splitArguments } from "../../config/quoting.ts";
 import { encodeCommand } from "../../resp/command.ts";
 

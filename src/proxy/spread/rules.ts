@@ -1,7 +1,7 @@
 /** Where each command of a plain client runs when there are several shards. */
 
 import { CommandFlag } from "../../../assembly/command-ids.ts";
-import { latin1 } from "../../base/bytes.ts";
+import { latin1 } from "../../base/bytes/bytes.ts";
 import { findKeys } from "../../commands/key-specs.ts";
 import type { CommandRow } from "../../commands/row.ts";
 import { arityFits, type CommandTable } from "../../commands/table.ts";

@@ -1,6 +1,6 @@
 /** The cursor of SCAN over all shards, and the cursors of the servers that it is made from. */
 
-import { SLOT_COUNT } from "../../base/hash-slot.ts";
+import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";
 import { infoVersion } from "../../resp/info-fields.ts";
 
 /** All state is in the cursor, so a walk can continue on another node. */

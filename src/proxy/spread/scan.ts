@@ -6,15 +6,15 @@
  * needs a position and a fingerprint, which do not fit.
  */
 
-import { latin1Text } from "../../base/bytes.ts";
-import { keyHashSlot, SLOT_COUNT } from "../../base/hash-slot.ts";
+import { latin1Text } from "../../base/bytes/bytes.ts";
 import {
   forwardRetryMsMax,
   scanRangesMax,
   scanSlotKeysMax,
   scanStepsMax,
 } from "../../base/limits.ts";
-import { array, bulk, bulks, encodeReply } from "../../base/reply.ts";
+import { keyHashSlot, SLOT_COUNT } from "../../base/redis/hash-slot.ts";
+import { array, bulk, bulks, encodeReply } from "../../base/redis/reply.ts";
 import { infoText } from "../../resp/info-fields.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { Asker } from "./asker.ts";

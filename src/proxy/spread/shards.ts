@@ -1,6 +1,6 @@
-import { splitAddress } from "../../base/address.ts";
-import { SLOT_COUNT } from "../../base/hash-slot.ts";
 import { forwardPatienceMsExtra } from "../../base/limits.ts";
+import { splitAddress } from "../../base/net/address.ts";
+import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";
 import type { ClusterQueries } from "../../cluster/commands/queries.ts";
 import type { NodeModules } from "../../node/modules.ts";
 

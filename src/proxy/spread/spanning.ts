@@ -1,6 +1,6 @@
 /** Commands without keys that concern all shards. */
 
-import { concat, latin1, latin1Part, latin1Text } from "../../base/bytes.ts";
+import { concat, latin1, latin1Part, latin1Text } from "../../base/bytes/bytes.ts";
 import { spannedKeysBytesMax } from "../../base/limits.ts";
 import {
   array,
@@ -10,7 +10,7 @@ import {
   integer,
   type Protocol,
   verbatim,
-} from "../../base/reply.ts";
+} from "../../base/redis/reply.ts";
 import { parseEventClasses } from "../../config/keyspace-events.ts";
 import { infoDatabases } from "../../resp/info-fields.ts";
 import type { Asker } from "./asker.ts";

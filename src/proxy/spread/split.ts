@@ -1,6 +1,6 @@
 /** MGET, JSON.MGET, MSET, DEL, UNLINK, EXISTS, TOUCH and TS.MADD on keys of several slots. */
-import { ByteSink } from "../../base/byte-sink.ts";
-import { latin1, latin1Part } from "../../base/bytes.ts";
+import { ByteSink } from "../../base/bytes/byte-sink.ts";
+import { latin1, latin1Part } from "../../base/bytes/bytes.ts";
 import { type Call, callOf, isErrorBytes, tooLong } from "./call.ts";
 import type { Request } from "./request.ts";
 import type { Rule } from "./rules.ts";

@@ -1,8 +1,8 @@
 import { CommandFlag } from "../../../assembly/command-ids.ts";
-import { ByteSink } from "../../base/byte-sink.ts";
-import { latin1 } from "../../base/bytes.ts";
+import { ByteSink } from "../../base/bytes/byte-sink.ts";
+import { latin1 } from "../../base/bytes/bytes.ts";
 import { sharedCommandBytesMax } from "../../base/limits.ts";
-import { encodeReply, nullArray } from "../../base/reply.ts";
+import { encodeReply, nullArray } from "../../base/redis/reply.ts";
 import type { Asker } from "./asker.ts";
 import {
   Call,

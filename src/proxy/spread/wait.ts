@@ -1,7 +1,7 @@
 /** WAIT and WAITAOF: the least that any shard confirms, of those that the client has written to. */
-import { latin1, latin1Text } from "../../base/bytes.ts";
+import { latin1, latin1Text } from "../../base/bytes/bytes.ts";
 import { waitRoundMs } from "../../base/limits.ts";
-import { array, encodeReply, integer } from "../../base/reply.ts";
+import { array, encodeReply, integer } from "../../base/redis/reply.ts";
 import type { Asker } from "./asker.ts";
 import { callOf, decode, errorBytes, isErrorBytes } from "./call.ts";
 import type { OwnerLink } from "./owner-link.ts";

@@ -1,5 +1,5 @@
 import { assert } from "../../base/assert.ts";
-import { latin1 } from "../../base/bytes.ts";
+import { latin1 } from "../../base/bytes/bytes.ts";
 import { type Client, type ClientLink, ClientState } from "../../node/clients/client.ts";
 import type { ClientMemory } from "../../node/clients/memory.ts";
 import type { DirectClient } from "../local-client.ts";

@@ -1,7 +1,7 @@
 /** The primary's end of a tunnel. It turns the connection of another node into one ordinary client for each lane. */
 
 import { acceptsPassword, isOpen } from "../../acl/user.ts";
-import { latin1 } from "../../base/bytes.ts";
+import { latin1 } from "../../base/bytes/bytes.ts";
 import { tunnelRetireMsMax } from "../../base/limits.ts";
 import type { BareNode } from "../../node/bare-node.ts";
 import { type Client, type ClientLink, ClientState } from "../../node/clients/client.ts";

@@ -7,7 +7,7 @@
  * Numbers are little-endian. The entry node chooses the IDs. A frame for an unknown ID is ignored, because the other
  * end may have sent it before it learnt that the client is gone.
  */
-import { utf8, utf8Text } from "../../base/bytes.ts";
+import { utf8, utf8Text } from "../../base/bytes/bytes.ts";
 import type { Login } from "../../node/clients/plain-client.ts";
 
 export const tunnelOption = "atoll-tunnel";

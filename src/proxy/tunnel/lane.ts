@@ -1,4 +1,4 @@
-import { type ByteWriter, SendQueue } from "../../base/send-queue.ts";
+import { type ByteWriter, SendQueue } from "../../base/bytes/send-queue.ts";
 import { FrameType, payloadBytesMax, windowBytes } from "./frames.ts";
 
 /** The part of `Wire` that a lane uses. */

@@ -4,7 +4,7 @@
  */
 
 import { isOpen } from "../../acl/user.ts";
-import { latin1, latin1Text } from "../../base/bytes.ts";
+import { latin1, latin1Text } from "../../base/bytes/bytes.ts";
 import { restFateWaitMs, tunnelGreetingBytesMax } from "../../base/limits.ts";
 import type { BareNode } from "../../node/bare-node.ts";
 import type { ClientLink } from "../../node/clients/client.ts";

@@ -12,8 +12,8 @@
  *    an ordinary full copy can give the primary's version a majority later, but that is no evidence for it.
  */
 import { assert, unreachable } from "../../base/assert.ts";
-import { dayMs } from "../../base/duration.ts";
 import type { Prng } from "../../base/prng.ts";
+import { dayMs } from "../../base/text/duration.ts";
 import { bucketsToList, type Digest, differingKeys, type ListedKey } from "./digest.ts";
 import type { Answer, Order, Result } from "./messages.ts";
 import { Schedule } from "./schedule.ts";

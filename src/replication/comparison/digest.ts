@@ -1,6 +1,6 @@
 /** Reads and compares the digests that the engine writes. `assembly/digest/digest.ts` describes their format. */
 import { DIGEST_BUCKETS, DIGEST_KEY_BYTES_MAX } from "../../../assembly/abi.ts";
-import { latin1, latin1Text } from "../../base/bytes.ts";
+import { latin1, latin1Text } from "../../base/bytes/bytes.ts";
 
 /** All texts in this folder have one character for each byte. */
 export interface Digest {

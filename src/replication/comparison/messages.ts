@@ -7,7 +7,7 @@
  *
  * Like pings, they reach no append-only file.
  */
-import { SLOT_COUNT } from "../../base/hash-slot.ts";
+import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";
 import { type Digest, LISTING_BYTES_MAX, SUMS_BYTES } from "./digest.ts";
 
 /** Replicas announce this capability. Its number must change with the messages or with the engine's hashes. */

@@ -2,7 +2,7 @@
  * Decides when a primary begins a comparison by itself: once a day, and soon after a replica has connected, after a failed
  * attempt, or after a difference. A pause that doubles bounds the cost of a link that keeps breaking.
  */
-import { dayMs } from "../../base/duration.ts";
+import { dayMs } from "../../base/text/duration.ts";
 
 /** The shortest wait lets a node that has returned catch up first. */
 const PAUSE_MS_MIN = 60_000;

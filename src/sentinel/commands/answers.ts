@@ -1,5 +1,5 @@
 /** What the subcommands of SENTINEL have in common. */
-import { error, ok, type ReplyValue } from "../../base/reply.ts";
+import { error, ok, type ReplyValue } from "../../base/redis/reply.ts";
 import type { Context } from "../context.ts";
 import type { Group } from "../state.ts";
 

@@ -1,6 +1,5 @@
 /** The subcommands of SENTINEL. The command table answers HELP. */
-import { globMatch } from "../../base/glob.ts";
-import { parseInteger } from "../../base/integer.ts";
+
 import {
   array,
   bulk,
@@ -10,7 +9,9 @@ import {
   nullArray,
   type ReplyValue,
   simple,
-} from "../../base/reply.ts";
+} from "../../base/redis/reply.ts";
+import { globMatch } from "../../base/text/glob.ts";
+import { parseInteger } from "../../base/text/integer.ts";
 import type { Context } from "../context.ts";
 import { stand, voteFor } from "../failover/election.ts";
 import { selectReplica } from "../failover/selection.ts";

@@ -1,8 +1,9 @@
 /** SENTINEL MONITOR, SET and CONFIG. A command with one bad argument changes nothing. */
-import { globMatch } from "../../base/glob.ts";
-import { parseInteger } from "../../base/integer.ts";
-import { PORT_MAX } from "../../base/ip.ts";
-import { error, type ReplyValue } from "../../base/reply.ts";
+
+import { PORT_MAX } from "../../base/net/ip.ts";
+import { error, type ReplyValue } from "../../base/redis/reply.ts";
+import { globMatch } from "../../base/text/glob.ts";
+import { parseInteger } from "../../base/text/integer.ts";
 import type { Context } from "../context.ts";
 import {
   checkGroupName,

@@ -1,5 +1,5 @@
 /** SENTINEL DEBUG and SIMULATE-FAILURE, which tests use. The file stores neither. */
-import { bulks, error, ok, type ReplyValue } from "../../base/reply.ts";
+import { bulks, error, ok, type ReplyValue } from "../../base/redis/reply.ts";
 import type { Context } from "../context.ts";
 import { integerIn } from "../file/settings.ts";
 import type { Periods } from "../periods.ts";

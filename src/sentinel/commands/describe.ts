@@ -7,7 +7,7 @@ import {
   integer,
   nullValue,
   type ReplyValue,
-} from "../../base/reply.ts";
+} from "../../base/redis/reply.ts";
 import type { Context } from "../context.ts";
 import type { Group, Instance, Peer, ScriptJob, Server } from "../state.ts";
 

@@ -1,5 +1,5 @@
 /** What a sentinel says about itself in INFO and ROLE. */
-import { array, bulk, bulks, type ReplyValue } from "../../base/reply.ts";
+import { array, bulk, bulks, type ReplyValue } from "../../base/redis/reply.ts";
 import type { Context } from "../context.ts";
 import type { Group } from "../state.ts";
 

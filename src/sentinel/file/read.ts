@@ -1,9 +1,9 @@
 /** Reads the `sentinel` lines of the configuration file into the state. */
 
-import type { Address } from "../../base/address.ts";
-import { isHostName, isIpAddress } from "../../base/address.ts";
-import { normalIp, PORT_MAX } from "../../base/ip.ts";
-import { didYouMean } from "../../base/spelling.ts";
+import type { Address } from "../../base/net/address.ts";
+import { isHostName, isIpAddress } from "../../base/net/address.ts";
+import { normalIp, PORT_MAX } from "../../base/net/ip.ts";
+import { didYouMean } from "../../base/text/spelling.ts";
 import type { Context } from "../context.ts";
 import { addGroup, addPeer, addReplica } from "../groups.ts";
 import type { Group } from "../state.ts";

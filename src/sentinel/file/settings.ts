@@ -1,6 +1,7 @@
 /** The settings of a sentinel and of its groups, as the file and the commands name them. */
-import { parseInteger } from "../../base/integer.ts";
-import { PORT_MAX } from "../../base/ip.ts";
+
+import { PORT_MAX } from "../../base/net/ip.ts";
+import { parseInteger } from "../../base/text/integer.ts";
 import type { Context } from "../context.ts";
 import { defaultPeriods } from "../periods.ts";
 import type { GroupSettings, Settings, State } from "../state.ts";

@@ -1,7 +1,7 @@
 /** Writes the state as the `sentinel` lines of the configuration file. */
 
-import type { Address } from "../../base/address.ts";
-import { isIpAddress } from "../../base/address.ts";
+import type { Address } from "../../base/net/address.ts";
+import { isIpAddress } from "../../base/net/address.ts";
 import { asArgument } from "../../config/quoting.ts";
 import type { Context } from "../context.ts";
 import type { Group } from "../state.ts";

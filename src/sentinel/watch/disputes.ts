@@ -6,10 +6,10 @@
  * Moving needs no election, because it changes only our own view. It ends, because all sentinels rank two servers alike.
  */
 
-import type { Address } from "../../base/address.ts";
 import { assert } from "../../base/assert.ts";
-import { isLoopback } from "../../base/ip.ts";
 import { sentinelMembersMax } from "../../base/limits.ts";
+import type { Address } from "../../base/net/address.ts";
+import { isLoopback } from "../../base/net/ip.ts";
 import type { Context } from "../context.ts";
 import {
   findServer,

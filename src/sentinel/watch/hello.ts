@@ -3,8 +3,8 @@
  *   ip,port,id,current epoch,name,primary's ip,primary's port,configuration epoch
  */
 
-import type { Address } from "../../base/address.ts";
-import { isLoopback } from "../../base/ip.ts";
+import type { Address } from "../../base/net/address.ts";
+import { isLoopback } from "../../base/net/ip.ts";
 import { addressOf } from "../address.ts";
 import type { Context } from "../context.ts";
 import { addPeer, removePeer, runReconfigScript, spreadNow, switchPrimary } from "../groups.ts";

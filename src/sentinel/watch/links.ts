@@ -1,7 +1,7 @@
 /** Keeps the links open, pings through them, and decides that an instance is down in our own opinion (SDOWN). */
 
-import { isIpAddress } from "../../base/address.ts";
 import { sentinelPendingMax } from "../../base/limits.ts";
+import { isIpAddress } from "../../base/net/address.ts";
 import { withoutEcho } from "../../resp/echo.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { Context, LinkOwner } from "../context.ts";

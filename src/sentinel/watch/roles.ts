@@ -1,6 +1,6 @@
 /** Learns from INFO, and corrects servers whose role or primary is not what the group's configuration says. */
 
-import type { Address } from "../../base/address.ts";
+import type { Address } from "../../base/net/address.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { Context } from "../context.ts";
 import { addReplica, isReachable, votesNeeded } from "../groups.ts";

@@ -1,7 +1,7 @@
 /** Reads what a sentinel needs from a server's reply to INFO. */
 
-import type { Address } from "../../base/address.ts";
 import { sentinelMembersMax } from "../../base/limits.ts";
+import type { Address } from "../../base/net/address.ts";
 import { infoKeyCount, infoNumber, infoReplicas, infoText } from "../../resp/info-fields.ts";
 import { addressOf } from "../address.ts";
 

@@ -1,8 +1,8 @@
 /** The handlers of a sentinel's commands. Most are those of a data server. */
 import { Command } from "../../../assembly/command-ids.ts";
-import { isIpAddress } from "../../base/address.ts";
-import { latin1, latin1Text } from "../../base/bytes.ts";
-import { error, integer, type ReplyValue } from "../../base/reply.ts";
+import { latin1, latin1Text } from "../../base/bytes/bytes.ts";
+import { isIpAddress } from "../../base/net/address.ts";
+import { error, integer, type ReplyValue } from "../../base/redis/reply.ts";
 import { placeText } from "../../config/advice.ts";
 import { addressOf } from "../../io/net/addresses.ts";
 import type { BareNode } from "../../node/bare-node.ts";

@@ -1,5 +1,5 @@
 /** The sockets, names, file and scripts of a sentinel that is a real process. */
-import { latin1 } from "../../base/bytes.ts";
+import { latin1 } from "../../base/bytes/bytes.ts";
 import type { LogLevel } from "../../base/log.ts";
 import { addressOf } from "../../io/net/addresses.ts";
 import { ServerConnection } from "../../io/net/server-connection.ts";

@@ -1,7 +1,7 @@
 /** The start and the end of a sentinel. A `BareNode` serves its clients; it has no data, no replicas and no cluster. */
 
 import { isOpen } from "../../acl/user.ts";
-import { isLoopback } from "../../base/ip.ts";
+import { isLoopback } from "../../base/net/ip.ts";
 import { Prng } from "../../base/prng.ts";
 import { parseCommandLine } from "../../config/command-line.ts";
 import { lineFailure } from "../../config/load.ts";

@@ -1,6 +1,6 @@
 /** Loads certificates and settings into OpenSSL. The texts of errors are those of Redis. */
 import type { Pointer } from "bun:ffi";
-import { latin1 } from "../../base/bytes.ts";
+import { latin1 } from "../../base/bytes/bytes.ts";
 import {
   defaultVersions,
   type TlsContext,

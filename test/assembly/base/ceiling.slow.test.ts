@@ -3,7 +3,6 @@
 import { beforeAll, expect, test } from "bun:test";
 import { Stat } from "../../../assembly/abi.ts";
 import { MaxMemoryPolicy, Setting } from "../../../assembly/settings.ts";
-import { firstOf } from "../../support/effort.ts";
 import {
   type Instance,
   type Reply,
@@ -12,6 +11,7 @@ import {
   startEngines,
 } from "../../support/engine/harness.ts";
 import { entry, loadBuilds } from "../../support/engine/unit-module.ts";
+import { firstOf } from "../../support/run/effort.ts";
 
 beforeAll(async () => {
   await loadBuilds();

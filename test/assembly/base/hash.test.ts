@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { entry, loadBuilds, put } from "../../support/engine/unit-module.ts";
-import { seeded } from "../../support/seed.ts";
+import { seeded } from "../../support/run/seed.ts";
 
 const SEED = 0x0123456789abcdefn;
 

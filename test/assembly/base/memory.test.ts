@@ -1,6 +1,6 @@
 import { beforeAll, expect, test } from "bun:test";
 import { type Build, entry, loadBuilds } from "../../support/engine/unit-module.ts";
-import { seeded } from "../../support/seed.ts";
+import { seeded } from "../../support/run/seed.ts";
 
 /** The allocator alone: `assembly/base/memory.ts`. Each test uses new instances. */
 

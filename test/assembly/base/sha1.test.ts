@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { createHash } from "node:crypto";
 import { entry, loadBuilds, put, take } from "../../support/engine/unit-module.ts";
-import { seeded } from "../../support/seed.ts";
+import { seeded } from "../../support/run/seed.ts";
 
 for (const build of await loadBuilds()) {
   const state = build.scratch;

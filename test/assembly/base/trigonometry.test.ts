@@ -4,7 +4,7 @@
  */
 import { describe, expect, test } from "bun:test";
 import { entry, loadBuilds } from "../../support/engine/unit-module.ts";
-import { seeded } from "../../support/seed.ts";
+import { seeded } from "../../support/run/seed.ts";
 
 const seed = Number(process.env["ATOLL_SEED"] ?? 1);
 const COUNT = 3000;

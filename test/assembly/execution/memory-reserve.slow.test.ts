@@ -1,7 +1,6 @@
 import { beforeAll, expect, test } from "bun:test";
 import { ClientFlag, Stat } from "../../../assembly/abi.ts";
 import { Setting } from "../../../assembly/settings.ts";
-import { effort, firstOf } from "../../support/effort.ts";
 import {
   encode,
   type Instance,
@@ -11,7 +10,8 @@ import {
   startEngines,
 } from "../../support/engine/harness.ts";
 import { entry, loadBuilds } from "../../support/engine/unit-module.ts";
-import { seeded } from "../../support/seed.ts";
+import { effort, firstOf } from "../../support/run/effort.ts";
+import { seeded } from "../../support/run/seed.ts";
 
 /** Behaviour when memory cannot grow: replies are normal or -OOM, nothing traps, and deleting keys frees memory. */
 

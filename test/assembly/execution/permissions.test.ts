@@ -2,7 +2,7 @@ import { expect } from "bun:test";
 import { Denial } from "../../../assembly/abi.ts";
 import { compileSelectors, keyPermits } from "../../../src/acl/compile.ts";
 import { newUser, withRules } from "../../../src/acl/user.ts";
-import { latin1 } from "../../../src/base/bytes.ts";
+import { latin1 } from "../../../src/base/bytes/bytes.ts";
 import { testEngines } from "../../support/engine/transcript.ts";
 
 const cases = [

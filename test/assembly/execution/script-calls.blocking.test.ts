@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { linkClient, wholeNode } from "../../support/bare-node.ts";
+import { linkClient, wholeNode } from "../../support/servers/bare-node.ts";
 
 const nothing = "$-1\r\n";
 

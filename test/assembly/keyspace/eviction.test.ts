@@ -3,7 +3,7 @@ import { describe, expect, test } from "bun:test";
 import { Stat } from "../../../assembly/abi.ts";
 import { Gate, MaxMemoryPolicy, Setting } from "../../../assembly/settings.ts";
 import { type Instance, Session, sound, startEngines } from "../../support/engine/harness.ts";
-import { seeded } from "../../support/seed.ts";
+import { seeded } from "../../support/run/seed.ts";
 
 const START = 1_700_000_000_000;
 const VALUE = "v".repeat(200);

@@ -1,7 +1,6 @@
 import { beforeAll, expect, test } from "bun:test";
 import { ClientFlag, Stat } from "../../../assembly/abi.ts";
 import { Gate, Setting } from "../../../assembly/settings.ts";
-import { effort } from "../../support/effort.ts";
 import {
   encode,
   type Instance,
@@ -12,7 +11,8 @@ import {
 } from "../../support/engine/harness.ts";
 import { batch } from "../../support/engine/keyspace.ts";
 import { loadBuilds } from "../../support/engine/unit-module.ts";
-import { seeded } from "../../support/seed.ts";
+import { effort } from "../../support/run/effort.ts";
+import { seeded } from "../../support/run/seed.ts";
 
 /** Keys that expire: on access, by the active expiry cycle, on replicas. Behaviour: Redis 7.0 expire.c and db.c. */
 

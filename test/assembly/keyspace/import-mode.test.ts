@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
-import { linkClient, wholeNode } from "../../support/bare-node.ts";
-import { untilCronRuns } from "../../support/barriers.ts";
-import { startServer, until } from "../../support/server.ts";
+import { linkClient, wholeNode } from "../../support/servers/bare-node.ts";
+import { untilCronRuns } from "../../support/servers/barriers.ts";
+import { startServer, until } from "../../support/servers/server.ts";
 
 /** Returns the source of an import and another client. Line ends of replies become spaces. */
 function importing() {

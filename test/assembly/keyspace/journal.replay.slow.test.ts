@@ -8,7 +8,6 @@ import { genericCommands, stringCommands } from "../../compat/differential/comma
 import { followedBy } from "../../compat/differential/later/dialects.ts";
 import { families } from "../../compat/differential/types.ts";
 import { Values } from "../../compat/differential/values.ts";
-import { orSoak } from "../../support/effort.ts";
 import { limitEncodings, shortDigestOf } from "../../support/engine/digest.ts";
 import { encode, Session, setVersionBack, startEngines } from "../../support/engine/harness.ts";
 import {
@@ -17,6 +16,7 @@ import {
   groupCommand,
   seriesCommand,
 } from "../../support/engine/module-commands.ts";
+import { orSoak } from "../../support/run/effort.ts";
 import { chunksOf } from "../types/bloom/support.ts";
 
 const seriesKeys = ["series0", "series1", "series2"];

@@ -1,7 +1,6 @@
 import { beforeAll, expect, test } from "bun:test";
 import { ClientFlag } from "../../../assembly/abi.ts";
 import { MaxMemoryPolicy, Setting } from "../../../assembly/settings.ts";
-import { effort, orSoak } from "../../support/effort.ts";
 import {
   encode,
   type Instance,
@@ -11,7 +10,8 @@ import {
   startEngines,
 } from "../../support/engine/harness.ts";
 import { loadBuilds } from "../../support/engine/unit-module.ts";
-import { seeded } from "../../support/seed.ts";
+import { effort, orSoak } from "../../support/run/effort.ts";
+import { seeded } from "../../support/run/seed.ts";
 
 /** The journal has the effects of commands in canonical form: replaying it gives the same data set. */
 

@@ -3,7 +3,7 @@ import { beforeAll, expect, test } from "bun:test";
 import { type Reply, Session, sound, startEngines } from "../../support/engine/harness.ts";
 import { batch } from "../../support/engine/keyspace.ts";
 import { loadBuilds } from "../../support/engine/unit-module.ts";
-import { seeded } from "../../support/seed.ts";
+import { seeded } from "../../support/run/seed.ts";
 
 beforeAll(async () => {
   await loadBuilds();

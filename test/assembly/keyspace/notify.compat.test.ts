@@ -14,10 +14,10 @@ import { tinyEncodings, usualEncodings } from "../../compat/differential/setting
 import type { Source } from "../../compat/differential/source.ts";
 import { typeCommands } from "../../compat/differential/types.ts";
 import { Values } from "../../compat/differential/values.ts";
-import { asOracle, describeWithTools } from "../../support/oracle.ts";
-import type { Reply, RespClient } from "../../support/resp-client.ts";
-import { startServer, type TestServer } from "../../support/server.ts";
-import { within } from "../../support/time.ts";
+import type { Reply, RespClient } from "../../support/clients/resp-client.ts";
+import { within } from "../../support/run/time.ts";
+import { asOracle, describeWithTools } from "../../support/servers/oracle.ts";
+import { startServer, type TestServer } from "../../support/servers/server.ts";
 
 const seed = Number(process.env["ATOLL_SEED"] ?? 7);
 const count = Number(process.env["ATOLL_COUNT"] ?? 1500);

@@ -7,7 +7,7 @@ import { Session, sound, startEngines } from "../../support/engine/harness.ts";
 import { batch } from "../../support/engine/keyspace.ts";
 import { loadAll, NOW, snapshotOf } from "../../support/engine/rdb.ts";
 import { entry } from "../../support/engine/unit-module.ts";
-import { seeded } from "../../support/seed.ts";
+import { seeded } from "../../support/run/seed.ts";
 
 const DATABASES = 1025;
 

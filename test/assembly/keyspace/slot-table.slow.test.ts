@@ -1,10 +1,10 @@
 /** A slot's table stays usable while it changes its size. */
 
 import { beforeAll, expect, test } from "bun:test";
-import { firstOf } from "../../support/effort.ts";
 import { type Instance, Session, sound, startEngines } from "../../support/engine/harness.ts";
 import { batch, scanAll } from "../../support/engine/keyspace.ts";
 import { loadBuilds } from "../../support/engine/unit-module.ts";
+import { firstOf } from "../../support/run/effort.ts";
 
 beforeAll(async () => {
   await loadBuilds();

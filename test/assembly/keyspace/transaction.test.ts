@@ -11,7 +11,7 @@ import {
 } from "../../support/engine/harness.ts";
 import { message } from "../../support/engine/transcript.ts";
 import { loadBuilds } from "../../support/engine/unit-module.ts";
-import { seeded } from "../../support/seed.ts";
+import { seeded } from "../../support/run/seed.ts";
 
 /** MULTI, EXEC and DISCARD. Behaviour: Redis 7.0 multi.c. */
 

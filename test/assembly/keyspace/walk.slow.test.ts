@@ -1,11 +1,11 @@
 /** Walks through a database: SCAN and RANDOMKEY. */
 
 import { beforeAll, expect, test } from "bun:test";
-import { effort } from "../../support/effort.ts";
 import { Session, sound, startEngines } from "../../support/engine/harness.ts";
 import { batch, scanAll } from "../../support/engine/keyspace.ts";
 import { loadBuilds } from "../../support/engine/unit-module.ts";
-import { seeded } from "../../support/seed.ts";
+import { effort } from "../../support/run/effort.ts";
+import { seeded } from "../../support/run/seed.ts";
 
 beforeAll(async () => {
   await loadBuilds();

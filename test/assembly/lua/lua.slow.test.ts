@@ -1,7 +1,7 @@
 /** The bridge between Lua and the engine (`assembly/lua/`), above all what it does with the memory of both. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import type { RespClient } from "../../support/resp-client.ts";
-import { startServer, type TestServer } from "../../support/server.ts";
+import type { RespClient } from "../../support/clients/resp-client.ts";
+import { startServer, type TestServer } from "../../support/servers/server.ts";
 
 let server: TestServer;
 let client: RespClient;

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import fc from "fast-check";
 import { entry, growPastTwoGib, loadBuilds, put } from "../../support/engine/unit-module.ts";
-import { between, bytesOf, forAll, noise, weighted } from "../../support/property.ts";
+import { between, bytesOf, forAll, noise, weighted } from "../../support/run/property.ts";
 
 /** Computes the checksum bit by bit, directly from the definition. */
 function model(bytes: Uint8Array): number {

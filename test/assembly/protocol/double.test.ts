@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import fc from "fast-check";
 import { entry, loadBuilds, put, takeText } from "../../support/engine/unit-module.ts";
-import { between, forAll } from "../../support/property.ts";
+import { between, forAll } from "../../support/run/property.ts";
 
 const view = new DataView(new ArrayBuffer(8));
 

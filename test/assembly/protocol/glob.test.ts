@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import fc from "fast-check";
 import { entry, loadBuilds, put } from "../../support/engine/unit-module.ts";
-import { forAll, textOf } from "../../support/property.ts";
+import { forAll, textOf } from "../../support/run/property.ts";
 
 /**
  * Matches by definition: tries every length for every star, and converts classes to the set of bytes that they

@@ -1,6 +1,6 @@
 import { expect } from "bun:test";
-import { testWithLater } from "../../support/later-servers.ts";
-import { startServer } from "../../support/server.ts";
+import { testWithLater } from "../../support/servers/later-servers.ts";
+import { startServer } from "../../support/servers/server.ts";
 
 /** Returns texts of NaN with both signs, the powers of two and ten, timestamps, short decimals and numbers of any size. */
 const script = `

@@ -1,6 +1,6 @@
 /** `double-format shortest` gives the very text of later servers, also where that is not the shortest. */
 import { expect, test } from "bun:test";
-import { linkClient, wholeNode } from "../../support/bare-node.ts";
+import { linkClient, wholeNode } from "../../support/servers/bare-node.ts";
 
 test.each([
   ["1798398499.00079", "1.7983984990007901e+9"],

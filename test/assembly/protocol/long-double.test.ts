@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import fc from "fast-check";
 import { entry, loadBuilds, put, takeText } from "../../support/engine/unit-module.ts";
-import { between, forAll } from "../../support/property.ts";
+import { between, forAll } from "../../support/run/property.ts";
 
 /**
  * A stored text, an increment, and the reply of redis-server 7.0.15 on x86-64 to INCRBYFLOAT. Long replies are given

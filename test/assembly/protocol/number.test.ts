@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import fc from "fast-check";
 import { entry, loadBuilds, put, takeText, wideEntry } from "../../support/engine/unit-module.ts";
-import { forAll, int64 } from "../../support/property.ts";
+import { forAll, int64 } from "../../support/run/property.ts";
 
 const MAX = 2n ** 63n - 1n;
 const MIN = -(2n ** 63n);

@@ -1,7 +1,6 @@
 import { beforeAll, expect, test } from "bun:test";
 import { ClientFlag, Stat } from "../../../assembly/abi.ts";
 import { Setting } from "../../../assembly/settings.ts";
-import { effort } from "../../support/effort.ts";
 import {
   decode,
   encode,
@@ -11,8 +10,9 @@ import {
   startEngines,
 } from "../../support/engine/harness.ts";
 import { loadBuilds } from "../../support/engine/unit-module.ts";
-import { cutsOf, forAll } from "../../support/property.ts";
-import { seeded } from "../../support/seed.ts";
+import { effort } from "../../support/run/effort.ts";
+import { cutsOf, forAll } from "../../support/run/property.ts";
+import { seeded } from "../../support/run/seed.ts";
 
 /** Requests through `Engine.execute`: the result must not depend on how the bytes are cut. */
 

@@ -2,10 +2,10 @@
 import { expect } from "bun:test";
 import { LoadStatus, SnapshotForm } from "../../../assembly/abi.ts";
 import { Setting } from "../../../assembly/settings.ts";
-import { effort } from "../../support/effort.ts";
 import { signed } from "../../support/engine/payload.ts";
 import { header, loadAll, NOW, snapshotOf, takeSnapshotBytes } from "../../support/engine/rdb.ts";
 import { bytes, key, rdbFile, text } from "../../support/engine/rdb-file.ts";
+import { effort } from "../../support/run/effort.ts";
 import { runFuzz } from "../types/bloom/fuzz.ts";
 import { faults, filterValue, items, testFilters } from "../types/bloom/support.ts";
 

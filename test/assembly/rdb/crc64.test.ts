@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import fc from "fast-check";
 import { loadBuilds, put, wideEntry } from "../../support/engine/unit-module.ts";
-import { forAll, noise } from "../../support/property.ts";
+import { forAll, noise } from "../../support/run/property.ts";
 
 /** Computes the checksum bit by bit, directly from the definition. */
 function model(crc: bigint, bytes: Uint8Array): bigint {

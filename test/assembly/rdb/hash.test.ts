@@ -5,7 +5,7 @@ import { type Instance, Session, sound, startEngines } from "../../support/engin
 import { damagedPayloads, signed } from "../../support/engine/payload.ts";
 import { loadAll, NOW, snapshotOf } from "../../support/engine/rdb.ts";
 import { loadBuilds } from "../../support/engine/unit-module.ts";
-import { forAll } from "../../support/property.ts";
+import { forAll } from "../../support/run/property.ts";
 
 /** DUMP and RESTORE of hashes: the bytes of Redis, the encodings of other versions, and damaged payloads. */
 

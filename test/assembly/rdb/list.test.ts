@@ -1,10 +1,10 @@
 /** Payloads of lists: what DUMP writes, and what RESTORE accepts and refuses. */
 import { describe, expect, test } from "bun:test";
-import { effort } from "../../support/effort.ts";
 import { type Reply, Session, sound, startEngines } from "../../support/engine/harness.ts";
 import { limit, listElements } from "../../support/engine/lists.ts";
 import { damagedPayloads, signed } from "../../support/engine/payload.ts";
-import { forAll, sampleOf, stepsOf } from "../../support/property.ts";
+import { effort } from "../../support/run/effort.ts";
+import { forAll, sampleOf, stepsOf } from "../../support/run/property.ts";
 
 /** Number of damaged payloads per build. */
 const rounds = Number(process.env["ATOLL_COUNT"] ?? effort(4000, 10_000));

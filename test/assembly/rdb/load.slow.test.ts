@@ -1,10 +1,10 @@
 import { describe, expect, test } from "bun:test";
 import { LoadStatus } from "../../../assembly/abi.ts";
 import { Setting } from "../../../assembly/settings.ts";
-import { latin1Text } from "../../../src/base/bytes.ts";
+import { latin1Text } from "../../../src/base/bytes/bytes.ts";
 import { Session, sound, startEngines } from "../../support/engine/harness.ts";
 import { fill, loadAll, NOW, snapshotOf } from "../../support/engine/rdb.ts";
-import { seeded } from "../../support/seed.ts";
+import { seeded } from "../../support/run/seed.ts";
 
 const hex = (text: string): Buffer => Buffer.from(text.replaceAll(" ", ""), "hex");
 const signature = (version: string): Buffer => Buffer.from(`REDIS${version}`);

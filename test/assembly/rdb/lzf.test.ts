@@ -1,9 +1,9 @@
 import { describe, expect, test } from "bun:test";
 import fc from "fast-check";
 import { Prng } from "../../../src/base/prng.ts";
-import { effort } from "../../support/effort.ts";
 import { entry, loadBuilds, put, take } from "../../support/engine/unit-module.ts";
-import { bytesOf, forAll, listOf, noise, weighted } from "../../support/property.ts";
+import { effort } from "../../support/run/effort.ts";
+import { bytesOf, forAll, listOf, noise, weighted } from "../../support/run/property.ts";
 
 /** Texts, and their compressed bytes in the DUMP payloads of redis-server 7.0.15. */
 const dumped: [string, string][] = [

@@ -10,9 +10,9 @@ import { LoadStatus } from "../../../assembly/abi.ts";
 import { Setting } from "../../../assembly/settings.ts";
 import { encode, type Instance, Session, startEngines } from "../../support/engine/harness.ts";
 import { loadAll, randomValue, snapshotOf } from "../../support/engine/rdb.ts";
-import { describeWithRedis } from "../../support/oracle.ts";
-import { seeded } from "../../support/seed.ts";
-import { startServer, type TestServer } from "../../support/server.ts";
+import { seeded } from "../../support/run/seed.ts";
+import { describeWithRedis } from "../../support/servers/oracle.ts";
+import { startServer, type TestServer } from "../../support/servers/server.ts";
 
 type Command = (string | Uint8Array)[];
 

@@ -3,10 +3,10 @@
 import { beforeAll, describe, expect, test } from "bun:test";
 import { ClientFlag, LoadStatus, Stat, Yield } from "../../../assembly/abi.ts";
 import { Gate, MaxMemoryPolicy, Setting } from "../../../assembly/settings.ts";
-import { firstOf } from "../../support/effort.ts";
 import { type Reply, Session, sound, startEngines } from "../../support/engine/harness.ts";
 import { NOW, snapshotOf } from "../../support/engine/rdb.ts";
 import { loadBuilds } from "../../support/engine/unit-module.ts";
+import { firstOf } from "../../support/run/effort.ts";
 
 beforeAll(async () => {
   await loadBuilds();

@@ -3,7 +3,7 @@ import { expect, test } from "bun:test";
 import { type Reply, Session, sound, startEngines } from "../../support/engine/harness.ts";
 import { damagedPayloads, signed } from "../../support/engine/payload.ts";
 import { limits } from "../../support/engine/sorted-sets.ts";
-import { forAll } from "../../support/property.ts";
+import { forAll } from "../../support/run/property.ts";
 
 /** Number of damaged payloads per build. */
 const rounds = Number(process.env["ATOLL_COUNT"] ?? 10_000);

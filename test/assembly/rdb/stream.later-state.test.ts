@@ -6,7 +6,7 @@ import { Session, sound } from "../../support/engine/harness.ts";
 import { damagedPayloads } from "../../support/engine/payload.ts";
 import { loadAll, NOW, snapshotOf, takeSnapshotBytes } from "../../support/engine/rdb.ts";
 import { claimed, fieldsOf, run, testStream } from "../../support/engine/streams.ts";
-import { forAll } from "../../support/property.ts";
+import { forAll } from "../../support/run/property.ts";
 
 const laterState = [
   "XCFGSET s IDMP-MAXSIZE 5",

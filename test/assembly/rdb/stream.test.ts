@@ -5,7 +5,7 @@ import { Setting } from "../../../assembly/settings.ts";
 import { sound, startEngines } from "../../support/engine/harness.ts";
 import { damagedPayloads, signed } from "../../support/engine/payload.ts";
 import { open } from "../../support/engine/streams.ts";
-import { forAll } from "../../support/property.ts";
+import { forAll } from "../../support/run/property.ts";
 
 /** Number of damaged payloads per build. */
 const rounds = Number(process.env["ATOLL_COUNT"] ?? 10_000);

@@ -1,7 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { LoadStatus, Stat, Yield } from "../../../assembly/abi.ts";
 import { Setting } from "../../../assembly/settings.ts";
-import { effort } from "../../support/effort.ts";
 import { Session, sound, startEngine, startEngines } from "../../support/engine/harness.ts";
 import {
   fill,
@@ -13,7 +12,8 @@ import {
   takeSnapshotBytes,
 } from "../../support/engine/rdb.ts";
 import { entry, loadBuilds } from "../../support/engine/unit-module.ts";
-import { seeded } from "../../support/seed.ts";
+import { effort } from "../../support/run/effort.ts";
+import { seeded } from "../../support/run/seed.ts";
 
 for (const instance of await startEngines()) {
   const { engine, name } = instance;

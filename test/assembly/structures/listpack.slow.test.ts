@@ -1,9 +1,9 @@
 import { beforeAll, expect, test } from "bun:test";
 import fc from "fast-check";
 import { type Build, entry, loadBuilds, put, take } from "../../support/engine/unit-module.ts";
-import { testWithRedis } from "../../support/oracle.ts";
-import { forAll, int64, listOf, repeated, stepsOf, weighted } from "../../support/property.ts";
-import { startServer } from "../../support/server.ts";
+import { forAll, int64, listOf, repeated, stepsOf, weighted } from "../../support/run/property.ts";
+import { testWithRedis } from "../../support/servers/oracle.ts";
+import { startServer } from "../../support/servers/server.ts";
 
 /** Compares `assembly/structures/listpack.ts` with an independent encoder of the format. */
 

@@ -6,8 +6,8 @@ import { afterAll, beforeAll, expect, test } from "bun:test";
 import { Prng } from "../../../src/base/prng.ts";
 import { encodeStep } from "../../compat/differential/step.ts";
 import { Wire } from "../../compat/differential/wire.ts";
-import { describeWithTools } from "../../support/oracle.ts";
-import { startServer, type TestServer } from "../../support/server.ts";
+import { describeWithTools } from "../../support/servers/oracle.ts";
+import { startServer, type TestServer } from "../../support/servers/server.ts";
 
 const seed = Number(process.env["ATOLL_SEED"] ?? 5);
 const ROUNDS = 20;

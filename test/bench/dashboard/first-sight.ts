@@ -1,5 +1,5 @@
 /** How long a browser without a cache needs until it shows a view. */
-import { TestBrowser } from "../../support/browser.ts";
+import { TestBrowser } from "../../support/dashboard/browser.ts";
 import { progress } from "../pair.ts";
 import { median, table, verdict } from "../report.ts";
 import type { BenchFleet, View } from "./fleet.ts";

@@ -1,8 +1,8 @@
 /** The cluster that the benchmarks of the dashboard look at, and the views. */
-import { dashboardArgs } from "../../support/dashboard.ts";
-import { freePort } from "../../support/ports.ts";
-import { outputOf } from "../../support/programs.ts";
-import { until } from "../../support/server.ts";
+import { dashboardArgs } from "../../support/dashboard/dashboard.ts";
+import { freePort } from "../../support/run/ports.ts";
+import { outputOf } from "../../support/run/programs.ts";
+import { until } from "../../support/servers/server.ts";
 import { fill } from "../load.ts";
 import { type Programs, progress } from "../pair.ts";
 import { BenchServer } from "../server.ts";

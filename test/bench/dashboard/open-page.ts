@@ -1,6 +1,6 @@
 /** What an open page costs the node that serves it. */
-import { DashboardClient } from "../../support/dashboard.ts";
-import { elapse } from "../../support/time.ts";
+import { DashboardClient } from "../../support/dashboard/dashboard.ts";
+import { elapse } from "../../support/run/time.ts";
 import { fill, KEYSPACE, type Load, runLoad } from "../load.ts";
 import { type Programs, progress } from "../pair.ts";
 import { table, verdict } from "../report.ts";

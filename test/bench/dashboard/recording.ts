@@ -3,10 +3,10 @@
  * from the load generator, and users have it on another machine.
  */
 import type { Locator } from "playwright-core";
-import { apiPath } from "../../../src/base/http-messages.ts";
-import { TestBrowser } from "../../support/browser.ts";
-import { DashboardClient } from "../../support/dashboard.ts";
-import { elapse } from "../../support/time.ts";
+import { apiPath } from "../../../src/base/net/http-messages.ts";
+import { TestBrowser } from "../../support/dashboard/browser.ts";
+import { DashboardClient } from "../../support/dashboard/dashboard.ts";
+import { elapse } from "../../support/run/time.ts";
 import type { View } from "./fleet.ts";
 
 interface Call {

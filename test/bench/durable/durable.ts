@@ -1,7 +1,7 @@
 /** The durable mode: its writes beside those of Redis and etcd, its cost for other commands, and its pauses. */
 import { readFileSync } from "node:fs";
-import { until } from "../../support/server.ts";
-import { elapse } from "../../support/time.ts";
+import { elapse } from "../../support/run/time.ts";
+import { until } from "../../support/servers/server.ts";
 import { CLIENTS, fill, KEYSPACE, type Measured, runLoad } from "../load.ts";
 import { type Programs, progress, say } from "../pair.ts";
 import { median, percentile, table, times, verdict } from "../report.ts";

@@ -4,9 +4,9 @@ import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { etcdProgram } from "../../support/later-servers.ts";
-import { BUS_PORT_OFFSET, freePort } from "../../support/ports.ts";
-import { until } from "../../support/server.ts";
+import { BUS_PORT_OFFSET, freePort } from "../../support/run/ports.ts";
+import { etcdProgram } from "../../support/servers/later-servers.ts";
+import { until } from "../../support/servers/server.ts";
 import type { Put, Store } from "./stores.ts";
 
 export async function startEtcd(stack: AsyncDisposableStack, clients: number): Promise<Store> {

@@ -1,7 +1,7 @@
 /** A primary and two replicas, each of which syncs every write. */
 import { readDurableFacts } from "../../../src/resp/durable-info.ts";
-import { RespClient } from "../../support/resp-client.ts";
-import { until } from "../../support/server.ts";
+import { RespClient } from "../../support/clients/resp-client.ts";
+import { until } from "../../support/servers/server.ts";
 import { CLIENTS } from "../load.ts";
 import { BenchServer } from "../server.ts";
 

@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import { QueueRun } from "../../servers/applications/queues/scenario.ts";
 import { queueSystems } from "../../servers/applications/queues/systems.ts";
-import { until } from "../../support/server.ts";
+import { until } from "../../support/servers/server.ts";
 
 export interface Application {
   /** Returns when that many more jobs are done. */

@@ -1,7 +1,7 @@
 /** Compares the works in `works.ts`, and the cost of a health probe, with the peers. */
 
 import { join } from "node:path";
-import { laterProgram } from "../../support/later-servers.ts";
+import { laterProgram } from "../../support/servers/later-servers.ts";
 import { type Measured, type Row, runLoad } from "../load.ts";
 import { type Programs, progress, say } from "../pair.ts";
 import { percentile, table, times, verdict } from "../report.ts";

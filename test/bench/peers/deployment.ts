@@ -2,12 +2,12 @@
 
 import { writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { laterProgram } from "../../support/later-servers.ts";
-import { freePort } from "../../support/ports.ts";
-import { RespClient } from "../../support/resp-client.ts";
-import { until } from "../../support/server.ts";
-import { pace } from "../../support/time.ts";
-import type { TestAuthority } from "../../support/tls.ts";
+import { RespClient } from "../../support/clients/resp-client.ts";
+import { freePort } from "../../support/run/ports.ts";
+import { pace } from "../../support/run/time.ts";
+import { laterProgram } from "../../support/servers/later-servers.ts";
+import { until } from "../../support/servers/server.ts";
+import type { TestAuthority } from "../../support/servers/tls.ts";
 import { BenchServer } from "../server.ts";
 
 export interface Arrangement {

@@ -4,8 +4,13 @@
  * cluster, with files and a replica. Calls that a cluster refuses run without cluster mode.
  */
 import { readFileSync } from "node:fs";
-import { type Argument, encodeCommand, ReplyError, RespClient } from "../../support/resp-client.ts";
-import { pace } from "../../support/time.ts";
+import {
+  type Argument,
+  encodeCommand,
+  ReplyError,
+  RespClient,
+} from "../../support/clients/resp-client.ts";
+import { pace } from "../../support/run/time.ts";
 import { type Programs, progress, say } from "../pair.ts";
 import { table, times } from "../report.ts";
 import type { Choice } from "./cost.ts";

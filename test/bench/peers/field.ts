@@ -1,6 +1,6 @@
 /** Atoll and its peers, running side by side, and the columns that compare them. */
-import { type LaterServer, laterProgram } from "../../support/later-servers.ts";
-import { TestAuthority } from "../../support/tls.ts";
+import { type LaterServer, laterProgram } from "../../support/servers/later-servers.ts";
+import { TestAuthority } from "../../support/servers/tls.ts";
 import type { Programs } from "../pair.ts";
 import { median, times, verdict } from "../report.ts";
 import { type Arrangement, Deployment } from "./deployment.ts";

@@ -1,7 +1,7 @@
 /** Measures how much resident memory a server needs per item: a key, a member of a sorted set, an entry of a stream. */
 import { connect } from "node:net";
-import { seeded } from "../../support/seed.ts";
-import { elapse } from "../../support/time.ts";
+import { seeded } from "../../support/run/seed.ts";
+import { elapse } from "../../support/run/time.ts";
 import type { BenchServer } from "../server.ts";
 
 /** Maximum as a multiple of the better of Redis 8.8 and Valkey 9.1. */

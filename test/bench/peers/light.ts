@@ -1,10 +1,11 @@
 /** The load of a small site: few requests, evenly spaced, from a cold start. */
-import { connect } from "../../support/confirmed-writes.ts";
-import { freePort, freePorts } from "../../support/ports.ts";
-import { RespClient } from "../../support/resp-client.ts";
-import { until } from "../../support/server.ts";
-import { ownersOf, TestSite } from "../../support/site.ts";
-import { elapse, pace } from "../../support/time.ts";
+
+import { RespClient } from "../../support/clients/resp-client.ts";
+import { freePort, freePorts } from "../../support/run/ports.ts";
+import { elapse, pace } from "../../support/run/time.ts";
+import { until } from "../../support/servers/server.ts";
+import { ownersOf, TestSite } from "../../support/site/site.ts";
+import { connect } from "../../support/workloads/confirmed-writes.ts";
 import { type Programs, progress, say } from "../pair.ts";
 import { table, times, verdict } from "../report.ts";
 import { cpuMsOf, ownBytesOf, switchesOf } from "../server.ts";

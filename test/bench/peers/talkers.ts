@@ -1,5 +1,5 @@
 /** Clients for what redis-benchmark cannot do: several commands at a time, waits, and subscriptions. */
-import { encodeCommand, RespClient } from "../../support/resp-client.ts";
+import { encodeCommand, RespClient } from "../../support/clients/resp-client.ts";
 import type { Row } from "../load.ts";
 import { percentile } from "../report.ts";
 

@@ -1,9 +1,9 @@
 /** What the comparison of copies and the check of files cost a primary, beside a background save of the same data. */
 import { readFileSync } from "node:fs";
 import { infoNumber } from "../../../src/resp/info-fields.ts";
-import { connect } from "../../support/confirmed-writes.ts";
-import { ownersOf, TestSite } from "../../support/site.ts";
-import { elapse, pace } from "../../support/time.ts";
+import { elapse, pace } from "../../support/run/time.ts";
+import { ownersOf, TestSite } from "../../support/site/site.ts";
+import { connect } from "../../support/workloads/confirmed-writes.ts";
 import { median, table } from "../report.ts";
 import { cpuMsOf } from "../server.ts";
 

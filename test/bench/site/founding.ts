@@ -1,9 +1,9 @@
 /** Founds many sites, and measures the time from the start of the last box. */
 import { Prng } from "../../../src/base/prng.ts";
 import { inAnyOrder, interruptFounding } from "../../servers/site/scenarios.ts";
-import { testSeed } from "../../support/seed.ts";
-import { TestSite } from "../../support/site.ts";
-import { elapse, randomMoment } from "../../support/time.ts";
+import { testSeed } from "../../support/run/seed.ts";
+import { elapse, randomMoment } from "../../support/run/time.ts";
+import { TestSite } from "../../support/site/site.ts";
 import { percentile, table, verdict } from "../report.ts";
 
 const SERVED_MS_MAX = 5000;

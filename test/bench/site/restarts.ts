@@ -1,10 +1,10 @@
 /** What the nodes of a site write to their disks when they return, while idle or under a load with consumer groups. */
 import { readFileSync } from "node:fs";
 import { infoNumber, infoText } from "../../../src/resp/info-fields.ts";
-import { until } from "../../support/server.ts";
-import { ownersOf, TestSite } from "../../support/site.ts";
-import { BoxNode, statusOf } from "../../support/site-box.ts";
-import { elapse } from "../../support/time.ts";
+import { elapse } from "../../support/run/time.ts";
+import { until } from "../../support/servers/server.ts";
+import { ownersOf, TestSite } from "../../support/site/site.ts";
+import { BoxNode, statusOf } from "../../support/site/site-box.ts";
 import { table, verdict } from "../report.ts";
 
 const MEGABYTES_MAX = 10;

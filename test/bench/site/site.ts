@@ -3,11 +3,11 @@
 import { Prng } from "../../../src/base/prng.ts";
 import { countOf } from "../../../src/keeper/ranges.ts";
 import { underLoad, withReplicasWatched } from "../../servers/site/scenarios.ts";
-import { connect } from "../../support/confirmed-writes.ts";
-import { hashSlot } from "../../support/hash-slot.ts";
-import { ownersOf, TestSite } from "../../support/site.ts";
-import type { NodeState } from "../../support/site-box.ts";
-import { elapse } from "../../support/time.ts";
+import { hashSlot } from "../../support/clients/hash-slot.ts";
+import { elapse } from "../../support/run/time.ts";
+import { ownersOf, TestSite } from "../../support/site/site.ts";
+import type { NodeState } from "../../support/site/site-box.ts";
+import { connect } from "../../support/workloads/confirmed-writes.ts";
 import { progress, say } from "../pair.ts";
 import { table, verdict } from "../report.ts";
 import { cpuMsOf, ownBytesOf } from "../server.ts";

@@ -2,8 +2,8 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { outputOf } from "../../support/programs.ts";
-import { until } from "../../support/server.ts";
+import { outputOf } from "../../support/run/programs.ts";
+import { until } from "../../support/servers/server.ts";
 
 let lines = 0;
 

@@ -1,13 +1,13 @@
 /** What `atoll uplink` makes of a slow line, and what it costs: idle, in an outage, and beside 100 sensors. */
 import { join } from "node:path";
 import { Prng } from "../../../src/base/prng.ts";
-import { freePort } from "../../support/ports.ts";
-import { type Argument, RespClient } from "../../support/resp-client.ts";
-import { startServer, until } from "../../support/server.ts";
-import { ownersOf, TestSite } from "../../support/site.ts";
-import { elapse, pace } from "../../support/time.ts";
-import { TestAuthority } from "../../support/tls.ts";
-import { FaultyLine, PREFIX } from "../../support/uplink.ts";
+import { type Argument, RespClient } from "../../support/clients/resp-client.ts";
+import { freePort } from "../../support/run/ports.ts";
+import { elapse, pace } from "../../support/run/time.ts";
+import { startServer, until } from "../../support/servers/server.ts";
+import { TestAuthority } from "../../support/servers/tls.ts";
+import { ownersOf, TestSite } from "../../support/site/site.ts";
+import { FaultyLine, PREFIX } from "../../support/tools/uplink.ts";
 import { type Programs, progress, say } from "../pair.ts";
 import { table, verdict } from "../report.ts";
 import { cpuMsOf, ownBytesOf } from "../server.ts";

@@ -3,7 +3,7 @@ import { expect, test } from "bun:test";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { outputOf } from "../../support/programs.ts";
+import { outputOf } from "../../support/run/programs.ts";
 import { rules, rulesPath, testWithPrometheus } from "./support.ts";
 
 /** Values in promtool's notation, one a minute. A number stays as it is. The clock begins at 0. */

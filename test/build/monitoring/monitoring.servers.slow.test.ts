@@ -6,11 +6,11 @@ import { wordsOfOrders } from "../../../src/resp/site-orders.ts";
 import { nodesPassword, nodesUser } from "../../../src/secret/derived.ts";
 import { Secret } from "../../../src/secret/secret.ts";
 import { HttpNode } from "../../src/http/support.ts";
-import { scaled } from "../../support/machine-speed.ts";
-import { freePort } from "../../support/ports.ts";
-import { outputOf } from "../../support/programs.ts";
-import { atollCommand, until } from "../../support/server.ts";
-import { TestAuthority } from "../../support/tls.ts";
+import { scaled } from "../../support/run/machine-speed.ts";
+import { freePort } from "../../support/run/ports.ts";
+import { outputOf } from "../../support/run/programs.ts";
+import { atollCommand, until } from "../../support/servers/server.ts";
+import { TestAuthority } from "../../support/servers/tls.ts";
 import { grafana, rules, rulesText, targets, testWithPrometheus } from "./support.ts";
 
 const authority = new TestAuthority();

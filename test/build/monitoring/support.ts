@@ -3,7 +3,7 @@ import { test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { root } from "../../../build/tools.ts";
-import { standIn } from "../../support/needs.ts";
+import { standIn } from "../../support/run/needs.ts";
 
 export interface Rule {
   alert: string;

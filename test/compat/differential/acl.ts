@@ -1,6 +1,7 @@
 /** Random ACL rules and commands. `test/src/acl/acl.test.ts` checks what the rules allow. */
-import { builtInModules } from "../../../src/base/built-in-modules.ts";
+
 import type { Prng } from "../../../src/base/prng.ts";
+import { builtInModules } from "../../../src/base/redis/built-in-modules.ts";
 import { categoryNames } from "../../../src/commands/flags.ts";
 
 export const categoriesOf70 = categoryNames.filter(

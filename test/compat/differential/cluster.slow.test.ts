@@ -1,6 +1,6 @@
 /** As `differential.test.ts`, in cluster mode. Slots are moved to and from a second node, which is a real Redis. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { describeWithRedis } from "../../support/oracle.ts";
+import { describeWithRedis } from "../../support/servers/oracle.ts";
 import { slotOfKey } from "./cluster.ts";
 import { runDifferential } from "./differential.ts";
 import { Pair } from "./pair.ts";

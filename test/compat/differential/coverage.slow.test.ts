@@ -1,6 +1,6 @@
 /** Checks that the random runs contain every command of redis-server 7.0. */
 import { expect, test } from "bun:test";
-import { isFull } from "../../support/effort.ts";
+import { isFull } from "../../support/run/effort.ts";
 import { Coverage } from "./coverage.ts";
 import { generateSteps } from "./generate.ts";
 import { tinyEncodings } from "./settings.ts";

@@ -1,6 +1,6 @@
 /** Records which commands a differential run has sent successfully, and lists those that are missing. */
 import { CommandTable } from "../../../src/commands/table.ts";
-import type { LaterServer } from "../../support/later-servers.ts";
+import type { LaterServer } from "../../support/servers/later-servers.ts";
 import { type Form, forms, formsIn } from "./later/forms.ts";
 import type { Step } from "./step.ts";
 

@@ -4,8 +4,8 @@
  */
 
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { effort, isFull, orSoak } from "../../support/effort.ts";
-import { describeWithRedis } from "../../support/oracle.ts";
+import { effort, isFull, orSoak } from "../../support/run/effort.ts";
+import { describeWithRedis } from "../../support/servers/oracle.ts";
 import { runDifferential } from "./differential.ts";
 import { generateSteps } from "./generate.ts";
 import { Pair } from "./pair.ts";

@@ -1,8 +1,8 @@
 /** Replicas and append-only files of other servers have the primary's data after random commands. */
 import { expect } from "bun:test";
-import { effort, orSoak } from "../../support/effort.ts";
-import { laterServers, laterTitles, testWithLater } from "../../support/later-servers.ts";
-import { testWithRedis } from "../../support/oracle.ts";
+import { effort, orSoak } from "../../support/run/effort.ts";
+import { laterServers, laterTitles, testWithLater } from "../../support/servers/later-servers.ts";
+import { testWithRedis } from "../../support/servers/oracle.ts";
 import { Followed, replicasFollow } from "./follow.ts";
 
 const seed = Number(process.env["ATOLL_SEED"] ?? 73_000);

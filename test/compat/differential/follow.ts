@@ -5,10 +5,10 @@
 import { expect } from "bun:test";
 import { cpSync } from "node:fs";
 import { join } from "node:path";
-import { rewrite, withDirectory } from "../../support/append-only.ts";
-import { startServer, type TestServer, until } from "../../support/server.ts";
-import { infoFields } from "../../support/shared-server.ts";
-import { elapse } from "../../support/time.ts";
+import { elapse } from "../../support/run/time.ts";
+import { rewrite, withDirectory } from "../../support/servers/append-only.ts";
+import { startServer, type TestServer, until } from "../../support/servers/server.ts";
+import { infoFields } from "../../support/servers/shared-server.ts";
 import { type Content, contentDifference, readContent } from "./content.ts";
 import { generateSteps } from "./generate.ts";
 import { type Dialect, followedBy, spokenBy } from "./later/dialects.ts";

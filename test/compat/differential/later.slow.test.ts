@@ -1,12 +1,12 @@
 /** As `differential.test.ts` and `cluster.test.ts`, with Redis 8.8 and Valkey 9.1 and their commands. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { effort, isFull, orSoak } from "../../support/effort.ts";
+import { effort, isFull, orSoak } from "../../support/run/effort.ts";
 import {
   describeWithLater,
   type LaterServer,
   laterServers,
   laterTitles,
-} from "../../support/later-servers.ts";
+} from "../../support/servers/later-servers.ts";
 import { type RunOptions, runDifferential } from "./differential.ts";
 import { Pair } from "./pair.ts";
 

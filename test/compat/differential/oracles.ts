@@ -1,6 +1,6 @@
 /** The servers that Atoll is compared with. */
-import { type LaterServer, laterTitles } from "../../support/later-servers.ts";
-import { asOracle } from "../../support/oracle.ts";
+import { type LaterServer, laterTitles } from "../../support/servers/later-servers.ts";
+import { asOracle } from "../../support/servers/oracle.ts";
 
 export type Oracle = "redis7" | LaterServer;
 

@@ -1,6 +1,7 @@
 /** Sends the same steps to a real server and to Atoll, and finds the first reply that differs. */
-import { type ServerOptions, startServer, type TestServer } from "../../support/server.ts";
-import { elapse, pace } from "../../support/time.ts";
+
+import { elapse, pace } from "../../support/run/time.ts";
+import { type ServerOptions, startServer, type TestServer } from "../../support/servers/server.ts";
 import { movingSlots } from "./cluster.ts";
 import { Comparer } from "./compare.ts";
 import { type Content, contentDifference, readContent } from "./content.ts";

@@ -1,5 +1,5 @@
 /** Adds a node of the oracle's kind to the cluster of each server, so that slots can be moved, imported and migrated. */
-import { startServer, type TestServer, until } from "../../support/server.ts";
+import { startServer, type TestServer, until } from "../../support/servers/server.ts";
 import { type Oracle, realOf } from "./oracles.ts";
 
 /** In an address, in CLUSTER SHARDS, or before the ID in CLUSTER SLOTS. A slot or a time may have the same digits. */

@@ -1,6 +1,7 @@
 /** Adds a replica of the other kind to each server. Their data must be equal too. */
-import { startServer, type TestServer } from "../../support/server.ts";
-import { pace } from "../../support/time.ts";
+
+import { pace } from "../../support/run/time.ts";
+import { startServer, type TestServer } from "../../support/servers/server.ts";
 import { encodeStep } from "./step.ts";
 import { bulkOf, Wire } from "./wire.ts";
 

@@ -1,8 +1,8 @@
 /** Sends a byte stream to both servers and compares everything that they return until the connection closes. */
 import { Prng } from "../../../src/base/prng.ts";
-import { settle } from "../../support/barriers.ts";
-import { RespClient } from "../../support/resp-client.ts";
-import type { TestServer } from "../../support/server.ts";
+import { RespClient } from "../../support/clients/resp-client.ts";
+import { settle } from "../../support/servers/barriers.ts";
+import type { TestServer } from "../../support/servers/server.ts";
 import { showText } from "./step.ts";
 import { randomStream, type Stream } from "./stream.ts";
 import { Wire } from "./wire.ts";

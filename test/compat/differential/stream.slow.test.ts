@@ -2,9 +2,9 @@
 
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { Prng } from "../../../src/base/prng.ts";
-import { effort, orSoak } from "../../support/effort.ts";
-import { asOracle, describeWithRedis } from "../../support/oracle.ts";
-import { startServer, type TestServer } from "../../support/server.ts";
+import { effort, orSoak } from "../../support/run/effort.ts";
+import { asOracle, describeWithRedis } from "../../support/servers/oracle.ts";
+import { startServer, type TestServer } from "../../support/servers/server.ts";
 import { fixedStreams, randomCuts } from "./stream.ts";
 import { compareStreams, randomStreams } from "./stream-run.ts";
 

@@ -2,7 +2,7 @@
  * A connection that returns replies as raw bytes. It does not decode values, because it handles millions of replies.
  */
 import type { Socket } from "bun";
-import { within } from "../../support/time.ts";
+import { within } from "../../support/run/time.ts";
 
 /**
  * Returns the end of the reply at `at`, or -1 when more bytes are needed. Invalid data extends to the end of the

@@ -1,8 +1,8 @@
 /** Debian's job queues on the plain port of a replica. `test/bench/job-queues.ts` runs more jobs, and prints times. */
 import { expect, test } from "bun:test";
 import { existsSync } from "node:fs";
-import { scaled } from "../../support/machine-speed.ts";
-import { standIn } from "../../support/needs.ts";
+import { scaled } from "../../support/run/machine-speed.ts";
+import { standIn } from "../../support/run/needs.ts";
 import { type Fault, startShard } from "./queues/brokers.ts";
 import { type QueueResult, runQueue } from "./queues/scenario.ts";
 import { type QueueSystem, queueSystems } from "./queues/systems.ts";

@@ -1,9 +1,9 @@
 import { expect, test } from "bun:test";
 import { join } from "node:path";
 import { TestCluster } from "../../support/cluster/cluster.ts";
-import { scaled } from "../../support/machine-speed.ts";
-import { PlainCluster } from "../../support/plain.ts";
-import { startServer } from "../../support/server.ts";
+import { PlainCluster } from "../../support/plain/plain.ts";
+import { scaled } from "../../support/run/machine-speed.ts";
+import { startServer } from "../../support/servers/server.ts";
 
 /** Defines the tests that run `applications.mjs` with this many jobs, a multiple of 200. */
 export function testApplications(size: number, timeoutMs: number): void {

@@ -4,16 +4,16 @@ import { test } from "bun:test";
 import { Queue, Worker } from "bullmq";
 import { Redis } from "ioredis";
 import { createSentinel } from "redis";
-import { scaled } from "../../support/machine-speed.ts";
-import { standIn } from "../../support/needs.ts";
+import { scaled } from "../../support/run/machine-speed.ts";
+import { standIn } from "../../support/run/needs.ts";
 import { GROUP, PASSWORD, SETTLE_MS, TestGroup } from "../../support/sentinel/processes.ts";
-import { until } from "../../support/server.ts";
+import { until } from "../../support/servers/server.ts";
 import {
   LibraryWriter,
   pythonWithRedis,
   redisPyWriter,
   type Writer,
-} from "../../support/writers.ts";
+} from "../../support/workloads/writers.ts";
 
 type Sentinels = { readonly host: string; readonly port: number }[];
 

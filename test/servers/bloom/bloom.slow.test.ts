@@ -2,11 +2,11 @@
 import { expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { filterValue } from "../../assembly/types/bloom/support.ts";
-import { rewrite, run } from "../../support/append-only.ts";
-import { BackupRig } from "../../support/backups.ts";
 import { bytes, key, length, rdbFile } from "../../support/engine/rdb-file.ts";
 import { field, follow, Peers, settled } from "../../support/replication/pair.ts";
-import { until } from "../../support/server.ts";
+import { rewrite, run } from "../../support/servers/append-only.ts";
+import { until } from "../../support/servers/server.ts";
+import { BackupRig } from "../../support/tools/backups.ts";
 import { expectFilters, OTHER_DEFAULTS, WAIT_MS, writeFilter } from "./filters.ts";
 
 test.each(["no", "yes"])(

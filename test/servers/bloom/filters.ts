@@ -1,7 +1,7 @@
 /** Bloom filters for the tests of whole servers. */
 import { expect } from "bun:test";
 import { items } from "../../assembly/types/bloom/support.ts";
-import type { RespClient } from "../../support/resp-client.ts";
+import type { RespClient } from "../../support/clients/resp-client.ts";
 
 type Server = Pick<RespClient, "must">;
 

@@ -1,6 +1,6 @@
 /** Accidents that concern the files and addresses of nodes. `test/soak/accidents.soak.ts` runs all kinds. */
 import { test } from "bun:test";
-import { scaled } from "../../support/machine-speed.ts";
+import { scaled } from "../../support/run/machine-speed.ts";
 import { runAccidents } from "./accidents.ts";
 
 test(

@@ -8,11 +8,16 @@ import { join } from "node:path";
 import { Prng } from "../../../src/base/prng.ts";
 import type { NodeLine } from "../../../src/resp/node-lines.ts";
 import { type ClusterMember, NODE_TIMEOUT_MS, TestCluster } from "../../support/cluster/cluster.ts";
-import { ConfirmedWrites } from "../../support/confirmed-writes.ts";
-import { scaled } from "../../support/machine-speed.ts";
-import { until } from "../../support/server.ts";
-import { randomMoment } from "../../support/time.ts";
-import { ioredisWriter, nodeRedisWriter, plainWriter, type Writer } from "../../support/writers.ts";
+import { scaled } from "../../support/run/machine-speed.ts";
+import { randomMoment } from "../../support/run/time.ts";
+import { until } from "../../support/servers/server.ts";
+import { ConfirmedWrites } from "../../support/workloads/confirmed-writes.ts";
+import {
+  ioredisWriter,
+  nodeRedisWriter,
+  plainWriter,
+  type Writer,
+} from "../../support/workloads/writers.ts";
 
 const SHARDS = 3;
 const NODES = 2 * SHARDS;

@@ -1,8 +1,8 @@
 /** The tools with a cluster whose default user is disabled, and whose nodes may only replicate each other. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { TestCluster } from "../../support/cluster/cluster.ts";
-import { scaled } from "../../support/machine-speed.ts";
-import { atollCommand } from "../../support/server.ts";
+import { scaled } from "../../support/run/machine-speed.ts";
+import { atollCommand } from "../../support/servers/server.ts";
 
 let cluster: TestCluster;
 

@@ -1,10 +1,10 @@
 /** Tests the addresses by which nodes meet, and those that clients are shown. */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
+import { hashSlot } from "../../support/clients/hash-slot.ts";
+import { type ReplyError, RespClient } from "../../support/clients/resp-client.ts";
 import { type ClusterMember, TestCluster } from "../../support/cluster/cluster.ts";
-import { hashSlot } from "../../support/hash-slot.ts";
-import { scaled } from "../../support/machine-speed.ts";
-import { type ReplyError, RespClient } from "../../support/resp-client.ts";
-import { until } from "../../support/server.ts";
+import { scaled } from "../../support/run/machine-speed.ts";
+import { until } from "../../support/servers/server.ts";
 
 describe("addresses of a cluster", () => {
   let cluster: TestCluster;

@@ -3,10 +3,10 @@ import { expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { TestCluster } from "../../support/cluster/cluster.ts";
-import { startServer, type TestServer, until } from "../../support/server.ts";
-import { elapse } from "../../support/time.ts";
+import { elapse } from "../../support/run/time.ts";
+import { startServer, type TestServer, until } from "../../support/servers/server.ts";
 
-const preload = join(import.meta.dir, "../../support/settable-clock.ts");
+const preload = join(import.meta.dir, "../../support/preloads/settable-clock.ts");
 const hourMs = 3_600_000;
 
 /** Sets the clock of a server, and waits until TIME shows that. */

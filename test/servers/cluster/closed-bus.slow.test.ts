@@ -5,14 +5,14 @@ import { encodeMessage } from "../../../src/cluster/bus/encode.ts";
 import { unprovenLinksMax } from "../../../src/secret/limits.ts";
 import { SealedLink } from "../../../src/secret/sealed.ts";
 import { Secret } from "../../../src/secret/secret.ts";
-import { untilPongs } from "../../support/barriers.ts";
 import type { ClusterMember } from "../../support/cluster/cluster.ts";
 import { plainMessage } from "../../support/cluster/messages.ts";
-import { testWithLater } from "../../support/later-servers.ts";
-import { scaled } from "../../support/machine-speed.ts";
-import { BUS_PORT_OFFSET, freePort } from "../../support/ports.ts";
-import { spawnServer, until } from "../../support/server.ts";
-import { TestAuthority } from "../../support/tls.ts";
+import { scaled } from "../../support/run/machine-speed.ts";
+import { BUS_PORT_OFFSET, freePort } from "../../support/run/ports.ts";
+import { untilPongs } from "../../support/servers/barriers.ts";
+import { testWithLater } from "../../support/servers/later-servers.ts";
+import { spawnServer, until } from "../../support/servers/server.ts";
+import { TestAuthority } from "../../support/servers/tls.ts";
 import {
   atolls,
   busField,

@@ -8,8 +8,8 @@ import {
   type TestClusterOptions,
 } from "../../support/cluster/cluster.ts";
 import { SecretFiles } from "../../support/cluster/secrets.ts";
-import { scaled } from "../../support/machine-speed.ts";
-import { until } from "../../support/server.ts";
+import { scaled } from "../../support/run/machine-speed.ts";
+import { until } from "../../support/servers/server.ts";
 
 export const [older, newer] = [newSecretText(), newSecretText()];
 export const passwordOf = (text: string): string => clientsPassword(new Secret(text));

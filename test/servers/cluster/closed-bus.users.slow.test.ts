@@ -5,13 +5,13 @@ import { join } from "node:path";
 import { nodesPassword, nodesUser } from "../../../src/secret/derived.ts";
 import { Secret } from "../../../src/secret/secret.ts";
 import { fingerprints } from "../../../src/secret/secret-file.ts";
-import { untilPongs } from "../../support/barriers.ts";
+import { RespClient } from "../../support/clients/resp-client.ts";
 import type { ClusterMember, TestCluster } from "../../support/cluster/cluster.ts";
-import { batchOf, DashboardClient, dashboardArgs } from "../../support/dashboard.ts";
-import { scaled } from "../../support/machine-speed.ts";
-import { freePort } from "../../support/ports.ts";
-import { RespClient } from "../../support/resp-client.ts";
-import { startServer, until } from "../../support/server.ts";
+import { batchOf, DashboardClient, dashboardArgs } from "../../support/dashboard/dashboard.ts";
+import { scaled } from "../../support/run/machine-speed.ts";
+import { freePort } from "../../support/run/ports.ts";
+import { untilPongs } from "../../support/servers/barriers.ts";
+import { startServer, until } from "../../support/servers/server.ts";
 import {
   atolls,
   busField,

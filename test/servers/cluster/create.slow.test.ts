@@ -3,9 +3,9 @@
 import { afterEach, describe, expect, test } from "bun:test";
 import { rangesText } from "../../../src/resp/node-lines.ts";
 import { type NodeKind, TestCluster } from "../../support/cluster/cluster.ts";
-import { scaled } from "../../support/machine-speed.ts";
-import { requireTool, testWithTools } from "../../support/oracle.ts";
-import { until } from "../../support/server.ts";
+import { scaled } from "../../support/run/machine-speed.ts";
+import { requireTool, testWithTools } from "../../support/servers/oracle.ts";
+import { until } from "../../support/servers/server.ts";
 
 const SIX: readonly NodeKind[] = Array(6).fill("atoll");
 /** Escape sequences for colours in redis-cli's output. */

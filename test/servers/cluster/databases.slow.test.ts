@@ -3,10 +3,10 @@
  * of Valkey 9.1.
  */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
+import { hashSlot } from "../../support/clients/hash-slot.ts";
+import type { Argument } from "../../support/clients/resp-client.ts";
 import { type ClusterMember, TestCluster } from "../../support/cluster/cluster.ts";
-import { hashSlot } from "../../support/hash-slot.ts";
-import type { Argument } from "../../support/resp-client.ts";
-import { atollCommand, until } from "../../support/server.ts";
+import { atollCommand, until } from "../../support/servers/server.ts";
 
 const DATABASES = 4;
 const SLOT = hashSlot("b");

@@ -5,13 +5,13 @@
 
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
+import { hashSlot } from "../../support/clients/hash-slot.ts";
 import { type ClusterMember, TestCluster } from "../../support/cluster/cluster.ts";
-import { firstOf } from "../../support/effort.ts";
-import { hashSlot } from "../../support/hash-slot.ts";
-import { scaled } from "../../support/machine-speed.ts";
-import { standIn } from "../../support/needs.ts";
-import { until } from "../../support/server.ts";
-import { statusOf } from "../../support/site-box.ts";
+import { firstOf } from "../../support/run/effort.ts";
+import { scaled } from "../../support/run/machine-speed.ts";
+import { standIn } from "../../support/run/needs.ts";
+import { until } from "../../support/servers/server.ts";
+import { statusOf } from "../../support/site/site-box.ts";
 import {
   type Confirmed,
   ioredisWriter,
@@ -20,7 +20,7 @@ import {
   pythonWithRedis,
   redisPyWriter,
   type Writer,
-} from "../../support/writers.ts";
+} from "../../support/workloads/writers.ts";
 
 /** Counted from when the replica accepts writes. Client libraries have their own delays before they try again. */
 const CLIENTS_RECOVER_WITHIN_MS = 10_000;

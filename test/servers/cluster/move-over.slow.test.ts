@@ -3,24 +3,24 @@ import { expect, test } from "bun:test";
 import { type ClusterMember, TestCluster } from "../../support/cluster/cluster.ts";
 import { FieldWriter, tagsBelow } from "../../support/cluster/field-writer.ts";
 import { takeOver } from "../../support/cluster/take-over.ts";
-import { effort, orSoak } from "../../support/effort.ts";
+import { contentsOf } from "../../support/replication/contents.ts";
+import { effort, orSoak } from "../../support/run/effort.ts";
+import { scaled } from "../../support/run/machine-speed.ts";
 import {
   describeWithLater,
   type LaterServer,
   laterProgram,
   laterServers,
-} from "../../support/later-servers.ts";
-import { scaled } from "../../support/machine-speed.ts";
-import { testWithRedis } from "../../support/oracle.ts";
-import { contentsOf } from "../../support/replication/contents.ts";
-import { atollCommand, until } from "../../support/server.ts";
+} from "../../support/servers/later-servers.ts";
+import { testWithRedis } from "../../support/servers/oracle.ts";
+import { atollCommand, until } from "../../support/servers/server.ts";
 import {
   ioredisWriter,
   nodeRedisWriter,
   PATIENT_MS,
   PlainPool,
   plainWriter,
-} from "../../support/writers.ts";
+} from "../../support/workloads/writers.ts";
 
 const TIMEOUT_MS = 120_000;
 

@@ -1,5 +1,5 @@
 /** Real partitions between network namespaces. `test/soak/partitions.soak.ts` runs more of them. */
-import { testWithNetwork } from "../../support/network.ts";
+import { testWithNetwork } from "../../support/faults/network.ts";
 import { type Fault, runPartitions } from "./partitions.ts";
 
 for (const { name, fault, seed } of [

@@ -5,13 +5,13 @@
  */
 import { expect } from "bun:test";
 import { Prng } from "../../../src/base/prng.ts";
+import { keyOfPart } from "../../support/clients/hash-slot.ts";
 import { type ClusterMember, NODE_TIMEOUT_MS, TestCluster } from "../../support/cluster/cluster.ts";
-import { ConfirmedWrites } from "../../support/confirmed-writes.ts";
-import { keyOfPart } from "../../support/hash-slot.ts";
-import { TestNetwork } from "../../support/network.ts";
-import { until } from "../../support/server.ts";
-import { randomMoment } from "../../support/time.ts";
-import { WriteProbe, writesIn } from "../../support/write-probe.ts";
+import { TestNetwork } from "../../support/faults/network.ts";
+import { randomMoment } from "../../support/run/time.ts";
+import { until } from "../../support/servers/server.ts";
+import { ConfirmedWrites } from "../../support/workloads/confirmed-writes.ts";
+import { WriteProbe, writesIn } from "../../support/workloads/write-probe.ts";
 
 const SHARDS = 3;
 const NODES = 2 * SHARDS;

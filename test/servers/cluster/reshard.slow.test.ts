@@ -1,6 +1,6 @@
 /** Slots move while clients write. `test/soak/reshard.soak.ts` moves more of them. */
-import { orSoak } from "../../support/effort.ts";
-import { testWithRedis } from "../../support/oracle.ts";
+import { orSoak } from "../../support/run/effort.ts";
+import { testWithRedis } from "../../support/servers/oracle.ts";
 import { reshardings, runResharding } from "./resharding.ts";
 
 for (const each of reshardings) {

@@ -3,17 +3,17 @@
  * empty node its share. Both are done by redis-cli and by Atoll's own tool. The clients must not notice.
  */
 import { expect } from "bun:test";
+import { hashSlot } from "../../support/clients/hash-slot.ts";
 import { type NodeKind, TestCluster } from "../../support/cluster/cluster.ts";
-import { hashSlot } from "../../support/hash-slot.ts";
-import { requireTool } from "../../support/oracle.ts";
-import { atollCommand } from "../../support/server.ts";
+import { requireTool } from "../../support/servers/oracle.ts";
+import { atollCommand } from "../../support/servers/server.ts";
 import {
   ioredisWriter,
   nodeRedisWriter,
   PATIENT_MS,
   PlainPool,
   plainWriter,
-} from "../../support/writers.ts";
+} from "../../support/workloads/writers.ts";
 
 const SLOT_COUNT = 16_384;
 const KEYS = 20_000;

@@ -3,9 +3,9 @@ import { afterAll, afterEach, expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { authorityOf } from "../../../src/secret/authority.ts";
 import { newSecretText, Secret } from "../../../src/secret/secret.ts";
-import { RespClient } from "../../support/resp-client.ts";
-import { startServer, type TestServer, until } from "../../support/server.ts";
-import { TestAuthority } from "../../support/tls.ts";
+import { RespClient } from "../../support/clients/resp-client.ts";
+import { startServer, type TestServer, until } from "../../support/servers/server.ts";
+import { TestAuthority } from "../../support/servers/tls.ts";
 
 const own = new TestAuthority();
 const secret = newSecretText();

@@ -2,10 +2,10 @@
 import { expect } from "bun:test";
 import { Prng } from "../../../src/base/prng.ts";
 import { type ClusterMember, NODE_TIMEOUT_MS, TestCluster } from "../../support/cluster/cluster.ts";
-import { ConfirmedWrites } from "../../support/confirmed-writes.ts";
-import { until } from "../../support/server.ts";
-import { randomMoment } from "../../support/time.ts";
-import { WriteProbe, writesIn } from "../../support/write-probe.ts";
+import { randomMoment } from "../../support/run/time.ts";
+import { until } from "../../support/servers/server.ts";
+import { ConfirmedWrites } from "../../support/workloads/confirmed-writes.ts";
+import { WriteProbe, writesIn } from "../../support/workloads/write-probe.ts";
 
 const RETURNS_WITHIN_MS = 20_000;
 

@@ -1,9 +1,9 @@
 /** A site that a release has stopped starts with this one, and has all that it had. `record.ts` wrote the fixtures. */
 import { expect, test } from "bun:test";
-import { scaled } from "../../support/machine-speed.ts";
-import { until } from "../../support/server.ts";
-import { SITE_TIMEOUT_MS, TestSite } from "../../support/site.ts";
-import type { TestBox } from "../../support/site-box.ts";
+import { scaled } from "../../support/run/machine-speed.ts";
+import { until } from "../../support/servers/server.ts";
+import { SITE_TIMEOUT_MS, TestSite } from "../../support/site/site.ts";
+import type { TestBox } from "../../support/site/site-box.ts";
 import { boxesOf, termOf } from "./boxes.ts";
 import { Fixture, movePorts, RELEASES } from "./fixture.ts";
 

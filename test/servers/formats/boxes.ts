@@ -1,8 +1,8 @@
 /** Reads all that the boxes of a running site store. */
 import { join } from "node:path";
 import { infoNumber, infoText } from "../../../src/resp/info-fields.ts";
-import { ownersOf, type TestSite } from "../../support/site.ts";
-import type { BoxNode, TestBox } from "../../support/site-box.ts";
+import { ownersOf, type TestSite } from "../../support/site/site.ts";
+import type { BoxNode, TestBox } from "../../support/site/site-box.ts";
 import { nodeOf } from "./contents.ts";
 
 export function boxesOf(site: TestSite) {

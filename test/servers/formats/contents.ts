@@ -1,5 +1,5 @@
 /** Reads all that a server stores, in a form that does not depend on encodings or on the order in hash tables. */
-import type { RespClient } from "../../support/resp-client.ts";
+import type { RespClient } from "../../support/clients/resp-client.ts";
 
 type Client = Pick<RespClient, "must">;
 

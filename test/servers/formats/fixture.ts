@@ -1,8 +1,8 @@
 /** The archive of one release: the folders that it wrote, and in `expected.json` what it reported of them. */
 import { mkdirSync, readFileSync, utimesSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { wholenessOf, withChecksum, withJsonChecksum } from "../../../src/base/checksums.ts";
-import { BUS_PORT_OFFSET } from "../../support/ports.ts";
+import { wholenessOf, withChecksum, withJsonChecksum } from "../../../src/base/hashes/checksums.ts";
+import { BUS_PORT_OFFSET } from "../../support/run/ports.ts";
 
 export const RELEASES = ["fff0257", "b6f76dc", "969dec3a", "cbae3cab", "b9b582d1"];
 

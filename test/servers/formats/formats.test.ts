@@ -3,11 +3,16 @@ import { afterAll, describe, expect, test } from "bun:test";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { BackupRig } from "../../support/backups.ts";
+import { ReplyError, RespClient } from "../../support/clients/resp-client.ts";
 import { useExecutable } from "../../support/cluster/cluster.ts";
-import { freePort, freePorts } from "../../support/ports.ts";
-import { ReplyError, RespClient } from "../../support/resp-client.ts";
-import { atollCommand, type ServerOptions, startServer, until } from "../../support/server.ts";
+import { freePort, freePorts } from "../../support/run/ports.ts";
+import {
+  atollCommand,
+  type ServerOptions,
+  startServer,
+  until,
+} from "../../support/servers/server.ts";
+import { BackupRig } from "../../support/tools/backups.ts";
 import { databasesOf, nodeOf, sentinelOf } from "./contents.ts";
 import { Fixture, movePorts, RELEASES } from "./fixture.ts";
 

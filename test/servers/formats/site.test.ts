@@ -11,7 +11,7 @@ import { reportSchema } from "../../../src/box/peers/schema.ts";
 import { clientsPassword, nodesPassword } from "../../../src/secret/derived.ts";
 import { SealedLink } from "../../../src/secret/sealed.ts";
 import { hex, Secret } from "../../../src/secret/secret.ts";
-import { boxOptions, folders } from "../../support/box-folder.ts";
+import { boxOptions, folders } from "../../support/site/box-folder.ts";
 import recorded from "./site.json";
 
 const newFolder = folders();

@@ -4,9 +4,9 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fieldsOf } from "../../support/engine/streams.ts";
-import { testWithRedis } from "../../support/oracle.ts";
-import { type ServerOptions, startServer, until } from "../../support/server.ts";
-import { PREFIX, TestUplink } from "../../support/uplink.ts";
+import { testWithRedis } from "../../support/servers/oracle.ts";
+import { type ServerOptions, startServer, until } from "../../support/servers/server.ts";
+import { PREFIX, TestUplink } from "../../support/tools/uplink.ts";
 import { forwardedOf } from "./contents.ts";
 import { Fixture, RELEASES } from "./fixture.ts";
 

@@ -1,8 +1,9 @@
 /** The two ways to move slots, for `upheaval.ts`. Both bear with a cluster that is down for a while. */
+
+import { ReplyError } from "../../support/clients/resp-client.ts";
 import type { ClusterMember } from "../../support/cluster/cluster.ts";
-import { ReplyError } from "../../support/resp-client.ts";
-import { until } from "../../support/server.ts";
-import { pace } from "../../support/time.ts";
+import { pace } from "../../support/run/time.ts";
+import { until } from "../../support/servers/server.ts";
 import { hasMoved } from "../cluster/accidents.ts";
 
 const MOVED_WITHIN_MS = 60_000;

@@ -1,6 +1,6 @@
 /** A short run of `upheaval.ts`. `test/soak/forwarding.soak.ts` has 100 failovers. */
 import { expect, test } from "bun:test";
-import { testSeed as seed } from "../../support/seed.ts";
+import { testSeed as seed } from "../../support/run/seed.ts";
 import { runUpheaval } from "./upheaval.ts";
 
 test("plain clients of three shards, while slots move and primaries fail over", async () => {

@@ -4,13 +4,13 @@
  */
 import { expect } from "bun:test";
 import { Prng } from "../../../src/base/prng.ts";
+import { hashSlot } from "../../support/clients/hash-slot.ts";
 import type { ClusterMember } from "../../support/cluster/cluster.ts";
 import { takeOver } from "../../support/cluster/take-over.ts";
-import { hashSlot } from "../../support/hash-slot.ts";
-import { scaled } from "../../support/machine-speed.ts";
-import { PlainCluster } from "../../support/plain.ts";
-import { until } from "../../support/server.ts";
-import { randomMoment } from "../../support/time.ts";
+import { PlainCluster } from "../../support/plain/plain.ts";
+import { scaled } from "../../support/run/machine-speed.ts";
+import { randomMoment } from "../../support/run/time.ts";
+import { until } from "../../support/servers/server.ts";
 import { moveAtomically, moveKeyByKey } from "./slot-moves.ts";
 import {
   Scanner,

@@ -3,15 +3,15 @@
  * slots. When their connection ends, they connect to any node and repeat nothing.
  */
 import type { Prng } from "../../../src/base/prng.ts";
-import type { PlainCluster } from "../../support/plain.ts";
 import {
   type Argument,
   encodeCommand,
   type Reply,
   ReplyError,
   RespClient,
-} from "../../support/resp-client.ts";
-import { pace, within } from "../../support/time.ts";
+} from "../../support/clients/resp-client.ts";
+import type { PlainCluster } from "../../support/plain/plain.ts";
+import { pace, within } from "../../support/run/time.ts";
 
 const REPLY_WITHIN_MS = 60_000;
 /** After so many writes, a writer takes new keys. So keys are also created in slots that move. */

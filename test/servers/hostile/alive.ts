@@ -1,5 +1,5 @@
-import type { TestServer } from "../../support/server.ts";
-import { within } from "../../support/time.ts";
+import { within } from "../../support/run/time.ts";
+import type { TestServer } from "../../support/servers/server.ts";
 
 /** The time is long because the machine may be busy, and only a crash or an endless loop must be detected. */
 const answerMs = 20_000;

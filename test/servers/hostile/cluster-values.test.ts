@@ -6,10 +6,10 @@ import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { RespClient } from "../../support/clients/resp-client.ts";
 import { BusPeer } from "../../support/cluster/bus-peer.ts";
-import { freePort } from "../../support/ports.ts";
-import { RespClient } from "../../support/resp-client.ts";
-import { startServer, type TestServer, until } from "../../support/server.ts";
+import { freePort } from "../../support/run/ports.ts";
+import { startServer, type TestServer, until } from "../../support/servers/server.ts";
 
 const peerId = "a70110000000000000000000000000000000beef";
 

@@ -1,7 +1,11 @@
 /** Sends all commands with random arguments that are sometimes valid, from a client with all permissions. */
 import type { Prng } from "../../../src/base/prng.ts";
-import { type Argument, encodeCommand, type RespClient } from "../../support/resp-client.ts";
-import type { TestServer } from "../../support/server.ts";
+import {
+  type Argument,
+  encodeCommand,
+  type RespClient,
+} from "../../support/clients/resp-client.ts";
+import type { TestServer } from "../../support/servers/server.ts";
 import { expectAlive } from "./alive.ts";
 
 interface Command {

@@ -11,12 +11,12 @@ import { encodeMessage } from "../../../src/cluster/bus/encode.ts";
 import { HEADER_BYTES, Header } from "../../../src/cluster/bus/layout.ts";
 import { type ClusterMember, TestCluster } from "../../support/cluster/cluster.ts";
 import { plainMessage } from "../../support/cluster/messages.ts";
-import { effort } from "../../support/effort.ts";
-import { scaled } from "../../support/machine-speed.ts";
-import { testWithTools } from "../../support/oracle.ts";
-import { testSeed as seed } from "../../support/seed.ts";
-import { until } from "../../support/server.ts";
-import { pace, within } from "../../support/time.ts";
+import { effort } from "../../support/run/effort.ts";
+import { scaled } from "../../support/run/machine-speed.ts";
+import { testSeed as seed } from "../../support/run/seed.ts";
+import { pace, within } from "../../support/run/time.ts";
+import { testWithTools } from "../../support/servers/oracle.ts";
+import { until } from "../../support/servers/server.ts";
 
 const ANSWER_TIMEOUT_MS = 5000;
 const CONNECTIONS = effort(500, 3000);

@@ -1,8 +1,8 @@
 /** Runs a few rounds of each random attack. Replay a failure with ATOLL_SEED; `npm run soak` runs many rounds. */
 
 import { test } from "bun:test";
-import { effort } from "../../support/effort.ts";
-import { testSeed as seed } from "../../support/seed.ts";
+import { effort } from "../../support/run/effort.ts";
+import { testSeed as seed } from "../../support/run/seed.ts";
 import { commands, members, primary, replicas } from "./attacks.ts";
 
 const timeoutMs = 60_000;

@@ -1,10 +1,10 @@
 /** Small requests against the memory of a real process. */
 import { afterEach, expect, test } from "bun:test";
-import { settle } from "../../support/barriers.ts";
-import { largeReplies } from "../../support/large-replies.ts";
-import { MIB, machineOf, watchPeak } from "../../support/peak-memory.ts";
-import { encodeCommand, ReplyError } from "../../support/resp-client.ts";
-import { type ServerOptions, startServer, type TestServer } from "../../support/server.ts";
+import { encodeCommand, ReplyError } from "../../support/clients/resp-client.ts";
+import { largeReplies } from "../../support/samples/large-replies.ts";
+import { settle } from "../../support/servers/barriers.ts";
+import { MIB, machineOf, watchPeak } from "../../support/servers/peak-memory.ts";
+import { type ServerOptions, startServer, type TestServer } from "../../support/servers/server.ts";
 
 let server: TestServer;
 afterEach(() => server.stop());

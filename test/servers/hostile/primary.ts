@@ -1,7 +1,7 @@
 /** A primary that sends damaged data sets, wrong lengths, invalid offsets, and commands that no primary sends. */
 import { createServer, type Server, type Socket } from "node:net";
 import type { Prng } from "../../../src/base/prng.ts";
-import { encodeCommand } from "../../support/resp-client.ts";
+import { encodeCommand } from "../../support/clients/resp-client.ts";
 
 const commands: readonly (readonly string[])[] = [
   ...[["PING"], ["SET", "a", "1"], ["NOSUCH"], ["GET"], ["REPLCONF", "GETACK", "*"], ["REPLCONF"]],

@@ -1,7 +1,7 @@
 /** Sends what replicas send, with random values, to a primary that takes writes meanwhile. */
 import type { Prng } from "../../../src/base/prng.ts";
-import { type Argument, encodeCommand } from "../../support/resp-client.ts";
-import type { TestServer } from "../../support/server.ts";
+import { type Argument, encodeCommand } from "../../support/clients/resp-client.ts";
+import type { TestServer } from "../../support/servers/server.ts";
 import { expectAlive } from "./alive.ts";
 
 const options = [

@@ -1,7 +1,7 @@
 /** The quick part of the hostile scripts; `test/soak/hostile-scripts.soak.ts` has the rest. */
 
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { effort } from "../../support/effort.ts";
+import { effort } from "../../support/run/effort.ts";
 import { bombs, endless, refused, Victim } from "./scripts.ts";
 
 const seed = Number(process.env["ATOLL_SEED"] ?? 1);

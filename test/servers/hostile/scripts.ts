@@ -3,9 +3,9 @@ import { expect } from "bun:test";
 import { Prng } from "../../../src/base/prng.ts";
 import { edgeCases } from "../../src/lua/edge-cases.ts";
 import { scripts } from "../../src/lua/scripts.ts";
-import type { RespClient } from "../../support/resp-client.ts";
-import { startServer, type TestServer } from "../../support/server.ts";
-import { pace } from "../../support/time.ts";
+import type { RespClient } from "../../support/clients/resp-client.ts";
+import { pace } from "../../support/run/time.ts";
+import { startServer, type TestServer } from "../../support/servers/server.ts";
 
 const loop = "local function loop() while true do end end";
 /** A few tables that mean 10^15 values. */

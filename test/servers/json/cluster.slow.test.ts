@@ -1,17 +1,17 @@
 /** Slots with values of modules move only to nodes that can hold them. Such values in the durable mode. */
 import { afterEach, beforeEach, expect, test } from "bun:test";
-import { latin1Text } from "../../../src/base/bytes.ts";
-import { keyHashSlot } from "../../../src/base/hash-slot.ts";
+import { latin1Text } from "../../../src/base/bytes/bytes.ts";
+import { keyHashSlot } from "../../../src/base/redis/hash-slot.ts";
 import { readDurableFacts } from "../../../src/resp/durable-info.ts";
-import { BackupRig } from "../../support/backups.ts";
 import {
   type ClusterMember,
   TestCluster,
   type TestClusterOptions,
 } from "../../support/cluster/cluster.ts";
-import { scaled } from "../../support/machine-speed.ts";
-import { testWithRedis } from "../../support/oracle.ts";
-import { until } from "../../support/server.ts";
+import { scaled } from "../../support/run/machine-speed.ts";
+import { testWithRedis } from "../../support/servers/oracle.ts";
+import { until } from "../../support/servers/server.ts";
+import { BackupRig } from "../../support/tools/backups.ts";
 import { expectFilters, writeFilter } from "../bloom/filters.ts";
 import { expectSeries, writeSeries } from "../series/series.ts";
 import { expectDocuments, PATIENT, SLOT, serves, WAIT_MS, writeDocument } from "./documents.ts";

@@ -1,9 +1,9 @@
 /** Documents for the tests of whole servers. */
 import { expect } from "bun:test";
-import { keyHashSlot } from "../../../src/base/hash-slot.ts";
+import { keyHashSlot } from "../../../src/base/redis/hash-slot.ts";
+import type { RespClient } from "../../support/clients/resp-client.ts";
 import type { ClusterMember } from "../../support/cluster/cluster.ts";
-import { scaled } from "../../support/machine-speed.ts";
-import type { RespClient } from "../../support/resp-client.ts";
+import { scaled } from "../../support/run/machine-speed.ts";
 
 type Server = Pick<RespClient, "must">;
 

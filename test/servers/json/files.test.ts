@@ -2,8 +2,8 @@
 import { expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { encodeCommand } from "../../../src/resp/command.ts";
-import { rewrite, run } from "../../support/append-only.ts";
-import { BackupRig } from "../../support/backups.ts";
+import { rewrite, run } from "../../support/servers/append-only.ts";
+import { BackupRig } from "../../support/tools/backups.ts";
 import { expectDocuments, writeDocument } from "./documents.ts";
 
 test.each(["yes", "no"])(

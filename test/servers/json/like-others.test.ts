@@ -1,7 +1,7 @@
 /** What works for any key works for a document. */
 import { expect, test } from "bun:test";
-import { BackupRig } from "../../support/backups.ts";
-import { until } from "../../support/server.ts";
+import { until } from "../../support/servers/server.ts";
+import { BackupRig } from "../../support/tools/backups.ts";
 
 test("scripts, tracking, expiry and eviction", async () => {
   await using rig = new BackupRig();

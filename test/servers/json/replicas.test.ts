@@ -1,11 +1,11 @@
 /** Documents on replicas, and replicas that cannot hold them. */
 import { afterEach, expect, test } from "bun:test";
-import { latin1Text } from "../../../src/base/bytes.ts";
+import { latin1Text } from "../../../src/base/bytes/bytes.ts";
 import { encodeCommand } from "../../../src/resp/command.ts";
-import { testWithRedis } from "../../support/oracle.ts";
 import { FakePrimary } from "../../support/replication/fake-primary.ts";
 import { field, follow, type Peer, Peers, settled } from "../../support/replication/pair.ts";
-import { until } from "../../support/server.ts";
+import { testWithRedis } from "../../support/servers/oracle.ts";
+import { until } from "../../support/servers/server.ts";
 import { expectDocuments, WAIT_MS, WITHOUT_JSON, writeDocument } from "./documents.ts";
 
 let peers = new Peers();

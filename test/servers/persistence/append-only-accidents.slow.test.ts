@@ -2,6 +2,7 @@
 import { describe, expect, test } from "bun:test";
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { encodeCommand, type RespClient } from "../../support/clients/resp-client.ts";
 import {
   common,
   filesOf,
@@ -11,9 +12,8 @@ import {
   send,
   untilRewritten,
   withDirectory,
-} from "../../support/append-only.ts";
-import { encodeCommand, type RespClient } from "../../support/resp-client.ts";
-import { spawnServer, startServer, until } from "../../support/server.ts";
+} from "../../support/servers/append-only.ts";
+import { spawnServer, startServer, until } from "../../support/servers/server.ts";
 
 const off = { args: ["--appendonly", "no"] };
 const waitMs = 30_000;

@@ -6,14 +6,14 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Prng } from "../../../src/base/prng.ts";
+import { randomMoment } from "../../support/run/time.ts";
 import {
   type ServerOptions,
   spawnServer,
   startServer,
   type TestServer,
   until,
-} from "../../support/server.ts";
-import { randomMoment } from "../../support/time.ts";
+} from "../../support/servers/server.ts";
 import { CrashWriter, type Survival } from "./crash-writer.ts";
 
 export interface CrashOptions {

@@ -8,9 +8,9 @@ import {
   encodeCommand,
   type Reply,
   type RespClient,
-} from "../../support/resp-client.ts";
-import type { TestServer } from "../../support/server.ts";
-import { pace } from "../../support/time.ts";
+} from "../../support/clients/resp-client.ts";
+import { pace } from "../../support/run/time.ts";
+import type { TestServer } from "../../support/servers/server.ts";
 
 const writesAheadMax = 200;
 const listLengthMax = 20;

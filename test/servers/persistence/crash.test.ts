@@ -1,8 +1,8 @@
 /** A few crashes under writes. `npm run soak` does hundreds of them. */
 
 import { expect, test } from "bun:test";
-import { effort } from "../../support/effort.ts";
-import { testSeed as seed } from "../../support/seed.ts";
+import { effort } from "../../support/run/effort.ts";
+import { testSeed as seed } from "../../support/run/seed.ts";
 import { runCrashes } from "./crash-rounds.ts";
 
 for (const policy of ["always", "everysec"] as const) {

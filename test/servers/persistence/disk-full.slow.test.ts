@@ -3,11 +3,11 @@
 import { describe, expect, test } from "bun:test";
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { unless } from "../../support/needs.ts";
-import { type Reply, ReplyError, type RespClient } from "../../support/resp-client.ts";
-import { startServer, type TestServer, until } from "../../support/server.ts";
-import { infoFields } from "../../support/shared-server.ts";
-import { missingMount, mountDisk, unmount } from "../../support/small-disk.ts";
+import { type Reply, ReplyError, type RespClient } from "../../support/clients/resp-client.ts";
+import { missingMount, mountDisk, unmount } from "../../support/faults/small-disk.ts";
+import { unless } from "../../support/run/needs.ts";
+import { startServer, type TestServer, until } from "../../support/servers/server.ts";
+import { infoFields } from "../../support/servers/shared-server.ts";
 
 const diskBytes = 4 * 1024 * 1024;
 const valueBytes = 5000;

@@ -2,12 +2,12 @@
 
 import { expect } from "bun:test";
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
-import { FaultySystem, type Started } from "../../support/faults.ts";
-import { hashSlot } from "../../support/hash-slot.ts";
-import { testWithCompiler as test } from "../../support/other-kernel.ts";
-import { encodeCommand, type RespClient } from "../../support/resp-client.ts";
-import { until } from "../../support/server.ts";
-import { infoFields } from "../../support/shared-server.ts";
+import { hashSlot } from "../../support/clients/hash-slot.ts";
+import { encodeCommand, type RespClient } from "../../support/clients/resp-client.ts";
+import { FaultySystem, type Started } from "../../support/faults/faults.ts";
+import { testWithCompiler as test } from "../../support/faults/other-kernel.ts";
+import { until } from "../../support/servers/server.ts";
+import { infoFields } from "../../support/servers/shared-server.ts";
 
 const refusal = "MISCONF Errors writing to the AOF file: Input/output error";
 const firstIncrement = "appendonly.aof.1.incr.aof";

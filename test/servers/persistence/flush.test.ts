@@ -2,9 +2,9 @@
 import { expect, test } from "bun:test";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import type { RespClient } from "../../support/resp-client.ts";
-import { startServer, type TestServer, until } from "../../support/server.ts";
-import { infoFields } from "../../support/shared-server.ts";
+import type { RespClient } from "../../support/clients/resp-client.ts";
+import { startServer, type TestServer, until } from "../../support/servers/server.ts";
+import { infoFields } from "../../support/servers/shared-server.ts";
 
 async function field(client: RespClient, name: string): Promise<string> {
   return infoFields(String(await client.must("INFO", "persistence"))).get(name) ?? "";

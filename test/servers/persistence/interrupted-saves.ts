@@ -2,7 +2,7 @@
  * Saves one file again and again, on a disk that writes blocks in any order, until the power is lost or the process is
  * killed. The next start must find one of the versions, whole, and none that is older than the last durable one.
  */
-import { latin1, latin1Text } from "../../../src/base/bytes.ts";
+import { latin1, latin1Text } from "../../../src/base/bytes/bytes.ts";
 import { Prng } from "../../../src/base/prng.ts";
 import { NodeFlag } from "../../../src/cluster/bus/message.ts";
 import {

@@ -1,8 +1,8 @@
 /** Servers on disks that lose power. `npm run soak` does this with thousands of seeds. */
 
 import { test } from "bun:test";
-import { effort } from "../../support/effort.ts";
-import { testSeed } from "../../support/seed.ts";
+import { effort } from "../../support/run/effort.ts";
+import { testSeed } from "../../support/run/seed.ts";
 import { failSyncs, interruptSaves, losePower } from "./simulation-process.ts";
 
 test("after a power loss, files are whole and have what was promised", async () => {

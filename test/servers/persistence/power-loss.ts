@@ -8,8 +8,8 @@ import { NodeFlag } from "../../../src/cluster/bus/message.ts";
 import { ClusterFile } from "../../../src/io/files/cluster-file.ts";
 import type { Node } from "../../../src/node/node.ts";
 import { loadDataset } from "../../../src/server/load-data.ts";
+import { encodeCommand, type Reply } from "../../support/clients/resp-client.ts";
 import { me, record } from "../../support/cluster/core.ts";
-import { encodeCommand, type Reply } from "../../support/resp-client.ts";
 import {
   type Call,
   connectClient,

@@ -18,7 +18,7 @@ import type { NodeSystem } from "../../../src/node/system.ts";
 import { assembleNode } from "../../../src/server/assemble.ts";
 import { type DataServices, openDataServices } from "../../../src/server/data-services.ts";
 import { nodeClients } from "../../../src/server/node-clients.ts";
-import { encodeCommand, parseReply, type Reply } from "../../support/resp-client.ts";
+import { encodeCommand, parseReply, type Reply } from "../../support/clients/resp-client.ts";
 import { root } from "./volatile-disk.ts";
 
 const engineModule = new WebAssembly.Module(readFileSync(serverEnginePath()));

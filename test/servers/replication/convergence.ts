@@ -15,8 +15,8 @@ import { typeCommands } from "../../compat/differential/types.ts";
 import { Values } from "../../compat/differential/values.ts";
 import { Wire } from "../../compat/differential/wire.ts";
 import { Recent, showDifference } from "../../support/replication/difference.ts";
-import { startServer, type TestServer } from "../../support/server.ts";
-import { pace } from "../../support/time.ts";
+import { pace } from "../../support/run/time.ts";
+import { startServer, type TestServer } from "../../support/servers/server.ts";
 
 export interface ConvergenceOptions {
   readonly seed: number;

@@ -6,7 +6,7 @@ import { afterEach, expect, test } from "bun:test";
 import { MessageFlag, NodeFlag } from "../../../src/cluster/bus/message.ts";
 import { BusPeer } from "../../support/cluster/bus-peer.ts";
 import { field, Peers } from "../../support/replication/pair.ts";
-import { until } from "../../support/server.ts";
+import { until } from "../../support/servers/server.ts";
 
 const peers = new Peers();
 let replica: BusPeer | undefined;

@@ -1,7 +1,7 @@
 /** The short version of `test/soak/link-cuts.soak.ts`. */
 import { test } from "bun:test";
-import { testWithRedis } from "../../support/oracle.ts";
-import { testSeed as seed } from "../../support/seed.ts";
+import { testSeed as seed } from "../../support/run/seed.ts";
+import { testWithRedis } from "../../support/servers/oracle.ts";
 import { runCuts } from "./link-cuts.ts";
 
 test("30 cuts of the link to a replica need no full synchronization: Atoll -> Atoll", async () => {

@@ -11,7 +11,7 @@ import {
   Peers,
   settled,
 } from "../../support/replication/pair.ts";
-import { until } from "../../support/server.ts";
+import { until } from "../../support/servers/server.ts";
 
 export interface CutsOptions {
   readonly primary: Kind;

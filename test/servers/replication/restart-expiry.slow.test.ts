@@ -3,7 +3,6 @@ import { afterEach, describe, expect, test } from "bun:test";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { testWithRedis } from "../../support/oracle.ts";
 import {
   expectSameData,
   field,
@@ -14,7 +13,8 @@ import {
   settled,
   shutDown,
 } from "../../support/replication/pair.ts";
-import { until } from "../../support/server.ts";
+import { testWithRedis } from "../../support/servers/oracle.ts";
+import { until } from "../../support/servers/server.ts";
 
 const HOUR_MS = 3_600_000;
 

@@ -2,10 +2,10 @@
 import { afterEach, expect } from "bun:test";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { scaled } from "../../support/machine-speed.ts";
-import { testWithRedis } from "../../support/oracle.ts";
 import { follow, type Peer, Peers, settled } from "../../support/replication/pair.ts";
-import { startServer, type TestServer, until } from "../../support/server.ts";
+import { scaled } from "../../support/run/machine-speed.ts";
+import { testWithRedis } from "../../support/servers/oracle.ts";
+import { startServer, type TestServer, until } from "../../support/servers/server.ts";
 
 let peers = new Peers();
 let sentinel: TestServer | undefined;

@@ -7,13 +7,13 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { copyFileSync } from "node:fs";
 import { join } from "node:path";
-import { settle } from "../../support/barriers.ts";
-import { orSoak } from "../../support/effort.ts";
-import { describeWithTools } from "../../support/oracle.ts";
+import { encodeCommand, type RespClient } from "../../support/clients/resp-client.ts";
 import { field, type Peer, Peers } from "../../support/replication/pair.ts";
-import { encodeCommand, type RespClient } from "../../support/resp-client.ts";
-import { until } from "../../support/server.ts";
-import { expectSlices } from "../../support/turns.ts";
+import { orSoak } from "../../support/run/effort.ts";
+import { settle } from "../../support/servers/barriers.ts";
+import { describeWithTools } from "../../support/servers/oracle.ts";
+import { until } from "../../support/servers/server.ts";
+import { expectSlices } from "../../support/servers/turns.ts";
 
 const members = orSoak(500_000, 2_000_000);
 const keys = 200_000;

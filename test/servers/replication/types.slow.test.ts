@@ -1,8 +1,8 @@
 /** Tests that replicas of both kinds have the same data as their primary after random writes. */
 
 import { expect } from "bun:test";
-import { effort } from "../../support/effort.ts";
-import { describeWithRedis, testWithRedis } from "../../support/oracle.ts";
+import { effort } from "../../support/run/effort.ts";
+import { describeWithRedis, testWithRedis } from "../../support/servers/oracle.ts";
 import { runConvergence } from "./convergence.ts";
 
 const seed = Number(process.env["ATOLL_SEED"] ?? 20_261);

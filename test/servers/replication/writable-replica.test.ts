@@ -1,8 +1,8 @@
 /** Tests keys with an expiry time that clients write to a writable replica. Only the replica itself can delete them. */
 import { afterAll, expect, test } from "bun:test";
-import { testWithRedis } from "../../support/oracle.ts";
 import { field, follow, type Kind, Peers, settled } from "../../support/replication/pair.ts";
-import { until } from "../../support/server.ts";
+import { testWithRedis } from "../../support/servers/oracle.ts";
+import { until } from "../../support/servers/server.ts";
 
 const peers = new Peers();
 afterAll(() => peers.stop());

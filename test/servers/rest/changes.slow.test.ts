@@ -4,11 +4,11 @@ import { afterEach, expect, test } from "bun:test";
 import { Redis } from "@upstash/redis";
 import { sharedCommandBytesMax } from "../../../src/base/limits.ts";
 import { wholeFleet } from "../../../src/dashboard/protocol.ts";
-import { DashboardClient, dashboardArgs } from "../../support/dashboard.ts";
-import { scaled } from "../../support/machine-speed.ts";
-import { PlainCluster } from "../../support/plain.ts";
-import { freePorts } from "../../support/ports.ts";
-import { until } from "../../support/server.ts";
+import { DashboardClient, dashboardArgs } from "../../support/dashboard/dashboard.ts";
+import { PlainCluster } from "../../support/plain/plain.ts";
+import { scaled } from "../../support/run/machine-speed.ts";
+import { freePorts } from "../../support/run/ports.ts";
+import { until } from "../../support/servers/server.ts";
 
 let nodes: PlainCluster;
 let httpPort: number;

@@ -1,7 +1,7 @@
 /** What applications do with `@upstash/redis`. Keys that must be together have a hash tag, so all of it works on any cluster. */
 import { expect, test } from "bun:test";
 import { Redis, type RedisConfigNodejs } from "@upstash/redis";
-import { until } from "../../support/server.ts";
+import { until } from "../../support/servers/server.ts";
 
 export const token = "the-token";
 export const restArguments =

@@ -1,10 +1,10 @@
 /** `@upstash/redis`, unchanged, against one node of a cluster. All nodes need a password. */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { Redis } from "@upstash/redis";
-import { describeWithTools } from "../../support/oracle.ts";
-import { PlainCluster, type PlainClusterOptions } from "../../support/plain.ts";
-import { freePorts } from "../../support/ports.ts";
-import { until } from "../../support/server.ts";
+import { PlainCluster, type PlainClusterOptions } from "../../support/plain/plain.ts";
+import { freePorts } from "../../support/run/ports.ts";
+import { describeWithTools } from "../../support/servers/oracle.ts";
+import { until } from "../../support/servers/server.ts";
 import { restArguments, sdkScenarios, token } from "./sdk-scenarios.ts";
 
 /** Starts a cluster whose last node serves REST. */

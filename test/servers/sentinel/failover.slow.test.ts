@@ -1,7 +1,7 @@
 /** One round of each fault, with Redis and Atoll in both roles. `test/soak/sentinel.soak.ts` has many. */
-import { testWithNetwork } from "../../support/network.ts";
-import { describeWithRedis, testWithRedis } from "../../support/oracle.ts";
-import { testSeed as seed } from "../../support/seed.ts";
+import { testWithNetwork } from "../../support/faults/network.ts";
+import { testSeed as seed } from "../../support/run/seed.ts";
+import { describeWithRedis, testWithRedis } from "../../support/servers/oracle.ts";
 import { runRounds } from "./rounds.ts";
 
 testWithRedis(

@@ -1,11 +1,9 @@
 /** Mistakes and accidents from which a group recovers by itself. */
 
 import { expect, test } from "bun:test";
-import { scaled } from "../../support/machine-speed.ts";
-import type { NodeKind } from "../../support/member.ts";
-import { unless } from "../../support/needs.ts";
-import { TestNetwork, testWithNetwork } from "../../support/network.ts";
-import { missingReason } from "../../support/oracle.ts";
+import { TestNetwork, testWithNetwork } from "../../support/faults/network.ts";
+import { scaled } from "../../support/run/machine-speed.ts";
+import { unless } from "../../support/run/needs.ts";
 import {
   GROUP,
   type GroupOptions,
@@ -13,7 +11,9 @@ import {
   SETTLE_MS,
   TestGroup,
 } from "../../support/sentinel/processes.ts";
-import { until } from "../../support/server.ts";
+import type { NodeKind } from "../../support/servers/member.ts";
+import { missingReason } from "../../support/servers/oracle.ts";
+import { until } from "../../support/servers/server.ts";
 
 const three: NodeKind[] = ["atoll", "atoll", "atoll"];
 

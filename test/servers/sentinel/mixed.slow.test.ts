@@ -1,9 +1,7 @@
 /** Sentinels of Atoll and of Redis in one quorum. */
 import { expect } from "bun:test";
-import { scaled } from "../../support/machine-speed.ts";
-import type { NodeKind } from "../../support/member.ts";
-import { testWithRedis } from "../../support/oracle.ts";
-import type { Reply } from "../../support/resp-client.ts";
+import type { Reply } from "../../support/clients/resp-client.ts";
+import { scaled } from "../../support/run/machine-speed.ts";
 import {
   type DataServer,
   GROUP,
@@ -11,7 +9,9 @@ import {
   type SentinelProcess,
   TestGroup,
 } from "../../support/sentinel/processes.ts";
-import { until } from "../../support/server.ts";
+import type { NodeKind } from "../../support/servers/member.ts";
+import { testWithRedis } from "../../support/servers/oracle.ts";
+import { until } from "../../support/servers/server.ts";
 import { expectFairElections } from "./rounds.ts";
 
 /** Kills the primary. Only `leader` can reach its quorum, for which it needs the opinions and the votes of all. */

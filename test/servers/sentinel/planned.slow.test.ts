@@ -1,7 +1,7 @@
 /** Failovers that an operator asks for. */
 import { expect, test } from "bun:test";
 import { GROUP, PASSWORD, SETTLE_MS, TestGroup } from "../../support/sentinel/processes.ts";
-import { until } from "../../support/server.ts";
+import { until } from "../../support/servers/server.ts";
 
 const kinds = ["atoll", "atoll"] as const;
 const options = { servers: kinds, sentinels: kinds, downAfterMs: 600_000 };

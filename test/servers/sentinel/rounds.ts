@@ -1,10 +1,10 @@
 /** A group loses its primary round after round. Each time the sentinels must replace it, and take it back as a replica. */
 import { expect } from "bun:test";
 import { Prng } from "../../../src/base/prng.ts";
-import type { Member, NodeKind } from "../../support/member.ts";
-import { TestNetwork } from "../../support/network.ts";
+import { TestNetwork } from "../../support/faults/network.ts";
+import { randomMoment } from "../../support/run/time.ts";
 import { type DataServer, type GroupOptions, TestGroup } from "../../support/sentinel/processes.ts";
-import { randomMoment } from "../../support/time.ts";
+import type { Member, NodeKind } from "../../support/servers/member.ts";
 
 /** The last two need a `TestNetwork`. In a `minority`, one sentinel stays with the primary. */
 export type Fault = "kill" | "stop" | "partition" | "minority";

@@ -1,8 +1,6 @@
 /** Hidden samples in whole servers: what is reported to whom, and what they outlast. */
 import { expect, test } from "bun:test";
 import { splitArguments } from "../../../src/config/quoting.ts";
-import { rewrite, run } from "../../support/append-only.ts";
-import { BackupRig } from "../../support/backups.ts";
 import {
   expectSameData,
   field,
@@ -11,6 +9,8 @@ import {
   Peers,
   settled,
 } from "../../support/replication/pair.ts";
+import { rewrite, run } from "../../support/servers/append-only.ts";
+import { BackupRig } from "../../support/tools/backups.ts";
 
 const KEY = 'secret:"$(a)",\n';
 

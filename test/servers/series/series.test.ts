@@ -1,11 +1,11 @@
 /** Time series in whole servers: directives, users, files, replicas, backups and limits. */
 import { expect, test } from "bun:test";
 import { seriesValue } from "../../assembly/types/series/format.ts";
-import { rewrite, run } from "../../support/append-only.ts";
-import { BackupRig } from "../../support/backups.ts";
 import { signed } from "../../support/engine/payload.ts";
 import { follow, Peers, settled } from "../../support/replication/pair.ts";
-import { until } from "../../support/server.ts";
+import { rewrite, run } from "../../support/servers/append-only.ts";
+import { until } from "../../support/servers/server.ts";
+import { BackupRig } from "../../support/tools/backups.ts";
 import { expectSeries, writeSeries } from "./series.ts";
 
 const words = (line: string) => line.split(" ");

@@ -5,9 +5,9 @@ import { test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { TestCluster } from "../../support/cluster/cluster.ts";
-import { scaled } from "../../support/machine-speed.ts";
-import { startServer, until } from "../../support/server.ts";
-import { elapse } from "../../support/time.ts";
+import { scaled } from "../../support/run/machine-speed.ts";
+import { elapse } from "../../support/run/time.ts";
+import { startServer, until } from "../../support/servers/server.ts";
 
 const windowMs = 2_000;
 
@@ -70,7 +70,9 @@ test("a node of an idle cluster wakes up for little except its peers' messages",
 });
 
 test("a node whose idle peer dies does not wait for a late tick to notice it", async () => {
-  const preload = fileURLToPath(new URL("../../support/endless-slack.ts", import.meta.url));
+  const preload = fileURLToPath(
+    new URL("../../support/preloads/endless-slack.ts", import.meta.url),
+  );
   const cluster = await TestCluster.start({
     kinds: ["atoll", "atoll"],
     places: [{ host: "127.0.0.1", preload }],

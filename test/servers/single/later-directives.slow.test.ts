@@ -3,15 +3,15 @@ import { afterEach, expect, test } from "bun:test";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { missingRoot, unless } from "../../support/needs.ts";
-import { encodeCommand, type RespClient } from "../../support/resp-client.ts";
+import { encodeCommand, type RespClient } from "../../support/clients/resp-client.ts";
+import { missingRoot, unless } from "../../support/run/needs.ts";
 import {
   type ServerOptions,
   spawnServer,
   startServer,
   type TestServer,
   until,
-} from "../../support/server.ts";
+} from "../../support/servers/server.ts";
 
 const servers: TestServer[] = [];
 const directories: string[] = [];

@@ -11,12 +11,12 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { latin1, latin1Text } from "../../../src/base/bytes.ts";
+import { latin1, latin1Text } from "../../../src/base/bytes/bytes.ts";
 import { parseClusterConfig } from "../../../src/cluster/file/nodes-conf-read.ts";
 import { beginsAsManifest, parseManifest } from "../../../src/persistence/manifest.ts";
-import { freePort } from "../../support/ports.ts";
-import { bytesOf, savedForms, utf16 } from "../../support/saved-forms.ts";
-import { atollCommand, startServer, type TestServer } from "../../support/server.ts";
+import { freePort } from "../../support/run/ports.ts";
+import { bytesOf, savedForms, utf16 } from "../../support/samples/saved-forms.ts";
+import { atollCommand, startServer, type TestServer } from "../../support/servers/server.ts";
 
 let directory = "";
 const servers: TestServer[] = [];

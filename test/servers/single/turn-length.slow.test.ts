@@ -5,12 +5,12 @@
 
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { loadThreadUsage } from "../../../src/io/process/thread-usage.ts";
-import { settle, untilCronRuns } from "../../support/barriers.ts";
-import { orSoak } from "../../support/effort.ts";
-import type { RespClient } from "../../support/resp-client.ts";
-import { startServer, type TestServer, until } from "../../support/server.ts";
-import { infoFields } from "../../support/shared-server.ts";
-import { expectSlices, meterFields, turnsWith } from "../../support/turns.ts";
+import type { RespClient } from "../../support/clients/resp-client.ts";
+import { orSoak } from "../../support/run/effort.ts";
+import { settle, untilCronRuns } from "../../support/servers/barriers.ts";
+import { startServer, type TestServer, until } from "../../support/servers/server.ts";
+import { infoFields } from "../../support/servers/shared-server.ts";
+import { expectSlices, meterFields, turnsWith } from "../../support/servers/turns.ts";
 
 const elementCount = orSoak(400_000, 1_000_000);
 const perCommand = 5000;

@@ -3,12 +3,12 @@ import { afterAll, expect, test } from "bun:test";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { latin1, latin1Text, utf8 } from "../../../src/base/bytes.ts";
+import { latin1, latin1Text, utf8 } from "../../../src/base/bytes/bytes.ts";
 import { CommandTable } from "../../../src/commands/table.ts";
 import { HttpNode } from "../../src/http/support.ts";
-import { freePorts } from "../../support/ports.ts";
 import { Transcript } from "../../support/replication/transcript.ts";
-import { spawnServer, startServer } from "../../support/server.ts";
+import { freePorts } from "../../support/run/ports.ts";
+import { spawnServer, startServer } from "../../support/servers/server.ts";
 
 /** As Latin-1, its bytes include letters that have another case, and a space. */
 const word = "Éà售µ";

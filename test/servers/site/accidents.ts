@@ -1,12 +1,12 @@
 /** Random accidents of a site of real boxes, under load. After each, the site must become healthy by itself. */
 
 import { Prng } from "../../../src/base/prng.ts";
-import { scaled } from "../../support/machine-speed.ts";
-import { until } from "../../support/server.ts";
-import { TestSite } from "../../support/site.ts";
-import type { TestBox } from "../../support/site-box.ts";
-import { elapse, randomMoment } from "../../support/time.ts";
-import { expectEqualCopies } from "../../support/verified-load.ts";
+import { scaled } from "../../support/run/machine-speed.ts";
+import { elapse, randomMoment } from "../../support/run/time.ts";
+import { until } from "../../support/servers/server.ts";
+import { TestSite } from "../../support/site/site.ts";
+import type { TestBox } from "../../support/site/site-box.ts";
+import { expectEqualCopies } from "../../support/workloads/verified-load.ts";
 import { inAnyOrder, underLoad, untilMoreWrites } from "./scenarios.ts";
 
 type Accident = (site: TestSite, box: TestBox, random: Prng) => Promise<void>;

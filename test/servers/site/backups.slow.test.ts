@@ -15,15 +15,15 @@ import { Cluster } from "ioredis";
 import { Prng } from "../../../src/base/prng.ts";
 import { UNFINISHED_KEY } from "../../../src/resp/site-orders.ts";
 import { createIdentity } from "../../../src/tls/certificates.ts";
-import { BackupRig, FAR_MS, KEYS, missingMinio } from "../../support/backups.ts";
-import { orSoak } from "../../support/effort.ts";
-import { missingLater } from "../../support/later-servers.ts";
-import { unless } from "../../support/needs.ts";
-import { testSeed } from "../../support/seed.ts";
-import { atollCommand, until } from "../../support/server.ts";
-import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site.ts";
-import { pace, randomMoment } from "../../support/time.ts";
-import { Machine, testWithWeather } from "../../support/weather.ts";
+import { orSoak } from "../../support/run/effort.ts";
+import { unless } from "../../support/run/needs.ts";
+import { testSeed } from "../../support/run/seed.ts";
+import { pace, randomMoment } from "../../support/run/time.ts";
+import { missingLater } from "../../support/servers/later-servers.ts";
+import { atollCommand, until } from "../../support/servers/server.ts";
+import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site/site.ts";
+import { Machine, testWithWeather } from "../../support/site/weather.ts";
+import { BackupRig, FAR_MS, KEYS, missingMinio } from "../../support/tools/backups.ts";
 
 async function found(rig: BackupRig, ...args: string[]) {
   const site = rig.use(await TestSite.create({ args }));

@@ -7,14 +7,19 @@ import { expect } from "bun:test";
 import { readdirSync, rmSync, truncateSync } from "node:fs";
 import { join } from "node:path";
 import { infoText } from "../../../src/resp/info-fields.ts";
-import { orSoak } from "../../support/effort.ts";
-import { hashSlot } from "../../support/hash-slot.ts";
-import { scaled } from "../../support/machine-speed.ts";
-import { testSeed } from "../../support/seed.ts";
-import { ownersOf, replicasOf, SITE_TIMEOUT_MS, type TestSiteOptions } from "../../support/site.ts";
-import type { BoxNode } from "../../support/site-box.ts";
-import { elapse } from "../../support/time.ts";
-import { testWithWeather } from "../../support/weather.ts";
+import { hashSlot } from "../../support/clients/hash-slot.ts";
+import { orSoak } from "../../support/run/effort.ts";
+import { scaled } from "../../support/run/machine-speed.ts";
+import { testSeed } from "../../support/run/seed.ts";
+import { elapse } from "../../support/run/time.ts";
+import {
+  ownersOf,
+  replicasOf,
+  SITE_TIMEOUT_MS,
+  type TestSiteOptions,
+} from "../../support/site/site.ts";
+import type { BoxNode } from "../../support/site/site-box.ts";
+import { testWithWeather } from "../../support/site/weather.ts";
 import { BadDays, soakSite } from "./bad-days.ts";
 import type { Scene } from "./faults.ts";
 

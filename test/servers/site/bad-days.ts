@@ -4,15 +4,15 @@
  * site that has called itself healthy for three seconds must survive a power cut of any box.
  */
 import { Prng } from "../../../src/base/prng.ts";
-import { AppendingClients, type Audit } from "../../support/appending-clients.ts";
-import { scaled } from "../../support/machine-speed.ts";
-import { until } from "../../support/server.ts";
-import { describe, ownersOf, TestSite, type TestSiteOptions } from "../../support/site.ts";
-import type { NodeState } from "../../support/site-box.ts";
-import { elapse, pace } from "../../support/time.ts";
-import { Verdicts } from "../../support/verdicts.ts";
-import { VerifiedLoad } from "../../support/verified-load.ts";
-import { Machine } from "../../support/weather.ts";
+import { scaled } from "../../support/run/machine-speed.ts";
+import { elapse, pace } from "../../support/run/time.ts";
+import { until } from "../../support/servers/server.ts";
+import { describe, ownersOf, TestSite, type TestSiteOptions } from "../../support/site/site.ts";
+import type { NodeState } from "../../support/site/site-box.ts";
+import { Verdicts } from "../../support/site/verdicts.ts";
+import { Machine } from "../../support/site/weather.ts";
+import { AppendingClients, type Audit } from "../../support/workloads/appending-clients.ts";
+import { VerifiedLoad } from "../../support/workloads/verified-load.ts";
 import { type FaultName, faultNames, faults, type Lasting, type Scene } from "./faults.ts";
 
 const LOST_MS_MAX = 2000;

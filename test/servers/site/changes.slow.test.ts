@@ -3,13 +3,13 @@
 import { expect, test } from "bun:test";
 import { readlinkSync } from "node:fs";
 import { countOf } from "../../../src/keeper/ranges.ts";
-import { orSoak } from "../../support/effort.ts";
-import { scaled } from "../../support/machine-speed.ts";
-import { RespClient } from "../../support/resp-client.ts";
-import { until } from "../../support/server.ts";
-import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site.ts";
-import type { NodeState } from "../../support/site-box.ts";
-import { elapse } from "../../support/time.ts";
+import { RespClient } from "../../support/clients/resp-client.ts";
+import { orSoak } from "../../support/run/effort.ts";
+import { scaled } from "../../support/run/machine-speed.ts";
+import { elapse } from "../../support/run/time.ts";
+import { until } from "../../support/servers/server.ts";
+import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site/site.ts";
+import type { NodeState } from "../../support/site/site-box.ts";
 import { replaceAndRestart, underLoad, withReplicasWatched } from "./scenarios.ts";
 
 /** More than the keeper waits after a change, with the node timeout of these tests. */

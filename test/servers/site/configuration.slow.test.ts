@@ -2,13 +2,13 @@
 import { expect, test } from "bun:test";
 import { appendFileSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { sha1Hex } from "../../../src/base/sha1.ts";
-import { scaled } from "../../support/machine-speed.ts";
-import { freePorts } from "../../support/ports.ts";
-import { RespClient } from "../../support/resp-client.ts";
-import { until } from "../../support/server.ts";
-import { SITE_TIMEOUT_MS, TestSite } from "../../support/site.ts";
-import type { TestBox } from "../../support/site-box.ts";
+import { sha1Hex } from "../../../src/base/hashes/sha1.ts";
+import { RespClient } from "../../support/clients/resp-client.ts";
+import { scaled } from "../../support/run/machine-speed.ts";
+import { freePorts } from "../../support/run/ports.ts";
+import { until } from "../../support/servers/server.ts";
+import { SITE_TIMEOUT_MS, TestSite } from "../../support/site/site.ts";
+import type { TestBox } from "../../support/site/site-box.ts";
 
 function apply(box: TestBox, text: string) {
   writeFileSync(join(box.setup.home, "new.conf"), text);

@@ -1,9 +1,9 @@
 /** Short runs of `npm run bad-days -- --durable`. */
 import { expect } from "bun:test";
 import { soakDurableSite } from "../../soak/durable-days.ts";
-import { testSeed } from "../../support/seed.ts";
-import { SITE_TIMEOUT_MS } from "../../support/site.ts";
-import { testWithWeather } from "../../support/weather.ts";
+import { testSeed } from "../../support/run/seed.ts";
+import { SITE_TIMEOUT_MS } from "../../support/site/site.ts";
+import { testWithWeather } from "../../support/site/weather.ts";
 
 async function soak(hasMode: boolean, names: string[], count = names.length): Promise<string> {
   const lines: string[] = [];

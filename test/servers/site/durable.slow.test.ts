@@ -3,10 +3,10 @@
 import { expect, test } from "bun:test";
 import { randomBytes } from "node:crypto";
 import { readDurableFacts } from "../../../src/resp/durable-info.ts";
-import { scaled } from "../../support/machine-speed.ts";
-import { until } from "../../support/server.ts";
-import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site.ts";
-import { Machine, testWithWeather } from "../../support/weather.ts";
+import { scaled } from "../../support/run/machine-speed.ts";
+import { until } from "../../support/servers/server.ts";
+import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site/site.ts";
+import { Machine, testWithWeather } from "../../support/site/weather.ts";
 import { underLoad, untilMoreWrites } from "./scenarios.ts";
 
 async function primaryOf(site: TestSite) {

@@ -1,11 +1,11 @@
 /** Real boxes fail and return while clients write. */
 import { expect, test } from "bun:test";
-import { ConfirmedWrites } from "../../support/confirmed-writes.ts";
-import { orSoak } from "../../support/effort.ts";
-import { testWithNetwork } from "../../support/network.ts";
-import { RespClient } from "../../support/resp-client.ts";
-import { until } from "../../support/server.ts";
-import { ownersOf, replicasOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site.ts";
+import { RespClient } from "../../support/clients/resp-client.ts";
+import { testWithNetwork } from "../../support/faults/network.ts";
+import { orSoak } from "../../support/run/effort.ts";
+import { until } from "../../support/servers/server.ts";
+import { ownersOf, replicasOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site/site.ts";
+import { ConfirmedWrites } from "../../support/workloads/confirmed-writes.ts";
 import { underLoad, untilMoreWrites } from "./scenarios.ts";
 
 /** The second box is killed, and the others lose power. The soak takes all three, whatever `indexes` says. */

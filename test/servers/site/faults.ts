@@ -2,11 +2,11 @@
 import { existsSync, readFileSync, statSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Prng } from "../../../src/base/prng.ts";
-import { until } from "../../support/server.ts";
-import { ownersOf, type TestSite } from "../../support/site.ts";
-import type { BoxNode } from "../../support/site-box.ts";
-import { randomMoment } from "../../support/time.ts";
-import type { Machine } from "../../support/weather.ts";
+import { randomMoment } from "../../support/run/time.ts";
+import { until } from "../../support/servers/server.ts";
+import { ownersOf, type TestSite } from "../../support/site/site.ts";
+import type { BoxNode } from "../../support/site/site-box.ts";
+import type { Machine } from "../../support/site/weather.ts";
 
 export interface Scene {
   readonly site: TestSite;

@@ -3,14 +3,14 @@ import { expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { Prng } from "../../../src/base/prng.ts";
-import { orSoak } from "../../support/effort.ts";
-import { testWithNetwork } from "../../support/network.ts";
-import { RespClient } from "../../support/resp-client.ts";
-import { testSeed } from "../../support/seed.ts";
-import { until } from "../../support/server.ts";
-import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site.ts";
-import { SECRET_FILE, type TestBox } from "../../support/site-box.ts";
-import { randomMoment } from "../../support/time.ts";
+import { RespClient } from "../../support/clients/resp-client.ts";
+import { testWithNetwork } from "../../support/faults/network.ts";
+import { orSoak } from "../../support/run/effort.ts";
+import { testSeed } from "../../support/run/seed.ts";
+import { randomMoment } from "../../support/run/time.ts";
+import { until } from "../../support/servers/server.ts";
+import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site/site.ts";
+import { SECRET_FILE, type TestBox } from "../../support/site/site-box.ts";
 import { inAnyOrder, interruptFounding } from "./scenarios.ts";
 
 function untilSaid(box: TestBox, text: string): Promise<void> {

@@ -3,10 +3,10 @@ import { expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { splitArguments } from "../../../src/config/quoting.ts";
-import { otherKernel } from "../../support/other-kernel.ts";
-import { until } from "../../support/server.ts";
-import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site.ts";
-import { pace } from "../../support/time.ts";
+import { otherKernel } from "../../support/faults/other-kernel.ts";
+import { pace } from "../../support/run/time.ts";
+import { until } from "../../support/servers/server.ts";
+import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site/site.ts";
 
 const DAY = 86_400_000;
 const KEY = "{hall}:celsius";

@@ -2,13 +2,13 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { scaled } from "../../support/machine-speed.ts";
-import { missingProgram, unless } from "../../support/needs.ts";
-import { freePorts } from "../../support/ports.ts";
-import { type Address, RespClient } from "../../support/resp-client.ts";
-import { until } from "../../support/server.ts";
-import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site.ts";
-import type { TestBox } from "../../support/site-box.ts";
+import { type Address, RespClient } from "../../support/clients/resp-client.ts";
+import { scaled } from "../../support/run/machine-speed.ts";
+import { missingProgram, unless } from "../../support/run/needs.ts";
+import { freePorts } from "../../support/run/ports.ts";
+import { until } from "../../support/servers/server.ts";
+import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site/site.ts";
+import type { TestBox } from "../../support/site/site-box.ts";
 
 const SOCKET = "run/für alle.sock";
 const plainPort = freePorts(1);

@@ -3,11 +3,11 @@ import { expect } from "bun:test";
 import { copyFileSync, renameSync } from "node:fs";
 import { join } from "node:path";
 import type { Prng } from "../../../src/base/prng.ts";
-import { ConfirmedWrites } from "../../support/confirmed-writes.ts";
-import { until } from "../../support/server.ts";
-import { describe, ownersOf, replicasOf, type TestSite } from "../../support/site.ts";
-import type { NodeState, TestBox } from "../../support/site-box.ts";
-import { pace, randomMoment } from "../../support/time.ts";
+import { pace, randomMoment } from "../../support/run/time.ts";
+import { until } from "../../support/servers/server.ts";
+import { describe, ownersOf, replicasOf, type TestSite } from "../../support/site/site.ts";
+import type { NodeState, TestBox } from "../../support/site/site-box.ts";
+import { ConfirmedWrites } from "../../support/workloads/confirmed-writes.ts";
 
 /** About the time from the last start until all replicas are there. */
 const FOUNDING_MS = 2500;

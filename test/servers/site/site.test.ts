@@ -1,8 +1,8 @@
 /** One run of each kind of site with real boxes. The slow files beside this one have all other cases. */
 import { expect, test } from "bun:test";
-import { freePorts } from "../../support/ports.ts";
-import { RespClient } from "../../support/resp-client.ts";
-import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site.ts";
+import { RespClient } from "../../support/clients/resp-client.ts";
+import { freePorts } from "../../support/run/ports.ts";
+import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site/site.ts";
 import { underLoad } from "./scenarios.ts";
 
 test(

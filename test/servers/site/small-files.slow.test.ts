@@ -3,16 +3,16 @@ import { expect, test } from "bun:test";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../../../src/base/attempt.ts";
-import { fromByteText, latin1 } from "../../../src/base/bytes.ts";
-import { hasChangedJson, wholenessOf } from "../../../src/base/checksums.ts";
+import { fromByteText, latin1 } from "../../../src/base/bytes/bytes.ts";
+import { hasChangedJson, wholenessOf } from "../../../src/base/hashes/checksums.ts";
 import { readBoxFile } from "../../../src/box/folder.ts";
 import { checkClusterConfig } from "../../../src/cluster/file/nodes-conf-check.ts";
 import { parseClusterConfig } from "../../../src/cluster/file/nodes-conf-read.ts";
 import { formatManifest, parseManifest } from "../../../src/persistence/manifest.ts";
-import { scaled } from "../../support/machine-speed.ts";
-import { mishapsOf } from "../../support/mishaps.ts";
-import { until } from "../../support/server.ts";
-import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site.ts";
+import { mishapsOf } from "../../support/faults/mishaps.ts";
+import { scaled } from "../../support/run/machine-speed.ts";
+import { until } from "../../support/servers/server.ts";
+import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site/site.ts";
 import { folderOf } from "./faults.ts";
 
 /** Each returns what a start would take from the text; undefined if it notices damage, or finds nothing. */

@@ -5,12 +5,12 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Cluster } from "ioredis";
 import { readUplinkInfo } from "../../../src/resp/uplink-info.ts";
-import { orSoak } from "../../support/effort.ts";
-import { freePorts } from "../../support/ports.ts";
-import { outputOf } from "../../support/programs.ts";
-import { startServer, until } from "../../support/server.ts";
-import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site.ts";
-import { pace } from "../../support/time.ts";
+import { orSoak } from "../../support/run/effort.ts";
+import { freePorts } from "../../support/run/ports.ts";
+import { outputOf } from "../../support/run/programs.ts";
+import { pace } from "../../support/run/time.ts";
+import { startServer, until } from "../../support/servers/server.ts";
+import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site/site.ts";
 
 const PASSWORD = "the-word-of-plant-7";
 const names = [..."abcdef"];

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
-import { latin1, latin1Text } from "../../../src/base/bytes.ts";
-import { effort, orSoak } from "../../support/effort.ts";
+import { latin1, latin1Text } from "../../../src/base/bytes/bytes.ts";
+import { effort, orSoak } from "../../support/run/effort.ts";
 import { must } from "../layout.ts";
 import { addReplica } from "../one-shard.ts";
 import { scenario, seeds } from "../scenario.ts";

@@ -1,5 +1,5 @@
 /** Puts servers and sentinels on machines. The machines 1 to 5 have the sentinels; servers are beside them or apart. */
-import type { Address } from "../../../src/base/address.ts";
+import type { Address } from "../../../src/base/net/address.ts";
 import { awaitOrder } from "./checks.ts";
 import { firstPort } from "./process.ts";
 import { SimSentinel } from "./sentinel.ts";

@@ -1,8 +1,8 @@
 /** What simulated servers and sentinels share: a listener on a machine, which reads commands and may crash or pause. */
 
-import type { Address } from "../../../src/base/address.ts";
+import type { Address } from "../../../src/base/net/address.ts";
 import type { Prng } from "../../../src/base/prng.ts";
-import { encodeReply, type ReplyValue } from "../../../src/base/reply.ts";
+import { encodeReply, type ReplyValue } from "../../../src/base/redis/reply.ts";
 import { ReplyReader } from "../../../src/resp/reader.ts";
 import type { Host, Network, Packet, Scheduler, Socket } from "../network.ts";
 

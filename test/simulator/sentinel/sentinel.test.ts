@@ -1,7 +1,7 @@
 /** A few of the schedules of `npm run simulate -- --sentinel`, planted bugs that they must find, and rare situations. */
 
 import { expect, test } from "bun:test";
-import { effort, firstOf, orSoak } from "../../support/effort.ts";
+import { effort, firstOf, orSoak } from "../../support/run/effort.ts";
 import { agreedPrimary, awaitOrder, expectQuiet, expectWrites } from "./checks.ts";
 import { Elections } from "./elections.ts";
 import { startInOrder } from "./layout.ts";

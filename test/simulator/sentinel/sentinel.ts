@@ -1,8 +1,8 @@
 /** A sentinel's process: the real core, driver, links and file, with a simulated clock, disk and sockets. */
 
-import type { Address } from "../../../src/base/address.ts";
+import type { Address } from "../../../src/base/net/address.ts";
 import { Prng } from "../../../src/base/prng.ts";
-import { integer, ok, type ReplyValue, simple } from "../../../src/base/reply.ts";
+import { integer, ok, type ReplyValue, simple } from "../../../src/base/redis/reply.ts";
 import type { SocketEvents } from "../../../src/resp/link.ts";
 import { SentinelCore } from "../../../src/sentinel/core.ts";
 import {

@@ -1,6 +1,6 @@
 /** A model of a data server, with the replication of Redis 7. Its data is the list of its writes. */
 
-import type { Address } from "../../../src/base/address.ts";
+import type { Address } from "../../../src/base/net/address.ts";
 import {
   array,
   bulk,
@@ -11,7 +11,7 @@ import {
   ok,
   type ReplyValue,
   simple,
-} from "../../../src/base/reply.ts";
+} from "../../../src/base/redis/reply.ts";
 import { type Client, listenerOf, type ProcessWorld, SimProcess } from "./process.ts";
 
 const noHistory = "0".repeat(40);

@@ -1,6 +1,6 @@
 /** A call from one box to another: the request and the answer take time, and either may get lost. */
 
-import { splitAddress } from "../../../src/base/address.ts";
+import { splitAddress } from "../../../src/base/net/address.ts";
 import type { Answer, BoxReport } from "../../../src/keeper/report.ts";
 import type { Box } from "./node.ts";
 import type { SiteWorld } from "./world.ts";

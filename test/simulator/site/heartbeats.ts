@@ -1,5 +1,5 @@
 /** What a simulated box and its nodes do while it rests, and the rule that its verdict never outlives its facts. */
-import { splitAddress } from "../../../src/base/address.ts";
+import { splitAddress } from "../../../src/base/net/address.ts";
 import type { Keeper } from "../../../src/keeper/core.ts";
 import { passes } from "./calls.ts";
 import type { Box, BoxNode } from "./node.ts";

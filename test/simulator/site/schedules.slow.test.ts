@@ -4,7 +4,7 @@ import type { Keeper } from "../../../src/keeper/core.ts";
 import type { KeeperEffect, Step } from "../../../src/keeper/effects.ts";
 import type { Answer, BoxReport } from "../../../src/keeper/report.ts";
 import type { Pulse } from "../../../src/keeper/rest.ts";
-import { effort, orSoak } from "../../support/effort.ts";
+import { effort, orSoak } from "../../support/run/effort.ts";
 import { runSiteSeed } from "./schedules.ts";
 
 test("the first seeds, and those that have found a fault", () => {

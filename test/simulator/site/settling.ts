@@ -1,5 +1,5 @@
 /** What must come about when all faults have ended, and what the operator does whom the outlook calls. */
-import { SLOT_COUNT } from "../../../src/base/hash-slot.ts";
+import { SLOT_COUNT } from "../../../src/base/redis/hash-slot.ts";
 import { absenceTimeouts, slotTolerance } from "../../../src/keeper/limits.ts";
 import { sizeOf } from "../../../src/keeper/shape.ts";
 import type { BoxRecord } from "../../../src/keeper/site.ts";

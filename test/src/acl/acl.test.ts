@@ -1,7 +1,7 @@
 /** ACL beside redis-server: both get the same commands, and must reply the same. */
 
 import { beforeEach, expect, test } from "bun:test";
-import { latin1 } from "../../../src/base/bytes.ts";
+import { latin1 } from "../../../src/base/bytes/bytes.ts";
 import { Prng } from "../../../src/base/prng.ts";
 import {
   aclCommand,
@@ -10,10 +10,10 @@ import {
   nameRule,
 } from "../../compat/differential/acl.ts";
 import { generateSteps } from "../../compat/differential/generate.ts";
-import { effort } from "../../support/effort.ts";
-import { asOracle, describeWithRedis } from "../../support/oracle.ts";
-import type { Reply, RespClient } from "../../support/resp-client.ts";
-import { Shared } from "../../support/shared-server.ts";
+import type { Reply, RespClient } from "../../support/clients/resp-client.ts";
+import { effort } from "../../support/run/effort.ts";
+import { asOracle, describeWithRedis } from "../../support/servers/oracle.ts";
+import { Shared } from "../../support/servers/shared-server.ts";
 
 const seed = Number(process.env["ATOLL_SEED"] ?? 1);
 

@@ -2,8 +2,8 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { counterparts } from "../../../src/acl/counterparts.ts";
 import { originalRows, rowsInCategory } from "../../../src/commands/table.ts";
+import { hashSlot } from "../../support/clients/hash-slot.ts";
 import { type ClusterMember, TestCluster } from "../../support/cluster/cluster.ts";
-import { hashSlot } from "../../support/hash-slot.ts";
 
 let cluster: TestCluster;
 let node: ClusterMember;

@@ -3,7 +3,7 @@ import { expect, test } from "bun:test";
 import { compileSelectors } from "../../../src/acl/compile.ts";
 import { aclFileLines, parseAclFile } from "../../../src/acl/files.ts";
 import { acceptsPassword, type User } from "../../../src/acl/user.ts";
-import { bytesOf, savedForms } from "../../support/saved-forms.ts";
+import { bytesOf, savedForms } from "../../support/samples/saved-forms.ts";
 
 function read(text: string) {
   const warnings: string[] = [];

@@ -9,9 +9,9 @@ import { describeUser, newUser, withRules } from "../../../src/acl/user.ts";
 import { Prng } from "../../../src/base/prng.ts";
 import { quote, splitArguments } from "../../../src/config/quoting.ts";
 import { commandRule, nameRule } from "../../compat/differential/acl.ts";
-import { effort } from "../../support/effort.ts";
-import { testWithRedis } from "../../support/oracle.ts";
-import { spawnServer, startServer, type TestServer } from "../../support/server.ts";
+import { effort } from "../../support/run/effort.ts";
+import { testWithRedis } from "../../support/servers/oracle.ts";
+import { spawnServer, startServer, type TestServer } from "../../support/servers/server.ts";
 
 let directory = "";
 const servers: TestServer[] = [];

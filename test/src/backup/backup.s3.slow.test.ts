@@ -4,13 +4,19 @@ import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import { connect, createServer, type Socket } from "node:net";
 import { Prng } from "../../../src/base/prng.ts";
-import { BackupRig, KEYS, missingMinio, noise, testWithMinio } from "../../support/backups.ts";
-import { orSoak } from "../../support/effort.ts";
-import { missingProgram, unless } from "../../support/needs.ts";
-import { otherKernel } from "../../support/other-kernel.ts";
-import { freePort } from "../../support/ports.ts";
-import { testSeed } from "../../support/seed.ts";
-import { missingMount, mountDisk, unmount } from "../../support/small-disk.ts";
+import { otherKernel } from "../../support/faults/other-kernel.ts";
+import { missingMount, mountDisk, unmount } from "../../support/faults/small-disk.ts";
+import { orSoak } from "../../support/run/effort.ts";
+import { missingProgram, unless } from "../../support/run/needs.ts";
+import { freePort } from "../../support/run/ports.ts";
+import { testSeed } from "../../support/run/seed.ts";
+import {
+  BackupRig,
+  KEYS,
+  missingMinio,
+  noise,
+  testWithMinio,
+} from "../../support/tools/backups.ts";
 
 const target = "s3://bucket/plant-7";
 const FAULTS = orSoak(20, 100);

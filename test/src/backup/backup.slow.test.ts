@@ -5,14 +5,14 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { connect, createServer } from "node:net";
 import { join } from "node:path";
 import { newSecretText } from "../../../src/secret/secret.ts";
-import { BackupRig, FAR_MS, LIBRARY, noise } from "../../support/backups.ts";
 import { TestCluster } from "../../support/cluster/cluster.ts";
-import { laterServers, testWithLater } from "../../support/later-servers.ts";
-import { unless } from "../../support/needs.ts";
-import { describeWithRedis } from "../../support/oracle.ts";
-import { freePort } from "../../support/ports.ts";
-import { until } from "../../support/server.ts";
-import { missingMount, mountDisk, unmount } from "../../support/small-disk.ts";
+import { missingMount, mountDisk, unmount } from "../../support/faults/small-disk.ts";
+import { unless } from "../../support/run/needs.ts";
+import { freePort } from "../../support/run/ports.ts";
+import { laterServers, testWithLater } from "../../support/servers/later-servers.ts";
+import { describeWithRedis } from "../../support/servers/oracle.ts";
+import { until } from "../../support/servers/server.ts";
+import { BackupRig, FAR_MS, LIBRARY, noise } from "../../support/tools/backups.ts";
 
 async function clusterOf(rig: BackupRig, shards: number) {
   const args = ["--cluster-databases", "4", "--repl-diskless-sync-delay", "0"];

@@ -12,8 +12,8 @@ import { findAccess } from "../../../src/backup/s3-access.ts";
 import { Spool } from "../../../src/backup/spool.ts";
 import { upload } from "../../../src/backup/transfer.ts";
 import { newSecretText, Secret } from "../../../src/secret/secret.ts";
-import { BackupRig } from "../../support/backups.ts";
-import { savedForms } from "../../support/saved-forms.ts";
+import { savedForms } from "../../support/samples/saved-forms.ts";
+import { BackupRig } from "../../support/tools/backups.ts";
 
 function manifestOf(number: number, keys = 1, id = "a".repeat(32)): Manifest {
   const file = { slots: [[0, 16_383]], keys, bytes: 100, pieces: 1, storedBytes: 1, sha256: id };

@@ -4,10 +4,10 @@ import { expect, test } from "bun:test";
 import { cpSync, mkdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { UNFINISHED_KEY } from "../../../src/resp/site-orders.ts";
-import { BackupRig, testWithMinio } from "../../support/backups.ts";
-import { unless } from "../../support/needs.ts";
-import { freePort } from "../../support/ports.ts";
-import { missingMount } from "../../support/small-disk.ts";
+import { missingMount } from "../../support/faults/small-disk.ts";
+import { unless } from "../../support/run/needs.ts";
+import { freePort } from "../../support/run/ports.ts";
+import { BackupRig, testWithMinio } from "../../support/tools/backups.ts";
 
 test("a user who may read no key saves no half-restored server", async () => {
   await using rig = new BackupRig();

@@ -2,9 +2,9 @@
 import { expect, test } from "bun:test";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { oldFile, oldRule, seriesRecord } from "../../assembly/types/series/old-format.ts";
-import { BackupRig } from "../../support/backups.ts";
 import { TestCluster } from "../../support/cluster/cluster.ts";
 import { key, text } from "../../support/engine/rdb-file.ts";
+import { BackupRig } from "../../support/tools/backups.ts";
 
 async function link({ ask }, source: string, destination: string): Promise<void> {
   for (const name of [source, destination]) await ask(`TS.ADD ${name} 1 1 ON_DUPLICATE LAST`);

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { copyFileSync, mkdirSync, writeFileSync } from "node:fs";
-import { BackupRig } from "../../support/backups.ts";
+import { BackupRig } from "../../support/tools/backups.ts";
 
 test("the restore of a backup that lacks slots ends with a warning", async () => {
   await using rig = new BackupRig();

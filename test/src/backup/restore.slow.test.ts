@@ -3,14 +3,14 @@ import { expect, test } from "bun:test";
 import { Prng } from "../../../src/base/prng.ts";
 import { infoNumber } from "../../../src/resp/info-fields.ts";
 import { UNFINISHED_KEY } from "../../../src/resp/site-orders.ts";
-import { BackupRig, LIBRARY } from "../../support/backups.ts";
-import { TestDisk } from "../../support/disk.ts";
-import { orSoak } from "../../support/effort.ts";
-import { describeWithRedis } from "../../support/oracle.ts";
-import { testSeed } from "../../support/seed.ts";
-import { until } from "../../support/server.ts";
-import { randomMoment } from "../../support/time.ts";
-import { testWithWeather } from "../../support/weather.ts";
+import { TestDisk } from "../../support/faults/disk.ts";
+import { orSoak } from "../../support/run/effort.ts";
+import { testSeed } from "../../support/run/seed.ts";
+import { randomMoment } from "../../support/run/time.ts";
+import { describeWithRedis } from "../../support/servers/oracle.ts";
+import { until } from "../../support/servers/server.ts";
+import { testWithWeather } from "../../support/site/weather.ts";
+import { BackupRig, LIBRARY } from "../../support/tools/backups.ts";
 
 for (const [mode, args] of [
   ["save points", ["--save", "3600 1"]],

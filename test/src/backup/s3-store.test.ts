@@ -4,8 +4,8 @@ import { once } from "node:events";
 import { createServer, type RequestListener } from "node:http";
 import { createServer as createRawServer } from "node:net";
 import { S3Store } from "../../../src/backup/s3-store.ts";
-import { scaled } from "../../support/machine-speed.ts";
-import { pace } from "../../support/time.ts";
+import { scaled } from "../../support/run/machine-speed.ts";
+import { pace } from "../../support/run/time.ts";
 
 async function storeAt(server, timeoutMs: number, onFlow?: () => void) {
   await once(server.listen(0, "127.0.0.1"), "listening");

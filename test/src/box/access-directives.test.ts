@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { accessDirectives, outdatedDirectives } from "../../../src/box/access-directives.ts";
-import { boxOptions } from "../../support/box-folder.ts";
+import { boxOptions } from "../../support/site/box-folder.ts";
 
 // A node of an earlier release leaves out the directives that it lacks.
 test.each([

@@ -14,14 +14,14 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { boxLogBytesMax } from "../../../src/base/limits.ts";
-import { folders } from "../../support/box-folder.ts";
-import { scaled } from "../../support/machine-speed.ts";
-import { unless } from "../../support/needs.ts";
-import { BUS_PORT_OFFSET, freePorts } from "../../support/ports.ts";
-import { runProgram } from "../../support/programs.ts";
-import { atollCommand, until } from "../../support/server.ts";
-import { missingMount, mountDisk, remount, unmount } from "../../support/small-disk.ts";
-import { pace } from "../../support/time.ts";
+import { missingMount, mountDisk, remount, unmount } from "../../support/faults/small-disk.ts";
+import { scaled } from "../../support/run/machine-speed.ts";
+import { unless } from "../../support/run/needs.ts";
+import { BUS_PORT_OFFSET, freePorts } from "../../support/run/ports.ts";
+import { runProgram } from "../../support/run/programs.ts";
+import { pace } from "../../support/run/time.ts";
+import { atollCommand, until } from "../../support/servers/server.ts";
+import { folders } from "../../support/site/box-folder.ts";
 
 const WAIT_MS = 120_000;
 const TIMEOUT_MS = scaled(2 * WAIT_MS);

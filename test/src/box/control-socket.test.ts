@@ -4,9 +4,9 @@ import { join } from "node:path";
 import { askBox, type ControlReply, serveControl } from "../../../src/box/control-socket.ts";
 import { sparePath } from "../../../src/io/net/box-socket.ts";
 import type { Wish } from "../../../src/keeper/effects.ts";
-import { folders } from "../../support/box-folder.ts";
-import { unless } from "../../support/needs.ts";
-import { missingMount, mountDisk, remount, unmount } from "../../support/small-disk.ts";
+import { missingMount, mountDisk, remount, unmount } from "../../support/faults/small-disk.ts";
+import { unless } from "../../support/run/needs.ts";
+import { folders } from "../../support/site/box-folder.ts";
 
 const newFolder = folders();
 const long = "é".repeat(200_000);

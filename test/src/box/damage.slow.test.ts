@@ -14,12 +14,12 @@ import { damageOf, setAside } from "../../../src/box/damage.ts";
 import { damageNoteName } from "../../../src/io/files/damage-note.ts";
 import { MOVING_NOTE } from "../../../src/supervisor/damaged-files.ts";
 import { NodeProcess } from "../../../src/supervisor/node.ts";
-import { folders } from "../../support/box-folder.ts";
-import { unless } from "../../support/needs.ts";
-import { freePort } from "../../support/ports.ts";
-import { RespClient } from "../../support/resp-client.ts";
-import { atollCommand, startServer, until } from "../../support/server.ts";
-import { missingMount, mountDisk, unmount } from "../../support/small-disk.ts";
+import { RespClient } from "../../support/clients/resp-client.ts";
+import { missingMount, mountDisk, unmount } from "../../support/faults/small-disk.ts";
+import { unless } from "../../support/run/needs.ts";
+import { freePort } from "../../support/run/ports.ts";
+import { atollCommand, startServer, until } from "../../support/servers/server.ts";
+import { folders } from "../../support/site/box-folder.ts";
 
 const INCREMENT = "appendonlydir/appendonly.aof.1.incr.aof";
 const MANIFEST = "appendonlydir/appendonly.aof.manifest";

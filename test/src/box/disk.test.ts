@@ -2,10 +2,10 @@ import { expect, test } from "bun:test";
 import { closeSync, existsSync, mkdirSync, openSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { DiskWatch, PROBE_FILE, ROOM_BYTES_MIN } from "../../../src/box/disk.ts";
-import { folders } from "../../support/box-folder.ts";
-import { unless } from "../../support/needs.ts";
-import { until } from "../../support/server.ts";
-import { missingMount, mountDisk, remount, unmount } from "../../support/small-disk.ts";
+import { missingMount, mountDisk, remount, unmount } from "../../support/faults/small-disk.ts";
+import { unless } from "../../support/run/needs.ts";
+import { until } from "../../support/servers/server.ts";
+import { folders } from "../../support/site/box-folder.ts";
 
 const newFolder = folders();
 

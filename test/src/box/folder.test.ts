@@ -1,15 +1,15 @@
 import { expect, test } from "bun:test";
 import { chownSync, mkdirSync, readdirSync, readFileSync, rmdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { withJsonChecksum } from "../../../src/base/checksums.ts";
+import { withJsonChecksum } from "../../../src/base/hashes/checksums.ts";
 import { matchFolder, RecordStore, readBoxFile, writeBoxFile } from "../../../src/box/folder.ts";
 import { readTraces } from "../../../src/box/former.ts";
 import { leftNodes } from "../../../src/box/nodes.ts";
 import { defaultDirectory } from "../../../src/cli/up/command.ts";
 import { parseUpArguments } from "../../../src/cli/up/options.ts";
 import { up } from "../../../src/cli/up/up.ts";
-import { boxOptions, boxRecord, folders } from "../../support/box-folder.ts";
-import { missingRoot, unless } from "../../support/needs.ts";
+import { missingRoot, unless } from "../../support/run/needs.ts";
+import { boxOptions, boxRecord, folders } from "../../support/site/box-folder.ts";
 
 const newFolder = folders();
 

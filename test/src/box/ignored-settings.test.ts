@@ -3,7 +3,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { settingsWarnings } from "../../../src/box/settings.ts";
 import { checkText } from "../../../src/box/share/check.ts";
-import { boxOptions, folders } from "../../support/box-folder.ts";
+import { boxOptions, folders } from "../../support/site/box-folder.ts";
 
 const newFolder = folders();
 

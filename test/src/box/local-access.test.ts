@@ -4,8 +4,8 @@ import { listenProblem, placesOf } from "../../../src/box/nodes.ts";
 import { argumentsOf, settingsProblem } from "../../../src/box/settings.ts";
 import { checkText } from "../../../src/box/share/check.ts";
 import { localAccessDirectives } from "../../../src/config/local-access.ts";
-import { boxOptions, folders } from "../../support/box-folder.ts";
-import { freePort } from "../../support/ports.ts";
+import { freePort } from "../../support/run/ports.ts";
+import { boxOptions, folders } from "../../support/site/box-folder.ts";
 
 const newFolder = folders();
 

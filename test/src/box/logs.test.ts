@@ -12,9 +12,9 @@ import {
 import { join } from "node:path";
 import { boxLogBytesMax } from "../../../src/base/limits.ts";
 import { LogTrimmer } from "../../../src/box/logs.ts";
-import { folders } from "../../support/box-folder.ts";
-import { unless } from "../../support/needs.ts";
-import { missingMount, mountDisk, unmount } from "../../support/small-disk.ts";
+import { missingMount, mountDisk, unmount } from "../../support/faults/small-disk.ts";
+import { unless } from "../../support/run/needs.ts";
+import { folders } from "../../support/site/box-folder.ts";
 
 const newFolder = folders();
 

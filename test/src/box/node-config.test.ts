@@ -3,8 +3,8 @@ import { appendFileSync, readFileSync, renameSync, statSync, writeFileSync } fro
 import { join } from "node:path";
 import { usableDatabases, writeNodeConfig } from "../../../src/box/node-config.ts";
 import { placesOf } from "../../../src/box/nodes.ts";
-import { boxOptions, boxRecord, folders } from "../../support/box-folder.ts";
-import { effort } from "../../support/effort.ts";
+import { effort } from "../../support/run/effort.ts";
+import { boxOptions, boxRecord, folders } from "../../support/site/box-folder.ts";
 
 const newFolder = folders();
 

@@ -1,9 +1,9 @@
 import { expect, test } from "bun:test";
 import { BoxNodes } from "../../../src/box/nodes.ts";
 import { Secret } from "../../../src/secret/secret.ts";
-import { boxOptions, boxRecord, folders } from "../../support/box-folder.ts";
-import { freePorts } from "../../support/ports.ts";
-import { until } from "../../support/server.ts";
+import { freePorts } from "../../support/run/ports.ts";
+import { until } from "../../support/servers/server.ts";
+import { boxOptions, boxRecord, folders } from "../../support/site/box-folder.ts";
 
 const newFolder = folders();
 

@@ -5,7 +5,7 @@ import { adviceOf, BoxOutput, isWell } from "../../../src/box/output.ts";
 import { boxLines } from "../../../src/cli/up/box-status.ts";
 import type { BoxLine } from "../../../src/keeper/effects.ts";
 import type { NodeReport } from "../../../src/keeper/report.ts";
-import { boxOptions, boxRecord } from "../../support/box-folder.ts";
+import { boxOptions, boxRecord } from "../../support/site/box-folder.ts";
 
 const node = (id: string, port: number, more: Partial<NodeReport> = {}) =>
   ({ id, port, slots: [], isOk: true, usedBytes: 2 ** 20, ...more }) as NodeReport;

@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { once } from "node:events";
 import { connect } from "node:net";
 import { serveProbes } from "../../../src/box/probes.ts";
-import { freePort } from "../../support/ports.ts";
+import { freePort } from "../../support/run/ports.ts";
 
 test("the probes answer, also beside idle and endless requests", async () => {
   const port = freePort();

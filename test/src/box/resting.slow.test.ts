@@ -1,10 +1,10 @@
 /** Real boxes that rest, and what wakes them. The test asks the nodes, because a question to a box would end its rest. */
 import { expect, test } from "bun:test";
 import { infoText } from "../../../src/resp/info-fields.ts";
-import { until } from "../../support/server.ts";
-import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site.ts";
-import { saysHealthy } from "../../support/site-box.ts";
-import { pace } from "../../support/time.ts";
+import { pace } from "../../support/run/time.ts";
+import { until } from "../../support/servers/server.ts";
+import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site/site.ts";
+import { saysHealthy } from "../../support/site/site-box.ts";
 
 /** Waits until all nodes have said "healthy" for so long without getting orders. `load` runs meanwhile. */
 async function untilResting(site: TestSite, forMs = 1500, load = async () => {}): Promise<void> {

@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { argumentsOf, hasOwnPassword, settingsProblem } from "../../../src/box/settings.ts";
-import { boxOptions, folders } from "../../support/box-folder.ts";
+import { boxOptions, folders } from "../../support/site/box-folder.ts";
 
 const newFolder = folders();
 

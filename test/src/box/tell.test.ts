@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { memoryOrders, Teller, usualNodeCount } from "../../../src/box/tell.ts";
-import { boxRecord } from "../../support/box-folder.ts";
+import { boxRecord } from "../../support/site/box-folder.ts";
 import { megabyte, reportsOf, usual } from "../keeper/sites.ts";
 
 const nodesOf = (text) => reportsOf({ ...usual, a: text })[0].nodes;

@@ -1,11 +1,11 @@
 import { afterEach, expect, jest, test } from "bun:test";
-import { toByteText } from "../../../src/base/bytes.ts";
+import { toByteText } from "../../../src/base/bytes/bytes.ts";
 import { BoxUplink } from "../../../src/box/uplink.ts";
 import { UplinkDuty } from "../../../src/keeper/uplink.ts";
 import { CallFailure } from "../../../src/remote/call-failure.ts";
 import { unstartedUplink, uplinkSilenceMs } from "../../../src/resp/uplink-info.ts";
-import { until } from "../../support/server.ts";
-import { standingOf } from "../../support/uplink-standing.ts";
+import { until } from "../../support/servers/server.ts";
+import { standingOf } from "../../support/tools/uplink-standing.ts";
 
 const text = 'uplink-keys "a:* -b"\nuplink-prefix p:\nuplink-target redis://centre';
 

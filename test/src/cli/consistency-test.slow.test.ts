@@ -1,8 +1,8 @@
 /** `atoll consistency-test` on a cluster with IPv6 addresses, which loses its data. */
 import { expect, test } from "bun:test";
-import { runAtollClient } from "../../support/clients.ts";
+import { runAtollClient } from "../../support/clients/clients.ts";
 import { TestCluster } from "../../support/cluster/cluster.ts";
-import { atollCommand, until } from "../../support/server.ts";
+import { atollCommand, until } from "../../support/servers/server.ts";
 
 test("reads and writes are counted, and so are lost writes", async () => {
   const args = ["--bind", "127.0.0.1", "::1", "--cluster-announce-ip", "::1"];

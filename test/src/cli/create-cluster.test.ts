@@ -3,9 +3,9 @@ import { afterAll, expect, test } from "bun:test";
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { runAtollAs } from "../../support/clients.ts";
-import { freePorts } from "../../support/ports.ts";
-import { atollCommand } from "../../support/server.ts";
+import { runAtollAs } from "../../support/clients/clients.ts";
+import { freePorts } from "../../support/run/ports.ts";
+import { atollCommand } from "../../support/servers/server.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "atoll-instances-"));
 afterAll(() => rmSync(directory, { recursive: true }));

@@ -1,8 +1,8 @@
 /** `test/src/main.first-steps.test.ts` runs the help of each subcommand. */
 import { expect, test } from "bun:test";
 import { serverUsage } from "../../../src/cli/help.ts";
-import { runProgram } from "../../support/programs.ts";
-import { atollCommand } from "../../support/server.ts";
+import { runProgram } from "../../support/run/programs.ts";
+import { atollCommand } from "../../support/servers/server.ts";
 
 test("the usage of the server has the name by which it was called", () => {
   expect(serverUsage("valkey-server")).toStartWith("Usage: valkey-server [/path/to/redis.conf]");

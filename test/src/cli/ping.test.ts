@@ -1,8 +1,8 @@
 import { expect, test } from "bun:test";
-import { freePort } from "../../support/ports.ts";
-import { runProgram } from "../../support/programs.ts";
-import { atollCommand } from "../../support/server.ts";
-import { Shared } from "../../support/shared-server.ts";
+import { freePort } from "../../support/run/ports.ts";
+import { runProgram } from "../../support/run/programs.ts";
+import { atollCommand } from "../../support/servers/server.ts";
+import { Shared } from "../../support/servers/shared-server.ts";
 
 const shared = new Shared({ args: ["--requirepass", "secret"] });
 const ping = (args: string[], env: Record<string, string> = {}) =>

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { clientsPassword } from "../../../src/secret/derived.ts";
 import { newSecretText } from "../../../src/secret/secret.ts";
 import { readSecrets } from "../../../src/secret/secret-file.ts";
-import { atollCommand } from "../../support/server.ts";
+import { atollCommand } from "../../support/servers/server.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "atoll-secret-"));
 afterAll(() => rmSync(directory, { recursive: true }));

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
-import { runProgram } from "../../support/programs.ts";
-import { atollCommand } from "../../support/server.ts";
+import { runProgram } from "../../support/run/programs.ts";
+import { atollCommand } from "../../support/servers/server.ts";
 
 const run = (size: string) => runProgram([...atollCommand(), "server", "--test-memory", size]);
 

@@ -2,13 +2,18 @@
  * Tests operators' work on a cluster: manual failovers, forgetting and resetting nodes, and running with missing nodes.
  */
 import { afterEach, describe, expect, test } from "bun:test";
-import { settle, untilPongs } from "../../support/barriers.ts";
+import { hashSlot } from "../../support/clients/hash-slot.ts";
+import { ReplyError } from "../../support/clients/resp-client.ts";
 import { type ClusterMember, TestCluster } from "../../support/cluster/cluster.ts";
-import { hashSlot } from "../../support/hash-slot.ts";
-import { scaled } from "../../support/machine-speed.ts";
-import { ReplyError } from "../../support/resp-client.ts";
-import { until } from "../../support/server.ts";
-import { ioredisWriter, PATIENT_MS, PlainPool, plainWriter } from "../../support/writers.ts";
+import { scaled } from "../../support/run/machine-speed.ts";
+import { settle, untilPongs } from "../../support/servers/barriers.ts";
+import { until } from "../../support/servers/server.ts";
+import {
+  ioredisWriter,
+  PATIENT_MS,
+  PlainPool,
+  plainWriter,
+} from "../../support/workloads/writers.ts";
 
 const MANUAL_FAILOVERS = 6;
 

@@ -3,11 +3,11 @@
  * and shard channels must follow their slots.
  */
 import { afterAll, beforeAll, expect, test } from "bun:test";
+import { hashSlot } from "../../support/clients/hash-slot.ts";
+import type { Argument, Reply, RespClient } from "../../support/clients/resp-client.ts";
 import { type ClusterMember, TestCluster } from "../../support/cluster/cluster.ts";
-import { hashSlot } from "../../support/hash-slot.ts";
-import { asOracle, describeWithTools } from "../../support/oracle.ts";
-import type { Argument, Reply, RespClient } from "../../support/resp-client.ts";
-import { startServer, until } from "../../support/server.ts";
+import { asOracle, describeWithTools } from "../../support/servers/oracle.ts";
+import { startServer, until } from "../../support/servers/server.ts";
 
 /** A connection in subscribed mode, and the messages it has received. */
 class Ear {

@@ -18,7 +18,7 @@ import { parseClusterConfig } from "../../../src/cluster/file/nodes-conf-read.ts
 import { countSlots, hasSlot } from "../../../src/cluster/slots/slot-bitmap.ts";
 import { runOf } from "../../support/cluster/messages.ts";
 import { defaultClusterOptions } from "../../support/cluster/options.ts";
-import { effort } from "../../support/effort.ts";
+import { effort } from "../../support/run/effort.ts";
 
 class Fuzz {
   readonly prng: Prng;

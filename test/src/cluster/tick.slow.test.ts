@@ -3,7 +3,7 @@ import { expect, test } from "bun:test";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { startServer, until } from "../../support/server.ts";
+import { startServer, until } from "../../support/servers/server.ts";
 
 test("changes that peers report are saved with the next tick", async () => {
   const directory = mkdtempSync(join(tmpdir(), "atoll-later-"));

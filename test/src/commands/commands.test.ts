@@ -4,9 +4,9 @@ import { connect } from "node:net";
 import { Command, CommandGroup } from "../../../assembly/command-ids.ts";
 import type { CommandRow } from "../../../src/commands/row.ts";
 import { CommandTable, originalRows, statIndex } from "../../../src/commands/table.ts";
+import { encodeCommand } from "../../support/clients/resp-client.ts";
 import { Session, startEngines } from "../../support/engine/harness.ts";
-import { encodeCommand } from "../../support/resp-client.ts";
-import { startServer } from "../../support/server.ts";
+import { startServer } from "../../support/servers/server.ts";
 
 /** Those of a data server, without the containers that cannot be called alone. */
 const rows = new CommandTable().rows

@@ -1,9 +1,9 @@
 /** Compares with Valkey the rows that redis-server 7.0 has in another form, or not at all. */
 import { expect } from "bun:test";
-import { extendedLater } from "../../support/extended-later.ts";
-import { testWithLater } from "../../support/later-servers.ts";
-import type { RespClient } from "../../support/resp-client.ts";
-import { startServer } from "../../support/server.ts";
+import type { RespClient } from "../../support/clients/resp-client.ts";
+import { extendedLater } from "../../support/samples/extended-later.ts";
+import { testWithLater } from "../../support/servers/later-servers.ts";
+import { startServer } from "../../support/servers/server.ts";
 
 const added = [
   "client|capa",

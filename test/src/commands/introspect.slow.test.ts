@@ -5,9 +5,9 @@
  */
 
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { latin1, latin1Text } from "../../../src/base/bytes.ts";
+import { latin1, latin1Text } from "../../../src/base/bytes/bytes.ts";
 import { Prng } from "../../../src/base/prng.ts";
-import { encodeReply, type Protocol, type ReplyValue } from "../../../src/base/reply.ts";
+import { encodeReply, type Protocol, type ReplyValue } from "../../../src/base/redis/reply.ts";
 import { categoryNames } from "../../../src/commands/flags.ts";
 import {
   commandDocs,
@@ -19,11 +19,11 @@ import {
 } from "../../../src/commands/introspect.ts";
 import type { CommandRow } from "../../../src/commands/row.ts";
 import { CommandTable } from "../../../src/commands/table.ts";
-import { effort } from "../../support/effort.ts";
-import { extendedLater } from "../../support/extended-later.ts";
-import { describeWithTools } from "../../support/oracle.ts";
-import { RespClient } from "../../support/resp-client.ts";
-import { startServer, type TestServer } from "../../support/server.ts";
+import { RespClient } from "../../support/clients/resp-client.ts";
+import { effort } from "../../support/run/effort.ts";
+import { extendedLater } from "../../support/samples/extended-later.ts";
+import { describeWithTools } from "../../support/servers/oracle.ts";
+import { startServer, type TestServer } from "../../support/servers/server.ts";
 
 const table = new CommandTable();
 const everyRow = table.rows.flatMap((row) => [row, ...row.subcommands]);

@@ -2,8 +2,8 @@
 import { afterAll, beforeAll, beforeEach, expect, test } from "bun:test";
 import { jsonCommands } from "../../../src/commands/json.ts";
 import { restArguments, token } from "../../servers/rest/sdk-scenarios.ts";
-import { outputOf } from "../../support/programs.ts";
-import { atollCommand } from "../../support/server.ts";
+import { outputOf } from "../../support/run/programs.ts";
+import { atollCommand } from "../../support/servers/server.ts";
 import { HttpNode } from "../http/support.ts";
 
 const text = '{"id":9007199254740993,"level":3.0}';

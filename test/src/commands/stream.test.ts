@@ -1,8 +1,8 @@
 /** Compares the rows of the stream commands with Redis 8.8. */
 import { expect } from "bun:test";
-import { testWithLater } from "../../support/later-servers.ts";
-import type { RespClient } from "../../support/resp-client.ts";
-import { startServer } from "../../support/server.ts";
+import type { RespClient } from "../../support/clients/resp-client.ts";
+import { testWithLater } from "../../support/servers/later-servers.ts";
+import { startServer } from "../../support/servers/server.ts";
 
 /** Returns COMMAND INFO without notes, and the tokens and types of the syntax in their order. */
 async function factsOf(client: RespClient, name: string) {

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { Command, CommandFlag } from "../../../assembly/command-ids.ts";
-import { latin1, latin1Text } from "../../../src/base/bytes.ts";
+import { latin1, latin1Text } from "../../../src/base/bytes/bytes.ts";
 import { commandDocs, commandInfo, helpReply } from "../../../src/commands/introspect.ts";
 import type { CommandRow } from "../../../src/commands/row.ts";
 import { parseSyntax } from "../../../src/commands/syntax.ts";

@@ -1,4 +1,4 @@
-import { globMatch } from "../../../src/base/glob.ts";
+import { globMatch } from "../../../src/base/text/glob.ts";
 import { Configuration } from "../../../src/config/configuration.ts";
 import { type ConfigEnvironment, failure, success } from "../../../src/config/directive.ts";
 import { type LoadFailure, loadFailureText, setFailureText } from "../../../src/config/errors.ts";

@@ -1,6 +1,6 @@
 /** `loadmodule` for the modules that are built in. */
 import { expect, test } from "bun:test";
-import { builtInModules } from "../../../src/base/built-in-modules.ts";
+import { builtInModules } from "../../../src/base/redis/built-in-modules.ts";
 import { findDirective } from "../../../src/config/directives.ts";
 import { loadFailureText } from "../../../src/config/errors.ts";
 import { loadConfiguration } from "../../../src/config/load.ts";

@@ -14,7 +14,7 @@ import { Configuration } from "../../../src/config/configuration.ts";
 import { directiveEntries, findDirective } from "../../../src/config/directives.ts";
 import { loadConfiguration } from "../../../src/config/load.ts";
 import { configEnvironment } from "../../../src/io/files/disk.ts";
-import { requireTool, testWithTools } from "../../support/oracle.ts";
+import { requireTool, testWithTools } from "../../support/servers/oracle.ts";
 import { withLaterValues } from "./directives/later-versions.ts";
 import { redisFailureText } from "./fake-environment.ts";
 

@@ -6,7 +6,7 @@ import { findDirective } from "../../../src/config/directives.ts";
 import { loadFailureText } from "../../../src/config/errors.ts";
 import { loadConfiguration } from "../../../src/config/load.ts";
 import { rewriteConfiguration } from "../../../src/config/rewrite.ts";
-import { bytesOf, savedForms, utf16 } from "../../support/saved-forms.ts";
+import { bytesOf, savedForms, utf16 } from "../../support/samples/saved-forms.ts";
 import { newConfiguration } from "./fake-environment.ts";
 
 type Files = Readonly<Record<string, string>>;

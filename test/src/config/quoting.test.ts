@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { quote, splitArguments } from "../../../src/config/quoting.ts";
-import { forAll, textOf } from "../../support/property.ts";
+import { forAll, textOf } from "../../support/run/property.ts";
 
 test("words end at whitespace; quoted ones may contain whitespace, escapes and any byte", () => {
   expect(splitArguments("")).toEqual([]);

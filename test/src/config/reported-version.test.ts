@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { defaultUser, newUser, withRules } from "../../../src/acl/user.ts";
-import { linkClient, wholeNode } from "../../support/bare-node.ts";
+import { linkClient, wholeNode } from "../../support/servers/bare-node.ts";
 
 const ofLua = "return redis.REDIS_VERSION .. '/' .. server.REDIS_VERSION_NUM";
 

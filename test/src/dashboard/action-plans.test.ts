@@ -13,7 +13,7 @@ import {
   judged,
   type NodeChange,
   sampleFleet,
-} from "../../support/sample-fleets.ts";
+} from "../../support/dashboard/sample-fleets.ts";
 
 const six = sampleFleet();
 const at = (index: number) => six.nodes[index]!.address;

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { keyCountOf, nodeAt, replicasOf, slotCountOf } from "../../../src/dashboard/fleet.ts";
-import { changed, sampleFleet, silentNode } from "../../support/sample-fleets.ts";
+import { changed, sampleFleet, silentNode } from "../../support/dashboard/sample-fleets.ts";
 
 test("the slots, keys and replicas of a node", () => {
   const fleet = changed(sampleFleet(), {

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { durationText } from "../../../src/base/duration.ts";
+import { durationText } from "../../../src/base/text/duration.ts";
 import { bytesText, counted, percentText, roughText } from "../../../src/dashboard/format.ts";
 
 test("sizes and counts take the next unit before they reach its size", () => {

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { findingsOf, reassuranceOf } from "../../../src/dashboard/health.ts";
-import { changed, failedNode, sampleFleet } from "../../support/sample-fleets.ts";
+import { changed, failedNode, sampleFleet } from "../../support/dashboard/sample-fleets.ts";
 
 test("the worst comes first, and 100 nodes give few lines", () => {
   const changes = { 0: { facts: { version: "2" } }, 49: failedNode };

@@ -1,6 +1,12 @@
 import { expect, test } from "bun:test";
 import { keepingOf, stepText } from "../../../src/dashboard/keeper.ts";
-import { changed, judged, keeperSays, kept, sampleFleet } from "../../support/sample-fleets.ts";
+import {
+  changed,
+  judged,
+  keeperSays,
+  kept,
+  sampleFleet,
+} from "../../support/dashboard/sample-fleets.ts";
 
 test("the outlook is that of the own box, or else of one whose process runs", () => {
   const fleet = kept(sampleFleet(), "healthy");

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { decodeReplies } from "../../../src/dashboard/page/data/replies.ts";
 import { wholeFleet } from "../../../src/dashboard/protocol.ts";
-import { startDashboard } from "../../support/dashboard.ts";
+import { startDashboard } from "../../support/dashboard/dashboard.ts";
 
 test("a word has one character for each byte, on the way to the node and back", async () => {
   const { server, client } = await startDashboard();

@@ -1,7 +1,7 @@
 /** The host's calls into the engine, with the parts that `Engine` has. */
 import { expect } from "bun:test";
 import { LoadStatus, MoveStatus } from "../../../assembly/abi.ts";
-import { latin1, latin1Text } from "../../../src/base/bytes.ts";
+import { latin1, latin1Text } from "../../../src/base/bytes/bytes.ts";
 import { Session } from "../../support/engine/harness.ts";
 import { loadAll, snapshotOf } from "../../support/engine/rdb.ts";
 import { testEngines } from "../../support/engine/transcript.ts";

@@ -1,6 +1,6 @@
 import { expect } from "bun:test";
 import { join } from "node:path";
-import { atollCommand, type ServerOptions, startServer } from "../../support/server.ts";
+import { atollCommand, type ServerOptions, startServer } from "../../support/servers/server.ts";
 
 /** Uses each operation of `assembly/base/vector.ts`, Lua, and a tool that loads the engine. */
 export async function serveAndCheck(options: ServerOptions): Promise<void> {

@@ -1,6 +1,6 @@
 /** An emulated processor without SIMD. */
-import { standIn } from "../../support/needs.ts";
-import { requireTool, testWithTools } from "../../support/oracle.ts";
+import { standIn } from "../../support/run/needs.ts";
+import { requireTool, testWithTools } from "../../support/servers/oracle.ts";
 import { serveAndCheck } from "./serve-and-check.ts";
 
 const name = "server and tools work on an Atom, which has no AVX";

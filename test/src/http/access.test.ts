@@ -6,7 +6,7 @@ import { defaultUser } from "../../../src/acl/user.ts";
 import { requireCommand } from "../../../src/http/access.ts";
 import type { HttpEnv } from "../../../src/http/context.ts";
 import type { Node } from "../../../src/node/node.ts";
-import { until } from "../../support/server.ts";
+import { until } from "../../support/servers/server.ts";
 import { newConfiguration } from "../config/fake-environment.ts";
 import { HttpNode } from "./support.ts";
 

@@ -1,8 +1,8 @@
 /** The HTTP port: listening, unusual requests, and a server that is busy. */
 import { afterEach, expect, test } from "bun:test";
-import { freePort } from "../../support/ports.ts";
-import { RespClient } from "../../support/resp-client.ts";
-import { until } from "../../support/server.ts";
+import { RespClient } from "../../support/clients/resp-client.ts";
+import { freePort } from "../../support/run/ports.ts";
+import { until } from "../../support/servers/server.ts";
 import { HttpNode } from "./support.ts";
 
 afterEach(() => HttpNode.stopAll());

@@ -1,5 +1,5 @@
 import { afterEach, expect, test } from "bun:test";
-import { freePort } from "../../support/ports.ts";
+import { freePort } from "../../support/run/ports.ts";
 import { HttpNode } from "./support.ts";
 
 afterEach(() => HttpNode.stopAll());

@@ -1,8 +1,13 @@
 /** Servers with an HTTP port, and a strict reader of their metrics. */
 import { readFileSync } from "node:fs";
-import { freePorts } from "../../support/ports.ts";
-import type { Argument, RespClient } from "../../support/resp-client.ts";
-import { type ServerOptions, startServer, type TestServer, until } from "../../support/server.ts";
+import type { Argument, RespClient } from "../../support/clients/resp-client.ts";
+import { freePorts } from "../../support/run/ports.ts";
+import {
+  type ServerOptions,
+  startServer,
+  type TestServer,
+  until,
+} from "../../support/servers/server.ts";
 
 export class HttpNode {
   private static readonly running: TestServer[] = [];

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
-import { untilBlocked } from "../../support/barriers.ts";
-import { Shared } from "../../support/shared-server.ts";
-import { expectAtLeast } from "../../support/time.ts";
+import { expectAtLeast } from "../../support/run/time.ts";
+import { untilBlocked } from "../../support/servers/barriers.ts";
+import { Shared } from "../../support/servers/shared-server.ts";
 
 /** The time does not change during a transaction, but after it (`fixed_time_expire` in Redis's server.c). */
 

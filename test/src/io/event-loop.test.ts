@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { runtimeLoop } from "../../../src/io/event-loop.ts";
-import { expectAtLeast } from "../../support/time.ts";
+import { expectAtLeast } from "../../support/run/time.ts";
 
 test("actions run in order, after the current turn and its microtasks", async () => {
   const order: string[] = [];

@@ -2,7 +2,7 @@
 import { expect, test } from "bun:test";
 import { Keeper } from "../../../src/keeper/core.ts";
 import { essenceOf } from "../../../src/keeper/report.ts";
-import { standingOf } from "../../support/uplink-standing.ts";
+import { standingOf } from "../../support/tools/uplink-standing.ts";
 import { answer, reportsOf, usual, viewOf } from "./sites.ts";
 
 const wallOffsetMs = Date.UTC(2027, 0, 1);

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { UplinkDuty } from "../../../src/keeper/uplink.ts";
-import { standingOf } from "../../support/uplink-standing.ts";
+import { standingOf } from "../../support/tools/uplink-standing.ts";
 import { type Boxes, surveyOf, usual } from "./sites.ts";
 
 function threeBoxes(having = "abc") {

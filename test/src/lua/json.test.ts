@@ -1,8 +1,8 @@
 /** The option of `cjson` that Redis 7.0 lacks. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { testWithLater } from "../../support/later-servers.ts";
-import type { RespClient } from "../../support/resp-client.ts";
-import { startServer, type TestServer } from "../../support/server.ts";
+import type { RespClient } from "../../support/clients/resp-client.ts";
+import { testWithLater } from "../../support/servers/later-servers.ts";
+import { startServer, type TestServer } from "../../support/servers/server.ts";
 
 let server: TestServer;
 let client: RespClient;

@@ -1,11 +1,11 @@
 /** Lua scripts and functions beside redis-server. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { Prng } from "../../../src/base/prng.ts";
-import { commands } from "../../support/commands.ts";
-import { effort } from "../../support/effort.ts";
-import { describeWithTools } from "../../support/oracle.ts";
-import type { RespClient } from "../../support/resp-client.ts";
-import { startServer, type TestServer } from "../../support/server.ts";
+import type { RespClient } from "../../support/clients/resp-client.ts";
+import { effort } from "../../support/run/effort.ts";
+import { commands } from "../../support/samples/commands.ts";
+import { describeWithTools } from "../../support/servers/oracle.ts";
+import { startServer, type TestServer } from "../../support/servers/server.ts";
 import { edgeCases } from "./edge-cases.ts";
 import { randomCall } from "./random-calls.ts";
 import { scripts } from "./scripts.ts";

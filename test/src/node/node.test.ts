@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { linkClient, wholeNode } from "../../support/bare-node.ts";
+import { linkClient, wholeNode } from "../../support/servers/bare-node.ts";
 
 test("the cron runs the parts in their order, and comes as early as the most urgent one asks", () => {
   const node = wholeNode();

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { latin1, latin1Text } from "../../../src/base/bytes.ts";
+import { latin1, latin1Text } from "../../../src/base/bytes/bytes.ts";
 import { AofMarks, reachedPoint } from "../../../src/persistence/aof-marks.ts";
 
 const replid = "a".repeat(40);

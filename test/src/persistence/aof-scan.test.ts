@@ -1,9 +1,9 @@
 /** Tests the scanner of append-only files with files that end anywhere and arrive in any pieces. */
 import { describe, expect, test } from "bun:test";
 import fc from "fast-check";
-import { latin1 } from "../../../src/base/bytes.ts";
+import { latin1 } from "../../../src/base/bytes/bytes.ts";
 import { AofScanner } from "../../../src/persistence/aof-scan.ts";
-import { cutsOf, forAll, textOf } from "../../support/property.ts";
+import { cutsOf, forAll, textOf } from "../../support/run/property.ts";
 
 function command(...words: readonly string[]): string {
   return `*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join("")}`;

@@ -1,6 +1,6 @@
 /** Tests which ends of an append-only file count as torn off by a crash. */
 import { describe, expect, test } from "bun:test";
-import { latin1 } from "../../../src/base/bytes.ts";
+import { latin1 } from "../../../src/base/bytes/bytes.ts";
 import { isTorn } from "../../../src/persistence/aof-tail.ts";
 
 const command = (...words: readonly string[]): string =>

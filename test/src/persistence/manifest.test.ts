@@ -10,7 +10,7 @@ import {
   withBase,
   withIncrement,
 } from "../../../src/persistence/manifest.ts";
-import { between, forAll, listOf, textOf } from "../../support/property.ts";
+import { between, forAll, listOf, textOf } from "../../support/run/property.ts";
 
 const example = `file appendonly.aof.2.base.rdb seq 2 type b
 file appendonly.aof.1.base.rdb seq 1 type h

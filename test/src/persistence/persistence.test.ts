@@ -1,12 +1,12 @@
 /** Files with check marks are written, read again, and served as the stream that they record. */
 import { expect, test } from "bun:test";
-import { latin1, latin1Text } from "../../../src/base/bytes.ts";
+import { latin1, latin1Text } from "../../../src/base/bytes/bytes.ts";
 import { Prng } from "../../../src/base/prng.ts";
 import { checkLine } from "../../../src/persistence/check-marks.ts";
 import { StreamIndex } from "../../../src/persistence/stream-index.ts";
 import { StreamReader } from "../../../src/persistence/stream-reader.ts";
 import { encodeCommand } from "../../../src/resp/command.ts";
-import { testSeed } from "../../support/seed.ts";
+import { testSeed } from "../../support/run/seed.ts";
 
 const replid = "a".repeat(40);
 

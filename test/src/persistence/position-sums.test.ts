@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { latin1, latin1Text } from "../../../src/base/bytes.ts";
+import { latin1, latin1Text } from "../../../src/base/bytes/bytes.ts";
 import { isTorn } from "../../../src/persistence/aof-tail.ts";
 import { lastPosition } from "../../../src/persistence/position-marks.ts";
 import { hasChangedBytes, RunningSum } from "../../../src/persistence/position-sums.ts";

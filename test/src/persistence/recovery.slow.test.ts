@@ -4,13 +4,13 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { BOX_VARIABLE } from "../../../src/resp/site-orders.ts";
-import { rewrite } from "../../support/append-only.ts";
 import { type ClusterMember, TestCluster } from "../../support/cluster/cluster.ts";
 import { withFile } from "../../support/cluster/durable.ts";
 import { testUnfinishedSyncs } from "../../support/cluster/unfinished-sync.ts";
-import { scaled } from "../../support/machine-speed.ts";
-import { here } from "../../support/member.ts";
-import { until } from "../../support/server.ts";
+import { scaled } from "../../support/run/machine-speed.ts";
+import { rewrite } from "../../support/servers/append-only.ts";
+import { here } from "../../support/servers/member.ts";
+import { until } from "../../support/servers/server.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "atoll-recovery-"));
 let cluster: TestCluster;

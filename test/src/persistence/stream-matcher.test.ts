@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { latin1, latin1Text } from "../../../src/base/bytes.ts";
+import { latin1, latin1Text } from "../../../src/base/bytes/bytes.ts";
 import { matchedBytesMax } from "../../../src/base/limits.ts";
 import { StreamMatcher } from "../../../src/persistence/stream-matcher.ts";
 import { encodeCommand } from "../../../src/resp/command.ts";

@@ -1,6 +1,6 @@
 /** Tests where the unverified end of a file begins, and which zeros in it count as a hole. */
 import { expect, test } from "bun:test";
-import { latin1, latin1Text } from "../../../src/base/bytes.ts";
+import { latin1, latin1Text } from "../../../src/base/bytes/bytes.ts";
 import { checkLine } from "../../../src/persistence/check-marks.ts";
 import { StreamIndex } from "../../../src/persistence/stream-index.ts";
 import { commandWithHole, UnverifiedEnd } from "../../../src/persistence/unverified-end.ts";

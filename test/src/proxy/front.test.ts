@@ -10,7 +10,7 @@ import type { ClientLink } from "../../../src/node/clients/client.ts";
 import type { PlainClient } from "../../../src/node/clients/plain-client.ts";
 import type { Route } from "../../../src/proxy/layout.ts";
 import type { OpenTunnel } from "../../../src/proxy/tunnel-dialer.ts";
-import { FrontRig } from "../../support/plain-front.ts";
+import { FrontRig } from "../../support/plain/plain-front.ts";
 
 const down: Route = { way: "waiting", reason: "the cluster is down" };
 const tunnelTo = (id: string): Route => ({

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { SLOT_COUNT } from "../../../src/base/hash-slot.ts";
+import { SLOT_COUNT } from "../../../src/base/redis/hash-slot.ts";
 import { layoutOf } from "../../../src/proxy/layout.ts";
 
 const usual = {

@@ -1,10 +1,10 @@
 import { expect, test } from "bun:test";
 import { Setting } from "../../../assembly/settings.ts";
-import { latin1 } from "../../../src/base/bytes.ts";
-import { error } from "../../../src/base/reply.ts";
+import { latin1 } from "../../../src/base/bytes/bytes.ts";
+import { error } from "../../../src/base/redis/reply.ts";
 import { openLocal } from "../../../src/proxy/local-client.ts";
-import { linkClient, wholeNode } from "../../support/bare-node.ts";
-import { FrontRig, TestLink } from "../../support/plain-front.ts";
+import { FrontRig, TestLink } from "../../support/plain/plain-front.ts";
+import { linkClient, wholeNode } from "../../support/servers/bare-node.ts";
 
 const down = { way: "waiting", reason: "the cluster is down" } as const;
 

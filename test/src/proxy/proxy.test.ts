@@ -1,11 +1,11 @@
 /** The ways of plain clients while a real cluster changes. The tests build on each other. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { untilBlocked } from "../../support/barriers.ts";
-import { scaled } from "../../support/machine-speed.ts";
-import { PlainCluster, sendAndEnd } from "../../support/plain.ts";
-import { freePort } from "../../support/ports.ts";
-import type { RespClient } from "../../support/resp-client.ts";
-import { until } from "../../support/server.ts";
+import type { RespClient } from "../../support/clients/resp-client.ts";
+import { PlainCluster, sendAndEnd } from "../../support/plain/plain.ts";
+import { scaled } from "../../support/run/machine-speed.ts";
+import { freePort } from "../../support/run/ports.ts";
+import { untilBlocked } from "../../support/servers/barriers.ts";
+import { until } from "../../support/servers/server.ts";
 
 let plain: PlainCluster;
 const [first, second, empty] = [0, 1, 2];

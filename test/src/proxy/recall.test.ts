@@ -1,9 +1,9 @@
 import { beforeEach, expect, test } from "bun:test";
 import { SlotState } from "../../../assembly/abi.ts";
-import { keyHashSlot } from "../../../src/base/hash-slot.ts";
+import { keyHashSlot } from "../../../src/base/redis/hash-slot.ts";
 import { grantRecalls, recallNotice, recallRequest } from "../../../src/proxy/recall.ts";
-import { linkClient } from "../../support/bare-node.ts";
-import { SpreadRig } from "../../support/spread-rig.ts";
+import { SpreadRig } from "../../support/plain/spread-rig.ts";
+import { linkClient } from "../../support/servers/bare-node.ts";
 
 // The node under test has the key a, and the test plays the owner of b.
 let rig: SpreadRig;

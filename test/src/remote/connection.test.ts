@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { ServerConnection } from "../../../src/remote/connection.ts";
-import { until } from "../../support/server.ts";
+import { until } from "../../support/servers/server.ts";
 
 /** Connects to a server that sends these bytes unasked and closes the connection. */
 async function greetedBy(greeting: string): Promise<ServerConnection> {

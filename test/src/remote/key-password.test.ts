@@ -3,9 +3,9 @@ import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { createPrivateKey } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { useExecutable } from "../../support/cluster/cluster.ts";
-import { freePort } from "../../support/ports.ts";
-import { atollCommand, startServer, type TestServer, until } from "../../support/server.ts";
-import { TestAuthority } from "../../support/tls.ts";
+import { freePort } from "../../support/run/ports.ts";
+import { atollCommand, startServer, type TestServer, until } from "../../support/servers/server.ts";
+import { TestAuthority } from "../../support/servers/tls.ts";
 
 beforeAll(useExecutable, 120_000);
 

@@ -1,9 +1,9 @@
 import { expect, test } from "bun:test";
 import { closedByServer, openLink } from "../../../src/remote/open-link.ts";
 import { newSecretText } from "../../../src/secret/secret.ts";
-import { BackupRig } from "../../support/backups.ts";
-import { freePort } from "../../support/ports.ts";
-import { until } from "../../support/server.ts";
+import { freePort } from "../../support/run/ports.ts";
+import { until } from "../../support/servers/server.ts";
+import { BackupRig } from "../../support/tools/backups.ts";
 
 const host = "127.0.0.1";
 

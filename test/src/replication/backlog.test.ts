@@ -1,10 +1,10 @@
 import { describe, expect, test } from "bun:test";
 import fc from "fast-check";
-import { concat, latin1, latin1Text } from "../../../src/base/bytes.ts";
+import { concat, latin1, latin1Text } from "../../../src/base/bytes/bytes.ts";
 import { DiskSnapshotFiles } from "../../../src/io/files/snapshot-files.ts";
 import { StreamFiles } from "../../../src/node/replication/stream-files.ts";
 import { Backlog } from "../../../src/replication/backlog.ts";
-import { between, forAll, noise, stepsOf, weighted } from "../../support/property.ts";
+import { between, forAll, noise, stepsOf, weighted } from "../../support/run/property.ts";
 
 function readAll(backlog: Backlog, from: number): Uint8Array {
   const parts: Uint8Array[] = [];

@@ -2,12 +2,12 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { closeSync, openSync, readFileSync, writeSync } from "node:fs";
 import { join } from "node:path";
-import { rewrite } from "../../support/append-only.ts";
 import { type ClusterMember, TestCluster } from "../../support/cluster/cluster.ts";
 import { durable, factsOf, folderOf, logOf, untilWhole } from "../../support/cluster/durable.ts";
 import { testUnfinishedSyncs } from "../../support/cluster/unfinished-sync.ts";
-import { scaled } from "../../support/machine-speed.ts";
-import { until } from "../../support/server.ts";
+import { scaled } from "../../support/run/machine-speed.ts";
+import { rewrite } from "../../support/servers/append-only.ts";
+import { until } from "../../support/servers/server.ts";
 
 let cluster: TestCluster;
 let round = 0;

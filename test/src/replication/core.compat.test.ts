@@ -1,9 +1,9 @@
 /** Tests the replication core with redis-server 7.0.15: as its replica, as its primary, and between two of them. */
 import { afterEach, expect, test } from "bun:test";
-import { describeWithTools } from "../../support/oracle.ts";
+import type { RespClient } from "../../support/clients/resp-client.ts";
 import { TcpShell } from "../../support/replication/tcp-shell.ts";
-import type { RespClient } from "../../support/resp-client.ts";
-import { startServer, type TestServer, until } from "../../support/server.ts";
+import { describeWithTools } from "../../support/servers/oracle.ts";
+import { startServer, type TestServer, until } from "../../support/servers/server.ts";
 
 const shells: TcpShell[] = [];
 const servers: TestServer[] = [];

@@ -1,6 +1,6 @@
 /** How a replica receives the RDB file, by transcripts of the effects of the replication core. */
 import { describe, expect, test } from "bun:test";
-import { latin1 } from "../../../src/base/bytes.ts";
+import { latin1 } from "../../../src/base/bytes/bytes.ts";
 import {
   asking,
   commandOf,

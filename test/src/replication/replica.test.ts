@@ -1,6 +1,6 @@
 /** Tests the replica's side of the replication core by transcripts of its effects. */
 import { describe, expect, test } from "bun:test";
-import { latin1 } from "../../../src/base/bytes.ts";
+import { latin1 } from "../../../src/base/bytes/bytes.ts";
 import type { ReplicationEvent } from "../../../src/replication/events.ts";
 import {
   asking,

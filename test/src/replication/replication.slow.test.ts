@@ -10,9 +10,9 @@ import { Prng } from "../../../src/base/prng.ts";
 import { ReplicationCore } from "../../../src/replication/core.ts";
 import type { ReplicationEffect, ReplicationEvent } from "../../../src/replication/events.ts";
 import { LineReader } from "../../../src/replication/line-reader.ts";
-import { effort } from "../../support/effort.ts";
 import { defaultReplicationOptions } from "../../support/replication/options.ts";
-import { testSeed as first } from "../../support/seed.ts";
+import { effort } from "../../support/run/effort.ts";
+import { testSeed as first } from "../../support/run/seed.ts";
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();

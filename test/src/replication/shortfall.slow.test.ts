@@ -3,10 +3,10 @@ import { afterEach, expect, test } from "bun:test";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { encodeCommand } from "../../../src/resp/command.ts";
-import { freePorts } from "../../support/ports.ts";
 import { FakePrimary, imageOf, stringRecord } from "../../support/replication/fake-primary.ts";
 import { field, type Peer } from "../../support/replication/pair.ts";
-import { startServer, until } from "../../support/server.ts";
+import { freePorts } from "../../support/run/ports.ts";
+import { startServer, until } from "../../support/servers/server.ts";
 
 let replica: Peer;
 let primary: FakePrimary;

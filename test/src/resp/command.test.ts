@@ -1,9 +1,9 @@
 import { expect, test } from "bun:test";
 import fc from "fast-check";
-import { concat, latin1, latin1Text, utf8 } from "../../../src/base/bytes.ts";
+import { concat, latin1, latin1Text, utf8 } from "../../../src/base/bytes/bytes.ts";
 import { encodeAround, encodeCommand } from "../../../src/resp/command.ts";
-import { encodeCommand as encodeIndependently } from "../../support/resp-client.ts";
-import { testSeed } from "../../support/seed.ts";
+import { encodeCommand as encodeIndependently } from "../../support/clients/resp-client.ts";
+import { testSeed } from "../../support/run/seed.ts";
 
 const words = fc.array(fc.uint8Array({ maxLength: 300, size: "max" }), { maxLength: 5 });
 

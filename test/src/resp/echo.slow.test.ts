@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
-import { PlainCluster } from "../../support/plain.ts";
-import { until } from "../../support/server.ts";
+import { PlainCluster } from "../../support/plain/plain.ts";
+import { until } from "../../support/servers/server.ts";
 
 test("a primary without AUTH gets no password into a reply or a log", async () => {
   const ownArgs = [

@@ -1,8 +1,8 @@
 import { describe, expect, spyOn, test } from "bun:test";
 import fc from "fast-check";
-import { latin1, latin1Text } from "../../../src/base/bytes.ts";
+import { latin1, latin1Text } from "../../../src/base/bytes/bytes.ts";
 import { type Done, Link, type LinkOptions, type SocketEvents } from "../../../src/resp/link.ts";
-import { testSeed } from "../../support/seed.ts";
+import { testSeed } from "../../support/run/seed.ts";
 
 /** A link with a clock and a socket that the test drives. `seen` has all that it reports, in order. */
 function setUp(options: LinkOptions = {}) {

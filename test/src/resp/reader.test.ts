@@ -1,10 +1,10 @@
 import { describe, expect, test } from "bun:test";
 import fc from "fast-check";
-import { latin1, latin1Text } from "../../../src/base/bytes.ts";
+import { latin1, latin1Text } from "../../../src/base/bytes/bytes.ts";
 import { replyDepthMax } from "../../../src/base/limits.ts";
 import { type ReplyLimits, ReplyReader } from "../../../src/resp/reader.ts";
 import type { Reply } from "../../../src/resp/reply.ts";
-import { testSeed } from "../../support/seed.ts";
+import { testSeed } from "../../support/run/seed.ts";
 
 type Sample = readonly [wire: string, reply: Reply];
 

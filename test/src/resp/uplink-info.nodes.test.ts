@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { readUplinkInfo, uplinkAmong } from "../../../src/resp/uplink-info.ts";
-import { standingOf } from "../../support/uplink-standing.ts";
+import { standingOf } from "../../support/tools/uplink-standing.ts";
 
 test("INFO without a known state has no uplink", () => {
   for (const info of ["role:master\r\n", "uplink_state:asleep\r\n"])

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { createHmac, hkdfSync } from "node:crypto";
-import { concat, latin1, latin1Text } from "../../../src/base/bytes.ts";
+import { concat, latin1, latin1Text } from "../../../src/base/bytes/bytes.ts";
 import { SealedLink, type SealOptions } from "../../../src/secret/sealed.ts";
 import { Secret } from "../../../src/secret/secret.ts";
 

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
-import { latin1, latin1Text } from "../../../src/base/bytes.ts";
+import { latin1, latin1Text } from "../../../src/base/bytes/bytes.ts";
 import { sentinelReplyBytesMax } from "../../../src/base/limits.ts";
-import { array, bulk, integer } from "../../../src/base/reply.ts";
+import { array, bulk, integer } from "../../../src/base/redis/reply.ts";
 import type { SocketEvents } from "../../../src/resp/link.ts";
 import { SentinelDriver, type SentinelHost } from "../../../src/sentinel/driver.ts";
 import { addPeer } from "../../../src/sentinel/groups.ts";

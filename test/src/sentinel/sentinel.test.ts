@@ -2,7 +2,7 @@
 import { expect, test } from "bun:test";
 import fc from "fast-check";
 import { instancesOf, resetGroup, serversOf } from "../../../src/sentinel/groups.ts";
-import { between, forAll, stepsOf, textOf, weighted } from "../../support/property.ts";
+import { between, forAll, stepsOf, textOf, weighted } from "../../support/run/property.ts";
 import { type Rig, settled } from "../../support/sentinel/core.ts";
 import { failure, opinion, status, string } from "../../support/sentinel/core-fakes.ts";
 

@@ -1,7 +1,7 @@
 /** The report in the log when a bug ends the server. */
 import { expect, test } from "bun:test";
 import { join } from "node:path";
-import { type ServerOptions, startServer } from "../../support/server.ts";
+import { type ServerOptions, startServer } from "../../support/servers/server.ts";
 
 /** Sends the input, or SIGABRT if there is none, and returns the log of the server that has ended. */
 async function crash(input: string | undefined, options: ServerOptions = {}): Promise<string> {

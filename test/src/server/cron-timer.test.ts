@@ -2,7 +2,7 @@ import { expect, mock, spyOn, test } from "bun:test";
 import { ClusterRuntime } from "../../../src/node/cluster/cluster.ts";
 import { applyRole } from "../../../src/node/replication/role.ts";
 import { CronTimer } from "../../../src/server/cron-timer.ts";
-import { linkClient, wholeNode } from "../../support/bare-node.ts";
+import { linkClient, wholeNode } from "../../support/servers/bare-node.ts";
 
 /** A node whose timers run on a simulated clock. They are as late as they may be. */
 function timed(hz = 10) {

@@ -2,13 +2,13 @@ import { afterAll, expect, test } from "bun:test";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { localAccessDirectives } from "../../../src/config/local-access.ts";
-import { folders } from "../../support/box-folder.ts";
-import { outsideAddress, testWithOutsideAddress } from "../../support/network.ts";
-import { PlainCluster, sendAndEnd } from "../../support/plain.ts";
-import { freePort } from "../../support/ports.ts";
-import { RespClient } from "../../support/resp-client.ts";
-import { spawnServer, startServer } from "../../support/server.ts";
-import { TestAuthority, visit } from "../../support/tls.ts";
+import { RespClient } from "../../support/clients/resp-client.ts";
+import { outsideAddress, testWithOutsideAddress } from "../../support/faults/network.ts";
+import { PlainCluster, sendAndEnd } from "../../support/plain/plain.ts";
+import { freePort } from "../../support/run/ports.ts";
+import { spawnServer, startServer } from "../../support/servers/server.ts";
+import { TestAuthority, visit } from "../../support/servers/tls.ts";
+import { folders } from "../../support/site/box-folder.ts";
 
 const newFolder = folders();
 const authority = new TestAuthority();
@@ -54,7 +54,7 @@ testWithOutsideAddress("it follows bind and protected mode", async () => {
 
 test("the runtime's loop keeps a half-closed connection open for the replies, too", async () => {
   const port = freePort();
-  const preload = `${import.meta.dir}/../../support/runtime-loop.ts`;
+  const preload = `${import.meta.dir}/../../support/preloads/runtime-loop.ts`;
   const server = await startServer({ preload, args: ["--cluster-plain-port", String(port)] });
   try {
     const usual = await server.connect();

@@ -8,10 +8,10 @@ import { wordsOfOrders } from "../../../src/resp/site-orders.ts";
 import { nodesPassword, nodesUser } from "../../../src/secret/derived.ts";
 import { newSecretText } from "../../../src/secret/secret.ts";
 import { readSecrets } from "../../../src/secret/secret-file.ts";
-import { folders } from "../../support/box-folder.ts";
-import { freePort } from "../../support/ports.ts";
-import { RespClient } from "../../support/resp-client.ts";
-import { startServer, type TestServer, until } from "../../support/server.ts";
+import { RespClient } from "../../support/clients/resp-client.ts";
+import { freePort } from "../../support/run/ports.ts";
+import { startServer, type TestServer, until } from "../../support/servers/server.ts";
+import { folders } from "../../support/site/box-folder.ts";
 
 const newFolder = folders();
 const port = freePort();

@@ -1,6 +1,6 @@
 import { expect, spyOn, test } from "bun:test";
 import { ServerProcess } from "../../../src/server/server-process.ts";
-import { wholeNode } from "../../support/bare-node.ts";
+import { wholeNode } from "../../support/servers/bare-node.ts";
 
 test.each([
   [true, [55, 115]],

@@ -11,15 +11,15 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { freePort } from "../../support/ports.ts";
-import { RespClient } from "../../support/resp-client.ts";
+import { RespClient } from "../../support/clients/resp-client.ts";
+import { freePort } from "../../support/run/ports.ts";
 import {
   atollCommand,
   spawnServer,
   startServer,
   type TestServer,
   until,
-} from "../../support/server.ts";
+} from "../../support/servers/server.ts";
 
 const logLine = /^\d+:[CMSX] \d\d [A-Z][a-z]{2} \d{4} \d\d:\d\d:\d\d\.\d{3} [.\-*#] .+$/;
 

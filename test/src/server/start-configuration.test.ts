@@ -4,9 +4,9 @@ import { afterAll, describe, expect, test } from "bun:test";
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { freePort } from "../../support/ports.ts";
-import { RespClient } from "../../support/resp-client.ts";
-import { atollCommand, startServer, until } from "../../support/server.ts";
+import { RespClient } from "../../support/clients/resp-client.ts";
+import { freePort } from "../../support/run/ports.ts";
+import { atollCommand, startServer, until } from "../../support/servers/server.ts";
 
 const root = mkdtempSync(join(tmpdir(), "atoll-input-"));
 afterAll(() => rmSync(root, { recursive: true }));

@@ -4,10 +4,10 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { attempt } from "../../../src/base/attempt.ts";
-import { DashboardClient } from "../../support/dashboard.ts";
-import { freePort, freePorts } from "../../support/ports.ts";
-import { runProgram } from "../../support/programs.ts";
-import { atollCommand, until } from "../../support/server.ts";
+import { DashboardClient } from "../../support/dashboard/dashboard.ts";
+import { freePort, freePorts } from "../../support/run/ports.ts";
+import { runProgram } from "../../support/run/programs.ts";
+import { atollCommand, until } from "../../support/servers/server.ts";
 
 type Word = string | number;
 const alone = ["--shards", 1, "--replicas", 0];

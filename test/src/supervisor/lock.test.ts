@@ -3,8 +3,8 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { lockDirectory } from "../../../src/supervisor/lock.ts";
-import { unless } from "../../support/needs.ts";
-import { missingMount, mountDisk, remount, unmount } from "../../support/small-disk.ts";
+import { missingMount, mountDisk, remount, unmount } from "../../support/faults/small-disk.ts";
+import { unless } from "../../support/run/needs.ts";
 
 test.each([1, process.ppid, "", "x"])(
   "the holder is found although the file says %p",

@@ -3,7 +3,7 @@ import { describe, expect, test } from "bun:test";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { lineThatExplains, NodeProcess } from "../../../src/supervisor/node.ts";
-import { folders } from "../../support/box-folder.ts";
+import { folders } from "../../support/site/box-folder.ts";
 
 const newFolder = folders();
 

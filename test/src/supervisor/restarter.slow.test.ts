@@ -4,8 +4,8 @@ import { join } from "node:path";
 import { damageNoteName } from "../../../src/io/files/damage-note.ts";
 import { NodeProcess } from "../../../src/supervisor/node.ts";
 import { NodeRestarter, restartDelayMs } from "../../../src/supervisor/restarter.ts";
-import { folders } from "../../support/box-folder.ts";
-import { until } from "../../support/server.ts";
+import { until } from "../../support/servers/server.ts";
+import { folders } from "../../support/site/box-folder.ts";
 
 const newFolder = folders();
 

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { visible, visibleText } from "../../../src/terminal/visible.ts";
-import { runAtollClient, runOnTerminal } from "../../support/clients.ts";
+import { runAtollClient, runOnTerminal } from "../../support/clients/clients.ts";
 import { type ClusterMember, TestCluster } from "../../support/cluster/cluster.ts";
 
 const title = "\x1b]0;title\x07";

@@ -4,11 +4,11 @@ import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { copyFileSync } from "node:fs";
 import { type CertificateRequest, createIdentity } from "../../../src/tls/certificates.ts";
 import { OpenSsl } from "../../../src/tls/openssl/library.ts";
-import { standIn } from "../../support/needs.ts";
-import { BUS_PORT_OFFSET, freePort } from "../../support/ports.ts";
-import type { RespClient } from "../../support/resp-client.ts";
-import { startServer, type TestServer, until } from "../../support/server.ts";
-import { TestAuthority, visit } from "../../support/tls.ts";
+import type { RespClient } from "../../support/clients/resp-client.ts";
+import { standIn } from "../../support/run/needs.ts";
+import { BUS_PORT_OFFSET, freePort } from "../../support/run/ports.ts";
+import { startServer, type TestServer, until } from "../../support/servers/server.ts";
+import { TestAuthority, visit } from "../../support/servers/tls.ts";
 
 const hasOpenSsl = OpenSsl.load() !== undefined;
 if (!hasOpenSsl) standIn("the same with the OpenSSL of the system", "no OpenSSL here");

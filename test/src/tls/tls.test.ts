@@ -6,11 +6,11 @@ import { mkdirSync, readdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type ConnectionOptions, connect } from "node:tls";
 import { OpenSsl } from "../../../src/tls/openssl/library.ts";
-import { standIn } from "../../support/needs.ts";
-import { freePort } from "../../support/ports.ts";
-import { RespClient } from "../../support/resp-client.ts";
-import { spawnServer, startServer, type TestServer, until } from "../../support/server.ts";
-import { TestAuthority, visit } from "../../support/tls.ts";
+import { RespClient } from "../../support/clients/resp-client.ts";
+import { standIn } from "../../support/run/needs.ts";
+import { freePort } from "../../support/run/ports.ts";
+import { spawnServer, startServer, type TestServer, until } from "../../support/servers/server.ts";
+import { TestAuthority, visit } from "../../support/servers/tls.ts";
 
 const authority = new TestAuthority();
 const foreign = new TestAuthority();
@@ -274,7 +274,7 @@ describe.each(hasOpenSsl ? ["OpenSSL", "built-in"] : ["built-in"])("%s", (librar
 
 test("TLS works in the runtime's event loop", async () => {
   const port = freePort();
-  const preload = join(import.meta.dir, "../../support/runtime-loop.ts");
+  const preload = join(import.meta.dir, "../../support/preloads/runtime-loop.ts");
   const server = await startServer({
     port,
     preload,

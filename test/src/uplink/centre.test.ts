@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { scripts } from "../../../src/uplink/centre.ts";
-import { entriesOf, PREFIX } from "../../support/uplink.ts";
+import { entriesOf, PREFIX } from "../../support/tools/uplink.ts";
 import { add, centre, counting, Sender, site, siteCopy, useServers, valuesAt } from "./sender.ts";
 
 useServers();

@@ -7,8 +7,8 @@ import { Ledger, searchesToWait } from "../../../src/uplink/ledger.ts";
 import { SeriesSource } from "../../../src/uplink/series.ts";
 import { StreamSource } from "../../../src/uplink/stream.ts";
 import { type Batch, Track } from "../../../src/uplink/track.ts";
-import { startServer, type TestServer } from "../../support/server.ts";
-import { type Call, entriesOf, PREFIX } from "../../support/uplink.ts";
+import { startServer, type TestServer } from "../../support/servers/server.ts";
+import { type Call, entriesOf, PREFIX } from "../../support/tools/uplink.ts";
 
 let servers: TestServer[];
 export let siteLink: RespClient;

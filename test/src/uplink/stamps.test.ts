@@ -1,5 +1,5 @@
 import { afterEach, expect, test } from "bun:test";
-import { PREFIX, samplesOf } from "../../support/uplink.ts";
+import { PREFIX, samplesOf } from "../../support/tools/uplink.ts";
 import { add, centre, counting, Sender, site, siteCopy, useServers, valuesAt } from "./sender.ts";
 
 useServers();

@@ -1,9 +1,13 @@
 /** A site that runs Redis or Valkey, where the stamps are in a hash beside the stream. */
 import { expect, test } from "bun:test";
 import { stampsKeyOf } from "../../../src/uplink/names.ts";
-import { firstOf } from "../../support/effort.ts";
-import { describeWithLater, laterServers, laterTitles } from "../../support/later-servers.ts";
-import { entriesOf, PREFIX } from "../../support/uplink.ts";
+import { firstOf } from "../../support/run/effort.ts";
+import {
+  describeWithLater,
+  laterServers,
+  laterTitles,
+} from "../../support/servers/later-servers.ts";
+import { entriesOf, PREFIX } from "../../support/tools/uplink.ts";
 import {
   add,
   centre,

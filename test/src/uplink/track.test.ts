@@ -2,9 +2,9 @@ import { describe, expect, test } from "bun:test";
 import { Prng } from "../../../src/base/prng.ts";
 import { stampsMax } from "../../../src/uplink/marks.ts";
 import type { Batch } from "../../../src/uplink/track.ts";
-import { effort, orSoak } from "../../support/effort.ts";
-import { testSeed } from "../../support/seed.ts";
-import { entriesOf, PREFIX, samplesOf } from "../../support/uplink.ts";
+import { effort, orSoak } from "../../support/run/effort.ts";
+import { testSeed } from "../../support/run/seed.ts";
+import { entriesOf, PREFIX, samplesOf } from "../../support/tools/uplink.ts";
 import {
   add,
   centre,

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { keyHashSlot } from "../../../src/base/hash-slot.ts";
+import { keyHashSlot } from "../../../src/base/redis/hash-slot.ts";
 import { goneMax, Ledger, searchesToWait } from "../../../src/uplink/ledger.ts";
 import { parseMark, parseStamp, startOf, surplusOf } from "../../../src/uplink/marks.ts";
 import { stampsKeyOf, stateKeyOf, streamOfStampsKey } from "../../../src/uplink/names.ts";

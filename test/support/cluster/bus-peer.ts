@@ -12,8 +12,8 @@ import {
   type PingExtensions,
   SLOT_BITMAP_BYTES,
 } from "../../../src/cluster/bus/message.ts";
-import { freePort } from "../ports.ts";
-import { until } from "../server.ts";
+import { freePort } from "../run/ports.ts";
+import { until } from "../servers/server.ts";
 
 /** A received message, as bytes and decoded. */
 export interface Heard {

@@ -7,12 +7,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { buildExecutable } from "../../../build/executable.ts";
 import { type NodeLine, parseClusterNodes } from "../../../src/resp/node-lines.ts";
-import { scaled } from "../machine-speed.ts";
-import { CALL_TIMEOUT_MS, here, Member, type NodeKind, type Place } from "../member.ts";
-import { freePorts } from "../ports.ts";
-import { type Argument, type Reply, ReplyError } from "../resp-client.ts";
-import { type ServerOptions, until } from "../server.ts";
-import { pace } from "../time.ts";
+import { type Argument, type Reply, ReplyError } from "../clients/resp-client.ts";
+import { scaled } from "../run/machine-speed.ts";
+import { freePorts } from "../run/ports.ts";
+import { pace } from "../run/time.ts";
+import { CALL_TIMEOUT_MS, here, Member, type NodeKind, type Place } from "../servers/member.ts";
+import { type ServerOptions, until } from "../servers/server.ts";
 
 export type { NodeKind };
 

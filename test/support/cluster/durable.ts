@@ -2,7 +2,7 @@
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { readDurableFacts } from "../../../src/resp/durable-info.ts";
-import { until } from "../server.ts";
+import { until } from "../servers/server.ts";
 import type { ClusterMember, TestCluster } from "./cluster.ts";
 
 export const withFile = ["--appendonly", "yes"];

@@ -1,9 +1,9 @@
 /** A client of a cluster that writes hashes with expiring fields, and later checks each confirmed write. */
 import { expect } from "bun:test";
-import { hashSlot } from "../hash-slot.ts";
-import type { Member } from "../member.ts";
-import { until } from "../server.ts";
-import { LibraryWriter, PATIENT_MS, PlainPool } from "../writers.ts";
+import { hashSlot } from "../clients/hash-slot.ts";
+import type { Member } from "../servers/member.ts";
+import { until } from "../servers/server.ts";
+import { LibraryWriter, PATIENT_MS, PlainPool } from "../workloads/writers.ts";
 
 /** 2100-01-01. */
 const farMs = 4_102_444_800_000;

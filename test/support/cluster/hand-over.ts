@@ -1,7 +1,7 @@
 /** A cluster in which a proxy holds back the last message of an atomic migration from the first node to the second. */
 import { type AddressInfo, connect, createServer } from "node:net";
-import { hashSlot } from "../hash-slot.ts";
-import { until } from "../server.ts";
+import { hashSlot } from "../clients/hash-slot.ts";
+import { until } from "../servers/server.ts";
 import { type ClusterMember, TestCluster } from "./cluster.ts";
 
 /** The message that lets the target take over. */

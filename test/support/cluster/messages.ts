@@ -12,7 +12,7 @@ import {
   SLOT_BITMAP_BYTES,
 } from "../../../src/cluster/bus/message.ts";
 import { PublicationRun, readPublications } from "../../../src/cluster/bus/publications.ts";
-import { between, int64, listOf, noise, weighted } from "../property.ts";
+import { between, int64, listOf, noise, weighted } from "../run/property.ts";
 
 export const TYPES = Object.keys(MessageType) as MessageTypeName[];
 

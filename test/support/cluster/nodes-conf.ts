@@ -1,5 +1,5 @@
 /** Node records, and conversions from and to the text of nodes.conf. */
-import { latin1, latin1Text } from "../../../src/base/bytes.ts";
+import { latin1, latin1Text } from "../../../src/base/bytes/bytes.ts";
 import { NodeFlag } from "../../../src/cluster/bus/message.ts";
 import type { NodeRecord } from "../../../src/cluster/file/node-line.ts";
 import {

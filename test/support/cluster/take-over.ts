@@ -1,5 +1,5 @@
-import { settle } from "../barriers.ts";
-import { until } from "../server.ts";
+import { settle } from "../servers/barriers.ts";
+import { until } from "../servers/server.ts";
 import type { ClusterMember } from "./cluster.ts";
 
 /** A manual failover gives up after five seconds. Asking earlier would start it anew. */

@@ -1,8 +1,8 @@
 /** Tests of a file whose last sync was interrupted on a disk that reorders writes. A usual and a durable shard both run them. */
 import { expect, test } from "bun:test";
 import { readFileSync, writeFileSync } from "node:fs";
-import { rewrite } from "../append-only.ts";
-import { until } from "../server.ts";
+import { rewrite } from "../servers/append-only.ts";
+import { until } from "../servers/server.ts";
 import type { ClusterMember } from "./cluster.ts";
 import { logOf } from "./durable.ts";
 

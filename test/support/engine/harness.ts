@@ -5,7 +5,7 @@
 
 import { Client, type ClientFlag, Frame, RedirectKind, Yield } from "../../../assembly/abi.ts";
 import { Setting } from "../../../assembly/settings.ts";
-import { latin1Text } from "../../../src/base/bytes.ts";
+import { latin1Text } from "../../../src/base/bytes/bytes.ts";
 import { defaultReportedVersion, redisVersion, versionNumber } from "../../../src/base/version.ts";
 import { CommandTable } from "../../../src/commands/table.ts";
 import { Engine } from "../../../src/engine/engine.ts";

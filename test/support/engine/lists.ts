@@ -2,7 +2,7 @@
 
 import fc from "fast-check";
 import { Setting } from "../../../assembly/settings.ts";
-import { between, commandOf, listOf, repeated, weighted } from "../property.ts";
+import { between, commandOf, listOf, repeated, weighted } from "../run/property.ts";
 import type { Instance } from "./harness.ts";
 
 export function limit(instance: Instance, fill: number, packedThreshold = 0): void {

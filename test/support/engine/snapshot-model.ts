@@ -6,8 +6,8 @@
 import { describe, expect, test } from "bun:test";
 import { ClientFlag, LoadStatus, SnapshotForm, Yield } from "../../../assembly/abi.ts";
 import { Setting } from "../../../assembly/settings.ts";
-import { effort } from "../effort.ts";
-import { seeded } from "../seed.ts";
+import { effort } from "../run/effort.ts";
+import { seeded } from "../run/seed.ts";
 import { encode, type Instance, type Reply, Session, sound, startEngines } from "./harness.ts";
 import { header, loadAll, NOW, snapshotOf, takeSnapshotBytes } from "./rdb.ts";
 

@@ -1,5 +1,5 @@
 /** The data of a server as its commands show it. DEBUG DIGEST cannot compare the families: it differs for expiring fields. */
-import type { Argument, Reply } from "../resp-client.ts";
+import type { Argument, Reply } from "../clients/resp-client.ts";
 
 interface Reader {
   must(...args: Argument[]): Promise<Reply>;

@@ -1,6 +1,6 @@
 /** Starts primaries with lazy replicas. A replica's log tells whether it is lazy. */
-import type { RespClient } from "../resp-client.ts";
-import { type ServerOptions, startServer, type TestServer, until } from "../server.ts";
+import type { RespClient } from "../clients/resp-client.ts";
+import { type ServerOptions, startServer, type TestServer, until } from "../servers/server.ts";
 
 export interface Member {
   readonly server: TestServer;

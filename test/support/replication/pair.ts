@@ -1,11 +1,11 @@
 /** Helpers of the replication tests with whole servers: starting them, creating load and comparing their data. */
 
 import { expect } from "bun:test";
-import { effort } from "../effort.ts";
-import type { LaterServer } from "../later-servers.ts";
-import type { RespClient } from "../resp-client.ts";
-import { startServer, type TestServer, until } from "../server.ts";
-import { pace } from "../time.ts";
+import type { RespClient } from "../clients/resp-client.ts";
+import { effort } from "../run/effort.ts";
+import { pace } from "../run/time.ts";
+import type { LaterServer } from "../servers/later-servers.ts";
+import { startServer, type TestServer, until } from "../servers/server.ts";
 
 export type Kind = "atoll" | "redis" | LaterServer;
 

@@ -3,7 +3,7 @@
  * that it has received (or an empty one), and records commands instead of executing them.
  */
 import type { Socket } from "bun";
-import { concat, latin1, latin1Text } from "../../../src/base/bytes.ts";
+import { concat, latin1, latin1Text } from "../../../src/base/bytes/bytes.ts";
 import { Prng } from "../../../src/base/prng.ts";
 import { ReplicationCore } from "../../../src/replication/core.ts";
 import type {
@@ -11,7 +11,7 @@ import type {
   ReplicationEvent,
   ReplicationOptions,
 } from "../../../src/replication/events.ts";
-import { encodeCommand } from "../resp-client.ts";
+import { encodeCommand } from "../clients/resp-client.ts";
 import { defaultReplicationOptions } from "./options.ts";
 
 /** `REDIS0010`, end of file, and a checksum of 0, which means that there is none. */

@@ -1,5 +1,5 @@
 /** Sends events to a replication core and shows its effects as short lines of text. */
-import { latin1, latin1Text } from "../../../src/base/bytes.ts";
+import { latin1, latin1Text } from "../../../src/base/bytes/bytes.ts";
 import { Prng } from "../../../src/base/prng.ts";
 import { ReplicationCore, type ReplicationStart } from "../../../src/replication/core.ts";
 import type {

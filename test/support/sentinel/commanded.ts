@@ -1,7 +1,7 @@
 /** A sentinel's state without a network, for the tests of its commands and its file. */
 import { expect } from "bun:test";
 import { Prng } from "../../../src/base/prng.ts";
-import { encodeReply, type ReplyValue } from "../../../src/base/reply.ts";
+import { encodeReply, type ReplyValue } from "../../../src/base/redis/reply.ts";
 import { splitArguments } from "../../../src/config/quoting.ts";
 import { runCommand } from "../../../src/sentinel/commands/commands.ts";
 import { Context } from "../../../src/sentinel/context.ts";

@@ -1,6 +1,6 @@
 /** One Sentinel core with a clock that the test moves. A reply of the fakes around it takes a millisecond. */
 import { Prng } from "../../../src/base/prng.ts";
-import type { ReplyValue } from "../../../src/base/reply.ts";
+import type { ReplyValue } from "../../../src/base/redis/reply.ts";
 import { SentinelCore } from "../../../src/sentinel/core.ts";
 import type { Effect, SentinelEvent } from "../../../src/sentinel/events.ts";
 import { stand } from "../../../src/sentinel/failover/election.ts";

@@ -5,13 +5,13 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import type { Reply } from "../clients/resp-client.ts";
 import { useExecutable } from "../cluster/cluster.ts";
-import { scaled } from "../machine-speed.ts";
-import { here, Member, type NodeKind, type Place } from "../member.ts";
-import { freePorts } from "../ports.ts";
-import type { Reply } from "../resp-client.ts";
-import { atollCommand, type ServerOptions, until } from "../server.ts";
-import { pace } from "../time.ts";
+import { scaled } from "../run/machine-speed.ts";
+import { freePorts } from "../run/ports.ts";
+import { pace } from "../run/time.ts";
+import { here, Member, type NodeKind, type Place } from "../servers/member.ts";
+import { atollCommand, type ServerOptions, until } from "../servers/server.ts";
 
 export const GROUP = "group";
 export const PASSWORD = "secret";

@@ -1,5 +1,5 @@
 /** `--bigkeys` and `--memkeys`: find the keys with the most elements, or with the most memory. */
-import { builtInModules } from "../../../base/built-in-modules.ts";
+import { builtInModules } from "../../../base/redis/built-in-modules.ts";
 import { quote } from "../../../config/quoting.ts";
 import { encodeCommand } from "../../../resp/command.ts";
 import type { Reply } from "../../../resp/reply.ts";

@@ -1,5 +1,5 @@
 /** `--pipe`: sends standard input, which is in the Redis protocol, as fast as the server takes it. */
-import { latin1 } from "../../../base/bytes.ts";
+import { latin1 } from "../../../base/bytes/bytes.ts";
 import type { Conversation } from "../conversation.ts";
 import { readSome } from "../input.ts";
 import { asPlainText } from "../text-input.ts";

@@ -1,5 +1,5 @@
 /** Reads lines from a terminal, with editing, history, completion and hints. */
-import { toByteText } from "../../../base/bytes.ts";
+import { toByteText } from "../../../base/bytes/bytes.ts";
 import { splitArguments } from "../../../config/quoting.ts";
 import type { Output } from "../output.ts";
 import type { Key, KeyName, KeyReader } from "./keys.ts";

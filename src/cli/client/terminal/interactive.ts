@@ -1,5 +1,5 @@
 /** The interactive mode: commands typed at a prompt. */
-import { fromByteText, toByteText } from "../../../base/bytes.ts";
+import { fromByteText, toByteText } from "../../../base/bytes/bytes.ts";
 import { type CommandHelp, completionsOf, hintFor } from "../../../commands/help.ts";
 import { splitArguments } from "../../../config/quoting.ts";
 import { loadCommandHelp } from "../command-help.ts";

@@ -6,7 +6,7 @@ import { BackupReader } from "../../../backup/reader.ts";
 import { openForSync, type Shard, shardOf } from "../../../backup/shards.ts";
 import { BackupFault } from "../../../backup/store.ts";
 import { messageOf } from "../../../base/attempt.ts";
-import { latin1 } from "../../../base/bytes.ts";
+import { latin1 } from "../../../base/bytes/bytes.ts";
 import { type ManagedNode, slotsText } from "../../../remote/managed-node.ts";
 import { saveRdb } from "../../client/modes/rdb.ts";
 import { checkCluster } from "../check/check.ts";

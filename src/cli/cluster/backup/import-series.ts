@@ -7,7 +7,7 @@ import {
   runningRules,
   type SeriesRule,
 } from "../../../backup/series-rules.ts";
-import { keyHashSlot } from "../../../base/hash-slot.ts";
+import { keyHashSlot } from "../../../base/redis/hash-slot.ts";
 import type { ManagedNode } from "../../../remote/managed-node.ts";
 import { infoVersion } from "../../../resp/info-fields.ts";
 import type { ClusterManager } from "../manager/manager.ts";

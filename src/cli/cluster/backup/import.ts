@@ -1,7 +1,7 @@
 /** `import`: moves or copies all keys of a single server into the cluster. */
 
 import { messageOf } from "../../../base/attempt.ts";
-import { keyHashSlot } from "../../../base/hash-slot.ts";
+import { keyHashSlot } from "../../../base/redis/hash-slot.ts";
 import { ServerConnection } from "../../../remote/connection.ts";
 import { isPlainPort, ManagedNode } from "../../../remote/managed-node.ts";
 import { infoDatabases, infoNumber } from "../../../resp/info-fields.ts";

@@ -2,7 +2,7 @@
 import { openFolder } from "../../../backup/plain-files.ts";
 import { restoreParts, unchanged } from "../../../backup/restore.ts";
 import { BackupFault } from "../../../backup/store.ts";
-import { fromByteText } from "../../../base/bytes.ts";
+import { fromByteText } from "../../../base/bytes/bytes.ts";
 import { addressIn } from "../manager/addresses.ts";
 import type { ClusterManager } from "../manager/manager.ts";
 import { backupToolOf } from "./tool.ts";

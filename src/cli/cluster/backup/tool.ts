@@ -1,6 +1,6 @@
 /** The cluster manager as the tool of a backup or a restore. */
 import type { BackupTool } from "../../../backup/tool.ts";
-import { toByteText } from "../../../base/bytes.ts";
+import { toByteText } from "../../../base/bytes/bytes.ts";
 import { checkCluster } from "../check/check.ts";
 import { warnOfKeeper } from "../manager/keeper.ts";
 import type { ClusterManager } from "../manager/manager.ts";

@@ -1,6 +1,6 @@
 /** Checks a cluster: all nodes agree, no slot is in migration, each slot has one owner. `fix` also repairs it. */
 
-import { SLOT_COUNT } from "../../../base/hash-slot.ts";
+import { SLOT_COUNT } from "../../../base/redis/hash-slot.ts";
 import { describeNode, type ManagedNode } from "../../../remote/managed-node.ts";
 import { doAgree, failoverOf, type Views, viewsOf } from "../manager/join.ts";
 import type { ClusterManager } from "../manager/manager.ts";

@@ -1,6 +1,6 @@
 /** Gives an owner to slots that have none. */
 
-import { SLOT_COUNT } from "../../../base/hash-slot.ts";
+import { SLOT_COUNT } from "../../../base/redis/hash-slot.ts";
 import { type ManagedNode, slotsText } from "../../../remote/managed-node.ts";
 import { Exit } from "../../client/exit.ts";
 import type { ClusterManager } from "../manager/manager.ts";

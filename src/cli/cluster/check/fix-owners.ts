@@ -1,6 +1,6 @@
 /** Finds slots that several nodes own or have keys of. `fix` moves all their keys to one node. */
 
-import { SLOT_COUNT } from "../../../base/hash-slot.ts";
+import { SLOT_COUNT } from "../../../base/redis/hash-slot.ts";
 import type { ManagedNode } from "../../../remote/managed-node.ts";
 import type { ClusterManager } from "../manager/manager.ts";
 import { canHoldSlots } from "../move/module-values.ts";

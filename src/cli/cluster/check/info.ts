@@ -1,6 +1,6 @@
 /** `info`, `check` and `fix`. */
 
-import { SLOT_COUNT } from "../../../base/hash-slot.ts";
+import { SLOT_COUNT } from "../../../base/redis/hash-slot.ts";
 import { fixed } from "../../client/modes/numbers.ts";
 import { addressIn } from "../manager/addresses.ts";
 import { untilNodesAgree } from "../manager/join.ts";

@@ -2,8 +2,8 @@
 
 import { lookup } from "node:dns/promises";
 import { isIP } from "node:net";
-import type { Address } from "../../../base/address.ts";
-import { withoutBrackets } from "../../../base/address.ts";
+import type { Address } from "../../../base/net/address.ts";
+import { withoutBrackets } from "../../../base/net/address.ts";
 import { busPortIncrement } from "../../../cluster/limits.ts";
 import type { ManagedNode } from "../../../remote/managed-node.ts";
 import type { ClusterManager } from "./manager.ts";

@@ -1,7 +1,7 @@
 /** What all commands of the cluster manager use: the nodes of the cluster, calls to them, messages and questions. */
 
-import type { Address } from "../../../base/address.ts";
 import { messageOf } from "../../../base/attempt.ts";
+import type { Address } from "../../../base/net/address.ts";
 import { ServerConnection } from "../../../remote/connection.ts";
 import { ManagedNode, whyNoCluster } from "../../../remote/managed-node.ts";
 import { encodeCommand } from "../../../resp/command.ts";

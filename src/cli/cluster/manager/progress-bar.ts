@@ -1,5 +1,5 @@
 /** A bar that shows how far long work is, with the time that is left. Only for terminals. */
-import { toByteText } from "../../../base/bytes.ts";
+import { toByteText } from "../../../base/bytes/bytes.ts";
 import { StatusLine } from "../../../terminal/status-line.ts";
 import type { Output } from "../../client/output.ts";
 

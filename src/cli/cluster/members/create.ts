@@ -1,6 +1,6 @@
 /** `create`: makes a cluster of empty nodes. */
 
-import { VOTERS_MIN } from "../../../base/votes.ts";
+import { VOTERS_MIN } from "../../../base/redis/votes.ts";
 import { ManagedNode } from "../../../remote/managed-node.ts";
 import { infoDatabases, infoNumber } from "../../../resp/info-fields.ts";
 import { checkCluster, checkFailover } from "../check/check.ts";

@@ -1,5 +1,5 @@
 /** The steps from empty nodes to a cluster, with the texts of redis-cli. `atoll cluster create` and `atoll up` take them. */
-import { SLOT_COUNT } from "../../../base/hash-slot.ts";
+import { SLOT_COUNT } from "../../../base/redis/hash-slot.ts";
 import { describeNode, type ManagedNode, numbersOf } from "../../../remote/managed-node.ts";
 import { waitForJoin } from "../manager/join.ts";
 import type { ClusterTool } from "../manager/tool.ts";

@@ -1,7 +1,7 @@
 /** `add-node` and `del-node`. */
 
-import { deletedNodeUnaware } from "../../../base/tool-warnings.ts";
-import { VOTERS_MIN } from "../../../base/votes.ts";
+import { VOTERS_MIN } from "../../../base/redis/votes.ts";
+import { deletedNodeUnaware } from "../../../base/tools/tool-warnings.ts";
 import { ManagedNode } from "../../../remote/managed-node.ts";
 import { readDurableFacts } from "../../../resp/durable-info.ts";
 import { checkCluster } from "../check/check.ts";

@@ -1,6 +1,6 @@
 /** Keeps slots with values of modules away from servers that cannot hold them. */
-import { type BuiltInModule, builtInModules } from "../../../base/built-in-modules.ts";
-import { keyHashSlot } from "../../../base/hash-slot.ts";
+import { type BuiltInModule, builtInModules } from "../../../base/redis/built-in-modules.ts";
+import { keyHashSlot } from "../../../base/redis/hash-slot.ts";
 import type { ManagedNode } from "../../../remote/managed-node.ts";
 import {
   hasModule,

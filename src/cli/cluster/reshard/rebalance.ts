@@ -1,6 +1,11 @@
 /** `rebalance`: moves slots until each node has its share. */
 
-import { sharesOf, type Transfer, transfersOf, usualThreshold } from "../../../base/slot-shares.ts";
+import {
+  sharesOf,
+  type Transfer,
+  transfersOf,
+  usualThreshold,
+} from "../../../base/redis/slot-shares.ts";
 import type { ManagedNode } from "../../../remote/managed-node.ts";
 import { fixed } from "../../client/modes/numbers.ts";
 import { checkCluster } from "../check/check.ts";

@@ -1,6 +1,6 @@
 /** `reshard`: moves a number of slots to one node. */
 
-import { SLOT_COUNT } from "../../../base/hash-slot.ts";
+import { SLOT_COUNT } from "../../../base/redis/hash-slot.ts";
 import { describeNode, type ManagedNode, slotsText } from "../../../remote/managed-node.ts";
 import { integerOf } from "../../client/options.ts";
 import { checkCluster } from "../check/check.ts";

@@ -3,9 +3,9 @@
  * missed changes: so its role and its password are set before each start.
  */
 
-import type { Address } from "../../../base/address.ts";
 import { attempt } from "../../../base/attempt.ts";
-import { fromByteText, toByteText } from "../../../base/bytes.ts";
+import { fromByteText, toByteText } from "../../../base/bytes/bytes.ts";
+import type { Address } from "../../../base/net/address.ts";
 import { quote, splitArguments } from "../../../config/quoting.ts";
 import { addressOf } from "../../../sentinel/address.ts";
 import { defaultPeriods } from "../../../sentinel/periods.ts";

@@ -1,7 +1,7 @@
 /** What the question before an action says. It follows the fleet, which may change while the question is open. */
 
-import { durationText } from "../../../base/duration.ts";
-import { VOTERS_MIN } from "../../../base/votes.ts";
+import { VOTERS_MIN } from "../../../base/redis/votes.ts";
+import { durationText } from "../../../base/text/duration.ts";
 import {
   isAnswering,
   movedBytes,

@@ -1,6 +1,6 @@
 /** The page's calls to its node. */
 import { decode, encode } from "@msgpack/msgpack";
-import { apiPath } from "../../../base/http-messages.ts";
+import { apiPath } from "../../../base/net/http-messages.ts";
 import type { Reply } from "../../../resp/reply.ts";
 import {
   apiType,

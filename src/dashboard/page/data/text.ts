@@ -1,5 +1,5 @@
 /** Keys, values and names are bytes, held as one character for each. These functions lead to Unicode and back. */
-import { escapeByte } from "../../../base/characters.ts";
+import { escapeByte } from "../../../base/text/characters.ts";
 
 /** Of the arguments of one call. */
 const chunkLength = 8192;

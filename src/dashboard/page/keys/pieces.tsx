@@ -2,8 +2,8 @@
 
 import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
-import { durationText } from "../../../base/duration.ts";
 import { keyOpenedNameBytesMax } from "../../../base/limits.ts";
+import { durationText } from "../../../base/text/duration.ts";
 import type { Words } from "../../protocol.ts";
 import { type Loaded, useLoaded } from "../data/hooks.ts";
 import { shown } from "../data/text.ts";

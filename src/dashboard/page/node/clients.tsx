@@ -2,7 +2,7 @@
 
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { durationText } from "../../../base/duration.ts";
+import { durationText } from "../../../base/text/duration.ts";
 import { infoPairs } from "../../../resp/info-fields.ts";
 import { bytesText, countText } from "../../format.ts";
 import { command } from "../data/api.ts";

@@ -1,7 +1,7 @@
 /** The node's numbers at this moment. */
 
 import type { JSX } from "preact";
-import { durationText } from "../../../base/duration.ts";
+import { durationText } from "../../../base/text/duration.ts";
 import { memoryPartHigh } from "../../findings/conditions.ts";
 import { bytesText, counted, countText, percentText, roughText } from "../../format.ts";
 import { Figure, Meter } from "../parts/parts.tsx";

@@ -2,7 +2,7 @@
 
 import type { JSX } from "preact";
 import { useRef } from "preact/hooks";
-import { durationText } from "../../../base/duration.ts";
+import { durationText } from "../../../base/text/duration.ts";
 import { type FleetNode, nodeAt } from "../../fleet.ts";
 import { call, command } from "../data/api.ts";
 import { useLoaded, useSurroundings } from "../data/hooks.ts";

@@ -1,7 +1,7 @@
 /** Which node this is, its place in the fleet, and the way to the other nodes. */
 
 import { Fragment, type JSX } from "preact";
-import { durationText } from "../../../base/duration.ts";
+import { durationText } from "../../../base/text/duration.ts";
 import { type FleetNode, replicasOf, roleOf, slotCountOf } from "../../fleet.ts";
 import { bytesText, counted } from "../../format.ts";
 import { NodeActions } from "../actions/buttons.tsx";

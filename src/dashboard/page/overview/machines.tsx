@@ -1,7 +1,7 @@
 /** Which nodes share a machine. Nodes of one shard have one colour, so that a bad placement can be seen. */
 
 import type { JSX } from "preact";
-import { splitAddress } from "../../../base/address.ts";
+import { splitAddress } from "../../../base/net/address.ts";
 import { isDown, machinesOf } from "../../findings/finding.ts";
 import type { FleetNode } from "../../fleet.ts";
 import { roleOf } from "../../fleet.ts";

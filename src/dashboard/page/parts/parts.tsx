@@ -2,7 +2,7 @@
 
 import type { ComponentChildren, JSX } from "preact";
 import { useId } from "preact/hooks";
-import { durationText } from "../../../base/duration.ts";
+import { durationText } from "../../../base/text/duration.ts";
 import { countText } from "../../format.ts";
 import { type Loaded, useSurroundings } from "../data/hooks.ts";
 import { shown } from "../data/text.ts";

@@ -1,7 +1,7 @@
 /** Evaluates INFO of Atoll, Redis and Valkey. */
 
 import { keeperTextBytesMax } from "../../../base/limits.ts";
-import { printableUnicode } from "../../../base/printable.ts";
+import { printableUnicode } from "../../../base/text/printable.ts";
 import type { NodeFacts } from "../../../dashboard/fleet.ts";
 import { readDurableFacts } from "../../../resp/durable-info.ts";
 import { infoDatabases, infoNumber, infoText } from "../../../resp/info-fields.ts";

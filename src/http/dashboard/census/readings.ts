@@ -1,5 +1,5 @@
 /** Asks nodes for INFO as one user, so that a frozen node costs neither time nor a growing queue of requests. */
-import { fromByteText } from "../../../base/bytes.ts";
+import { fromByteText } from "../../../base/bytes/bytes.ts";
 import { censusDenialMs, censusReplyMsMax } from "../../../base/limits.ts";
 import type { FleetNode } from "../../../dashboard/fleet.ts";
 import type { Failure } from "../../../dashboard/protocol.ts";

@@ -1,6 +1,6 @@
 /** One census: what the three kinds of fleets work with, and what they return. */
-import { addressText, splitAddress } from "../../../base/address.ts";
-import { isLoopback } from "../../../base/ip.ts";
+import { addressText, splitAddress } from "../../../base/net/address.ts";
+import { isLoopback } from "../../../base/net/ip.ts";
 import type { Fleet, FleetNode, Group } from "../../../dashboard/fleet.ts";
 import type { Words } from "../../../dashboard/protocol.ts";
 import type { Reply } from "../../../resp/reply.ts";

@@ -1,5 +1,5 @@
 /** What a sentinel monitors: its groups with their servers, and the other sentinels. */
-import { fromByteText } from "../../../base/bytes.ts";
+import { fromByteText } from "../../../base/bytes/bytes.ts";
 import type { FleetNode, Group } from "../../../dashboard/fleet.ts";
 import type { Reply } from "../../../resp/reply.ts";
 import { CallRefusal } from "../visitor.ts";

@@ -1,5 +1,5 @@
 /** The actions on a cluster. Each returns the sentence that says what has happened. */
-import { deletedNodeUnaware } from "../../../base/tool-warnings.ts";
+import { deletedNodeUnaware } from "../../../base/tools/tool-warnings.ts";
 import { isAnswering, typedAddress } from "../../../dashboard/action-plans.ts";
 import { type FleetNode, nodeAt, replicasOf, slotCountOf } from "../../../dashboard/fleet.ts";
 import { counted } from "../../../dashboard/format.ts";

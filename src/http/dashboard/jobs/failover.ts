@@ -1,5 +1,5 @@
 /** Failovers outside of a cluster. Each returns the sentence that says what has happened. */
-import { toByteText } from "../../../base/bytes.ts";
+import { toByteText } from "../../../base/bytes/bytes.ts";
 import { jobCatchUpMsMax, jobSentinelMsMax } from "../../../base/limits.ts";
 import { isAnswering } from "../../../dashboard/action-plans.ts";
 import { type FleetNode, nodeAt, replicasOf } from "../../../dashboard/fleet.ts";

@@ -1,15 +1,15 @@
 /** The calls `start-job`, `job` and `stop-job`. A node runs one job at a time, and remembers the last one. */
 
 import { messageOf } from "../../../base/attempt.ts";
-import { toByteText } from "../../../base/bytes.ts";
-import { durationText } from "../../../base/duration.ts";
+import { toByteText } from "../../../base/bytes/bytes.ts";
 import {
   jobLineLengthMax,
   jobStallMsMax,
   jobWatchMs,
   toolStopMsMax,
 } from "../../../base/limits.ts";
-import { logText, printableUnicode } from "../../../base/printable.ts";
+import { durationText } from "../../../base/text/duration.ts";
+import { logText, printableUnicode } from "../../../base/text/printable.ts";
 import { nodesIn, obstacleTo, sentinelCount } from "../../../dashboard/action-plans.ts";
 import { actionCommands, rightName } from "../../../dashboard/action-rights.ts";
 import { type Fleet, nodeAt } from "../../../dashboard/fleet.ts";

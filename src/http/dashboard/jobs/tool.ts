@@ -1,10 +1,10 @@
 /** Runs `atoll cluster` as the user, and follows its output. */
 
 import { messageOf } from "../../../base/attempt.ts";
-import { byLines } from "../../../base/by-lines.ts";
-import { fromByteText, toByteText } from "../../../base/bytes.ts";
+import { fromByteText, toByteText } from "../../../base/bytes/bytes.ts";
 import { jobLineLengthMax, jobResultBytesMax } from "../../../base/limits.ts";
-import { printableUnicode } from "../../../base/printable.ts";
+import { byLines } from "../../../base/text/by-lines.ts";
+import { printableUnicode } from "../../../base/text/printable.ts";
 import type { Job } from "../../../dashboard/protocol.ts";
 import type { ToolStart } from "../../../io/process/own-tool.ts";
 import type { Visitor } from "../visitor.ts";

@@ -1,6 +1,6 @@
 /** The bits of a Bloom filter. */
 import { expect } from "bun:test";
-import { effort } from "../../../support/effort.ts";
+import { effort } from "../../../support/run/effort.ts";
 import { chunksOf, headerOf, items, sample, testFilters } from "../../types/bloom/support.ts";
 
 testFilters("the error rate holds, and no item is forgotten", (session) => {

@@ -1,6 +1,5 @@
 import { beforeAll, expect, test } from "bun:test";
 import fc from "fast-check";
-import { effort } from "../../../support/effort.ts";
 import {
   type Build,
   entry,
@@ -8,8 +7,9 @@ import {
   put,
   wideEntry,
 } from "../../../support/engine/unit-module.ts";
-import { forAll, int64, stepsOf } from "../../../support/property.ts";
-import { seeded } from "../../../support/seed.ts";
+import { effort } from "../../../support/run/effort.ts";
+import { forAll, int64, stepsOf } from "../../../support/run/property.ts";
+import { seeded } from "../../../support/run/seed.ts";
 
 /** The hash table of members alone: compared with a JS Map, with invariant checks, and with scans while it changes. */
 

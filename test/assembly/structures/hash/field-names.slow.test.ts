@@ -2,7 +2,6 @@
 
 import { describe, expect, test } from "bun:test";
 import { Setting } from "../../../../assembly/settings.ts";
-import { effort } from "../../../support/effort.ts";
 import {
   encode,
   type Instance,
@@ -13,9 +12,10 @@ import {
 import { signed } from "../../../support/engine/payload.ts";
 import { bytes, listpack, text } from "../../../support/engine/rdb-file.ts";
 import { entry } from "../../../support/engine/unit-module.ts";
-import { describeWithRedis } from "../../../support/oracle.ts";
-import { seeded } from "../../../support/seed.ts";
-import { startServer } from "../../../support/server.ts";
+import { effort } from "../../../support/run/effort.ts";
+import { seeded } from "../../../support/run/seed.ts";
+import { describeWithRedis } from "../../../support/servers/oracle.ts";
+import { startServer } from "../../../support/servers/server.ts";
 
 type Random = () => number;
 

@@ -11,7 +11,7 @@ import {
   repeated,
   stepsOf,
   weighted,
-} from "../../../support/property.ts";
+} from "../../../support/run/property.ts";
 
 for (const instance of await startEngines()) {
   describe(`hashes (${instance.name})`, () => {

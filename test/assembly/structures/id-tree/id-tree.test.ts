@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import fc from "fast-check";
 import { entry, loadBuilds, wideEntry } from "../../../support/engine/unit-module.ts";
-import { between, forAll, stepsOf } from "../../../support/property.ts";
+import { between, forAll, stepsOf } from "../../../support/run/property.ts";
 
 /** Compares the ordered map of identifiers with a sorted array. */
 

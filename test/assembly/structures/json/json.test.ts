@@ -2,7 +2,7 @@
 import { expect } from "bun:test";
 import fc from "fast-check";
 import { testEngines } from "../../../support/engine/transcript.ts";
-import { forAll, int64, listOf } from "../../../support/property.ts";
+import { forAll, int64, listOf } from "../../../support/run/property.ts";
 import { testLines } from "../../types/json/transcript.ts";
 
 testLines(

@@ -1,11 +1,11 @@
 /** Large objects and arrays. The bound of work shows whether a command has walked through one. */
 import { expect } from "bun:test";
 import { Prng } from "../../../../src/base/prng.ts";
-import { effort } from "../../../support/effort.ts";
 import { sound } from "../../../support/engine/harness.ts";
 import { testEngines } from "../../../support/engine/transcript.ts";
 import { entry } from "../../../support/engine/unit-module.ts";
-import { testSeed } from "../../../support/seed.ts";
+import { effort } from "../../../support/run/effort.ts";
+import { testSeed } from "../../../support/run/seed.ts";
 
 const upTo = (count: number) => [...Array(count).keys()];
 const mapOf = (count: number, make = (at: number): unknown => at) =>

@@ -1,8 +1,8 @@
 import { expect } from "bun:test";
 import { Prng } from "../../../../src/base/prng.ts";
-import { effort } from "../../../support/effort.ts";
 import { testEngines } from "../../../support/engine/transcript.ts";
-import { testSeed } from "../../../support/seed.ts";
+import { effort } from "../../../support/run/effort.ts";
+import { testSeed } from "../../../support/run/seed.ts";
 import { several } from "../../types/json/random.ts";
 import { testLines } from "../../types/json/transcript.ts";
 

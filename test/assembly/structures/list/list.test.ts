@@ -2,7 +2,7 @@
 import { describe, expect, test } from "bun:test";
 import { type Reply, Session, sound, startEngines } from "../../../support/engine/harness.ts";
 import { asSent, limit, limits, listCommands, listKeys } from "../../../support/engine/lists.ts";
-import { forAll, stepsOf } from "../../../support/property.ts";
+import { forAll, stepsOf } from "../../../support/run/property.ts";
 
 /** An array with the same operations as the commands. */
 class Model {

@@ -1,10 +1,10 @@
 /** Changes in the middle of a list leave the same nodes as in redis-server. */
 import { Session, startEngines } from "../../../support/engine/harness.ts";
 import { asSent, limit, limits, listCommands } from "../../../support/engine/lists.ts";
-import { testWithRedis } from "../../../support/oracle.ts";
-import { sampleOf } from "../../../support/property.ts";
-import { testSeed } from "../../../support/seed.ts";
-import { startServer } from "../../../support/server.ts";
+import { sampleOf } from "../../../support/run/property.ts";
+import { testSeed } from "../../../support/run/seed.ts";
+import { testWithRedis } from "../../../support/servers/oracle.ts";
+import { startServer } from "../../../support/servers/server.ts";
 
 testWithRedis("list nodes are split and merged as in redis-server", async () => {
   const args = ["--enable-debug-command", "yes", "--rdbcompression", "no"];

@@ -3,7 +3,7 @@ import fc from "fast-check";
 import { Prng } from "../../../../src/base/prng.ts";
 import { Session, sound, startEngines } from "../../../support/engine/harness.ts";
 import { signed } from "../../../support/engine/payload.ts";
-import { between, forAll, listOf, weighted } from "../../../support/property.ts";
+import { between, forAll, listOf, weighted } from "../../../support/run/property.ts";
 import { bitsOf, seriesValue } from "../../types/series/format.ts";
 
 const instances = await startEngines();

@@ -6,9 +6,9 @@ import { expect, test } from "bun:test";
 import { Setting } from "../../../../assembly/settings.ts";
 import { encode, type Instance, Session, startEngines } from "../../../support/engine/harness.ts";
 import { entry } from "../../../support/engine/unit-module.ts";
-import { describeWithRedis } from "../../../support/oracle.ts";
-import { seeded } from "../../../support/seed.ts";
-import { startServer } from "../../../support/server.ts";
+import { seeded } from "../../../support/run/seed.ts";
+import { describeWithRedis } from "../../../support/servers/oracle.ts";
+import { startServer } from "../../../support/servers/server.ts";
 
 type Random = () => number;
 

@@ -3,7 +3,7 @@ import { expect, test } from "bun:test";
 import fc from "fast-check";
 import { type Reply, Session, sound, startEngines } from "../../../support/engine/harness.ts";
 import { limits } from "../../../support/engine/sorted-sets.ts";
-import { between, commandOf, forAll, stepsOf, weighted } from "../../../support/property.ts";
+import { between, commandOf, forAll, stepsOf, weighted } from "../../../support/run/property.ts";
 
 for (const instance of await startEngines()) {
   const session = new Session(instance);

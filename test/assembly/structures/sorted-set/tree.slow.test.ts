@@ -3,7 +3,7 @@ import { expect, test } from "bun:test";
 import { type Reply, Session, sound, startEngines } from "../../../support/engine/harness.ts";
 import { limits } from "../../../support/engine/sorted-sets.ts";
 import { entry } from "../../../support/engine/unit-module.ts";
-import { seeded } from "../../../support/seed.ts";
+import { seeded } from "../../../support/run/seed.ts";
 
 for (const instance of await startEngines()) {
   const session = new Session(instance);

@@ -6,9 +6,9 @@ import { signed } from "../../../support/engine/payload.ts";
 import { bytes, listpack, text } from "../../../support/engine/rdb-file.ts";
 import { open } from "../../../support/engine/streams.ts";
 import { entry } from "../../../support/engine/unit-module.ts";
-import { describeWithRedis } from "../../../support/oracle.ts";
-import { seeded } from "../../../support/seed.ts";
-import { startServer } from "../../../support/server.ts";
+import { seeded } from "../../../support/run/seed.ts";
+import { describeWithRedis } from "../../../support/servers/oracle.ts";
+import { startServer } from "../../../support/servers/server.ts";
 
 /** On both sides of each limit of an encoding. */
 const STEPS = [0n, 0n, 0n, 1n, 61n, 62n, 63n, 127n, 128n, 4096n, 1n << 31n, 1n << 40n];

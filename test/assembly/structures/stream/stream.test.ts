@@ -3,7 +3,14 @@ import { describe, expect, test } from "bun:test";
 import fc from "fast-check";
 import { type Reply, sound, startEngines } from "../../../support/engine/harness.ts";
 import { open } from "../../../support/engine/streams.ts";
-import { between, forAll, listOf, repeated, stepsOf, weighted } from "../../../support/property.ts";
+import {
+  between,
+  forAll,
+  listOf,
+  repeated,
+  stepsOf,
+  weighted,
+} from "../../../support/run/property.ts";
 
 for (const instance of await startEngines()) {
   describe(`streams (${instance.name})`, () => {

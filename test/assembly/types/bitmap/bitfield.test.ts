@@ -4,7 +4,7 @@ import fc from "fast-check";
 import { NUMBER, OFFSET, SYNTAX } from "../../../support/engine/bitmaps.ts";
 import { Session, sound, startEngines } from "../../../support/engine/harness.ts";
 import { effects, open, run } from "../../../support/engine/streams.ts";
-import { between, forAll, int64, stepsOf } from "../../../support/property.ts";
+import { between, forAll, int64, stepsOf } from "../../../support/run/property.ts";
 
 const TYPE = {
   error:

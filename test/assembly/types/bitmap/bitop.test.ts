@@ -2,7 +2,7 @@
 import { describe, expect, test } from "bun:test";
 import { SYNTAX } from "../../../support/engine/bitmaps.ts";
 import { Session, sound, startEngines } from "../../../support/engine/harness.ts";
-import { forAll, listOf, noise } from "../../../support/property.ts";
+import { forAll, listOf, noise } from "../../../support/run/property.ts";
 
 for (const instance of await startEngines()) {
   const { name } = instance;

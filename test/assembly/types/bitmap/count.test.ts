@@ -3,7 +3,7 @@ import { describe, expect, test } from "bun:test";
 import fc from "fast-check";
 import { NUMBER, SYNTAX } from "../../../support/engine/bitmaps.ts";
 import { Session, startEngines } from "../../../support/engine/harness.ts";
-import { forAll, repeated, textOf, weighted } from "../../../support/property.ts";
+import { forAll, repeated, textOf, weighted } from "../../../support/run/property.ts";
 
 for (const instance of await startEngines()) {
   const { name } = instance;

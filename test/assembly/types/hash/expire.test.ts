@@ -4,12 +4,12 @@ import { describe, expect, test } from "bun:test";
 import { ClientFlag } from "../../../../assembly/abi.ts";
 import { Setting } from "../../../../assembly/settings.ts";
 import { Prng } from "../../../../src/base/prng.ts";
-import { effort } from "../../../support/effort.ts";
 import { builds, journal, open } from "../../../support/engine/expiring-fields.ts";
 import { type Reply, Session, sound } from "../../../support/engine/harness.ts";
 import { pairsOf } from "../../../support/engine/hashes.ts";
 import { loadAll, NOW, snapshotOf } from "../../../support/engine/rdb.ts";
-import { seeded } from "../../../support/seed.ts";
+import { effort } from "../../../support/run/effort.ts";
+import { seeded } from "../../../support/run/seed.ts";
 
 for (const { name, start } of builds) {
   describe(`expiry of fields (${name})`, () => {

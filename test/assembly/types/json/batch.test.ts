@@ -2,7 +2,7 @@ import { expect } from "bun:test";
 import { Prng } from "../../../../src/base/prng.ts";
 import { sound } from "../../../support/engine/harness.ts";
 import { testEngines } from "../../../support/engine/transcript.ts";
-import { testSeed } from "../../../support/seed.ts";
+import { testSeed } from "../../../support/run/seed.ts";
 
 testEngines("JSON.MSET makes thousands of changes at the front of a large document", (session) => {
   const front = { same: 0, list: Array(9000).fill(0), map: {} };

@@ -1,6 +1,6 @@
-import { effort } from "../../../support/effort.ts";
 import { testEngines } from "../../../support/engine/transcript.ts";
-import { testSeed } from "../../../support/seed.ts";
+import { effort } from "../../../support/run/effort.ts";
+import { testSeed } from "../../../support/run/seed.ts";
 import { runFuzz } from "./fuzz.ts";
 import { runModel } from "./model.ts";
 

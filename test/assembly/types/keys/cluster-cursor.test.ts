@@ -1,8 +1,8 @@
 import { expect } from "bun:test";
 import { Setting } from "../../../../assembly/settings.ts";
-import { effort } from "../../../support/effort.ts";
+import { hashSlot } from "../../../support/clients/hash-slot.ts";
 import { testEngines } from "../../../support/engine/transcript.ts";
-import { hashSlot } from "../../../support/hash-slot.ts";
+import { effort } from "../../../support/run/effort.ts";
 
 testEngines("the first cursor of each slot hashes to it", (session) => {
   session.engine.setSetting(Setting.ClusterEnabled, 1);

@@ -2,9 +2,9 @@
 import { beforeAll, expect, test } from "bun:test";
 import { SlotState } from "../../../../assembly/abi.ts";
 import { Setting } from "../../../../assembly/settings.ts";
+import { hashSlot } from "../../../support/clients/hash-slot.ts";
 import { Session, startEngines } from "../../../support/engine/harness.ts";
 import { expectReplies } from "../../../support/engine/transcript.ts";
-import { hashSlot } from "../../../support/hash-slot.ts";
 
 const { Owned, Migrating, Importing } = SlotState;
 const crowded = hashSlot("crowd");

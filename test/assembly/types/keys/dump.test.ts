@@ -2,7 +2,7 @@ import { describe, expect, test } from "bun:test";
 import { Setting } from "../../../../assembly/settings.ts";
 import { Session, sound, startEngines } from "../../../support/engine/harness.ts";
 import { NOW, randomValue } from "../../../support/engine/rdb.ts";
-import { seeded } from "../../../support/seed.ts";
+import { seeded } from "../../../support/run/seed.ts";
 
 /** Values, and their DUMP payloads from redis-server 7.0.15. */
 const payloads: [string, string][] = [

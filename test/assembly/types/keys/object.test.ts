@@ -3,9 +3,9 @@
  * same.
  */
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { describeWithTools } from "../../../support/oracle.ts";
-import type { RespClient } from "../../../support/resp-client.ts";
-import { startServer, type TestServer } from "../../../support/server.ts";
+import type { RespClient } from "../../../support/clients/resp-client.ts";
+import { describeWithTools } from "../../../support/servers/oracle.ts";
+import { startServer, type TestServer } from "../../../support/servers/server.ts";
 
 const long = "x".repeat(100);
 const fill: readonly (readonly string[])[] = [

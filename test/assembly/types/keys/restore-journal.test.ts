@@ -2,11 +2,11 @@
 import { describe, expect, test } from "bun:test";
 import { Family } from "../../../../assembly/abi.ts";
 import { Setting } from "../../../../assembly/settings.ts";
+import { encodeCommand } from "../../../support/clients/resp-client.ts";
 import { Session, sound, startEngines } from "../../../support/engine/harness.ts";
 import { signed } from "../../../support/engine/payload.ts";
 import { NOW } from "../../../support/engine/rdb.ts";
 import { entry } from "../../../support/engine/unit-module.ts";
-import { encodeCommand } from "../../../support/resp-client.ts";
 import { seriesValue } from "../series/format.ts";
 
 const text = (...commands: (string | number | Uint8Array)[][]): string =>

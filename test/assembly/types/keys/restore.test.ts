@@ -4,7 +4,7 @@ import { Setting } from "../../../../assembly/settings.ts";
 import { Session, sound, startEngines } from "../../../support/engine/harness.ts";
 import { signed } from "../../../support/engine/payload.ts";
 import { NOW } from "../../../support/engine/rdb.ts";
-import { seeded } from "../../../support/seed.ts";
+import { seeded } from "../../../support/run/seed.ts";
 
 for (const instance of await startEngines()) {
   const { engine, name } = instance;

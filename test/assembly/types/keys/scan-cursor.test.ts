@@ -2,7 +2,7 @@
 import { expect, test } from "bun:test";
 import { ClientFlag } from "../../../../assembly/abi.ts";
 import { Setting } from "../../../../assembly/settings.ts";
-import { keyHashSlot } from "../../../../src/base/hash-slot.ts";
+import { keyHashSlot } from "../../../../src/base/redis/hash-slot.ts";
 import { Session, startEngines } from "../../../support/engine/harness.ts";
 import { batch } from "../../../support/engine/keyspace.ts";
 import { testEngines } from "../../../support/engine/transcript.ts";

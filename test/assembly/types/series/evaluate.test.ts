@@ -1,7 +1,7 @@
 import { expect } from "bun:test";
 import { Prng } from "../../../../src/base/prng.ts";
 import { expectReplies, testEngines } from "../../../support/engine/transcript.ts";
-import { testSeed } from "../../../support/seed.ts";
+import { testSeed } from "../../../support/run/seed.ts";
 import { aggregators, expectedRange, expectRows } from "./model.ts";
 import { rows, run } from "./support.ts";
 

@@ -1,10 +1,10 @@
 import { expect, test } from "bun:test";
 import { Prng } from "../../../../src/base/prng.ts";
-import { effort } from "../../../support/effort.ts";
 import { Session, startEngines } from "../../../support/engine/harness.ts";
 import { testEngines } from "../../../support/engine/transcript.ts";
 import { entry } from "../../../support/engine/unit-module.ts";
-import { testSeed } from "../../../support/seed.ts";
+import { effort } from "../../../support/run/effort.ts";
+import { testSeed } from "../../../support/run/seed.ts";
 import { fill, run } from "./support.ts";
 
 const names = ["avg", "twa", "std.s", "countnan", "last"];

@@ -1,10 +1,10 @@
 import { expect, test } from "bun:test";
 import { ClientFlag } from "../../../../assembly/abi.ts";
 import { Setting } from "../../../../assembly/settings.ts";
-import { effort } from "../../../support/effort.ts";
 import { Session, sound, startEngines } from "../../../support/engine/harness.ts";
 import { entry } from "../../../support/engine/unit-module.ts";
-import { testSeed } from "../../../support/seed.ts";
+import { effort } from "../../../support/run/effort.ts";
+import { testSeed } from "../../../support/run/seed.ts";
 import { fuzzOldVersions, runFuzz } from "./fuzz.ts";
 import { runModel } from "./model.ts";
 

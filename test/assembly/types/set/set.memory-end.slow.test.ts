@@ -1,6 +1,5 @@
 import { beforeAll, expect, test } from "bun:test";
 import { Setting } from "../../../../assembly/settings.ts";
-import { effort, firstOf } from "../../../support/effort.ts";
 import {
   encode,
   type Reply,
@@ -9,6 +8,7 @@ import {
   startEngines,
 } from "../../../support/engine/harness.ts";
 import { entry, loadBuilds } from "../../../support/engine/unit-module.ts";
+import { effort, firstOf } from "../../../support/run/effort.ts";
 
 /** Sets when memory cannot grow: replies are normal or -OOM, nothing traps, and members can still be removed. */
 

@@ -4,10 +4,10 @@ import { describe, expect, test } from "bun:test";
 import fc from "fast-check";
 import { LoadStatus } from "../../../../assembly/abi.ts";
 import { Setting } from "../../../../assembly/settings.ts";
-import { effort } from "../../../support/effort.ts";
 import { type Instance, sound, startEngines } from "../../../support/engine/harness.ts";
 import { loadAll, snapshotOf } from "../../../support/engine/rdb.ts";
 import { open, sorted } from "../../../support/engine/sets.ts";
+import { effort } from "../../../support/run/effort.ts";
 import {
   between,
   commandOf,
@@ -15,7 +15,7 @@ import {
   listOf,
   stepsOf,
   weighted,
-} from "../../../support/property.ts";
+} from "../../../support/run/property.ts";
 
 for (const instance of await startEngines()) {
   describe(`sets (${instance.name})`, () => {

@@ -1,7 +1,7 @@
 /** The keys of XADD IDMPAUTO equal those of Redis 8.8, and the state of streams moves in both directions. */
 import { expect } from "bun:test";
-import { testWithLater } from "../../../support/later-servers.ts";
-import { startServer } from "../../../support/server.ts";
+import { testWithLater } from "../../../support/servers/later-servers.ts";
+import { startServer } from "../../../support/servers/server.ts";
 
 /** The hash has another method from 9, 17, 129 and 241 bytes on, and blocks of 1024. A pair has 8 bytes more. */
 const lengths = [0, 1, 8, 9, 24, 25, 57, 89, 120, 121, 152, 232, 233, 1016, 1017, 3000];

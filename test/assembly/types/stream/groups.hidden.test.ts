@@ -5,7 +5,7 @@ import { Setting } from "../../../../assembly/settings.ts";
 import { Prng } from "../../../../src/base/prng.ts";
 import { Session } from "../../../support/engine/harness.ts";
 import { effects, fieldsOf, run, testStream } from "../../../support/engine/streams.ts";
-import { startServer } from "../../../support/server.ts";
+import { startServer } from "../../../support/servers/server.ts";
 
 const HIDDEN = "atoll-uplink:p";
 const HIGHEST = "18446744073709551615-18446744073709551615";

@@ -1,5 +1,5 @@
 /** The commands and options that Atoll has and Redis 7.0 has not, and which of the later servers know them. */
-import type { LaterServer } from "../../../support/later-servers.ts";
+import type { LaterServer } from "../../../support/servers/later-servers.ts";
 import type { Oracle } from "../oracles.ts";
 
 export interface Form {

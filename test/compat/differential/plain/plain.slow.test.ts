@@ -1,8 +1,8 @@
 /** As `differential.test.ts`, through the plain port of a cluster node. The oracle is still a single server. */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
-import { orSoak } from "../../../support/effort.ts";
-import { describeWithLater } from "../../../support/later-servers.ts";
-import { describeWithRedis } from "../../../support/oracle.ts";
+import { orSoak } from "../../../support/run/effort.ts";
+import { describeWithLater } from "../../../support/servers/later-servers.ts";
+import { describeWithRedis } from "../../../support/servers/oracle.ts";
 import { type RunOptions, runDifferential } from "../differential.ts";
 import { Pair, type PairOptions } from "../pair.ts";
 import { command } from "../step.ts";

@@ -1,9 +1,9 @@
 /** Atoll's side of a run through a plain port: a cluster, in which the clients connect to one node. */
 
-import { scaled } from "../../../support/machine-speed.ts";
-import type { NodeKind } from "../../../support/member.ts";
-import { PlainCluster } from "../../../support/plain.ts";
-import type { TestServer } from "../../../support/server.ts";
+import { PlainCluster } from "../../../support/plain/plain.ts";
+import { scaled } from "../../../support/run/machine-speed.ts";
+import type { NodeKind } from "../../../support/servers/member.ts";
+import type { TestServer } from "../../../support/servers/server.ts";
 import { encodeStep, observer, type Sent, type Step } from "../step.ts";
 import { bulkOf, itemsOf, Wire } from "../wire.ts";
 import type { Unsent } from "./limits.ts";

@@ -1,9 +1,9 @@
 /** The servers of `scenario.ts`: one shard behind a plain port, and a single redis-server for comparison. */
 import { plainWaitExtraMs } from "../../../../src/base/limits.ts";
 import type { TestCluster } from "../../../support/cluster/cluster.ts";
-import { PlainCluster } from "../../../support/plain.ts";
-import { startServer, until } from "../../../support/server.ts";
-import { elapse } from "../../../support/time.ts";
+import { PlainCluster } from "../../../support/plain/plain.ts";
+import { elapse } from "../../../support/run/time.ts";
+import { startServer, until } from "../../../support/servers/server.ts";
 
 export interface Broker {
   /** Where the applications connect. */

@@ -7,8 +7,8 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { RespClient } from "../../../support/resp-client.ts";
-import { elapse, pace, within } from "../../../support/time.ts";
+import { RespClient } from "../../../support/clients/resp-client.ts";
+import { elapse, pace, within } from "../../../support/run/time.ts";
 import type { Broker } from "./brokers.ts";
 import { environmentFor, type QueueSystem } from "./systems.ts";
 

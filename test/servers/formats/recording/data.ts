@@ -1,5 +1,5 @@
 /** The data that each recorded server gets. */
-import type { Argument, RespClient } from "../../../support/resp-client.ts";
+import type { Argument, RespClient } from "../../../support/clients/resp-client.ts";
 
 /** In the year 2200. */
 const farMs = 7_258_118_400_000;

@@ -1,9 +1,9 @@
 /** Records single servers: RDB files, append-only folders and an ACL file. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { freePort } from "../../../support/ports.ts";
-import type { RespClient } from "../../../support/resp-client.ts";
-import { startServer, until } from "../../../support/server.ts";
+import type { RespClient } from "../../../support/clients/resp-client.ts";
+import { freePort } from "../../../support/run/ports.ts";
+import { startServer, until } from "../../../support/servers/server.ts";
 import { databasesOf } from "../contents.ts";
 import { fill, LIBRARY } from "./data.ts";
 import { backUp, executable, newFolder } from "./release.ts";

@@ -1,6 +1,6 @@
 /** Records the folders of the three boxes of a site, with the secret, after an orderly stop. */
 import { join } from "node:path";
-import { ownersOf, TestSite } from "../../../support/site.ts";
+import { ownersOf, TestSite } from "../../../support/site/site.ts";
 import { boxesOf, termOf } from "../boxes.ts";
 import { fill, fillShard } from "./data.ts";
 import { executable, folders } from "./release.ts";

@@ -1,8 +1,8 @@
 /** Records what `atoll up` runs on one machine: a cluster and a sentinel, each after a failover. */
 import { join } from "node:path";
-import { freePorts } from "../../../support/ports.ts";
-import { RespClient } from "../../../support/resp-client.ts";
-import { until } from "../../../support/server.ts";
+import { RespClient } from "../../../support/clients/resp-client.ts";
+import { freePorts } from "../../../support/run/ports.ts";
+import { until } from "../../../support/servers/server.ts";
 import { nodeOf, sentinelOf } from "../contents.ts";
 import { fillShard } from "./data.ts";
 import { backUp, folders, home, newFolder, run } from "./release.ts";

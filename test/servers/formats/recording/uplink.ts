@@ -1,8 +1,9 @@
 /** Records a site and its centre after the uplink has run. Each key of the site has a backlog that was not sent. */
-import { freePort } from "../../../support/ports.ts";
-import type { RespClient } from "../../../support/resp-client.ts";
-import { startServer, until } from "../../../support/server.ts";
-import { PREFIX } from "../../../support/uplink.ts";
+
+import type { RespClient } from "../../../support/clients/resp-client.ts";
+import { freePort } from "../../../support/run/ports.ts";
+import { startServer, until } from "../../../support/servers/server.ts";
+import { PREFIX } from "../../../support/tools/uplink.ts";
 import { forwardedOf } from "../contents.ts";
 import { executable, newFolder } from "./release.ts";
 

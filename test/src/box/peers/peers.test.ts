@@ -7,8 +7,8 @@ import { Peers } from "../../../../src/box/peers/peers.ts";
 import { unprovenLinksMax } from "../../../../src/secret/limits.ts";
 import { SealedLink } from "../../../../src/secret/sealed.ts";
 import { Secret } from "../../../../src/secret/secret.ts";
-import { freePorts } from "../../../support/ports.ts";
-import { until } from "../../../support/server.ts";
+import { freePorts } from "../../../support/run/ports.ts";
+import { until } from "../../../support/servers/server.ts";
 import { fullReport } from "./reports.ts";
 
 const [old, fresh] = [new Secret("the old secret"), new Secret("the new secret")];

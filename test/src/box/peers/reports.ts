@@ -1,6 +1,6 @@
 /** Reports for the tests of the links between boxes. */
 import type { BoxReport } from "../../../../src/keeper/report.ts";
-import { standingOf } from "../../../support/uplink-standing.ts";
+import { standingOf } from "../../../support/tools/uplink-standing.ts";
 
 const id = "a".repeat(32);
 const name = "box-1.example:7000";

@@ -5,7 +5,7 @@ import { nodeShareOf } from "../../../../src/box/share/node-share.ts";
 import { answerShare } from "../../../../src/box/share/requests.ts";
 import { parseText } from "../../../../src/box/share/text.ts";
 import { noText } from "../../../../src/keeper/shared-state.ts";
-import { savedForms } from "../../../support/saved-forms.ts";
+import { savedForms } from "../../../support/samples/saved-forms.ts";
 
 const figures = { usedBytes: 50 << 20, limitBytes: 90 << 20, evicts: false };
 const nodes = [

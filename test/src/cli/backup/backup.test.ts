@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { BackupRig, FAR_MS } from "../../../support/backups.ts";
+import { BackupRig, FAR_MS } from "../../../support/tools/backups.ts";
 import formatOne from "./format-1.json";
 
 test("backups of format 1 restore, and a new one follows them", async () => {

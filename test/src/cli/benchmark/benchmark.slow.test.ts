@@ -2,8 +2,8 @@
 import { afterAll, expect, test } from "bun:test";
 import { LatencyHistogram } from "../../../../src/cli/benchmark/histogram.ts";
 import { ReplyCounter } from "../../../../src/cli/benchmark/reply-counter.ts";
-import { requireTool, testWithRedis } from "../../../support/oracle.ts";
-import { atollCommand, startServer, until } from "../../../support/server.ts";
+import { requireTool, testWithRedis } from "../../../support/servers/oracle.ts";
+import { atollCommand, startServer, until } from "../../../support/servers/server.ts";
 
 const server = await startServer({ args: ["--save", ""] });
 afterAll(() => server.stop());

@@ -3,6 +3,8 @@
 import { expect, test } from "bun:test";
 import { readFileSync, statSync, utimesSync } from "node:fs";
 import { join } from "node:path";
+import { describeWithRedis } from "../../../support/servers/oracle.ts";
+import { atollCommand } from "../../../support/servers/server.ts";
 import {
   atoll,
   base,
@@ -18,9 +20,7 @@ import {
   root,
   set,
   useFiles,
-} from "../../../support/file-checks.ts";
-import { describeWithRedis } from "../../../support/oracle.ts";
-import { atollCommand } from "../../../support/server.ts";
+} from "../../../support/tools/file-checks.ts";
 
 const torn = `${set}${command("MULTI")}${set}*3\r\n$3\r\nSE`;
 

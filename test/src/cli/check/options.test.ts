@@ -1,14 +1,14 @@
 /** What `atoll check-rdb` and `check-aof` do without a file that they can read. */
 import { expect, test } from "bun:test";
 import { join } from "node:path";
+import { describeWithRedis } from "../../../support/servers/oracle.ts";
 import {
   atoll,
   compare,
   directoryWith,
   type Program,
   useFiles,
-} from "../../../support/file-checks.ts";
-import { describeWithRedis } from "../../../support/oracle.ts";
+} from "../../../support/tools/file-checks.ts";
 
 describeWithRedis("the tools for files", () => {
   useFiles();

@@ -1,5 +1,6 @@
 /** `atoll check-rdb` gives the verdicts of redis-check-rdb for the same files. */
 import { expect, test } from "bun:test";
+import { describeWithRedis } from "../../../support/servers/oracle.ts";
 import {
   atoll,
   base,
@@ -8,8 +9,7 @@ import {
   rdbFile,
   redis,
   useFiles,
-} from "../../../support/file-checks.ts";
-import { describeWithRedis } from "../../../support/oracle.ts";
+} from "../../../support/tools/file-checks.ts";
 
 describeWithRedis("the tools for files", () => {
   useFiles();

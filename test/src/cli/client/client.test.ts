@@ -1,8 +1,8 @@
 /** Atoll's client and redis-cli 7.0 must print the same, and exit with the same code. */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
-import { expectSameRun, runAtollClient } from "../../../support/clients.ts";
-import { describeWithRedis } from "../../../support/oracle.ts";
-import { atollCommand, startServer, type TestServer } from "../../../support/server.ts";
+import { expectSameRun, runAtollClient } from "../../../support/clients/clients.ts";
+import { describeWithRedis } from "../../../support/servers/oracle.ts";
+import { atollCommand, startServer, type TestServer } from "../../../support/servers/server.ts";
 
 /** Commands that have replies of every type, and lines that the client handles itself. */
 const session = `

@@ -1,9 +1,9 @@
 /** What the clients of Redis 8 and Valkey 9 have beyond that of Redis 7.0. */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
-import { runAtollAs } from "../../../support/clients.ts";
+import { runAtollAs } from "../../../support/clients/clients.ts";
+import type { RespClient } from "../../../support/clients/resp-client.ts";
 import { useExecutable } from "../../../support/cluster/cluster.ts";
-import type { RespClient } from "../../../support/resp-client.ts";
-import { startServer, type TestServer } from "../../../support/server.ts";
+import { startServer, type TestServer } from "../../../support/servers/server.ts";
 
 beforeAll(useExecutable, 120_000);
 

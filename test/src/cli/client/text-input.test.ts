@@ -1,11 +1,11 @@
 /** The client's standard input as people save it. */
 import { expect, test } from "bun:test";
-import { latin1, latin1Text } from "../../../../src/base/bytes.ts";
+import { latin1, latin1Text } from "../../../../src/base/bytes/bytes.ts";
 import { inputHeadBytesMax } from "../../../../src/base/limits.ts";
 import { PipedLines } from "../../../../src/cli/client/piped-lines.ts";
 import { asPlainText, type ByteSource } from "../../../../src/cli/client/text-input.ts";
 import { splitArguments } from "../../../../src/config/quoting.ts";
-import { bytesOf, savedForms, utf16 } from "../../../support/saved-forms.ts";
+import { bytesOf, savedForms, utf16 } from "../../../support/samples/saved-forms.ts";
 
 function source(text: string, pieceBytes: number): ByteSource {
   let at = 0;

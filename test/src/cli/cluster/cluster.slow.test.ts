@@ -3,17 +3,17 @@ import { afterAll, beforeAll, expect, test } from "bun:test";
 import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { keyHashSlot } from "../../../../src/base/hash-slot.ts";
+import { keyHashSlot } from "../../../../src/base/redis/hash-slot.ts";
 import {
   type ClientRun,
   expectSameRun,
   runAtollAs,
   runAtollClient,
   runOnTerminal,
-} from "../../../support/clients.ts";
+} from "../../../support/clients/clients.ts";
 import { TestCluster } from "../../../support/cluster/cluster.ts";
-import { describeWithTools } from "../../../support/oracle.ts";
-import { atollCommand, startServer, until } from "../../../support/server.ts";
+import { describeWithTools } from "../../../support/servers/oracle.ts";
+import { atollCommand, startServer, until } from "../../../support/servers/server.ts";
 
 describeWithTools(["redis-cli"], "a cluster of Atoll nodes", () => {
   let cluster: TestCluster;

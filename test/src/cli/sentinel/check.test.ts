@@ -1,10 +1,15 @@
 /** Runs `atoll sentinel check` against sentinels and servers of Atoll and Redis. */
 
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { describeWithRedis } from "../../../support/oracle.ts";
-import { freePort } from "../../../support/ports.ts";
-import { runProgram } from "../../../support/programs.ts";
-import { atollCommand, startServer, type TestServer, until } from "../../../support/server.ts";
+import { freePort } from "../../../support/run/ports.ts";
+import { runProgram } from "../../../support/run/programs.ts";
+import { describeWithRedis } from "../../../support/servers/oracle.ts";
+import {
+  atollCommand,
+  startServer,
+  type TestServer,
+  until,
+} from "../../../support/servers/server.ts";
 
 const check = (...words: string[]) =>
   runProgram([...atollCommand(), "sentinel", "check", ...words]);

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { parseUpArguments } from "../../../../src/cli/up/options.ts";
-import { boxOptions } from "../../../support/box-folder.ts";
+import { boxOptions } from "../../../support/site/box-folder.ts";
 
 const secret = ["--secret-file", "f"];
 

@@ -5,10 +5,10 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { attempt } from "../../../../src/base/attempt.ts";
-import { missingNeed, unless } from "../../../support/needs.ts";
-import { freePorts } from "../../../support/ports.ts";
-import { outputOf, runProgram } from "../../../support/programs.ts";
-import { atollCommand, until } from "../../../support/server.ts";
+import { missingNeed, unless } from "../../../support/run/needs.ts";
+import { freePorts } from "../../../support/run/ports.ts";
+import { outputOf, runProgram } from "../../../support/run/programs.ts";
+import { atollCommand, until } from "../../../support/servers/server.ts";
 
 const inContainer = ["unshare", "--pid", "--fork", "--mount-proc", "--kill-child"];
 const testWithContainer = unless(

@@ -3,8 +3,8 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { buildExecutable } from "../../../../build/executable.ts";
-import { freePorts } from "../../../support/ports.ts";
-import { runProgram } from "../../../support/programs.ts";
+import { freePorts } from "../../../support/run/ports.ts";
+import { runProgram } from "../../../support/run/programs.ts";
 
 test("a cluster forms on a second loopback address, and stays in protected mode", async () => {
   const atoll = process.env["ATOLL_BINARY"] ?? (await buildExecutable());

@@ -3,8 +3,8 @@ import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { useExecutable } from "../../../support/cluster/cluster.ts";
-import { freePorts } from "../../../support/ports.ts";
-import { runProgram } from "../../../support/programs.ts";
+import { freePorts } from "../../../support/run/ports.ts";
+import { runProgram } from "../../../support/run/programs.ts";
 
 test("a durable shard on one machine is remembered, and the cluster manager knows the mode", async () => {
   const atoll = await useExecutable();

@@ -3,9 +3,9 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { useExecutable } from "../../../support/cluster/cluster.ts";
-import { scaled } from "../../../support/machine-speed.ts";
-import { freePorts } from "../../../support/ports.ts";
-import { runProgram } from "../../../support/programs.ts";
+import { scaled } from "../../../support/run/machine-speed.ts";
+import { freePorts } from "../../../support/run/ports.ts";
+import { runProgram } from "../../../support/run/programs.ts";
 
 test("one shard with plain ports: they are checked, shown, moved, and survive the primary", async () => {
   const atoll = await useExecutable();

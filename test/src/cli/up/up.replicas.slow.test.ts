@@ -3,8 +3,8 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { useExecutable } from "../../../support/cluster/cluster.ts";
-import { freePorts } from "../../../support/ports.ts";
-import { runProgram } from "../../../support/programs.ts";
+import { freePorts } from "../../../support/run/ports.ts";
+import { runProgram } from "../../../support/run/programs.ts";
 
 test("up returns when the replicas are synchronized, or has waited 5 seconds for that", async () => {
   const atoll = await useExecutable();

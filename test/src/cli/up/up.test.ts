@@ -8,12 +8,12 @@ import { buildExecutable } from "../../../../build/executable.ts";
 import { RespClient } from "../../../../src/remote/resp-client.ts";
 import { parseClusterNodes } from "../../../../src/resp/node-lines.ts";
 import { suspension } from "../../../../src/supervisor/processes.ts";
-import { scaled } from "../../../support/machine-speed.ts";
-import { missingNeed, unless } from "../../../support/needs.ts";
-import { freePorts } from "../../../support/ports.ts";
-import { runProgram } from "../../../support/programs.ts";
-import { until } from "../../../support/server.ts";
-import { pace } from "../../../support/time.ts";
+import { scaled } from "../../../support/run/machine-speed.ts";
+import { missingNeed, unless } from "../../../support/run/needs.ts";
+import { freePorts } from "../../../support/run/ports.ts";
+import { runProgram } from "../../../support/run/programs.ts";
+import { pace } from "../../../support/run/time.ts";
+import { until } from "../../../support/servers/server.ts";
 
 const NODES = 6;
 const UP_WITHIN_MS = 60_000;

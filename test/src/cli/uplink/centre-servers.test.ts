@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
-import { freePort } from "../../../support/ports.ts";
-import { runProgram } from "../../../support/programs.ts";
-import { atollCommand, until } from "../../../support/server.ts";
+import { freePort } from "../../../support/run/ports.ts";
+import { runProgram } from "../../../support/run/programs.ts";
+import { atollCommand, until } from "../../../support/servers/server.ts";
 import { clusterOf, hangingUp, Rig } from "./ends-rig.ts";
 
 const error = (text: string) => ({ type: "error", text, items: [] });

@@ -3,8 +3,8 @@ import { createServer, type Socket } from "node:net";
 import { openEnds } from "../../../../src/cli/uplink/ends.ts";
 import { readUplinkOptions } from "../../../../src/cli/uplink/options.ts";
 import { ReplyReader } from "../../../../src/resp/reader.ts";
-import { freePort } from "../../../support/ports.ts";
-import { type ServerOptions, startServer } from "../../../support/server.ts";
+import { freePort } from "../../../support/run/ports.ts";
+import { type ServerOptions, startServer } from "../../../support/servers/server.ts";
 
 type Answer = (words: string[], socket: Socket) => string;
 

@@ -4,9 +4,9 @@ import { copyFileSync } from "node:fs";
 import { join } from "node:path";
 import { stateKeyOf } from "../../../../src/uplink/names.ts";
 import { useExecutable } from "../../../support/cluster/cluster.ts";
-import { testWithLater } from "../../../support/later-servers.ts";
-import { until } from "../../../support/server.ts";
-import { PREFIX, samplesOf, type TestUplink } from "../../../support/uplink.ts";
+import { testWithLater } from "../../../support/servers/later-servers.ts";
+import { until } from "../../../support/servers/server.ts";
+import { PREFIX, samplesOf, type TestUplink } from "../../../support/tools/uplink.ts";
 import { End, endAll, lineTo, startPair, startUplink, untilLength } from "./tool-rig.ts";
 
 await useExecutable();

@@ -2,16 +2,16 @@
 import { afterEach, expect, test } from "bun:test";
 import { rmSync } from "node:fs";
 import { createServer } from "node:net";
-import { keyHashSlot } from "../../../../src/base/hash-slot.ts";
 import { Prng } from "../../../../src/base/prng.ts";
+import { keyHashSlot } from "../../../../src/base/redis/hash-slot.ts";
 import { encodeCommand } from "../../../../src/resp/command.ts";
 import { ReplyReader } from "../../../../src/resp/reader.ts";
 import { useExecutable } from "../../../support/cluster/cluster.ts";
-import { testWithLater } from "../../../support/later-servers.ts";
-import { freePort } from "../../../support/ports.ts";
-import { testSeed } from "../../../support/seed.ts";
-import { until } from "../../../support/server.ts";
-import { PREFIX, samplesOf } from "../../../support/uplink.ts";
+import { freePort } from "../../../support/run/ports.ts";
+import { testSeed } from "../../../support/run/seed.ts";
+import { testWithLater } from "../../../support/servers/later-servers.ts";
+import { until } from "../../../support/servers/server.ts";
+import { PREFIX, samplesOf } from "../../../support/tools/uplink.ts";
 import { End, endAll, ends, lineTo, startPair, startUplink, untilLength } from "./tool-rig.ts";
 
 await useExecutable();

@@ -1,9 +1,9 @@
 import { expect, spyOn, test } from "bun:test";
 import { TlsOptions } from "../../../../src/remote/tls-options.ts";
-import { scaled } from "../../../support/machine-speed.ts";
-import { freePort } from "../../../support/ports.ts";
-import { until } from "../../../support/server.ts";
-import { elapse } from "../../../support/time.ts";
+import { scaled } from "../../../support/run/machine-speed.ts";
+import { freePort } from "../../../support/run/ports.ts";
+import { elapse } from "../../../support/run/time.ts";
+import { until } from "../../../support/servers/server.ts";
 import { hangingUp, Rig } from "./ends-rig.ts";
 
 const MINUTE = 60_000;

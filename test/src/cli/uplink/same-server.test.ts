@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { splitAddress } from "../../../../src/base/address.ts";
+import { splitAddress } from "../../../../src/base/net/address.ts";
 import { asSeenFromHere, leadsToSite } from "../../../../src/cli/uplink/same-server.ts";
 
 // These addresses are only compared. Nothing connects to them.

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { PASSWORD, SETTLE_MS, TestGroup } from "../../../support/sentinel/processes.ts";
-import { until } from "../../../support/server.ts";
-import { entriesOf, PREFIX, TestUplink } from "../../../support/uplink.ts";
+import { until } from "../../../support/servers/server.ts";
+import { entriesOf, PREFIX, TestUplink } from "../../../support/tools/uplink.ts";
 import { Rig } from "./ends-rig.ts";
 
 test(

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
-import { freePort } from "../../../support/ports.ts";
-import { until } from "../../../support/server.ts";
+import { freePort } from "../../../support/run/ports.ts";
+import { until } from "../../../support/servers/server.ts";
 import { Rig } from "./ends-rig.ts";
 
 async function pair(rig: Rig, ...rights: string[]) {

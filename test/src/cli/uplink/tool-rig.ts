@@ -2,16 +2,16 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { scaled } from "../../../support/machine-speed.ts";
-import { freePort } from "../../../support/ports.ts";
-import type { RespClient } from "../../../support/resp-client.ts";
+import type { RespClient } from "../../../support/clients/resp-client.ts";
+import { scaled } from "../../../support/run/machine-speed.ts";
+import { freePort } from "../../../support/run/ports.ts";
 import {
   type ServerOptions,
   startServer,
   type TestServer,
   until,
-} from "../../../support/server.ts";
-import { type Call, FaultyLine, PREFIX, TestUplink } from "../../../support/uplink.ts";
+} from "../../../support/servers/server.ts";
+import { type Call, FaultyLine, PREFIX, TestUplink } from "../../../support/tools/uplink.ts";
 
 const QUICK = ["--timeout", `${scaled(500)}ms`];
 

@@ -3,22 +3,22 @@ import { afterEach, expect, test } from "bun:test";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { keyHashSlot } from "../../../../src/base/hash-slot.ts";
 import { Prng } from "../../../../src/base/prng.ts";
+import { keyHashSlot } from "../../../../src/base/redis/hash-slot.ts";
+import type { Argument } from "../../../support/clients/resp-client.ts";
 import { TestCluster, useExecutable } from "../../../support/cluster/cluster.ts";
-import { orSoak } from "../../../support/effort.ts";
-import { testWithLater } from "../../../support/later-servers.ts";
-import type { Argument } from "../../../support/resp-client.ts";
-import { testSeed } from "../../../support/seed.ts";
-import { until } from "../../../support/server.ts";
-import { expectAtLeast, randomMoment } from "../../../support/time.ts";
+import { orSoak } from "../../../support/run/effort.ts";
+import { testSeed } from "../../../support/run/seed.ts";
+import { expectAtLeast, randomMoment } from "../../../support/run/time.ts";
+import { testWithLater } from "../../../support/servers/later-servers.ts";
+import { until } from "../../../support/servers/server.ts";
 import {
   type Call,
   entriesOf,
   PREFIX,
   samplesOf,
   type TestUplink,
-} from "../../../support/uplink.ts";
+} from "../../../support/tools/uplink.ts";
 import { End, endAll, ends, lineTo, startUplink } from "./tool-rig.ts";
 
 await useExecutable();

@@ -1,9 +1,14 @@
 import { afterAll, afterEach, beforeAll, expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
-import { freePort } from "../../../support/ports.ts";
-import { runProgram } from "../../../support/programs.ts";
-import { atollCommand, startServer, type TestServer, until } from "../../../support/server.ts";
-import { TestAuthority } from "../../../support/tls.ts";
+import { freePort } from "../../../support/run/ports.ts";
+import { runProgram } from "../../../support/run/programs.ts";
+import {
+  atollCommand,
+  startServer,
+  type TestServer,
+  until,
+} from "../../../support/servers/server.ts";
+import { TestAuthority } from "../../../support/servers/tls.ts";
 import {
   type Call,
   entriesOf,
@@ -11,7 +16,7 @@ import {
   PREFIX,
   samplesOf,
   TestUplink,
-} from "../../../support/uplink.ts";
+} from "../../../support/tools/uplink.ts";
 
 /** The rule that the guide of release 0.3.0 gives a site's user. */
 const RIGHTS = `~${PREFIX}* +eval +evalsha +exists +hget +hgetall +hset +hdel +xadd +xinfo +xrange +ts.add +ping +cluster|slots +client|setname`;

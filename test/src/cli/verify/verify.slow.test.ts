@@ -6,10 +6,10 @@ import { summarize } from "../../../../src/cli/up/summary.ts";
 import { readComparison } from "../../../../src/resp/comparison-info.ts";
 import { type ClusterMember, TestCluster } from "../../../support/cluster/cluster.ts";
 import { durable, folderOf, logOf, untilWhole } from "../../../support/cluster/durable.ts";
-import { flipInMemory } from "../../../support/flip-in-memory.ts";
-import { scaled } from "../../../support/machine-speed.ts";
-import { atollCommand, until } from "../../../support/server.ts";
-import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../../support/site.ts";
+import { flipInMemory } from "../../../support/faults/flip-in-memory.ts";
+import { scaled } from "../../../support/run/machine-speed.ts";
+import { atollCommand, until } from "../../../support/servers/server.ts";
+import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../../support/site/site.ts";
 
 const VALUE = "a value that stands nowhere else";
 

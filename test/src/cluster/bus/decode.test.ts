@@ -10,8 +10,8 @@ import { isPing, NodeFlag } from "../../../../src/cluster/bus/message.ts";
 import { slotRangesText } from "../../../../src/cluster/slots/slot-bitmap.ts";
 import { decoded, fixtures } from "../../../support/cluster/decoded.ts";
 import { messages, plainMessage, TYPES } from "../../../support/cluster/messages.ts";
-import { effort } from "../../../support/effort.ts";
-import { between, forAll, listOf, stepsOf, weighted } from "../../../support/property.ts";
+import { effort } from "../../../support/run/effort.ts";
+import { between, forAll, listOf, stepsOf, weighted } from "../../../support/run/property.ts";
 
 function reason(bytes: Uint8Array): string {
   const result = decodeMessage(bytes);

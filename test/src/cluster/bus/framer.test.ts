@@ -1,10 +1,17 @@
 import { describe, expect, test } from "bun:test";
 import fc from "fast-check";
-import { concat } from "../../../../src/base/bytes.ts";
+import { concat } from "../../../../src/base/bytes/bytes.ts";
 import { encodeMessage } from "../../../../src/cluster/bus/encode.ts";
 import { BusFramer, busMessageBytesMax } from "../../../../src/cluster/bus/framer.ts";
 import { messages, plainMessage, runOf } from "../../../support/cluster/messages.ts";
-import { between, forAll, noise, sampleOf, stepsOf, weighted } from "../../../support/property.ts";
+import {
+  between,
+  forAll,
+  noise,
+  sampleOf,
+  stepsOf,
+  weighted,
+} from "../../../support/run/property.ts";
 
 /** Returns the frames as hex digests, so that thousands compare fast, and the reason why the link must be closed. */
 function outcome(framer: BusFramer, chunks: readonly Uint8Array[]): string[] {

@@ -3,7 +3,7 @@ import { expect, test } from "bun:test";
 import { encodeMessage } from "../../../../src/cluster/bus/encode.ts";
 import { decoded } from "../../../support/cluster/decoded.ts";
 import { messages, TYPES } from "../../../support/cluster/messages.ts";
-import { forAll } from "../../../support/property.ts";
+import { forAll } from "../../../support/run/property.ts";
 
 test("messages of every type are equal after encoding and decoding", () => {
   const seen = new Set<string>();

@@ -4,16 +4,16 @@
  */
 
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
+import { hashSlot } from "../../../support/clients/hash-slot.ts";
+import { type Argument, ReplyError } from "../../../support/clients/resp-client.ts";
 import {
   type ClusterMember,
   type NodeKind,
   TestCluster,
 } from "../../../support/cluster/cluster.ts";
-import { effort } from "../../../support/effort.ts";
-import { hashSlot } from "../../../support/hash-slot.ts";
-import { describeWithTools } from "../../../support/oracle.ts";
-import { type Argument, ReplyError } from "../../../support/resp-client.ts";
-import { until } from "../../../support/server.ts";
+import { effort } from "../../../support/run/effort.ts";
+import { describeWithTools } from "../../../support/servers/oracle.ts";
+import { until } from "../../../support/servers/server.ts";
 
 const KEYS = 20;
 

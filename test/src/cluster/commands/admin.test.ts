@@ -1,14 +1,14 @@
 /** Compares the core's replies to CLUSTER subcommands with those of a real redis-server. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { normalIp } from "../../../../src/base/ip.ts";
+import { normalIp } from "../../../../src/base/net/ip.ts";
 import { Prng } from "../../../../src/base/prng.ts";
 import { ClusterCore } from "../../../../src/cluster/core.ts";
 import type { AdminCommand, ClusterEvent } from "../../../../src/cluster/events.ts";
 import type { ClusterOptions } from "../../../../src/cluster/options.ts";
+import { ReplyError, type RespClient } from "../../../support/clients/resp-client.ts";
 import { defaultClusterOptions } from "../../../support/cluster/options.ts";
-import { describeWithTools } from "../../../support/oracle.ts";
-import { ReplyError, type RespClient } from "../../../support/resp-client.ts";
-import { startServer, type TestServer, until } from "../../../support/server.ts";
+import { describeWithTools } from "../../../support/servers/oracle.ts";
+import { startServer, type TestServer, until } from "../../../support/servers/server.ts";
 
 const nowMs = 1_700_000_000_000;
 

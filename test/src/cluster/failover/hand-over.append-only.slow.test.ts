@@ -4,9 +4,9 @@ import { afterEach, beforeEach, expect, test } from "bun:test";
 import { readFileSync, statSync, truncateSync } from "node:fs";
 import { join } from "node:path";
 import { type ClusterMember, TestCluster } from "../../../support/cluster/cluster.ts";
-import { scaled } from "../../../support/machine-speed.ts";
-import { testWithRedis } from "../../../support/oracle.ts";
-import { startServer, until } from "../../../support/server.ts";
+import { scaled } from "../../../support/run/machine-speed.ts";
+import { testWithRedis } from "../../../support/servers/oracle.ts";
+import { startServer, until } from "../../../support/servers/server.ts";
 
 let cluster: TestCluster;
 let primary: ClusterMember;

@@ -5,10 +5,10 @@
 
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { type ClusterMember, TestCluster } from "../../../support/cluster/cluster.ts";
-import { scaled } from "../../../support/machine-speed.ts";
-import { unless } from "../../../support/needs.ts";
-import { missingReason } from "../../../support/oracle.ts";
-import { until } from "../../../support/server.ts";
+import { scaled } from "../../../support/run/machine-speed.ts";
+import { unless } from "../../../support/run/needs.ts";
+import { missingReason } from "../../../support/servers/oracle.ts";
+import { until } from "../../../support/servers/server.ts";
 
 /** Longer than any wait of a test. */
 const nodeTimeoutMs = scaled(120_000);

@@ -2,10 +2,10 @@
 
 import { expect } from "bun:test";
 import { type ClusterMember, TestCluster } from "../../../support/cluster/cluster.ts";
-import { scaled } from "../../../support/machine-speed.ts";
-import { testWithRedis } from "../../../support/oracle.ts";
-import { freePorts } from "../../../support/ports.ts";
-import { until } from "../../../support/server.ts";
+import { scaled } from "../../../support/run/machine-speed.ts";
+import { freePorts } from "../../../support/run/ports.ts";
+import { testWithRedis } from "../../../support/servers/oracle.ts";
+import { until } from "../../../support/servers/server.ts";
 
 const NODE_TIMEOUT_MS = scaled(2000);
 

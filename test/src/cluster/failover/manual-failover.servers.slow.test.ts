@@ -1,11 +1,11 @@
 /** CLUSTER FAILOVER between processes, one of which stands still at the worst moment. */
 import { expect, test } from "bun:test";
-import { untilBlocked } from "../../../support/barriers.ts";
+import { RespClient } from "../../../support/clients/resp-client.ts";
 import { TestCluster } from "../../../support/cluster/cluster.ts";
-import { scaled } from "../../../support/machine-speed.ts";
-import { RespClient } from "../../../support/resp-client.ts";
-import { until } from "../../../support/server.ts";
-import { elapse } from "../../../support/time.ts";
+import { scaled } from "../../../support/run/machine-speed.ts";
+import { elapse } from "../../../support/run/time.ts";
+import { untilBlocked } from "../../../support/servers/barriers.ts";
+import { until } from "../../../support/servers/server.ts";
 
 test("a primary that wakes up after the failover's end redirects the write that has waited", async () => {
   const kinds = ["atoll", "atoll", "atoll"] as const;

@@ -1,7 +1,7 @@
 /** Reads valid and damaged texts of nodes.conf. */
 import { describe, expect, test } from "bun:test";
 import fc from "fast-check";
-import { latin1 } from "../../../../src/base/bytes.ts";
+import { latin1 } from "../../../../src/base/bytes/bytes.ts";
 import { NodeFlag } from "../../../../src/cluster/bus/message.ts";
 import type { ClusterConfig } from "../../../../src/cluster/file/nodes-conf.ts";
 import { parseClusterConfig } from "../../../../src/cluster/file/nodes-conf-read.ts";
@@ -11,7 +11,7 @@ import {
   slotRangesText,
 } from "../../../../src/cluster/slots/slot-bitmap.ts";
 import { config, me, other, text, third } from "../../../support/cluster/nodes-conf.ts";
-import { forAll, listOf, weighted } from "../../../support/property.ts";
+import { forAll, listOf, weighted } from "../../../support/run/property.ts";
 
 /** The file as redis-server 7.0.15 writes it. */
 const file = [

@@ -1,14 +1,14 @@
 /** Writes nodes.conf. redis-server and Atoll can load each other's files. */
 import { describe, expect, test } from "bun:test";
-import { latin1Text } from "../../../../src/base/bytes.ts";
+import { latin1Text } from "../../../../src/base/bytes/bytes.ts";
 import { NodeFlag } from "../../../../src/cluster/bus/message.ts";
 import { nodeLine } from "../../../../src/cluster/file/node-line.ts";
 import { serializeClusterConfig } from "../../../../src/cluster/file/nodes-conf.ts";
 import { parseClusterConfig } from "../../../../src/cluster/file/nodes-conf-read.ts";
 import { addSlot, emptySlots } from "../../../../src/cluster/slots/slot-bitmap.ts";
 import { config, me, other, record, text, third } from "../../../support/cluster/nodes-conf.ts";
-import { describeWithTools } from "../../../support/oracle.ts";
-import { spawnServer, startServer, until } from "../../../support/server.ts";
+import { describeWithTools } from "../../../support/servers/oracle.ts";
+import { spawnServer, startServer, until } from "../../../support/servers/server.ts";
 
 describe("writing", () => {
   test("omits nodes in handshake", () => {

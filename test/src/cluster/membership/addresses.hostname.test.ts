@@ -3,9 +3,9 @@ import { expect, test } from "bun:test";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { scaled } from "../../../support/machine-speed.ts";
-import { freePort } from "../../../support/ports.ts";
-import { startServer, until } from "../../../support/server.ts";
+import { scaled } from "../../../support/run/machine-speed.ts";
+import { freePort } from "../../../support/run/ports.ts";
+import { startServer, until } from "../../../support/servers/server.ts";
 
 test("nodes find each other by hostname when all addresses have changed", async () => {
   const nodes = ["a", "b"].map((letter, i) => ({

@@ -10,7 +10,7 @@ import {
   slotRanges,
   slotRangesText,
 } from "../../../../src/cluster/slots/slot-bitmap.ts";
-import { between, forAll, stepsOf } from "../../../support/property.ts";
+import { between, forAll, stepsOf } from "../../../support/run/property.ts";
 
 test("slot bitmaps match a Set", () => {
   const lengths = fc.oneof(fc.constant(1), between(1, 20), between(1, 2000));

@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { obstacleTo } from "../../../../src/dashboard/action-plans.ts";
 import { findingsOf } from "../../../../src/dashboard/health.ts";
 import { forecastOf } from "../../../../src/dashboard/page/actions/texts.ts";
-import { changed, failedNode, sampleFleet } from "../../../support/sample-fleets.ts";
+import { changed, failedNode, sampleFleet } from "../../../support/dashboard/sample-fleets.ts";
 
 const base = sampleFleet({ primaries: 1, replicas: 2 });
 const ids = base.nodes.map(({ id }) => id);

@@ -10,7 +10,7 @@ import {
   sampleFacts,
   sampleFleet,
   silentNode,
-} from "../../../support/sample-fleets.ts";
+} from "../../../support/dashboard/sample-fleets.ts";
 
 const six = sampleFleet();
 const pair = sampleFleet({ kind: "servers" });

@@ -7,7 +7,7 @@ import {
   kept,
   sampleFleet,
   silentNode,
-} from "../../../support/sample-fleets.ts";
+} from "../../../support/dashboard/sample-fleets.ts";
 
 const boxes = sampleFleet({ machines: [1, 2, 3, 2, 3, 1] });
 const crowded = sampleFleet({ machines: [1, 1, 3, 2, 3, 2] });

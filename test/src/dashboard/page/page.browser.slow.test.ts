@@ -1,9 +1,9 @@
 /** What must hold in every view, for a page that stays open. */
 import { afterAll, afterEach, beforeAll, expect, test } from "bun:test";
 import { decode, encode } from "@msgpack/msgpack";
-import { describeWithBrowser, type Tab, TestBrowser } from "../../../support/browser.ts";
-import { type DashboardServer, startDashboard } from "../../../support/dashboard.ts";
-import { startServer, until } from "../../../support/server.ts";
+import { describeWithBrowser, type Tab, TestBrowser } from "../../../support/dashboard/browser.ts";
+import { type DashboardServer, startDashboard } from "../../../support/dashboard/dashboard.ts";
+import { startServer, until } from "../../../support/servers/server.ts";
 
 describeWithBrowser("the page", () => {
   let browser: TestBrowser;

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { latin1, latin1Text } from "../../../../src/base/bytes.ts";
+import { latin1, latin1Text } from "../../../../src/base/bytes/bytes.ts";
 import { Allowance } from "../../../../src/http/allowance.ts";
 import { Channel } from "../../../../src/http/dashboard/channel.ts";
 

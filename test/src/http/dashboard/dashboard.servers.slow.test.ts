@@ -6,12 +6,12 @@ import {
   DashboardCluster,
   dashboardArgs,
   startDashboard,
-} from "../../../support/dashboard.ts";
-import { untilCensus } from "../../../support/jobs.ts";
-import { testWithLater } from "../../../support/later-servers.ts";
-import { freePorts } from "../../../support/ports.ts";
-import { startServer, until } from "../../../support/server.ts";
-import { TestAuthority } from "../../../support/tls.ts";
+} from "../../../support/dashboard/dashboard.ts";
+import { untilCensus } from "../../../support/dashboard/jobs.ts";
+import { freePorts } from "../../../support/run/ports.ts";
+import { testWithLater } from "../../../support/servers/later-servers.ts";
+import { startServer, until } from "../../../support/servers/server.ts";
+import { TestAuthority } from "../../../support/servers/tls.ts";
 
 const authority = new TestAuthority();
 const running: { stop(): Promise<unknown> }[] = [];

@@ -3,7 +3,7 @@ import { afterAll, expect, test } from "bun:test";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { startDashboard } from "../../../support/dashboard.ts";
+import { startDashboard } from "../../../support/dashboard/dashboard.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "atoll-dashboard-"));
 afterAll(() => rmSync(directory, { recursive: true }));

@@ -1,11 +1,11 @@
 import { expect, test } from "bun:test";
 import { encode } from "@msgpack/msgpack";
-import { latin1Text } from "../../../../src/base/bytes.ts";
+import { latin1Text } from "../../../../src/base/bytes/bytes.ts";
 import { eventNodesPerCall } from "../../../../src/base/limits.ts";
 import { readEventList } from "../../../../src/http/dashboard/event-replies.ts";
 import { FleetEvents, sentinelEvents } from "../../../../src/http/dashboard/events.ts";
 import { EventLog } from "../../../../src/node/history/event-log.ts";
-import { eventLines, steppedClock } from "../../../support/history.ts";
+import { eventLines, steppedClock } from "../../../support/servers/history.ts";
 
 const bulk = (value: unknown) => [{ type: "string", text: latin1Text(encode(value)), items: [] }];
 

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { dashboardBatchesMax, dashboardElementsMax } from "../../../../src/base/limits.ts";
-import { DashboardClient } from "../../../support/dashboard.ts";
+import { DashboardClient } from "../../../support/dashboard/dashboard.ts";
 import { outcomeOf, own, Rig } from "./support.ts";
 
 const rig = new Rig();

@@ -11,7 +11,7 @@ import {
   dashboardRetryMsMax,
   dashboardSharedMax,
 } from "../../../../src/base/limits.ts";
-import { batchOf } from "../../../support/dashboard.ts";
+import { batchOf } from "../../../support/dashboard/dashboard.ts";
 import { own, Rig, stranger, turns } from "./support.ts";
 
 const other = "127.0.0.1:7002";

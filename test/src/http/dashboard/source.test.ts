@@ -1,6 +1,6 @@
 import { beforeEach, expect, test } from "bun:test";
 import { hostname } from "node:os";
-import { DashboardClient } from "../../../support/dashboard.ts";
+import { DashboardClient } from "../../../support/dashboard/dashboard.ts";
 import { outcomeOf, Rig, stranger } from "./support.ts";
 
 const rig = new Rig();

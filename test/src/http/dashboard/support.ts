@@ -1,5 +1,5 @@
 /** The dashboard of a node in this process. Its neighbours are in this process too, and its time moves when the test says so. */
-import { WholeResponse } from "../../../../src/base/http-messages.ts";
+import { WholeResponse } from "../../../../src/base/net/http-messages.ts";
 import type { Batch } from "../../../../src/dashboard/protocol.ts";
 import { createApp } from "../../../../src/http/app.ts";
 import type { HttpModules, NodeSocket } from "../../../../src/http/context.ts";
@@ -7,8 +7,8 @@ import { Runner } from "../../../../src/http/dashboard/runner.ts";
 import { Sessions } from "../../../../src/http/dashboard/sessions.ts";
 import { Visit } from "../../../../src/http/dashboard/visit.ts";
 import type { SocketEvents } from "../../../../src/resp/link.ts";
-import { linkClient, wholeNode } from "../../../support/bare-node.ts";
-import { batchOf, DashboardClient, resultText } from "../../../support/dashboard.ts";
+import { batchOf, DashboardClient, resultText } from "../../../support/dashboard/dashboard.ts";
+import { linkClient, wholeNode } from "../../../support/servers/bare-node.ts";
 import { nextTurn } from "../rest/support.ts";
 
 export const own = "127.0.0.1:6379";

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { dashboardDecodedBytesMax } from "../../../../src/base/limits.ts";
 import { CallRefusal } from "../../../../src/http/dashboard/visitor.ts";
-import { batchOf, resultText } from "../../../support/dashboard.ts";
+import { batchOf, resultText } from "../../../support/dashboard/dashboard.ts";
 import { own, Rig } from "./support.ts";
 
 const rig = new Rig();

@@ -1,9 +1,9 @@
 /** Compares `/metrics` with what redis_exporter makes of the same server. */
 
 import { afterEach, expect, test } from "bun:test";
-import { missingProgram, unless } from "../../../support/needs.ts";
-import { freePort } from "../../../support/ports.ts";
-import { until } from "../../../support/server.ts";
+import { missingProgram, unless } from "../../../support/run/needs.ts";
+import { freePort } from "../../../support/run/ports.ts";
+import { until } from "../../../support/servers/server.ts";
 import { HttpNode, parseMetrics } from "../support.ts";
 
 afterEach(() => HttpNode.stopAll());

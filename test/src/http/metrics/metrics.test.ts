@@ -2,8 +2,8 @@
 /** The HTTP port: listening, health checks, access, and the format of the metrics. */
 import { afterEach, expect, test } from "bun:test";
 import { SecretFiles } from "../../../support/cluster/secrets.ts";
-import { until } from "../../../support/server.ts";
-import { TestAuthority } from "../../../support/tls.ts";
+import { until } from "../../../support/servers/server.ts";
+import { TestAuthority } from "../../../support/servers/tls.ts";
 import { HttpNode } from "../support.ts";
 
 afterEach(() => HttpNode.stopAll());

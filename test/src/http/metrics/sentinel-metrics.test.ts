@@ -1,6 +1,6 @@
 /** `exporter-names.test.ts` compares the rest with redis_exporter. */
 import { afterEach, expect, test } from "bun:test";
-import { freePort } from "../../../support/ports.ts";
+import { freePort } from "../../../support/run/ports.ts";
 import { HttpNode, parseMetrics } from "../support.ts";
 
 afterEach(() => HttpNode.stopAll());

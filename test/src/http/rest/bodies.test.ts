@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { encode } from "@msgpack/msgpack";
-import { latin1, toByteText, utf8 } from "../../../../src/base/bytes.ts";
+import { latin1, toByteText, utf8 } from "../../../../src/base/bytes/bytes.ts";
 import { restArgumentsMax } from "../../../../src/base/limits.ts";
 import { commandsInBody } from "../../../../src/http/rest/bodies.ts";
 import { Refusal } from "../../../../src/http/rest/refusal.ts";

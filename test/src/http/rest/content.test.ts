@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { encode } from "@msgpack/msgpack";
-import { latin1, toByteText } from "../../../../src/base/bytes.ts";
+import { latin1, toByteText } from "../../../../src/base/bytes/bytes.ts";
 import { contentOf } from "../../../../src/http/rest/content.ts";
 
 const resp = (value) =>

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { utf8Text } from "../../../../src/base/bytes.ts";
+import { utf8Text } from "../../../../src/base/bytes/bytes.ts";
 import { restEventBytesMax } from "../../../../src/base/limits.ts";
 import { nextTurn, RestNode } from "./support.ts";
 

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { decode, encode } from "@msgpack/msgpack";
-import { latin1, latin1Text } from "../../../../src/base/bytes.ts";
+import { latin1, latin1Text } from "../../../../src/base/bytes/bytes.ts";
 import { RestNode } from "./support.ts";
 
 const base64 = { "upstash-encoding": "base64" };

@@ -2,9 +2,9 @@
 import { afterEach, expect, test } from "bun:test";
 import { connect } from "node:net";
 import { text } from "node:stream/consumers";
-import { DashboardClient } from "../../../support/dashboard.ts";
-import { watchPeak } from "../../../support/peak-memory.ts";
-import { unreadRequests } from "../../../support/unread-http.ts";
+import { unreadRequests } from "../../../support/clients/unread-http.ts";
+import { DashboardClient } from "../../../support/dashboard/dashboard.ts";
+import { watchPeak } from "../../../support/servers/peak-memory.ts";
 import { HttpNode } from "../support.ts";
 
 afterEach(() => HttpNode.stopAll());

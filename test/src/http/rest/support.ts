@@ -1,8 +1,8 @@
 /** The HTTP routes of a node in this process, without sockets. Its timers run only when the test says so. */
-import { WholeResponse } from "../../../../src/base/http-messages.ts";
-import type { HttpPeer } from "../../../../src/base/http-peer.ts";
+import { WholeResponse } from "../../../../src/base/net/http-messages.ts";
+import type { HttpPeer } from "../../../../src/base/net/http-peer.ts";
 import { createApp } from "../../../../src/http/app.ts";
-import { linkClient, wholeNode } from "../../../support/bare-node.ts";
+import { linkClient, wholeNode } from "../../../support/servers/bare-node.ts";
 
 export interface RestOptions {
   readonly method?: string;

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import type { Socket } from "bun";
-import { latin1, latin1Text } from "../../../../src/base/bytes.ts";
+import { latin1, latin1Text } from "../../../../src/base/bytes/bytes.ts";
 import { dialIn } from "../../../../src/io/epoll/dial.ts";
 import { LazyInput } from "../../../../src/io/epoll/lazy-input.ts";
 import { PolledLoop } from "../../../../src/io/epoll/loop.ts";

@@ -14,11 +14,11 @@ import {
   writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
-import { FaultySystem, type Started } from "../../../support/faults.ts";
-import { missingRoot, unless } from "../../../support/needs.ts";
-import { testWithCompiler as test } from "../../../support/other-kernel.ts";
-import { encodeCommand } from "../../../support/resp-client.ts";
-import { until } from "../../../support/server.ts";
+import { encodeCommand } from "../../../support/clients/resp-client.ts";
+import { FaultySystem, type Started } from "../../../support/faults/faults.ts";
+import { testWithCompiler as test } from "../../../support/faults/other-kernel.ts";
+import { missingRoot, unless } from "../../../support/run/needs.ts";
+import { until } from "../../../support/servers/server.ts";
 
 const manifest = "appendonlydir/appendonly.aof.manifest";
 const replaced = ["redis.conf", "users.acl", "nodes.conf", "dump.rdb", manifest];

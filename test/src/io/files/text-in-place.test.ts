@@ -3,7 +3,7 @@ import { afterEach, expect, test } from "bun:test";
 import { mkdirSync, mkdtempSync, readFileSync, renameSync, rmdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { startServer, type TestServer, until } from "../../../support/server.ts";
+import { startServer, type TestServer, until } from "../../../support/servers/server.ts";
 
 let node: TestServer;
 let directory: string;

@@ -1,6 +1,6 @@
 /** An HTTP server without a network: its sockets are objects, and its seconds pass when a test says so. */
 
-import { latin1, latin1Text } from "../../../../src/base/bytes.ts";
+import { latin1, latin1Text } from "../../../../src/base/bytes/bytes.ts";
 import { Logger } from "../../../../src/base/log.ts";
 import { runtimeLoop } from "../../../../src/io/event-loop.ts";
 import { HttpServer, type Routes } from "../../../../src/io/http/server.ts";

@@ -9,8 +9,8 @@ import { SealedLink } from "../../../../src/secret/sealed.ts";
 import { Secret } from "../../../../src/secret/secret.ts";
 import { TestCluster } from "../../../support/cluster/cluster.ts";
 import { plainMessage } from "../../../support/cluster/messages.ts";
-import { freePort } from "../../../support/ports.ts";
-import { until } from "../../../support/server.ts";
+import { freePort } from "../../../support/run/ports.ts";
+import { until } from "../../../support/servers/server.ts";
 
 const nothing = (): void => undefined;
 

@@ -3,8 +3,8 @@
 import { describe, expect, test } from "bun:test";
 import { readdirSync, readlinkSync } from "node:fs";
 import { connect, type Socket } from "node:net";
-import { until } from "../../../support/server.ts";
-import { Shared } from "../../../support/shared-server.ts";
+import { until } from "../../../support/servers/server.ts";
+import { Shared } from "../../../support/servers/shared-server.ts";
 
 function tests(shared: Shared): void {
   async function clientCount(): Promise<number> {
@@ -134,7 +134,9 @@ describe("in our own loop", () => {
 });
 
 describe("in the runtime's loop", () => {
-  const shared = new Shared({ preload: `${import.meta.dir}/../../../support/runtime-loop.ts` });
+  const shared = new Shared({
+    preload: `${import.meta.dir}/../../../support/preloads/runtime-loop.ts`,
+  });
   test("can be used instead of our own", () => expect(epollCount(shared.server.pid)).toBe(1));
   tests(shared);
 });

@@ -3,23 +3,23 @@ import { afterAll, expect, test } from "bun:test";
 import { connect } from "node:net";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
-import { effort } from "../../../support/effort.ts";
-import { freePorts } from "../../../support/ports.ts";
-import { RespClient } from "../../../support/resp-client.ts";
+import { RespClient } from "../../../support/clients/resp-client.ts";
+import { effort } from "../../../support/run/effort.ts";
+import { freePorts } from "../../../support/run/ports.ts";
 import {
   type ServerOptions,
   startServer,
   type TestServer,
   until,
-} from "../../../support/server.ts";
-import { TestAuthority, visit } from "../../../support/tls.ts";
+} from "../../../support/servers/server.ts";
+import { TestAuthority, visit } from "../../../support/servers/tls.ts";
 
 const authority = new TestAuthority();
 const servers: TestServer[] = [];
 const certificate = authority.serverArguments.slice(2);
 const anonymous = { ca: authority.ca.cert };
 const probe = "GET /healthz HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n";
-const runtimeLoop = join(import.meta.dir, "../../../support/runtime-loop.ts");
+const runtimeLoop = join(import.meta.dir, "../../../support/preloads/runtime-loop.ts");
 
 afterAll(async () => {
   for (const server of servers) await server.stop();

@@ -1,6 +1,6 @@
 import { expect, spyOn, test } from "bun:test";
 import { HttpPort } from "../../../../src/io/net/http-port.ts";
-import { bareNode } from "../../../support/bare-node.ts";
+import { bareNode } from "../../../support/servers/bare-node.ts";
 
 test("late calls do not lengthen the timeouts, and a standstill is not caught up", () => {
   const port = new HttpPort(bareNode());

@@ -1,11 +1,11 @@
 /** A kernel without IPv6, or a sandbox that forbids it: no such socket can be created. */
 
 import { expect } from "bun:test";
-import { type ErrorName, FaultySystem } from "../../../support/faults.ts";
-import { testWithCompiler as test } from "../../../support/other-kernel.ts";
-import { freePort } from "../../../support/ports.ts";
-import { RespClient } from "../../../support/resp-client.ts";
-import { atollCommand } from "../../../support/server.ts";
+import { RespClient } from "../../../support/clients/resp-client.ts";
+import { type ErrorName, FaultySystem } from "../../../support/faults/faults.ts";
+import { testWithCompiler as test } from "../../../support/faults/other-kernel.ts";
+import { freePort } from "../../../support/run/ports.ts";
+import { atollCommand } from "../../../support/servers/server.ts";
 
 const unsupported = "Address family not supported by protocol";
 

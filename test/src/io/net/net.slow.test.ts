@@ -1,7 +1,7 @@
 /** A process without engine, data or `Node` serves clients with `Listener` and `Connection`. */
 import { afterAll, afterEach, describe, expect, test } from "bun:test";
 import { existsSync } from "node:fs";
-import { latin1, latin1Text } from "../../../../src/base/bytes.ts";
+import { latin1, latin1Text } from "../../../../src/base/bytes/bytes.ts";
 import { Logger } from "../../../../src/base/log.ts";
 import { PolledLoop } from "../../../../src/io/epoll/loop.ts";
 import type { ClientHost } from "../../../../src/io/net/client-host.ts";
@@ -9,10 +9,10 @@ import { Listener } from "../../../../src/io/net/listener.ts";
 import { ServerTls } from "../../../../src/io/net/server-tls.ts";
 import { loadLogSystem } from "../../../../src/io/process/log-system.ts";
 import type { ClientLink } from "../../../../src/node/clients/client.ts";
-import { freePort } from "../../../support/ports.ts";
-import { RespClient } from "../../../support/resp-client.ts";
-import { until } from "../../../support/server.ts";
-import { TestAuthority } from "../../../support/tls.ts";
+import { RespClient } from "../../../support/clients/resp-client.ts";
+import { freePort } from "../../../support/run/ports.ts";
+import { until } from "../../../support/servers/server.ts";
+import { TestAuthority } from "../../../support/servers/tls.ts";
 import { newConfiguration } from "../../config/fake-environment.ts";
 
 /** More than Linux accepts for a peer that has not read yet. */

@@ -9,9 +9,9 @@ import { descriptorTargets } from "../../../../src/io/process/open-files.ts";
 import type { SocketEvents } from "../../../../src/resp/link.ts";
 import { createTlsContext } from "../../../../src/tls/context.ts";
 import type { OpenSession } from "../../../../src/tls/session.ts";
-import { unless } from "../../../support/needs.ts";
-import { until } from "../../../support/server.ts";
-import { TestAuthority } from "../../../support/tls.ts";
+import { unless } from "../../../support/run/needs.ts";
+import { until } from "../../../support/servers/server.ts";
+import { TestAuthority } from "../../../support/servers/tls.ts";
 
 type Modules = Partial<ConstructorParameters<typeof ServerConnection>[2]>;
 

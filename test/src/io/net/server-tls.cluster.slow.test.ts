@@ -1,15 +1,15 @@
 /** A cluster of Atoll and redis-server that uses only TLS, and the tools with it. The tests build on each other. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { statSync } from "node:fs";
-import { keyHashSlot } from "../../../../src/base/hash-slot.ts";
+import { keyHashSlot } from "../../../../src/base/redis/hash-slot.ts";
 import { tlsProblem } from "../../../../src/node/cluster/options.ts";
+import { RespClient } from "../../../support/clients/resp-client.ts";
 import { TestCluster, useExecutable } from "../../../support/cluster/cluster.ts";
-import { scaled } from "../../../support/machine-speed.ts";
-import { describeWithRedis } from "../../../support/oracle.ts";
-import { BUS_PORT_OFFSET, freePorts } from "../../../support/ports.ts";
-import { RespClient } from "../../../support/resp-client.ts";
-import { startServer, until } from "../../../support/server.ts";
-import { TestAuthority, visit } from "../../../support/tls.ts";
+import { scaled } from "../../../support/run/machine-speed.ts";
+import { BUS_PORT_OFFSET, freePorts } from "../../../support/run/ports.ts";
+import { describeWithRedis } from "../../../support/servers/oracle.ts";
+import { startServer, until } from "../../../support/servers/server.ts";
+import { TestAuthority, visit } from "../../../support/servers/tls.ts";
 import { newConfiguration } from "../../config/fake-environment.ts";
 
 const authority = new TestAuthority();

@@ -11,7 +11,7 @@ import {
 import { dirname, join } from "node:path";
 import { withUmask } from "../../../../src/io/files/umask.ts";
 import { openSocketFile } from "../../../../src/io/net/socket-file.ts";
-import { folders } from "../../../support/box-folder.ts";
+import { folders } from "../../../support/site/box-folder.ts";
 
 const newFolder = folders();
 const listen = (unix: string) => Bun.listen({ unix, socket: { data() {} } });

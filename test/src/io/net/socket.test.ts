@@ -1,6 +1,6 @@
 import { afterEach, expect, test } from "bun:test";
-import { freePort } from "../../../support/ports.ts";
-import { startServer, type TestServer, until } from "../../../support/server.ts";
+import { freePort } from "../../../support/run/ports.ts";
+import { startServer, type TestServer, until } from "../../../support/servers/server.ts";
 
 let server: TestServer | undefined;
 afterEach(() => server?.stop());

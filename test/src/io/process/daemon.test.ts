@@ -3,9 +3,9 @@ import { afterAll, describe, expect, test } from "bun:test";
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { freePort } from "../../../support/ports.ts";
-import { RespClient } from "../../../support/resp-client.ts";
-import { atollCommand, until } from "../../../support/server.ts";
+import { RespClient } from "../../../support/clients/resp-client.ts";
+import { freePort } from "../../../support/run/ports.ts";
+import { atollCommand, until } from "../../../support/servers/server.ts";
 
 const root = mkdtempSync(join(tmpdir(), "atoll-daemon-"));
 afterAll(() => rmSync(root, { recursive: true }));

@@ -2,8 +2,8 @@ import { expect, test } from "bun:test";
 import { closeSync, openSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { HeartbeatPage } from "../../../../src/io/process/heartbeat-page.ts";
-import { folders } from "../../../support/box-folder.ts";
-import { until } from "../../../support/server.ts";
+import { until } from "../../../support/servers/server.ts";
+import { folders } from "../../../support/site/box-folder.ts";
 
 const newFolder = folders();
 

@@ -6,7 +6,7 @@ import { Logger } from "../../../../src/base/log.ts";
 import { loadConfiguration } from "../../../../src/config/load.ts";
 import { configureLog } from "../../../../src/io/process/log-settings.ts";
 import { loadLogSystem } from "../../../../src/io/process/log-system.ts";
-import { DatagramSocket } from "../../../support/datagram-socket.ts";
+import { DatagramSocket } from "../../../support/clients/datagram-socket.ts";
 import { newConfiguration } from "../../config/fake-environment.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "atoll-syslog-"));

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
-import { startServer, until } from "../../../support/server.ts";
+import { startServer, until } from "../../../support/servers/server.ts";
 
 const scoreOf = (pid: number): number =>
   Number(readFileSync(`/proc/${pid}/oom_score_adj`, "latin1"));

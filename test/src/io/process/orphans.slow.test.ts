@@ -2,10 +2,10 @@ import { expect, test } from "bun:test";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { missingNeed, unless } from "../../../support/needs.ts";
-import { freePorts } from "../../../support/ports.ts";
-import { atollCommand, until } from "../../../support/server.ts";
-import { statusOf } from "../../../support/site-box.ts";
+import { missingNeed, unless } from "../../../support/run/needs.ts";
+import { freePorts } from "../../../support/run/ports.ts";
+import { atollCommand, until } from "../../../support/servers/server.ts";
+import { statusOf } from "../../../support/site/site-box.ts";
 
 const inContainer = ["unshare", "--pid", "--fork", "--mount-proc", "--kill-child"];
 const probe = { command: [...inContainer, "true"], what: "PID namespaces" };

@@ -4,14 +4,14 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { root } from "../../../../build/tools.ts";
 import { quietBoxVariables, quietVariables } from "../../../../src/io/process/quiet-runtime.ts";
-import { freePort } from "../../../support/ports.ts";
-import { startServer, until } from "../../../support/server.ts";
-import { SITE_TIMEOUT_MS, TestSite } from "../../../support/site.ts";
+import { freePort } from "../../../support/run/ports.ts";
+import { startServer, until } from "../../../support/servers/server.ts";
+import { SITE_TIMEOUT_MS, TestSite } from "../../../support/site/site.ts";
 
 const PRELUDE = `
   import { readdirSync, readFileSync } from "node:fs";
   import { quietBoxVariables, quietenRuntime } from ${JSON.stringify(join(root, "src/io/process/quiet-runtime.ts"))};
-  import { elapse } from ${JSON.stringify(join(root, "test/support/time.ts"))};
+  import { elapse } from ${JSON.stringify(join(root, "test/support/run/time.ts"))};
   quietenRuntime(quietBoxVariables);
   const threads = () => readdirSync("/proc/self/task").map((id) => readFileSync("/proc/self/task/" + id + "/status", "latin1"));
   const allocate = (length) => (globalThis.kept = Array.from({ length }, (_, at) => ({ at })));

@@ -2,8 +2,8 @@
 import { expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { Session, startEngines } from "../../../support/engine/harness.ts";
-import { otherKernel, testWithCompiler } from "../../../support/other-kernel.ts";
-import { startServer } from "../../../support/server.ts";
+import { otherKernel, testWithCompiler } from "../../../support/faults/other-kernel.ts";
+import { startServer } from "../../../support/servers/server.ts";
 
 /** Without the pages of the executable, which come and go. */
 function residentMegabytes(pid: number): number {

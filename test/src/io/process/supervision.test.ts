@@ -4,9 +4,9 @@ import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { findSupervisor } from "../../../../src/io/process/supervision.ts";
-import { DatagramSocket } from "../../../support/datagram-socket.ts";
-import { missingNeed, unless } from "../../../support/needs.ts";
-import { atollCommand, spawnServer, startServer, until } from "../../../support/server.ts";
+import { DatagramSocket } from "../../../support/clients/datagram-socket.ts";
+import { missingNeed, unless } from "../../../support/run/needs.ts";
+import { atollCommand, spawnServer, startServer, until } from "../../../support/servers/server.ts";
 
 test.each(["a path", "an abstract name"])(
   "systemd is notified when the server is ready and when it stops (%s)",

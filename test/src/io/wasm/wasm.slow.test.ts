@@ -5,19 +5,19 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { machineMemory } from "../../../../src/io/process/machine-memory.ts";
+import { RespClient } from "../../../support/clients/resp-client.ts";
 import { useExecutable } from "../../../support/cluster/cluster.ts";
-import { firstOf } from "../../../support/effort.ts";
-import { missingNeed, unless } from "../../../support/needs.ts";
-import { MIB, machineOf, peakBytes } from "../../../support/peak-memory.ts";
-import { freePorts } from "../../../support/ports.ts";
-import { RespClient } from "../../../support/resp-client.ts";
+import { firstOf } from "../../../support/run/effort.ts";
+import { missingNeed, unless } from "../../../support/run/needs.ts";
+import { freePorts } from "../../../support/run/ports.ts";
+import { MIB, machineOf, peakBytes } from "../../../support/servers/peak-memory.ts";
 import {
   atollCommand,
   type ServerOptions,
   spawnServer,
   startServer,
   until,
-} from "../../../support/server.ts";
+} from "../../../support/servers/server.ts";
 
 const machine = machineMemory({ warning: console.warn });
 /** Gives a server 128 MiB, of which data may use 64. */

@@ -2,10 +2,10 @@
 import { expect, test } from "bun:test";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { linkClient, wholeNode } from "../../../support/bare-node.ts";
-import { testWithLater } from "../../../support/later-servers.ts";
-import type { RespClient } from "../../../support/resp-client.ts";
-import { startServer } from "../../../support/server.ts";
+import type { RespClient } from "../../../support/clients/resp-client.ts";
+import { linkClient, wholeNode } from "../../../support/servers/bare-node.ts";
+import { testWithLater } from "../../../support/servers/later-servers.ts";
+import { startServer } from "../../../support/servers/server.ts";
 
 const denied = "-NOPERM No permissions to access database\r\n";
 

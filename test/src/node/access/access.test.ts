@@ -1,8 +1,8 @@
 /** What ACL does beyond Redis 7.0, and together with the other parts of a server. */
 import { expect, test } from "bun:test";
-import type { Reply, RespClient } from "../../../support/resp-client.ts";
-import { startServer, until } from "../../../support/server.ts";
-import { infoFields, Shared } from "../../../support/shared-server.ts";
+import type { Reply, RespClient } from "../../../support/clients/resp-client.ts";
+import { startServer, until } from "../../../support/servers/server.ts";
+import { infoFields, Shared } from "../../../support/servers/shared-server.ts";
 
 const admin = new Shared({
   config: "rename-command CONFIG SETTINGS\nrepl-diskless-sync-delay 0\n",

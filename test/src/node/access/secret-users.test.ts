@@ -4,7 +4,7 @@ import { peerLogin, secretUsers } from "../../../../src/node/access/secret-users
 import { userLines } from "../../../../src/node/access/stored-users.ts";
 import { clientsPassword, nodesPassword, nodesUser } from "../../../../src/secret/derived.ts";
 import { Secret } from "../../../../src/secret/secret.ts";
-import { linkClient, wholeNode } from "../../../support/bare-node.ts";
+import { linkClient, wholeNode } from "../../../support/servers/bare-node.ts";
 
 const [older, newer] = [new Secret("older"), new Secret("newer")];
 

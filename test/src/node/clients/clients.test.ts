@@ -1,6 +1,6 @@
 /** Clients of one node as they see each other: listed, blocked, waiting, released and closed. */
 import { expect, test } from "bun:test";
-import { linkClient, wholeNode } from "../../../support/bare-node.ts";
+import { linkClient, wholeNode } from "../../../support/servers/bare-node.ts";
 
 function threeClients() {
   const node = wholeNode();

@@ -1,8 +1,8 @@
 /** `maxmemory-clients` and CLIENT NO-EVICT. */
 import { beforeEach, expect, test } from "bun:test";
-import { encodeCommand, type RespClient } from "../../../support/resp-client.ts";
-import { until } from "../../../support/server.ts";
-import { Shared } from "../../../support/shared-server.ts";
+import { encodeCommand, type RespClient } from "../../../support/clients/resp-client.ts";
+import { until } from "../../../support/servers/server.ts";
+import { Shared } from "../../../support/servers/shared-server.ts";
 
 const shared = new Shared({ args: ["--save", ""] });
 const limit = (value: string) => shared.client.must("CONFIG", "SET", "maxmemory-clients", value);

@@ -1,7 +1,7 @@
 /** Unread replies count as memory, so `maxmemory` evicts keys for them. */
 import { expect, test } from "bun:test";
-import { startServer, until } from "../../../support/server.ts";
-import { infoFields } from "../../../support/shared-server.ts";
+import { startServer, until } from "../../../support/servers/server.ts";
+import { infoFields } from "../../../support/servers/shared-server.ts";
 
 test("unread replies count for maxmemory until their client disconnects", async () => {
   const server = await startServer({

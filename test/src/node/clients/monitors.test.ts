@@ -1,11 +1,11 @@
 /** MONITOR compared with redis-server 7.0.15: the same commands must show the same bytes, apart from time and port. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { join } from "node:path";
-import { describeWithRedis } from "../../../support/oracle.ts";
-import { peakBytes } from "../../../support/peak-memory.ts";
-import { encodeCommand, RespClient } from "../../../support/resp-client.ts";
-import { startServer, type TestServer, until } from "../../../support/server.ts";
-import { Shared } from "../../../support/shared-server.ts";
+import { encodeCommand, RespClient } from "../../../support/clients/resp-client.ts";
+import { describeWithRedis } from "../../../support/servers/oracle.ts";
+import { peakBytes } from "../../../support/servers/peak-memory.ts";
+import { startServer, type TestServer, until } from "../../../support/servers/server.ts";
+import { Shared } from "../../../support/servers/shared-server.ts";
 
 /** A connection that keeps every received byte. */
 class Watcher {

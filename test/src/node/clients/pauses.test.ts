@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { bareNode, linkClient, wholeNode } from "../../../support/bare-node.ts";
+import { bareNode, linkClient, wholeNode } from "../../../support/servers/bare-node.ts";
 
 test("a write waits until the last pause has ended, whatever its purpose", () => {
   const node = wholeNode();

@@ -1,7 +1,7 @@
 /** CLIENT CAPA redirect, with the replies of Valkey 9.1. */
 import { expect, test } from "bun:test";
-import { ReplyError } from "../../../support/resp-client.ts";
-import { startServer, until } from "../../../support/server.ts";
+import { ReplyError } from "../../../support/clients/resp-client.ts";
+import { startServer, until } from "../../../support/servers/server.ts";
 
 test("after FAILOVER, the former primary sends capable clients to the new one", async () => {
   const args = ["--save", "", "--repl-diskless-sync-delay", "0"];

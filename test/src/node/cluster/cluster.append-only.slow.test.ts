@@ -3,8 +3,8 @@ import { expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { TestCluster } from "../../../support/cluster/cluster.ts";
-import { here } from "../../../support/member.ts";
-import { until } from "../../../support/server.ts";
+import { here } from "../../../support/servers/member.ts";
+import { until } from "../../../support/servers/server.ts";
 
 const args = ["--appendonly", "yes", "--cluster-allow-replica-migration", "no"];
 
@@ -34,7 +34,7 @@ test.each([
 ])(
   "CLUSTER %s: a replica that dies %s its file is emptied stays one, and is no candidate",
   async (words, moment) => {
-    const preload = join(import.meta.dir, "../../../support/dies-when-emptied.ts");
+    const preload = join(import.meta.dir, "../../../support/preloads/dies-when-emptied.ts");
     const places = [here, { ...here, preload }];
     const cluster = await TestCluster.start({ kinds: ["atoll", "atoll"], args, places });
     try {

@@ -3,11 +3,11 @@
  * agree, and each kind must be able to take over from the other.
  */
 import { afterAll, beforeAll, expect, test } from "bun:test";
+import { hashSlot } from "../../../support/clients/hash-slot.ts";
+import type { Argument, Reply } from "../../../support/clients/resp-client.ts";
 import { type ClusterMember, TestCluster } from "../../../support/cluster/cluster.ts";
-import { hashSlot } from "../../../support/hash-slot.ts";
-import { describeWithTools } from "../../../support/oracle.ts";
-import type { Argument, Reply } from "../../../support/resp-client.ts";
-import { until } from "../../../support/server.ts";
+import { describeWithTools } from "../../../support/servers/oracle.ts";
+import { until } from "../../../support/servers/server.ts";
 
 const KEYS = 300;
 

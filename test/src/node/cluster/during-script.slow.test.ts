@@ -1,11 +1,11 @@
 /** Scripts in a cluster of three primaries, of which the first has a replica. */
 
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { settle } from "../../../support/barriers.ts";
+import { hashSlot } from "../../../support/clients/hash-slot.ts";
 import { type ClusterMember, TestCluster } from "../../../support/cluster/cluster.ts";
-import { hashSlot } from "../../../support/hash-slot.ts";
-import { scaled } from "../../../support/machine-speed.ts";
-import { until } from "../../../support/server.ts";
+import { scaled } from "../../../support/run/machine-speed.ts";
+import { settle } from "../../../support/servers/barriers.ts";
+import { until } from "../../../support/servers/server.ts";
 
 let cluster: TestCluster;
 /** Owns the slots of the keys `b` and `f`. */

@@ -12,7 +12,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ClusterFile } from "../../../../src/io/files/cluster-file.ts";
 import { readBack } from "../../../../src/io/files/read-back.ts";
-import { linkClient, wholeNode } from "../../../support/bare-node.ts";
+import { linkClient, wholeNode } from "../../../support/servers/bare-node.ts";
 
 const home = process.cwd();
 let directory: string;

@@ -2,13 +2,13 @@
  * Settings and states of cluster nodes. Where redis-server has them, clients of its nodes and of Atoll's must see the same.
  */
 import { afterEach, expect, test } from "bun:test";
-import { untilPongs } from "../../../support/barriers.ts";
+import { hashSlot } from "../../../support/clients/hash-slot.ts";
 import { ClusterMember, type NodeKind, TestCluster } from "../../../support/cluster/cluster.ts";
-import { hashSlot } from "../../../support/hash-slot.ts";
-import { scaled } from "../../../support/machine-speed.ts";
-import { describeWithTools } from "../../../support/oracle.ts";
-import { freePort } from "../../../support/ports.ts";
-import { until } from "../../../support/server.ts";
+import { scaled } from "../../../support/run/machine-speed.ts";
+import { freePort } from "../../../support/run/ports.ts";
+import { untilPongs } from "../../../support/servers/barriers.ts";
+import { describeWithTools } from "../../../support/servers/oracle.ts";
+import { until } from "../../../support/servers/server.ts";
 
 const TIMEOUT_MS = 60_000;
 let cluster: TestCluster;

@@ -10,8 +10,8 @@ import { UNFINISHED_KEY, wordsOfOrders } from "../../../../src/resp/site-orders.
 import { nodesPassword, nodesUser } from "../../../../src/secret/derived.ts";
 import { newSecretText } from "../../../../src/secret/secret.ts";
 import { readSecrets } from "../../../../src/secret/secret-file.ts";
-import { folders } from "../../../support/box-folder.ts";
-import { startServer, until } from "../../../support/server.ts";
+import { startServer, until } from "../../../support/servers/server.ts";
+import { folders } from "../../../support/site/box-folder.ts";
 
 const newFolder = folders();
 const source = (path: string): string => readFileSync(join(root, "src", path), "utf8");

@@ -1,7 +1,7 @@
 /** Tests that the write path ends the lease and samples the offset, without any tick. */
 import { expect, spyOn, test } from "bun:test";
 import { ClusterRouter } from "../../../../src/node/cluster/router.ts";
-import { linkClient, wholeNode } from "../../../support/bare-node.ts";
+import { linkClient, wholeNode } from "../../../support/servers/bare-node.ts";
 
 /** A node with a simulated clock, whose lease ends at 1800 ms. */
 function withLease() {

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { TestCluster } from "../../../support/cluster/cluster.ts";
 import { SecretFiles } from "../../../support/cluster/secrets.ts";
-import { scaled } from "../../../support/machine-speed.ts";
+import { scaled } from "../../../support/run/machine-speed.ts";
 
 test.each(["open", "closed"])(
   "a pipeline of messages crosses the %s bus whole, also to a node that is slow",

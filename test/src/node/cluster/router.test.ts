@@ -1,9 +1,9 @@
 /** Tests how clients use slots: redirections, hash tags, commands with several keys, and reads from a replica. */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
+import { ReplyError } from "../../../support/clients/resp-client.ts";
 import { type ClusterMember, TestCluster } from "../../../support/cluster/cluster.ts";
-import { requireTool, testWithTools } from "../../../support/oracle.ts";
-import { ReplyError } from "../../../support/resp-client.ts";
-import { until } from "../../../support/server.ts";
+import { requireTool, testWithTools } from "../../../support/servers/oracle.ts";
+import { until } from "../../../support/servers/server.ts";
 
 describe("clients and slots", () => {
   let cluster: TestCluster;

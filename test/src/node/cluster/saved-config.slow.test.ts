@@ -12,14 +12,14 @@ import { NodeFlag } from "../../../../src/cluster/bus/message.ts";
 import type { ClusterConfig } from "../../../../src/cluster/file/nodes-conf.ts";
 import { parseClusterConfig } from "../../../../src/cluster/file/nodes-conf-read.ts";
 import { hasSlot } from "../../../../src/cluster/slots/slot-bitmap.ts";
+import type { RespClient } from "../../../support/clients/resp-client.ts";
 import { TestCluster, useExecutable } from "../../../support/cluster/cluster.ts";
-import { effort, orSoak } from "../../../support/effort.ts";
-import { scaled } from "../../../support/machine-speed.ts";
-import { freePort } from "../../../support/ports.ts";
-import type { RespClient } from "../../../support/resp-client.ts";
-import { testSeed as seed } from "../../../support/seed.ts";
-import { spawnServer, type TestServer } from "../../../support/server.ts";
-import { pace, randomMoment } from "../../../support/time.ts";
+import { effort, orSoak } from "../../../support/run/effort.ts";
+import { scaled } from "../../../support/run/machine-speed.ts";
+import { freePort } from "../../../support/run/ports.ts";
+import { testSeed as seed } from "../../../support/run/seed.ts";
+import { pace, randomMoment } from "../../../support/run/time.ts";
+import { spawnServer, type TestServer } from "../../../support/servers/server.ts";
 
 const KILLS = effort(8, orSoak(24, 120));
 /** One in this many processes is killed during its start, the others after their first changes. */

@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { Gate } from "../../../../assembly/settings.ts";
 import { loadAclFile, userLines } from "../../../../src/node/access/stored-users.ts";
 import { SiteConfig } from "../../../../src/node/cluster/site-config.ts";
-import { linkClient, wholeNode } from "../../../support/bare-node.ts";
+import { linkClient, wholeNode } from "../../../support/servers/bare-node.ts";
 
 function start() {
   const node = wholeNode();

@@ -7,12 +7,12 @@ import { wordsOfOrders } from "../../../../src/resp/site-orders.ts";
 import { clientsPassword, nodesPassword, nodesUser } from "../../../../src/secret/derived.ts";
 import { newSecretText } from "../../../../src/secret/secret.ts";
 import { readSecrets } from "../../../../src/secret/secret-file.ts";
-import { folders } from "../../../support/box-folder.ts";
-import { freePorts } from "../../../support/ports.ts";
-import { RespClient } from "../../../support/resp-client.ts";
-import { startServer, until } from "../../../support/server.ts";
+import { RespClient } from "../../../support/clients/resp-client.ts";
+import { freePorts } from "../../../support/run/ports.ts";
+import { startServer, until } from "../../../support/servers/server.ts";
+import { folders } from "../../../support/site/box-folder.ts";
 
-const preload = join(import.meta.dir, "../../../support/settable-clock.ts");
+const preload = join(import.meta.dir, "../../../support/preloads/settable-clock.ts");
 const yearMs = 365 * 86_400_000;
 const newFolder = folders();
 

@@ -1,7 +1,7 @@
 /** Nodes in the test's process, on a bus that the test controls. */
 import { expect, test } from "bun:test";
-import { latin1 } from "../../../../src/base/bytes.ts";
-import { sha1Hex } from "../../../../src/base/sha1.ts";
+import { latin1 } from "../../../../src/base/bytes/bytes.ts";
+import { sha1Hex } from "../../../../src/base/hashes/sha1.ts";
 import { HEADER_BYTES } from "../../../../src/cluster/bus/layout.ts";
 import {
   evalScriptsBytesMax,
@@ -13,7 +13,7 @@ import {
 } from "../../../../src/cluster/limits.ts";
 import { SiteConfig } from "../../../../src/node/cluster/site-config.ts";
 import { SiteSetup } from "../../../../src/node/cluster/site-setup.ts";
-import { linkClient, wholeNode } from "../../../support/bare-node.ts";
+import { linkClient, wholeNode } from "../../../support/servers/bare-node.ts";
 
 const directive = "notify-keyspace-events";
 

@@ -2,12 +2,12 @@
 
 import { afterEach, describe, expect, test } from "bun:test";
 import { type NodeKind, TestCluster } from "../../../support/cluster/cluster.ts";
-import { firstOf } from "../../../support/effort.ts";
-import { scaled } from "../../../support/machine-speed.ts";
-import { unless } from "../../../support/needs.ts";
-import { missingReason } from "../../../support/oracle.ts";
-import { until } from "../../../support/server.ts";
-import { PlainPool, plainWriter, type Writer } from "../../../support/writers.ts";
+import { firstOf } from "../../../support/run/effort.ts";
+import { scaled } from "../../../support/run/machine-speed.ts";
+import { unless } from "../../../support/run/needs.ts";
+import { missingReason } from "../../../support/servers/oracle.ts";
+import { until } from "../../../support/servers/server.ts";
+import { PlainPool, plainWriter, type Writer } from "../../../support/workloads/writers.ts";
 
 const TIMEOUT_MS = 60_000;
 /** Longer than any test: no replica takes over because its primary does not respond. */

@@ -1,12 +1,12 @@
 import { expect, test } from "bun:test";
+import { encodeCommand } from "../../../support/clients/resp-client.ts";
 import {
   type Member,
   numberOf,
   startMember,
   untilLazy,
 } from "../../../support/replication/lazy.ts";
-import { encodeCommand } from "../../../support/resp-client.ts";
-import { until } from "../../../support/server.ts";
+import { until } from "../../../support/servers/server.ts";
 
 const options = { cluster: true, args: ["--appendonly", "yes"] };
 

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { linkClient, wholeNode } from "../../../support/bare-node.ts";
+import { linkClient, wholeNode } from "../../../support/servers/bare-node.ts";
 
 /** Returns a node whose clients have the IDs 1 to 4. The first one asks. */
 function fourClients() {

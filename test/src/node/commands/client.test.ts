@@ -1,10 +1,10 @@
 /** CLIENT and its subcommands. */
 import { describe, expect, test } from "bun:test";
-import { settle } from "../../../support/barriers.ts";
-import { ReplyError, type RespClient } from "../../../support/resp-client.ts";
-import { until } from "../../../support/server.ts";
-import { Shared } from "../../../support/shared-server.ts";
-import { expectAtLeast } from "../../../support/time.ts";
+import { ReplyError, type RespClient } from "../../../support/clients/resp-client.ts";
+import { expectAtLeast } from "../../../support/run/time.ts";
+import { settle } from "../../../support/servers/barriers.ts";
+import { until } from "../../../support/servers/server.ts";
+import { Shared } from "../../../support/servers/shared-server.ts";
 
 const shared = new Shared();
 

@@ -1,11 +1,11 @@
 /** CLUSTERSCAN, CLUSTER FLUSHSLOT and CLUSTER REPLICATE NO ONE in a cluster with nodes of Valkey and Redis 7.0. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
+import { hashSlot } from "../../../support/clients/hash-slot.ts";
+import { ReplyError } from "../../../support/clients/resp-client.ts";
 import { type ClusterMember, TestCluster } from "../../../support/cluster/cluster.ts";
-import { hashSlot } from "../../../support/hash-slot.ts";
-import { describeWithLater } from "../../../support/later-servers.ts";
-import { scaled } from "../../../support/machine-speed.ts";
-import { ReplyError } from "../../../support/resp-client.ts";
-import { startServer, until } from "../../../support/server.ts";
+import { scaled } from "../../../support/run/machine-speed.ts";
+import { describeWithLater } from "../../../support/servers/later-servers.ts";
+import { startServer, until } from "../../../support/servers/server.ts";
 
 const numbered = (prefix: string, count: number) =>
   Array.from({ length: count }, (_, at) => prefix + at);

@@ -1,11 +1,11 @@
 /** Tests CLUSTER subcommands of later versions: MYSHARDID, SLOT-STATS, SETSLOT ... TIMEOUT. */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import type { SlotRange } from "../../../../src/resp/node-lines.ts";
+import { hashSlot } from "../../../support/clients/hash-slot.ts";
+import type { ReplyError } from "../../../support/clients/resp-client.ts";
 import { type ClusterMember, TestCluster } from "../../../support/cluster/cluster.ts";
-import { hashSlot } from "../../../support/hash-slot.ts";
-import { testWithRedis } from "../../../support/oracle.ts";
-import type { ReplyError } from "../../../support/resp-client.ts";
-import { until } from "../../../support/server.ts";
+import { testWithRedis } from "../../../support/servers/oracle.ts";
+import { until } from "../../../support/servers/server.ts";
 
 describe("CLUSTER subcommands of later versions", () => {
   let cluster: TestCluster;

@@ -1,7 +1,7 @@
 /** COMMANDLOG, as in Valkey 8.1. */
 import { beforeEach, expect, test } from "bun:test";
-import { type Argument, encodeCommand, type Reply } from "../../../support/resp-client.ts";
-import { Shared } from "../../../support/shared-server.ts";
+import { type Argument, encodeCommand, type Reply } from "../../../support/clients/resp-client.ts";
+import { Shared } from "../../../support/servers/shared-server.ts";
 
 const shared = new Shared({ args: ["--save", ""] });
 const mebibyte = 1024 * 1024;

@@ -1,6 +1,6 @@
 /** A short conversation with each family of host commands. `test/compat` compares their replies with redis-server's. */
 import { expect, test } from "bun:test";
-import { linkClient, wholeNode } from "../../../support/bare-node.ts";
+import { linkClient, wholeNode } from "../../../support/servers/bare-node.ts";
 
 /** Commands, each with its reply or a pattern for it. Line ends are written as spaces. */
 const conversations: Record<string, [command: string, reply: string | RegExp][]> = {

@@ -2,10 +2,10 @@
 import { describe, expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { freePort } from "../../../support/ports.ts";
-import { type Reply, RespClient } from "../../../support/resp-client.ts";
-import { startServer } from "../../../support/server.ts";
-import { Shared } from "../../../support/shared-server.ts";
+import { type Reply, RespClient } from "../../../support/clients/resp-client.ts";
+import { freePort } from "../../../support/run/ports.ts";
+import { startServer } from "../../../support/servers/server.ts";
+import { Shared } from "../../../support/servers/shared-server.ts";
 
 const shared = new Shared({
   args: ["--enable-debug-command", "yes"],

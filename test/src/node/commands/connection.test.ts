@@ -2,13 +2,13 @@
 
 import { describe, expect, test } from "bun:test";
 import { connect } from "node:net";
-import { settle } from "../../../support/barriers.ts";
-import { outsideAddress, testWithOutsideAddress } from "../../../support/network.ts";
-import { ReplyError, RespClient } from "../../../support/resp-client.ts";
-import { testSeed as seed } from "../../../support/seed.ts";
-import { startServer, until } from "../../../support/server.ts";
-import { Shared } from "../../../support/shared-server.ts";
-import { expectAtLeast } from "../../../support/time.ts";
+import { ReplyError, RespClient } from "../../../support/clients/resp-client.ts";
+import { outsideAddress, testWithOutsideAddress } from "../../../support/faults/network.ts";
+import { testSeed as seed } from "../../../support/run/seed.ts";
+import { expectAtLeast } from "../../../support/run/time.ts";
+import { settle } from "../../../support/servers/barriers.ts";
+import { startServer, until } from "../../../support/servers/server.ts";
+import { Shared } from "../../../support/servers/shared-server.ts";
 
 const shared = new Shared();
 

@@ -1,8 +1,8 @@
 /** Tests the DEBUG subcommands by which Redis's own tests disturb the cluster bus. */
 import { afterEach, expect, test } from "bun:test";
+import type { ReplyError } from "../../../support/clients/resp-client.ts";
 import { TestCluster } from "../../../support/cluster/cluster.ts";
-import type { ReplyError } from "../../../support/resp-client.ts";
-import { until } from "../../../support/server.ts";
+import { until } from "../../../support/servers/server.ts";
 
 let cluster: TestCluster;
 

@@ -3,10 +3,10 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { unlinkSync } from "node:fs";
 import { join } from "node:path";
-import { standIn } from "../../../support/needs.ts";
-import { missingReason } from "../../../support/oracle.ts";
-import type { RespClient } from "../../../support/resp-client.ts";
-import { startServer, type TestServer } from "../../../support/server.ts";
+import type { RespClient } from "../../../support/clients/resp-client.ts";
+import { standIn } from "../../../support/run/needs.ts";
+import { missingReason } from "../../../support/servers/oracle.ts";
+import { startServer, type TestServer } from "../../../support/servers/server.ts";
 
 const missing = missingReason(["redis-server"]);
 if (missing !== undefined) standIn("the same in redis-server", missing);

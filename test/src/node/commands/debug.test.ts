@@ -1,8 +1,8 @@
 /** MODULE, and the DEBUG subcommands whose replies cannot be compared with redis-server's. */
 import { expect, test } from "bun:test";
 import { join } from "node:path";
-import { until } from "../../../support/server.ts";
-import { Shared } from "../../../support/shared-server.ts";
+import { until } from "../../../support/servers/server.ts";
+import { Shared } from "../../../support/servers/shared-server.ts";
 
 const shared = new Shared({ config: "enable-debug-command yes\n" });
 

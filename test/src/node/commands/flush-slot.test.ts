@@ -3,8 +3,8 @@ import { expect, test } from "bun:test";
 import { Command } from "../../../../assembly/command-ids.ts";
 import { flushSlot } from "../../../../src/node/commands/flush-slot.ts";
 import { addHandlers } from "../../../../src/node/commands/host-call.ts";
-import { linkClient, wholeNode } from "../../../support/bare-node.ts";
-import { hashSlot } from "../../../support/hash-slot.ts";
+import { hashSlot } from "../../../support/clients/hash-slot.ts";
+import { linkClient, wholeNode } from "../../../support/servers/bare-node.ts";
 
 const slot = hashSlot("a");
 

@@ -1,8 +1,8 @@
 import { expect, test } from "bun:test";
 import { Gate } from "../../../../assembly/settings.ts";
 import type { Curves, EventList } from "../../../../src/resp/history.ts";
-import { linkClient, wholeNode } from "../../../support/bare-node.ts";
-import { eventLines, unpack } from "../../../support/history.ts";
+import { linkClient, wholeNode } from "../../../support/servers/bare-node.ts";
+import { eventLines, unpack } from "../../../support/servers/history.ts";
 
 test("the curves have the node's numbers, also across CONFIG RESETSTAT", () => {
   const node = wholeNode();

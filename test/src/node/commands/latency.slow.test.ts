@@ -1,11 +1,11 @@
 /** LATENCY: measured events, and the same replies as redis-server 7.0.15. */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { LatencyMonitor } from "../../../../src/node/stats/latency-monitor.ts";
-import { describeWithRedis } from "../../../support/oracle.ts";
-import type { Reply, RespClient } from "../../../support/resp-client.ts";
-import { startServer, type TestServer, until } from "../../../support/server.ts";
-import { Shared } from "../../../support/shared-server.ts";
-import { elapse } from "../../../support/time.ts";
+import type { Reply, RespClient } from "../../../support/clients/resp-client.ts";
+import { elapse } from "../../../support/run/time.ts";
+import { describeWithRedis } from "../../../support/servers/oracle.ts";
+import { startServer, type TestServer, until } from "../../../support/servers/server.ts";
+import { Shared } from "../../../support/servers/shared-server.ts";
 
 const sameReplies = [
   "LATENCY",

@@ -1,7 +1,7 @@
 /** Tests when the replies of CLUSTER SLOTS, SHARDS and NODES are made again. */
 
 import { expect, test } from "bun:test";
-import { encodeReply, simple } from "../../../../src/base/reply.ts";
+import { encodeReply, simple } from "../../../../src/base/redis/reply.ts";
 import type { HostCall } from "../../../../src/node/commands/host-call.ts";
 import { LayoutReplies } from "../../../../src/node/commands/layout-replies.ts";
 import { newConfiguration } from "../../config/fake-environment.ts";

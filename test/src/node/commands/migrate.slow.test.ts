@@ -1,10 +1,10 @@
 /** MIGRATE between Atoll and redis-server, in all directions: what arrives, what stays, and who waits meanwhile. */
 import { afterAll, describe, expect, test } from "bun:test";
 import { connect, createServer, type Socket } from "node:net";
-import { testWithRedis } from "../../../support/oracle.ts";
-import type { Argument, RespClient } from "../../../support/resp-client.ts";
-import { startServer, type TestServer, until } from "../../../support/server.ts";
-import { infoFields } from "../../../support/shared-server.ts";
+import type { Argument, RespClient } from "../../../support/clients/resp-client.ts";
+import { testWithRedis } from "../../../support/servers/oracle.ts";
+import { startServer, type TestServer, until } from "../../../support/servers/server.ts";
+import { infoFields } from "../../../support/servers/shared-server.ts";
 
 const debug = ["--enable-debug-command", "yes", "--save", ""];
 const servers: TestServer[] = [];

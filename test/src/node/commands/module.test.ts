@@ -1,7 +1,7 @@
 /** The built-in modules, where programs look for them. */
 import { expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
-import { Shared } from "../../../support/shared-server.ts";
+import { Shared } from "../../../support/servers/shared-server.ts";
 
 const names = ["ReJSON", "timeseries", "bf"];
 const shared = new Shared({ config: 'loadmodule "/no such/rejson.so"\n'.repeat(2) });

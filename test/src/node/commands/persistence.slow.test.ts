@@ -2,10 +2,10 @@
 import { afterEach, expect } from "bun:test";
 import { mkdirSync, readdirSync, rmdirSync } from "node:fs";
 import { join } from "node:path";
-import { testWithRedis } from "../../../support/oracle.ts";
-import type { RespClient } from "../../../support/resp-client.ts";
-import { startServer, type TestServer, until } from "../../../support/server.ts";
-import { infoFields } from "../../../support/shared-server.ts";
+import type { RespClient } from "../../../support/clients/resp-client.ts";
+import { testWithRedis } from "../../../support/servers/oracle.ts";
+import { startServer, type TestServer, until } from "../../../support/servers/server.ts";
+import { infoFields } from "../../../support/servers/shared-server.ts";
 
 let servers: TestServer[] = [];
 afterEach(async () => {

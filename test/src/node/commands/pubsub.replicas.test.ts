@@ -1,8 +1,8 @@
 /** Tests that PUBLISH is sent to replicas in the replication stream, between servers of either kind. */
 import { afterEach, expect, test } from "bun:test";
-import { describeWithTools } from "../../../support/oracle.ts";
+import type { Reply } from "../../../support/clients/resp-client.ts";
 import { follow, type Kind, Peers, settled } from "../../../support/replication/pair.ts";
-import type { Reply } from "../../../support/resp-client.ts";
+import { describeWithTools } from "../../../support/servers/oracle.ts";
 
 let peers = new Peers();
 

@@ -1,6 +1,5 @@
 /** Tests FAILOVER and SHUTDOWN with whole servers: no confirmed write may be lost. */
 import { afterEach, expect, test } from "bun:test";
-import { testWithRedis } from "../../../support/oracle.ts";
 import {
   expectSameData,
   field,
@@ -10,7 +9,8 @@ import {
   Peers,
   settled,
 } from "../../../support/replication/pair.ts";
-import { until } from "../../../support/server.ts";
+import { testWithRedis } from "../../../support/servers/oracle.ts";
+import { until } from "../../../support/servers/server.ts";
 
 let peers = new Peers();
 afterEach(async () => {

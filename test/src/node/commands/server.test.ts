@@ -1,10 +1,10 @@
 /** SLOWLOG, DEBUG and similar commands, with their effects. */
 import { describe, expect, test } from "bun:test";
-import { settle, untilCronRuns } from "../../../support/barriers.ts";
-import type { Reply } from "../../../support/resp-client.ts";
-import { startServer, until } from "../../../support/server.ts";
-import { Shared } from "../../../support/shared-server.ts";
-import { expectAtLeast } from "../../../support/time.ts";
+import type { Reply } from "../../../support/clients/resp-client.ts";
+import { expectAtLeast } from "../../../support/run/time.ts";
+import { settle, untilCronRuns } from "../../../support/servers/barriers.ts";
+import { startServer, until } from "../../../support/servers/server.ts";
+import { Shared } from "../../../support/servers/shared-server.ts";
 
 const shared = new Shared({ args: ["--enable-debug-command", "yes"] });
 

@@ -1,7 +1,7 @@
 /** TRIMSLOTS from clients. `primary-moves.test.ts` has those of real primaries. */
 import { expect } from "bun:test";
-import { testWithLater } from "../../../support/later-servers.ts";
-import { startServer, until } from "../../../support/server.ts";
+import { testWithLater } from "../../../support/servers/later-servers.ts";
+import { startServer, until } from "../../../support/servers/server.ts";
 
 const commands = [
   "TRIMSLOTS RANGES 1 0",

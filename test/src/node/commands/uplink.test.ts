@@ -6,9 +6,9 @@ import {
   uplinkText,
   wordsOfUplink,
 } from "../../../../src/resp/uplink-info.ts";
-import { linkClient, wholeNode } from "../../../support/bare-node.ts";
-import { startServer } from "../../../support/server.ts";
-import { standingOf } from "../../../support/uplink-standing.ts";
+import { linkClient, wholeNode } from "../../../support/servers/bare-node.ts";
+import { startServer } from "../../../support/servers/server.ts";
+import { standingOf } from "../../../support/tools/uplink-standing.ts";
 
 function start() {
   const node = wholeNode();

@@ -1,7 +1,7 @@
 /** With `appendfsync no`, only a rewrite brings data to the disk. */
 import { afterAll, expect, test } from "bun:test";
 import { field, follow, Peers } from "../../../support/replication/pair.ts";
-import { until } from "../../../support/server.ts";
+import { until } from "../../../support/servers/server.ts";
 
 const peers = new Peers();
 afterAll(() => peers.stop());

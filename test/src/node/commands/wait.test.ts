@@ -1,7 +1,7 @@
 /** Tests that WAIT only considers the writes of its own connection. */
 import { afterAll, expect } from "bun:test";
-import { testWithRedis } from "../../../support/oracle.ts";
 import { follow, type Kind, Peers, settled } from "../../../support/replication/pair.ts";
+import { testWithRedis } from "../../../support/servers/oracle.ts";
 
 const peers = new Peers();
 afterAll(() => peers.stop());

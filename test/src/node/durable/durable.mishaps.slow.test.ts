@@ -14,13 +14,13 @@ import {
   writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
-import { rewrite, untilRewritten } from "../../../support/append-only.ts";
 import type { ClusterMember } from "../../../support/cluster/cluster.ts";
 import { durable, factsOf, folderOf, logOf, untilWhole } from "../../../support/cluster/durable.ts";
-import { scaled } from "../../../support/machine-speed.ts";
-import { PlainCluster } from "../../../support/plain.ts";
-import { atollCommand, spawnServer, until } from "../../../support/server.ts";
-import { elapse } from "../../../support/time.ts";
+import { PlainCluster } from "../../../support/plain/plain.ts";
+import { scaled } from "../../../support/run/machine-speed.ts";
+import { elapse } from "../../../support/run/time.ts";
+import { rewrite, untilRewritten } from "../../../support/servers/append-only.ts";
+import { atollCommand, spawnServer, until } from "../../../support/servers/server.ts";
 
 let shard: PlainCluster;
 afterEach(() => shard.stop());

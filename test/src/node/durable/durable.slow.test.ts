@@ -1,6 +1,8 @@
 /** The durable mode with real processes. While both replicas are stopped, no write can be confirmed. */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { rmSync, statSync, truncateSync } from "node:fs";
+import { hashSlot } from "../../../support/clients/hash-slot.ts";
+import { type Argument, RespClient } from "../../../support/clients/resp-client.ts";
 import { type ClusterMember, TestCluster } from "../../../support/cluster/cluster.ts";
 import {
   durable,
@@ -10,13 +12,11 @@ import {
   untilWhole,
   withFile,
 } from "../../../support/cluster/durable.ts";
-import { hashSlot } from "../../../support/hash-slot.ts";
-import { scaled } from "../../../support/machine-speed.ts";
-import { PlainCluster, sendAndEnd } from "../../../support/plain.ts";
-import { freePort } from "../../../support/ports.ts";
-import { type Argument, RespClient } from "../../../support/resp-client.ts";
-import { atollCommand, spawnServer, until } from "../../../support/server.ts";
-import { elapse } from "../../../support/time.ts";
+import { PlainCluster, sendAndEnd } from "../../../support/plain/plain.ts";
+import { scaled } from "../../../support/run/machine-speed.ts";
+import { freePort } from "../../../support/run/ports.ts";
+import { elapse } from "../../../support/run/time.ts";
+import { atollCommand, spawnServer, until } from "../../../support/servers/server.ts";
 
 describe("output that could show a write waits for it", () => {
   const httpPort = freePort();

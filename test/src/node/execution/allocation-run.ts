@@ -13,7 +13,7 @@ import type { ClientLink } from "../../../../src/node/clients/client.ts";
 import { applySettings } from "../../../../src/node/settings.ts";
 import { assembleNode } from "../../../../src/server/assemble.ts";
 import { openDataServices } from "../../../../src/server/data-services.ts";
-import { bareNode } from "../../../support/bare-node.ts";
+import { bareNode } from "../../../support/servers/bare-node.ts";
 
 const commandCount = Number(process.argv[2]);
 const cronCalls = Number(process.argv[3]);

@@ -1,7 +1,7 @@
 /** Clients that are blocked in XREADGROUP CLAIM run again when time has passed. */
 import { expect, test } from "bun:test";
-import { untilBlocked } from "../../../support/barriers.ts";
-import { startServer } from "../../../support/server.ts";
+import { untilBlocked } from "../../../support/servers/barriers.ts";
+import { startServer } from "../../../support/servers/server.ts";
 
 test("a blocked client claims an entry that becomes idle, but not during a pause", async () => {
   const server = await startServer();

@@ -6,11 +6,15 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { fileURLToPath } from "node:url";
 import { Prng } from "../../../../src/base/prng.ts";
-import { settle, untilBlocked } from "../../../support/barriers.ts";
-import { asOracle, describeWithTools } from "../../../support/oracle.ts";
-import { type Argument, encodeCommand, type RespClient } from "../../../support/resp-client.ts";
-import { startServer, type TestServer, until } from "../../../support/server.ts";
-import { infoFields } from "../../../support/shared-server.ts";
+import {
+  type Argument,
+  encodeCommand,
+  type RespClient,
+} from "../../../support/clients/resp-client.ts";
+import { settle, untilBlocked } from "../../../support/servers/barriers.ts";
+import { asOracle, describeWithTools } from "../../../support/servers/oracle.ts";
+import { startServer, type TestServer, until } from "../../../support/servers/server.ts";
+import { infoFields } from "../../../support/servers/shared-server.ts";
 
 /** The bytes that each client has received, by its name. */
 type Transcript = Record<string, string>;
@@ -475,7 +479,9 @@ describeWithTools(
     let redis: TestServer;
 
     beforeAll(async () => {
-      const preload = fileURLToPath(new URL("../../../support/endless-slices.ts", import.meta.url));
+      const preload = fileURLToPath(
+        new URL("../../../support/preloads/endless-slices.ts", import.meta.url),
+      );
       [atoll, redis] = await Promise.all([
         startServer({ preload, args: asOracle }),
         startServer({ real: true }),

@@ -1,7 +1,7 @@
 /** A pipeline's way through the engine, the host and back. */
 import { expect, test } from "bun:test";
-import { latin1 } from "../../../../src/base/bytes.ts";
-import { linkClient, wholeNode } from "../../../support/bare-node.ts";
+import { latin1 } from "../../../../src/base/bytes/bytes.ts";
+import { linkClient, wholeNode } from "../../../support/servers/bare-node.ts";
 
 test("replies of the engine, of host commands and of quick calls keep their order", () => {
   const { say } = linkClient(wholeNode());

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { linkClient, wholeNode } from "../../../support/bare-node.ts";
+import { linkClient, wholeNode } from "../../../support/servers/bare-node.ts";
 
 test("all parts have forgotten a dropped client before its owner, and then the observers, learn of it once", () => {
   const node = wholeNode();

@@ -1,12 +1,12 @@
 /** A client must wait, and there is no memory to keep the rest of its input. */
 import { expect, test } from "bun:test";
-import { latin1Text } from "../../../../src/base/bytes.ts";
+import { latin1Text } from "../../../../src/base/bytes/bytes.ts";
 import { loadConfiguration } from "../../../../src/config/load.ts";
 import type { ClientLink } from "../../../../src/node/clients/client.ts";
-import { bareNode } from "../../../support/bare-node.ts";
 import { encode, startEngines } from "../../../support/engine/harness.ts";
 import { entry } from "../../../support/engine/unit-module.ts";
-import { until } from "../../../support/server.ts";
+import { bareNode } from "../../../support/servers/bare-node.ts";
+import { until } from "../../../support/servers/server.ts";
 
 test("it gets an error before its connection ends, and the log hides its name", async () => {
   const { build, engine } = (await startEngines()).find(({ name }) => name === "engine-verify")!;

@@ -1,8 +1,8 @@
 import { expect, spyOn, test } from "bun:test";
-import { latin1 } from "../../../../src/base/bytes.ts";
+import { latin1 } from "../../../../src/base/bytes/bytes.ts";
 import { Prng } from "../../../../src/base/prng.ts";
 import { sampleEvery, timedCallsMin } from "../../../../src/node/execution/timing.ts";
-import { linkClient, wholeNode } from "../../../support/bare-node.ts";
+import { linkClient, wholeNode } from "../../../support/servers/bare-node.ts";
 
 /** Returns the commands in RESP. Inline commands never form a run. */
 function encoded(lines: readonly string[]): string {

@@ -1,10 +1,10 @@
 /** Long values, which GET sends without a copy. */
 import { expect, test } from "bun:test";
-import { latin1 } from "../../../../src/base/bytes.ts";
+import { latin1 } from "../../../../src/base/bytes/bytes.ts";
 import { encodeCommand } from "../../../../src/resp/command.ts";
-import { linkClient, wholeNode } from "../../../support/bare-node.ts";
-import { until } from "../../../support/server.ts";
-import { Shared } from "../../../support/shared-server.ts";
+import { linkClient, wholeNode } from "../../../support/servers/bare-node.ts";
+import { until } from "../../../support/servers/server.ts";
+import { Shared } from "../../../support/servers/shared-server.ts";
 
 const shared = new Shared();
 

@@ -1,10 +1,10 @@
 import { expect, test } from "bun:test";
 import { Region, replyTooLarge, Stat } from "../../../../assembly/abi.ts";
-import { latin1 } from "../../../../src/base/bytes.ts";
-import { linkClient, wholeNode } from "../../../support/bare-node.ts";
-import { largeReplies } from "../../../support/large-replies.ts";
-import { MIB } from "../../../support/peak-memory.ts";
-import { encodeCommand } from "../../../support/resp-client.ts";
+import { latin1 } from "../../../../src/base/bytes/bytes.ts";
+import { encodeCommand } from "../../../support/clients/resp-client.ts";
+import { largeReplies } from "../../../support/samples/large-replies.ts";
+import { linkClient, wholeNode } from "../../../support/servers/bare-node.ts";
+import { MIB } from "../../../support/servers/peak-memory.ts";
 
 const refusal = `-${replyTooLarge}\r\n`;
 const manyKeys = " big".repeat(100);

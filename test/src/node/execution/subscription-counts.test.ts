@@ -1,5 +1,5 @@
 import { expect, spyOn, test } from "bun:test";
-import { latin1, latin1Text } from "../../../../src/base/bytes.ts";
+import { latin1, latin1Text } from "../../../../src/base/bytes/bytes.ts";
 import type { Engine } from "../../../../src/engine/engine.ts";
 import { listenerCountsReply } from "../../../../src/node/execution/subscription-counts.ts";
 

@@ -13,7 +13,7 @@ import {
   slotsOf,
   threePrimaries,
 } from "../../../support/cluster/core.ts";
-import { eventLines, steppedClock } from "../../../support/history.ts";
+import { eventLines, steppedClock } from "../../../support/servers/history.ts";
 
 const { primary, fail, pfail } = NodeFlag;
 const promoted = { flags: primary, primaryId: "" };

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { historyEventsMax, slotEventsMergeMs } from "../../../../src/base/limits.ts";
 import { EventLog } from "../../../../src/node/history/event-log.ts";
-import { eventLines, steppedClock } from "../../../support/history.ts";
+import { eventLines, steppedClock } from "../../../support/servers/history.ts";
 
 test("it keeps the newest events, and dates them by the wall clock as it is now", () => {
   const clock = steppedClock();

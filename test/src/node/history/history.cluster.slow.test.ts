@@ -2,11 +2,11 @@ import { expect, test } from "bun:test";
 import { joinsQuietMs } from "../../../../src/base/limits.ts";
 import type { EventList } from "../../../../src/resp/history.ts";
 import { TestCluster } from "../../../support/cluster/cluster.ts";
-import { DashboardCluster } from "../../../support/dashboard.ts";
-import { eventLines, unpack } from "../../../support/history.ts";
-import { scaled } from "../../../support/machine-speed.ts";
-import { until } from "../../../support/server.ts";
-import { elapse } from "../../../support/time.ts";
+import { DashboardCluster } from "../../../support/dashboard/dashboard.ts";
+import { scaled } from "../../../support/run/machine-speed.ts";
+import { elapse } from "../../../support/run/time.ts";
+import { eventLines, unpack } from "../../../support/servers/history.ts";
+import { until } from "../../../support/servers/server.ts";
 
 test("a node sees what happens to the others", async () => {
   const cluster = await TestCluster.start({ kinds: ["atoll", "atoll", "atoll", "atoll"] });

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import type { EventList } from "../../../../src/resp/history.ts";
-import { eventLines, unpack } from "../../../support/history.ts";
-import { startServer, until } from "../../../support/server.ts";
+import { eventLines, unpack } from "../../../support/servers/history.ts";
+import { startServer, until } from "../../../support/servers/server.ts";
 
 test.concurrent.each(["yes", "no"])(
   "both sides note a full synchronization (diskless: %s), and a replica its roles",

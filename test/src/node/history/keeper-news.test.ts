@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { toByteText } from "../../../../src/base/bytes.ts";
+import { toByteText } from "../../../../src/base/bytes/bytes.ts";
 import {
   keeperAbsentMs,
   keeperEventsMax,
@@ -8,9 +8,9 @@ import {
 } from "../../../../src/base/limits.ts";
 import { EventLog } from "../../../../src/node/history/event-log.ts";
 import { KeeperNews } from "../../../../src/node/history/keeper-news.ts";
-import { linkClient, wholeNode } from "../../../support/bare-node.ts";
-import { steppedClock } from "../../../support/history.ts";
-import { startServer } from "../../../support/server.ts";
+import { linkClient, wholeNode } from "../../../support/servers/bare-node.ts";
+import { steppedClock } from "../../../support/servers/history.ts";
+import { startServer } from "../../../support/servers/server.ts";
 
 function setUp() {
   const clock = steppedClock();

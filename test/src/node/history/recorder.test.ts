@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { Recorder } from "../../../../src/node/history/recorder.ts";
 import { levelNames, rateNames } from "../../../../src/resp/history.ts";
-import { steppedClock } from "../../../support/history.ts";
+import { steppedClock } from "../../../support/servers/history.ts";
 
 function rig() {
   const zeros = (names) => Object.fromEntries(names.map((name) => [name, 0]));

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { sentinelDiscoveryMs } from "../../../../src/base/limits.ts";
 import { SentinelEvents } from "../../../../src/node/history/sentinel-events.ts";
-import { eventLines, steppedClock } from "../../../support/history.ts";
+import { eventLines, steppedClock } from "../../../support/servers/history.ts";
 
 test("each change is one event, however often it is announced", () => {
   const clock = steppedClock();

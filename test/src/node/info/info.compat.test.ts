@@ -1,6 +1,6 @@
 import { expect } from "bun:test";
-import { laterServers, testWithLater } from "../../../support/later-servers.ts";
-import { startServer } from "../../../support/server.ts";
+import { laterServers, testWithLater } from "../../../support/servers/later-servers.ts";
+import { startServer } from "../../../support/servers/server.ts";
 
 async function fieldNames(options = {}): Promise<string[]> {
   const server = await startServer(options);

@@ -1,7 +1,7 @@
 /** The sections of INFO follow what the server does. */
 import { describe, expect, test } from "bun:test";
-import { until } from "../../../support/server.ts";
-import { Shared } from "../../../support/shared-server.ts";
+import { until } from "../../../support/servers/server.ts";
+import { Shared } from "../../../support/servers/shared-server.ts";
 
 const shared = new Shared();
 

@@ -1,6 +1,6 @@
 /** The counts of INFO that are kept up to date, so that it need not look at each client. */
 import { expect, test } from "bun:test";
-import { linkClient, wholeNode } from "../../../support/bare-node.ts";
+import { linkClient, wholeNode } from "../../../support/servers/bare-node.ts";
 
 function start() {
   const node = wholeNode();

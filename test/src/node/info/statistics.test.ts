@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { linesOf } from "../../../../src/node/info/fields.ts";
 import { statistics } from "../../../../src/node/info/statistics.ts";
-import { linkClient, wholeNode } from "../../../support/bare-node.ts";
+import { linkClient, wholeNode } from "../../../support/servers/bare-node.ts";
 
 test("the totals of bytes include those of replication, until CONFIG RESETSTAT", () => {
   const node = wholeNode();

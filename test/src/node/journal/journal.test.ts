@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
-import { latin1, latin1Text } from "../../../../src/base/bytes.ts";
-import { bareNode, linkClient } from "../../../support/bare-node.ts";
+import { latin1, latin1Text } from "../../../../src/base/bytes/bytes.ts";
+import { bareNode, linkClient } from "../../../support/servers/bare-node.ts";
 
 /** Returns a reader, and the keys or channels that it has seen. */
 function reader(): { names: string[]; onJournal(bytes: Uint8Array): void } {

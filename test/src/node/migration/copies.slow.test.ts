@@ -1,10 +1,10 @@
 /** A migration beside a pause, and beside a replica that lags. */
 import { afterEach, beforeEach, expect, test } from "bun:test";
-import { untilCronRuns } from "../../../support/barriers.ts";
+import { hashSlot } from "../../../support/clients/hash-slot.ts";
 import { type ClusterMember, TestCluster } from "../../../support/cluster/cluster.ts";
-import { hashSlot } from "../../../support/hash-slot.ts";
-import { scaled } from "../../../support/machine-speed.ts";
-import { until } from "../../../support/server.ts";
+import { scaled } from "../../../support/run/machine-speed.ts";
+import { untilCronRuns } from "../../../support/servers/barriers.ts";
+import { until } from "../../../support/servers/server.ts";
 
 const WAIT_MS = 30_000;
 const slot = hashSlot("b");

@@ -1,11 +1,16 @@
 /** Migrations of slots between Atoll and redis-server, which has no atomic ones: keys move one by one, as one job. */
 import { expect, test } from "bun:test";
+import { hashSlot } from "../../../support/clients/hash-slot.ts";
 import { type ClusterMember, TestCluster } from "../../../support/cluster/cluster.ts";
-import { hashSlot } from "../../../support/hash-slot.ts";
-import { scaled } from "../../../support/machine-speed.ts";
-import { describeWithTools } from "../../../support/oracle.ts";
-import { until } from "../../../support/server.ts";
-import { ioredisWriter, PATIENT_MS, PlainPool, plainWriter } from "../../../support/writers.ts";
+import { scaled } from "../../../support/run/machine-speed.ts";
+import { describeWithTools } from "../../../support/servers/oracle.ts";
+import { until } from "../../../support/servers/server.ts";
+import {
+  ioredisWriter,
+  PATIENT_MS,
+  PlainPool,
+  plainWriter,
+} from "../../../support/workloads/writers.ts";
 
 /** Returns the fields of the newest migration that this node knows. */
 async function newest(member: ClusterMember): Promise<Map<string, string>> {

@@ -1,12 +1,12 @@
 /** Atomic migrations between nodes with append-only files, and what a restart makes of keys in other nodes' slots. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { cpSync, readFileSync } from "node:fs";
-import { untilAppended } from "../../../support/append-only.ts";
-import { untilCronRuns } from "../../../support/barriers.ts";
+import { hashSlot } from "../../../support/clients/hash-slot.ts";
 import { type ClusterMember, TestCluster } from "../../../support/cluster/cluster.ts";
-import { hashSlot } from "../../../support/hash-slot.ts";
-import { scaled } from "../../../support/machine-speed.ts";
-import { until } from "../../../support/server.ts";
+import { scaled } from "../../../support/run/machine-speed.ts";
+import { untilAppended } from "../../../support/servers/append-only.ts";
+import { untilCronRuns } from "../../../support/servers/barriers.ts";
+import { until } from "../../../support/servers/server.ts";
 
 let cluster: TestCluster;
 let source: ClusterMember;

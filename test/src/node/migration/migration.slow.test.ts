@@ -1,11 +1,11 @@
 /** Keys with a million elements move to another node, in many turns of both nodes: clients are served meanwhile. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
+import { hashSlot } from "../../../support/clients/hash-slot.ts";
+import type { RespClient } from "../../../support/clients/resp-client.ts";
 import { type ClusterMember, TestCluster } from "../../../support/cluster/cluster.ts";
-import { hashSlot } from "../../../support/hash-slot.ts";
-import { scaled } from "../../../support/machine-speed.ts";
-import type { RespClient } from "../../../support/resp-client.ts";
-import { until } from "../../../support/server.ts";
-import { expectSlices } from "../../../support/turns.ts";
+import { scaled } from "../../../support/run/machine-speed.ts";
+import { until } from "../../../support/servers/server.ts";
+import { expectSlices } from "../../../support/servers/turns.ts";
 
 const elementCount = 1_000_000;
 const perCommand = 5000;

@@ -5,15 +5,15 @@ import { join } from "node:path";
 import { type ClusterMember, TestCluster } from "../../../support/cluster/cluster.ts";
 import { FieldWriter, tagsBelow } from "../../../support/cluster/field-writer.ts";
 import { takeOver } from "../../../support/cluster/take-over.ts";
-import { effort } from "../../../support/effort.ts";
+import { contentsOf } from "../../../support/replication/contents.ts";
+import { effort } from "../../../support/run/effort.ts";
+import { scaled } from "../../../support/run/machine-speed.ts";
 import {
   describeWithLater,
   type LaterServer,
   laterServers,
-} from "../../../support/later-servers.ts";
-import { scaled } from "../../../support/machine-speed.ts";
-import { contentsOf } from "../../../support/replication/contents.ts";
-import { startServer, until } from "../../../support/server.ts";
+} from "../../../support/servers/later-servers.ts";
+import { startServer, until } from "../../../support/servers/server.ts";
 
 const tags = tagsBelow(200, 12);
 

@@ -2,12 +2,12 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { importTakeOverMsMax } from "../../../../src/base/limits.ts";
+import { hashSlot } from "../../../support/clients/hash-slot.ts";
 import type { ClusterMember, TestCluster } from "../../../support/cluster/cluster.ts";
 import { HandOver, type Held } from "../../../support/cluster/hand-over.ts";
-import { hashSlot } from "../../../support/hash-slot.ts";
-import { scaled } from "../../../support/machine-speed.ts";
-import { until } from "../../../support/server.ts";
-import { elapse } from "../../../support/time.ts";
+import { scaled } from "../../../support/run/machine-speed.ts";
+import { elapse } from "../../../support/run/time.ts";
+import { until } from "../../../support/servers/server.ts";
 
 let handOver: HandOver;
 let cluster: TestCluster;

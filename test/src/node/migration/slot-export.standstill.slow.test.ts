@@ -1,10 +1,10 @@
 import { expect, test } from "bun:test";
 import { exportPauseMsMax, exportSilenceNodeTimeouts } from "../../../../src/base/limits.ts";
-import { untilBlocked } from "../../../support/barriers.ts";
 import { HandOver } from "../../../support/cluster/hand-over.ts";
-import { scaled } from "../../../support/machine-speed.ts";
-import { until } from "../../../support/server.ts";
-import { elapse } from "../../../support/time.ts";
+import { scaled } from "../../../support/run/machine-speed.ts";
+import { elapse } from "../../../support/run/time.ts";
+import { untilBlocked } from "../../../support/servers/barriers.ts";
+import { until } from "../../../support/servers/server.ts";
 
 test("a source that wakes up after the hand-over redirects the write that has waited", async () => {
   // As the only primary with slots, the source is never in a minority.

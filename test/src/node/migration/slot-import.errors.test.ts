@@ -1,8 +1,8 @@
 /** A command of an atomic migration fails on the target. */
 import { expect, test } from "bun:test";
+import { hashSlot } from "../../../support/clients/hash-slot.ts";
 import { TestCluster } from "../../../support/cluster/cluster.ts";
-import { hashSlot } from "../../../support/hash-slot.ts";
-import { scaled } from "../../../support/machine-speed.ts";
+import { scaled } from "../../../support/run/machine-speed.ts";
 
 test("the source gets the error before the ACK, on which it would give the slot away", async () => {
   // Without a replica and an append-only file, the target acknowledges at once.

@@ -1,11 +1,11 @@
 /** What may happen on the target of an atomic migration while the keys arrive. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { runAtollAs } from "../../../support/clients.ts";
+import { runAtollAs } from "../../../support/clients/clients.ts";
+import { hashSlot } from "../../../support/clients/hash-slot.ts";
+import { encodeCommand, type RespClient } from "../../../support/clients/resp-client.ts";
 import { type ClusterMember, TestCluster } from "../../../support/cluster/cluster.ts";
-import { hashSlot } from "../../../support/hash-slot.ts";
-import { scaled } from "../../../support/machine-speed.ts";
-import { encodeCommand, type RespClient } from "../../../support/resp-client.ts";
-import { until } from "../../../support/server.ts";
+import { scaled } from "../../../support/run/machine-speed.ts";
+import { until } from "../../../support/servers/server.ts";
 
 const WAIT_MS = 30_000;
 let cluster: TestCluster;

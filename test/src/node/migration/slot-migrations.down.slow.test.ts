@@ -1,11 +1,11 @@
 /** CLUSTER MIGRATESLOTS in a cluster that stays down. */
 import { expect, test } from "bun:test";
 import { migrationDownMsMin } from "../../../../src/base/limits.ts";
+import { hashSlot } from "../../../support/clients/hash-slot.ts";
 import { TestCluster } from "../../../support/cluster/cluster.ts";
-import { hashSlot } from "../../../support/hash-slot.ts";
-import { scaled } from "../../../support/machine-speed.ts";
-import { until } from "../../../support/server.ts";
-import { expectAtLeast } from "../../../support/time.ts";
+import { scaled } from "../../../support/run/machine-speed.ts";
+import { expectAtLeast } from "../../../support/run/time.ts";
+import { until } from "../../../support/servers/server.ts";
 
 test.concurrent.each(["source", "target"])(
   "the job fails after a while if the %s is down, and can be repeated",

@@ -1,18 +1,18 @@
 /** CLUSTER MIGRATESLOTS: slots move with their keys, all at once, while clients write. */
 import { expect, test } from "bun:test";
-import { untilCronRuns } from "../../../support/barriers.ts";
+import { hashSlot } from "../../../support/clients/hash-slot.ts";
+import type { ReplyError } from "../../../support/clients/resp-client.ts";
 import { type ClusterMember, TestCluster } from "../../../support/cluster/cluster.ts";
-import { hashSlot } from "../../../support/hash-slot.ts";
-import { scaled } from "../../../support/machine-speed.ts";
-import type { ReplyError } from "../../../support/resp-client.ts";
-import { until } from "../../../support/server.ts";
+import { scaled } from "../../../support/run/machine-speed.ts";
+import { untilCronRuns } from "../../../support/servers/barriers.ts";
+import { until } from "../../../support/servers/server.ts";
 import {
   ioredisWriter,
   nodeRedisWriter,
   PATIENT_MS,
   PlainPool,
   plainWriter,
-} from "../../../support/writers.ts";
+} from "../../../support/workloads/writers.ts";
 
 const FIRST = 5461;
 const LAST = 9460;

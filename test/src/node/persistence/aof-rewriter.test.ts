@@ -3,9 +3,9 @@ import { afterAll, expect, test } from "bun:test";
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { untilAppended } from "../../../support/append-only.ts";
-import type { RespClient } from "../../../support/resp-client.ts";
-import { startServer, until } from "../../../support/server.ts";
+import type { RespClient } from "../../../support/clients/resp-client.ts";
+import { untilAppended } from "../../../support/servers/append-only.ts";
+import { startServer, until } from "../../../support/servers/server.ts";
 
 const server = await startServer({
   args: ["--aof-use-rdb-preamble", "no", "--save", "", "--enable-debug-command", "yes"],

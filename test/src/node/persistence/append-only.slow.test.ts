@@ -10,6 +10,11 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import {
+  type Argument,
+  encodeCommand,
+  type RespClient,
+} from "../../../support/clients/resp-client.ts";
+import {
   common,
   digest,
   filesOf,
@@ -21,10 +26,9 @@ import {
   untilAppended,
   untilRewritten,
   withDirectory,
-} from "../../../support/append-only.ts";
-import { testWithRedis } from "../../../support/oracle.ts";
-import { type Argument, encodeCommand, type RespClient } from "../../../support/resp-client.ts";
-import { spawnServer, startServer, until } from "../../../support/server.ts";
+} from "../../../support/servers/append-only.ts";
+import { testWithRedis } from "../../../support/servers/oracle.ts";
+import { spawnServer, startServer, until } from "../../../support/servers/server.ts";
 
 describe("writes are there after a crash", () => {
   for (const policy of ["always", "everysec", "no"]) {

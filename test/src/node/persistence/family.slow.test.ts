@@ -2,10 +2,14 @@
 import { afterEach, expect, test } from "bun:test";
 import { cpSync, mkdtempSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { laterProgram, laterServers, testWithLater } from "../../../support/later-servers.ts";
 import { contentsOf } from "../../../support/replication/contents.ts";
 import { field, follow, type Peer, Peers, settled } from "../../../support/replication/pair.ts";
-import { until } from "../../../support/server.ts";
+import {
+  laterProgram,
+  laterServers,
+  testWithLater,
+} from "../../../support/servers/later-servers.ts";
+import { until } from "../../../support/servers/server.ts";
 
 let peers = new Peers();
 afterEach(async () => {

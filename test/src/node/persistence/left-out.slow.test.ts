@@ -5,10 +5,15 @@ import { afterEach, expect, test } from "bun:test";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { runRedisCli } from "../../../support/clients.ts";
+import { runRedisCli } from "../../../support/clients/clients.ts";
 import { signed } from "../../../support/engine/payload.ts";
-import { describeWithTools } from "../../../support/oracle.ts";
-import { type ServerOptions, spawnServer, startServer, until } from "../../../support/server.ts";
+import { describeWithTools } from "../../../support/servers/oracle.ts";
+import {
+  type ServerOptions,
+  spawnServer,
+  startServer,
+  until,
+} from "../../../support/servers/server.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "atoll-foreign-"));
 const path = join(directory, "dump.rdb");

@@ -3,9 +3,9 @@ import { afterEach, expect, test } from "bun:test";
 import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { RespClient } from "../../../support/resp-client.ts";
-import { startServer, type TestServer, until } from "../../../support/server.ts";
-import { infoFields } from "../../../support/shared-server.ts";
+import type { RespClient } from "../../../support/clients/resp-client.ts";
+import { startServer, type TestServer, until } from "../../../support/servers/server.ts";
+import { infoFields } from "../../../support/servers/shared-server.ts";
 
 let server: TestServer;
 afterEach(() => server.stop());

@@ -2,10 +2,10 @@
 import { expect, test } from "bun:test";
 import { randomBytes } from "node:crypto";
 import { infoNumber, infoText } from "../../../../src/resp/info-fields.ts";
-import { rewrite, run, untilRewritten } from "../../../support/append-only.ts";
-import { orSoak } from "../../../support/effort.ts";
-import { spawnServer, startServer, until } from "../../../support/server.ts";
-import { missingMount, mountDisk, unmount } from "../../../support/small-disk.ts";
+import { missingMount, mountDisk, unmount } from "../../../support/faults/small-disk.ts";
+import { orSoak } from "../../../support/run/effort.ts";
+import { rewrite, run, untilRewritten } from "../../../support/servers/append-only.ts";
+import { spawnServer, startServer, until } from "../../../support/servers/server.ts";
 
 const MB = 1024 * 1024;
 

@@ -1,10 +1,10 @@
 /** Keyspace notifications: the same commands must cause the same events in the same order as on redis-server. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { asOracle, describeWithTools } from "../../../support/oracle.ts";
-import { RawConnection } from "../../../support/raw-connection.ts";
-import type { Reply, RespClient } from "../../../support/resp-client.ts";
-import { startServer, type TestServer, until } from "../../../support/server.ts";
-import { elapse } from "../../../support/time.ts";
+import { RawConnection } from "../../../support/clients/raw-connection.ts";
+import type { Reply, RespClient } from "../../../support/clients/resp-client.ts";
+import { elapse } from "../../../support/run/time.ts";
+import { asOracle, describeWithTools } from "../../../support/servers/oracle.ts";
+import { startServer, type TestServer, until } from "../../../support/servers/server.ts";
 
 /** Each line is a command; `~ n` waits n milliseconds. */
 const lines = `

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { latin1, latin1Text } from "../../../../src/base/bytes.ts";
+import { latin1, latin1Text } from "../../../../src/base/bytes/bytes.ts";
 import { MessageLog } from "../../../../src/node/pubsub/message-log.ts";
 
 function add(log: MessageLog<string>, topic: string, text: string): void {

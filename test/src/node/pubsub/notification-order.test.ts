@@ -1,6 +1,6 @@
 /** `key-events.test.ts` compares the notifications with those of redis-server. */
 import { expect, test } from "bun:test";
-import { linkClient, wholeNode } from "../../../support/bare-node.ts";
+import { linkClient, wholeNode } from "../../../support/servers/bare-node.ts";
 
 test.each([
   ["SET k v", "new set reply"],

@@ -1,11 +1,11 @@
 /** Publish and subscribe: the same bytes as from redis-server, in both protocols. */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { Prng } from "../../../../src/base/prng.ts";
-import { asOracle, describeWithTools } from "../../../support/oracle.ts";
-import { RawConnection } from "../../../support/raw-connection.ts";
-import { ReplyError, type RespClient } from "../../../support/resp-client.ts";
-import { startServer, type TestServer, until } from "../../../support/server.ts";
-import { Shared } from "../../../support/shared-server.ts";
+import { RawConnection } from "../../../support/clients/raw-connection.ts";
+import { ReplyError, type RespClient } from "../../../support/clients/resp-client.ts";
+import { asOracle, describeWithTools } from "../../../support/servers/oracle.ts";
+import { startServer, type TestServer, until } from "../../../support/servers/server.ts";
+import { Shared } from "../../../support/servers/shared-server.ts";
 
 /** Lines for client `s` (subscribes) and `q` (publishes). Each line waits for the replies to the previous one. */
 const scripts: readonly (readonly (readonly ["s" | "q", string])[])[] = [

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { latin1 } from "../../../../src/base/bytes.ts";
+import { latin1 } from "../../../../src/base/bytes/bytes.ts";
 import { Routes } from "../../../../src/node/pubsub/routes.ts";
 import { Topics } from "../../../../src/node/pubsub/topics.ts";
 

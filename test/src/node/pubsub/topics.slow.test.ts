@@ -1,7 +1,7 @@
 /** The registry of subscriptions, and the format of messages. */
 import { heapStats } from "bun:jsc";
 import { expect, test } from "bun:test";
-import { latin1, latin1Text } from "../../../../src/base/bytes.ts";
+import { latin1, latin1Text } from "../../../../src/base/bytes/bytes.ts";
 import { Prng } from "../../../../src/base/prng.ts";
 import type { Client } from "../../../../src/node/clients/client.ts";
 import type { Commons } from "../../../../src/node/commons.ts";

@@ -1,10 +1,10 @@
 import { expect, test } from "bun:test";
 import { LAZY_BYTES_MAX } from "../../../../src/replication/lazy-rules.ts";
-import { freePort } from "../../../support/ports.ts";
 import { numberOf, startMember, untilLazy } from "../../../support/replication/lazy.ts";
-import { until } from "../../../support/server.ts";
-import { elapse, pace } from "../../../support/time.ts";
-import { TestAuthority } from "../../../support/tls.ts";
+import { freePort } from "../../../support/run/ports.ts";
+import { elapse, pace } from "../../../support/run/time.ts";
+import { until } from "../../../support/servers/server.ts";
+import { TestAuthority } from "../../../support/servers/tls.ts";
 
 const transports = ["clear", "default TLS", "built-in"];
 

@@ -3,7 +3,6 @@
 import { afterEach, expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { testWithRedis } from "../../../support/oracle.ts";
 import { FakePrimary } from "../../../support/replication/fake-primary.ts";
 import {
   expectSameData,
@@ -14,7 +13,8 @@ import {
   Peers,
   settled,
 } from "../../../support/replication/pair.ts";
-import { until } from "../../../support/server.ts";
+import { testWithRedis } from "../../../support/servers/oracle.ts";
+import { until } from "../../../support/servers/server.ts";
 
 let peers = new Peers();
 let primary: FakePrimary | undefined;

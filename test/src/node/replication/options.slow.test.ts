@@ -5,10 +5,14 @@
 import { expect, test } from "bun:test";
 import { mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { describeWithRedis, missingReason, testWithRedis } from "../../../support/oracle.ts";
 import { field, follow, type Peer, Peers, settled } from "../../../support/replication/pair.ts";
-import { until } from "../../../support/server.ts";
-import { elapse, expectAtLeast } from "../../../support/time.ts";
+import { elapse, expectAtLeast } from "../../../support/run/time.ts";
+import {
+  describeWithRedis,
+  missingReason,
+  testWithRedis,
+} from "../../../support/servers/oracle.ts";
+import { until } from "../../../support/servers/server.ts";
 
 type Start = (args?: readonly string[]) => Promise<Peer>;
 

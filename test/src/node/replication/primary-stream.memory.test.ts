@@ -4,10 +4,10 @@ import {
   type PrimarySocket,
   PrimaryStream,
 } from "../../../../src/node/replication/primary-stream.ts";
-import { bareNode } from "../../../support/bare-node.ts";
 import { encode, startEngines } from "../../../support/engine/harness.ts";
 import { entry, loadBuilds } from "../../../support/engine/unit-module.ts";
-import { pace } from "../../../support/time.ts";
+import { pace } from "../../../support/run/time.ts";
+import { bareNode } from "../../../support/servers/bare-node.ts";
 
 const ignore = (): void => undefined;
 const socket: PrimarySocket = {

@@ -3,11 +3,11 @@
  * however the link ends.
  */
 import { afterEach, beforeEach, expect, test } from "bun:test";
-import { settle } from "../../../support/barriers.ts";
+import type { RespClient } from "../../../support/clients/resp-client.ts";
 import { FakePrimary } from "../../../support/replication/fake-primary.ts";
-import type { RespClient } from "../../../support/resp-client.ts";
-import { startServer, type TestServer, until } from "../../../support/server.ts";
-import { expectSlices } from "../../../support/turns.ts";
+import { settle } from "../../../support/servers/barriers.ts";
+import { startServer, type TestServer, until } from "../../../support/servers/server.ts";
+import { expectSlices } from "../../../support/servers/turns.ts";
 
 const commandCount = 400_000;
 /** All commands have the same length, so the counter shows how much of the stream was applied. */

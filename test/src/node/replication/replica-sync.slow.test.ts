@@ -6,7 +6,6 @@ import { afterEach, expect, test } from "bun:test";
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { testWithRedis } from "../../../support/oracle.ts";
 import { FakePrimary } from "../../../support/replication/fake-primary.ts";
 import {
   expectSameData,
@@ -18,7 +17,8 @@ import {
   Peers,
   settled,
 } from "../../../support/replication/pair.ts";
-import { until } from "../../../support/server.ts";
+import { testWithRedis } from "../../../support/servers/oracle.ts";
+import { until } from "../../../support/servers/server.ts";
 
 let peers = new Peers();
 let home = "";

@@ -6,8 +6,6 @@ import { afterEach, describe, expect, test } from "bun:test";
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { testWithRedis } from "../../../support/oracle.ts";
-import { freePort } from "../../../support/ports.ts";
 import {
   expectSameData,
   field,
@@ -19,7 +17,9 @@ import {
   settled,
   shutDown,
 } from "../../../support/replication/pair.ts";
-import { spawnServer, until } from "../../../support/server.ts";
+import { freePort } from "../../../support/run/ports.ts";
+import { testWithRedis } from "../../../support/servers/oracle.ts";
+import { spawnServer, until } from "../../../support/servers/server.ts";
 
 let peers = new Peers();
 let directories: string[] = [];

@@ -1,6 +1,5 @@
 /** Tests replication between whole servers: Atoll and redis-server 7.0.15 in every role of a pair and of a chain. */
 import { afterEach, describe, expect, test } from "bun:test";
-import { testWithRedis } from "../../../support/oracle.ts";
 import {
   expectSameData,
   field,
@@ -13,7 +12,8 @@ import {
   Peers,
   settled,
 } from "../../../support/replication/pair.ts";
-import { until } from "../../../support/server.ts";
+import { testWithRedis } from "../../../support/servers/oracle.ts";
+import { until } from "../../../support/servers/server.ts";
 
 let peers = new Peers();
 afterEach(async () => {

@@ -10,7 +10,7 @@ import { snapshotHeader } from "../../../../src/node/persistence/header.ts";
 import { DatasetLoader } from "../../../../src/node/persistence/loader.ts";
 import { Snapshots } from "../../../../src/node/persistence/snapshots.ts";
 import { NodeReplication } from "../../../../src/node/replication/replication.ts";
-import { bareNode } from "../../../support/bare-node.ts";
+import { bareNode } from "../../../support/servers/bare-node.ts";
 
 const history = { replid: "ab".repeat(20), offset: 500, database: 0 };
 /** An RDB file with one key, which expired in 1970. */

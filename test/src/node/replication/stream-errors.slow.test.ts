@@ -3,7 +3,6 @@
  * again.
  */
 import { afterEach, expect, test } from "bun:test";
-import { testWithRedis } from "../../../support/oracle.ts";
 import { FakePrimary } from "../../../support/replication/fake-primary.ts";
 import {
   expectSameData,
@@ -14,7 +13,8 @@ import {
   Peers,
   settled,
 } from "../../../support/replication/pair.ts";
-import { until } from "../../../support/server.ts";
+import { testWithRedis } from "../../../support/servers/oracle.ts";
+import { until } from "../../../support/servers/server.ts";
 
 let peers = new Peers();
 afterEach(async () => {

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
-import { startServer, until } from "../../../support/server.ts";
-import { infoFields } from "../../../support/shared-server.ts";
+import { startServer, until } from "../../../support/servers/server.ts";
+import { infoFields } from "../../../support/servers/shared-server.ts";
 
 test("CLIENT PAUSE on a replica holds its primary's writes, and none is lost with the link", async () => {
   const args = ["--save", "", "--repl-diskless-sync-delay", "0"];

@@ -1,9 +1,9 @@
 /** Scripts that run for longer than `busy-reply-threshold`, and the order of the clients around them. */
 import { afterEach, beforeEach, expect, test } from "bun:test";
 import { suspension } from "../../../../src/supervisor/processes.ts";
-import type { RespClient } from "../../../support/resp-client.ts";
-import { startServer, type TestServer, until } from "../../../support/server.ts";
-import { within } from "../../../support/time.ts";
+import type { RespClient } from "../../../support/clients/resp-client.ts";
+import { within } from "../../../support/run/time.ts";
+import { startServer, type TestServer, until } from "../../../support/servers/server.ts";
 
 const endless = ["EVAL", "while true do end", 0];
 const kill = ["SCRIPT", "KILL"];

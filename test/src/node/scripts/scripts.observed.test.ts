@@ -1,8 +1,8 @@
 /** What subscribers, monitors and INFO see of a script's commands. Each test runs with redis-server, too. */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
-import { describeWithRedis } from "../../../support/oracle.ts";
-import type { RespClient } from "../../../support/resp-client.ts";
-import { startServer, type TestServer } from "../../../support/server.ts";
+import type { RespClient } from "../../../support/clients/resp-client.ts";
+import { describeWithRedis } from "../../../support/servers/oracle.ts";
+import { startServer, type TestServer } from "../../../support/servers/server.ts";
 
 describe("Atoll", () => tests(false));
 describeWithRedis("redis-server", () => tests(true));

@@ -3,15 +3,15 @@ import { afterAll, afterEach, expect, test } from "bun:test";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { encodeCommand, type RespClient } from "../../../support/clients/resp-client.ts";
 import { signed } from "../../../support/engine/payload.ts";
-import { encodeCommand, type RespClient } from "../../../support/resp-client.ts";
+import { elapse } from "../../../support/run/time.ts";
 import {
   type ServerOptions,
   startServer,
   type TestServer,
   until,
-} from "../../../support/server.ts";
-import { elapse } from "../../../support/time.ts";
+} from "../../../support/servers/server.ts";
 
 const running: TestServer[] = [];
 

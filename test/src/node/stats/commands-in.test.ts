@@ -1,5 +1,5 @@
 import { expect, spyOn, test } from "bun:test";
-import { latin1, latin1Text } from "../../../../src/base/bytes.ts";
+import { latin1, latin1Text } from "../../../../src/base/bytes/bytes.ts";
 import { commandsIn } from "../../../../src/node/stats/commands-in.ts";
 
 const found = (input: string, count: number, skipped = 0): string[][] =>

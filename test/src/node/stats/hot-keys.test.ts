@@ -2,9 +2,9 @@
 import { expect, test } from "bun:test";
 import { Prng } from "../../../../src/base/prng.ts";
 import { HotKeys } from "../../../../src/node/stats/hot-keys.ts";
-import type { Reply } from "../../../support/resp-client.ts";
-import { until } from "../../../support/server.ts";
-import { Shared } from "../../../support/shared-server.ts";
+import type { Reply } from "../../../support/clients/resp-client.ts";
+import { until } from "../../../support/servers/server.ts";
+import { Shared } from "../../../support/servers/shared-server.ts";
 
 const shared = new Shared();
 

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { latin1, latin1Text } from "../../../../src/base/bytes.ts";
+import { latin1, latin1Text } from "../../../../src/base/bytes/bytes.ts";
 import { CommandTable } from "../../../../src/commands/table.ts";
 import { withoutSecrets } from "../../../../src/node/stats/redact.ts";
 

@@ -1,6 +1,6 @@
 /** What a node counts about itself, as its clients read it. */
 import { expect, test } from "bun:test";
-import { linkClient, wholeNode } from "../../../support/bare-node.ts";
+import { linkClient, wholeNode } from "../../../support/servers/bare-node.ts";
 
 test("calls, errors and durations of engine and host commands are counted until a reset", () => {
   const { say } = linkClient(wholeNode());

@@ -1,10 +1,14 @@
 /** Client-side caching while slots move: no client may keep an old value. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { BasicPooledClientSideCache, createCluster } from "redis";
+import {
+  invalidated,
+  trackingClient,
+  untilInvalidated,
+} from "../../../support/clients/invalidations.ts";
 import { TestCluster } from "../../../support/cluster/cluster.ts";
-import { invalidated, trackingClient, untilInvalidated } from "../../../support/invalidations.ts";
-import { scaled } from "../../../support/machine-speed.ts";
-import { until } from "../../../support/server.ts";
+import { scaled } from "../../../support/run/machine-speed.ts";
+import { until } from "../../../support/servers/server.ts";
 
 let cluster: TestCluster;
 

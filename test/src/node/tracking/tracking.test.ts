@@ -1,11 +1,15 @@
 /** CLIENT TRACKING: what `test/compat/tracking.slow.test.ts` cannot compare with redis-server. */
 import { afterEach, beforeEach, describe, expect, test } from "bun:test";
 import { BasicClientSideCache, createClient } from "redis";
-import { invalidated, trackingClient, untilInvalidated } from "../../../support/invalidations.ts";
-import { RawConnection } from "../../../support/raw-connection.ts";
-import type { Argument, RespClient } from "../../../support/resp-client.ts";
-import { startServer, until } from "../../../support/server.ts";
-import { Shared } from "../../../support/shared-server.ts";
+import {
+  invalidated,
+  trackingClient,
+  untilInvalidated,
+} from "../../../support/clients/invalidations.ts";
+import { RawConnection } from "../../../support/clients/raw-connection.ts";
+import type { Argument, RespClient } from "../../../support/clients/resp-client.ts";
+import { startServer, until } from "../../../support/servers/server.ts";
+import { Shared } from "../../../support/servers/shared-server.ts";
 
 const shared = new Shared({
   args: ["--enable-debug-command", "yes", "--repl-diskless-sync-delay", "0", "--save", ""],

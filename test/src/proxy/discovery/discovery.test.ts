@@ -1,8 +1,8 @@
 /** The protocol of a site's Sentinel port. */
 import { expect, test } from "bun:test";
 import { DiscoverySession } from "../../../../src/proxy/discovery/session.ts";
-import { TestLink } from "../../../support/plain-front.ts";
-import { parseReply } from "../../../support/resp-client.ts";
+import { parseReply } from "../../../support/clients/resp-client.ts";
+import { TestLink } from "../../../support/plain/plain-front.ts";
 
 const primary = { id: "p", host: "192.0.2.1", port: 6379, isReached: true };
 const other = { id: "o", host: "192.0.2.2", port: 26_379, isReached: false };

@@ -1,21 +1,21 @@
 /** Queries by labels in clusters of real processes. */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
-import { keyHashSlot } from "../../../../src/base/hash-slot.ts";
+import { keyHashSlot } from "../../../../src/base/redis/hash-slot.ts";
 import { double, seriesValue, string, unsigned } from "../../../assembly/types/series/format.ts";
-import { settle, untilBlocked } from "../../../support/barriers.ts";
+import { type Caller, RespClient } from "../../../support/clients/resp-client.ts";
 import { type ClusterMember, TestCluster } from "../../../support/cluster/cluster.ts";
 import { durable, untilWhole } from "../../../support/cluster/durable.ts";
 import { SecretFiles } from "../../../support/cluster/secrets.ts";
-import { orSoak } from "../../../support/effort.ts";
 import { signed } from "../../../support/engine/payload.ts";
-import { testWithLater } from "../../../support/later-servers.ts";
-import { scaled } from "../../../support/machine-speed.ts";
-import { PlainCluster } from "../../../support/plain.ts";
-import { freePorts } from "../../../support/ports.ts";
-import { type Caller, RespClient } from "../../../support/resp-client.ts";
-import { until } from "../../../support/server.ts";
-import { pace } from "../../../support/time.ts";
-import { TestAuthority } from "../../../support/tls.ts";
+import { PlainCluster } from "../../../support/plain/plain.ts";
+import { orSoak } from "../../../support/run/effort.ts";
+import { scaled } from "../../../support/run/machine-speed.ts";
+import { freePorts } from "../../../support/run/ports.ts";
+import { pace } from "../../../support/run/time.ts";
+import { settle, untilBlocked } from "../../../support/servers/barriers.ts";
+import { testWithLater } from "../../../support/servers/later-servers.ts";
+import { until } from "../../../support/servers/server.ts";
+import { TestAuthority } from "../../../support/servers/tls.ts";
 
 // Of three primaries, the first, second and third have the keys b, c and a. Of two, the first has b and c.
 const keys = ["a", "b", "c"];

@@ -4,9 +4,9 @@ import { queryLinkLifeMs, queryLinksIdleMax, queryPartMsMax } from "../../../../
 import type { ClusterQueries } from "../../../../src/cluster/commands/queries.ts";
 import { slotSet } from "../../../../src/cluster/slots/slot-bitmap.ts";
 import { Gather } from "../../../../src/proxy/gather/gather.ts";
-import { type LinkedClient, linkClient } from "../../../support/bare-node.ts";
-import { firstOf } from "../../../support/effort.ts";
-import { bulkOf, ownerIds, SpreadRig } from "../../../support/spread-rig.ts";
+import { bulkOf, ownerIds, SpreadRig } from "../../../support/plain/spread-rig.ts";
+import { firstOf } from "../../../support/run/effort.ts";
+import { type LinkedClient, linkClient } from "../../../support/servers/bare-node.ts";
 
 const query = "TS.QUERYINDEX a=b";
 const whole = "*0\r\n";

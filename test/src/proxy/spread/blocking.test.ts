@@ -1,5 +1,5 @@
 import { beforeEach, expect, test } from "bun:test";
-import { redirection, type SlowLink, SpreadRig } from "../../../support/spread-rig.ts";
+import { redirection, type SlowLink, SpreadRig } from "../../../support/plain/spread-rig.ts";
 
 // The keys a, b and c are at the owners A, B and C.
 let rig: SpreadRig;

@@ -1,14 +1,14 @@
 import { beforeEach, expect, test } from "bun:test";
-import { latin1 } from "../../../../src/base/bytes.ts";
-import { keyHashSlot } from "../../../../src/base/hash-slot.ts";
+import { latin1 } from "../../../../src/base/bytes/bytes.ts";
 import { feedRefusedMs } from "../../../../src/base/limits.ts";
+import { keyHashSlot } from "../../../../src/base/redis/hash-slot.ts";
 import {
   commandOf,
   ownerIds,
   redirection,
   type SlowLink,
   SpreadRig,
-} from "../../../support/spread-rig.ts";
+} from "../../../support/plain/spread-rig.ts";
 
 // The keys a, b and c are at the owners A, B and C.
 let rig: SpreadRig;

@@ -1,12 +1,12 @@
 import { beforeEach, expect, test } from "bun:test";
 import { SlotState } from "../../../../assembly/abi.ts";
-import { keyHashSlot } from "../../../../src/base/hash-slot.ts";
 import {
   forwardedOrphanBytesMax,
   linkKeepAliveMs,
   sharedLinksMax,
 } from "../../../../src/base/limits.ts";
-import { bulkOf, commandOf, type SlowLink, SpreadRig } from "../../../support/spread-rig.ts";
+import { keyHashSlot } from "../../../../src/base/redis/hash-slot.ts";
+import { bulkOf, commandOf, type SlowLink, SpreadRig } from "../../../support/plain/spread-rig.ts";
 
 // The keys a, b and c are at the owners A, B and C.
 let rig: SpreadRig;

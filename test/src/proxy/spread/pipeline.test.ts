@@ -1,11 +1,16 @@
 import { beforeEach, expect, test } from "bun:test";
-import { keyHashSlot } from "../../../../src/base/hash-slot.ts";
 import {
   forwardedBacklogBytesMax,
   forwardLossesMax,
   repliesAheadBytesMax,
 } from "../../../../src/base/limits.ts";
-import { bulkOf, redirection, type SlowLink, SpreadRig } from "../../../support/spread-rig.ts";
+import { keyHashSlot } from "../../../../src/base/redis/hash-slot.ts";
+import {
+  bulkOf,
+  redirection,
+  type SlowLink,
+  SpreadRig,
+} from "../../../support/plain/spread-rig.ts";
 
 // The keys a, b and c are at the owners A, B and C.
 let rig: SpreadRig;

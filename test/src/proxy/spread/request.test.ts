@@ -1,11 +1,11 @@
 import { expect, test } from "bun:test";
-import { latin1, latin1Text } from "../../../../src/base/bytes.ts";
+import { latin1, latin1Text } from "../../../../src/base/bytes/bytes.ts";
 import { Prng } from "../../../../src/base/prng.ts";
 import { RequestReader } from "../../../../src/proxy/spread/request.ts";
-import { linkClient, wholeNode } from "../../../support/bare-node.ts";
-import { effort } from "../../../support/effort.ts";
-import { testSeed } from "../../../support/seed.ts";
-import { commandOf } from "../../../support/spread-rig.ts";
+import { commandOf } from "../../../support/plain/spread-rig.ts";
+import { effort } from "../../../support/run/effort.ts";
+import { testSeed } from "../../../support/run/seed.ts";
+import { linkClient, wholeNode } from "../../../support/servers/bare-node.ts";
 
 const node = wholeNode();
 

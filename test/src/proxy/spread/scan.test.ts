@@ -1,5 +1,5 @@
 import { beforeEach, expect, test } from "bun:test";
-import { bulkOf, type OwnerEnd, SpreadRig } from "../../../support/spread-rig.ts";
+import { bulkOf, type OwnerEnd, SpreadRig } from "../../../support/plain/spread-rig.ts";
 
 const nodes = bulkOf("B host:1 myself,master - 0 0 1 connected 0-5461\n");
 const found = `*2\r\n${bulkOf("0")}*1\r\n${bulkOf("b")}`;

@@ -1,8 +1,8 @@
 import { beforeEach, expect, test } from "bun:test";
 import { replyTooLarge } from "../../../../assembly/abi.ts";
 import { sharedCommandBytesMax } from "../../../../src/base/limits.ts";
-import { encodeCommand } from "../../../support/resp-client.ts";
-import { redirection, type SlowLink, SpreadRig } from "../../../support/spread-rig.ts";
+import { encodeCommand } from "../../../support/clients/resp-client.ts";
+import { redirection, type SlowLink, SpreadRig } from "../../../support/plain/spread-rig.ts";
 
 // The keys a, b and c are at the owners A, B and C.
 let rig: SpreadRig;

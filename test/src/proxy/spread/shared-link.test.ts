@@ -1,5 +1,5 @@
 import { beforeEach, expect, test } from "bun:test";
-import { type OwnerEnd, type SlowLink, SpreadRig } from "../../../support/spread-rig.ts";
+import { type OwnerEnd, type SlowLink, SpreadRig } from "../../../support/plain/spread-rig.ts";
 
 let rig: SpreadRig;
 let client: SlowLink;

@@ -5,7 +5,7 @@ import {
   ownerIds,
   type SlowLink,
   SpreadRig,
-} from "../../../support/spread-rig.ts";
+} from "../../../support/plain/spread-rig.ts";
 
 // The keys a, b and c are at the owners A, B and C.
 let rig: SpreadRig;

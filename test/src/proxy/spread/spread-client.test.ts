@@ -1,6 +1,6 @@
 import { beforeEach, expect, test } from "bun:test";
 import { readAheadBytesMax } from "../../../../src/base/limits.ts";
-import { bulkOf, type SlowLink, SpreadRig } from "../../../support/spread-rig.ts";
+import { bulkOf, type SlowLink, SpreadRig } from "../../../support/plain/spread-rig.ts";
 
 // The keys a, b and c are at the owners A, B and C.
 let rig: SpreadRig;

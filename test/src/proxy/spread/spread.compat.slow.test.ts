@@ -1,16 +1,16 @@
 /** Redis and Valkey as owners. The plain clients come to an Atoll node without slots. */
 import { afterAll, beforeAll, beforeEach, expect, test } from "bun:test";
-import { latin1Text } from "../../../../src/base/bytes.ts";
-import { keyHashSlot } from "../../../../src/base/hash-slot.ts";
+import { latin1Text } from "../../../../src/base/bytes/bytes.ts";
+import { keyHashSlot } from "../../../../src/base/redis/hash-slot.ts";
 import { recallRequest } from "../../../../src/proxy/recall.ts";
+import type { RespClient } from "../../../support/clients/resp-client.ts";
 import type { ClusterMember } from "../../../support/cluster/cluster.ts";
 import { takeOver } from "../../../support/cluster/take-over.ts";
-import { describeWithLater } from "../../../support/later-servers.ts";
-import { scaled } from "../../../support/machine-speed.ts";
-import { describeWithRedis } from "../../../support/oracle.ts";
-import { PlainCluster, sendAndEnd } from "../../../support/plain.ts";
-import type { RespClient } from "../../../support/resp-client.ts";
-import { until } from "../../../support/server.ts";
+import { PlainCluster, sendAndEnd } from "../../../support/plain/plain.ts";
+import { scaled } from "../../../support/run/machine-speed.ts";
+import { describeWithLater } from "../../../support/servers/later-servers.ts";
+import { describeWithRedis } from "../../../support/servers/oracle.ts";
+import { until } from "../../../support/servers/server.ts";
 
 const args = [
   "--cluster-node-timeout",

@@ -1,9 +1,9 @@
 /** Where several shards could show through. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { scaled } from "../../../support/machine-speed.ts";
-import { PlainCluster, sendAndEnd } from "../../../support/plain.ts";
-import type { RespClient } from "../../../support/resp-client.ts";
-import { until } from "../../../support/server.ts";
+import type { RespClient } from "../../../support/clients/resp-client.ts";
+import { PlainCluster, sendAndEnd } from "../../../support/plain/plain.ts";
+import { scaled } from "../../../support/run/machine-speed.ts";
+import { until } from "../../../support/servers/server.ts";
 
 // The keys b and a are on the first and second primary. The third node has no slots.
 let plain: PlainCluster;

@@ -1,12 +1,12 @@
 /** What needs real processes: TLS between the nodes, long scripts, and owners that stop. */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
+import { RespClient } from "../../../support/clients/resp-client.ts";
 import { TestCluster } from "../../../support/cluster/cluster.ts";
-import { scaled } from "../../../support/machine-speed.ts";
-import { PlainCluster } from "../../../support/plain.ts";
-import { freePorts } from "../../../support/ports.ts";
-import { RespClient } from "../../../support/resp-client.ts";
-import { until } from "../../../support/server.ts";
-import { TestAuthority } from "../../../support/tls.ts";
+import { PlainCluster } from "../../../support/plain/plain.ts";
+import { scaled } from "../../../support/run/machine-speed.ts";
+import { freePorts } from "../../../support/run/ports.ts";
+import { until } from "../../../support/servers/server.ts";
+import { TestAuthority } from "../../../support/servers/tls.ts";
 
 test("over tls-cluster, a certificate's user has its rights on the owner, with default off", async () => {
   const authority = new TestAuthority();

@@ -3,11 +3,9 @@
  * of its own, and each write appends its number, so the owners' data shows what has run and in which order.
  */
 import { expect, test } from "bun:test";
-import { latin1 } from "../../../../src/base/bytes.ts";
-import { keyHashSlot } from "../../../../src/base/hash-slot.ts";
+import { latin1 } from "../../../../src/base/bytes/bytes.ts";
 import { Prng } from "../../../../src/base/prng.ts";
-import { effort, orSoak } from "../../../support/effort.ts";
-import { testSeed } from "../../../support/seed.ts";
+import { keyHashSlot } from "../../../../src/base/redis/hash-slot.ts";
 import {
   bulkOf,
   commandOf,
@@ -16,7 +14,9 @@ import {
   redirection,
   type SlowLink,
   SpreadRig,
-} from "../../../support/spread-rig.ts";
+} from "../../../support/plain/spread-rig.ts";
+import { effort, orSoak } from "../../../support/run/effort.ts";
+import { testSeed } from "../../../support/run/seed.ts";
 
 const tags = ["a", "b", "c", "d"];
 const refusals = [

@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "bun:test";
-import { keyHashSlot } from "../../../../src/base/hash-slot.ts";
-import { scaled } from "../../../support/machine-speed.ts";
-import { PlainCluster, sendAndEnd } from "../../../support/plain.ts";
-import { ReplyError, type RespClient } from "../../../support/resp-client.ts";
-import { until } from "../../../support/server.ts";
+import { keyHashSlot } from "../../../../src/base/redis/hash-slot.ts";
+import { ReplyError, type RespClient } from "../../../support/clients/resp-client.ts";
+import { PlainCluster, sendAndEnd } from "../../../support/plain/plain.ts";
+import { scaled } from "../../../support/run/machine-speed.ts";
+import { until } from "../../../support/servers/server.ts";
 
 // The keys b, c and a are on the first, second and third primary.
 const keys = ["b", "c", "a"];

@@ -1,12 +1,12 @@
 import { describe, expect, test } from "bun:test";
-import { utf8 } from "../../../../src/base/bytes.ts";
+import { utf8 } from "../../../../src/base/bytes/bytes.ts";
 import {
   FrameType,
   FrameWriter,
   payloadBytesMax,
   windowBytes,
 } from "../../../../src/proxy/tunnel/frames.ts";
-import { linkClient, wholeNode } from "../../../support/bare-node.ts";
+import { linkClient, wholeNode } from "../../../support/servers/bare-node.ts";
 import { Pair, TextLink } from "./pair.ts";
 
 const open = "REPLCONF atoll-tunnel 1";

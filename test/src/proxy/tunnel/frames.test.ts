@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { utf8 } from "../../../../src/base/bytes.ts";
+import { utf8 } from "../../../../src/base/bytes/bytes.ts";
 import { Prng } from "../../../../src/base/prng.ts";
 import {
   decodeOpening,
@@ -11,7 +11,7 @@ import {
   payloadBytesMax,
   windowBytes,
 } from "../../../../src/proxy/tunnel/frames.ts";
-import { testSeed } from "../../../support/seed.ts";
+import { testSeed } from "../../../support/run/seed.ts";
 
 const written = (writer: FrameWriter) => writer.bytes.slice(0, writer.length);
 

@@ -1,7 +1,7 @@
 /** Both ends of a tunnel in this process. Bytes, turns and timers move only when the test says so. */
 
 import { Setting } from "../../../../assembly/settings.ts";
-import { latin1, latin1Text } from "../../../../src/base/bytes.ts";
+import { latin1, latin1Text } from "../../../../src/base/bytes/bytes.ts";
 import { Prng } from "../../../../src/base/prng.ts";
 import type { Client, ClientLink } from "../../../../src/node/clients/client.ts";
 import type { Login } from "../../../../src/node/clients/plain-client.ts";
@@ -11,8 +11,8 @@ import type { Node } from "../../../../src/node/node.ts";
 import { proxyOptions } from "../../../../src/proxy/commands.ts";
 import { Tunnel } from "../../../../src/proxy/tunnel/tunnel.ts";
 import type { SocketEvents } from "../../../../src/resp/link.ts";
-import { type LinkedClient, linkClient, wholeNode } from "../../../support/bare-node.ts";
-import { testSeed } from "../../../support/seed.ts";
+import { testSeed } from "../../../support/run/seed.ts";
+import { type LinkedClient, linkClient, wholeNode } from "../../../support/servers/bare-node.ts";
 
 /** Keeps what is sent as text, until the test takes it. */
 export class TextLink implements ClientLink {

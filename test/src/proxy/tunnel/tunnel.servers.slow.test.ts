@@ -1,15 +1,15 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { Tunnel } from "../../../../src/proxy/tunnel/tunnel.ts";
 import { openDataServices } from "../../../../src/server/data-services.ts";
-import { bareNode } from "../../../support/bare-node.ts";
-import { settle, untilBlocked } from "../../../support/barriers.ts";
+import { encodeCommand, type RespClient } from "../../../support/clients/resp-client.ts";
 import { NODE_TIMEOUT_MS } from "../../../support/cluster/cluster.ts";
-import { effort } from "../../../support/effort.ts";
-import { testWithLater } from "../../../support/later-servers.ts";
-import { PlainCluster } from "../../../support/plain.ts";
-import { encodeCommand, type RespClient } from "../../../support/resp-client.ts";
-import { startServer, until } from "../../../support/server.ts";
-import { elapse } from "../../../support/time.ts";
+import { PlainCluster } from "../../../support/plain/plain.ts";
+import { effort } from "../../../support/run/effort.ts";
+import { elapse } from "../../../support/run/time.ts";
+import { bareNode } from "../../../support/servers/bare-node.ts";
+import { settle, untilBlocked } from "../../../support/servers/barriers.ts";
+import { testWithLater } from "../../../support/servers/later-servers.ts";
+import { startServer, until } from "../../../support/servers/server.ts";
 
 const endless = ["EVAL", "while true do end", "0"];
 const args = ["--busy-reply-threshold", "10", "--enable-debug-command", "yes"];

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { latin1 } from "../../../../src/base/bytes.ts";
+import { latin1 } from "../../../../src/base/bytes/bytes.ts";
 import { tunnelPingsMax } from "../../../../src/base/limits.ts";
 import { Pair } from "./pair.ts";
 

@@ -3,7 +3,7 @@ import { describe, expect, test } from "bun:test";
 import fc from "fast-check";
 import { infoLines, roleReply } from "../../../../src/sentinel/commands/report.ts";
 import { Server } from "../../../../src/sentinel/state.ts";
-import { forAll, listOf } from "../../../support/property.ts";
+import { forAll, listOf } from "../../../support/run/property.ts";
 import { Commanded, ownId, shown } from "../../../support/sentinel/commanded.ts";
 
 const [a, b] = ["a".repeat(40), "b".repeat(40)];

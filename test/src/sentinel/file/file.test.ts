@@ -4,7 +4,7 @@ import { splitArguments } from "../../../../src/config/quoting.ts";
 import { SentinelCore } from "../../../../src/sentinel/core.ts";
 import { keyOfLine, sentinelLines } from "../../../../src/sentinel/file/write.ts";
 import { addGroup, addPeer, addReplica } from "../../../../src/sentinel/groups.ts";
-import { between, forAll, listOf, textOf } from "../../../support/property.ts";
+import { between, forAll, listOf, textOf } from "../../../support/run/property.ts";
 import { Commanded, ownId } from "../../../support/sentinel/commanded.ts";
 
 const [a, b] = ["a".repeat(40), "b".repeat(40)];

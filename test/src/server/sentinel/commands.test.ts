@@ -2,15 +2,15 @@
 
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { splitArguments } from "../../../../src/config/quoting.ts";
-import { describeWithRedis } from "../../../support/oracle.ts";
-import { freePort } from "../../../support/ports.ts";
-import type { RespClient } from "../../../support/resp-client.ts";
+import type { RespClient } from "../../../support/clients/resp-client.ts";
+import { freePort } from "../../../support/run/ports.ts";
+import { describeWithRedis } from "../../../support/servers/oracle.ts";
 import {
   type ServerOptions,
   startServer,
   type TestServer,
   until,
-} from "../../../support/server.ts";
+} from "../../../support/servers/server.ts";
 
 const servers: TestServer[] = [];
 /** Atoll, then Redis. */

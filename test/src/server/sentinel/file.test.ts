@@ -4,9 +4,9 @@ import { afterEach, expect, test } from "bun:test";
 import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { missingProgram, unless } from "../../../support/needs.ts";
-import { freePort } from "../../../support/ports.ts";
-import { spawnServer, startServer } from "../../../support/server.ts";
+import { missingProgram, unless } from "../../../support/run/needs.ts";
+import { freePort } from "../../../support/run/ports.ts";
+import { spawnServer, startServer } from "../../../support/servers/server.ts";
 
 const cleanups: (() => unknown)[] = [];
 afterEach(async () => {

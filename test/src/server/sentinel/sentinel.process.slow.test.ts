@@ -3,18 +3,18 @@ import { afterAll, afterEach, expect, test } from "bun:test";
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { DatagramSocket } from "../../../support/datagram-socket.ts";
-import { TestNetwork, testWithNetwork } from "../../../support/network.ts";
-import { freePort } from "../../../support/ports.ts";
-import { runProgram } from "../../../support/programs.ts";
-import { RespClient } from "../../../support/resp-client.ts";
+import { DatagramSocket } from "../../../support/clients/datagram-socket.ts";
+import { RespClient } from "../../../support/clients/resp-client.ts";
+import { TestNetwork, testWithNetwork } from "../../../support/faults/network.ts";
+import { freePort } from "../../../support/run/ports.ts";
+import { runProgram } from "../../../support/run/programs.ts";
 import {
   atollCommand,
   type ServerOptions,
   startServer,
   type TestServer,
   until,
-} from "../../../support/server.ts";
+} from "../../../support/servers/server.ts";
 
 const root = mkdtempSync(join(tmpdir(), "atoll-sentinel-"));
 const running: TestServer[] = [];

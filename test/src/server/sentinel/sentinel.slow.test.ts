@@ -12,9 +12,9 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { testWithRedis } from "../../../support/oracle.ts";
-import { freePort } from "../../../support/ports.ts";
-import type { RespClient } from "../../../support/resp-client.ts";
+import type { RespClient } from "../../../support/clients/resp-client.ts";
+import { freePort } from "../../../support/run/ports.ts";
+import { testWithRedis } from "../../../support/servers/oracle.ts";
 import {
   atollCommand,
   type ServerOptions,
@@ -22,8 +22,8 @@ import {
   startServer,
   type TestServer,
   until,
-} from "../../../support/server.ts";
-import { TestAuthority } from "../../../support/tls.ts";
+} from "../../../support/servers/server.ts";
+import { TestAuthority } from "../../../support/servers/tls.ts";
 
 const cleanups: (() => unknown)[] = [];
 afterEach(async () => {

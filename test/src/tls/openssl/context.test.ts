@@ -3,8 +3,8 @@
 import { afterAll, expect, test } from "bun:test";
 import { OpenSslContext } from "../../../../src/tls/openssl/context.ts";
 import { OpenSsl } from "../../../../src/tls/openssl/library.ts";
-import { unless } from "../../../support/needs.ts";
-import { TestAuthority } from "../../../support/tls.ts";
+import { unless } from "../../../support/run/needs.ts";
+import { TestAuthority } from "../../../support/servers/tls.ts";
 
 const openSsl = OpenSsl.load();
 const authority = new TestAuthority();

@@ -2,12 +2,12 @@
 
 import { afterAll, expect, test } from "bun:test";
 import { X509Certificate } from "node:crypto";
-import { latin1, latin1Text } from "../../../../src/base/bytes.ts";
+import { latin1, latin1Text } from "../../../../src/base/bytes/bytes.ts";
 import { OpenSslContext } from "../../../../src/tls/openssl/context.ts";
 import { OpenSsl } from "../../../../src/tls/openssl/library.ts";
 import type { InputSpace, TlsSession } from "../../../../src/tls/session.ts";
-import { unless } from "../../../support/needs.ts";
-import { TestAuthority } from "../../../support/tls.ts";
+import { unless } from "../../../support/run/needs.ts";
+import { TestAuthority } from "../../../support/servers/tls.ts";
 
 const openSsl = OpenSsl.load();
 const testWithOpenSsl = unless(openSsl ? undefined : "no OpenSSL here", test);

@@ -3,9 +3,14 @@ import { afterAll, beforeAll, expect, test } from "bun:test";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { expectSameRun, runAtollClient } from "../../../../support/clients.ts";
-import { describeWithRedis } from "../../../../support/oracle.ts";
-import { atollCommand, startServer, type TestServer, until } from "../../../../support/server.ts";
+import { expectSameRun, runAtollClient } from "../../../../support/clients/clients.ts";
+import { describeWithRedis } from "../../../../support/servers/oracle.ts";
+import {
+  atollCommand,
+  startServer,
+  type TestServer,
+  until,
+} from "../../../../support/servers/server.ts";
 
 describeWithRedis("modes", () => {
   let redis: TestServer;

@@ -3,7 +3,12 @@ import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { atollCommand, startServer, type TestServer, until } from "../../../../support/server.ts";
+import {
+  atollCommand,
+  startServer,
+  type TestServer,
+  until,
+} from "../../../../support/servers/server.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "atoll-terminal-"));
 afterAll(() => rmSync(directory, { recursive: true }));

@@ -2,11 +2,11 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { keyHashSlot } from "../../../../../src/base/hash-slot.ts";
-import { runAtollAs } from "../../../../support/clients.ts";
+import { keyHashSlot } from "../../../../../src/base/redis/hash-slot.ts";
+import { runAtollAs } from "../../../../support/clients/clients.ts";
 import { type ClusterMember, TestCluster } from "../../../../support/cluster/cluster.ts";
-import { scaled } from "../../../../support/machine-speed.ts";
-import { atollCommand, until } from "../../../../support/server.ts";
+import { scaled } from "../../../../support/run/machine-speed.ts";
+import { atollCommand, until } from "../../../../support/servers/server.ts";
 
 /** Each shard has one kind of restore, so that all share the starts. Node n + 4 is the replica of node n. */
 const shards = ["rdb", "aof", "rdbOverAof", "afterCrash"] as const;

@@ -1,9 +1,9 @@
 /** The way of a single server's data into a cluster. */
 import { expect, test } from "bun:test";
 import { join } from "node:path";
-import { runAtollClient } from "../../../../support/clients.ts";
+import { runAtollClient } from "../../../../support/clients/clients.ts";
 import { TestCluster } from "../../../../support/cluster/cluster.ts";
-import { startServer } from "../../../../support/server.ts";
+import { startServer } from "../../../../support/servers/server.ts";
 
 test("restore names import for a single server's files, and import names the keys that it leaves", async () => {
   const cluster = await TestCluster.start({ kinds: ["atoll"] });

@@ -1,7 +1,7 @@
 /** `atoll cluster fix` on states that the fix of redis-cli 7.0 does not repair, or with a loss of keys. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { keyHashSlot } from "../../../../../src/base/hash-slot.ts";
-import { runAtollClient } from "../../../../support/clients.ts";
+import { keyHashSlot } from "../../../../../src/base/redis/hash-slot.ts";
+import { runAtollClient } from "../../../../support/clients/clients.ts";
 import { type ClusterMember, TestCluster } from "../../../../support/cluster/cluster.ts";
 
 let cluster: TestCluster;

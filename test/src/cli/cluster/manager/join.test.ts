@@ -5,7 +5,7 @@ import { Output } from "../../../../../src/cli/client/output.ts";
 import { waitForJoin } from "../../../../../src/cli/cluster/manager/join.ts";
 import { ClusterManager } from "../../../../../src/cli/cluster/manager/manager.ts";
 import { ManagedNode } from "../../../../../src/remote/managed-node.ts";
-import { ScriptedTool } from "../../../../support/scripted-tool.ts";
+import { ScriptedTool } from "../../../../support/tools/scripted-tool.ts";
 
 afterEach(() => mock.restore());
 

@@ -1,8 +1,8 @@
 import { expect, test } from "bun:test";
 import { warnOfKeeper } from "../../../../../src/cli/cluster/manager/keeper.ts";
-import { runAtollAs } from "../../../../support/clients.ts";
-import { effort } from "../../../../support/effort.ts";
-import { startServer } from "../../../../support/server.ts";
+import { runAtollAs } from "../../../../support/clients/clients.ts";
+import { effort } from "../../../../support/run/effort.ts";
+import { startServer } from "../../../../support/servers/server.ts";
 
 test.each([
   [[undefined, "healthy"], 0],

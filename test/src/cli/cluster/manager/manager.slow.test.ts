@@ -5,9 +5,9 @@ import { Output } from "../../../../../src/cli/client/output.ts";
 import { waitForJoin } from "../../../../../src/cli/cluster/manager/join.ts";
 import { ClusterManager } from "../../../../../src/cli/cluster/manager/manager.ts";
 import { moveSlot } from "../../../../../src/cli/cluster/move/move-slot.ts";
-import { runAtollAs, runAtollClient } from "../../../../support/clients.ts";
+import { runAtollAs, runAtollClient } from "../../../../support/clients/clients.ts";
 import { type ClusterMember, TestCluster } from "../../../../support/cluster/cluster.ts";
-import { until } from "../../../../support/server.ts";
+import { until } from "../../../../support/servers/server.ts";
 
 let cluster: TestCluster;
 beforeAll(async () => {

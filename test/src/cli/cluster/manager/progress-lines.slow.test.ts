@@ -1,10 +1,10 @@
 /** `atoll cluster --progress`. With a node of Redis 7.0 the slots move one by one. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { runAtollAs } from "../../../../support/clients.ts";
+import { runAtollAs } from "../../../../support/clients/clients.ts";
 import { TestCluster } from "../../../../support/cluster/cluster.ts";
-import { scaled } from "../../../../support/machine-speed.ts";
-import { describeWithRedis } from "../../../../support/oracle.ts";
-import { atollCommand } from "../../../../support/server.ts";
+import { scaled } from "../../../../support/run/machine-speed.ts";
+import { describeWithRedis } from "../../../../support/servers/oracle.ts";
+import { atollCommand } from "../../../../support/servers/server.ts";
 
 describeWithRedis("--progress", () => {
   let cluster: TestCluster;

@@ -1,10 +1,10 @@
 /** `atoll cluster failover`. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { runAtollAs } from "../../../../support/clients.ts";
+import { runAtollAs } from "../../../../support/clients/clients.ts";
 import { TestCluster } from "../../../../support/cluster/cluster.ts";
-import { ConfirmedWrites } from "../../../../support/confirmed-writes.ts";
-import { scaled } from "../../../../support/machine-speed.ts";
-import { until } from "../../../../support/server.ts";
+import { scaled } from "../../../../support/run/machine-speed.ts";
+import { until } from "../../../../support/servers/server.ts";
+import { ConfirmedWrites } from "../../../../support/workloads/confirmed-writes.ts";
 
 let cluster: TestCluster;
 beforeAll(async () => {

@@ -1,8 +1,8 @@
 import { expect, test } from "bun:test";
-import { SLOT_COUNT } from "../../../../../src/base/hash-slot.ts";
+import { SLOT_COUNT } from "../../../../../src/base/redis/hash-slot.ts";
 import { countPrimaries, planSlots } from "../../../../../src/cli/cluster/members/formation.ts";
 import { slotsText } from "../../../../../src/remote/managed-node.ts";
-import { ScriptedTool } from "../../../../support/scripted-tool.ts";
+import { ScriptedTool } from "../../../../support/tools/scripted-tool.ts";
 
 function sharesOf(primaryCount: number): Set<number>[] {
   const tool = new ScriptedTool(primaryCount);

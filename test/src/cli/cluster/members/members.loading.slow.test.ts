@@ -1,9 +1,9 @@
 /** `del-node` and a replica that loads its data. */
 import { afterEach, beforeEach, expect, test } from "bun:test";
-import { runAtollClient } from "../../../../support/clients.ts";
+import { runAtollClient } from "../../../../support/clients/clients.ts";
 import { type ClusterMember, TestCluster } from "../../../../support/cluster/cluster.ts";
-import { scaled } from "../../../../support/machine-speed.ts";
-import { until } from "../../../../support/server.ts";
+import { scaled } from "../../../../support/run/machine-speed.ts";
+import { until } from "../../../../support/servers/server.ts";
 
 let cluster: TestCluster;
 let primary: ClusterMember;

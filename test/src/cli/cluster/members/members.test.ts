@@ -1,6 +1,6 @@
 /** `create`, `add-node` and `del-node`, with no other program than Atoll. */
 import { expect, test } from "bun:test";
-import { runAtollClient } from "../../../../support/clients.ts";
+import { runAtollClient } from "../../../../support/clients/clients.ts";
 import { TestCluster } from "../../../../support/cluster/cluster.ts";
 
 test("a cluster is created, gains a replica, and loses it", async () => {

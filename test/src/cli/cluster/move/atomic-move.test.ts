@@ -1,12 +1,12 @@
 /** `reshard` moves key by key if the target denies the source a move in one step. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { type AddressInfo, connect, createServer } from "node:net";
-import { runAtollAs } from "../../../../support/clients.ts";
+import { runAtollAs } from "../../../../support/clients/clients.ts";
+import { hashSlot } from "../../../../support/clients/hash-slot.ts";
 import { TestCluster } from "../../../../support/cluster/cluster.ts";
-import { hashSlot } from "../../../../support/hash-slot.ts";
-import { scaled } from "../../../../support/machine-speed.ts";
-import { until } from "../../../../support/server.ts";
-import { elapse } from "../../../../support/time.ts";
+import { scaled } from "../../../../support/run/machine-speed.ts";
+import { elapse } from "../../../../support/run/time.ts";
+import { until } from "../../../../support/servers/server.ts";
 
 let cluster: TestCluster;
 

@@ -4,12 +4,12 @@ import { defaultOptions } from "../../../../../src/cli/client/options.ts";
 import { Output } from "../../../../../src/cli/client/output.ts";
 import { ClusterManager } from "../../../../../src/cli/cluster/manager/manager.ts";
 import { replacesLibraries } from "../../../../../src/cli/cluster/move/atomic-move.ts";
-import { type ClientRun, runAtollAs } from "../../../../support/clients.ts";
+import { type ClientRun, runAtollAs } from "../../../../support/clients/clients.ts";
+import { hashSlot } from "../../../../support/clients/hash-slot.ts";
 import { type ClusterMember, TestCluster } from "../../../../support/cluster/cluster.ts";
-import { hashSlot } from "../../../../support/hash-slot.ts";
-import { scaled } from "../../../../support/machine-speed.ts";
-import { describeWithTools } from "../../../../support/oracle.ts";
-import { startServer, until } from "../../../../support/server.ts";
+import { scaled } from "../../../../support/run/machine-speed.ts";
+import { describeWithTools } from "../../../../support/servers/oracle.ts";
+import { startServer, until } from "../../../../support/servers/server.ts";
 
 const codeOf = (library: string, result: string, name = library): string =>
   `#!lua name=${library}\nredis.register_function('${name}', function() return '${result}' end)`;

@@ -1,9 +1,9 @@
 /** The cluster tools with one shard that has plain ports. Each test continues with the cluster of the one before. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { runAtollAs } from "../../../../support/clients.ts";
+import { runAtollAs } from "../../../../support/clients/clients.ts";
 import { TestCluster } from "../../../../support/cluster/cluster.ts";
-import { scaled } from "../../../../support/machine-speed.ts";
-import { freePort } from "../../../../support/ports.ts";
+import { scaled } from "../../../../support/run/machine-speed.ts";
+import { freePort } from "../../../../support/run/ports.ts";
 
 const WARNING = /\[WARNING\] \S+ is the only primary with slots.*CROSSSLOT.*Sidekiq.*\n/g;
 

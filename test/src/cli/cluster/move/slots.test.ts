@@ -1,6 +1,6 @@
 /** The manager's commands for the owner of a slot, on two nodes with two databases each. */
 import { afterAll, beforeAll, expect, spyOn, test } from "bun:test";
-import { keyHashSlot } from "../../../../../src/base/hash-slot.ts";
+import { keyHashSlot } from "../../../../../src/base/redis/hash-slot.ts";
 import { defaultOptions } from "../../../../../src/cli/client/options.ts";
 import { Output } from "../../../../../src/cli/client/output.ts";
 import { ClusterManager } from "../../../../../src/cli/cluster/manager/manager.ts";
@@ -14,7 +14,7 @@ import {
 } from "../../../../../src/cli/cluster/move/slots.ts";
 import type { ManagedNode } from "../../../../../src/remote/managed-node.ts";
 import { TestCluster } from "../../../../support/cluster/cluster.ts";
-import { until } from "../../../../support/server.ts";
+import { until } from "../../../../support/servers/server.ts";
 
 const manager = new ClusterManager(defaultOptions(false), new Map(), new Output());
 const log = spyOn(manager, "log").mockImplementation(() => undefined);

@@ -5,10 +5,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { clientArguments, clientOptions } from "../../../../../src/cli/up/tls.ts";
 import { RespClient } from "../../../../../src/remote/resp-client.ts";
-import { scaled } from "../../../../support/machine-speed.ts";
-import { freePorts } from "../../../../support/ports.ts";
-import { runProgram } from "../../../../support/programs.ts";
-import { atollCommand, until } from "../../../../support/server.ts";
+import { scaled } from "../../../../support/run/machine-speed.ts";
+import { freePorts } from "../../../../support/run/ports.ts";
+import { runProgram } from "../../../../support/run/programs.ts";
+import { atollCommand, until } from "../../../../support/servers/server.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "atoll-up-sentinel-"));
 const first = freePorts(6);

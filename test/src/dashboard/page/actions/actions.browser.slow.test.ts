@@ -1,10 +1,15 @@
 /** The buttons, questions and progress of actions, on six nodes under load. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { describeWithBrowser, phone, type Tab, TestBrowser } from "../../../../support/browser.ts";
 import { TestCluster } from "../../../../support/cluster/cluster.ts";
-import { DashboardCluster } from "../../../../support/dashboard.ts";
-import { scaled } from "../../../../support/machine-speed.ts";
-import { freePorts } from "../../../../support/ports.ts";
+import {
+  describeWithBrowser,
+  phone,
+  type Tab,
+  TestBrowser,
+} from "../../../../support/dashboard/browser.ts";
+import { DashboardCluster } from "../../../../support/dashboard/dashboard.ts";
+import { scaled } from "../../../../support/run/machine-speed.ts";
+import { freePorts } from "../../../../support/run/ports.ts";
 
 describeWithBrowser("actions", () => {
   let fleet: DashboardCluster;

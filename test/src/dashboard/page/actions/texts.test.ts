@@ -8,7 +8,7 @@ import {
   judged,
   kept,
   sampleFleet,
-} from "../../../../support/sample-fleets.ts";
+} from "../../../../support/dashboard/sample-fleets.ts";
 
 const six = sampleFleet();
 const at = (index: number) => six.nodes[index]!.address;

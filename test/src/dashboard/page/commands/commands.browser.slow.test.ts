@@ -1,10 +1,15 @@
 import { afterAll, afterEach, beforeAll, expect, test } from "bun:test";
-import { describeWithBrowser, phone, type Tab, TestBrowser } from "../../../../support/browser.ts";
-import { DashboardCluster, startDashboard } from "../../../../support/dashboard.ts";
-import { keyOfPart } from "../../../../support/hash-slot.ts";
-import { describeWithLater } from "../../../../support/later-servers.ts";
-import { startServer, until } from "../../../../support/server.ts";
-import { pace } from "../../../../support/time.ts";
+import { keyOfPart } from "../../../../support/clients/hash-slot.ts";
+import {
+  describeWithBrowser,
+  phone,
+  type Tab,
+  TestBrowser,
+} from "../../../../support/dashboard/browser.ts";
+import { DashboardCluster, startDashboard } from "../../../../support/dashboard/dashboard.ts";
+import { pace } from "../../../../support/run/time.ts";
+import { describeWithLater } from "../../../../support/servers/later-servers.ts";
+import { startServer, until } from "../../../../support/servers/server.ts";
 
 const markup = "<img src=x onerror=alert(1)>";
 const clientName = "<img/src=x/onerror=alert(1)>";

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { hotKeysMax, readHotKeys } from "../../../../../src/dashboard/page/commands/hot-keys.ts";
-import { pretendedInquiry, pretendedNode } from "../../../../support/pretended-nodes.ts";
+import { pretendedInquiry, pretendedNode } from "../../../../support/dashboard/pretended-nodes.ts";
 
 test("the hot keys of all nodes form one bounded list, and Redis is not asked", async () => {
   const { inquiry, sent } = pretendedInquiry((port) =>

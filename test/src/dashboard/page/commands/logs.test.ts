@@ -6,7 +6,7 @@ import {
   thresholdText,
   withoutOwn,
 } from "../../../../../src/dashboard/page/commands/logs.ts";
-import { pretendedInquiry, pretendedNode } from "../../../../support/pretended-nodes.ts";
+import { pretendedInquiry, pretendedNode } from "../../../../support/dashboard/pretended-nodes.ts";
 
 const entry = (id, seconds, amount) => [id, seconds, amount, ["GET", "k"], "c:1", "app"];
 

@@ -1,7 +1,12 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { describeWithBrowser, phone, type Tab, TestBrowser } from "../../../../support/browser.ts";
-import { DashboardCluster } from "../../../../support/dashboard.ts";
-import { until } from "../../../../support/server.ts";
+import {
+  describeWithBrowser,
+  phone,
+  type Tab,
+  TestBrowser,
+} from "../../../../support/dashboard/browser.ts";
+import { DashboardCluster } from "../../../../support/dashboard/dashboard.ts";
+import { until } from "../../../../support/servers/server.ts";
 
 describeWithBrowser("the console", () => {
   let browser: TestBrowser;

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { latin1 } from "../../../../../src/base/bytes.ts";
+import { latin1 } from "../../../../../src/base/bytes/bytes.ts";
 import { formatReply } from "../../../../../src/cli/client/format.ts";
 import { linesMax, replyText } from "../../../../../src/dashboard/page/console/lines.ts";
 import { decodeReplies } from "../../../../../src/dashboard/page/data/replies.ts";

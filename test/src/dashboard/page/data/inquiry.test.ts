@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { namesOf } from "../../../../../src/dashboard/findings/finding.ts";
 import { gapsText } from "../../../../../src/dashboard/page/data/inquiry.ts";
-import { pretendedInquiry, pretendedNode } from "../../../../support/pretended-nodes.ts";
+import { pretendedInquiry, pretendedNode } from "../../../../support/dashboard/pretended-nodes.ts";
 
 const hotKeysAt = (nodes) => nodes.map((node) => [node, [["HOTKEYS", "GET"]]]);
 

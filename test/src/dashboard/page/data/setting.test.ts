@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { changeSetting } from "../../../../../src/dashboard/page/data/setting.ts";
-import { pretendedInquiry, pretendedNode } from "../../../../support/pretended-nodes.ts";
+import { pretendedInquiry, pretendedNode } from "../../../../support/dashboard/pretended-nodes.ts";
 
 test("a change tries its values in order, skips nodes without the directive, and names those that fail", async () => {
   const { inquiry, sent } = pretendedInquiry((port, [, verb, name, value]) => {

@@ -1,6 +1,11 @@
 import { expect, test } from "bun:test";
 import { shardsOf, stateOf } from "../../../../../src/dashboard/page/data/shards.ts";
-import { changed, failedNode, sampleFleet, silentNode } from "../../../../support/sample-fleets.ts";
+import {
+  changed,
+  failedNode,
+  sampleFleet,
+  silentNode,
+} from "../../../../support/dashboard/sample-fleets.ts";
 
 const six = sampleFleet();
 const addressOf = (index) => six.nodes[index]!.address;

@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { addressOf, hrefTo } from "../../../../../src/dashboard/page/keys/address.ts";
 import { bytesIn, draftOf, isEditable } from "../../../../../src/dashboard/page/keys/draft.ts";
 import { patternOf } from "../../../../../src/dashboard/page/keys/escapes.ts";
-import { forAll, noise, textOf } from "../../../../support/property.ts";
+import { forAll, noise, textOf } from "../../../../support/run/property.ts";
 
 const inputs = [
   { label: "Name", form: "name" },

@@ -1,9 +1,14 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { describeWithBrowser, phone, type Tab, TestBrowser } from "../../../../support/browser.ts";
-import { DashboardCluster, startDashboard } from "../../../../support/dashboard.ts";
-import { testWithLater } from "../../../../support/later-servers.ts";
-import type { Argument } from "../../../../support/resp-client.ts";
-import { startServer, until } from "../../../../support/server.ts";
+import type { Argument } from "../../../../support/clients/resp-client.ts";
+import {
+  describeWithBrowser,
+  phone,
+  type Tab,
+  TestBrowser,
+} from "../../../../support/dashboard/browser.ts";
+import { DashboardCluster, startDashboard } from "../../../../support/dashboard/dashboard.ts";
+import { testWithLater } from "../../../../support/servers/later-servers.ts";
+import { startServer, until } from "../../../../support/servers/server.ts";
 
 const markup = "<img src=x onerror=alert(1)>";
 const json = '{"id":732189744448016455,"name":"Zoë Müller","plan":"team","tags":["beta","eu"]}';

@@ -33,11 +33,15 @@ import {
   ttlMsOf,
 } from "../../../../../src/dashboard/page/keys/whole-key.ts";
 import type { Words } from "../../../../../src/dashboard/protocol.ts";
-import { effort } from "../../../../support/effort.ts";
-import { describeWithLater, laterServers } from "../../../../support/later-servers.ts";
-import { describeWithRedis } from "../../../../support/oracle.ts";
-import type { RespClient } from "../../../../support/resp-client.ts";
-import { type ServerOptions, startServer, type TestServer } from "../../../../support/server.ts";
+import type { RespClient } from "../../../../support/clients/resp-client.ts";
+import { effort } from "../../../../support/run/effort.ts";
+import { describeWithLater, laterServers } from "../../../../support/servers/later-servers.ts";
+import { describeWithRedis } from "../../../../support/servers/oracle.ts";
+import {
+  type ServerOptions,
+  startServer,
+  type TestServer,
+} from "../../../../support/servers/server.ts";
 
 const bytes = (words: Words) => words.map((word) => Buffer.from(word, "latin1"));
 const numbered = (count: number, prefix = "") =>

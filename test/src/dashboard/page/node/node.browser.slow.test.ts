@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { describeWithBrowser, phone, TestBrowser } from "../../../../support/browser.ts";
-import { DashboardCluster, startDashboard } from "../../../../support/dashboard.ts";
-import { scaled } from "../../../../support/machine-speed.ts";
-import { missingProgram, unless } from "../../../../support/needs.ts";
-import { startServer, until } from "../../../../support/server.ts";
+import { describeWithBrowser, phone, TestBrowser } from "../../../../support/dashboard/browser.ts";
+import { DashboardCluster, startDashboard } from "../../../../support/dashboard/dashboard.ts";
+import { scaled } from "../../../../support/run/machine-speed.ts";
+import { missingProgram, unless } from "../../../../support/run/needs.ts";
+import { startServer, until } from "../../../../support/servers/server.ts";
 
 const hostileName = "<img/src=x/onerror=alert(1)>";
 const missingRedis = missingProgram("redis-server");

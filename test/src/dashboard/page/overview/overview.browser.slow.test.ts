@@ -1,15 +1,25 @@
 import { afterAll, afterEach, beforeAll, expect, test } from "bun:test";
 import { encode } from "@msgpack/msgpack";
-import { apiPath } from "../../../../../src/base/http-messages.ts";
+import { apiPath } from "../../../../../src/base/net/http-messages.ts";
 import { apiType } from "../../../../../src/dashboard/protocol.ts";
 import { wordsOfUplink } from "../../../../../src/resp/uplink-info.ts";
-import { describeWithBrowser, phone, type Tab, TestBrowser } from "../../../../support/browser.ts";
-import { DashboardCluster, startDashboard } from "../../../../support/dashboard.ts";
-import { testWithLater } from "../../../../support/later-servers.ts";
-import { scaled } from "../../../../support/machine-speed.ts";
-import { changed, failedNode, judged, sampleFleet } from "../../../../support/sample-fleets.ts";
-import { startServer } from "../../../../support/server.ts";
-import { standingOf } from "../../../../support/uplink-standing.ts";
+import {
+  describeWithBrowser,
+  phone,
+  type Tab,
+  TestBrowser,
+} from "../../../../support/dashboard/browser.ts";
+import { DashboardCluster, startDashboard } from "../../../../support/dashboard/dashboard.ts";
+import {
+  changed,
+  failedNode,
+  judged,
+  sampleFleet,
+} from "../../../../support/dashboard/sample-fleets.ts";
+import { scaled } from "../../../../support/run/machine-speed.ts";
+import { testWithLater } from "../../../../support/servers/later-servers.ts";
+import { startServer } from "../../../../support/servers/server.ts";
+import { standingOf } from "../../../../support/tools/uplink-standing.ts";
 
 describeWithBrowser("the overview", () => {
   let browser: TestBrowser;

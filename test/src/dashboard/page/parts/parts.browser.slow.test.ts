@@ -1,8 +1,12 @@
 /** The question before a change, as the view of keys and the console use it. */
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from "bun:test";
-import { describeWithBrowser, type Tab, TestBrowser } from "../../../../support/browser.ts";
-import { type DashboardServer, startDashboard } from "../../../../support/dashboard.ts";
-import type { TestServer } from "../../../../support/server.ts";
+import {
+  describeWithBrowser,
+  type Tab,
+  TestBrowser,
+} from "../../../../support/dashboard/browser.ts";
+import { type DashboardServer, startDashboard } from "../../../../support/dashboard/dashboard.ts";
+import type { TestServer } from "../../../../support/servers/server.ts";
 
 describeWithBrowser("a question", () => {
   let browser: TestBrowser;

@@ -1,8 +1,13 @@
 /** The login and the shell in a browser, against one server. */
 import { afterAll, afterEach, beforeAll, expect, test } from "bun:test";
-import { describeWithBrowser, phone, type Tab, TestBrowser } from "../../../../support/browser.ts";
-import { type DashboardServer, startDashboard } from "../../../../support/dashboard.ts";
-import { freePort } from "../../../../support/ports.ts";
+import {
+  describeWithBrowser,
+  phone,
+  type Tab,
+  TestBrowser,
+} from "../../../../support/dashboard/browser.ts";
+import { type DashboardServer, startDashboard } from "../../../../support/dashboard/dashboard.ts";
+import { freePort } from "../../../../support/run/ports.ts";
 
 const args = ["--requirepass", "secret", "--user", "ann", "on", ">schlüssel", "+@all", "~*"];
 const ann = ["ann", "schlüssel"] as const;

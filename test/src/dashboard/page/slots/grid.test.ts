@@ -6,7 +6,7 @@ import {
   slotAfter,
   slotAt,
 } from "../../../../../src/dashboard/page/slots/grid.ts";
-import { pretendedNode } from "../../../../support/pretended-nodes.ts";
+import { pretendedNode } from "../../../../support/dashboard/pretended-nodes.ts";
 
 test("at any width and pixel ratio the cells are whole pixels, fill the width, and are found again", () => {
   for (const width of [260, 317, 640, 906, 2000]) {

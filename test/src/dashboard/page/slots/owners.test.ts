@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { rangesText } from "../../../../../src/dashboard/fleet.ts";
 import { ownershipOf, slotOf } from "../../../../../src/dashboard/page/slots/owners.ts";
-import { pretendedNode } from "../../../../support/pretended-nodes.ts";
+import { pretendedNode } from "../../../../support/dashboard/pretended-nodes.ts";
 
 test("owners are in the order of their slots; gaps and moves are found", () => {
   const nodes = [

@@ -1,10 +1,15 @@
 import { afterAll, afterEach, beforeAll, expect, test } from "bun:test";
 import { decode, encode } from "@msgpack/msgpack";
-import { describeWithBrowser, phone, type Tab, TestBrowser } from "../../../../support/browser.ts";
-import { DashboardCluster } from "../../../../support/dashboard.ts";
-import { hashSlot } from "../../../../support/hash-slot.ts";
-import { describeWithLater } from "../../../../support/later-servers.ts";
-import { until } from "../../../../support/server.ts";
+import { hashSlot } from "../../../../support/clients/hash-slot.ts";
+import {
+  describeWithBrowser,
+  phone,
+  type Tab,
+  TestBrowser,
+} from "../../../../support/dashboard/browser.ts";
+import { DashboardCluster } from "../../../../support/dashboard/dashboard.ts";
+import { describeWithLater } from "../../../../support/servers/later-servers.ts";
+import { until } from "../../../../support/servers/server.ts";
 
 const markup = "<img src=x onerror=alert(1)>";
 const tags = ["{cart}", "{feed}", "{jobs}", "{rank}"];

@@ -7,7 +7,7 @@ import {
   statsOn,
   UsageReader,
 } from "../../../../../src/dashboard/page/slots/usage.ts";
-import { pretendedInquiry, pretendedNode } from "../../../../support/pretended-nodes.ts";
+import { pretendedInquiry, pretendedNode } from "../../../../support/dashboard/pretended-nodes.ts";
 
 const owner = (port, slots, build?) => pretendedNode(port, build, { slots });
 

@@ -14,14 +14,14 @@ import {
   DashboardCluster,
   dashboardArgs,
   startDashboard,
-} from "../../../../support/dashboard.ts";
-import { outcomeOf, untilCensus, untilJob } from "../../../../support/jobs.ts";
-import { describeWithLater } from "../../../../support/later-servers.ts";
-import { scaled } from "../../../../support/machine-speed.ts";
-import { describeWithRedis } from "../../../../support/oracle.ts";
-import { freePorts } from "../../../../support/ports.ts";
-import { startServer, until } from "../../../../support/server.ts";
-import { TestAuthority } from "../../../../support/tls.ts";
+} from "../../../../support/dashboard/dashboard.ts";
+import { outcomeOf, untilCensus, untilJob } from "../../../../support/dashboard/jobs.ts";
+import { scaled } from "../../../../support/run/machine-speed.ts";
+import { freePorts } from "../../../../support/run/ports.ts";
+import { describeWithLater } from "../../../../support/servers/later-servers.ts";
+import { describeWithRedis } from "../../../../support/servers/oracle.ts";
+import { startServer, until } from "../../../../support/servers/server.ts";
+import { TestAuthority } from "../../../../support/servers/tls.ts";
 
 const password = "pass w\xc3\xb6rd";
 const keys = Array.from({ length: 2000 }, (_, index) => `key:${index}`);

@@ -3,9 +3,9 @@ import { afterEach, expect, test } from "bun:test";
 import { existsSync, mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import type { Action } from "../../../../../src/dashboard/protocol.ts";
-import { type DashboardServer, startDashboard } from "../../../../support/dashboard.ts";
-import { outcomeOf, untilCensus } from "../../../../support/jobs.ts";
-import { until } from "../../../../support/server.ts";
+import { type DashboardServer, startDashboard } from "../../../../support/dashboard/dashboard.ts";
+import { outcomeOf, untilCensus } from "../../../../support/dashboard/jobs.ts";
+import { until } from "../../../../support/servers/server.ts";
 
 const started: DashboardServer[] = [];
 afterEach(() => Promise.all(started.splice(0).map(({ server }) => server.stop())));

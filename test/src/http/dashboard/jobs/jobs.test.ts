@@ -10,8 +10,8 @@ import {
 import type { StartTool } from "../../../../../src/http/context.ts";
 import { Jobs, type JobsModules } from "../../../../../src/http/dashboard/jobs/jobs.ts";
 import type { Visitor } from "../../../../../src/http/dashboard/visitor.ts";
-import { changed, sampleFleet } from "../../../../support/sample-fleets.ts";
-import { until } from "../../../../support/server.ts";
+import { changed, sampleFleet } from "../../../../support/dashboard/sample-fleets.ts";
+import { until } from "../../../../support/servers/server.ts";
 
 const fleet = changed(sampleFleet(), { 5: { role: "primary", primary: null } });
 

@@ -1,0 +1,12 @@
+import type { UplinkStanding } from "../../../src/resp/uplink-info.ts";
+
+/** A report of `atoll uplink`. */
+export function standingOf(
+  state: UplinkStanding["state"],
+  changes: Partial<UplinkStanding> = {},
+): UplinkStanding {
+  return {
+    ...{ state, reason: "", state_seconds: 0, lag_seconds: 0, keys: 2, failing_keys: 0 },
+    ...{ waiting: 0, lost: 0, sent: 10, sent_bytes: 900, warnings: 0, ...changes },
+  };
+}
