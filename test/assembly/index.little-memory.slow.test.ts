@@ -18,10 +18,11 @@ import { runWithLittleMemory } from "../support/engine/little-memory-run.ts";
 import { header, loadAll, NOW, takeSnapshotBytes } from "../support/engine/rdb.ts";
 import { type Build, entry, loadBuilds } from "../support/engine/unit-module.ts";
 import { firstOf, orSoak } from "../support/run/effort.ts";
+import { seedOr } from "../support/run/seed.ts";
 import { laterServers, laterTitles } from "../support/servers/later-servers.ts";
 
 /** ATOLL_SEED repeats one seed; ATOLL_SEEDS sets how many seeds to run. */
-const firstSeed = Number(process.env["ATOLL_SEED"] ?? 1);
+const firstSeed = seedOr(1);
 const seedCount = Number(process.env["ATOLL_SEEDS"] ?? orSoak(1, 2));
 const stepCount = 1200;
 

@@ -2,8 +2,10 @@
  * Clients in random modes of CLIENT TRACKING send random commands of all types. Each must get the same invalidations as
  * from redis-server, between the same replies. `ATOLL_SEED` selects the seed, `ATOLL_COUNT` the number of commands.
  */
+
 import { expect } from "bun:test";
 import { Prng } from "../../src/base/prng.ts";
+import { seedOr } from "../support/run/seed.ts";
 import { testWithRedis } from "../support/servers/oracle.ts";
 import { startServer, type TestServer } from "../support/servers/server.ts";
 import { genericCommands, stringCommands, withoutSoon } from "./differential/commands.ts";
@@ -15,7 +17,7 @@ import { typeCommands } from "./differential/types.ts";
 import { Values } from "./differential/values.ts";
 import { itemsOf, Wire } from "./differential/wire.ts";
 
-const seed = Number(process.env["ATOLL_SEED"] ?? 12);
+const seed = seedOr(12);
 const count = Number(process.env["ATOLL_COUNT"] ?? 4000);
 
 /** The first three connections send commands, two of them in RESP3. One subscribes, and one tracks all keys. */

@@ -1,9 +1,9 @@
 /**
  * Runs a scenario with several seeds. A failure prints the seed and the last events. To replay it:
  *
- *   SIM_SEED=<seed> npx bun test test/simulator -t "<scenario>"
+ *   ATOLL_SEED=<seed> npx bun test test/simulator -t "<scenario>"
  *
- * SIM_RUNS=<n> runs n seeds of each scenario.
+ * ATOLL_SEEDS=<n> runs n seeds of each scenario.
  */
 
 import { test } from "bun:test";
@@ -44,12 +44,12 @@ export function scenario(
 
 /** Returns the seed to replay, or the seeds from 1 to `runs`. */
 export function seeds(runs: number): number[] {
-  const { SIM_SEED, SIM_RUNS } = process.env;
-  if (SIM_SEED !== undefined) return [Number(SIM_SEED)];
-  const count = SIM_RUNS === undefined ? runs : Number(SIM_RUNS);
+  const { ATOLL_SEED, ATOLL_SEEDS } = process.env;
+  if (ATOLL_SEED !== undefined) return [Number(ATOLL_SEED)];
+  const count = ATOLL_SEEDS === undefined ? runs : Number(ATOLL_SEEDS);
   return Array.from({ length: count }, (_, i) => i + 1);
 }
 
 function report(name: string, seed: number): string {
-  return `seed ${seed}: SIM_SEED=${seed} npx bun test test/simulator -t ${JSON.stringify(name)}`;
+  return `seed ${seed}: ATOLL_SEED=${seed} npx bun test test/simulator -t ${JSON.stringify(name)}`;
 }

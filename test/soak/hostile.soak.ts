@@ -2,13 +2,13 @@
  * Random attacks on every port, with new servers for each seed.
  *
  *   ATOLL_SEED    the first seed, default: from the clock
- *   SOAK_SEEDS    number of seeds, default 20
+ *   ATOLL_SEEDS    number of seeds, default 20
  */
 import { test } from "bun:test";
 import { commands, members, primary, replicas } from "../servers/hostile/attacks.ts";
 import { soakSeed as first } from "../support/run/seed.ts";
 
-const count = Number(process.env["SOAK_SEEDS"] ?? 20);
+const count = Number(process.env["ATOLL_SEEDS"] ?? 20);
 const timeoutMs = 10 * 60_000;
 
 for (let seed = first; seed < first + count; seed++) {

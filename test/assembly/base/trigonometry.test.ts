@@ -2,11 +2,12 @@
  * Checks that sine, cosine and arc sine are the doubles closest to the exact values, which are computed here with
  * fixed-point numbers.
  */
+
 import { describe, expect, test } from "bun:test";
 import { entry, loadBuilds } from "../../support/engine/unit-module.ts";
-import { seeded } from "../../support/run/seed.ts";
+import { seeded, seedOr } from "../../support/run/seed.ts";
 
-const seed = Number(process.env["ATOLL_SEED"] ?? 1);
+const seed = seedOr(1);
 const COUNT = 3000;
 /** Binary places after the point. */
 const PLACES = 320n;

@@ -2,6 +2,7 @@
  * Random commands of all types must cause the same keyspace notifications, in the same order, as in redis-server.
  * `ATOLL_SEED` selects the seed, `ATOLL_COUNT` the number of commands.
  */
+
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { Prng } from "../../../src/base/prng.ts";
 import {
@@ -15,11 +16,12 @@ import type { Source } from "../../compat/differential/source.ts";
 import { typeCommands } from "../../compat/differential/types.ts";
 import { Values } from "../../compat/differential/values.ts";
 import type { Reply, RespClient } from "../../support/clients/resp-client.ts";
+import { seedOr } from "../../support/run/seed.ts";
 import { within } from "../../support/run/time.ts";
 import { asOracle, describeWithTools } from "../../support/servers/oracle.ts";
 import { startServer, type TestServer } from "../../support/servers/server.ts";
 
-const seed = Number(process.env["ATOLL_SEED"] ?? 7);
+const seed = seedOr(7);
 const count = Number(process.env["ATOLL_COUNT"] ?? 1500);
 
 /** Commands with a random result. */

@@ -1,8 +1,9 @@
 import { expect, test } from "bun:test";
 import { startEngines } from "../../support/engine/harness.ts";
+import { seedOr } from "../../support/run/seed.ts";
 import { loadDamaged } from "./damage.ts";
 
-const seed = Number(process.env["ATOLL_SEED"] ?? 1);
+const seed = seedOr(1);
 const count = 5_000;
 
 for (const instance of await startEngines()) {

@@ -2,14 +2,16 @@
  * The order of equal elements is visible in replies, and so is which of them COUNT and LIMIT exclude. For random data
  * with many equal elements, GEOSEARCH and SORT must reply as redis-server does. `ATOLL_SEED` selects the seed.
  */
+
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { Prng } from "../../../src/base/prng.ts";
 import { encodeStep } from "../../compat/differential/step.ts";
 import { Wire } from "../../compat/differential/wire.ts";
+import { seedOr } from "../../support/run/seed.ts";
 import { describeWithTools } from "../../support/servers/oracle.ts";
 import { startServer, type TestServer } from "../../support/servers/server.ts";
 
-const seed = Number(process.env["ATOLL_SEED"] ?? 5);
+const seed = seedOr(5);
 const ROUNDS = 20;
 const QUESTIONS = 30;
 

@@ -1,11 +1,13 @@
 /** As `differential.test.ts`, in cluster mode. Slots are moved to and from a second node, which is a real Redis. */
+
 import { afterAll, beforeAll, expect, test } from "bun:test";
+import { seedOr } from "../../support/run/seed.ts";
 import { describeWithRedis } from "../../support/servers/oracle.ts";
 import { slotOfKey } from "./cluster.ts";
 import { runDifferential } from "./differential.ts";
 import { Pair } from "./pair.ts";
 
-const seed = Number(process.env["ATOLL_SEED"] ?? 71_000);
+const seed = seedOr(71_000);
 const commands = 6_000;
 
 test("the test's slot function matches the specification", () => {

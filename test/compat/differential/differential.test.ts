@@ -5,6 +5,7 @@
 
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { effort, isFull, orSoak } from "../../support/run/effort.ts";
+import { seedOr } from "../../support/run/seed.ts";
 import { describeWithRedis } from "../../support/servers/oracle.ts";
 import { runDifferential } from "./differential.ts";
 import { generateSteps } from "./generate.ts";
@@ -12,7 +13,7 @@ import { Pair } from "./pair.ts";
 import { tinyEncodings } from "./settings.ts";
 import { command, observer } from "./step.ts";
 
-const seed = Number(process.env["ATOLL_SEED"] ?? 70_000);
+const seed = seedOr(70_000);
 const commands = effort(2000, orSoak(16_000, 40_000));
 
 describeWithRedis("replicas of the other kind have the same data after random commands", () => {

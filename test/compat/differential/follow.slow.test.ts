@@ -1,11 +1,13 @@
 /** Replicas and append-only files of other servers have the primary's data after random commands. */
+
 import { expect } from "bun:test";
 import { effort, orSoak } from "../../support/run/effort.ts";
+import { seedOr } from "../../support/run/seed.ts";
 import { laterServers, laterTitles, testWithLater } from "../../support/servers/later-servers.ts";
 import { testWithRedis } from "../../support/servers/oracle.ts";
 import { Followed, replicasFollow } from "./follow.ts";
 
-const seed = Number(process.env["ATOLL_SEED"] ?? 73_000);
+const seed = seedOr(73_000);
 const steps = effort(500, orSoak(4000, 10_000));
 
 testWithRedis(

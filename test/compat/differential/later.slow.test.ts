@@ -1,6 +1,8 @@
 /** As `differential.test.ts` and `cluster.test.ts`, with Redis 8.8 and Valkey 9.1 and their commands. */
+
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { effort, isFull, orSoak } from "../../support/run/effort.ts";
+import { seedOr } from "../../support/run/seed.ts";
 import {
   describeWithLater,
   type LaterServer,
@@ -10,7 +12,7 @@ import {
 import { type RunOptions, runDifferential } from "./differential.ts";
 import { Pair } from "./pair.ts";
 
-const seed = Number(process.env["ATOLL_SEED"] ?? 72_000);
+const seed = seedOr(72_000);
 const commands = effort(600, orSoak(4000, 10_000));
 
 async function expectEqualReplies(pair: Pair, options: RunOptions): Promise<void> {

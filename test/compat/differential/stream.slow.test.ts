@@ -3,12 +3,13 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { Prng } from "../../../src/base/prng.ts";
 import { effort, orSoak } from "../../support/run/effort.ts";
+import { seedOr } from "../../support/run/seed.ts";
 import { asOracle, describeWithRedis } from "../../support/servers/oracle.ts";
 import { startServer, type TestServer } from "../../support/servers/server.ts";
 import { fixedStreams, randomCuts } from "./stream.ts";
 import { compareStreams, randomStreams } from "./stream-run.ts";
 
-const seed = Number(process.env["ATOLL_SEED"] ?? 7015);
+const seed = seedOr(7015);
 
 for (const password of [undefined, "secret"]) {
   const title = `damaged input equals redis-server's${password ? ", password required" : ""}`;

@@ -2,9 +2,10 @@
 
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { effort } from "../../support/run/effort.ts";
+import { seedOr } from "../../support/run/seed.ts";
 import { bombs, endless, refused, Victim } from "./scripts.ts";
 
-const seed = Number(process.env["ATOLL_SEED"] ?? 1);
+const seed = seedOr(1);
 let victim: Victim;
 
 beforeAll(async () => {

@@ -2,10 +2,11 @@
 
 import { expect } from "bun:test";
 import { effort } from "../../support/run/effort.ts";
+import { seedOr } from "../../support/run/seed.ts";
 import { describeWithRedis, testWithRedis } from "../../support/servers/oracle.ts";
 import { runConvergence } from "./convergence.ts";
 
-const seed = Number(process.env["ATOLL_SEED"] ?? 20_261);
+const seed = seedOr(20_261);
 const COMMANDS = effort(4000, 20_000);
 const TIMEOUT_MS = 120_000;
 

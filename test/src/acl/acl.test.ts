@@ -12,10 +12,11 @@ import {
 import { generateSteps } from "../../compat/differential/generate.ts";
 import type { Reply, RespClient } from "../../support/clients/resp-client.ts";
 import { effort } from "../../support/run/effort.ts";
+import { seedOr } from "../../support/run/seed.ts";
 import { asOracle, describeWithRedis } from "../../support/servers/oracle.ts";
 import { Shared } from "../../support/servers/shared-server.ts";
 
-const seed = Number(process.env["ATOLL_SEED"] ?? 1);
+const seed = seedOr(1);
 
 /** Returns false where Redis checks other keys than the command would use: see docs/reference/differences.md. */
 function hasSameKeys(args: readonly string[]): boolean {

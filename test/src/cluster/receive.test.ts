@@ -1,6 +1,6 @@
 /**
  * Sends well-formed messages with random contents to the core. It must not throw, and its tables must stay consistent.
- * Replay a failure with FUZZ_SEED.
+ * Replay a failure with ATOLL_SEED.
  */
 
 import { expect, test } from "bun:test";
@@ -261,9 +261,9 @@ class Fuzz {
 }
 
 test("random messages from peers keep the invariants", () => {
-  const { FUZZ_SEED, FUZZ_RUNS } = process.env;
-  const first = FUZZ_SEED === undefined ? 1 : Number(FUZZ_SEED);
-  const runs = FUZZ_SEED === undefined ? Number(FUZZ_RUNS ?? effort(6, 30)) : 1;
+  const { ATOLL_SEED, ATOLL_SEEDS } = process.env;
+  const first = ATOLL_SEED === undefined ? 1 : Number(ATOLL_SEED);
+  const runs = ATOLL_SEED === undefined ? Number(ATOLL_SEEDS ?? effort(6, 30)) : 1;
   for (let seed = first; seed < first + runs; seed++) {
     try {
       const fuzz = new Fuzz(seed);
@@ -272,7 +272,7 @@ test("random messages from peers keep the invariants", () => {
         if (i % 50 === 0) fuzz.check();
       }
     } catch (error) {
-      console.error(`replay: FUZZ_SEED=${seed} npx bun test test/src/cluster/receive.test.ts`);
+      console.error(`replay: ATOLL_SEED=${seed} npx bun test test/src/cluster/receive.test.ts`);
       throw error;
     }
   }

@@ -21,6 +21,7 @@ import type { CommandRow } from "../../../src/commands/row.ts";
 import { CommandTable } from "../../../src/commands/table.ts";
 import { RespClient } from "../../support/clients/resp-client.ts";
 import { effort } from "../../support/run/effort.ts";
+import { seedOr } from "../../support/run/seed.ts";
 import { extendedLater } from "../../support/samples/extended-later.ts";
 import { describeWithTools } from "../../support/servers/oracle.ts";
 import { startServer, type TestServer } from "../../support/servers/server.ts";
@@ -120,7 +121,7 @@ describeWithTools(["redis-server"], "COMMAND equals redis-server's", () => {
     });
 
     test(`COMMAND GETKEYS and GETKEYSANDFLAGS of random lines, RESP${protocol}`, async () => {
-      const seed = Number(process.env["ATOLL_SEED"] ?? 20_070);
+      const seed = seedOr(20_070);
       const random = new Prng(seed);
       const pool = ["k1", "k2", "key", "GET", "get", "EX", "10", "", "NX", "-1", "é"];
       for (let round = 0; round < effort(300, 1500); round++) {

@@ -2,6 +2,7 @@
  * Compares the result of loading unusual and random configuration files with redis-server's, word for word. A failure
  * prints the seed and the file. Byte order marks, zero bytes and directories differ on purpose: see saved-files.test.ts.
  */
+
 import { afterAll, describe, expect } from "bun:test";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -14,12 +15,13 @@ import { Configuration } from "../../../src/config/configuration.ts";
 import { directiveEntries, findDirective } from "../../../src/config/directives.ts";
 import { loadConfiguration } from "../../../src/config/load.ts";
 import { configEnvironment } from "../../../src/io/files/disk.ts";
+import { seedOr } from "../../support/run/seed.ts";
 import { requireTool, testWithTools } from "../../support/servers/oracle.ts";
 import { withLaterValues } from "./directives/later-versions.ts";
 import { redisFailureText } from "./fake-environment.ts";
 
 const cases = Number(process.env["ATOLL_CONFIG_CASES"] ?? 40);
-const seed = Number(process.env["ATOLL_SEED"] ?? 14);
+const seed = seedOr(14);
 
 const home = process.cwd();
 const directory = mkdtempSync(join(tmpdir(), "atoll-load-"));

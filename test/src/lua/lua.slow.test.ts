@@ -1,8 +1,10 @@
 /** Lua scripts and functions beside redis-server. */
+
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { Prng } from "../../../src/base/prng.ts";
 import type { RespClient } from "../../support/clients/resp-client.ts";
 import { effort } from "../../support/run/effort.ts";
+import { seedOr } from "../../support/run/seed.ts";
 import { commands } from "../../support/samples/commands.ts";
 import { describeWithTools } from "../../support/servers/oracle.ts";
 import { startServer, type TestServer } from "../../support/servers/server.ts";
@@ -53,7 +55,7 @@ describeWithTools(["redis-server"], "the same as from redis-server", () => {
   });
 
   test("random calls of the libraries", async () => {
-    const random = new Prng(Number(process.env["ATOLL_SEED"] ?? 1));
+    const random = new Prng(seedOr(1));
     for (let round = 0; round < effort(600, 5000); round++) {
       const [script, argument] = randomCall(random);
       const call = ["EVAL", script, "0", argument];
@@ -62,7 +64,7 @@ describeWithTools(["redis-server"], "the same as from redis-server", () => {
   });
 
   test("patterns", async () => {
-    const seed = Number(process.env["ATOLL_SEED"] ?? 1);
+    const seed = seedOr(1);
     const random = new Prng(seed);
     const some = (pool: readonly string[], most: number): string =>
       Array.from({ length: random.below(most + 1) }, () => random.pick(pool)).join("");

@@ -9,7 +9,7 @@ import { type Reply, Session, sound } from "../../../support/engine/harness.ts";
 import { pairsOf } from "../../../support/engine/hashes.ts";
 import { loadAll, NOW, snapshotOf } from "../../../support/engine/rdb.ts";
 import { effort } from "../../../support/run/effort.ts";
-import { seeded } from "../../../support/run/seed.ts";
+import { seeded, seedOr } from "../../../support/run/seed.ts";
 
 for (const { name, start } of builds) {
   describe(`expiry of fields (${name})`, () => {
@@ -310,7 +310,7 @@ for (const { name, start } of builds) {
     });
 
     test("random commands against a model, and a replica that follows", async () => {
-      const seed = Number(process.env["ATOLL_SEED"] ?? 0x7e1d);
+      const seed = seedOr(0x7e1d);
       for (const [entries, longest] of [
         [512, 64],
         [6, 20],

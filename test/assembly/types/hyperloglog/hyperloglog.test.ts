@@ -3,6 +3,7 @@ import { createHash } from "node:crypto";
 import { Setting } from "../../../../assembly/settings.ts";
 import { Prng } from "../../../../src/base/prng.ts";
 import { Session, sound, startEngines } from "../../../support/engine/harness.ts";
+import { seedOr } from "../../../support/run/seed.ts";
 
 const WRONG = { error: "WRONGTYPE Key is not a valid HyperLogLog string value." };
 const CORRUPT = { error: "INVALIDOBJ Corrupted HLL object detected" };
@@ -151,7 +152,7 @@ for (const instance of await startEngines()) {
       engine.setSetting(Setting.Journal, 0);
     });
 
-    const seed = Number(process.env["ATOLL_SEED"] ?? 815);
+    const seed = seedOr(815);
     test(`values of random bytes do no harm (ATOLL_SEED=${seed})`, () => {
       const prng = new Prng(seed);
       for (let round = 0; round < 20_000; round++) {

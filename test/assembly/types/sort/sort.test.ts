@@ -2,6 +2,7 @@ import { describe, expect, test } from "bun:test";
 import { Setting } from "../../../../assembly/settings.ts";
 import { Prng } from "../../../../src/base/prng.ts";
 import { Session, sound, startEngines } from "../../../support/engine/harness.ts";
+import { seedOr } from "../../../support/run/seed.ts";
 
 for (const instance of await startEngines()) {
   const { engine, name } = instance;
@@ -117,7 +118,7 @@ for (const instance of await startEngines()) {
       engine.setSetting(Setting.ClusterEnabled, 0);
     });
 
-    const seed = Number(process.env["ATOLL_SEED"] ?? 99);
+    const seed = seedOr(99);
     test(`random numbers are sorted correctly (ATOLL_SEED=${seed})`, () => {
       const prng = new Prng(seed);
       for (let round = 0; round < 120; round++) {

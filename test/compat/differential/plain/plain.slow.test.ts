@@ -1,6 +1,8 @@
 /** As `differential.test.ts`, through the plain port of a cluster node. The oracle is still a single server. */
+
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { orSoak } from "../../../support/run/effort.ts";
+import { seedOr } from "../../../support/run/seed.ts";
 import { describeWithLater } from "../../../support/servers/later-servers.ts";
 import { describeWithRedis } from "../../../support/servers/oracle.ts";
 import { type RunOptions, runDifferential } from "../differential.ts";
@@ -8,7 +10,7 @@ import { Pair, type PairOptions } from "../pair.ts";
 import { command } from "../step.ts";
 import { atomicCommands } from "./limits.ts";
 
-const seed = Number(process.env["ATOLL_SEED"] ?? 72_000);
+const seed = seedOr(72_000);
 /** Four episodes have each way to place the keys. */
 const commands = orSoak(8000, 24_000);
 

@@ -3,6 +3,7 @@
  * bytes from both. A line is `client: command`. The next line does not wait for a reply, but the server has read each
  * line before the next one is sent.
  */
+
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { fileURLToPath } from "node:url";
 import { Prng } from "../../../../src/base/prng.ts";
@@ -11,6 +12,7 @@ import {
   encodeCommand,
   type RespClient,
 } from "../../../support/clients/resp-client.ts";
+import { seedOr } from "../../../support/run/seed.ts";
 import { settle, untilBlocked } from "../../../support/servers/barriers.ts";
 import { asOracle, describeWithTools } from "../../../support/servers/oracle.ts";
 import { startServer, type TestServer, until } from "../../../support/servers/server.ts";
@@ -504,9 +506,9 @@ describeWithTools(
       });
     }
 
-    // The test's name shows the seed of a failing script. BLOCKING_SEED and BLOCKING_SEEDS select others.
-    const firstSeed = Number(process.env["BLOCKING_SEED"] ?? 1);
-    const seeds = Number(process.env["BLOCKING_SEEDS"] ?? 3);
+    // The test's name shows the seed of a failing script. ATOLL_SEED and ATOLL_SEEDS select others.
+    const firstSeed = seedOr(1);
+    const seeds = Number(process.env["ATOLL_SEEDS"] ?? 3);
     for (let seed = firstSeed; seed < firstSeed + seeds; seed++) {
       test(`random script, seed ${seed}`, async () => {
         const lines = randomScript(new Prng(seed));

@@ -1,8 +1,10 @@
 /** Publish and subscribe: the same bytes as from redis-server, in both protocols. */
+
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { Prng } from "../../../../src/base/prng.ts";
 import { RawConnection } from "../../../support/clients/raw-connection.ts";
 import { ReplyError, type RespClient } from "../../../support/clients/resp-client.ts";
+import { seedOr } from "../../../support/run/seed.ts";
 import { asOracle, describeWithTools } from "../../../support/servers/oracle.ts";
 import { startServer, type TestServer, until } from "../../../support/servers/server.ts";
 import { Shared } from "../../../support/servers/shared-server.ts";
@@ -137,10 +139,10 @@ function randomPipelines(random: Prng): [string, string[]][] {
 }
 
 describeWithTools(["redis-server"], "random pipelines", () => {
-  const firstSeed = Number(process.env["PUBSUB_SEED"] ?? 1);
-  const seeds = Number(process.env["PUBSUB_SEEDS"] ?? 3);
+  const firstSeed = seedOr(1);
+  const seeds = Number(process.env["ATOLL_SEEDS"] ?? 3);
 
-  test(`every client gets the same as from redis-server (PUBSUB_SEED=${firstSeed} and on)`, async () => {
+  test(`every client gets the same as from redis-server (ATOLL_SEED=${firstSeed} and on)`, async () => {
     const servers = await Promise.all([
       startServer({ args: asOracle }),
       startServer({ real: true }),

@@ -1,4 +1,5 @@
 /** The registry of subscriptions, and the format of messages. */
+
 import { heapStats } from "bun:jsc";
 import { expect, test } from "bun:test";
 import { latin1, latin1Text } from "../../../../src/base/bytes/bytes.ts";
@@ -8,6 +9,7 @@ import type { Commons } from "../../../../src/node/commons.ts";
 import { MessageLog } from "../../../../src/node/pubsub/message-log.ts";
 import { Publisher } from "../../../../src/node/pubsub/publisher.ts";
 import { Topics } from "../../../../src/node/pubsub/topics.ts";
+import { seedOr } from "../../../support/run/seed.ts";
 
 test("names exist while they have listeners", () => {
   const topics = new Topics<{ id: number }>();
@@ -36,7 +38,7 @@ test("names can be filtered by patterns", () => {
 });
 
 test("random subscriptions match a simple list of pairs", () => {
-  const seed = Number(process.env["ATOLL_SEED"] ?? 411);
+  const seed = seedOr(411);
   const random = new Prng(seed);
   const topics = new Topics<{ id: number }>();
   const listeners = Array.from({ length: 12 }, (_, id) => ({ id }));
