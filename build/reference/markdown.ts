@@ -18,7 +18,7 @@ export function sections(bodies: readonly (readonly [title: string, body: string
   const anchor = (title: string): string =>
     title
       .toLowerCase()
-      .replace(/[^\w ]/g, "")
+      .replace(/[^\w -]/g, "")
       .replaceAll(" ", "-");
   const links = bodies.map(([title]) => `[${title}](#${anchor(title)})`).join(" · ");
   return [links, ...bodies.map(([title, body]) => `## ${title}\n\n${body}`)].join("\n\n");

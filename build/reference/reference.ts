@@ -4,9 +4,10 @@ import { join } from "node:path";
 import { root } from "../tools.ts";
 import { commandsPage } from "./commands.ts";
 import { directivesPage } from "./directives.ts";
+import { optionsPage } from "./options.ts";
 
 /** These name many directives without explaining them. */
-const lists = /\b(?:commands|differences|directives|upgrading|limits|performance)\.md$/;
+const lists = /\b(?:commands|differences|directives|options|upgrading|limits|performance)\.md$/;
 
 /** Returns the text that each page should have, by its path. */
 export function referencePages(): Record<string, string> {
@@ -17,6 +18,7 @@ export function referencePages(): Record<string, string> {
   return {
     "docs/reference/commands.md": commandsPage(),
     "docs/reference/directives.md": directivesPage(pages),
+    "docs/reference/options.md": optionsPage(),
   };
 }
 

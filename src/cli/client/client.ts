@@ -6,11 +6,11 @@ import { clientVariable, isTerminal } from "../../terminal/environment.ts";
 import { byteArguments } from "./arguments.ts";
 import { Conversation } from "./conversation.ts";
 import { Exit } from "./exit.ts";
-import { readLine } from "./input.ts";
 import { evaluateFile, runCommand, withInput } from "./one-command.ts";
 import type { Options } from "./options.ts";
 import { Output } from "./output.ts";
 import { parseOptions } from "./parse-options.ts";
+import { passwordPrompt, readPassword } from "./password.ts";
 import type { LineSource } from "./read-eval.ts";
 import { usage } from "./usage.ts";
 
@@ -38,7 +38,7 @@ export async function completeLogin(options: Options, output: Output): Promise<v
   const password = clientVariable("AUTH");
   if (password !== undefined) options.password ??= toByteText(password);
   if (options.askPassword) {
-    const line = await readPassword("Please input password: ", output);
+    const line = await readPassword(passwordPrompt, output);
     options.password =
       options.askPassword === "hex" ? Buffer.from(line, "hex").toString("latin1") : line;
   }
@@ -75,12 +75,6 @@ async function runCluster(options: Options, output: Output): Promise<number> {
     cluster.options.set("from-pass", await readPassword(prompt, output));
   }
   return (await import("../cluster/commands.ts")).runClusterCommand(options, output);
-}
-
-/** From a terminal the password is read without showing it, else it is the first line of standard input. */
-async function readPassword(prompt: string, output: Output): Promise<string> {
-  if (!isTerminal(0)) return readLine();
-  return (await import("./terminal/interactive.ts")).askPassword(prompt, output);
 }
 
 /** Returns true for terminals that cannot move the cursor, such as those in editors. */

@@ -6,7 +6,29 @@ import { accessProblem, holdsBox, SERVICE_DIRECTORY } from "../../box/paths.ts";
 import { DIRECTORY } from "../../supervisor/directory.ts";
 import { directoryProblem } from "../../supervisor/texts.ts";
 import { writeText } from "../../terminal/visible.ts";
+import { type CommandTable, text } from "../shared/option-rows.ts";
+import { type Arguments, readArguments } from "../shared/option-table.ts";
 import { errorText, isBad, readOptions, reportError } from "../shared/own-options.ts";
+
+export const directoryOption = {
+  dir: text(
+    "PATH",
+    `the directory of atoll up (default ./${DIRECTORY}, or else ${SERVICE_DIRECTORY})`,
+  ),
+};
+
+/** Does what `readArguments` does for a table with `directoryOption`. It also checks the directory, and adds its absolute path. */
+export function readDirectoryCommand<Rows extends typeof directoryOption>(
+  table: CommandTable<Rows>,
+  argv: readonly string[],
+): (Arguments<Rows> & { readonly directory: string }) | number {
+  const command = readArguments(table, argv);
+  if (typeof command === "number") return command;
+  const directory = command.values.dir ?? defaultDirectory();
+  const problem = directoryProblem(directory) ?? accessProblem(directory);
+  if (problem !== undefined) return reportError(table.name, problem);
+  return { ...command, directory: resolve(directory) };
+}
 
 const COMMON = { dir: { type: "string" }, help: { type: "boolean", short: "h" } } as const;
 

@@ -1,0 +1,61 @@
+/** The page of all options of Atoll's own subcommands. */
+import { loginOptions } from "../../src/cli/shared/login-options.ts";
+import {
+  groupsOf,
+  type OptionGroup,
+  synopsisOf,
+  usageLines,
+} from "../../src/cli/shared/option-help.ts";
+import type { CommandTable, OptionRows } from "../../src/cli/shared/option-rows.ts";
+import { code, generatedNote, sections, table } from "./markdown.ts";
+
+/** One line for each table, in the order of the page. */
+export const commandTables: readonly CommandTable[] = [
+  (await import("../../src/cli/ping.ts")).pingTable,
+];
+
+export function optionsPage(): string {
+  const bodies = commandTables.map((each) => [`atoll ${each.name}`, commandSection(each)] as const);
+  return `# Options
+
+${generatedNote}
+
+These are the options of Atoll's own subcommands. \`atoll help SUBCOMMAND\` prints them, too. \`atoll cli\` and \`atoll benchmark\` take
+the options of redis-cli and redis-benchmark, and a server takes its [directives](directives.md).
+
+A \`TIME\` is a number with one of the units \`ms\`, \`s\`, \`m\`, \`h\` and \`d\`, such as \`500ms\`, \`1.5s\` or \`1h30m\`.
+
+${sections([["Login and TLS", loginSection()], ...bodies])}
+`;
+}
+
+function loginSection(): string {
+  return `Every subcommand that logs in to a server accepts these options. The password comes from the first of these that is given:
+\`--askpass\`, \`--password\`, \`--secret-file\`, the environment.
+
+${groupTable({ heading: "", rows: Object.entries(loginOptions) })}`;
+}
+
+function commandSection(command: CommandTable): string {
+  const shared: OptionRows = loginOptions;
+  const all = Object.entries(command.options);
+  const own = all.filter(([name, row]) => shared[name] !== row);
+  const parts = [
+    ["```", ...usageLines(command), "```"].join("\n"),
+    ...groupsOf(Object.fromEntries(own)).map(groupTable),
+  ];
+  if (own.length < all.length)
+    parts.push("It accepts the options for [login and TLS](#login-and-tls).");
+  return parts.join("\n\n");
+}
+
+function groupTable({ heading, rows }: OptionGroup): string {
+  const cells = rows.map(([name, row]) => [code(synopsisOf(name, row)), markdownOf(row.about)]);
+  const body = table(["option", "meaning"], cells);
+  return heading === "" ? body : `${markdownOf(heading)}:\n\n${body}`;
+}
+
+/** Sets options as code, and also the words that Markdown would take for a tag or for emphasis. */
+function markdownOf(text: string): string {
+  return text.replace(/--[a-z][a-z-]*|[^\s(]*[<*][^\s,;)]*/g, code);
+}
