@@ -1,26 +1,36 @@
 /**
- * The client of a box and of Atoll's own tools: texts are Unicode, and every wait has a limit. It throws a
- * `CallFailure`, which names the server.
+ * The client of every tool and of a box. It connects, logs in and keeps the deadlines. Its texts are Unicode, and it throws a
+ * `CallFailure`, which names the server. Tools that pass on bytes, and have their own words for failures, use `dial` and `request`.
  */
 
+import { type Text } from "../base/redis/reply.ts";
+import { SilenceWatch } from "./silence-watch.ts";
+import { authCommand, commandName, type Login } from "./login.ts";
 import { fromByteText, utf8 } from "../base/bytes/bytes.ts";
 import { shortReplyLimits } from "../base/limits.ts";
 import type { Address } from "../base/net/address.ts";
-import type { Link, Loss } from "../resp/link.ts";
+import type { Done, Link, LinkOptions, Loss } from "../resp/link.ts";
 import type { Reply } from "../resp/reply.ts";
 import { CallFailure } from "./call-failure.ts";
-import { closedByServer, openLink } from "./open-link.ts";
+import { closedByServer, type LinkTarget, openLink } from "./open-link.ts";
 import { systemText } from "./system-text.ts";
 import type { TlsOptions } from "./tls-options.ts";
 
-export interface RespClientOptions extends Address {
+export interface RespClientOptions extends Address, Login {
   /** Limit for connecting and for each reply, in whole milliseconds. */
   readonly timeoutMs?: number;
-  /** The password for AUTH, if the server requires one. */
-  readonly password?: string | undefined;
-  /** The user of that password, if it is not `default`. */
-  readonly user?: string | undefined;
+  /** Another limit for connecting. */
+  readonly connectMsMax?: number;
   readonly tls?: TlsOptions | undefined;
+}
+
+export interface DialOptions extends Omit<LinkOptions, "onOpen" | "onLoss"> {
+  /** Limit for each reply to `send`, `call` and `text`. */
+  readonly timeoutMs?: number;
+  /** The connection ends when a reply is due and no byte has arrived for this long. */
+  readonly silenceMsMax?: number | undefined;
+  /** Called when the connection ends, but not for `close`. */
+  readonly onLoss?: () => void;
 }
 
 const DEFAULT_TIMEOUT_MS = 5_000;
@@ -28,14 +38,29 @@ const DEFAULT_TIMEOUT_MS = 5_000;
 /** After a failure or a timeout the connection is closed, and all commands are rejected with the same error. */
 export class RespClient {
   private failure: CallFailure | undefined;
+  private readonly timeoutMs: number;
+  private readonly silence: SilenceWatch | undefined;
 
   private constructor(
-    private readonly link: Link,
+    readonly link: Link,
     private readonly address: string,
-    private readonly timeoutMs: number,
-  ) {}
+    { timeoutMs = DEFAULT_TIMEOUT_MS, silenceMsMax, onLoss }: DialOptions,
+  ) {
+    this.timeoutMs = timeoutMs;
+    if (silenceMsMax === undefined) return;
+    this.silence = new SilenceWatch(link, silenceMsMax, () => {
+      link.close(`no reply in ${silenceMsMax / 1000} s`);
+      onLoss?.();
+    });
+  }
 
-  /** Connects to a server. Rejects when nothing listens there, or when there is no reply in time. */
+  /** Connects without logging in. If that fails, `link.loss` has the reason. Rejects only if the files for TLS are invalid. */
+  static async dial(target: LinkTarget, options: DialOptions): Promise<RespClient> {
+    const link = await openLink(target, options);
+    return new RespClient(link, `${target.host}:${target.port}`, options);
+  }
+
+  /** Connects and logs in. Rejects when nothing listens there, or when there is no reply in time. */
   static async connect(options: RespClientOptions): Promise<RespClient> {
     const { host, port, tls, user, password, timeoutMs = DEFAULT_TIMEOUT_MS } = options;
     const address = `${host}:${port}`;
@@ -43,12 +68,14 @@ export class RespClient {
       const text = systemText(reason);
       throw new CallFailure("unreachable", `cannot connect to ${address}: ${text}`, text);
     };
-    const limits = { ...shortReplyLimits, connectMsMax: timeoutMs };
-    const link = await openLink({ host, port, tls, opensEarly: true }, limits).catch(fail);
+    const { connectMsMax = timeoutMs } = options;
+    const limits = { ...shortReplyLimits, connectMsMax, timeoutMs };
+    const client = await RespClient.dial({ host, port, tls, opensEarly: true }, limits).catch(fail);
+    const { link } = client;
     if (!link.hasOpened) fail(link.loss?.code === "timeout" ? "no reply" : link.loss?.text);
-    const client = new RespClient(link, address, timeoutMs);
+    const auth = authCommand({ user: user || undefined, password });
     try {
-      if (password !== undefined) await client.call("AUTH", ...(user ? [user] : []), password);
+      if (auth !== undefined) await client.call(...auth);
     } catch (error) {
       client.close();
       throw error;
@@ -56,14 +83,45 @@ export class RespClient {
     return client;
   }
 
+  /** Connects, runs `use`, and closes the connection. */
+  static async once<Result>(
+    options: RespClientOptions,
+    use: (client: RespClient) => Promise<Result>,
+  ): Promise<Result> {
+    const client = await RespClient.connect(options);
+    try {
+      return await use(client);
+    } finally {
+      client.close();
+    }
+  }
+
   get isOpen(): boolean {
     return this.link.loss === undefined;
+  }
+
+  /** Sends a command whose texts have one character for each byte. `done` gets the reply, or the loss of the connection. */
+  request(words: readonly Text[], done: Done, replyMsMax = Infinity): void {
+    const onOutcome: Done = (outcome) => {
+      this.silence?.endWait();
+      done(outcome);
+    };
+    this.silence?.beginWait();
+    this.link.request(words, onOutcome, replyMsMax);
+  }
+
+  /** Applies `silenceMsMax` to a wait for input that no request has asked for. */
+  watched(event: Promise<void>): Promise<void> {
+    const { silence } = this;
+    if (silence === undefined) return event;
+    silence.beginWait();
+    return event.finally(() => silence.endWait());
   }
 
   /** Returns any reply, including errors. Rejects only when the connection fails. */
   async send(args: readonly string[], timeoutMs = this.timeoutMs): Promise<Reply> {
     const reply = await new Promise<Reply | Loss>((resolve) =>
-      this.link.request(args.map(utf8), resolve, timeoutMs),
+      this.request(args.map(utf8), resolve, timeoutMs),
     );
     if (reply.type !== "loss") return reply;
     let { text } = reply;
@@ -99,7 +157,7 @@ export class RespClient {
 
   private answer(reply: Reply, args: readonly string[]): Reply {
     if (reply.type !== "error") return reply;
-    const command = args.slice(0, args[0] === "AUTH" ? 1 : 2).join(" ");
+    const command = commandName(args);
     const text = fromByteText(reply.text);
     throw new CallFailure("refused", `${this.address} replied to ${command}: ${text}`, text);
   }
