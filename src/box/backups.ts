@@ -1,14 +1,13 @@
 /** Runs `atoll backup` for the site, in a process of its own, and tells the schedule how that goes. */
 
+import { startOwnTool } from "../io/process/own-tool.ts";
+import { type ToolEnd, type ToolJob, ToolRunner } from "../io/process/tool-runner.ts";
 import { rm } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { siteName } from "../backup/source-name.ts";
-import { attempt, messageOf } from "../base/attempt.ts";
 import { fromByteText, toByteText } from "../base/bytes/bytes.ts";
 import { addressText } from "../base/net/address.ts";
-import { byLines } from "../base/text/by-lines.ts";
 import { printableUnicode } from "../base/text/printable.ts";
-import { type RunningTool, startOwnTool } from "../io/process/own-tool.ts";
 import { type BackupPlan, backupPlanOf } from "../keeper/backup-plan.ts";
 import type { CheckResult } from "../keeper/backup-proof.ts";
 import type { BackupResult, BackupSchedule } from "../keeper/backups.ts";
@@ -31,9 +30,7 @@ interface Line extends Omit<BackupResult, "hasProgressed">, CheckResult {
 
 interface Run {
   readonly isCheck: boolean;
-  tool?: RunningTool;
-  readonly watchdog: ReturnType<typeof setTimeout>;
-  lastLine?: string;
+  lastLine?: Line;
   result?: Line;
   hasProgressed: boolean;
 }
@@ -48,19 +45,26 @@ function checkWords({ target }: BackupPlan, siteId: string): string[] {
   return ["--check", target, "--name", siteName(siteId)];
 }
 
-function startBackup(
+function backupJob(
   { accessWords }: BackupPlan,
   words: readonly string[],
-  onLine: (line: string) => void,
-  onErrorLine: (line: string) => void = () => undefined,
-): RunningTool {
-  return startOwnTool({
+  silenceMsMax: number,
+): Omit<ToolJob<Line>, "onReport" | "onEnd"> {
+  return {
     words: ["backup", ...words, ...accessWords, "--progress"],
     input: "",
     variables: /^(?:AWS_\w+|HOME|(?:HTTPS?|NO)_PROXY|NODE_EXTRA_CA_CERTS)$/i,
-    onOutput: byLines(LINE_BYTES_MAX, onLine),
-    onErrorOutput: byLines(LINE_BYTES_MAX, onErrorLine),
-  });
+    reportBytesMax: LINE_BYTES_MAX,
+    logLineBytesMax: LINE_BYTES_MAX,
+    watchdog: (onSilence) => setTimeout(onSilence, silenceMsMax),
+  };
+}
+
+function resultOf(end: ToolEnd, { result }: Run): Line {
+  const unanswered = (error: string): Line => ({ error, isUnanswered: true });
+  if (end.kind === "silent") return unanswered("It has made no progress for 20 minutes");
+  if (end.kind === "unstarted") return unanswered(`Its process cannot start: ${end.reason}`);
+  return result ?? unanswered("Its process has ended without a result; memory may be short");
 }
 
 /** Returns how many backups of the site are in the target that these settings name. Undefined if it does not answer in time. */
@@ -69,19 +73,19 @@ export async function countBackups(
   siteId: string,
 ): Promise<number | undefined> {
   const plan = planOf(settings);
+  if (plan === undefined) return undefined;
   let count: number | undefined;
-  const onLine = (line: string): void => {
-    count ??= attempt(() => JSON.parse(line).count);
+  const onReport = (report: { readonly count?: number }): void => {
+    count ??= report.count;
   };
-  const tool = plan && attempt(() => startBackup(plan, checkWords(plan, siteId), onLine));
-  if (tool === undefined) return undefined;
-  await Promise.race([tool.ended, Bun.sleep(COUNT_MS_MAX)]);
-  tool.signal("SIGKILL");
+  const job = backupJob(plan, checkWords(plan, siteId), COUNT_MS_MAX);
+  await new Promise((onEnd) => new ToolRunner(startOwnTool).start({ ...job, onReport, onEnd }));
   return count;
 }
 
 export class BoxBackups {
   private plan: BackupPlan | undefined;
+  private readonly runner = new ToolRunner(startOwnTool);
   private run: Run | undefined;
   /**
    * The fewest pieces left to upload so far. Only a new minimum is progress, because a target may lose pieces that it has
@@ -144,45 +148,31 @@ export class BoxBackups {
   }
 
   private start(plan: BackupPlan, isCheck: boolean, words: readonly string[]): void {
-    this.stop();
-    const unanswered = (error: string): Line => ({ error, isUnanswered: true });
-    const watchdog = setTimeout(
-      () => this.end(run, unanswered("It has made no progress for 20 minutes")),
-      STALL_MS,
-    );
-    const run: Run = { isCheck, watchdog, hasProgressed: false };
+    const run: Run = { isCheck, hasProgressed: false };
     this.run = run;
-    try {
-      run.tool = startBackup(
-        plan,
-        words,
-        (line) => this.onLine(run, line),
-        (line) => {
-          const [, text] = /^(?:\*\*\*|\[OK\](?=.* is in )) (.*)/.exec(line) ?? [];
-          if (text !== undefined) this.log(printableUnicode(text));
-        },
-      );
-      const killed = unanswered("Its process has ended without a result; memory may be short");
-      void run.tool.ended.then(() => this.end(run, run.result ?? killed));
-    } catch (error) {
-      this.end(run, unanswered(`Its process cannot start: ${messageOf(error)}`));
-    }
+    this.runner.start<Line>({
+      ...backupJob(plan, words, STALL_MS),
+      onReport: (line) => this.onLine(run, line),
+      onLog: (line) => {
+        const [, text] = /^(?:\*\*\*|\[OK\](?=.* is in )) (.*)/.exec(line) ?? [];
+        if (text !== undefined) this.log(printableUnicode(text));
+      },
+      onEnd: (end) => this.end(run, resultOf(end, run)),
+    });
   }
 
   /** Kills the running tool. The work folder stays, so that the next run can resume an upload. */
   stop(): void {
-    clearTimeout(this.run?.watchdog);
-    this.run?.tool?.signal("SIGKILL");
+    this.runner.stop();
     this.run = undefined;
   }
 
-  private onLine(run: Run, text: string): void {
-    if (run !== this.run || text === run.lastLine) return;
-    run.lastLine = text;
-    run.watchdog.refresh();
-    const line: Line | undefined = attempt(() => JSON.parse(fromByteText(text)));
-    if (line?.ok !== undefined) run.result = line;
-    if (!line?.progress?.step) return;
+  private onLine(run: Run, line: Line): void {
+    if (Bun.deepEquals(line, run.lastLine)) return;
+    run.lastLine = line;
+    this.runner.noteProgress();
+    if (line.ok !== undefined) run.result = line;
+    if (!line.progress?.step) return;
     const { step, done, total } = line.progress;
     if (step === "Reading") this.piecesLeft = Infinity;
     if (step === "Uploading" && done > 0 && total - done < this.piecesLeft) {
@@ -194,7 +184,6 @@ export class BoxBackups {
   }
 
   private end(run: Run, result: Line): void {
-    if (run !== this.run) return;
     this.stop();
     const error =
       result.error && printableUnicode(toByteText(result.error.slice(0, REASON_LENGTH_MAX)));

@@ -1,12 +1,11 @@
 /** Runs `atoll uplink` in a process of its own when that is this box's duty, and tells the box's nodes how the uplink is doing. */
 
+import { type ToolEnd, ToolRunner } from "../io/process/tool-runner.ts";
 import { resolve } from "node:path";
-import { attempt, messageOf } from "../base/attempt.ts";
-import { fromByteText } from "../base/bytes/bytes.ts";
+import { attempt } from "../base/attempt.ts";
 import { addressText } from "../base/net/address.ts";
-import { byLines } from "../base/text/by-lines.ts";
 import { printableUnicode } from "../base/text/printable.ts";
-import { type RunningTool, startOwnTool } from "../io/process/own-tool.ts";
+import { startOwnTool } from "../io/process/own-tool.ts";
 import { essenceOf } from "../keeper/report.ts";
 import type { UplinkDuty } from "../keeper/uplink.ts";
 import { CallFailure } from "../remote/call-failure.ts";
@@ -27,8 +26,6 @@ const TELL_EVERY_MS = 5000;
 
 interface Run {
   readonly task: UplinkDuty["task"];
-  readonly watchdog: ReturnType<typeof setTimeout>;
-  tool?: RunningTool;
   /** What the tool has said about its arguments or files. */
   refusal?: string;
   /** Log lines are held until the first report, so that a tool that cannot start does not log the same error at each attempt. */
@@ -37,6 +34,7 @@ interface Run {
 
 export class BoxUplink {
   private words: readonly string[] = [];
+  private readonly runner: ToolRunner;
   private run: Run | undefined;
   /** Nodes may show an uplink that is none of the site's, so only a box that has had one makes them forget it. */
   private hadUplink = false;
@@ -46,8 +44,10 @@ export class BoxUplink {
     private readonly duty: UplinkDuty,
     private readonly options: Pick<BoxOptions, "bind" | "secretFile">,
     private readonly log: (text: string) => void,
-    private readonly startTool = startOwnTool,
-  ) {}
+    startTool = startOwnTool,
+  ) {
+    this.runner = new ToolRunner(startTool);
+  }
 
   /** For `atoll status`. */
   get lines(): string[] {
@@ -75,28 +75,22 @@ export class BoxUplink {
     if (this.run?.task === "run") this.log("The uplink continues on another box.");
     this.stop();
     if (task === undefined) return;
-    const silence = (): void => this.end(run, null, "its process has stopped reporting");
-    const run: Run = { task, earlyLines: [], watchdog: setTimeout(silence, uplinkSilenceMs) };
+    const run: Run = { task, earlyLines: [] };
     this.run = run;
     const { bind = "127.0.0.1", secretFile } = this.options;
-    try {
-      run.tool = this.startTool({
-        words: [
-          ...["uplink", addressText(bind, port()), ...this.words],
-          ...["--secret-file", resolve(secretFile), task === "run" ? "--progress" : "--check"],
-        ],
-        input: "",
-        variables: /^(?:NODE_EXTRA_CA_CERTS|ATOLL_UPLINK_PASSWORD)$/,
-        onOutput: byLines(LINE_BYTES_MAX, (line) => this.onStanding(run, line)),
-        onErrorOutput: byLines(LINE_BYTES_MAX, (line) => this.onLog(run, printableUnicode(line))),
-      });
-      void run.tool.ended.then((code) => {
-        const how = code === null ? "was killed; memory may be short" : `has ended with ${code}`;
-        this.end(run, code, run.refusal ?? `its process ${how}`);
-      });
-    } catch (error) {
-      this.end(run, null, `its process cannot start: ${messageOf(error)}`);
-    }
+    const ends = [addressText(bind, port()), ...this.words];
+    const mode = task === "run" ? "--progress" : "--check";
+    this.runner.start({
+      words: ["uplink", ...ends, "--secret-file", resolve(secretFile), mode],
+      input: "",
+      variables: /^(?:NODE_EXTRA_CA_CERTS|ATOLL_UPLINK_PASSWORD)$/,
+      reportBytesMax: LINE_BYTES_MAX,
+      logLineBytesMax: LINE_BYTES_MAX,
+      watchdog: (onSilence) => setTimeout(onSilence, uplinkSilenceMs),
+      onReport: (report) => this.onStanding(run, report),
+      onLog: (line) => this.onLog(run, printableUnicode(line)),
+      onEnd: (end) => this.end(run, end),
+    });
   }
 
   /** `links` lead to the nodes that answer. */
@@ -118,20 +112,19 @@ export class BoxUplink {
   }
 
   stop(): void {
-    clearTimeout(this.run?.watchdog);
-    this.run?.tool?.signal("SIGKILL");
+    this.runner.stop();
     this.run = undefined;
   }
 
-  private onStanding(run: Run, line: string): void {
-    const standing = attempt(() => standingSchema.parse(JSON.parse(fromByteText(line))));
-    if (run !== this.run || run.task !== "run" || standing === undefined) return;
+  private onStanding(run: Run, report: unknown): void {
+    const standing = attempt(() => standingSchema.parse(report));
+    if (run.task !== "run" || standing === undefined) return;
     if (standing.state === "stopped" && run.earlyLines !== undefined) {
       run.refusal = standing.reason;
       return;
     }
     this.logEarlyLines(run);
-    run.watchdog.refresh();
+    this.runner.noteProgress();
     this.duty.onStanding(standing, performance.now());
   }
 
@@ -146,13 +139,20 @@ export class BoxUplink {
     run.earlyLines = undefined;
   }
 
-  private end(run: Run, code: number | null, cause: string): void {
-    if (run !== this.run) return;
+  private end(run: Run, end: ToolEnd): void {
+    const cause = causeOf(end, run);
     this.stop();
     if (run.refusal === undefined) this.logEarlyLines(run);
     const nowMs = performance.now();
     if (run.task === "run" && cause !== this.duty.standingAt(nowMs)?.reason)
       this.log(`The uplink has stopped: ${cause}.`);
-    this.duty.onEnded(code === 0, cause, nowMs);
+    this.duty.onEnded(end.kind === "exited" && end.code === 0, cause, nowMs);
   }
+}
+
+function causeOf(end: ToolEnd, { refusal }: Run): string {
+  if (end.kind === "silent") return "its process has stopped reporting";
+  if (end.kind === "unstarted") return `its process cannot start: ${end.reason}`;
+  const how = end.code === null ? "was killed; memory may be short" : `has ended with ${end.code}`;
+  return refusal ?? `its process ${how}`;
 }

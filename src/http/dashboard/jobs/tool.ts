@@ -1,9 +1,8 @@
 /** Runs `atoll cluster` as the user, and follows its output. */
 
-import { messageOf } from "../../../base/attempt.ts";
+import { type ToolEnd, ToolRunner } from "../../../io/process/tool-runner.ts";
 import { fromByteText, toByteText } from "../../../base/bytes/bytes.ts";
 import { jobLineLengthMax, jobResultBytesMax } from "../../../base/limits.ts";
-import { byLines } from "../../../base/text/by-lines.ts";
 import { printableUnicode } from "../../../base/text/printable.ts";
 import type { Job } from "../../../dashboard/protocol.ts";
 import type { ToolStart } from "../../../io/process/own-tool.ts";
@@ -23,29 +22,31 @@ export async function runTool(work: Work, ...words: string[]): Promise<readonly 
   if (work.stopReason !== undefined) throw new JobFailure(work.stopReason);
   const login = loginOf(work.visitor);
   let result: Report | undefined;
-  const onReport = (line: string): void => {
-    const report = parseReport(line);
+  const onReport = (report: Report): void => {
     if (report.ok !== undefined) result = report;
     if (!report.progress?.total) return;
     const { done, total, unit } = report.progress;
     work.advance({ done, total, unit });
   };
-  const onLine = (line: string): void => {
+  const onLog = (line: string): void => {
     if (line.trim() !== "") work.note(printableUnicode(line.trimEnd()));
   };
-  const start = {
-    ...login,
+  const { promise: ended, resolve: onEnd } = Promise.withResolvers<ToolEnd>();
+  const runner = new ToolRunner(work.modules.startTool!);
+  runner.start({
     words: [...words, "--progress", ...login.words],
-    onOutput: byLines(jobResultBytesMax, onReport),
-    onErrorOutput: byLines(jobLineLengthMax, onLine),
-  };
-  try {
-    work.tool = work.modules.startTool!(start);
-  } catch (reason) {
-    throw new JobFailure(`"atoll cluster" cannot be started: ${messageOf(reason)}.`);
-  }
-  await work.tool.ended;
+    input: login.input,
+    reportBytesMax: jobResultBytesMax,
+    logLineBytesMax: jobLineLengthMax,
+    onReport,
+    onLog,
+    onEnd,
+  });
+  work.tool = runner.tool;
+  const end = await ended;
   work.tool = undefined;
+  if (end.kind === "unstarted")
+    throw new JobFailure(`"atoll cluster" cannot be started: ${end.reason}.`);
   if (result?.ok) return result.warnings ?? [];
   throw new JobFailure(work.stopReason ?? causeOf(result?.errors ?? []));
 }
@@ -62,14 +63,6 @@ function asText(bytes: string): string {
   const text = fromByteText(bytes);
   if (toByteText(text) === bytes && !text.includes("\0")) return text;
   throw new JobFailure("This action needs a user whose name is text in UTF-8.");
-}
-
-function parseReport(line: string): Report {
-  try {
-    return JSON.parse(fromByteText(line)) ?? {};
-  } catch {
-    return {};
-  }
 }
 
 /** These follow the error that names the cause. They are the words of redis-cli, which the tool must keep. */
