@@ -1,4 +1,5 @@
 /** Finds the primary for each key of a backup, and sends it there. */
+import { SlotMap } from "../remote/slot-map.ts";
 import { globMatch } from "../base/text/glob.ts";
 import { encodeAround, encodeCommand } from "../resp/command.ts";
 import { infoVersion } from "../resp/info-fields.ts";
@@ -12,11 +13,10 @@ export function* sharesOf(
   part: BackupPart,
   shards: readonly Shard[],
 ): Generator<Map<Shard | undefined, BackupKey[]>> {
-  const owners: Shard[] = [];
-  for (const shard of shards) for (const slot of shard.node.slots) owners[slot] = shard;
+  const owners = SlotMap.of(shards, ({ node }) => node.slots);
   const valkeys = new Set(shards.filter(({ info }) => infoVersion(info, "valkey") !== undefined));
-  for (const batch of reader.batches(part, (slot) => valkeys.has(owners[slot]!)))
-    yield Map.groupBy(batch, ({ slot }) => (part.slots.has(slot) ? owners[slot] : undefined));
+  for (const batch of reader.batches(part, (slot) => valkeys.has(owners.ownerOf(slot)!)))
+    yield Map.groupBy(batch, ({ slot }) => (part.slots.has(slot) ? owners.ownerOf(slot) : undefined));
 }
 
 export function isWanted({ key }: Pick<BackupKey, "key">, pattern: string | undefined): boolean {

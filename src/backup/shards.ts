@@ -1,5 +1,6 @@
 /** The servers that hold all keys: the primaries of a cluster, or one server, which then counts as the owner of all slots. */
 
+import { parseRedirect } from "../remote/slot-map.ts";
 import { messageOf } from "../base/attempt.ts";
 import { fromByteText } from "../base/bytes/bytes.ts";
 import type { Address } from "../base/net/address.ts";
@@ -108,11 +109,11 @@ export function isForbidden(reply: Reply | undefined): boolean {
   return reply?.type === "error" && /^(?:NOPERM|ERR unknown (?:sub)?command)/i.test(reply.text);
 }
 
-export function refusalOf({ address }: ManagedNode, what: string, { text }: Reply): BackupFault {
-  if (/^(?:MOVED|ASK) /.test(text))
+export function refusalOf({ address }: ManagedNode, what: string, reply: Reply): BackupFault {
+  if (parseRedirect(reply) !== undefined)
     return new BackupFault(`A failover or a move has taken slots from ${address}`);
   return new BackupFault(
-    `Node ${address} refuses ${what}: ${fromByteText(text).replace(/\.$/, "")}`,
+    `Node ${address} refuses ${what}: ${fromByteText(reply.text).replace(/\.$/, "")}`,
   );
 }
 

@@ -1,5 +1,7 @@
 /** A box's connection to one of its nodes, and what it reads there in each round. */
 
+import { type Login } from "../remote/login.ts";
+import { ClientPool } from "../remote/client-pool.ts";
 import { HeartbeatPage } from "../io/process/heartbeat-page.ts";
 import type { OwnNode } from "../keeper/report.ts";
 import type { Site } from "../keeper/site.ts";
@@ -16,7 +18,7 @@ import { recordsIn } from "../resp/reply.ts";
 import { readSiteFacts, UNFINISHED_KEY } from "../resp/site-orders.ts";
 import { nodesPassword, nodesUser } from "../secret/derived.ts";
 import type { Secrets } from "../secret/secret.ts";
-import type { Login, NodePlace } from "../supervisor/node.ts";
+import type { NodePlace } from "../supervisor/node.ts";
 import type { CertificateState } from "../tls/certificate-life.ts";
 import { COMPARED_DIRECTIVES } from "./digests.ts";
 
@@ -132,7 +134,7 @@ export class NodeLink {
   private mayBeDurable: boolean | undefined;
   private wasSyncing = false;
   private digested: { readonly digests: OwnNode["digests"]; readonly atMs: number } | undefined;
-  private client: Promise<RespClient> | undefined;
+  private readonly pool = new ClientPool(() => this.connect());
 
   constructor(
     readonly place: NodePlace,
@@ -143,7 +145,7 @@ export class NodeLink {
   /** `pid` is the node's process ID, which is needed to open its heartbeat page. */
   async look(pid?: number): Promise<OwnNode | "loading" | "silent"> {
     try {
-      const client = await this.open();
+      const client = await this.pool.clientOf(this.place);
       const [info, clusterInfo, nodes, jobs] = await client.together(() =>
         Promise.all([
           client.text("INFO", ...SECTIONS),
@@ -198,22 +200,16 @@ export class NodeLink {
 
   /** Rejects on an error reply, too. */
   async call(...words: string[]): Promise<Reply> {
-    return (await this.open()).call(...words);
+    return (await this.pool.clientOf(this.place)).call(...words);
   }
 
   close(): void {
-    this.client?.then((client) => client.close()).catch(() => undefined);
-    this.client = undefined;
+    this.pool.close(this.place);
   }
 
-  private async open(): Promise<RespClient> {
-    const known = this.client;
-    const client = await known?.catch(() => undefined);
-    if (client?.isOpen) return client;
+  private connect(): Promise<RespClient> {
     this.mayBeDurable = undefined;
     this.page = undefined;
-    if (this.client === known) this.client = undefined;
-    this.client ??= RespClient.connect({ ...this.place, ...this.login(), timeoutMs: TIMEOUT_MS });
-    return this.client;
+    return RespClient.connect({ ...this.place, ...this.login(), timeoutMs: TIMEOUT_MS });
   }
 }

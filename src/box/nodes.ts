@@ -1,5 +1,6 @@
 /** The processes of a box's nodes: starts them or takes them over, restarts those that die, and removes the last one. */
 
+import { type Login } from "../remote/login.ts";
 import { renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
@@ -19,7 +20,7 @@ import {
 import type { Secrets } from "../secret/secret.ts";
 import { readSecrets } from "../secret/secret-file.ts";
 import { UpDashboard } from "../supervisor/dashboard.ts";
-import { type Login, type NodePlace, NodeProcess } from "../supervisor/node.ts";
+import { type NodePlace, NodeProcess } from "../supervisor/node.ts";
 import type { PortRanges } from "../supervisor/port-ranges.ts";
 import { addedPortsProblem } from "../supervisor/port-ranges.ts";
 import { plainPortProblem, portProblem } from "../supervisor/ports.ts";

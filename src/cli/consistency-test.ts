@@ -3,14 +3,15 @@
  * lost. Known from the cluster tutorial of Redis (consistency-test.rb).
  */
 
+import { ClusterClient } from "../remote/cluster-client.ts";
+import { ClientPool } from "../remote/client-pool.ts";
+import { RespClient } from "../remote/resp-client.ts";
+import { authCommand, type Login } from "../remote/login.ts";
 import { messageOf } from "../base/attempt.ts";
-import { splitAddress } from "../base/net/address.ts";
-import { keyHashSlot } from "../base/redis/hash-slot.ts";
-import { ServerConnection } from "../remote/connection.ts";
+import { type Address } from "../base/net/address.ts";
 import { TlsOptions, tlsUsage } from "../remote/tls-options.ts";
-import type { Reply } from "../resp/reply.ts";
 import { clientVariable } from "../terminal/environment.ts";
-import { writeBytes } from "../terminal/visible.ts";
+import { writeText } from "../terminal/visible.ts";
 import { parseAddress } from "./cluster/manager/addresses.ts";
 import { reportError } from "./shared/own-options.ts";
 
@@ -25,7 +26,8 @@ ${tlsUsage}
 
 const WORKING_SET = 1000;
 const KEYS = 10_000;
-const REDIRECTS_MAX = 5;
+/** A reply may take longer than the pause of a manual failover. */
+const deadlines = { connectMsMax: 1000, timeoutMs: 30_000 };
 const RETRY_MS = 100;
 
 export async function consistencyTest(words: readonly string[]): Promise<number> {
@@ -52,10 +54,7 @@ export async function consistencyTest(words: readonly string[]): Promise<number>
 }
 
 class ConsistencyTest {
-  private readonly connections = new Map<string, ServerConnection>();
-  private readonly owners = new Map<number, string>();
-  /** The first of these nodes is asked for slots without a known owner. A node that fails becomes the last. */
-  private readonly known = new Set<string>();
+  private readonly cluster: ClusterClient;
   private readonly counts = {
     reads: 0,
     readErrors: 0,
@@ -68,13 +67,9 @@ class ConsistencyTest {
   private readonly expected = new Map<string, number>();
   private lastError = "";
 
-  constructor(
-    private readonly host: string,
-    port: number,
-    private readonly login: { readonly user?: string; readonly password: string | undefined },
-    private readonly tls: TlsOptions,
-  ) {
-    this.known.add(`${host}:${port}`);
+  constructor(host: string, port: number, login: Login, tls: TlsOptions) {
+    const pool = new ClientPool((address) => connect(address, login, tls));
+    this.cluster = new ClusterClient({ host, port }, pool);
   }
 
   async run(): Promise<never> {
@@ -92,7 +87,7 @@ class ConsistencyTest {
         await this.noteError(error);
       }
       try {
-        this.expected.set(key, Number((await this.call(key, "INCR", key)).text));
+        this.expected.set(key, Number((await this.cluster.call("INCR", key)).text));
         this.counts.writes++;
       } catch (error) {
         this.counts.writeErrors++;
@@ -102,7 +97,7 @@ class ConsistencyTest {
   }
 
   private async check(key: string): Promise<void> {
-    const value = Number((await this.call(key, "GET", key)).text);
+    const value = Number((await this.cluster.call("GET", key)).text);
     const expected = this.expected.get(key);
     if (expected === undefined) return;
     if (value < expected) this.counts.lost += expected - value;
@@ -112,7 +107,7 @@ class ConsistencyTest {
 
   private async noteError(error: unknown): Promise<void> {
     const text = messageOf(error);
-    if (text !== this.lastError) writeBytes(2, `${text}\n`);
+    if (text !== this.lastError) writeText(2, `${text}\n`);
     this.lastError = text;
     await Bun.sleep(RETRY_MS);
   }
@@ -124,55 +119,12 @@ class ConsistencyTest {
     if (extra > 0) parts.push(`${extra} noack`);
     process.stdout.write(`${parts.join(" | ")} | \n`);
   }
+}
 
-  // The cluster.
-
-  /** Sends a command to the node that has the key, and follows redirections. */
-  private async call(key: string, ...args: string[]): Promise<Reply> {
-    const slot = keyHashSlot(key);
-    let address = this.owners.get(slot) ?? [...this.known][0]!;
-    let isAsked = false;
-    for (let redirects = 0; redirects < REDIRECTS_MAX; redirects++) {
-      const connection = await this.connection(address);
-      if (isAsked) await connection.call("ASKING");
-      const reply = await connection.call(...args).catch((error: Error) => {
-        this.forget(address);
-        throw error;
-      });
-      const [, kind, target] = /^(MOVED|ASK) \d+ (\S+)/.exec(reply.text) ?? [];
-      if (reply.type !== "error") return reply;
-      if (reply.text.startsWith("CLUSTERDOWN")) this.forget(address);
-      if (target === undefined) throw new Error(reply.text);
-      isAsked = kind === "ASK";
-      // A node that does not know its own address leaves the host out.
-      address = /^:\d+$/.test(target) ? `${this.host}${target}` : target;
-      this.known.add(address);
-      if (!isAsked) this.owners.set(slot, address);
-    }
-    throw new Error("Too many Cluster redirections?");
-  }
-
-  private async connection(address: string): Promise<ServerConnection> {
-    const open = this.connections.get(address);
-    if (open !== undefined && open.failure === undefined) return open;
-    const target = splitAddress(address);
-    const opened = await ServerConnection.open({ ...target, tls: this.tls, timeoutMs: 1000 }).catch(
-      (error: Error) => {
-        this.forget(address);
-        throw new Error(`${address}: ${error.message}`);
-      },
-    );
-    const { user, password } = this.login;
-    if (password !== undefined) await opened.call("AUTH", ...(user ? [user] : []), password);
-    this.connections.set(address, opened);
-    return opened;
-  }
-
-  /** The slots of a node that has failed or left the cluster may have a new owner: the other nodes know it. */
-  private forget(address: string): void {
-    this.connections.get(address)?.close();
-    this.connections.delete(address);
-    if (this.known.delete(address)) this.known.add(address);
-    for (const [slot, owner] of this.owners) if (owner === address) this.owners.delete(slot);
-  }
+async function connect(address: Address, login: Login, tls: TlsOptions): Promise<RespClient> {
+  const client = await RespClient.connect({ ...address, ...deadlines, tls });
+  const auth = authCommand(login);
+  // A server that needs no password refuses the login, and still works. Any other server refuses each command.
+  if (auth !== undefined) await client.send(auth);
+  return client;
 }

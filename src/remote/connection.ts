@@ -1,16 +1,21 @@
-/** The connection of `atoll cli` and `atoll cluster`: texts are bytes, and failures have the words of redis-cli. */
+/**
+ * Reads the input of a `RespClient` as a stream, as redis-cli does: replies, pushes and RDB files in the order of their arrival.
+ * Texts are bytes, and failures have the words of redis-cli. `atoll cli`, `atoll cluster` and backups use it.
+ */
 
+import { commandName } from "./login.ts";
+import { RespClient } from "./resp-client.ts";
 import { encodeCommand } from "../resp/command.ts";
-import type { Link } from "../resp/link.ts";
+import type { Link, Loss } from "../resp/link.ts";
 import type { Reply } from "../resp/reply.ts";
-import { type LinkTarget, openLink } from "./open-link.ts";
+import { type LinkTarget } from "./open-link.ts";
 
 export interface Target extends LinkTarget {
   /** The version of IP to prefer for a host name. */
   readonly family?: 4 | 6 | undefined;
   /** For connecting. 0: no limit. */
   readonly timeoutMs?: number;
-  /** After so long without an event, a wait ends the connection. */
+  /** As in `DialOptions`. */
   readonly silenceMsMax?: number | undefined;
   /** As in `LinkOptions`. */
   readonly keepsEcho?: boolean;
@@ -20,22 +25,22 @@ export class ServerConnection {
   private readonly chunks: Buffer[] = [];
 
   private constructor(
-    private readonly link: Link,
+    private readonly client: RespClient,
     /** What has arrived for `reply`. */
     private readonly replies: Reply[],
     /** Called at the next event of the link. */
     private readonly waiting: (() => void)[],
-    private readonly silenceMsMax: number | undefined,
   ) {}
 
   /** Rejects with an error whose message is the system's reason. */
   static async open(target: Target): Promise<ServerConnection> {
     const replies: Reply[] = [];
     const waiting: (() => void)[] = [];
-    const link = await openLink(
+    const client = await RespClient.dial(
       { ...target, host: await preferredAddress(target) },
       {
         connectMsMax: target.timeoutMs || Infinity,
+        silenceMsMax: target.silenceMsMax,
         keepsEcho: target.keepsEcho === true,
         onMessage: (reply) => {
           replies.push(reply);
@@ -45,7 +50,8 @@ export class ServerConnection {
         onLoss: () => wake(waiting),
       },
     );
-    if (link.hasOpened) return new ServerConnection(link, replies, waiting, target.silenceMsMax);
+    const { link } = client;
+    if (link.hasOpened) return new ServerConnection(client, replies, waiting);
     throw new Error(link.loss?.code === "timeout" ? "Connection timed out" : link.loss?.text);
   }
 
@@ -54,15 +60,28 @@ export class ServerConnection {
     return this.link.loss?.text;
   }
 
-  close(reason = "the connection is closed"): void {
-    this.link.close(reason);
+  close(): void {
+    this.link.close("the connection is closed");
     wake(this.waiting);
   }
 
   /** Sends a command and returns the next reply. That may be an error which the server has sent unasked, as a greeting. */
   call(...args: string[]): Promise<Reply> {
-    this.send(args);
-    return this.reply();
+    return this.callWithin(Infinity, args);
+  }
+
+  /** Does the same as `call`, but ends the connection if the reply takes longer than `withinMs`. */
+  async callWithin(withinMs: number, args: readonly string[]): Promise<Reply> {
+    if (withinMs === Infinity || this.replies.length > 0) {
+      this.send(args);
+      return this.reply();
+    }
+    const reply = await new Promise<Reply | Loss>((done) =>
+      this.client.request(args, done, withinMs),
+    );
+    if (reply.type !== "loss") return reply;
+    const lateText = `no reply to ${commandName(args)} within ${withinMs / 1000} s`;
+    throw new Error(reply.code === "timeout" ? lateText : reply.text);
   }
 
   /** Sends a command, whose reply is read with `reply`. */
@@ -102,12 +121,12 @@ export class ServerConnection {
     if (bytes.length > 0) this.chunks.unshift(bytes);
   }
 
+  private get link(): Link {
+    return this.client.link;
+  }
+
   private nextEvent(): Promise<void> {
-    const { silenceMsMax: ms } = this;
-    const event = new Promise<void>((resolve) => this.waiting.push(resolve));
-    if (ms === undefined) return event;
-    const timer = setTimeout(() => this.close(`it gave no answer in ${ms / 1000} s`), ms);
-    return event.finally(() => clearTimeout(timer));
+    return this.client.watched(new Promise((resolve) => this.waiting.push(resolve)));
   }
 }
 

@@ -13,8 +13,6 @@ export class ManagedNode {
   isLost = false;
   /** True if its last reply was LOADING. */
   isLoading = false;
-  /** Ends the connection if the node stays silent. */
-  deadline: NodeJS.Timeout | undefined;
   id = "";
   busPort = 0;
   flags: readonly string[] = [];

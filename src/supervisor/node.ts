@@ -1,5 +1,6 @@
 /** One server process of `atoll up` or a box. This program has started it, or found it running in the node's directory. */
 
+import { type Login } from "../remote/login.ts";
 import {
   closeSync,
   existsSync,
@@ -15,7 +16,7 @@ import { join } from "node:path";
 import { attempt } from "../base/attempt.ts";
 import { sharingMemory } from "../io/process/machine-memory.ts";
 import { missingQuietVariables } from "../io/process/quiet-runtime.ts";
-import { RespClient, type RespClientOptions } from "../remote/resp-client.ts";
+import { RespClient } from "../remote/resp-client.ts";
 import type { TlsOptions } from "../remote/tls-options.ts";
 import { isError } from "../resp/reply.ts";
 import { clearDamage } from "./damaged-files.ts";
@@ -33,8 +34,6 @@ export interface NodePlace {
   /** Undefined for a node of a cluster. */
   readonly kind?: "server" | "sentinel";
 }
-
-export type Login = Pick<RespClientOptions, "user" | "password">;
 
 /** Returns the name of the node's configuration file. */
 export function configName({ kind }: NodePlace): string {
@@ -229,16 +228,13 @@ export class NodeProcess {
 type Condition = "ready" | "loading" | "silent";
 
 async function conditionOf(place: NodePlace, login: Login = {}): Promise<Condition> {
-  let client: RespClient | undefined;
+  const options = { ...place, ...login, timeoutMs: 1000 };
   try {
-    client = await RespClient.connect({ ...place, ...login, timeoutMs: 1000 });
-    const reply = await client.send(["PING"]);
+    const reply = await RespClient.once(options, (client) => client.send(["PING"]));
     // An error that asks for a password also shows that the node is ready.
     return isError(reply, /^LOADING /) ? "loading" : "ready";
   } catch {
     return "silent";
-  } finally {
-    client?.close();
   }
 }
 

@@ -1,8 +1,9 @@
 /** Restarts nodes of `atoll up` or a box that have died, in a way that loses no data and does not overload the machine. */
 
+import { type Login } from "../remote/login.ts";
 import { messageOf } from "../base/attempt.ts";
 import { damagePrint } from "./damaged-files.ts";
-import type { Login, NodePlace, NodeProcess } from "./node.ts";
+import type { NodePlace, NodeProcess } from "./node.ts";
 
 export interface RestarterModules {
   /** The running process of each node, by port. Restarted ones replace the old entries. */

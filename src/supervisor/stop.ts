@@ -3,10 +3,11 @@
  * cannot save is left running. No node with unsaved data is killed.
  */
 
+import { type Login } from "../remote/login.ts";
 import { RespClient } from "../remote/resp-client.ts";
 import { infoNumber } from "../resp/info-fields.ts";
 import { refusalIn } from "../resp/shutdown-refusal.ts";
-import type { Login, NodeProcess } from "./node.ts";
+import type { NodeProcess } from "./node.ts";
 import { suspension } from "./processes.ts";
 
 type Print = (text: string) => void;
@@ -86,13 +87,8 @@ export class NodeStop {
 
   /** Ends a node that cannot save but has no changes since its last save. Returns false when it has changes. */
   private async endUnchanged(node: NodeProcess): Promise<boolean> {
-    let client: RespClient | undefined;
-    try {
-      client = await RespClient.connect({
-        ...node.place,
-        timeoutMs: ASK_TIMEOUT_MS,
-        ...this.login,
-      });
+    const options = { ...node.place, ...this.login, timeoutMs: ASK_TIMEOUT_MS };
+    return RespClient.once(options, async (client) => {
       // No client may write between the check and the shutdown.
       await client.call("CLIENT", "PAUSE", String(2 * ASK_TIMEOUT_MS), "WRITE");
       const info = await client.text("INFO", "persistence");
@@ -106,11 +102,7 @@ export class NodeStop {
       );
       await Promise.race([Bun.sleep(ASK_TIMEOUT_MS), node.exited]);
       return node.exit !== undefined;
-    } catch {
-      return false;
-    } finally {
-      client?.close();
-    }
+    }).catch(() => false);
   }
 
   private explainRefusals(): void {

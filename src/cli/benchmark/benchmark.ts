@@ -1,5 +1,7 @@
 /** `atoll benchmark`, also as `redis-benchmark`: measures a server with many parallel connections. */
 
+import { parseClusterSlots } from "../../remote/slot-map.ts";
+import { authCommand } from "../../remote/login.ts";
 import { messageOf } from "../../base/attempt.ts";
 import { latin1 } from "../../base/bytes/bytes.ts";
 import { keyHashSlot, SLOT_COUNT } from "../../base/redis/hash-slot.ts";
@@ -128,7 +130,7 @@ class Benchmark implements Servers {
   // The servers.
 
   private async connect(host: string, port: number): Promise<ServerConnection> {
-    const { socketPath, password, user, tls } = this.options;
+    const { socketPath, tls } = this.options;
     const connection = await ServerConnection.open({ host, port, socketPath, tls }).catch(
       (error: Error) => {
         throw new Error(
@@ -136,13 +138,10 @@ class Benchmark implements Servers {
         );
       },
     );
-    if (password !== undefined) {
-      const login = user === undefined ? [password] : [user, password];
-      const reply = await connection.call("AUTH", ...login);
-      if (reply.type === "error") {
-        throw new Error(`Node ${host}:${port} replied with error:\n${reply.text}`);
-      }
-    }
+    const auth = authCommand(this.options);
+    const reply = auth && (await connection.call(...auth));
+    if (reply?.type === "error")
+      throw new Error(`Node ${host}:${port} replied with error:\n${reply.text}`);
     return connection;
   }
 
@@ -190,12 +189,9 @@ class Benchmark implements Servers {
     }
     this.tags ??= tagsOfSlots();
     const found = new Map<string, { id: string; host: string; port: number; tags: string[] }>();
-    for (const range of reply.items) {
-      const [first = 0, last = -1] = range.items
-        .slice(0, 2)
-        .map((item: Reply) => Number(item.text));
-      const [ip, nodePort, id = ""] = range.items[2]?.items.map((item: Reply) => item.text) ?? [];
-      const address = { id, host: ip || host, port: Number(nodePort) };
+    for (const { first, last, nodes } of parseClusterSlots(reply)) {
+      if (nodes[0] === undefined) continue;
+      const address = { ...nodes[0], host: nodes[0].host || host };
       const name = `${address.host}:${address.port}`;
       const known = found.get(name) ?? { ...address, tags: [] };
       known.tags.push(...this.tags.slice(first, last + 1));

@@ -1,3 +1,4 @@
+import { authCommand } from "../../remote/login.ts";
 import { concat, latin1 } from "../../base/bytes/bytes.ts";
 import { systemText } from "../../remote/system-text.ts";
 import type { TlsOptions } from "../../remote/tls-options.ts";
@@ -112,10 +113,9 @@ export class Load {
 
   /** Returns the commands that a new connection sends first, and how many they are. */
   introduction(): { readonly bytes: Uint8Array; readonly count: number } {
-    const { password, user, tracking, database, resp3 } = this.options;
-    const commands: string[][] = [];
-    if (password !== undefined)
-      commands.push(["AUTH", ...(user === undefined ? [] : [user]), password]);
+    const { tracking, database, resp3 } = this.options;
+    const auth = authCommand(this.options);
+    const commands = auth === undefined ? [] : [auth];
     if (tracking) commands.push(["CLIENT", "TRACKING", "on"]);
     if (database !== 0) commands.push(["SELECT", String(database)]);
     if (resp3) commands.push(["HELLO", "3"]);

@@ -3,6 +3,8 @@
  * prints the replies, and connects again when necessary.
  */
 
+import { parseRedirect, type Redirect } from "../../remote/slot-map.ts";
+import { authCommand } from "../../remote/login.ts";
 import { messageOf } from "../../base/attempt.ts";
 import { addressText } from "../../base/net/address.ts";
 import { isPlainText } from "../../commands/plain-text.ts";
@@ -36,7 +38,7 @@ export class Conversation {
   private stream: Stream;
   private wasInterrupted = false;
   /** Set by a redirection: where to send the command again, and whether ASKING must precede it. */
-  private redirect: "moved" | "ask" | undefined;
+  private redirect: Redirect["kind"] | undefined;
   private redirectsLeft = REDIRECTS_MAX;
   private beforeRedirect: [host: string, port: number] = ["", 0];
 
@@ -73,11 +75,8 @@ export class Conversation {
       }
       return false;
     }
-    const { user, password } = options;
-    if (password !== undefined) {
-      const login = user === undefined ? [password] : [user, password];
-      if (!(await this.prepare("AUTH", ["AUTH", ...login]))) return false;
-    }
+    const auth = authCommand(options);
+    if (auth !== undefined && !(await this.prepare("AUTH", auth))) return false;
     if (!(await this.select())) return false;
     if (options.clientName !== undefined) {
       const naming = ["CLIENT", "SETNAME", options.clientName];
@@ -216,7 +215,7 @@ export class Conversation {
     const { options, output } = this;
     if (reply.type === "error") {
       const canFollow = options.followRedirects && this.redirectsLeft > 0;
-      if (canFollow && this.readRedirect(reply.text)) return;
+      if (canFollow && this.readRedirect(reply)) return;
       if (options.failOnError && !this.isInteractive) refuse(output, reply.text);
     }
     const delimiters = isPlainText(args)
@@ -228,18 +227,18 @@ export class Conversation {
   }
 
   /** Reads `MOVED 3999 127.0.0.1:6381`. Returns false for other errors. */
-  private readRedirect(error: string): boolean {
-    const match = /^(MOVED|ASK) (\d+) (.*):(\d+)$/.exec(error);
-    if (match === null) return false;
-    const [, kind, slot, host = "", port] = match;
+  private readRedirect(error: Reply): boolean {
+    const redirect = parseRedirect(error);
+    if (redirect === undefined) return false;
+    const { kind, slot, host, port } = redirect;
     this.beforeRedirect = [this.host, this.port];
     // A node that does not know its own address leaves the host out.
     if (host !== "") this.host = host;
-    this.port = Number(port);
+    this.port = port;
     if (this.isInteractive) {
       this.output.print(`-> Redirected to slot [${slot}] located at ${this.host}:${this.port}\n`);
     }
-    this.redirect = kind === "ASK" ? "ask" : "moved";
+    this.redirect = kind;
     this.redirectsLeft--;
     return true;
   }

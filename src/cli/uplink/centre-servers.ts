@@ -1,9 +1,10 @@
 /** The servers of the centre. Each node must prove that it belongs to the centre, and retries are spaced out to save traffic. */
+import { parseClusterSlots } from "../../remote/slot-map.ts";
+import { Backoff } from "../../remote/backoff.ts";
 import type { Reply } from "../../resp/reply.ts";
-import { Backoff, longPauseFactor } from "./backoff.ts";
 import type { Connection } from "./connection.ts";
 import type { End } from "./options.ts";
-import type { Peer, PeerEvent } from "./peer.ts";
+import { longPauseFactor, type Peer, type PeerEvent } from "./peer.ts";
 import { leadsToSite } from "./same-server.ts";
 import { isForbidden, isTemporary, Servers, searchMs } from "./servers.ts";
 import type { SiteServers } from "./site-servers.ts";
@@ -97,7 +98,7 @@ export class CentreServers extends Servers {
 
 /** Some proxies answer CLUSTER SLOTS without IDs. The addresses then stand in for them. */
 function nodeIdsIn(slots: Reply): string[] {
-  return slots.items
-    .flatMap((range) => range.items.slice(2))
-    .map(({ items: [host, port, id] }) => id?.text || `${host?.text}:${port?.text}`);
+  return parseClusterSlots(slots)
+    .flatMap(({ nodes }) => nodes)
+    .map(({ host, port, id }) => id || `${host}:${port}`);
 }

@@ -1,4 +1,5 @@
 /** `atoll uplink --check`: tests whether the centre would take the site's data. */
+import { parseRedirect } from "../../remote/slot-map.ts";
 import { addressText } from "../../base/net/address.ts";
 import { keyHashSlot } from "../../base/redis/hash-slot.ts";
 import { printableUnicode } from "../../base/text/printable.ts";
@@ -75,7 +76,7 @@ async function tryKey(
     reply = await peer.connection?.call(["EVAL", rightsScript, "2", ...keys]);
     if (reply === undefined) return peer.problem;
     centre.note(peer, reply);
-  } while (reply.text.startsWith("MOVED") && redirections++ === 0);
+  } while (parseRedirect(reply)?.kind === "moved" && redirections++ === 0);
   const node = addressText(peer.address);
   const [denied, series, policy] = reply.items;
   if (!denied || !series || !policy)

@@ -1,5 +1,6 @@
-/** A connection to a server at either end of an uplink. It ends when the server stays silent while a reply is due. */
-import type { Link, Loss } from "../../resp/link.ts";
+/** A connection to a server at either end of an uplink. It batches requests, and records what `Peer` needs to choose its pauses. */
+import { type RespClient } from "../../remote/resp-client.ts";
+import type { Loss } from "../../resp/link.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { Command } from "../../uplink/source.ts";
 
@@ -22,21 +23,19 @@ export class Connection {
   private unanswered = 0;
   /** When `unanswered` last rose from 0. */
   private askedMs = 0;
-  private watchdog: ReturnType<typeof setTimeout> | undefined;
 
   constructor(
-    private readonly link: Link,
+    private readonly client: RespClient,
     private readonly timeoutMs: number,
-    private readonly onSilence: () => void,
   ) {}
 
   get loss(): Loss | undefined {
-    return this.link.loss;
+    return this.client.link.loss;
   }
 
   /** The time from the opening to the last received byte. */
   get workedMs(): number {
-    return this.link.receivedMs - this.openedMs;
+    return this.client.link.receivedMs - this.openedMs;
   }
 
   /**
@@ -44,7 +43,7 @@ export class Connection {
    * when the next request gets no answer at all.
    */
   get wasIdle(): boolean {
-    const quietMs = this.askedMs - this.link.receivedMs;
+    const quietMs = this.askedMs - this.client.link.receivedMs;
     return this.unanswered === 0 || quietMs >= idleShareOfTimeout * this.timeoutMs;
   }
 
@@ -57,17 +56,16 @@ export class Connection {
   }
 
   close(): void {
-    this.link.close();
+    this.client.close();
   }
 
   private flush(): void {
     const requests = this.unsent;
     this.unsent = [];
-    this.link.together(() => {
+    this.client.together(() => {
       for (const { command, done } of requests)
-        this.link.request(command, (outcome) => done(this.replyOf(outcome)));
+        this.client.request(command, (outcome) => done(this.replyOf(outcome)));
     });
-    this.watch();
   }
 
   private replyOf(outcome: Reply | Loss): Reply | undefined {
@@ -75,20 +73,5 @@ export class Connection {
     this.unanswered--;
     this.hasDelivered ||= this.hasCarriedData && outcome.type !== "error";
     return outcome;
-  }
-
-  /** The link's own idle timeout does not fit, because each write restarts it, even on a dead line. */
-  private watch(): void {
-    if (this.unanswered === 0 || this.loss !== undefined || this.watchdog !== undefined) return;
-    const silentMs = performance.now() - Math.max(this.askedMs, this.link.receivedMs);
-    if (silentMs >= this.timeoutMs) {
-      this.link.close(`no reply in ${this.timeoutMs / 1000} s`);
-      this.onSilence();
-    } else {
-      this.watchdog = setTimeout(() => {
-        this.watchdog = undefined;
-        this.watch();
-      }, this.timeoutMs - silentMs);
-    }
   }
 }

@@ -1,5 +1,6 @@
 /** Reads the arguments of `atoll uplink`, and the files that they name. */
 
+import { authCommand, withOptionalPassword } from "../../remote/login.ts";
 import { toByteText } from "../../base/bytes/bytes.ts";
 import { type Address, isIpAddress } from "../../base/net/address.ts";
 import { cleanText } from "../../base/text/saved-text.ts";
@@ -141,9 +142,8 @@ function loginOf(
   password: string | undefined,
   database: number,
 ): Command[] {
-  const name = user === undefined ? [] : [toByteText(user)];
-  // A user without a password takes any.
-  const auth = password || user !== undefined ? [["AUTH", ...name, password ?? ""]] : [];
+  const command = authCommand(withOptionalPassword({ user: user && toByteText(user), password }));
+  const auth = command === undefined ? [] : [command];
   return database === 0 ? auth : [...auth, ["SELECT", `${database}`]];
 }
 

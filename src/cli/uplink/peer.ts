@@ -1,13 +1,13 @@
 /** One server at either end of an uplink. A peer connects and logs in, and decides when to do so again after a failure. */
 
+import { RespClient } from "../../remote/resp-client.ts";
+import { Backoff } from "../../remote/backoff.ts";
 import { messageOf } from "../../base/attempt.ts";
 import { toByteText } from "../../base/bytes/bytes.ts";
 import { shortReplyLimits } from "../../base/limits.ts";
 import { type Address, addressText } from "../../base/net/address.ts";
-import { openLink } from "../../remote/open-link.ts";
 import type { TlsOptions } from "../../remote/tls-options.ts";
 import type { Command } from "../../uplink/source.ts";
-import { Backoff, longPauseFactor } from "./backoff.ts";
 import { Connection, idleShareOfTimeout } from "./connection.ts";
 
 export interface Access {
@@ -55,6 +55,8 @@ interface Failure {
   readonly isCostly: boolean;
 }
 
+/** After an attempt that costs many bytes, the pause may grow to this multiple of the usual maximum. */
+export const longPauseFactor = 10;
 const idleLossesBeforeRest = 2;
 const restTimeoutsMin = 2;
 const restTimeoutsMax = 30;
@@ -146,18 +148,18 @@ export class Peer {
       isAccepted = true;
     };
     const onLoss = (): void => this.noticeLoss();
-    const link = await openLink(
+    const client = await RespClient.dial(
       { ...this.address, tls: access.tls, isMetered: true, onAccepted },
-      { ...shortReplyLimits, connectMsMax: timeoutMs, onLoss },
+      { ...shortReplyLimits, connectMsMax: timeoutMs, silenceMsMax: timeoutMs, onLoss },
     ).finally(() => access.release?.());
-    const connection = new Connection(link, timeoutMs, onLoss);
+    const connection = new Connection(client, timeoutMs);
     const loginRefusal = await logIn(connection, access);
     const refusal =
       (await this.owner.checkServer?.(this, connection, loginRefusal === undefined)) ??
       loginRefusal;
-    const reason = refusal ?? link.loss?.text;
+    const reason = refusal ?? connection.loss?.text;
     if (reason === undefined) return connection;
-    link.close();
+    connection.close();
     return { reason, isCostly: refusal !== undefined || (isMetered && isAccepted) };
   }
 

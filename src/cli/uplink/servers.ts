@@ -2,8 +2,8 @@
  * One end of an uplink: a server, or the nodes of a cluster and their slots. It finds them again after each failure.
  * `SiteServers` and `CentreServers` add what only one of the two ends needs.
  */
-import { type Address, addressText, splitAddress } from "../../base/net/address.ts";
-import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";
+import { completeAddress, parseClusterSlots, parseRedirect, SlotMap } from "../../remote/slot-map.ts";
+import { type Address, addressText } from "../../base/net/address.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { End } from "./options.ts";
 import { Peer, type PeerEvent, type PeerOwner } from "./peer.ts";
@@ -21,8 +21,8 @@ export abstract class Servers implements PeerOwner {
   protected readonly seed: Peer;
   protected isKnown = false;
   protected search: Promise<void> | undefined;
-  /** By slot. Empty for a single server. */
-  protected owners: (Peer | undefined)[] = [];
+  /** Empty for a single server. */
+  protected readonly slots = new SlotMap<Peer>();
   private readonly byAddress = new Map<string, Peer>();
   private isClosed = false;
 
@@ -56,19 +56,20 @@ export abstract class Servers implements PeerOwner {
   peerFor(slot: number): Peer | undefined {
     if (!this.isKnown) return undefined;
     const peer =
-      this.owners[slot] ?? this.usable.find((each) => each.isReached) ?? this.primaries[0]!;
+      this.slots.ownerOf(slot) ?? this.usable.find((each) => each.isReached) ?? this.primaries[0]!;
     void peer.open();
     return peer;
   }
 
   /** Learns from an error of `peer`. */
-  note(peer: Peer, { type, text }: Reply): void {
+  note(peer: Peer, reply: Reply): void {
+    const { type, text } = reply;
     if (type !== "error") return;
     if (/^(?:READONLY|MASTERDOWN)/.test(text)) this.leaveReplica(peer, text);
-    const [, slot, target] = /^MOVED (\d{1,5}) (\S*:\d{1,5})$/.exec(text) ?? [];
-    if (target !== undefined && Number(slot) < SLOT_COUNT)
-      this.owners[Number(slot)] = this.peerAt(splitAddress(target), peer);
-    const hasMoved = target !== undefined || text.startsWith("CLUSTERDOWN");
+    const redirect = parseRedirect(reply);
+    if (redirect?.kind === "moved")
+      this.slots.assign(redirect.slot, this.peerAt(completeAddress(redirect, peer.address)));
+    const hasMoved = redirect?.kind === "moved" || text.startsWith("CLUSTERDOWN");
     if (hasMoved && this.slotsRefusal === undefined) void this.refresh();
   }
 
@@ -112,19 +113,15 @@ export abstract class Servers implements PeerOwner {
   protected learnSlots(asked: Peer, reply: Reply): void {
     this.slotsRefusal = isForbidden(reply) ? reply.text : undefined;
     this.isKnown = true;
-    this.owners = [];
+    this.slots.clear();
     const members = new Set([this.seed]);
     const primaries = new Set<Peer>();
-    for (const { items } of reply.items) {
-      const [first, last, ...nodes] = items;
-      const peers = nodes.map(({ items: [host, port] }) =>
-        this.peerAt({ host: host?.text ?? "", port: Number(port?.text) }, asked),
-      );
+    for (const range of parseClusterSlots(reply)) {
+      const peers = range.nodes.map((node) => this.peerAt(completeAddress(node, asked.address)));
       if (peers[0] === undefined) continue;
       primaries.add(peers[0]);
       for (const peer of peers) members.add(peer);
-      this.owners.length = SLOT_COUNT;
-      this.owners.fill(peers[0], Number(first?.text), Number(last?.text) + 1);
+      this.slots.assignRange(range, peers[0]);
     }
     this.primaries = primaries.size === 0 ? [this.seed] : [...primaries];
     for (const peer of this.primaries) void peer.open();
@@ -133,9 +130,8 @@ export abstract class Servers implements PeerOwner {
     this.closeSpares();
   }
 
-  /** A node without a known host has that of the node that names it. */
-  protected peerAt({ host, port }: Address, asked?: Peer): Peer {
-    const address = { host: /^\??$/.test(host) ? (asked?.address.host ?? host) : host, port };
+  protected peerAt({ host, port }: Address): Peer {
+    const address = { host, port };
     const known = this.byAddress.get(addressText(address));
     if (known !== undefined || this.byAddress.size >= peersMax) return known ?? this.seed;
     const peer = new Peer(address, this.options, this);
@@ -167,9 +163,10 @@ export abstract class Servers implements PeerOwner {
 
   /** Nodes without slots stay connected while a primary is missing. Otherwise each search would cost a handshake. */
   private closeSpares(): void {
-    if (this.owners.length === 0 || this.slotsRefusal !== undefined) return;
+    const { owners } = this.slots;
+    if (owners.size === 0 || this.slotsRefusal !== undefined) return;
     if (!this.primaries.every((peer) => peer.isReached)) return;
-    const needed = new Set([...this.primaries, ...this.owners]);
+    const needed = new Set([...this.primaries, ...owners]);
     for (const peer of this.peers) if (!needed.has(peer)) peer.close();
   }
 }

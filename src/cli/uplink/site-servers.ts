@@ -66,7 +66,7 @@ export class SiteServers extends Servers {
   private async followPrimary(): Promise<void> {
     const primary = await this.findPrimary();
     this.primaries = [primary];
-    this.owners = [];
+    this.slots.clear();
     this.slotsRefusal = undefined;
     this.isKnown = true;
     const { connection } = primary;

@@ -1,4 +1,5 @@
 /** The nodes that `atoll verify` talks to. */
+import { ClientPool } from "../../remote/client-pool.ts";
 import { type Address, addressText } from "../../base/net/address.ts";
 import { RespClient, type RespClientOptions } from "../../remote/resp-client.ts";
 import { type NodeLine, parseClusterNodes } from "../../resp/node-lines.ts";
@@ -29,7 +30,7 @@ export function say(line: string): void {
 }
 
 export class Nodes {
-  private readonly clients = new Map<string, RespClient>();
+  private readonly pool = new ClientPool((node) => RespClient.connect({ ...node, ...this.login }));
 
   /** `entries` are the nodes that may be asked for all others. */
   constructor(
@@ -53,12 +54,8 @@ export class Nodes {
   }
 
   /** Rejects if the node cannot be reached, or replies with an error. */
-  async call({ host, port }: Address, ...words: string[]): Promise<Reply> {
-    const name = addressText(host, port);
-    const known = this.clients.get(name);
-    const client = known?.isOpen ? known : await RespClient.connect({ host, port, ...this.login });
-    this.clients.set(name, client);
-    return client.call(...words);
+  async call(node: Address, ...words: string[]): Promise<Reply> {
+    return (await this.pool.clientOf(node)).call(...words);
   }
 
   async lines(): Promise<NodeLine[]> {

@@ -1,4 +1,5 @@
 /** Names the rules of time series that `import` would stop. */
+import { SlotMap } from "../../../remote/slot-map.ts";
 import {
   listRules,
   type RuleProblem,
@@ -7,7 +8,6 @@ import {
   runningRules,
   type SeriesRule,
 } from "../../../backup/series-rules.ts";
-import { keyHashSlot } from "../../../base/redis/hash-slot.ts";
 import type { ManagedNode } from "../../../remote/managed-node.ts";
 import { infoVersion } from "../../../resp/info-fields.ts";
 import type { ClusterManager } from "../manager/manager.ts";
@@ -36,11 +36,10 @@ export async function warnOfRules(
     const reply = await manager.tryCall(primary, "INFO", "server");
     if (isAtoll(reply?.text ?? "")) keepingRules.add(primary);
   }
-  const ownerOf = (key: string): ManagedNode | undefined =>
-    manager.primaries.find(({ slots }) => slots.has(keyHashSlot(key)));
+  const owners = SlotMap.of(manager.primaries, ({ slots }) => slots);
   const byProblem = Map.groupBy(rules, (rule): RuleProblem | undefined => {
-    if (ownerOf(rule.source) !== ownerOf(rule.destination)) return "split";
-    return keepingRules.has(ownerOf(rule.source)) ? undefined : "dropped";
+    if (owners.ownerOfKey(rule.source) !== owners.ownerOfKey(rule.destination)) return "split";
+    return keepingRules.has(owners.ownerOfKey(rule.source)) ? undefined : "dropped";
   });
   let count = 0;
   for (const [problem, some] of byProblem) {

@@ -1,7 +1,8 @@
 /** `import`: moves or copies all keys of a single server into the cluster. */
 
+import { SlotMap } from "../../../remote/slot-map.ts";
+import { authCommand, migrateLogin } from "../../../remote/login.ts";
 import { messageOf } from "../../../base/attempt.ts";
-import { keyHashSlot } from "../../../base/redis/hash-slot.ts";
 import { ServerConnection } from "../../../remote/connection.ts";
 import { isPlainPort, ManagedNode } from "../../../remote/managed-node.ts";
 import { infoDatabases, infoNumber } from "../../../resp/info-fields.ts";
@@ -11,7 +12,7 @@ import { checkCluster } from "../check/check.ts";
 import { addressIn, parseAddress } from "../manager/addresses.ts";
 import type { ClusterManager } from "../manager/manager.ts";
 import { reportAllDifferences } from "../move/libraries.ts";
-import { loginFor, MIGRATE_TIMEOUT_MS } from "../move/move-slot.ts";
+import { MIGRATE_TIMEOUT_MS } from "../move/move-slot.ts";
 import { warnOfRules } from "./import-series.ts";
 
 const KEYS_PER_SCAN = "1000";
@@ -84,9 +85,9 @@ async function connectSource(manager: ClusterManager, source: ManagedNode): Prom
   }
   const user = clusterOptions.get("from-user");
   const password = clusterOptions.get("from-pass");
-  if (password === undefined) return true;
-  const login = user === undefined ? [password] : [user, password];
-  const reply = await manager.tryCall(source, "AUTH", ...login);
+  const auth = authCommand({ user, password });
+  if (auth === undefined) return true;
+  const reply = await manager.tryCall(source, ...auth);
   if (reply?.type === "status") return true;
   manager.printError(`AUTH failed: ${reply?.text}\n`);
   return false;
@@ -108,18 +109,18 @@ async function moveAll(manager: ClusterManager, source: ManagedNode): Promise<bo
   const { clusterOptions, output, primaries, progress } = manager;
   const timeout = String(Math.trunc(manager.number("timeout", MIGRATE_TIMEOUT_MS)));
   const options = [
-    ...loginFor(manager),
+    ...migrateLogin(manager.options),
     ...(clusterOptions.has("copy") ? ["COPY"] : []),
     ...(clusterOptions.has("replace") ? ["REPLACE"] : []),
   ];
+  const owners = SlotMap.of(primaries, ({ slots }) => slots);
   let cursor = "0";
   do {
     const found = await callSource(manager, source, "SCAN", cursor, "COUNT", KEYS_PER_SCAN);
     if (found === undefined) return false;
     cursor = found.items[0]?.text ?? "0";
     for (const { text: key } of found.items[1]?.items ?? []) {
-      const slot = keyHashSlot(key);
-      const target = primaries.find(({ slots }) => slots.has(slot));
+      const target = owners.ownerOfKey(key);
       if (target === undefined) return false;
       if (progress === undefined) output.print(`Migrating ${key} to ${target.address}: `);
       const place = [target.host, String(target.port), key, "0", timeout];

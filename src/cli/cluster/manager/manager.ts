@@ -1,5 +1,6 @@
 /** What all commands of the cluster manager use: the nodes of the cluster, calls to them, messages and questions. */
 
+import { authCommand } from "../../../remote/login.ts";
 import { messageOf } from "../../../base/attempt.ts";
 import type { Address } from "../../../base/net/address.ts";
 import { ServerConnection } from "../../../remote/connection.ts";
@@ -153,7 +154,7 @@ export class ClusterManager implements ClusterTool {
     withinMs = VIEW_WITHIN_MS,
     connectMsMax = Infinity,
   ): Promise<string | undefined> {
-    const { user, password, timeoutMs, tls, family } = this.options;
+    const { timeoutMs, tls, family } = this.options;
     const target = {
       host: node.host,
       port: node.port,
@@ -172,20 +173,26 @@ export class ClusterManager implements ClusterTool {
     } catch (error) {
       return messageOf(error);
     }
-    if (password === undefined) return undefined;
-    const login = user === undefined ? [password] : [user, password];
-    const reply = await this.within(withinMs, node, "AUTH", this.tryCall(node, "AUTH", ...login));
+    const auth = authCommand(this.options);
+    const reply = auth && (await this.callWithin(withinMs, node, auth));
     return reply?.type === "error" ? reply.text : undefined;
   }
 
   /** Returns the reply, also if it is an error, or undefined if the connection fails. */
-  async tryCall(node: ManagedNode, ...args: string[]): Promise<Reply | undefined> {
+  tryCall(node: ManagedNode, ...args: string[]): Promise<Reply | undefined> {
+    return this.callWithin(Infinity, node, args);
+  }
+
+  private async callWithin(
+    withinMs: number,
+    node: ManagedNode,
+    args: readonly string[],
+  ): Promise<Reply | undefined> {
     for (;;) {
-      node.connection?.send(args);
-      const reply = await this.nextReply(node);
+      const pending = node.connection?.callWithin(withinMs, args);
+      const reply = await pending?.catch((error) => this.lose(node, error));
       node.isLoading = reply !== undefined && isError(reply, /^LOADING /);
       if (!node.isLoading || performance.now() >= this.loadingDeadlineMs) return reply;
-      node.deadline?.refresh();
       this.warnOnce(`Waiting for ${node.address}, which is loading its data.`);
       await Bun.sleep(LOADING_POLL_MS);
     }
@@ -196,38 +203,23 @@ export class ClusterManager implements ClusterTool {
     topic: "INFO" | "NODES",
     withinMs = VIEW_WITHIN_MS,
   ): Promise<string | undefined> {
-    const reply = this.tryCall(node, "CLUSTER", topic);
-    return (await this.within(withinMs, node, `CLUSTER ${topic}`, reply))?.text;
-  }
-
-  /** Closes the connection if `work` takes too long, which ends that. */
-  private within<T>(ms: number, node: ManagedNode, what: string, work: Promise<T>): Promise<T> {
-    const timer = setTimeout(() => {
-      this.lose(node, `no reply to ${what} within ${ms / 1000} s`);
-      node.connection?.close();
-    }, ms);
-    node.deadline = timer;
-    return work.finally(() => {
-      clearTimeout(timer);
-      node.deadline = undefined;
-    });
-  }
-
-  private async nextReply(node: ManagedNode): Promise<Reply | undefined> {
-    return node.connection?.reply().catch(({ message }: Error) => this.lose(node, message));
+    return (await this.callWithin(withinMs, node, ["CLUSTER", topic]))?.text;
   }
 
   /** Reports a lost connection, once for each node. */
-  private lose(node: ManagedNode, reason: string): undefined {
+  private lose(node: ManagedNode, error: unknown): undefined {
     if (node.isLost) return;
     node.isLost = true;
     this.progress?.clear();
-    this.printError(`[ERR] The connection to node ${node.address} is lost: ${reason}\n`);
+    this.printError(`[ERR] The connection to node ${node.address} is lost: ${messageOf(error)}\n`);
   }
 
   /** Returns the reply. Prints an error reply and returns undefined. */
   async call(node: ManagedNode, ...args: string[]): Promise<Reply | undefined> {
-    const reply = await this.tryCall(node, ...args);
+    return this.unlessError(node, await this.tryCall(node, ...args));
+  }
+
+  private unlessError(node: ManagedNode, reply: Reply | undefined): Reply | undefined {
     if (reply?.type !== "error") return reply;
     this.printReplyError(node, reply.text);
     return undefined;
@@ -243,7 +235,7 @@ export class ClusterManager implements ClusterTool {
     node.connection?.sendBytes(Buffer.concat(commands));
     const replies: Reply[] = [];
     for (const _ of args) {
-      const reply = await this.nextReply(node);
+      const reply = await node.connection?.reply().catch((error) => this.lose(node, error));
       if (reply === undefined) return undefined;
       replies.push(reply);
     }
@@ -271,8 +263,8 @@ export class ClusterManager implements ClusterTool {
     return this.updateNode(node);
   }
 
-  async updateNode(node: ManagedNode): Promise<readonly NodeLine[] | undefined> {
-    const reply = await this.call(node, "CLUSTER", "NODES");
+  async updateNode(node: ManagedNode, withinMs = Infinity): Promise<readonly NodeLine[] | undefined> {
+    const reply = this.unlessError(node, await this.callWithin(withinMs, node, ["CLUSTER", "NODES"]));
     const lines = parseClusterNodes(reply?.text ?? "");
     const own = lines.find(({ flags }) => flags.includes("myself"));
     if (own === undefined) return undefined;
@@ -308,8 +300,7 @@ export class ClusterManager implements ClusterTool {
       ),
     );
     for (const [index, { line, node, ms }] of others.entries()) {
-      const loading = this.loadOther(node, failures[index]);
-      if (await this.within(ms, node, "CLUSTER NODES", loading)) this.nodes.push(node);
+      if (await this.loadOther(node, failures[index], ms)) this.nodes.push(node);
       else {
         node.update(line);
         this.unreachable.push(node);
@@ -318,12 +309,12 @@ export class ClusterManager implements ClusterTool {
     this.countReplicas();
   }
 
-  private async loadOther(node: ManagedNode, failure: string | undefined): Promise<boolean> {
+  private async loadOther(node: ManagedNode, failure: string | undefined, withinMs: number): Promise<boolean> {
     if (failure !== undefined) {
       if (failure !== "") this.reportFailure(node, failure);
       return false;
     }
-    if ((await this.updateNode(node)) !== undefined) return true;
+    if ((await this.updateNode(node, withinMs)) !== undefined) return true;
     return this.refuse(`[ERR] Unable to load info for node ${node.address}\n`);
   }
 

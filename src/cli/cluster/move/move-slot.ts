@@ -1,5 +1,6 @@
 /** Moves a slot with its keys from one node to another, while both continue to serve clients. */
 
+import { migrateLogin } from "../../../remote/login.ts";
 import type { ManagedNode } from "../../../remote/managed-node.ts";
 import type { Reply } from "../../../resp/reply.ts";
 import { forEachDatabase } from "../manager/databases.ts";
@@ -148,7 +149,7 @@ async function migrate(
 ): Promise<Reply | undefined> {
   const timeout = String(Math.trunc(manager.number("timeout", MIGRATE_TIMEOUT_MS)));
   const args = ["MIGRATE", target.host, String(target.port), "", String(database), timeout];
-  const options = [...(isReplacing ? ["REPLACE"] : []), ...loginFor(manager)];
+  const options = [...(isReplacing ? ["REPLACE"] : []), ...migrateLogin(manager.options)];
   const deadline = Date.now() + SERVED_WITHIN_MS;
   for (;;) {
     const reply = await manager.tryCall(source, ...args, ...options, "KEYS", ...keys);
@@ -156,12 +157,6 @@ async function migrate(
     if (!isDown || Date.now() > deadline) return reply;
     await Bun.sleep(POLL_MS);
   }
-}
-
-/** The source needs the password to log in at the target. */
-export function loginFor({ options: { user, password } }: ClusterManager): string[] {
-  if (password === undefined) return [];
-  return user === undefined ? ["AUTH", password] : ["AUTH2", user, password];
 }
 
 /**

@@ -134,18 +134,11 @@ export class SentinelTopology implements Topology {
   /** A failover would store them in some of the files only, and the servers would differ at the next start. */
   private async storeArguments(): Promise<void> {
     for (const place of this.servers) {
-      let client: RespClient | undefined;
+      const options = { ...place, password: this.password, timeoutMs: OK_WITHIN_MS };
       try {
-        client = await RespClient.connect({
-          ...place,
-          password: this.password,
-          timeoutMs: OK_WITHIN_MS,
-        });
-        await client.call("CONFIG", "REWRITE");
+        await RespClient.once(options, (client) => client.call("CONFIG", "REWRITE"));
       } catch (error) {
         this.context.print(`[WARNING] The server options are not stored: ${messageOf(error)}\n`);
-      } finally {
-        client?.close();
       }
     }
   }

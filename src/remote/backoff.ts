@@ -1,7 +1,5 @@
-/** A pause that doubles each time, for the attempts that an uplink repeats. */
-
-/** After an attempt that costs many bytes, the pause may grow to this multiple of the usual maximum. */
-export const longPauseFactor = 10;
+/** A pause that doubles each time, for the attempts that a tool repeats. */
+import { backOff } from "../base/backoff.ts";
 
 export class Backoff {
   private pauseMs = 0;
@@ -15,7 +13,7 @@ export class Backoff {
   }
 
   begin(pauseMsMax: number): void {
-    this.pauseMs = Math.min(Math.max(2 * this.pauseMs, this.firstMs), pauseMsMax);
+    this.pauseMs = backOff(Math.max(this.pauseMs, this.firstMs / 2), pauseMsMax);
     this.endMs = performance.now() + this.pauseMs;
   }
 
