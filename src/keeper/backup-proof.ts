@@ -4,6 +4,7 @@
  *   1. It opens each backup of which it learns, also its own, and looks again each hour.
  *   2. A target that does not answer proves nothing. After a success, that counts against the site only when it has lasted.
  */
+import { backOff } from "../base/backoff.ts";
 import { backupCheckMsMax, backupGraceMsMin, backupProofMs, backupRetryMsMin } from "./limits.ts";
 import type { BackupReport, ProofReport } from "./report.ts";
 
@@ -42,7 +43,7 @@ export class BackupProof {
 
   /** When the next check is due. That is in the past while one runs. */
   dueMs(known: BackupReport): number {
-    const backOffMs = Math.min(backupRetryMsMin * 2 ** (this.failures - 1), backupCheckMsMax);
+    const backOffMs = backOff(backupRetryMsMin, backupCheckMsMax, this.failures - 1);
     const retryMs = this.failures === 0 ? backupProofMs : backOffMs;
     const pauseMs = Math.min(
       retryMs,

@@ -9,6 +9,7 @@
  * If two boxes run at once all the same, that only wastes work: `src/backup/transfer.ts`.
  */
 
+import { backOff } from "../base/backoff.ts";
 import { assert } from "../base/assert.ts";
 import type { BackupStanding } from "../resp/keeper-info.ts";
 import type { BackupPlan } from "./backup-plan.ts";
@@ -134,8 +135,8 @@ export class BackupSchedule {
       failures,
       hasUpload,
     };
-    const pauseMs = backupRetryMsMin * 2 ** (hasProgressed ? 0 : failures);
-    this.retryMs = nowMs + Math.min(pauseMs, plan.intervalMs, backupRetryMsMax);
+    const pauseMs = backOff(backupRetryMsMin, backupRetryMsMax, hasProgressed ? 0 : failures);
+    this.retryMs = nowMs + Math.min(pauseMs, plan.intervalMs);
   }
 }
 

@@ -9,6 +9,7 @@
  * This needs no majority and no disk. Boxes that cannot hear each other may both run the tool, which only wastes bytes.
  */
 
+import { backOff } from "../base/backoff.ts";
 import { agedUplink, type UplinkStanding, unstartedUplink } from "../resp/uplink-info.ts";
 import {
   uplinkCheckEveryMs,
@@ -110,7 +111,7 @@ export class UplinkDuty {
     }
     if (task !== "run") return;
     const hasLasted = nowMs - retry.atMs > 2 * uplinkRetryMsMax;
-    const pauseMs = hasLasted ? uplinkRetryMsMin : Math.min(2 * retry.pauseMs, uplinkRetryMsMax);
+    const pauseMs = hasLasted ? uplinkRetryMsMin : backOff(retry.pauseMs, uplinkRetryMsMax);
     this.retry = { atMs: nowMs + pauseMs, pauseMs };
     const before = this.standingAt(nowMs) ?? unstartedUplink(cause);
     const state_seconds = before.state === "stopped" ? before.state_seconds : 0;

@@ -5,6 +5,7 @@
  * meanwhile, so a mismatch counts only if the file is still current when the result arrives. A check is one pass and, after
  * damage, one repair and a second pass. The second pass never repairs, so a bad disk cannot cause a loop of rewrites.
  */
+import { backOff } from "../base/backoff.ts";
 import { dayMs } from "../base/text/duration.ts";
 import type { FileSum, StoredFile } from "./file-sum.ts";
 
@@ -166,7 +167,7 @@ export class FileCheckCore {
     this.failure = failure;
     if (!pass.mayRepair) return [];
     this.dueMs = nowMs + this.retryAfterMs;
-    this.retryAfterMs = Math.min(2 * this.retryAfterMs, checkEveryMs);
+    this.retryAfterMs = backOff(this.retryAfterMs, checkEveryMs);
     const files = this.facts.files()?.filter(({ sum }) => this.damaged.has(sum)) ?? [];
     if (files.length > 0) this.begin(false, nowMs);
     return [...new Set(files.map(({ kind }) => kind))].map((target) => ({

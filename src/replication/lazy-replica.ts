@@ -1,4 +1,5 @@
 /** Decides when a replica asks to be lazy, and when it is. `lazy-rules.ts` explains the protocol. Used by `ReplicaSide`. */
+import { backOff } from "../base/backoff.ts";
 import type { ReplicationContext } from "./context.ts";
 import { type LazyHost, mayBeLazy } from "./lazy-rules.ts";
 
@@ -73,7 +74,7 @@ export class LazyReplica {
     const { nowMs } = this.context;
     if (this.isLazy) {
       const wasLazyForLong = nowMs - this.grantedMs > waitMsMax;
-      this.waitMs = wasLazyForLong ? waitMsMin : Math.min(2 * this.waitMs, waitMsMax);
+      this.waitMs = wasLazyForLong ? waitMsMin : backOff(this.waitMs, waitMsMax);
       this.context.log("verbose", "Reading the replication stream eagerly.");
     }
     this.isLazy = false;

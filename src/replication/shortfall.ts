@@ -1,3 +1,4 @@
+import { backOff } from "../base/backoff.ts";
 import { printable } from "../base/text/printable.ts";
 import { RETRY_MS_MAX, RETRY_MS_MIN, SHORTFALL_TEXT_MAX } from "./limits.ts";
 
@@ -28,7 +29,7 @@ export class Shortfall {
     this.note(reason);
     if (this.linkUpMs !== null && nowMs - this.linkUpMs >= RETRY_MS_MAX) this.failures = 0;
     this.linkUpMs = null;
-    const waitMs = Math.min(RETRY_MS_MIN * 2 ** this.failures, RETRY_MS_MAX);
+    const waitMs = backOff(RETRY_MS_MIN, RETRY_MS_MAX, this.failures);
     this.retryAtMs = this.failures === 0 ? 0 : nowMs + waitMs;
     this.failures++;
     return Math.max(0, this.retryAtMs - nowMs);

@@ -1,5 +1,6 @@
 /** Restarts nodes of `atoll up` or a box that have died, in a way that loses no data and does not overload the machine. */
 
+import { backOff } from "../base/backoff.ts";
 import { type Login } from "../remote/login.ts";
 import { messageOf } from "../base/attempt.ts";
 import { damagePrint } from "./damaged-files.ts";
@@ -26,7 +27,7 @@ const LOOK_AT_FILES_EVERY_MS = 1_000;
 
 /** Returns the delay before a restart, after `failures` failed starts in a row: one second to one minute. */
 export function restartDelayMs(failures: number): number {
-  return Math.min(DELAY_MS_MIN * 2 ** failures, DELAY_MS_MAX);
+  return backOff(DELAY_MS_MIN, DELAY_MS_MAX, failures);
 }
 
 export class NodeRestarter {

@@ -1,5 +1,6 @@
 /** Keeps a link to the box of one name. Dialling runs in the background, so that no round waits for it. */
 
+import { backOff } from "../../base/backoff.ts";
 import { splitAddress } from "../../base/net/address.ts";
 import type { Answer, BoxReport } from "../../keeper/report.ts";
 import { BOX_PORT_DISTANCE } from "../options.ts";
@@ -125,7 +126,7 @@ export class Contact {
     this.silence = silence;
     this.firstDial.resolve();
     this.timer = setTimeout(() => void this.dial(), this.pauseMs);
-    this.pauseMs = Math.min(2 * this.pauseMs, this.settings.times.redialMsMax);
+    this.pauseMs = backOff(this.pauseMs, this.settings.times.redialMsMax);
   }
 
   /** Runs at most one lookup at a time. While the name server does not answer, each blocks one of the runtime's few threads. */

@@ -1,4 +1,5 @@
 /** Decides when a key that has failed tries again, so that a lasting failure costs a metered line little. */
+import { backOff } from "../../base/backoff.ts";
 import { dayMs } from "../../base/text/duration.ts";
 import type { Erasures, Failure, Key } from "./key.ts";
 
@@ -21,7 +22,7 @@ export class Retries {
   fail(key: Key, why: Pick<Failure, "end" | "reason" | "cause">, wastedBytes: number): void {
     const count = (key.failure?.count ?? 0) + 1;
     const pauseMsMax = Math.max(pauseRoundsMax * this.roundMs, wastedBytes * pauseMsPerByte);
-    const pauseMs = Math.min(2 ** (count - 1) * this.roundMs, pauseMsMax);
+    const pauseMs = backOff(this.roundMs, pauseMsMax, count - 1);
     this.pause(key, why, count, pauseMs);
   }
 

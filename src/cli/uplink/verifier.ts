@@ -2,6 +2,7 @@
  * Asks the centre about keys: for their cursors before they are sent, and now and then whether it still has them. Only a few
  * questions are under way at a time, and keys with a backlog come first, so that even a short connection carries data.
  */
+import { backOff } from "../../base/backoff.ts";
 import { dayMs } from "../../base/text/duration.ts";
 import { policyScript, scripts } from "../../uplink/centre.ts";
 import type { Verdict } from "../../uplink/copy.ts";
@@ -91,7 +92,7 @@ export class Verifier {
   sweepIfDue(nowMs: number): void {
     const overdueMs = nowMs - this.sweptMs - this.sweepPauseMs;
     if (!this.isSuspect || overdueMs < 0) return;
-    const doubledMs = overdueMs > dayMs ? 0 : Math.min(2 * this.sweepPauseMs, dayMs);
+    const doubledMs = overdueMs > dayMs ? 0 : backOff(this.sweepPauseMs, dayMs);
     this.sweepPauseMs = Math.max(this.heartbeatMs, doubledMs);
     this.sweptMs = nowMs;
     this.isSuspect = false;

@@ -1,3 +1,4 @@
+import { backOff } from "../../base/backoff.ts";
 import { Gate } from "../../../assembly/settings.ts";
 import {
   aofRewriteFailuresMax,
@@ -375,7 +376,7 @@ export class AofRewriter {
     log.warning(`Background AOF rewrite failed: ${reason}`);
     const excess = this.failures - aofRewriteFailuresMax;
     if (excess < 0 || this.log.isLost) return;
-    const delayMs = Math.min(aofRewriteRetryMs * 2 ** excess, aofRewriteRetryMsMax);
+    const delayMs = backOff(aofRewriteRetryMs, aofRewriteRetryMsMax, excess);
     this.retryAtMs = clock.steadyMs() + delayMs;
     if (this.isAwaited()) return;
     log.warning(

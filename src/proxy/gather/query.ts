@@ -1,3 +1,4 @@
+import { backOff } from "../../base/backoff.ts";
 import { partMarker, partVersion } from "../../../assembly/abi.ts";
 import { latin1 } from "../../base/bytes/bytes.ts";
 import {
@@ -144,7 +145,7 @@ export class Query {
     const nowMs = node.clock.steadyMs();
     this.dueMs = Math.min(this.dueMs, nowMs + shards.patienceMs);
     this.uncovered = [];
-    this.pauseMs = Math.min(2 * this.pauseMs, queryRetryMsMax);
+    this.pauseMs = backOff(this.pauseMs, queryRetryMsMax);
     if (uncovered.length === 0) this.end({ kind: "parts", texts: [...this.texts] });
     else if (nowMs > this.dueMs) this.fail(this.cause);
     else this.after(this.pauseMs, () => this.beginRound(this.byOwner(uncovered)));

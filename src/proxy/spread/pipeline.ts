@@ -1,3 +1,4 @@
+import { backOff } from "../../base/backoff.ts";
 import { assert } from "../../base/assert.ts";
 import {
   forwardedBacklogBytesMax,
@@ -397,7 +398,7 @@ export class Pipeline implements Caller {
     if (call.refusals <= 2) this.resend(call);
     else {
       this.isSleeping = true;
-      this.shards.after(Math.min(2 ** (call.refusals - 3), forwardRetryMsMax), () => {
+      this.shards.after(backOff(1, forwardRetryMsMax, call.refusals - 3), () => {
         this.isSleeping = false;
         if (!this.isClosed) this.resend(call);
       });

@@ -2,6 +2,7 @@
  * Decides when a primary begins a comparison by itself: once a day, and soon after a replica has connected, after a failed
  * attempt, or after a difference. A pause that doubles bounds the cost of a link that keeps breaking.
  */
+import { backOff } from "../../base/backoff.ts";
 import { dayMs } from "../../base/text/duration.ts";
 
 /** The shortest wait lets a node that has returned catch up first. */
@@ -24,7 +25,7 @@ export class Schedule {
   /** A comparison that an operator has asked for does not lengthen the pause. */
   onBegun(nowMs: number): void {
     if (nowMs - this.begunMs > 2 * PAUSE_MS_MAX) this.pauseMs = PAUSE_MS_MIN;
-    else if (this.isDue(nowMs)) this.pauseMs = Math.min(2 * this.pauseMs, PAUSE_MS_MAX);
+    else if (this.isDue(nowMs)) this.pauseMs = backOff(this.pauseMs, PAUSE_MS_MAX);
     this.begunMs = nowMs;
     this.dueMs = nowMs + dayMs;
   }
