@@ -191,7 +191,7 @@ function noteStatus(
   // The mode ends only with the process. On an older link, this is a late message from before the switch.
   if (link.createdMs <= sender.statusMs) return;
   durable.core.peers.delete(sender.id);
-  if (sender !== myself.primary || !context.electorate.isDurable) return;
+  if (sender !== myself.primary || !context.electorate.needsStatusOfPrimary) return;
   if (sender.slotCount === 0) return;
   if (!sender.isFailed)
     context.log("warning", "The master lacks the durable mode, so it counts as failed.");

@@ -46,7 +46,7 @@ export function onAdmin(
 
 function run(context: ClusterContext, command: AdminCommand): AdminReply {
   const dropsSlots = ["delSlots", "delSlotsRange", "flushSlots"].includes(command.kind);
-  if (dropsSlots && context.electorate.isDurable) return refuse(hasOneShard);
+  if (dropsSlots && !context.electorate.mayDropSlots) return refuse(hasOneShard);
   switch (command.kind) {
     case "meet":
       return meet(context, command);

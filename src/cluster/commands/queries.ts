@@ -345,7 +345,7 @@ export class ClusterQueries {
     }
     lines.push(["total_cluster_links_buffer_limit_exceeded", stats.sendBuffersExceeded]);
     const isAsked =
-      this.context.electorate.listedIds !== null ||
+      this.context.electorate.votersCompete ||
       state.nodeList.some((node) => node.stance === "asks");
     if (state.size === 1 && isAsked) {
       lines.push(

@@ -8,6 +8,7 @@ import { mayReplacePrimary, RoleElectorate, type Voters } from "./by-role.ts";
 
 export class ListElectorate extends RoleElectorate {
   override readonly listedIds: readonly string[];
+  override readonly votersCompete = true;
 
   constructor(
     context: ClusterContext,

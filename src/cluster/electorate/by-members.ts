@@ -14,7 +14,11 @@ import type { Obstacle } from "./electorate.ts";
 
 export class MemberElectorate extends RoleElectorate {
   override readonly listedIds: readonly string[];
-  override readonly isDurable = true;
+  override readonly votersCompete = true;
+  /** The terms decide whose data counts. */
+  override readonly yieldsToReplicaAhead = false;
+  override readonly needsStatusOfPrimary = true;
+  override readonly mayDropSlots = false;
 
   constructor(
     context: ClusterContext,

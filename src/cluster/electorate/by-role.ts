@@ -5,13 +5,14 @@
  * While a witness is known and one primary has all slots, its replicas also vote. A primary, a replica and a witness are
  * then three voters, and any one of them may fail. With only two voters the loss of either would stop the cluster.
  */
+import { paceByList, paceByRole } from "./pace.ts";
 import { majorityOf, votesByRole } from "../../base/redis/votes.ts";
 import { type BusMessage, NodeFlag } from "../bus/message.ts";
 import type { ClusterContext } from "../context.ts";
 import { lacksData } from "../failover/held-data.ts";
 import { isTooFarBehind } from "../failover/lag.ts";
 import type { ClusterNode } from "../state.ts";
-import type { Electorate, Obstacle } from "./electorate.ts";
+import type { Electorate, Obstacle, Pace } from "./electorate.ts";
 
 export interface Voters {
   /** Undefined: the roles decide. A node counts even if we do not know it. */
@@ -23,8 +24,11 @@ export class RoleElectorate implements Electorate {
   readonly voterCount: number;
   readonly quorum: number;
   readonly replicasVote: boolean;
-  readonly listedIds: readonly string[] | null = null;
-  readonly isDurable: boolean = false;
+  readonly listedIds: readonly string[] = [];
+  readonly votersCompete: boolean = false;
+  readonly yieldsToReplicaAhead: boolean = true;
+  readonly needsStatusOfPrimary: boolean = false;
+  readonly mayDropSlots: boolean = true;
   private readonly ids: readonly string[] | undefined;
 
   constructor(
@@ -35,6 +39,10 @@ export class RoleElectorate implements Electorate {
     this.replicasVote = replicasVote;
     this.voterCount = (ids ?? context.state.nodeList.filter((node) => this.hasVote(node))).length;
     this.quorum = majorityOf(this.voterCount);
+  }
+
+  get pace(): Pace {
+    return this.votersCompete ? paceByList(this.context) : paceByRole(this.context);
   }
 
   hasVote(node: ClusterNode): boolean {

@@ -6,7 +6,6 @@
 import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";
 import { type BusMessage, isForced } from "../bus/message.ts";
 import type { ClusterContext } from "../context.ts";
-import { listedVotePauseMs, votePauseNodeTimeouts } from "../limits.ts";
 import { isBlacklisted } from "../membership/forgotten.ts";
 import { correctStaleClaim } from "../slots/claims.ts";
 import { hasSlot } from "../slots/slot-bitmap.ts";
@@ -38,7 +37,7 @@ export function onVoteRequest(
     sender.primary.votedMs = nowMs;
     sender.primary.votedFor = sender.id;
   }
-  if (context.electorate.listedIds !== null) postponeElection(context);
+  if (context.electorate.votersCompete) postponeElection(context);
   // Effects put the save before the send. A vote that is not saved could be forgotten and given twice.
   context.due.save = true;
   // Our own link to the replica may be missing or broken, and there is no second vote in this epoch.
@@ -91,9 +90,7 @@ function refusalForPrimary(
   // The pause spreads the attempts of several replicas. It does not apply to a manual failover, which an operator may
   // repeat, nor to the replica that got our last vote: it asks again because it has not won.
   const isExempt = forced || primary.votedFor === sender.id;
-  const usualMs = options.nodeTimeoutMs * votePauseNodeTimeouts;
-  const fullMs = context.electorate.listedIds === null ? usualMs : listedVotePauseMs;
-  const pauseMs = isExempt ? 0 : fullMs;
+  const pauseMs = isExempt ? 0 : context.electorate.pace.votePauseMs();
   const sinceVoteMs = nowMs - primary.votedMs;
   if (sinceVoteMs < pauseMs) {
     return `can't vote about this master before ${pauseMs - sinceVoteMs} milliseconds`;

@@ -9,21 +9,7 @@
 import { type BusMessage, MessageFlag, NodeFlag } from "../bus/message.ts";
 import { type CannotFailover, type ClusterContext, noElection } from "../context.ts";
 import { mayReplacePrimary } from "../electorate/by-role.ts";
-import {
-  cannotFailoverQuietMs,
-  cannotFailoverRelogMs,
-  electionDelayMs,
-  electionDelayPerRankMs,
-  electionDelayRandomMs,
-  electionTimeoutMinMs,
-  electionTimeoutNodeTimeouts,
-  listedElectionDelayMs,
-  listedVotePauseMs,
-  manualFailoverMarginMs,
-  singleCandidateDelayMs,
-  splitVoteDelayMs,
-  unfitElectionDelayMs,
-} from "../limits.ts";
+import { cannotFailoverQuietMs, cannotFailoverRelogMs, electionTimeoutMinMs, electionTimeoutNodeTimeouts, manualFailoverMarginMs, singleCandidateDelayMs, unfitElectionDelayMs } from "../limits.ts";
 import { broadcastPong, sendPing } from "../membership/gossip.ts";
 import { becomePrimary } from "../membership/roles.ts";
 import { nextEpoch, outbidUnheardClaim } from "../slots/epochs.ts";
@@ -73,19 +59,9 @@ function hasMajority({ election, state, electorate }: ClusterContext): boolean {
   );
 }
 
-/**
- * Returns how long to wait for the missing votes before we ask in a new epoch. A primary has one vote per epoch for all
- * shards, so elections at the same time take votes from each other. The rivals repeat them in the order of their IDs.
- * Listed voters compete with each other, and each votes for itself. They repeat in the order of their ranks.
- */
-function splitVoteRetryMs(context: ClusterContext): number {
-  const { election, myself } = context;
-  if (context.electorate.listedIds !== null) {
-    return (context.electorate.rank() + 1) * listedElectionDelayMs * 2 ** election.retries;
-  }
-  if (election.rivals.size === 0) return Number.POSITIVE_INFINITY;
-  const earlier = [...election.rivals].filter((id) => id < myself.id).length;
-  return (earlier + 1) * splitVoteDelayMs * 2 ** election.retries;
+/** Returns how long to wait for the missing votes before we ask in a new epoch. */
+function splitVoteRetryMs({ electorate, election }: ClusterContext): number {
+  return electorate.pace.retryDelayMs() * 2 ** election.retries;
 }
 
 function retryElection(context: ClusterContext): void {
@@ -104,7 +80,8 @@ export function postponeElection(context: ClusterContext): void {
   if (election.startMs === 0) return;
   election.requested = false;
   election.rank = context.electorate.rank();
-  election.startMs = nowMs + listedVotePauseMs + election.rank * listedElectionDelayMs;
+  const { pace } = context.electorate;
+  election.startMs = nowMs + pace.votePauseMs() + election.rank * pace.delayPerRankMs;
 }
 
 function electionTimeoutMs({ options }: ClusterContext): number {
@@ -121,7 +98,7 @@ function scheduleElection(context: ClusterContext): void {
     context.due.failover = true;
   } else {
     election.rank = context.electorate.rank();
-    election.startMs = nowMs + electionDelay(context) + election.rank * delayPerRankMs(context);
+    election.startMs = nowMs + electionDelay(context) + election.rank * context.electorate.pace.delayPerRankMs;
   }
   context.log(
     "warning",
@@ -132,7 +109,7 @@ function scheduleElection(context: ClusterContext): void {
   broadcastPong(context, "shardReplicas");
 }
 
-/** Returns the delay before votes are requested. The random part keeps several replicas from splitting the votes. */
+/** Returns the delay before votes are requested. */
 function electionDelay(context: ClusterContext): number {
   const unfit = NodeFlag.noFailover | NodeFlag.fail;
   const candidates = context.myself.primary?.replicas.filter((replica) => !replica.is(unfit)) ?? [];
@@ -140,12 +117,7 @@ function electionDelay(context: ClusterContext): number {
   // Changed data is worse than a box in trouble, so such a replica also waits for those on unfit boxes.
   const handicap = context.facts.isOutvoted ? 2 : context.site?.isUnfit ? 1 : 0;
   const lastMs = handicap * unfitElectionDelayMs;
-  if (context.electorate.listedIds !== null) return lastMs + singleCandidateDelayMs;
-  return lastMs + electionDelayMs + context.prng.below(electionDelayRandomMs);
-}
-
-function delayPerRankMs({ electorate }: ClusterContext): number {
-  return electorate.listedIds === null ? electionDelayPerRankMs : listedElectionDelayMs;
+  return lastMs + context.electorate.pace.firstDelayMs();
 }
 
 /**
@@ -157,7 +129,7 @@ function updateRank(context: ClusterContext): void {
   if (election.requested || manual.canStart) return;
   const rank = context.electorate.rank();
   if (rank <= election.rank) return;
-  const addedMs = (rank - election.rank) * delayPerRankMs(context);
+  const addedMs = (rank - election.rank) * context.electorate.pace.delayPerRankMs;
   election.startMs += addedMs;
   election.rank = rank;
   context.log(
@@ -175,7 +147,7 @@ function requestVotes(context: ClusterContext): void {
   election.rivals.clear();
   context.log("warning", `Starting a failover election for epoch ${election.epoch}.`);
   // The voters need to know our list.
-  if (context.electorate.listedIds !== null) broadcastPong(context, "all");
+  if (context.electorate.votersCompete) broadcastPong(context, "all");
   for (const message of voteRequest(context)) context.broadcast(message);
   if (context.electorate.hasVote(myself)) {
     // This replica is a voter itself. Its vote for this epoch is its own.
@@ -224,7 +196,7 @@ function winElection(context: ClusterContext): void {
     myself.configEpoch = election.epoch;
     context.log("warning", `configEpoch set to ${election.epoch} after successful failover`);
   }
-  replacePrimary(context, context.electorate.listedIds ?? []);
+  replacePrimary(context, context.electorate.listedIds);
 }
 
 /**

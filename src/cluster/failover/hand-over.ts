@@ -24,7 +24,7 @@ import {
 /** Called when a replica asks to continue from a point that our data has not reached. */
 export function onReplicaAhead(context: ClusterContext): void {
   const { handOver, nowMs } = context;
-  if (context.electorate.isDurable) return;
+  if (!context.electorate.yieldsToReplicaAhead) return;
   if (!handOver.isPossible || handOver.startMs !== 0 || !hasSuccessor(context)) return;
   context.log("warning", "A replica has writes that this master has lost: it should take over.");
   handOver.startMs = nowMs;
@@ -54,7 +54,7 @@ export function awaitsReplicas({
   state,
   nowMs,
 }: ClusterContext): boolean {
-  if (electorate.isDurable) return false;
+  if (!electorate.yieldsToReplicaAhead) return false;
   if (!handOver.isPossible || myself.isReplica || state.sharedHistory === "") return false;
   // A known or suspected loss is worth the whole wait: the replica's box may only be slower to start.
   const excluded = NodeFlag.noFailover | (handOver.hasLostData ? 0 : NodeFlag.fail);

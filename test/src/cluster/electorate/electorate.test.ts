@@ -44,11 +44,11 @@ test("members come before a list, and the boxes name only the voters", () => {
   const state = fromConfig(threePrimaries(), 1);
   state.give(slotsOf([0, 16_383]), state.myself);
   const look = () => {
-    const { listedIds, isDurable, voterCount, quorum } = electorateOf(state);
-    return [listedIds, isDurable, voterCount, quorum];
+    const { listedIds, needsStatusOfPrimary, voterCount, quorum } = electorateOf(state);
+    return [listedIds, needsStatusOfPrimary, voterCount, quorum];
   };
   state.durable = new Durable(me, newHardState);
-  expect(look()).toEqual([null, false, 1, 1]);
+  expect(look()).toEqual([[], false, 1, 1]);
   state.voterList = { primaryId: me, epoch: 1, version: 1, ids: [me, a, b] };
   expect(look()).toEqual([[me, a, b], false, 3, 2]);
   const members = { term: 1, version: 1, ids: [me, a, b, c] };
