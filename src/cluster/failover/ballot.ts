@@ -75,7 +75,7 @@ function refusalForPrimary(
   sender: ClusterNode,
   request: BusMessage,
 ): string | null {
-  const { myself, nowMs, options } = context;
+  const { myself, nowMs } = context;
   const { primary } = sender;
   if (primary === null) {
     // Tools forget a primary as soon as it has failed. Its slots still need an owner.

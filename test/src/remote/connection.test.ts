@@ -23,3 +23,18 @@ test("a server of another kind is reported in the words of redis-cli", async () 
     'Protocol error, got "S" as reply type byte',
   );
 });
+
+test("a greeting is also the reply to a call with a deadline", async () => {
+  const connection = await greetedBy("-DENIED\r\n");
+  expect(await connection.callWithin(1000, ["PING"])).toMatchObject({ text: "DENIED" });
+});
+
+test("a silent server ends each kind of wait, and the message has no password", async () => {
+  using server = Bun.listen({ hostname: "127.0.0.1", port: 0, socket: { data() {} } });
+  const open = (silenceMsMax?: number) =>
+    ServerConnection.open({ host: "127.0.0.1", port: server.port, silenceMsMax });
+  await expect((await open(10)).call("PING")).rejects.toThrow("no reply in 0.01 s");
+  expect(await (await open(10)).bytes()).toBeUndefined();
+  const login = (await open()).callWithin(10, ["AUTH", "word"]);
+  await expect(login).rejects.toThrow("no reply to AUTH within 0.01 s");
+});

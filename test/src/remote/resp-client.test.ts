@@ -65,3 +65,14 @@ test("times out when a server does not reply, and fails when there is none", asy
     `cannot connect to ${host}:${port}: Connection refused`,
   );
 });
+
+test("a connection for one use is closed, also if that use fails", async () => {
+  using server = listen("-ERR no\r\n");
+  let used: RespClient | undefined;
+  const result = RespClient.once({ host, port: server.port }, (client) => {
+    used = client;
+    return client.call("PING");
+  });
+  await expect(result).rejects.toThrow("ERR no");
+  expect(used?.isOpen).toBe(false);
+});
