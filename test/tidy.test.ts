@@ -12,6 +12,7 @@ const HOST_ORDER: readonly (readonly string[])[] = [
   ["config", "commands", "tls", "secret"],
   ["acl", "engine", "lua"],
   ["cluster", "replication", "persistence", "sentinel", "keeper", "uplink"],
+  ["deployment"],
   ["node"],
   ["proxy", "dashboard"],
   ["io", "http"],

@@ -2,8 +2,8 @@
 
 import { sharesOf } from "../base/redis/slot-shares.ts";
 import { majorityOf } from "../base/redis/votes.ts";
-import { isDurable } from "./findings/durable.ts";
-import { votersOf } from "./findings/votes.ts";
+import { isDurable } from "../deployment/findings/durable.ts";
+import { votersOf } from "../deployment/findings/votes.ts";
 import {
   type Fleet,
   type FleetNode,
@@ -11,8 +11,8 @@ import {
   type NodeFacts,
   nodeAt,
   slotCountOf,
-} from "./fleet.ts";
-import { bytesText } from "./format.ts";
+} from "../deployment/fleet.ts";
+import { bytesText } from "../base/text/format.ts";
 import type { Action, FailoverMode, Words } from "./protocol.ts";
 
 /** Sentinels listen on this channel of each server that they manage. The second element of the reply counts them. */

@@ -1,6 +1,6 @@
 /** The commands that each action sends. The page hides a button, and the node refuses a job, if the user lacks one. */
 
-import type { Fleet } from "./fleet.ts";
+import type { Fleet } from "../deployment/fleet.ts";
 import type { Action, Words } from "./protocol.ts";
 
 /** Only a rule for all keys matches it. */

@@ -3,7 +3,7 @@
  * ways. Words of commands, names of users and passwords have one character for each byte; all other text is Unicode.
  */
 import type { HistoryEvent } from "../resp/history.ts";
-import type { Fleet } from "./fleet.ts";
+import type { Fleet } from "../deployment/fleet.ts";
 
 export const apiType = "application/msgpack";
 

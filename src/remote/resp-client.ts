@@ -22,6 +22,8 @@ export interface RespClientOptions extends Address, Login {
   /** Another limit for connecting. */
   readonly connectMsMax?: number;
   readonly tls?: TlsOptions | undefined;
+  /** Gets the messages of subscriptions. */
+  readonly onMessage?: ((reply: Reply) => void) | undefined;
 }
 
 export interface DialOptions extends Omit<LinkOptions, "onOpen" | "onLoss"> {
@@ -68,8 +70,8 @@ export class RespClient {
       const text = systemText(reason);
       throw new CallFailure("unreachable", `cannot connect to ${address}: ${text}`, text);
     };
-    const { connectMsMax = timeoutMs } = options;
-    const limits = { ...shortReplyLimits, connectMsMax, timeoutMs };
+    const { connectMsMax = timeoutMs, onMessage } = options;
+    const limits = { ...shortReplyLimits, connectMsMax, timeoutMs, ...(onMessage && { onMessage }) };
     const client = await RespClient.dial({ host, port, tls, opensEarly: true }, limits).catch(fail);
     const { link } = client;
     if (!link.hasOpened) fail(link.loss?.code === "timeout" ? "no reply" : link.loss?.text);

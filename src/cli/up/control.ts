@@ -14,7 +14,7 @@ import { NodeStop } from "../../supervisor/stop.ts";
 import { suggest } from "../../supervisor/texts.ts";
 import { clientVariable } from "../../terminal/environment.ts";
 import { writeText } from "../../terminal/visible.ts";
-import { judgeFailover } from "../cluster/manager/single-shard.ts";
+import { judgeFailover } from "../../deployment/findings/single-shard.ts";
 import { reportError } from "../shared/own-options.ts";
 import { readCommand } from "./command.ts";
 import { durableText } from "./durable-status.ts";

@@ -5,7 +5,7 @@ import {
   slotChanges,
   typedAddress,
 } from "../../../src/dashboard/action-plans.ts";
-import type { Fleet } from "../../../src/dashboard/fleet.ts";
+import type { Fleet } from "../../../src/deployment/fleet.ts";
 import type { Action, FailoverMode } from "../../../src/dashboard/protocol.ts";
 import {
   changed,

@@ -2,11 +2,13 @@
 
 import type { ManagedNode } from "../../../remote/managed-node.ts";
 import { poll } from "../../../remote/poll.ts";
+import { doSignaturesAgree } from "../../../deployment/findings/views.ts";
+import { readClusterFacts } from "../../../resp/cluster-info.ts";
 import { infoText } from "../../../resp/info-fields.ts";
 import { type NodeLine, parseClusterNodes, slotSignature } from "../../../resp/node-lines.ts";
 import { meet } from "./addresses.ts";
 import type { ClusterManager } from "./manager.ts";
-import { type FailoverVerdict, judgeFailover } from "./single-shard.ts";
+import { type FailoverVerdict, judgeFailover } from "../../../deployment/findings/single-shard.ts";
 import type { ClusterTool } from "./tool.ts";
 
 const POLL_MS = 100;
@@ -36,8 +38,7 @@ export async function viewsOf(tool: ClusterTool): Promise<Views> {
 
 /** Returns true if all nodes have the same view of who owns which slots. */
 export function doAgree(views: Views): boolean {
-  const signatures = new Set(Array.from(views.values(), slotSignature));
-  return views.size <= 1 || (signatures.size === 1 && !signatures.has(""));
+  return doSignaturesAgree(Array.from(views.values(), slotSignature));
 }
 
 /** Waits until all nodes agree. Returns false, after printing why, if they will not. */
@@ -102,7 +103,7 @@ export async function untilProtected(tool: ClusterTool, withinMs: number): Promi
 }
 
 export async function failoverOf(tool: ClusterTool): Promise<FailoverVerdict | undefined> {
-  return judgeFailover((await askAll(tool, "INFO")).map((info) => info ?? ""));
+  return judgeFailover((await askAll(tool, "INFO")).map((info) => readClusterFacts(info ?? "")));
 }
 
 /** Waits in silence. */

@@ -11,7 +11,7 @@ import { addressOf } from "../../../sentinel/address.ts";
 import { defaultPeriods } from "../../../sentinel/periods.ts";
 import { readConfig, writeConfig } from "../../../supervisor/config-file.ts";
 import type { NodePlace } from "../../../supervisor/node.ts";
-import { passwordHash } from "../../shared/password-hash.ts";
+import { passwordHash } from "../../../base/hashes/password-hash.ts";
 import { SENTINEL_SETUP } from "../options.ts";
 
 const { name } = SENTINEL_SETUP;

@@ -2,7 +2,7 @@
 import type { JSX } from "preact";
 import { useContext } from "preact/hooks";
 import { failoverModeFor, isAnswering } from "../../action-plans.ts";
-import type { Fleet, FleetNode } from "../../fleet.ts";
+import type { Fleet, FleetNode } from "../../../deployment/fleet.ts";
 import type { Action } from "../../protocol.ts";
 import { useSurroundings } from "../data/hooks.ts";
 import { OfferContext } from "./context.ts";

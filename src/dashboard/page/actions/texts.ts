@@ -11,11 +11,11 @@ import {
   slotChanges,
   slotOwnersOf,
 } from "../../action-plans.ts";
-import { confirmingOf, isDurable } from "../../findings/durable.ts";
-import { namesOf } from "../../findings/finding.ts";
-import { type Fleet, type FleetNode, nodeAt, replicasOf, slotCountOf } from "../../fleet.ts";
-import { bytesText, counted, countText } from "../../format.ts";
-import { keepingOf } from "../../keeper.ts";
+import { confirmingOf, isDurable } from "../../../deployment/findings/durable.ts";
+import { namesOf } from "../../../deployment/findings/finding.ts";
+import { type Fleet, type FleetNode, nodeAt, replicasOf, slotCountOf } from "../../../deployment/fleet.ts";
+import { bytesText, counted, countText } from "../../../base/text/format.ts";
+import { keepingOf } from "../../../deployment/keeper.ts";
 import type { Action, FailoverMode, Job } from "../../protocol.ts";
 
 export interface Heading {

@@ -2,7 +2,7 @@
 
 import type { JSX } from "preact";
 import { useMemo } from "preact/hooks";
-import type { FleetNode } from "../../fleet.ts";
+import type { FleetNode } from "../../../deployment/fleet.ts";
 import { useSurroundings } from "../data/hooks.ts";
 import { type Inquiry, isSilent } from "../data/inquiry.ts";
 import { hrefOf, hrefWith, useRoute } from "../data/route.ts";

@@ -1,6 +1,6 @@
 /** The most used keys of many nodes as one list. */
 import { fieldsOf } from "../../../resp/reply.ts";
-import type { FleetNode } from "../../fleet.ts";
+import type { FleetNode } from "../../../deployment/fleet.ts";
 import { type Gaps, type Inquiry, isGap } from "../data/inquiry.ts";
 
 export const hotKeysDirective = "hotkeys-top-k";

@@ -1,7 +1,7 @@
 /** The slow and large commands of many nodes as one list. */
 import type { Reply } from "../../../resp/reply.ts";
-import type { FleetNode } from "../../fleet.ts";
-import { bytesText, microsecondsText } from "../../format.ts";
+import type { FleetNode } from "../../../deployment/fleet.ts";
+import { bytesText, microsecondsText } from "../../../base/text/format.ts";
 import { clientName, type Words } from "../../protocol.ts";
 import { type Gap, type Gaps, type Inquiry, isGap, type Outcome } from "../data/inquiry.ts";
 import type { Settings } from "../data/setting.ts";

@@ -4,7 +4,7 @@ import type { JSX } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { type CommandHelp, helpOfDocs } from "../../../commands/help.ts";
 import { splitArguments } from "../../../config/quoting.ts";
-import { type Fleet, nodeAt } from "../../fleet.ts";
+import { type Fleet, nodeAt } from "../../../deployment/fleet.ts";
 import { type SessionInfo, type Words, wholeFleet } from "../../protocol.ts";
 import { call, command } from "../data/api.ts";
 import { useLoaded, useSurroundings } from "../data/hooks.ts";

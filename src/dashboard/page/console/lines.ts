@@ -1,7 +1,7 @@
 /** Turns a reply into the lines that `redis-cli` would show, but with readable UTF-8 and a bound. */
 import { isPlainText } from "../../../commands/plain-text.ts";
 import type { Reply } from "../../../resp/reply.ts";
-import { counted } from "../../format.ts";
+import { counted } from "../../../base/text/format.ts";
 import type { Words } from "../../protocol.ts";
 import { shown } from "../data/text.ts";
 

@@ -3,7 +3,7 @@
 import { createContext } from "preact";
 import { useContext, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { messageOf } from "../../../base/attempt.ts";
-import type { Fleet } from "../../fleet.ts";
+import type { Fleet } from "../../../deployment/fleet.ts";
 import type { SessionInfo } from "../../protocol.ts";
 import { NoAnswer } from "./api.ts";
 

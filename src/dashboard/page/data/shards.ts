@@ -1,7 +1,7 @@
 /** How all views order, name and colour nodes. */
-import { lagBytesHigh } from "../../findings/conditions.ts";
-import { isDown, linkStateOf } from "../../findings/finding.ts";
-import { type Fleet, type FleetNode, replicasOf } from "../../fleet.ts";
+import { lagBytesHigh } from "../../../deployment/findings/conditions.ts";
+import { isDown, linkStateOf } from "../../../deployment/findings/finding.ts";
+import { type Fleet, type FleetNode, replicasOf } from "../../../deployment/fleet.ts";
 import type { Tone } from "../parts/parts.tsx";
 
 /** Of `--series-0` and the following colours. */

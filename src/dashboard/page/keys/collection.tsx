@@ -1,7 +1,7 @@
 /** The elements of a hash, list, set, sorted set or stream, as the table of types describes them. */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { countText } from "../../format.ts";
+import { countText } from "../../../base/text/format.ts";
 import { Empty, Notice, WhenLoaded } from "../parts/parts.tsx";
 import { hrefTo } from "./address.ts";
 import { sampleOf } from "./kinds.ts";

@@ -2,7 +2,7 @@
 
 import type { JSX } from "preact";
 import { fieldsOf } from "../../../resp/reply.ts";
-import { bytesText, counted } from "../../format.ts";
+import { bytesText, counted } from "../../../base/text/format.ts";
 import { Badge, Card, Empty, Table, WhenLoaded } from "../parts/parts.tsx";
 import { BloomValue } from "./bloom-value.tsx";
 import { Collection } from "./collection.tsx";

@@ -1,6 +1,6 @@
 /** Decides by the fleet where the commands for keys go. */
 
-import { type Fleet, type FleetNode, nodeAt } from "../../fleet.ts";
+import { type Fleet, type FleetNode, nodeAt } from "../../../deployment/fleet.ts";
 import { wholeFleet } from "../../protocol.ts";
 
 export interface Place {

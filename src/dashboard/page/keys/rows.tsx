@@ -1,7 +1,7 @@
 /** One page of elements as a table, with the buttons of each. */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { bytesText, counted } from "../../format.ts";
+import { bytesText, counted } from "../../../base/text/format.ts";
 import { shown } from "../data/text.ts";
 import { Select, Table } from "../parts/parts.tsx";
 import { isEditable } from "./draft.ts";

@@ -1,5 +1,5 @@
 /** Turns the curves of time series into what a chart draws: gaps, shared times, and the axes. */
-import { countText } from "../../format.ts";
+import { countText } from "../../../base/text/format.ts";
 import type { Drawing } from "../parts/drawing.ts";
 import { byTime, type Curve, type Curves, dayMs, type Point } from "./series.ts";
 import { exactTtlText } from "./whole-key.ts";

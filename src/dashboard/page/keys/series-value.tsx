@@ -2,7 +2,7 @@
 import type { JSX } from "preact";
 import { seriesCurvesMax } from "../../../base/limits.ts";
 import { fieldsOf, type Reply } from "../../../resp/reply.ts";
-import { countText } from "../../format.ts";
+import { countText } from "../../../base/text/format.ts";
 import { shown } from "../data/text.ts";
 import { Card, Empty, WhenLoaded } from "../parts/parts.tsx";
 import { type Address, go, hrefTo } from "./address.ts";

@@ -2,7 +2,7 @@
 import type { ComponentChildren, JSX } from "preact";
 import { useMemo, useState } from "preact/hooks";
 import { wholeValueBytesMax } from "../../../base/limits.ts";
-import { countText } from "../../format.ts";
+import { countText } from "../../../base/text/format.ts";
 import { useLoaded } from "../data/hooks.ts";
 import { Choice, Empty, WhenLoaded } from "../parts/parts.tsx";
 import { hexText, indentedJson, linesText, looksBinary } from "./forms.ts";

@@ -4,7 +4,7 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { durationText } from "../../../base/text/duration.ts";
 import { infoPairs } from "../../../resp/info-fields.ts";
-import { bytesText, countText } from "../../format.ts";
+import { bytesText, countText } from "../../../base/text/format.ts";
 import { command } from "../data/api.ts";
 import { useLoaded } from "../data/hooks.ts";
 import { fromTyped, shown } from "../data/text.ts";

@@ -2,8 +2,8 @@
 
 import type { JSX } from "preact";
 import { durationText } from "../../../base/text/duration.ts";
-import { memoryPartHigh } from "../../findings/conditions.ts";
-import { bytesText, counted, countText, percentText, roughText } from "../../format.ts";
+import { memoryPartHigh } from "../../../deployment/findings/conditions.ts";
+import { bytesText, counted, countText, percentText, roughText } from "../../../base/text/format.ts";
 import { Figure, Meter } from "../parts/parts.tsx";
 import { units } from "./plots.ts";
 import {

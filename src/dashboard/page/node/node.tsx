@@ -3,7 +3,7 @@
 import type { JSX } from "preact";
 import { useRef } from "preact/hooks";
 import { durationText } from "../../../base/text/duration.ts";
-import { type FleetNode, nodeAt } from "../../fleet.ts";
+import { type FleetNode, nodeAt } from "../../../deployment/fleet.ts";
 import { call, command } from "../data/api.ts";
 import { useLoaded, useSurroundings } from "../data/hooks.ts";
 import { useRoute } from "../data/route.ts";

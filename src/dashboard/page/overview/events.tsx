@@ -2,7 +2,7 @@
 
 import type { JSX } from "preact";
 import type { HistoryEvent } from "../../../resp/history.ts";
-import { counted } from "../../format.ts";
+import { counted } from "../../../base/text/format.ts";
 import { call, pollMsMax } from "../data/api.ts";
 import { useLoaded } from "../data/hooks.ts";
 import { hrefWith, useRoute } from "../data/route.ts";

@@ -2,8 +2,8 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { KeeperState } from "../../../resp/keeper-info.ts";
-import { isDown, namesOf } from "../../findings/finding.ts";
-import { type Keeping, pausesKeeper, stepText } from "../../keeper.ts";
+import { isDown, namesOf } from "../../../deployment/findings/finding.ts";
+import { type Keeping, pausesKeeper, stepText } from "../../../deployment/keeper.ts";
 import { useSurroundings } from "../data/hooks.ts";
 import { changeSetting } from "../data/setting.ts";
 import { useInquiry } from "../parts/asking.tsx";

@@ -1,8 +1,8 @@
 /** The primaries, each with its replicas beneath it. */
 
 import type { JSX } from "preact";
-import { memoryPartHigh, memoryPartOf } from "../../findings/conditions.ts";
-import type { Finding } from "../../findings/finding.ts";
+import { memoryPartHigh, memoryPartOf } from "../../../deployment/findings/conditions.ts";
+import type { Finding } from "../../../deployment/findings/finding.ts";
 import {
   keyCountOf,
   type NodeFacts,
@@ -10,8 +10,8 @@ import {
   rangesText,
   roleOf,
   slotCountOf,
-} from "../../fleet.ts";
-import { bytesText, counted, countText } from "../../format.ts";
+} from "../../../deployment/fleet.ts";
+import { bytesText, counted, countText } from "../../../base/text/format.ts";
 import { NodeActions } from "../actions/buttons.tsx";
 import { useSurroundings } from "../data/hooks.ts";
 import { hrefWith, useRoute } from "../data/route.ts";

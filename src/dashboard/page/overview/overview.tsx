@@ -1,8 +1,8 @@
 /** The first view: is all well, the fleet in figures, its machines and nodes, and what has happened lately. */
 import type { JSX } from "preact";
-import { machinesOf } from "../../findings/finding.ts";
-import type { Fleet } from "../../fleet.ts";
-import { findingsOf } from "../../health.ts";
+import { machinesOf } from "../../../deployment/findings/finding.ts";
+import type { Fleet } from "../../../deployment/fleet.ts";
+import { judge } from "../../../deployment/judge.ts";
 import { FleetActions } from "../actions/buttons.tsx";
 import { useSurroundings } from "../data/hooks.ts";
 import { hrefOf } from "../data/route.ts";
@@ -17,7 +17,7 @@ import "./overview.css";
 export function OverviewView(): JSX.Element {
   const { fleet } = useSurroundings();
   if (fleet.missingRight !== null) return <Forbidden right={fleet.missingRight} />;
-  const findings = findingsOf(fleet);
+  const findings = judge(fleet).findings;
   // Below a long list nobody would find them.
   const isLong = fleet.nodes.length > nodesAtAGlanceMax;
   const pair = (

@@ -3,9 +3,9 @@
 import type { JSX } from "preact";
 import { useMemo } from "preact/hooks";
 import { uplinkAmong } from "../../../resp/uplink-info.ts";
-import type { Finding } from "../../findings/finding.ts";
-import { headlineOf, reassuranceOf } from "../../health.ts";
-import { keepingOf } from "../../keeper.ts";
+import type { Finding } from "../../../deployment/findings/finding.ts";
+import { headlineOf, reassuranceOf } from "../../../deployment/judge.ts";
+import { keepingOf } from "../../../deployment/keeper.ts";
 import { useSurroundings } from "../data/hooks.ts";
 import { Badge } from "../parts/parts.tsx";
 import { Keeper } from "./keeper.tsx";
@@ -24,7 +24,7 @@ export function Verdict({ findings }: { findings: readonly Finding[] }): JSX.Ele
   const uplink = uplinkAmong(fleet.nodes.map(({ facts }) => facts?.uplink));
   const tone = worst?.severity ?? "good";
   // A screen reader hears of another finding, but not of each new number in the same one.
-  const spoken = useMemo(() => sentence, [worst?.kind ?? sentence, worst?.nodes.toSorted().join()]);
+  const spoken = useMemo(() => sentence, [worst?.code ?? sentence, worst?.nodes.toSorted().join()]);
   const others = findings.filter((finding) => finding !== worst);
   return (
     <section class={`card overview-verdict ${tone}`} aria-label="Health">
@@ -47,8 +47,8 @@ export function Verdict({ findings }: { findings: readonly Finding[] }): JSX.Ele
       {uplink && <Uplink standing={uplink} />}
       {others.length > 0 && (
         <ul class="overview-findings">
-          {others.map(({ kind, severity, text, advice }) => (
-            <li key={kind}>
+          {others.map(({ code, severity, text, advice }, index) => (
+            <li key={`${code} ${index}`}>
               <Badge tone={badges[severity][0]}>{badges[severity][1]}</Badge>
               <p>
                 {text}{" "}

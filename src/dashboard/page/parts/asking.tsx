@@ -1,7 +1,7 @@
 /** For the views that ask many nodes: the user's rights, polling, and the notice of missing nodes. */
 import type { JSX } from "preact";
 import { useMemo } from "preact/hooks";
-import type { Fleet, FleetNode } from "../../fleet.ts";
+import type { Fleet, FleetNode } from "../../../deployment/fleet.ts";
 import type { Words } from "../../protocol.ts";
 import { call, command, runAll } from "../data/api.ts";
 import { type Loaded, useKept, useLoaded, useSurroundings } from "../data/hooks.ts";

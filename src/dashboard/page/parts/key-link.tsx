@@ -1,5 +1,5 @@
 import type { JSX } from "preact";
-import { nodeAt } from "../../fleet.ts";
+import { nodeAt } from "../../../deployment/fleet.ts";
 import { useSurroundings } from "../data/hooks.ts";
 import { shown } from "../data/text.ts";
 import { hrefTo } from "../keys/address.ts";

@@ -1,6 +1,6 @@
 /** A node looks the same in every view: its name, its mark, its state, and its place in a list to choose from. */
 import type { JSX } from "preact";
-import { type FleetNode, nodeAt, roleOf } from "../../fleet.ts";
+import { type FleetNode, nodeAt, roleOf } from "../../../deployment/fleet.ts";
 import { useSurroundings } from "../data/hooks.ts";
 import { hrefOf } from "../data/route.ts";
 import { stateOf } from "../data/shards.ts";

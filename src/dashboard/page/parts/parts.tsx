@@ -3,7 +3,7 @@
 import type { ComponentChildren, JSX } from "preact";
 import { useId } from "preact/hooks";
 import { durationText } from "../../../base/text/duration.ts";
-import { countText } from "../../format.ts";
+import { countText } from "../../../base/text/format.ts";
 import { type Loaded, useSurroundings } from "../data/hooks.ts";
 import { shown } from "../data/text.ts";
 import "./parts.css";

@@ -1,5 +1,5 @@
 /** Where each slot lies on the map. Lengths are whole pixels of the device, so that all cells are equal and sharp. */
-import { allSlotCount } from "../../findings/finding.ts";
+import { allSlotCount } from "../../../deployment/findings/finding.ts";
 import type { Owner } from "./owners.ts";
 
 export interface Grid {

@@ -2,7 +2,7 @@
 
 import type { JSX } from "preact";
 import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
-import { allSlotCount } from "../../findings/finding.ts";
+import { allSlotCount } from "../../../deployment/findings/finding.ts";
 import { isSilent } from "../data/inquiry.ts";
 import { centreOf, type Grid, gridOf, labelsOn, slotAfter, slotAt } from "./grid.ts";
 import { outliersOf, type Picture, paint } from "./paint.ts";

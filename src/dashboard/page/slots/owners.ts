@@ -1,7 +1,7 @@
 /** Who owns each slot, from the fleet alone. */
 
-import { allSlotCount } from "../../findings/finding.ts";
-import type { Fleet } from "../../fleet.ts";
+import { allSlotCount } from "../../../deployment/findings/finding.ts";
+import type { Fleet } from "../../../deployment/fleet.ts";
 import { type Row, shardsOf } from "../data/shards.ts";
 
 export type Owner = Pick<Row, "node" | "colour">;

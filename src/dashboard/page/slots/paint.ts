@@ -1,5 +1,5 @@
 /** Draws the map. */
-import { allSlotCount } from "../../findings/finding.ts";
+import { allSlotCount } from "../../../deployment/findings/finding.ts";
 import { isSilent } from "../data/inquiry.ts";
 import { centreOf, type Grid } from "./grid.ts";
 import type { Owner, Ownership } from "./owners.ts";

@@ -2,7 +2,7 @@
  * The colours of keys and traffic. The steps are multiples of a slot's even share, not parts of the maximum: an even
  * cluster looks calm, and a slot with many times its share stands out, however large the largest is.
  */
-import { bytesText, countText } from "../../format.ts";
+import { bytesText, countText } from "../../../base/text/format.ts";
 import { amountOf, type Measure, type Usage } from "./usage.ts";
 
 const multiples = [0.75, 1.5, 2.5, 5, 20];

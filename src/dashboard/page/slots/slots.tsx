@@ -2,8 +2,8 @@
 
 import type { JSX } from "preact";
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
-import { namesOf } from "../../findings/finding.ts";
-import type { FleetNode } from "../../fleet.ts";
+import { namesOf } from "../../../deployment/findings/finding.ts";
+import type { FleetNode } from "../../../deployment/fleet.ts";
 import { type Loaded, useSurroundings } from "../data/hooks.ts";
 import { type Inquiry, isSilent } from "../data/inquiry.ts";
 import { hrefOf, hrefWith, useRoute } from "../data/route.ts";

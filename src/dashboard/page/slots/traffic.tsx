@@ -1,8 +1,8 @@
 /** Says which nodes do not measure the traffic of slots, and offers to change that. */
 
 import type { JSX } from "preact";
-import { namesOf } from "../../findings/finding.ts";
-import type { FleetNode } from "../../fleet.ts";
+import { namesOf } from "../../../deployment/findings/finding.ts";
+import type { FleetNode } from "../../../deployment/fleet.ts";
 import { useSurroundings } from "../data/hooks.ts";
 import { type Inquiry, isSilent } from "../data/inquiry.ts";
 import { Switch } from "../parts/switch.tsx";

@@ -4,24 +4,23 @@ import {
   censusKnownMs,
   censusMissedMs,
   censusRecentMs,
-  censusReplyMsMax,
   censusRestMs,
   censusServersMax,
   censusWaitMs,
   censusWaitsMax,
 } from "../../../base/limits.ts";
 import { memoize } from "../../../base/memoize.ts";
-import type { Fleet, FleetNode } from "../../../dashboard/fleet.ts";
+import type { Fleet, FleetNode } from "../../../deployment/fleet.ts";
 import type { Words } from "../../../dashboard/protocol.ts";
 import type { BareNode } from "../../../node/bare-node.ts";
-import type { Reply } from "../../../resp/reply.ts";
+import { collect, nodesOf } from "../../../deployment/collect/collect.ts";
+import { roleIn } from "../../../deployment/collect/facts.ts";
+import { endpointAt, isLocal, type Member } from "../../../deployment/collect/round.ts";
+import { isAnswer, type Reading, type Source } from "../../../deployment/collect/source.ts";
+import { THIS_MACHINE } from "../../../deployment/groups.ts";
+import { isProblem } from "../../../deployment/problem.ts";
 import { CallRefusal, type Visitor } from "../visitor.ts";
-import { censusOfCluster } from "./cluster.ts";
-import { factsOf, isReplica } from "./facts.ts";
-import { isAnswer, type Reading, Readings } from "./readings.ts";
-import { type Member, type Members, placeAt, portOf, type Round } from "./round.ts";
-import { censusOfSentinel } from "./sentinel.ts";
-import { censusOfServers } from "./servers.ts";
+import { Readings } from "./readings.ts";
 
 type CensusParts = Pick<BareNode, "clock" | "configuration" | "system">;
 
@@ -122,62 +121,58 @@ class CensusTaker {
     const isFresh = clock.monotonicMs() - this.takenMs < censusRestMs;
     if (this.last && isFresh && missingRight === null && isLargeAndCalm(this.last))
       return this.last;
-    const {
-      members,
-      groups = [],
-      cluster,
-    } = missingRight === null ? await this.findAll(kind) : await this.findSelf(kind);
-    this.known = new Set(members.filter((it) => !it.isUnverified).map(({ address }) => address));
+    const fleet = missingRight === null ? await this.findAll(kind) : await this.findSelf(kind, missingRight);
+    this.known = new Set(fleet.nodes.filter((it) => !it.isUnverified).map(({ address }) => address));
     this.takenMs = clock.monotonicMs();
-    const nowMs = clock.nowMs();
-    const nodes = nodesOf(members, this.visitor.ownAddress, nowMs);
-    this.last = { kind, nowMs, nodes, groups, missingRight, ...(cluster && { cluster }) };
-    return this.last;
+    this.last = fleet;
+    return fleet;
   }
 
-  private async findSelf(kind: Fleet["kind"]): Promise<Members> {
+  private async findSelf(kind: Fleet["kind"], missingRight: string): Promise<Fleet> {
     const { ownAddress } = this.visitor;
-    const reading: Reading = this.visitor.may(["INFO"])
-      ? await this.readings.ask(ownAddress)
-      : { code: "denied", text: "This user may not run INFO." };
-    const role = isAnswer(reading) && isReplica(reading) ? "replica" : "primary";
-    return {
-      members: [{ ...placeAt(ownAddress), role: kind === "sentinel" ? kind : role, reading }],
-    };
+    const reading = await this.readings.askInfo(ownAddress);
+    const role = kind === "sentinel" ? kind : isAnswer(reading) ? roleIn(reading) : "primary";
+    const nowMs = this.node.clock.nowMs();
+    const nodes = nodesOf([{ ...endpointAt(ownAddress), role, reading }], ownAddress, nowMs);
+    return { kind, nowMs, nodes, groups: [], missingRight };
   }
 
-  private async findAll(kind: Fleet["kind"]): Promise<Members> {
-    const round = await this.startRound();
-    if (kind === "cluster") return censusOfCluster(round, this.visitor);
-    if (kind === "sentinel") return censusOfSentinel(round);
+  private async findAll(kind: Fleet["kind"]): Promise<Fleet> {
     const seenMs = this.node.clock.monotonicMs();
-    const recent = this.recent.filter((each) => seenMs - each.seenMs < censusMissedMs);
-    const earlier = recent.map(({ member }) => member);
-    const { linked, missed } = await censusOfServers(round, earlier);
-    this.recent = [
-      ...linked.map(({ reading: _, ...member }) => ({ member, seenMs })),
-      ...recent.filter(({ member }) => missed.some(({ address }) => address === member.address)),
-    ].slice(0, censusServersMax);
-    return { members: [...linked, ...missed] };
+    const earlier = this.recent.filter((each) => seenMs - each.seenMs < censusMissedMs);
+    const recent = earlier.map(({ member }) => member);
+    this.readings.forgetOld();
+    const fleet = await collect(this.newSource(), { address: this.visitor.ownAddress, kind, recent });
+    if (isProblem(fleet)) throw refusal(fleet.text);
+    if (kind !== "servers") return fleet;
+    this.recent = fleet.nodes.slice(0, censusServersMax).flatMap(({ address, host, role, primary, isMissed }) =>
+      isMissed
+        ? earlier.filter(({ member }) => member.address === address)
+        : { member: { address, host, role, primary }, seenMs },
+    );
+    return fleet;
   }
 
-  private async startRound(): Promise<Round> {
-    const { visitor, readings } = this;
-    const own = placeAt(visitor.ownAddress);
-    readings.forgetOld();
-    const ownReading = await readings.ask(own.address);
-    if (!isAnswer(ownReading)) throw refusal(ownReading.text);
-    const deadline = new Promise<void>((end) => this.waitWhileAnswered(censusWaitsMax, end));
-    const askSelf = async (commands: readonly Words[]): Promise<Reply[]> => {
-      if (commands.length === 0) return [];
-      const replies = await visitor.ask(own.address, commands, censusReplyMsMax);
-      if (!Array.isArray(replies)) throw refusal(replies.text);
-      return replies;
+  /** The source asks each node for INFO once, and waits for other nodes until a common deadline. */
+  private newSource(): Source {
+    const { readings } = this;
+    const own = endpointAt(this.visitor.ownAddress);
+    let deadline: Promise<void> | undefined;
+    const read = (address: string): Promise<Reading> => {
+      if (address === own.address) return readings.askInfo(address);
+      deadline ??= new Promise((end) => this.waitWhileAnswered(censusWaitsMax, end));
+      return readings.read(address, deadline);
     };
-    const read = memoize(async (address: string) =>
-      address === own.address ? ownReading : readings.read(address, deadline),
-    );
-    return { own, ownReading, askSelf, read };
+    return {
+      isThorough: false,
+      nowMs: () => this.node.clock.nowMs(),
+      ask: (address, commands) => readings.ask(address, commands),
+      read: memoize(read),
+      locate: async ({ host, port }) => {
+        const machine = isLocal(host) || host === own.host ? THIS_MACHINE : host;
+        return { host, port, ip: host, machine };
+      },
+    };
   }
 
   /** While answers keep coming, those that are missing may only be last in the queue. */
@@ -204,38 +199,3 @@ function refusal(reason: string): CallRefusal {
   return new CallRefusal(503, `The node that serves this page cannot list the nodes. ${reason}`);
 }
 
-/** In the order of their addresses, which does not change from one census to the next. */
-function nodesOf(members: readonly Member[], ownAddress: string, nowMs: number): FleetNode[] {
-  const readings = new Map(members.map(({ address, reading }) => [address, reading]));
-  const ownHost = members.find(({ address }) => address === ownAddress)?.host ?? "127.0.0.1";
-  const byPort = Map.groupBy(members, portOf);
-  const labelOf = (member: Member): string => {
-    if (member.host === "") return member.address.slice(0, 8);
-    return byPort.get(portOf(member))?.length === 1 ? portOf(member) : member.address;
-  };
-  const nodes = members.map((member): [string, FleetNode] => {
-    const { address, host, role, reading, primary = null, reportedLink } = member;
-    const source = readings.get(primary ?? "");
-    const node: FleetNode = {
-      address,
-      host: ["localhost", "127.0.0.1", "::1"].includes(host) ? ownHost : host,
-      label: labelOf(member),
-      id: member.id ?? "",
-      isSelf: address === ownAddress,
-      role,
-      primary,
-      group: member.group ?? null,
-      slots: member.slots ?? [],
-      migrating: member.migrating ?? [],
-      standing: member.standing ?? "up",
-      ...(member.isWitness && { isWitness: true }),
-      ...(reportedLink && { reportedLink }),
-      facts: isAnswer(reading)
-        ? factsOf(reading, isAnswer(source) ? source : undefined, nowMs)
-        : null,
-      problem: isAnswer(reading) ? null : reading,
-    };
-    return [address.replace(/\d+/g, (digits) => digits.padStart(5, "0")), node];
-  });
-  return nodes.sort(([left], [right]) => (left < right ? -1 : 1)).map(([, node]) => node);
-}

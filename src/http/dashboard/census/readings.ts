@@ -1,30 +1,10 @@
 /** Asks nodes for INFO as one user, so that a frozen node costs neither time nor a growing queue of requests. */
-import { fromByteText } from "../../../base/bytes/bytes.ts";
 import { censusDenialMs, censusReplyMsMax } from "../../../base/limits.ts";
-import type { FleetNode } from "../../../dashboard/fleet.ts";
-import type { Failure } from "../../../dashboard/protocol.ts";
+import { firstReply, isAnswer, type Reading, silence, type Words } from "../../../deployment/collect/source.ts";
+import { isProblem, type Problem } from "../../../deployment/problem.ts";
 import type { Clock } from "../../../node/clock.ts";
 import type { Reply } from "../../../resp/reply.ts";
 import type { Visitor } from "../visitor.ts";
-
-export type Problem = NonNullable<FleetNode["problem"]>;
-
-/** The node wrote `info` at some time between the two. */
-export interface Answer {
-  readonly info: string;
-  readonly askedMs: number;
-  readonly answeredMs: number;
-}
-
-export type Reading = Answer | Problem;
-
-export function isAnswer(reading: Reading | undefined): reading is Answer {
-  return reading !== undefined && "info" in reading;
-}
-
-export function silence(text: string): Problem {
-  return { code: "silent", text };
-}
 
 const noAnswer = silence("Its reply is overdue.");
 
@@ -51,7 +31,7 @@ export class Readings {
       isLate = true;
       return kept;
     });
-    const asked = this.ask(address)
+    const asked = this.askInfo(address)
       .then((reading) => {
         this.keep(address, reading, isLate);
         return reading;
@@ -66,13 +46,20 @@ export class Readings {
     return (await Promise.allSettled(this.asking.values())).length > 0;
   }
 
-  async ask(address: string): Promise<Reading> {
+  /** A command that the user may not run is not tried, because each refusal is an entry in ACL LOG. */
+  async ask(address: string, commands: readonly Words[]): Promise<Reply[] | Problem> {
+    const forbidden = commands.find((words) => !this.visitor.may(words));
+    if (forbidden) return { code: "denied", text: `This user may not run ${forbidden.slice(0, 2).join(" ")}.` };
+    const replies = await this.visitor.ask(address, commands, censusReplyMsMax);
+    if (Array.isArray(replies)) return replies;
+    return { code: replies.code === "denied" ? "denied" : "silent", text: replies.text };
+  }
+
+  async askInfo(address: string): Promise<Reading> {
     const askedMs = this.clock.monotonicMs();
     // Servers before Redis 7.0 take only one section, and the default ones are hardly more than we need.
-    const replies = await this.visitor.ask(address, [["INFO"]], censusReplyMsMax);
-    if (!Array.isArray(replies)) return problemOf(replies);
-    const reply = replies[0]!;
-    if (reply.type === "error") return problemOf(reply);
+    const reply = firstReply("INFO", await this.ask(address, [["INFO"]]));
+    if (isProblem(reply)) return reply;
     this.answeredMs = this.clock.monotonicMs();
     return { info: reply.text, askedMs, answeredMs: this.answeredMs };
   }
@@ -88,13 +75,4 @@ export class Readings {
     if (isDenied || isLate) this.kept.set(address, { reading, untilMs });
     else this.kept.delete(address);
   }
-}
-
-export function problemOf(cause: Failure | Reply): Problem {
-  if ("code" in cause)
-    return { code: cause.code === "denied" ? "denied" : "silent", text: cause.text };
-  if (cause.text.startsWith("BUSY"))
-    return silence("It is busy with a script. SCRIPT KILL or FUNCTION KILL ends it.");
-  const isDenied = /^(NOPERM|NOAUTH|WRONGPASS|DENIED|ERR unknown command)/.test(cause.text);
-  return { code: isDenied ? "denied" : "silent", text: fromByteText(cause.text.slice(0, 200)) };
 }

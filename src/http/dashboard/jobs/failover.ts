@@ -2,9 +2,9 @@
 import { toByteText } from "../../../base/bytes/bytes.ts";
 import { jobCatchUpMsMax, jobSentinelMsMax } from "../../../base/limits.ts";
 import { isAnswering } from "../../../dashboard/action-plans.ts";
-import { type FleetNode, nodeAt, replicasOf } from "../../../dashboard/fleet.ts";
+import { type FleetNode, nodeAt, replicasOf } from "../../../deployment/fleet.ts";
 import { infoText } from "../../../resp/info-fields.ts";
-import { isLocal, placeOf, portOf } from "../census/round.ts";
+import { isLocal, placeOf, portOf } from "../../../deployment/collect/round.ts";
 import { JobFailure, type Work } from "./work.ts";
 
 export async function failOverServers(

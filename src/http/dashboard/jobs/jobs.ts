@@ -12,7 +12,7 @@ import { durationText } from "../../../base/text/duration.ts";
 import { logText, printableUnicode } from "../../../base/text/printable.ts";
 import { nodesIn, obstacleTo, sentinelCount } from "../../../dashboard/action-plans.ts";
 import { actionCommands, rightName } from "../../../dashboard/action-rights.ts";
-import { type Fleet, nodeAt } from "../../../dashboard/fleet.ts";
+import { type Fleet, nodeAt } from "../../../deployment/fleet.ts";
 import type { Action, Job } from "../../../dashboard/protocol.ts";
 import type { BareNode } from "../../../node/bare-node.ts";
 import type { Census } from "../census/census.ts";

@@ -1,7 +1,7 @@
 /** Saves nodes with BGSAVE, and waits for the results. */
 import { isAnswering } from "../../../dashboard/action-plans.ts";
-import type { FleetNode } from "../../../dashboard/fleet.ts";
-import { counted } from "../../../dashboard/format.ts";
+import type { FleetNode } from "../../../deployment/fleet.ts";
+import { counted } from "../../../base/text/format.ts";
 import { infoText } from "../../../resp/info-fields.ts";
 import { failureOf, JobFailure, type Work } from "./work.ts";
 

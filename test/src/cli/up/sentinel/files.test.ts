@@ -2,7 +2,7 @@ import { afterEach, beforeEach, expect, test } from "bun:test";
 import { mkdtempSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { passwordHash } from "../../../../../src/cli/shared/password-hash.ts";
+import { passwordHash } from "../../../../../src/base/hashes/password-hash.ts";
 import { placesOf, writeLayout } from "../../../../../src/cli/up/layout.ts";
 import {
   correctFile,

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import type { Fleet } from "../../../../../src/dashboard/fleet.ts";
+import type { Fleet } from "../../../../../src/deployment/fleet.ts";
 import { forecastOf, progressText } from "../../../../../src/dashboard/page/actions/texts.ts";
 import type { Action } from "../../../../../src/dashboard/protocol.ts";
 import {

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { namesOf } from "../../../../../src/dashboard/findings/finding.ts";
+import { namesOf } from "../../../../../src/deployment/findings/finding.ts";
 import { gapsText } from "../../../../../src/dashboard/page/data/inquiry.ts";
 import { pretendedInquiry, pretendedNode } from "../../../../support/dashboard/pretended-nodes.ts";
 

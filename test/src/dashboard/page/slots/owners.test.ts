@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { rangesText } from "../../../../../src/dashboard/fleet.ts";
+import { rangesText } from "../../../../../src/deployment/fleet.ts";
 import { ownershipOf, slotOf } from "../../../../../src/dashboard/page/slots/owners.ts";
 import { pretendedNode } from "../../../../support/dashboard/pretended-nodes.ts";
 

@@ -9,7 +9,7 @@ import {
   censusServersMax,
   censusWaitMs,
 } from "../../../../../src/base/limits.ts";
-import { type Fleet, nodeAt } from "../../../../../src/dashboard/fleet.ts";
+import { type Fleet, nodeAt } from "../../../../../src/deployment/fleet.ts";
 import { Census } from "../../../../../src/http/dashboard/census/census.ts";
 
 const own = "127.0.0.1:7000";

@@ -1,0 +1,48 @@
+/** The text of `atoll sentinel check`. */
+
+import { fromByteText, toByteText } from "../../base/bytes/bytes.ts";
+import { addressText } from "../../base/net/address.ts";
+import { logText } from "../../base/text/printable.ts";
+import { counted } from "../../base/text/format.ts";
+import type { FailoverOutlook } from "../../deployment/findings/sentinel/outlook.ts";
+import { allListed } from "../../deployment/findings/sentinel/watched.ts";
+import { distinct, type Group } from "../../deployment/groups.ts";
+
+const headings = { prevented: "Problem", possible: "Warning", unknown: "Not checked" } as const;
+
+export function describeOutlook({ name, views, unasked }: Group, { answer, candidates, findings }: FailoverOutlook): string {
+  const { primary, quorum } = views[0]!;
+  const replicaCount = distinct(views.flatMap(({ replicas }) => replicas)).length;
+  const [best, ...others] = candidates.map((place) => addressText(place));
+  const rivals =
+    others.length === 0 ? "" : `, unless ${allListed(others, "or")} has more of the data by then`;
+  const choice = `It would promote ${best}${rivals}.`;
+  const answers = {
+    yes: [
+      `A failover would succeed now${findings.length > 0 ? ", but see the warnings" : ""}.`,
+      choice,
+    ],
+    no: ["A failover would NOT succeed now."],
+    unknown: [
+      "It is not known whether a failover would succeed: not everything could be checked.",
+      choice,
+    ],
+  };
+  const lines = [
+    `${name}: primary ${addressText(primary.place)}, ${counted(replicaCount, "replica")}, ` +
+      `${counted(views.length + unasked.length, "sentinel")}, quorum ${quorum}`,
+    ...answers[answer],
+    // Findings in a row share their advice.
+    ...findings.flatMap(({ failover = "possible", text, advice }, index) => [
+      ...(advice === findings[index - 1]?.advice ? [] : [""]),
+      `${headings[failover]}: ${text}`,
+      ...(advice === "" || advice === findings[index + 1]?.advice ? [] : [`  ${advice}`]),
+    ]),
+  ];
+  return lines.map((line) => `${oneLine(line)}\n`).join("");
+}
+
+/** Names and errors come from servers. They must not steer a terminal, or add a line to a report. */
+export function oneLine(text: string): string {
+  return fromByteText(logText(toByteText(text)));
+}

@@ -1,0 +1,111 @@
+/** The nodes of a cluster as the first node sees them, and what each of them says itself. */
+import { readClusterFacts } from "../../resp/cluster-info.ts";
+import { type NodeLine, parseClusterNodes, slotSignature } from "../../resp/node-lines.ts";
+import type { Reply } from "../../resp/reply.ts";
+import type { ClusterView, FleetNode, SlotRanges } from "../fleet.ts";
+import { isProblem, type Problem } from "../problem.ts";
+import { isLoading, roleIn } from "./facts.ts";
+import { type Member, type Members, type Endpoint, endpointOf, type Round, remoteProblem } from "./round.ts";
+import { askServer, isAnswer, type Reading, type Source, silence } from "./source.ts";
+
+export async function collectCluster(round: Round): Promise<Members | Problem> {
+  const { source, own, ownReading } = round;
+  const [nodes, info] = await askCluster(source, own.address);
+  if (isProblem(nodes)) {
+    if (!isLoading(ownReading)) return nodes;
+    return { members: [{ ...own, role: roleIn(ownReading), reading: ownReading }] };
+  }
+  const lines = parseClusterNodes(nodes.text);
+  const endpoints = endpointsOf(lines, own);
+  const { state, witnessIds, replicasVote = false } = readClusterFacts(isProblem(info) ? "" : info.text);
+  const read = async (line: NodeLine, { address, host }: Endpoint): Promise<Reading> => {
+    if (address === own.address) return ownReading;
+    if (standingOf(line) === "joining") return silence("It has not answered yet.");
+    if (host === "") return silence("Its address is not known.");
+    return remoteProblem(await source.locate(line, round.ownPlace)) ?? source.read(address, "server");
+  };
+  const memberOf = async (line: NodeLine): Promise<Member> => {
+    const endpoint = endpoints.get(line.id)!;
+    const standing = standingOf(line);
+    const reading = await read(line, endpoint);
+    const hasView = source.isThorough && isAnswer(reading) && !isLoading(reading);
+    return {
+      ...endpoint,
+      id: line.id,
+      role: line.flags.includes("slave") ? "replica" : "primary",
+      isWitness: witnessIds.includes(line.id),
+      primary: endpoints.get(line.primaryId ?? "")?.address ?? null,
+      slots: rangesOf(line),
+      epoch: line.epoch,
+      migrating: line.openSlots.flatMap((text) => {
+        const [, slot, id = ""] = /^\[(\d+)->-(\w+)\]$/.exec(text) ?? [];
+        const target = endpoints.get(id)?.address;
+        return target === undefined ? [] : [[Number(slot), target] as const];
+      }),
+      standing,
+      isUnverified: standing === "joining" || endpoint.host === "",
+      reading,
+      ...(hasView && { view: await askView(source, endpoint.address) }),
+    };
+  };
+  const members = await Promise.all(lines.filter(({ id }) => endpoints.has(id)).map(memberOf));
+  return { members, ...(state && { cluster: { isDown: state !== "ok", replicasVote } }) };
+}
+
+function askCluster(source: Source, address: string): Promise<[nodes: Reply | Problem, info: Reply | Problem]> {
+  return Promise.all([
+    askServer(source, address, "CLUSTER", "NODES"),
+    askServer(source, address, "CLUSTER", "INFO"),
+  ]);
+}
+
+async function askView(source: Source, address: string): Promise<ClusterView | Problem> {
+  const [nodes, info] = await askCluster(source, address);
+  if (isProblem(nodes)) return nodes;
+  if (isProblem(info)) return info;
+  const lines = parseClusterNodes(nodes.text);
+  const own = lines.find(({ flags }) => flags.includes("myself"));
+  if (own === undefined) return silence("CLUSTER NODES does not list the node itself");
+  return {
+    ...readClusterFacts(info.text),
+    id: own.id,
+    epoch: own.epoch,
+    primaryId: own.primaryId,
+    slots: rangesOf(own),
+    openSlots: own.openSlots.map((text) => Number.parseInt(text.slice(1), 10)),
+    signature: slotSignature(lines),
+  };
+}
+
+function rangesOf({ slots }: NodeLine): SlotRanges {
+  return slots.map(({ first, last }) => [first, last]);
+}
+
+function standingOf({ flags }: NodeLine): FleetNode["standing"] {
+  if (flags.includes("handshake")) return "joining";
+  if (flags.includes("fail")) return "failed";
+  return flags.includes("fail?") ? "suspected" : "up";
+}
+
+/**
+ * Returns a different address for each ID. A node that was reset leaves its old ID behind at the same address; then the
+ * living one gets it, and the other is named by its ID. A handshake with a known address is left out.
+ */
+function endpointsOf(lines: readonly NodeLine[], own: Endpoint): Map<string, Endpoint> {
+  const rankOf = (line: NodeLine): number =>
+    line.flags.includes("myself")
+      ? -1
+      : ["up", "suspected", "failed", "joining"].indexOf(standingOf(line));
+  const endpoints = new Map<string, Endpoint>();
+  const taken = new Set<string>();
+  for (const line of lines.toSorted((left, right) => rankOf(left) - rankOf(right))) {
+    const { id, host, port, flags } = line;
+    const endpoint = endpointOf(host, port);
+    const isUsable = host !== "" && !flags.includes("noaddr") && !taken.has(endpoint.address);
+    if (flags.includes("myself")) endpoints.set(id, { ...own, host: host || own.host });
+    else if (isUsable && endpoint.address !== own.address) endpoints.set(id, endpoint);
+    else if (!flags.includes("handshake")) endpoints.set(id, { address: `${id}:0`, host: "" });
+    taken.add(endpoint.address);
+  }
+  return endpoints;
+}

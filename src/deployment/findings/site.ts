@@ -1,0 +1,33 @@
+/** The verdict on a site. The boxes compute it, and these rules only pass it on. */
+
+import type { Health } from "../../resp/keeper-info.ts";
+import type { Fleet } from "../fleet.ts";
+import { keepingOf } from "../keeper.ts";
+import { about, type Finding, isDown, isGivenUp, ownersOf } from "./finding.ts";
+import { returnOrLeave } from "./keeper.ts";
+
+const headlines = {
+  "at-risk": { severity: "warning", text: "The site is at risk." },
+  down: { severity: "bad", text: "The site is down." },
+} as const;
+
+/** Returns undefined outside of a site. While no box process runs, the nodes repeat an old verdict, which cannot know of an outage. */
+export function siteHealthOf(fleet: Fleet): Health | undefined {
+  const keeping = keepingOf(fleet);
+  if (keeping?.state !== "absent" || keeping.health?.level !== "at-risk") return keeping?.health;
+  if (!fleet.cluster?.isDown && !ownersOf(fleet).some(isGivenUp)) return keeping.health;
+  return { level: "down", reason: "no box process answers, and not all slots are served" };
+}
+
+/** Returns no finding for a healthy site. */
+export function siteVerdict({ level, reason }: Health, nodes: readonly string[]): Finding[] {
+  if (level === "healthy") return [];
+  return [{ ...headlines[level], code: `site-${level}`, advice: "", reason, nodes }];
+}
+
+export function lostNodes(fleet: Fleet): Finding[] {
+  return about(fleet.nodes.filter(isDown), "warning", "lost-nodes", ({ names, pick }) => [
+    `${names} ${pick("does", "do")} not answer.`,
+    returnOrLeave,
+  ]);
+}

@@ -1,0 +1,121 @@
+/** The judge: a pure function from the state of a deployment to its findings and its verdict. */
+
+import { counted, countText } from "../base/text/format.ts";
+import type { Health } from "../resp/keeper-info.ts";
+import { damages, gaps, lag, links, mixedVersions, refusals, storage } from "./findings/conditions.ts";
+import { durability } from "./findings/durable.ts";
+import { headless, lostOthers, lostPrimaries, placement, unprotected } from "./findings/failures.ts";
+import { allSlotCount, type Finding, isDown, linkStateOf, ownersOf } from "./findings/finding.ts";
+import { idleKeeper, withKeeperAdvice } from "./findings/keeper.ts";
+import { monitoring } from "./findings/sentinel/outlook.ts";
+import { lostNodes, siteHealthOf, siteVerdict } from "./findings/site.ts";
+import { uncovered, unsettled } from "./findings/slots.ts";
+import { disagreements, partitions, singleShard } from "./findings/views.ts";
+import { crowdedVoters, lostMajority, weakVotes } from "./findings/votes.ts";
+import type { Fleet } from "./fleet.ts";
+import type { Problem } from "./problem.ts";
+
+export type Verdict = Health["level"];
+
+export interface Judgement {
+  readonly verdict: Verdict;
+  /** The verdict on a site first, then the worst. */
+  readonly findings: readonly Finding[];
+}
+
+const verdictsBySeverity = { bad: "down", warning: "at-risk", remark: "healthy" } as const;
+
+type Rule = (fleet: Fleet) => Finding[];
+
+/** Among findings of one severity, causes come before their effects. */
+const clusterRules: readonly Rule[] = [
+  partitions, lostMajority, uncovered, lostPrimaries, disagreements, weakVotes, lostOthers, durability, crowdedVoters, refusals, damages, links, unprotected, singleShard, idleKeeper, unsettled, gaps,
+];
+const serverRules: readonly Rule[] = [lostPrimaries, headless, lostOthers, refusals, damages, links, unprotected, gaps];
+const commonRules: readonly Rule[] = [storage, lag, placement, mixedVersions];
+
+/**
+ * The keeper has judged the slots, the votes and the copies, so a site needs only the rules for what its verdict leaves out. The
+ * reason of a site that is down has the cause and the remedy, and other advice could contradict it.
+ */
+const siteRules: Readonly<Record<Verdict, readonly Rule[]>> = {
+  healthy: [lostNodes, refusals, links, idleKeeper, unsettled, gaps],
+  "at-risk": [lostNodes, refusals, idleKeeper, unsettled, gaps],
+  down: [partitions, idleKeeper, unsettled, gaps],
+};
+
+function rulesFor(fleet: Fleet, health: Health | undefined): readonly Rule[] {
+  switch (fleet.kind) {
+    case "cluster":
+      return health === undefined ? clusterRules : siteRules[health.level];
+    case "servers":
+      return serverRules;
+    case "sentinel":
+      return fleet.isThorough ? [monitoring, refusals, damages] : [monitoring, refusals, damages, gaps];
+  }
+}
+
+/** There are no findings for a user who may not see the fleet. */
+export function judge(fleet: Fleet): Judgement {
+  if (fleet.missingRight !== null) return { verdict: "at-risk", findings: [] };
+  const health = siteHealthOf(fleet);
+  const rules = [...rulesFor(fleet, health), ...commonRules];
+  const found = withKeeperAdvice(fleet, rules.flatMap((rule) => rule(fleet)));
+  const findings = ["bad", "warning", "remark"].flatMap((each) => found.filter(({ severity }) => severity === each));
+  const worst = findings[0]?.severity ?? "remark";
+  if (health === undefined) return { verdict: verdictsBySeverity[worst], findings };
+  const troubled = fleet.nodes.filter((node) => isDown(node) || (linkStateOf(node) ?? "up") !== "up");
+  // The keeper's verdict may be some seconds old, so fresh facts can take "healthy" away.
+  const isDoubtful = worst === "bad" || (fleet.isThorough && fleet.nodes.some(({ facts }) => facts === null));
+  return {
+    verdict: health.level === "healthy" && isDoubtful ? "at-risk" : health.level,
+    findings: [...siteVerdict(health, troubled.map(({ address }) => address)), ...findings],
+  };
+}
+
+/** Judges a deployment whose first node could not be asked. A server that refuses the user is running, but that is all that is known. */
+export function judgeUnasked(address: string, { code, text, shortText }: Problem): Judgement {
+  const isSilent = code === "silent";
+  const finding: Finding = {
+    severity: isSilent ? "bad" : "warning",
+    code: isSilent ? "unreachable" : "denied",
+    text: `Cannot ask ${address}: ${(shortText ?? text).replace(/\.$/, "")}.`,
+    advice: isSilent
+      ? "Check the process, the address, and whether it needs TLS. If there are other nodes, ask one of them: they may still serve."
+      : "The state is unknown, which counts as a risk.",
+    nodes: [address],
+  };
+  return { verdict: verdictsBySeverity[finding.severity], findings: [finding] };
+}
+
+export interface Headline {
+  readonly text: string;
+  /** Missing if the headline is good news. */
+  readonly finding?: Finding;
+}
+
+/** Warnings stand below the verdict "healthy". But good news never stands above something that hurts clients now. */
+export function headlineOf(fleet: Fleet, findings: readonly Finding[]): Headline {
+  const isHealthy = siteHealthOf(fleet)?.level === "healthy";
+  const finding = findings.find(
+    ({ severity }) => severity === "bad" || (severity === "warning" && !isHealthy),
+  );
+  if (finding !== undefined) return { text: finding.text, finding };
+  return { text: isHealthy ? "The site is healthy." : "All is well." };
+}
+
+/** Says why all is well, below a headline that is good news. */
+export function reassuranceOf(fleet: Fleet): string {
+  const owners = ownersOf(fleet);
+  const replicaCount = fleet.nodes.filter((node) => linkStateOf(node) === "up").length;
+  const copies =
+    replicaCount === 0
+      ? ""
+      : `, and ${counted(replicaCount, "replica is", "replicas are")} in sync`;
+  if (fleet.kind === "cluster")
+    return `${counted(owners.length, "primary serves", "primaries serve")} all ${countText(allSlotCount)} slots${copies}.`;
+  if (fleet.kind === "servers")
+    return replicaCount === 0 ? "The server is up." : `The primary is up${copies}.`;
+  if (owners.length === 0) return "This sentinel monitors nothing yet.";
+  return `${counted(owners.length, "monitored primary is", "monitored primaries are")} up${copies}.`;
+}

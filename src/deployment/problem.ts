@@ -1,0 +1,13 @@
+/** Why something could not be asked. */
+export interface Problem {
+  /** `silent`: no reply. `denied`: the server refuses this user or this question. `remote`: a loopback address of another machine. */
+  readonly code: "silent" | "denied" | "remote";
+  readonly text: string;
+  /** After a failure to connect: the reason alone, for a sentence that has the address already. */
+  readonly shortText?: string;
+}
+
+export function isProblem(value: object): value is Problem {
+  return "code" in value;
+}
+

@@ -1,0 +1,43 @@
+import { expect, test } from "bun:test";
+import { obstacleTo } from "../../../../src/dashboard/action-plans.ts";
+import { findingsOf } from "../../../../src/deployment/judge.ts";
+import { forecastOf } from "../../../../src/dashboard/page/actions/texts.ts";
+import { changed, failedNode, sampleFleet } from "../../../support/dashboard/sample-fleets.ts";
+
+const base = sampleFleet({ primaries: 1, replicas: 2 });
+const ids = base.nodes.map(({ id }) => id);
+const says = (state, more = {}) => ({
+  facts: { durable: { state, memberIds: ids, currentIds: ids, trouble: "", ...more } },
+});
+const shard = (changes = {}) =>
+  changed(
+    { ...base, cluster: { ...base.cluster, replicasVote: true } },
+    { 0: says("confirming"), 1: says("none"), 2: says("none"), ...changes },
+  );
+
+test.each([
+  ["", {}],
+  ["durable-stalled", { 0: says("waiting", { trouble: "slow disks" }) }],
+  ["durable-tight", { 0: says("confirming", { currentIds: ids.slice(0, 2) }) }],
+  ["durable-cramped", { 1: says("none", { missingDiskBytes: 1 }) }],
+  ["durable-lacking", { 2: {} }],
+])("the findings of a durable shard: %p", (kinds, changes) => {
+  expect(
+    findingsOf(shard(changes))
+      .map(({ kind }) => kind)
+      .join(),
+  ).toBe(kinds);
+});
+
+test("advice and actions fit the mode", () => {
+  const { address } = base.nodes[2];
+  const alone = shard({ 0: failedNode, 1: failedNode });
+  expect(findingsOf(alone)[0].advice).toContain("LOSE-DATA");
+  expect(obstacleTo({ kind: "failover", replica: address, mode: "takeover" }, alone)).toContain(
+    "majority",
+  );
+  expect(obstacleTo({ kind: "rebalance" }, shard())).toContain("one shard");
+  expect(forecastOf({ kind: "remove-node", node: address }, shard()).warnings[0]).toContain(
+    "can be lost",
+  );
+});

@@ -1,0 +1,41 @@
+import { expect, test } from "bun:test";
+import { findingsOf, reassuranceOf } from "../../../src/deployment/judge.ts";
+import { changed, failedNode, sampleFleet } from "../../support/dashboard/sample-fleets.ts";
+
+test("the worst comes first, and 100 nodes give few lines", () => {
+  const changes = { 0: { facts: { version: "2" } }, 49: failedNode };
+  for (let index = 50; index < 100; index++) changes[index] = failedNode;
+  const findings = findingsOf(changed(sampleFleet({ primaries: 50 }), changes));
+  expect(findings.map(({ severity, nodes }) => `${severity} ${nodes.length}`)).toEqual([
+    "bad 1",
+    "warning 50",
+    "warning 49",
+    "remark 100",
+  ]);
+});
+
+test("a failure comes before the crowding of voters", () => {
+  const fleet = changed(sampleFleet({ machines: [1, 1, 2, 2, 2, 1] }), { 5: failedNode });
+  expect(findingsOf(fleet).map(({ kind }) => kind)).toEqual([
+    "failed",
+    "crowded-votes",
+    "no-replica",
+  ]);
+});
+
+test("a fleet that the user cannot see is not judged", () => {
+  const fleet = sampleFleet();
+  expect(findingsOf({ ...fleet, nodes: fleet.nodes.slice(0, 1), missingRight: "INFO" })).toEqual(
+    [],
+  );
+});
+
+test.each([
+  [{}, "3 primaries serve all 16,384 slots, and 3 replicas are in sync."],
+  [{ kind: "servers", replicas: 0 }, "The server is up."],
+  [{ kind: "servers" }, "The primary is up, and 1 replica is in sync."],
+  [{ kind: "sentinel", primaries: 2 }, "2 monitored primaries are up, and 2 replicas are in sync."],
+  [{ kind: "sentinel", primaries: 0 }, "This sentinel monitors nothing yet."],
+])("why all is well with %j", (shape, text) => {
+  expect(reassuranceOf(sampleFleet(shape))).toBe(text);
+});
