@@ -189,3 +189,15 @@ test("heartbeats keep the address at which the others call this box", () => {
   bench.settle();
   expect(bench.keeper.orders(bench.nowMs).ip).toBe("10.0.1.1");
 });
+
+test("after a stall, a box's answers count again as soon as it has polled its nodes", () => {
+  const bench = resting();
+  const { keeper } = bench;
+  bench.nowMs += 10_000;
+  keeper.rest.end();
+  const isStale = () => keeper.onCall(bench.reportOf(1), "10.0.0.2", bench.nowMs).isStale;
+  expect(isStale()).toBe(true);
+  keeper.rest.onFirstLook(bench.nowMs);
+  expect(isStale()).toBeUndefined();
+  expect(keeper.healthAt(bench.nowMs).level).toBe("at-risk");
+});
