@@ -16,7 +16,7 @@ type Subcommand = (words: readonly string[], name: string) => Outcome | Promise<
 
 const tools: Readonly<Record<(typeof toolNames)[number], Subcommand>> = {
   up: runUp,
-  status: async (words) => (await import("./cli/up/control.ts")).status(words),
+  status: async (words) => (await import("./cli/status/status.ts")).status(words),
   down: async (words) => (await import("./cli/up/control.ts")).down(words),
   restart: async (words) => (await import("./cli/up/restart.ts")).restart(words),
   durable: async (words) => (await import("./cli/up/durable.ts")).durable(words),

@@ -2,6 +2,7 @@
 
 import { sharesOf } from "../base/redis/slot-shares.ts";
 import { majorityOf } from "../base/redis/votes.ts";
+import { bytesText } from "../base/text/format.ts";
 import { isDurable } from "../deployment/findings/durable.ts";
 import { votersOf } from "../deployment/findings/votes.ts";
 import {
@@ -12,7 +13,6 @@ import {
   nodeAt,
   slotCountOf,
 } from "../deployment/fleet.ts";
-import { bytesText } from "../base/text/format.ts";
 import type { Action, FailoverMode, Words } from "./protocol.ts";
 
 /** Sentinels listen on this channel of each server that they manage. The second element of the reply counts them. */

@@ -2,8 +2,9 @@
  * What the page and its node say to each other. Each call is a POST to `/dashboard/api/<name>`, with MessagePack both
  * ways. Words of commands, names of users and passwords have one character for each byte; all other text is Unicode.
  */
-import type { HistoryEvent } from "../resp/history.ts";
+
 import type { Fleet } from "../deployment/fleet.ts";
+import type { HistoryEvent } from "../resp/history.ts";
 
 export const apiType = "application/msgpack";
 

@@ -2,15 +2,29 @@
 
 import { counted, countText } from "../base/text/format.ts";
 import type { Health } from "../resp/keeper-info.ts";
-import { damages, gaps, lag, links, mixedVersions, refusals, storage } from "./findings/conditions.ts";
-import { durability } from "./findings/durable.ts";
-import { headless, lostOthers, lostPrimaries, placement, unprotected } from "./findings/failures.ts";
+import {
+  damages,
+  gaps,
+  lag,
+  links,
+  mixedVersions,
+  refusals,
+  storage,
+} from "./findings/conditions.ts";
+import { confirmingOf, durability, isDurable } from "./findings/durable.ts";
+import {
+  headless,
+  lostOthers,
+  lostPrimaries,
+  placement,
+  unprotected,
+} from "./findings/failures.ts";
 import { allSlotCount, type Finding, isDown, linkStateOf, ownersOf } from "./findings/finding.ts";
 import { idleKeeper, withKeeperAdvice } from "./findings/keeper.ts";
 import { monitoring } from "./findings/sentinel/outlook.ts";
 import { lostNodes, siteHealthOf, siteVerdict } from "./findings/site.ts";
 import { uncovered, unsettled } from "./findings/slots.ts";
-import { disagreements, partitions, singleShard } from "./findings/views.ts";
+import { disagreements, partitions, servingNodes, singleShard } from "./findings/views.ts";
 import { crowdedVoters, lostMajority, weakVotes } from "./findings/votes.ts";
 import type { Fleet } from "./fleet.ts";
 import type { Problem } from "./problem.ts";
@@ -29,9 +43,34 @@ type Rule = (fleet: Fleet) => Finding[];
 
 /** Among findings of one severity, causes come before their effects. */
 const clusterRules: readonly Rule[] = [
-  partitions, lostMajority, uncovered, lostPrimaries, disagreements, weakVotes, lostOthers, durability, crowdedVoters, refusals, damages, links, unprotected, singleShard, idleKeeper, unsettled, gaps,
+  partitions,
+  lostMajority,
+  uncovered,
+  lostPrimaries,
+  disagreements,
+  weakVotes,
+  lostOthers,
+  durability,
+  crowdedVoters,
+  refusals,
+  damages,
+  links,
+  unprotected,
+  singleShard,
+  idleKeeper,
+  unsettled,
+  gaps,
 ];
-const serverRules: readonly Rule[] = [lostPrimaries, headless, lostOthers, refusals, damages, links, unprotected, gaps];
+const serverRules: readonly Rule[] = [
+  lostPrimaries,
+  headless,
+  lostOthers,
+  refusals,
+  damages,
+  links,
+  unprotected,
+  gaps,
+];
 const commonRules: readonly Rule[] = [storage, lag, placement, mixedVersions];
 
 /**
@@ -51,7 +90,9 @@ function rulesFor(fleet: Fleet, health: Health | undefined): readonly Rule[] {
     case "servers":
       return serverRules;
     case "sentinel":
-      return fleet.isThorough ? [monitoring, refusals, damages] : [monitoring, refusals, damages, gaps];
+      return fleet.isThorough
+        ? [monitoring, refusals, damages]
+        : [monitoring, refusals, damages, gaps];
   }
 }
 
@@ -60,16 +101,30 @@ export function judge(fleet: Fleet): Judgement {
   if (fleet.missingRight !== null) return { verdict: "at-risk", findings: [] };
   const health = siteHealthOf(fleet);
   const rules = [...rulesFor(fleet, health), ...commonRules];
-  const found = withKeeperAdvice(fleet, rules.flatMap((rule) => rule(fleet)));
-  const findings = ["bad", "warning", "remark"].flatMap((each) => found.filter(({ severity }) => severity === each));
+  const found = withKeeperAdvice(
+    fleet,
+    rules.flatMap((rule) => rule(fleet)),
+  );
+  const findings = ["bad", "warning", "remark"].flatMap((each) =>
+    found.filter(({ severity }) => severity === each),
+  );
   const worst = findings[0]?.severity ?? "remark";
   if (health === undefined) return { verdict: verdictsBySeverity[worst], findings };
-  const troubled = fleet.nodes.filter((node) => isDown(node) || (linkStateOf(node) ?? "up") !== "up");
+  const troubled = fleet.nodes.filter(
+    (node) => isDown(node) || (linkStateOf(node) ?? "up") !== "up",
+  );
   // The keeper's verdict may be some seconds old, so fresh facts can take "healthy" away.
-  const isDoubtful = worst === "bad" || (fleet.isThorough && fleet.nodes.some(({ facts }) => facts === null));
+  const isDoubtful =
+    worst === "bad" || (fleet.isThorough && fleet.nodes.some(({ facts }) => facts === null));
   return {
     verdict: health.level === "healthy" && isDoubtful ? "at-risk" : health.level,
-    findings: [...siteVerdict(health, troubled.map(({ address }) => address)), ...findings],
+    findings: [
+      ...siteVerdict(
+        health,
+        troubled.map(({ address }) => address),
+      ),
+      ...findings,
+    ],
   };
 }
 
@@ -86,6 +141,13 @@ export function judgeUnasked(address: string, { code, text, shortText }: Problem
     nodes: [address],
   };
   return { verdict: verdictsBySeverity[finding.severity], findings: [finding] };
+}
+
+/** `atoll recover` replaces lost nodes of a cluster or a site. It cannot help a full node, and must not be run while another side serves. */
+export function isRecoverable(fleet: Fleet, verdict: Verdict): boolean {
+  if (verdict !== "down" || fleet.kind !== "cluster" || ownersOf(fleet).length === 0) return false;
+  if (fleet.cluster?.isDown) return servingNodes(fleet).length === 0;
+  return ownersOf(fleet).some(isDown) || (isDurable(fleet) && confirmingOf(fleet) === undefined);
 }
 
 export interface Headline {

@@ -10,4 +10,3 @@ export interface Problem {
 export function isProblem(value: object): value is Problem {
   return "code" in value;
 }
-

@@ -8,7 +8,14 @@ import { memoize } from "../base/memoize.ts";
 import { type Address, addressText, splitAddress } from "../base/net/address.ts";
 import { isLoopback, normalIp } from "../base/net/ip.ts";
 import { collectFrom, type ListeningSource } from "../deployment/collect/entry.ts";
-import { firstReply, type LoginKind, type Reading, refusalOf, silence, type Words } from "../deployment/collect/source.ts";
+import {
+  firstReply,
+  type LoginKind,
+  type Reading,
+  refusalOf,
+  silence,
+  type Words,
+} from "../deployment/collect/source.ts";
 import type { Fleet } from "../deployment/fleet.ts";
 import { type Place, THIS_MACHINE } from "../deployment/groups.ts";
 import { isProblem, type Problem } from "../deployment/problem.ts";
@@ -32,7 +39,10 @@ export interface DeploymentAccess extends Login {
 const HELLO_EVERY_MS = 2_000;
 
 /** Returns the state of the deployment that `address` belongs to, or why that node could not be asked. */
-export async function collectDeployment(address: Address, access: DeploymentAccess): Promise<Fleet | Problem> {
+export async function collectDeployment(
+  address: Address,
+  access: DeploymentAccess,
+): Promise<Fleet | Problem> {
   await using source = new RemoteSource(access);
   return await collectFrom(source, addressText(address));
 }
@@ -52,7 +62,8 @@ export class RemoteSource implements ListeningSource {
 
   constructor(private readonly access: DeploymentAccess) {
     this.renamed = access.renamed;
-    this.followsAnnouncements = access.password === undefined || access.sentinels?.password !== undefined;
+    this.followsAnnouncements =
+      access.password === undefined || access.sentinels?.password !== undefined;
   }
 
   nowMs(): number {
@@ -65,7 +76,11 @@ export class RemoteSource implements ListeningSource {
     return { host, port, ip, machine: this.ownIps.has(ip) ? THIS_MACHINE : ip };
   }
 
-  async ask(address: string, commands: readonly Words[], login: LoginKind): Promise<Reply[] | Problem> {
+  async ask(
+    address: string,
+    commands: readonly Words[],
+    login: LoginKind,
+  ): Promise<Reply[] | Problem> {
     const key = `${login} ${address}`;
     const connecting = this.clients.get(key) ?? this.connect(address, login);
     this.clients.set(key, connecting);
@@ -85,10 +100,16 @@ export class RemoteSource implements ListeningSource {
 
   async listen(address: string, channel: string): Promise<string | Problem> {
     const { promise, resolve } = Promise.withResolvers<string | Problem>();
-    const client = await this.connect(address, "server", ({ items }) => resolve(fromByteText(items[2]?.text ?? "")));
+    const client = await this.connect(address, "server", ({ items }) =>
+      resolve(fromByteText(items[2]?.text ?? "")),
+    );
     if (isProblem(client)) return client;
     const waitMs = HELLO_EVERY_MS + this.access.timeoutMs;
-    const timer = setTimeout(resolve, waitMs, silence(`nothing was published on ${channel} within ${waitMs} ms`));
+    const timer = setTimeout(
+      resolve,
+      waitMs,
+      silence(`nothing was published on ${channel} within ${waitMs} ms`),
+    );
     client.call("SUBSCRIBE", channel).catch((error) => resolve(problemOf(error)));
     const message = await promise;
     clearTimeout(timer);
@@ -97,12 +118,22 @@ export class RemoteSource implements ListeningSource {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    for (const client of await Promise.all(this.clients.values())) if (!isProblem(client)) client.close();
+    for (const client of await Promise.all(this.clients.values()))
+      if (!isProblem(client)) client.close();
   }
 
-  private async connect(address: string, kind: LoginKind, onMessage?: (reply: Reply) => void): Promise<RespClient | Problem> {
+  private async connect(
+    address: string,
+    kind: LoginKind,
+    onMessage?: (reply: Reply) => void,
+  ): Promise<RespClient | Problem> {
     const { tls, timeoutMs } = this.access;
-    const client = await RespClient.connect({ ...splitAddress(address), tls, timeoutMs, onMessage }).catch(problemOf);
+    const client = await RespClient.connect({
+      ...splitAddress(address),
+      tls,
+      timeoutMs,
+      onMessage,
+    }).catch(problemOf);
     if (isProblem(client)) return client;
     const problem = await this.logIn(client, kind).catch(problemOf);
     if (problem !== undefined) client.close();
@@ -112,14 +143,16 @@ export class RemoteSource implements ListeningSource {
   /** Without a user, only a server that asks for a password gets it. */
   private async logIn(client: RespClient, kind: LoginKind): Promise<Problem | undefined> {
     const { access } = this;
-    const { user, password = access.password } = kind === "server" ? access : (access.sentinels ?? {});
+    const { user, password = access.password } =
+      kind === "server" ? access : (access.sentinels ?? {});
     const option = kind === "server" ? "--password" : "--sentinel-password";
     const pong = await client.send(["PING"]);
     // The server closes the connection after these errors.
     if (isError(pong, /^(?:DENIED|ERR max number)/)) return refusalOf("the connection", pong);
     if (user === undefined && !isError(pong, /^NOAUTH/)) return undefined;
     const auth = authCommand({ user, password: user === undefined ? password : (password ?? "") });
-    if (auth === undefined) return { code: "denied", text: `it needs a password; give it with ${option}` };
+    if (auth === undefined)
+      return { code: "denied", text: `it needs a password; give it with ${option}` };
     // An error may quote the command, and with it the password.
     if ((await client.send(auth)).type !== "error") return undefined;
     return { code: "denied", text: `it refuses the password; give the right one with ${option}` };

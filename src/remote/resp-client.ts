@@ -3,16 +3,16 @@
  * `CallFailure`, which names the server. Tools that pass on bytes, and have their own words for failures, use `dial` and `request`.
  */
 
-import { type Text } from "../base/redis/reply.ts";
-import { SilenceWatch } from "./silence-watch.ts";
-import { authCommand, commandName, type Login } from "./login.ts";
 import { fromByteText, utf8 } from "../base/bytes/bytes.ts";
 import { shortReplyLimits } from "../base/limits.ts";
 import type { Address } from "../base/net/address.ts";
+import type { Text } from "../base/redis/reply.ts";
 import type { Done, Link, LinkOptions, Loss } from "../resp/link.ts";
 import type { Reply } from "../resp/reply.ts";
 import { CallFailure } from "./call-failure.ts";
+import { authCommand, commandName, type Login } from "./login.ts";
 import { closedByServer, type LinkTarget, openLink } from "./open-link.ts";
+import { SilenceWatch } from "./silence-watch.ts";
 import { systemText } from "./system-text.ts";
 import type { TlsOptions } from "./tls-options.ts";
 
@@ -71,7 +71,12 @@ export class RespClient {
       throw new CallFailure("unreachable", `cannot connect to ${address}: ${text}`, text);
     };
     const { connectMsMax = timeoutMs, onMessage } = options;
-    const limits = { ...shortReplyLimits, connectMsMax, timeoutMs, ...(onMessage && { onMessage }) };
+    const limits = {
+      ...shortReplyLimits,
+      connectMsMax,
+      timeoutMs,
+      ...(onMessage && { onMessage }),
+    };
     const client = await RespClient.dial({ host, port, tls, opensEarly: true }, limits).catch(fail);
     const { link } = client;
     if (!link.hasOpened) fail(link.loss?.code === "timeout" ? "no reply" : link.loss?.text);

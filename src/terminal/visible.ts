@@ -5,7 +5,7 @@
 
 import { fromByteText, latin1, toByteText } from "../base/bytes/bytes.ts";
 import { escapeByte } from "../base/text/characters.ts";
-import { printable } from "../base/text/printable.ts";
+import { logText, printable } from "../base/text/printable.ts";
 import { isTerminal } from "./environment.ts";
 
 /** What a terminal only shows: tabs, line ends, letters of Latin-1, and the separators and directions of Unicode. */
@@ -33,4 +33,9 @@ export function writeText(file: 1 | 2, text: string): void {
 /** For text that becomes a part of output with controls of our own. */
 export function visibleText(text: string): string {
   return fromByteText(visible(toByteText(text)));
+}
+
+/** Names and errors come from servers. They must not steer a terminal, or add a line to a report. */
+export function oneLine(text: string): string {
+  return fromByteText(logText(toByteText(text)));
 }

@@ -154,6 +154,7 @@ export async function soakDurableSite(options: DurableOptions): Promise<number> 
     ledger.isSpared = (box) => days.clients.isSpared(box);
     await ledger.untilAllWork(site.waitMs);
     await whenRepaired(site, hasMode, () => {});
+    days.checksStatus = options.verifies === true;
     await using load = options.verifies ? new VerifiedLoad(days.site, seed) : undefined;
     let name = "";
     const check = async ({ lost, outageMs, cut }: Outcome): Promise<void> => {

@@ -10,13 +10,13 @@ import { failoverOutlook } from "../../deployment/findings/sentinel/outlook.ts";
 import { allListed } from "../../deployment/findings/sentinel/watched.ts";
 import { isProblem } from "../../deployment/problem.ts";
 import { RemoteSource } from "../../remote/deployment.ts";
-import { writeText } from "../../terminal/visible.ts";
+import { oneLine, writeText } from "../../terminal/visible.ts";
 import { parseAddress } from "../cluster/manager/addresses.ts";
 import { deploymentOptions, readAccess } from "../shared/deployment-options.ts";
 import type { CommandTable } from "../shared/option-rows.ts";
 import { readArguments } from "../shared/option-table.ts";
 import { reportError } from "../shared/own-options.ts";
-import { describeOutlook, oneLine } from "./report.ts";
+import { describeOutlook } from "./report.ts";
 
 const TOOL = "sentinel check";
 const exitCodes = { yes: 0, no: 1, unknown: 2 } as const;
@@ -49,7 +49,11 @@ export async function checkSentinel(words: readonly string[]): Promise<number> {
   return await check(source, addressText(address), wanted);
 }
 
-async function check(source: RemoteSource, address: string, wanted: string | undefined): Promise<number> {
+async function check(
+  source: RemoteSource,
+  address: string,
+  wanted: string | undefined,
+): Promise<number> {
   const cannotAsk = (reason: string): number => fail(oneLine(`cannot ask ${address}: ${reason}`));
   const reading = await source.read(address, "sentinel");
   if (isAnswer(reading) && roleIn(reading) !== "sentinel")

@@ -1,16 +1,18 @@
 /** The text of `atoll sentinel check`. */
 
-import { fromByteText, toByteText } from "../../base/bytes/bytes.ts";
 import { addressText } from "../../base/net/address.ts";
-import { logText } from "../../base/text/printable.ts";
 import { counted } from "../../base/text/format.ts";
 import type { FailoverOutlook } from "../../deployment/findings/sentinel/outlook.ts";
 import { allListed } from "../../deployment/findings/sentinel/watched.ts";
 import { distinct, type Group } from "../../deployment/groups.ts";
+import { oneLine } from "../../terminal/visible.ts";
 
 const headings = { prevented: "Problem", possible: "Warning", unknown: "Not checked" } as const;
 
-export function describeOutlook({ name, views, unasked }: Group, { answer, candidates, findings }: FailoverOutlook): string {
+export function describeOutlook(
+  { name, views, unasked }: Group,
+  { answer, candidates, findings }: FailoverOutlook,
+): string {
   const { primary, quorum } = views[0]!;
   const replicaCount = distinct(views.flatMap(({ replicas }) => replicas)).length;
   const [best, ...others] = candidates.map((place) => addressText(place));
@@ -40,9 +42,4 @@ export function describeOutlook({ name, views, unasked }: Group, { answer, candi
     ]),
   ];
   return lines.map((line) => `${oneLine(line)}\n`).join("");
-}
-
-/** Names and errors come from servers. They must not steer a terminal, or add a line to a report. */
-export function oneLine(text: string): string {
-  return fromByteText(logText(toByteText(text)));
 }

@@ -1,10 +1,11 @@
 /** The cluster of `atoll up`: creates it, and lets a replica take over before a dead primary returns. */
 import { addressText } from "../../base/net/address.ts";
-import { VOTERS_MIN } from "../../base/redis/votes.ts";
+import { majorityOf, VOTERS_MIN, votesByRole } from "../../base/redis/votes.ts";
 import { ManagedNode } from "../../remote/managed-node.ts";
 import { poll } from "../../remote/poll.ts";
 import { RespClient } from "../../remote/resp-client.ts";
-import { infoNumber, infoText } from "../../resp/info-fields.ts";
+import { readClusterFacts } from "../../resp/cluster-info.ts";
+import { infoText } from "../../resp/info-fields.ts";
 import { type NodeLine, parseClusterNodes } from "../../resp/node-lines.ts";
 import type { NodePlace } from "../../supervisor/node.ts";
 import { commandLine, describeRoles, suggest } from "../../supervisor/texts.ts";
@@ -47,9 +48,13 @@ export function takeoverOf(
   const replicas = nodes.filter((node) => node.primaryId === lost.id && lives(node));
   if (replicas.length === 0) return undefined;
   const voters = nodes.filter(({ isPrimary, slots, primaryId }) =>
-    isPrimary ? slots.length > 0 : doReplicasVote && primaryId === lost.id,
+    votesByRole(
+      isPrimary ? "primary" : "replica",
+      slots.length > 0 || primaryId === lost.id,
+      doReplicasVote,
+    ),
   );
-  return { replicas, canElect: voters.filter(lives).length * 2 > voters.length };
+  return { replicas, canElect: voters.filter(lives).length >= majorityOf(voters.length) };
 }
 
 /** A replica with much data needs longer, and the cluster serves without it. */
@@ -203,11 +208,11 @@ export class ClusterTopology implements Topology {
       try {
         const nodes = parseClusterNodes(await client.text("CLUSTER", "NODES"));
         const timeout = await client.call("CONFIG", "GET", "cluster-node-timeout");
-        const vote = infoNumber(await client.text("CLUSTER", "INFO"), "cluster_replicas_vote");
+        const { replicasVote = false } = readClusterFacts(await client.text("CLUSTER", "INFO"));
         return {
           nodes,
           nodeTimeoutMs: Number(timeout.items[1]?.text ?? 0),
-          doReplicasVote: vote === 1,
+          doReplicasVote: replicasVote,
         };
       } catch {
         // Try the next node.

@@ -1,131 +1,66 @@
-/** `atoll status` and `atoll down`: show and stop a cluster of `atoll up` from another terminal. */
+/** `atoll down`: finds a cluster of `atoll up` from another terminal, and stops it. */
 
 import { messageOf } from "../../base/attempt.ts";
-import { holdsBox, SERVICE_DIRECTORY } from "../../box/paths.ts";
+import { holdsBox } from "../../box/paths.ts";
 import { codeOf } from "../../io/system-error.ts";
-import { comparisonReport, comparisonText } from "../../resp/comparison-info.ts";
-import { uplinkAmong, uplinkText } from "../../resp/uplink-info.ts";
-import { addressLines, servedPorts } from "../../supervisor/dashboard.ts";
+import type { Login } from "../../remote/login.ts";
 import { DIRECTORY } from "../../supervisor/directory.ts";
 import { type DirectoryLock, lockDirectory } from "../../supervisor/lock.ts";
-import { NodeProcess } from "../../supervisor/node.ts";
+import { type NodePlace, NodeProcess } from "../../supervisor/node.ts";
 import { suspension } from "../../supervisor/processes.ts";
 import { NodeStop } from "../../supervisor/stop.ts";
-import { suggest } from "../../supervisor/texts.ts";
 import { clientVariable } from "../../terminal/environment.ts";
 import { writeText } from "../../terminal/visible.ts";
-import { judgeFailover } from "../../deployment/findings/single-shard.ts";
+import type { CommandTable } from "../shared/option-rows.ts";
 import { reportError } from "../shared/own-options.ts";
-import { readCommand } from "./command.ts";
-import { durableText } from "./durable-status.ts";
+import { directoryOption, readDirectoryCommand } from "./command.ts";
 import { findLayout, type Layout, placesOf } from "./layout.ts";
 import { storedPassword } from "./sentinel/files.ts";
-import { describeNode, passwordProblem, StatusProbe } from "./status.ts";
-import { summarize } from "./summary.ts";
 
-const PROBE_TIMEOUT_MS = 2_000;
 const LOCK_POLL_MS = 100;
 /** A holder that is just ending cannot be found either, but its lock goes soon. */
 const UNKNOWN_HOLDER_POLLS_MAX = 20;
 
-const STATUS_HELP = `usage: atoll status [--dir PATH] [--strict]
-
-Shows the nodes of the cluster or Sentinel setup in PATH (default ./${DIRECTORY}), and the
-address of their dashboard.
-The exit code is 0 when all nodes reply, the state is ok, and no copy is known to be damaged.
-The password is that of REDISCLI_AUTH or VALKEYCLI_AUTH in the environment, or else the one in
-the files of a Sentinel setup.
-
-For a box of atoll up --join it shows all boxes, and the next step or what is awaited. It needs no
-password there. Without ./${DIRECTORY}, the default is the service's box in ${SERVICE_DIRECTORY}.
-The exit code is also 1 if some slot refuses writes. With --strict it is 0 only if the site is
-healthy: it would survive the loss of any one box now.
-`;
-
-const DOWN_HELP = `usage: atoll down [--dir PATH]
-
-Saves the data of the cluster or Sentinel setup in PATH (default ./${DIRECTORY}) and stops all
+export const downTable = {
+  name: "down",
+  usage: ["[--dir PATH]"],
+  about: `Saves the data of the cluster or Sentinel setup in PATH (default ./${DIRECTORY}) and stops all
 nodes. atoll up starts them again.
 
-A box of atoll up --join first lets replicas on other boxes take over. It stays a member.
-`;
+A box of atoll up --join first lets replicas on other boxes take over. It stays a member.`,
+  options: directoryOption,
+} satisfies CommandTable;
 
-interface FoundCluster {
+export interface FoundCluster {
   readonly directory: string;
   readonly layout: Layout;
 }
 
-/** Returns the exit code: 0 when every node responds and reports that the cluster is ok. */
-export async function status(argv: readonly string[]): Promise<number> {
-  const command = readCommand("status", argv, STATUS_HELP, { strict: { type: "boolean" } });
-  if (typeof command === "number") return command;
-  const isStrict = command.values.strict === true;
-  const found = findCluster("status", command.directory);
-  if (typeof found === "number") return found;
-  if ("box" in found) return (await import("./box-status.ts")).boxStatus(found.box, isStrict);
-  if (isStrict) return reportError("status", "--strict is for a box of atoll up --join");
-  const password = passwordFor(found);
-  const nodes = await Promise.all(
-    placesOf(found.directory, found.layout).map(async (place) => {
-      const probe = new StatusProbe(place, PROBE_TIMEOUT_MS, password);
-      const reading = await probe.read();
-      probe.close();
-      const { failure, clusterInfo } = probe;
-      return { place, reading, running: NodeProcess.find(place), failure, clusterInfo };
-    }),
-  );
-  for (const { place, reading, running, failure } of nodes) {
-    const plain = place.plainPort === undefined ? "" : ` | plain port ${place.plainPort}`;
-    print(`${place.host}:${place.port}  ${describeNode(reading, running?.pid, failure)}${plain}\n`);
-  }
-  const failover = judgeFailover(nodes.map(({ clusterInfo }) => clusterInfo));
-  if (failover?.isOff === false) print(`${failover.text}\n`);
-  const durable = durableText(nodes.map(({ reading }) => reading?.durable));
-  if (durable !== undefined) print(`Durable writes: ${durable}.\n`);
-  const comparisons = nodes.flatMap(({ reading }) => reading?.comparison ?? []);
-  if (comparisons.length > 0)
-    print(`Copies: ${comparisonText(comparisons.map(comparisonReport), nodes.length)}.\n`);
-  const uplink = uplinkAmong(nodes.map(({ reading }) => reading?.uplink));
-  if (uplink !== undefined) print(`Uplink: ${uplinkText(uplink)}.\n`);
-  for (const { place, reading } of nodes) {
-    for (const clause of [reading?.fault, reading?.hiddenSamples])
-      if (clause) print(`The node on port ${place.port} ${clause}\n`);
-  }
-  const answering = nodes.flatMap(({ reading, running }) => (reading && running) ?? []);
-  for (const line of addressLines(servedPorts(answering), 0)) print(`${line}\n`);
-  const { health, load, isOk } = summarize(
-    found.layout,
-    nodes.map(({ reading }) => reading),
-  );
-  const problem = nodes.map(({ failure }) => passwordProblem(failure)).find(Boolean);
-  print(problem ? `state unknown: a node ${problem}\n` : `${health} | ${load}\n`);
-  if (nodes.some(({ running }) => running === undefined)) {
-    const options = found.layout.sentinel ? ["--sentinel"] : [];
-    print(`${suggest("up", found.directory, ...options)} starts the nodes that are down.\n`);
-  }
-  return isOk ? 0 : 1;
+export function passwordFor({ directory, layout }: FoundCluster): string | undefined {
+  return clientVariable("AUTH") ?? (layout.sentinel && storedPassword(placesOf(directory, layout)));
 }
 
-function passwordFor({ directory, layout }: FoundCluster): string | undefined {
-  return clientVariable("AUTH") ?? (layout.sentinel && storedPassword(placesOf(directory, layout)));
+/** Returns the nodes of a directory and their login, or why the files of a box cannot be read. */
+export async function nodesIn(
+  found: FoundCluster | { readonly box: string },
+): Promise<{ places: NodePlace[]; login: Login } | string> {
+  if ("box" in found) return (await import("../../box/nodes.ts")).leftNodes(found.box);
+  return {
+    places: placesOf(found.directory, found.layout),
+    login: { password: passwordFor(found) },
+  };
 }
 
 /** Returns the exit code: 0 when no node is running any more. */
 export async function down(argv: readonly string[]): Promise<number> {
-  const command = readCommand("down", argv, DOWN_HELP, {});
+  const command = readDirectoryCommand(downTable, argv);
   if (typeof command === "number") return command;
   const found = findCluster("down", command.directory);
   if (typeof found === "number") return found;
   const lock = await acquireLock("box" in found ? found.box : found.directory);
   if (typeof lock === "string") return reportError("down", lock);
   try {
-    const left =
-      "box" in found
-        ? (await import("../../box/nodes.ts")).leftNodes(found.box)
-        : {
-            places: placesOf(found.directory, found.layout),
-            login: { password: passwordFor(found) },
-          };
+    const left = await nodesIn(found);
     if (typeof left === "string") return reportError("down", left);
     const { places, login } = left;
     const foreign = (await Promise.all(places.map(NodeProcess.findForeign))).flatMap(
@@ -177,7 +112,7 @@ async function acquireLock(directory: string): Promise<DirectoryLock | string> {
 }
 
 /** Returns the cluster or box in a directory. If there is none, prints that and returns the exit code. */
-function findCluster(
+export function findCluster(
   name: string,
   directory: string,
 ): FoundCluster | { readonly box: string } | number {

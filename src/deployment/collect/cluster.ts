@@ -5,7 +5,14 @@ import type { Reply } from "../../resp/reply.ts";
 import type { ClusterView, FleetNode, SlotRanges } from "../fleet.ts";
 import { isProblem, type Problem } from "../problem.ts";
 import { isLoading, roleIn } from "./facts.ts";
-import { type Member, type Members, type Endpoint, endpointOf, type Round, remoteProblem } from "./round.ts";
+import {
+  type Endpoint,
+  endpointOf,
+  type Member,
+  type Members,
+  type Round,
+  remoteProblem,
+} from "./round.ts";
 import { askServer, isAnswer, type Reading, type Source, silence } from "./source.ts";
 
 export async function collectCluster(round: Round): Promise<Members | Problem> {
@@ -17,12 +24,18 @@ export async function collectCluster(round: Round): Promise<Members | Problem> {
   }
   const lines = parseClusterNodes(nodes.text);
   const endpoints = endpointsOf(lines, own);
-  const { state, witnessIds, replicasVote = false } = readClusterFacts(isProblem(info) ? "" : info.text);
+  const {
+    state,
+    witnessIds,
+    replicasVote = false,
+  } = readClusterFacts(isProblem(info) ? "" : info.text);
   const read = async (line: NodeLine, { address, host }: Endpoint): Promise<Reading> => {
     if (address === own.address) return ownReading;
     if (standingOf(line) === "joining") return silence("It has not answered yet.");
     if (host === "") return silence("Its address is not known.");
-    return remoteProblem(await source.locate(line, round.ownPlace)) ?? source.read(address, "server");
+    return (
+      remoteProblem(await source.locate(line, round.ownPlace)) ?? source.read(address, "server")
+    );
   };
   const memberOf = async (line: NodeLine): Promise<Member> => {
     const endpoint = endpoints.get(line.id)!;
@@ -52,7 +65,10 @@ export async function collectCluster(round: Round): Promise<Members | Problem> {
   return { members, ...(state && { cluster: { isDown: state !== "ok", replicasVote } }) };
 }
 
-function askCluster(source: Source, address: string): Promise<[nodes: Reply | Problem, info: Reply | Problem]> {
+function askCluster(
+  source: Source,
+  address: string,
+): Promise<[nodes: Reply | Problem, info: Reply | Problem]> {
   return Promise.all([
     askServer(source, address, "CLUSTER", "NODES"),
     askServer(source, address, "CLUSTER", "INFO"),

@@ -25,7 +25,10 @@ export async function collect(source: Source, start: Start): Promise<Fleet | Pro
   const ownReading = await source.read(address, kind === "sentinel" ? "sentinel" : "server");
   if (!isAnswer(ownReading)) return ownReading;
   const ownPlace = await source.locate(splitAddress(address));
-  const found = await findMembers({ source, own: endpointAt(address), ownPlace, ownReading }, start);
+  const found = await findMembers(
+    { source, own: endpointAt(address), ownPlace, ownReading },
+    start,
+  );
   if (isProblem(found)) return found;
   const { isThorough } = source;
   const { groups = [], cluster } = found;
@@ -34,10 +37,21 @@ export async function collect(source: Source, start: Start): Promise<Fleet | Pro
     : found.members;
   const nowMs = source.nowMs();
   const nodes = nodesOf(members, address, nowMs);
-  return { kind, isThorough, nowMs, nodes, groups, missingRight: null, ...(cluster && { cluster }) };
+  return {
+    kind,
+    isThorough,
+    nowMs,
+    nodes,
+    groups,
+    missingRight: null,
+    ...(cluster && { cluster }),
+  };
 }
 
-function findMembers(round: Round, { kind, group, recent = [] }: Start): Promise<Members | Problem> {
+function findMembers(
+  round: Round,
+  { kind, group, recent = [] }: Start,
+): Promise<Members | Problem> {
   switch (kind) {
     case "cluster":
       return collectCluster(round);
@@ -49,7 +63,11 @@ function findMembers(round: Round, { kind, group, recent = [] }: Start): Promise
 }
 
 /** In the order of their addresses, which does not change from one collection to the next. */
-export function nodesOf(members: readonly Member[], ownAddress: string, nowMs: number): FleetNode[] {
+export function nodesOf(
+  members: readonly Member[],
+  ownAddress: string,
+  nowMs: number,
+): FleetNode[] {
   const readings = new Map(members.map(({ address, reading }) => [address, reading]));
   const ownHost = members.find(({ address }) => address === ownAddress)?.host ?? "127.0.0.1";
   const byPort = Map.groupBy(members, portOf);

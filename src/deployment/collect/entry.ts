@@ -6,7 +6,15 @@ import { isProblem, type Problem } from "../problem.ts";
 import { collect } from "./collect.ts";
 import { roleIn } from "./facts.ts";
 import { remoteProblem } from "./round.ts";
-import { type Answer, askServer, askSetting, isAnswer, type Reading, type Source, silence } from "./source.ts";
+import {
+  type Answer,
+  askServer,
+  askSetting,
+  isAnswer,
+  type Reading,
+  type Source,
+  silence,
+} from "./source.ts";
 
 const HELLO_CHANNEL = "__sentinel__:hello";
 
@@ -17,23 +25,32 @@ export interface ListeningSource extends Source {
   listen(address: string, channel: string): Promise<string | Problem>;
 }
 
-export async function collectFrom(source: ListeningSource, address: string): Promise<Fleet | Problem> {
+export async function collectFrom(
+  source: ListeningSource,
+  address: string,
+): Promise<Fleet | Problem> {
   const reading = await readWithEitherLogin(source, address);
   if (!isAnswer(reading)) return reading;
   const { info } = reading;
   if (roleIn(reading) === "sentinel") {
     const isOfSite = infoText(info, "tcp_port") === undefined;
-    return isOfSite ? behindSentinelPort(source, reading) : collect(source, { address, kind: "sentinel" });
+    return isOfSite
+      ? behindSentinelPort(source, reading)
+      : collect(source, { address, kind: "sentinel" });
   }
   if (infoNumber(info, "plain_client") === 1) return behindPlainPort(source, address);
-  if (infoNumber(info, "cluster_enabled") === 1) return collect(source, { address, kind: "cluster" });
+  if (infoNumber(info, "cluster_enabled") === 1)
+    return collect(source, { address, kind: "cluster" });
   if (infoText(info, "role") === undefined) return silence("its reply to INFO names no role");
   const servers = await collect(source, { address, kind: "servers" });
   if (isProblem(servers) || !infoNumber(info, "pubsub_channels")) return servers;
   const watched = (await sentinelsOf(source, address)) ?? servers;
   if (isProblem(watched)) return { ...servers, sentinelProblem: watched };
   if (includes(watched, reading)) return watched;
-  return { ...servers, sentinelProblem: silence(`they do not list ${address} as a working server`) };
+  return {
+    ...servers,
+    sentinelProblem: silence(`they do not list ${address} as a working server`),
+  };
 }
 
 async function readWithEitherLogin(source: Source, address: string): Promise<Reading> {
@@ -50,7 +67,9 @@ function includes({ nodes }: Fleet, { info }: Answer): boolean {
 async function behindSentinelPort(source: Source, { info }: Answer): Promise<Fleet | Problem> {
   const named = infoParts(infoText(info, "master0")).get("address");
   if (named !== undefined) return behindPlainPort(source, addressText(splitAddress(named)));
-  return silence("it is the Sentinel port of a box that knows no working primary; the box's usual port tells why");
+  return silence(
+    "it is the Sentinel port of a box that knows no working primary; the box's usual port tells why",
+  );
 }
 
 /** A plain port hides the cluster. The run ID shows whether the usual port on the same host leads to the same cluster. */
@@ -73,18 +92,28 @@ async function behindPlainPort(source: Source, plainAddress: string): Promise<Fl
 }
 
 /** Sentinels subscribe to a channel of each server, and announce themselves there. Returns undefined if there are none. */
-async function sentinelsOf(source: ListeningSource, server: string): Promise<Fleet | Problem | undefined> {
+async function sentinelsOf(
+  source: ListeningSource,
+  server: string,
+): Promise<Fleet | Problem | undefined> {
   const counts = await askServer(source, server, "PUBSUB", "NUMSUB", HELLO_CHANNEL);
   if (isProblem(counts)) return counts;
   if (!Number(counts.items[1]?.text)) return undefined;
   if (!source.followsAnnouncements) {
-    const text = "an address that is announced on a channel gets passwords only with --sentinel-password";
+    const text =
+      "an address that is announced on a channel gets passwords only with --sentinel-password";
     return { code: "denied", text };
   }
   const hello = await source.listen(server, HELLO_CHANNEL);
   if (typeof hello !== "string") return hello;
   const [host = "", port, , , group] = hello.split(",");
   if (group === undefined) return silence(`a message on ${HELLO_CHANNEL} is not from a sentinel`);
-  const place = await source.locate({ host, port: Number(port) }, await source.locate(splitAddress(server)));
-  return remoteProblem(place) ?? collect(source, { address: addressText(place), kind: "sentinel", group });
+  const place = await source.locate(
+    { host, port: Number(port) },
+    await source.locate(splitAddress(server)),
+  );
+  return (
+    remoteProblem(place) ??
+    collect(source, { address: addressText(place), kind: "sentinel", group })
+  );
 }

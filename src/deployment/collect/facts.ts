@@ -1,16 +1,16 @@
 /** Evaluates INFO of Atoll, Redis and Valkey. */
 
 import { keeperTextBytesMax } from "../../base/limits.ts";
+import { addressText } from "../../base/net/address.ts";
 import { printableUnicode } from "../../base/text/printable.ts";
-import type { NodeFacts, ReplicationFacts } from "../fleet.ts";
+import { comparisonWarning, readComparison } from "../../resp/comparison-info.ts";
 import { readDurableFacts } from "../../resp/durable-info.ts";
+import { DAMAGES_FILES, fileCheckWarning, readFileCheck } from "../../resp/file-check-info.ts";
 import { infoDatabases, infoNumber, infoText } from "../../resp/info-fields.ts";
 import { type KeeperInfo, readKeeperInfo } from "../../resp/keeper-info.ts";
 import { readSiteFacts } from "../../resp/site-orders.ts";
 import { readUplinkInfo } from "../../resp/uplink-info.ts";
-import { addressText } from "../../base/net/address.ts";
-import { comparisonWarning, readComparison } from "../../resp/comparison-info.ts";
-import { DAMAGES_FILES, fileCheckWarning, readFileCheck } from "../../resp/file-check-info.ts";
+import type { NodeFacts, ReplicationFacts } from "../fleet.ts";
 import type { Answer } from "./source.ts";
 
 function numberIn(info: string, field: string): number {
@@ -95,7 +95,9 @@ function productOf(info: string): Pick<NodeFacts, "product" | "version"> {
 function damageOf(answer: Answer): string | undefined {
   const comparison = isReplica(answer) ? undefined : readComparison(answer.info);
   const files = readFileCheck(answer.info);
-  return comparisonWarning(comparison) ?? (files?.isDiskBad ? DAMAGES_FILES : fileCheckWarning(files));
+  return (
+    comparisonWarning(comparison) ?? (files?.isDiskBad ? DAMAGES_FILES : fileCheckWarning(files))
+  );
 }
 
 function replicationOf(answer: Answer): ReplicationFacts {

@@ -6,7 +6,16 @@ import { addressText } from "../../base/net/address.ts";
 import { infoText } from "../../resp/info-fields.ts";
 import { type Reply, recordsIn } from "../../resp/reply.ts";
 import type { FleetNode } from "../fleet.ts";
-import { at, distinct, type Group, keyOf, type Place, type Seen, type SentinelView, type Unasked } from "../groups.ts";
+import {
+  at,
+  distinct,
+  type Group,
+  keyOf,
+  type Place,
+  type Seen,
+  type SentinelView,
+  type Unasked,
+} from "../groups.ts";
 import { isProblem, type Problem } from "../problem.ts";
 import { roleIn } from "./facts.ts";
 import { endpointOf, type Member, type Members, type Round, remoteProblem } from "./round.ts";
@@ -29,7 +38,9 @@ export async function collectSentinel(round: Round, wanted?: string): Promise<Me
   const names = [...primaries.keys()];
   const chosen = names.filter((name) => fromByteText(name) === wanted);
   const groups: Group[] = [];
-  for (const group of await Promise.all((chosen.length > 0 ? chosen : names).map((name) => walk.group(name)))) {
+  for (const group of await Promise.all(
+    (chosen.length > 0 ? chosen : names).map((name) => walk.group(name)),
+  )) {
     if (isProblem(group)) return group;
     groups.push(group);
   }
@@ -64,7 +75,8 @@ class SentinelWalk {
   async group(name: string): Promise<Group | Problem> {
     const { ownPlace, source } = this.round;
     const first = await this.view(ownPlace, name);
-    if ("code" in first) return { code: first.code === "silent" ? "silent" : "denied", text: first.text };
+    if ("code" in first)
+      return { code: first.code === "silent" ? "silent" : "denied", text: first.text };
     const views = [first];
     const unasked: Unasked[] = [];
     const asked = new Set([keyOf(ownPlace)]);
@@ -77,7 +89,8 @@ class SentinelWalk {
       for (const view of await Promise.all(next.map(({ place }) => this.view(place, name)))) {
         if ("code" in view) unasked.push(view);
         // The user may have named the first sentinel by another address than the one that it announces.
-        else if (view.id === first.id && !views.some(({ peers }) => at(peers, ownPlace))) views[0] = view;
+        else if (view.id === first.id && !views.some(({ peers }) => at(peers, ownPlace)))
+          views[0] = view;
         else views.push(view);
       }
     }
@@ -97,7 +110,11 @@ class SentinelWalk {
   private async view(place: Place, name: string): Promise<SentinelView | Unasked> {
     const { source, ownPlace } = this.round;
     const address = addressText(place);
-    const stranger: Unasked = { place, code: "stranger", text: `it does not monitor '${fromByteText(name)}'` };
+    const stranger: Unasked = {
+      place,
+      code: "stranger",
+      text: `it does not monitor '${fromByteText(name)}'`,
+    };
     const reading = await this.read(place, "sentinel");
     if (!isAnswer(reading)) return { place, ...reading };
     if (place !== ownPlace && roleIn(reading) !== "sentinel") return stranger;
@@ -179,7 +196,8 @@ function seenOf(entry: Entry, place: Place): Seen {
   const replyMs = count("last-ping-reply");
   const isRefused =
     replyMs < SILENT_AFTER_MS && count("last-ok-ping-reply") > replyMs + CLOCK_SLACK_MS;
-  const isSilent = /s_down|disconnected/.test(flags) || count("last-ok-ping-reply") > SILENT_AFTER_MS;
+  const isSilent =
+    /s_down|disconnected/.test(flags) || count("last-ok-ping-reply") > SILENT_AFTER_MS;
   return {
     place,
     id: entry.get("runid") ?? "",

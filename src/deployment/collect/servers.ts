@@ -2,10 +2,19 @@
 
 import { censusServersMax } from "../../base/limits.ts";
 import { infoReplicas, infoText } from "../../resp/info-fields.ts";
-import { isReplica } from "./facts.ts";
 import { THIS_MACHINE } from "../groups.ts";
+import { isReplica } from "./facts.ts";
+import {
+  type Endpoint,
+  endpointAt,
+  endpointOf,
+  isLocal,
+  type Member,
+  type Members,
+  portOf,
+  type Round,
+} from "./round.ts";
 import { isAnswer, type Reading } from "./source.ts";
-import { isLocal, type Member, type Members, type Endpoint, endpointAt, endpointOf, portOf, type Round } from "./round.ts";
 
 interface Server extends Endpoint {
   host: string;
@@ -84,7 +93,8 @@ class Walk {
       const replica = this.add(endpoint, reading, primary.address);
       // A primary that listens on all addresses does not know its own, but its replicas do.
       const name = isAnswer(reading) ? infoText(reading.info, "master_host") : undefined;
-      if (name !== undefined && isLocal(primary.host) && !isLocal(endpoint.host)) primary.host = name;
+      if (name !== undefined && isLocal(primary.host) && !isLocal(endpoint.host))
+        primary.host = name;
       await this.down(replica);
       return replica;
     };
@@ -112,7 +122,8 @@ class Walk {
   private seenFrom(server: Server, host: string, port: number | string): Endpoint {
     const machine = endpointAt(server.address).host;
     const { own, ownPlace } = this.round;
-    const isRemote = server.address === own.address ? ownPlace.machine !== THIS_MACHINE : !isLocal(machine);
+    const isRemote =
+      server.address === own.address ? ownPlace.machine !== THIS_MACHINE : !isLocal(machine);
     return endpointOf(isRemote && isLocal(host) ? machine : host, port);
   }
 

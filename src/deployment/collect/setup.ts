@@ -52,7 +52,9 @@ export async function withSetups(source: Source, members: readonly Member[]): Pr
     ),
   );
   // Only now is it known which users the servers need of each other.
-  const names = new Set(all.flatMap((each) => (!each || isProblem(each) ? [] : each.user || "default")));
+  const names = new Set(
+    all.flatMap((each) => (!each || isProblem(each) ? [] : each.user || "default")),
+  );
   const complete = async (member: Member, index: number): Promise<Member> => {
     const { address, reading } = member;
     const settings = all[index];
@@ -75,10 +77,17 @@ export async function withSetups(source: Source, members: readonly Member[]): Pr
   return Promise.all(members.map(complete));
 }
 
-async function askCalls(source: Source, address: string, command: string): Promise<{ calls: number; failures: number }> {
+async function askCalls(
+  source: Source,
+  address: string,
+  command: string,
+): Promise<{ calls: number; failures: number }> {
   const reply = await askServer(source, address, "INFO", "commandstats");
   const parts = infoParts(isProblem(reply) ? "" : infoText(reply.text, `cmdstat_${command}`));
-  return { calls: Number(parts.get("calls") ?? 0), failures: Number(parts.get("failed_calls") ?? 0) };
+  return {
+    calls: Number(parts.get("calls") ?? 0),
+    failures: Number(parts.get("failed_calls") ?? 0),
+  };
 }
 
 async function askSettings(source: Source, address: string): Promise<ServerSettings | Problem> {
@@ -129,7 +138,11 @@ async function askForbidden(source: Source, address: string): Promise<ServerSetu
   return forbidden;
 }
 
-async function askUser(source: Source, address: string, name: string): Promise<UserFacts | Problem> {
+async function askUser(
+  source: Source,
+  address: string,
+  name: string,
+): Promise<UserFacts | Problem> {
   const reply = await askServer(source, address, "ACL", "GETUSER", name);
   if (isProblem(reply)) return reply;
   const fields = fieldsOf(reply);

@@ -65,11 +65,19 @@ export function firstReply(command: string, replies: readonly Reply[] | Problem)
 }
 
 /** Runs a command with a subcommand on a server. */
-export async function askServer(source: Source, address: string, ...words: Words): Promise<Reply | Problem> {
+export async function askServer(
+  source: Source,
+  address: string,
+  ...words: Words
+): Promise<Reply | Problem> {
   return firstReply(words.slice(0, 2).join(" "), await source.ask(address, [words], "server"));
 }
 
-export async function askSetting(source: Source, address: string, name: string): Promise<string | Problem> {
+export async function askSetting(
+  source: Source,
+  address: string,
+  name: string,
+): Promise<string | Problem> {
   const reply = await askServer(source, address, "CONFIG", "GET", name);
   return isProblem(reply) ? reply : (reply.items[1]?.text ?? "");
 }

@@ -1,6 +1,7 @@
 /** What the nodes that answer say of themselves: memory, saves, replication and versions. */
 
 import { durationText } from "../../base/text/duration.ts";
+import { bytesText, percentText } from "../../base/text/format.ts";
 import {
   type Fleet,
   type FleetNode,
@@ -9,7 +10,6 @@ import {
   nodeAt,
   replicasOf,
 } from "../fleet.ts";
-import { bytesText, percentText } from "../../base/text/format.ts";
 import { isProblem } from "../problem.ts";
 import { about, type Finding, isDown, linkStateOf, listed, ownersOf } from "./finding.ts";
 
@@ -52,7 +52,9 @@ export function refusals(fleet: Fleet): Finding[] {
   const owners = ownersOf(fleet);
   const failed = fleet.nodes.filter(({ facts }) => facts?.save.hasFailed);
   const stopsWrites = failed.some((node) => owners.includes(node) && !node.ignoresFailedSave);
-  const loading = fleet.nodes.filter((node) => node.facts?.isLoading && linkStateOf(node) !== "synchronizing");
+  const loading = fleet.nodes.filter(
+    (node) => node.facts?.isLoading && linkStateOf(node) !== "synchronizing",
+  );
   const hurts = loading.some(({ role }) => role === "primary");
   return [
     ...about(owners.filter(isFull), "bad", "memory-full", ({ names, pick }) => [
@@ -79,7 +81,7 @@ export function damages(fleet: Fleet): Finding[] {
   const damaged = fleet.nodes.filter(({ facts }) => facts?.damage);
   return about(damaged, "warning", "damaged-copy", ({ first }) => [
     `${first.label} ${first.facts?.damage}.`,
-    "Run `atoll verify`.",
+    "`atoll verify` compares the copies and checks the files.",
   ]);
 }
 
@@ -141,9 +143,9 @@ export function links(fleet: Fleet): Finding[] {
 export function lag(fleet: Fleet): Finding[] {
   const behind = worstOf(fleet, lagBytesHigh, ({ link }) => link?.lagBytes ?? 0);
   return about(behind, "warning", "lag", ({ names, first, pick }) => [
-      `${names} ${pick("is", "are up to")} ${bytesText(first.facts?.link?.lagBytes ?? 0)} behind: a failure of the primary would lose those writes.`,
-      "Check the network, and the load on the replica's machine.",
-    ]);
+    `${names} ${pick("is", "are up to")} ${bytesText(first.facts?.link?.lagBytes ?? 0)} behind: a failure of the primary would lose those writes.`,
+    "Check the network, and the load on the replica's machine.",
+  ]);
 }
 
 /** A missing fact counts against health. But a visitor of the dashboard often has a login for only some of the nodes. */
@@ -151,7 +153,9 @@ export function gaps(fleet: Fleet): Finding[] {
   const denied = fleet.nodes.filter(({ problem }) => problem?.code === "denied");
   const gapOf = ({ problem, view, replicasToWrite }: FleetNode): string | undefined => {
     const parts = [problem?.code === "remote" && problem, view, replicasToWrite];
-    return parts.flatMap((part) => (typeof part === "object" && isProblem(part) ? part.text : []))[0];
+    return parts.flatMap((part) =>
+      typeof part === "object" && isProblem(part) ? part.text : [],
+    )[0];
   };
   const { sentinelProblem, isThorough } = fleet;
   return [
@@ -177,7 +181,7 @@ export function mixedVersions(fleet: Fleet): Finding[] {
     ),
   );
   return about(versions.size > 1 ? fleet.nodes : [], "remark", "versions", () => [
-      `The nodes run ${listed([...versions].sort())}.`,
-      "That is fine during an upgrade or a move. After a failover, newer commands may be missing.",
-    ]);
+    `The nodes run ${listed([...versions].sort())}.`,
+    "That is fine during an upgrade or a move. After a failover, newer commands may be missing.",
+  ]);
 }

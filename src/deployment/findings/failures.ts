@@ -1,7 +1,7 @@
 /** Nodes that are down, and primaries that one more failure would take away. With Sentinel, the rules of `sentinel/` judge both. */
 
-import { type Fleet, type FleetNode, replicasOf } from "../fleet.ts";
 import { counted } from "../../base/text/format.ts";
+import { type Fleet, type FleetNode, replicasOf } from "../fleet.ts";
 import {
   about,
   allSlotCount,
@@ -111,11 +111,11 @@ export function unprotected(fleet: Fleet): Finding[] {
     .sort((left, right) => slotSumOf(right) - slotSumOf(left));
   const cause = machines.length === 1 ? "this machine stops" : "one machine can stop";
   return about(bare, "warning", "no-replica", ({ names, pick }) => [
-      `${names} ${pick("has", "have")} no ${hasDead ? "working " : ""}replica: a failure of ${cause} ${stakeOf(fleet, worst)}.`,
-      hasDead || fleet.nodes.some(isReplaced)
-        ? "Start what is down, or add a replica on another machine."
-        : `Add ${pick("a replica", "a replica for each")} on another machine.`,
-    ]);
+    `${names} ${pick("has", "have")} no ${hasDead ? "working " : ""}replica: a failure of ${cause} ${stakeOf(fleet, worst)}.`,
+    hasDead || fleet.nodes.some(isReplaced)
+      ? "Start what is down, or add a replica on another machine."
+      : `Add ${pick("a replica", "a replica for each")} on another machine.`,
+  ]);
 }
 
 export function placement(fleet: Fleet): Finding[] {
@@ -130,9 +130,14 @@ export function placement(fleet: Fleet): Finding[] {
       `${names} ${pick("has its replica on its", "have their replicas on their")} own machine: a failure there takes both.`,
       "Add a replica on another machine, or let two primaries swap their replicas.",
     ]),
-    ...about(isSpread || fleet.kind === "sentinel" ? [] : fleet.nodes, "remark", "one-machine", () => [
-      `${fleet.nodes.length === 2 ? "Both nodes" : `All ${counted(fleet.nodes.length, "node")}`} run on one machine.`,
-      "That is fine for development. To outlive a failure of the machine, spread them over several.",
-    ]),
+    ...about(
+      isSpread || fleet.kind === "sentinel" ? [] : fleet.nodes,
+      "remark",
+      "one-machine",
+      () => [
+        `${fleet.nodes.length === 2 ? "Both nodes" : `All ${counted(fleet.nodes.length, "node")}`} run on one machine.`,
+        "That is fine for development. To outlive a failure of the machine, spread them over several.",
+      ],
+    ),
   ];
 }

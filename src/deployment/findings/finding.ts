@@ -1,8 +1,8 @@
 /** What the rules of `judge.ts` return, and the words and tests that they share. */
 
-import type { FindingCode } from "./codes.ts";
-import { type Fleet, type FleetNode, replicasOf, slotCountOf } from "../fleet.ts";
 import { percentText } from "../../base/text/format.ts";
+import { type Fleet, type FleetNode, replicasOf, slotCountOf } from "../fleet.ts";
+import type { FindingCode } from "./codes.ts";
 
 export interface Finding {
   /** `bad`: clients suffer now. `warning`: they will after one more mishap. A `remark` does not keep all from being well. */

@@ -60,5 +60,8 @@ const adviceByCode: Partial<Record<Finding["code"], string>> = {
 
 export function withKeeperAdvice(fleet: Fleet, findings: Finding[]): Finding[] {
   if (!keepingOf(fleet)?.isActive) return findings;
-  return findings.map((finding) => ({ ...finding, advice: adviceByCode[finding.code] ?? finding.advice }));
+  return findings.map((finding) => ({
+    ...finding,
+    advice: adviceByCode[finding.code] ?? finding.advice,
+  }));
 }

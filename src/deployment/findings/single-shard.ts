@@ -26,7 +26,9 @@ export function judgeFailover(all: readonly ClusterFacts[]): FailoverVerdict | u
   if (all.some(({ replicasVote }) => replicasVote === false)) {
     return not(": it needs two replicas that run Atoll, or one and a witness");
   }
-  const reachable = Math.min(...all.flatMap(({ reachableVoterCount }) => reachableVoterCount ?? []));
+  const reachable = Math.min(
+    ...all.flatMap(({ reachableVoterCount }) => reachableVoterCount ?? []),
+  );
   const voters = Math.max(...all.flatMap(({ voterCount }) => voterCount ?? []));
   return not(
     reachable < voters

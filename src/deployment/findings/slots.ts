@@ -1,9 +1,8 @@
 /** Whether a cluster's slots are all served, at rest, and evenly spread. */
 
-import { keepingOf } from "../keeper.ts";
-import { lostMajority } from "./votes.ts";
-import { type Fleet, slotCountOf, viewOf } from "../fleet.ts";
 import { counted, countText } from "../../base/text/format.ts";
+import { type Fleet, slotCountOf, viewOf } from "../fleet.ts";
+import { keepingOf } from "../keeper.ts";
 import {
   about,
   allSlotCount,
@@ -14,6 +13,7 @@ import {
   shareText,
   slotSumOf,
 } from "./finding.ts";
+import { lostMajority } from "./votes.ts";
 
 /** How many times the slots of the smallest primary the largest may have. */
 const imbalanceMax = 1.25;
@@ -35,7 +35,8 @@ export function uncovered(fleet: Fleet): Finding[] {
     const text = `${counted(count, "slot has", "slots have")} no owner: that stops ${stake}.`;
     return bad("uncovered", text, "Run `atoll cluster fix`.");
   }
-  if (!fleet.cluster?.isDown || ownersOf(fleet).some(isGivenUp) || lostMajority(fleet).length > 0) return [];
+  if (!fleet.cluster?.isDown || ownersOf(fleet).some(isGivenUp) || lostMajority(fleet).length > 0)
+    return [];
   const advice = "After a start that lasts some seconds. If it stays, run `atoll cluster check`.";
   return bad("cluster-down", "This node says that the cluster is down.", advice);
 }
@@ -45,10 +46,12 @@ export function unsettled(fleet: Fleet): Finding[] {
   const owners = ownersOf(fleet).sort((left, right) => slotCountOf(right) - slotCountOf(left));
   const sources = owners.filter(({ migrating }) => migrating.length > 0);
   const moving = sources.reduce((sum, { migrating }) => sum + migrating.length, 0);
-  const targets = sources.length > 0 ? [] : fleet.nodes.filter((node) => viewOf(node)?.openSlots.length);
+  const targets =
+    sources.length > 0 ? [] : fleet.nodes.filter((node) => viewOf(node)?.openSlots.length);
   // A box may have a spare node, and the shares of the slots are the keeper's business.
   const keeping = keepingOf(fleet);
-  const finishMove = "If no move is running, one was interrupted: `atoll cluster fix` completes it.";
+  const finishMove =
+    "If no move is running, one was interrupted: `atoll cluster fix` completes it.";
   const empty = fleet.nodes.filter(
     (node) =>
       node.role === "primary" &&
@@ -63,7 +66,10 @@ export function unsettled(fleet: Fleet): Finding[] {
       `${counted(moving, "slot is", "slots are")} being moved away from ${names}.`,
       finishMove,
     ]),
-    ...about(targets, "warning", "open-slots", ({ names }) => [`Slots are being moved to or from ${names}.`, finishMove]),
+    ...about(targets, "warning", "open-slots", ({ names }) => [
+      `Slots are being moved to or from ${names}.`,
+      finishMove,
+    ]),
     ...about(joining, "remark", "joining", ({ names, pick }) => [
       `${names} ${pick("is", "are")} joining the cluster.`,
       "If that lasts, check that the port of the cluster bus can be reached.",

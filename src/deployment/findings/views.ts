@@ -5,7 +5,9 @@ import { judgeFailover } from "./single-shard.ts";
 
 /** Takes each node's `slotSignature`. Returns true if all nodes have the same view of who owns which slots. */
 export function doSignaturesAgree(signatures: readonly string[]): boolean {
-  return signatures.length <= 1 || signatures.every((each) => each !== "" && each === signatures[0]);
+  return (
+    signatures.length <= 1 || signatures.every((each) => each !== "" && each === signatures[0])
+  );
 }
 
 /** Returns the nodes for which the cluster is ok. */
@@ -16,7 +18,8 @@ export function servingNodes({ nodes }: Fleet): FleetNode[] {
 /** A node that is cut off stops the clients that ask it. If it has no slots, they can use the others. */
 export function partitions(fleet: Fleet): Finding[] {
   const serving = servingNodes(fleet);
-  const cut = serving.length === 0 ? [] : fleet.nodes.filter((node) => viewOf(node)?.state === "fail");
+  const cut =
+    serving.length === 0 ? [] : fleet.nodes.filter((node) => viewOf(node)?.state === "fail");
   const hurts = ownersOf(fleet).some((node) => cut.includes(node));
   return about(cut, hurts ? "bad" : "warning", "cut-off", ({ names }) => [
     `The cluster is down for ${names}, but ok for ${namesOf(serving)}.`,
@@ -61,7 +64,8 @@ export function disagreements(fleet: Fleet): Finding[] {
 
 export function singleShard(fleet: Fleet): Finding[] {
   const verdict = judgeFailover(fleet.nodes.flatMap((node) => viewOf(node) ?? []));
-  if (verdict === undefined || verdict.isOff || verdict.isAutomatic || fleet.nodes.length === 1) return [];
+  if (verdict === undefined || verdict.isOff || verdict.isAutomatic || fleet.nodes.length === 1)
+    return [];
   return about(ownersOf(fleet), "warning", "no-failover", () => [
     verdict.text,
     "Start what is down, or add a replica or a witness.",

@@ -9,14 +9,7 @@ import {
 } from "../../base/redis/votes.ts";
 import { type Fleet, type FleetNode, roleOf } from "../fleet.ts";
 import { isDurable } from "./durable.ts";
-import {
-  about,
-  type Finding,
-  isGivenUp,
-  listed,
-  machinesOf,
-  ownersOf,
-} from "./finding.ts";
+import { about, type Finding, isGivenUp, listed, machinesOf, ownersOf } from "./finding.ts";
 
 /** Returns the voters of a cluster: the primaries, then the replicas, then the witnesses. Not for a site whose boxes vote. */
 export function votersOf(fleet: Fleet): FleetNode[] {

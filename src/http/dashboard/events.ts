@@ -1,7 +1,7 @@
 /** The call `events`: what this node remembers, and what only the other nodes know. */
 import { catchUpMs, eventNodesPerCall, eventsRetryMs, eventsWaitMs } from "../../base/limits.ts";
-import type { Fleet, FleetNode } from "../../deployment/fleet.ts";
 import type { Words } from "../../dashboard/protocol.ts";
+import type { Fleet, FleetNode } from "../../deployment/fleet.ts";
 import type { BareNode } from "../../node/bare-node.ts";
 import type { EventLog } from "../../node/history/event-log.ts";
 import type { HistoryEvent } from "../../resp/history.ts";

@@ -1,7 +1,8 @@
 /**
  * Three real boxes under a light load, and one fault at a time (`faults.ts`). The site must serve while the fault lasts,
  * lose at most 2 s of writes, let no key expire early, and be healthy again afterwards. Its verdict is tested, too: a
- * site that has called itself healthy for three seconds must survive a power cut of any box.
+ * site that has called itself healthy for three seconds must survive a power cut of any box. With `checksStatus`,
+ * `atoll status HOST:PORT` must agree with what the test knows, during each fault and after it.
  */
 import { Prng } from "../../../src/base/prng.ts";
 import { scaled } from "../../support/run/machine-speed.ts";
@@ -11,6 +12,7 @@ import { describe, ownersOf, TestSite, type TestSiteOptions } from "../../suppor
 import type { NodeState } from "../../support/site/site-box.ts";
 import { Verdicts } from "../../support/site/verdicts.ts";
 import { Machine } from "../../support/site/weather.ts";
+import { untilStatus } from "../../support/tools/status.ts";
 import { AppendingClients, type Audit } from "../../support/workloads/appending-clients.ts";
 import { VerifiedLoad } from "../../support/workloads/verified-load.ts";
 import { type FaultName, faultNames, faults, type Lasting, type Scene } from "./faults.ts";
@@ -26,6 +28,8 @@ const SHORT_FAULT_MS_MAX = 1000;
 const LONG_FAULT_MS = TRUSTED_AFTER_MS + 1000;
 const LONG_FAULT_CHANCE = 0.2;
 const CUT_WHEN_HEALTHY_CHANCE = 0.1;
+/** `atoll status` may contradict the truth for so long. That includes its own waits for silent nodes. */
+const STATUS_LATE_MS_MAX = 8000;
 const POLL_MS = 50;
 
 export interface Outcome extends Audit {
@@ -33,6 +37,8 @@ export interface Outcome extends Audit {
   readonly outageMs: number;
   /** The box that lost power because the site called itself healthy. */
   readonly cut: string | undefined;
+  /** The verdict of `atoll status` while the fault lasted. */
+  readonly status?: string | undefined;
 }
 
 export interface StrikeOptions {
@@ -44,6 +50,7 @@ export interface StrikeOptions {
 export class BadDays {
   readonly machines: readonly Machine[];
   readonly clients: AppendingClients;
+  checksStatus = false;
   private readonly verdicts: Verdicts;
   /** Those of the last moment at which the site was healthy. */
   private states: readonly NodeState[] = [];
@@ -87,10 +94,11 @@ export class BadDays {
       cut = await this.cutPower();
       await this.untilServed([cut]);
     }
+    const status = this.checksStatus ? await this.checkStatus(name, scene, cut ?? out) : undefined;
     await meanwhile?.(scene);
     this.note("the fault ends");
     await end?.();
-    return this.outcome(struckMs, cut);
+    return { ...(await this.outcome(struckMs, cut)), status };
   }
 
   /** Cuts the power of a box as soon as the verdict can be trusted. */
@@ -130,6 +138,7 @@ export class BadDays {
     if (lostMs > LOST_MS_MAX + LOST_ALLOWANCE_MS)
       breaches.unshift(`${lost} confirmed writes of ${seconds(lostMs)} are lost`);
     if (breaches.length > 0) throw new Error(this.explain(breaches.join("; ")));
+    if (this.checksStatus) await this.expectStatus(this.machines[0], /^0 healthy/);
     return audit!;
   }
 
@@ -153,6 +162,39 @@ export class BadDays {
   private async outcome(struckMs: number, cut: Machine | undefined): Promise<Outcome> {
     const audit = await this.recover();
     return { ...audit, outageMs: this.clients.outageMs(struckMs), cut: cut?.box.name };
+  }
+
+  /** The clients are served now, so the site is not down. It may be healthy only after a fault that passes or does no harm. */
+  private async checkStatus(
+    name: FaultName,
+    scene: Scene,
+    out: Machine | undefined,
+  ): Promise<string> {
+    const others = this.machines.filter((each) => each !== out && each !== scene.victim);
+    const asked = others.find((each) => each !== scene.partner) ?? others[0];
+    const isWeakened = out !== undefined || /^(?:link|frozen-box)/.test(name);
+    const verdict = await this.expectStatus(
+      asked,
+      isWeakened ? /^\d at-risk/ : /^\d (?:at-risk|healthy)/,
+    );
+    if (out !== undefined) await this.expectStatus(out, /^\d (?:at-risk|down)/);
+    return verdict;
+  }
+
+  private async expectStatus({ box }: Machine, outline: RegExp): Promise<string> {
+    const words = [
+      `${box.host}:${this.site.port}`,
+      "-a",
+      box.password,
+      "--timeout",
+      `${scaled(1000)}ms`,
+    ];
+    const report = await untilStatus(outline, words, scaled(STATUS_LATE_MS_MAX)).catch(
+      ({ message }) => {
+        throw new Error(this.explain(message));
+      },
+    );
+    return report.verdict;
   }
 
   private async cutPower(): Promise<Machine> {
@@ -209,7 +251,7 @@ export interface SoakOptions {
   readonly names?: readonly FaultName[];
   /** After a breach, continue with a new site. */
   readonly keepsGoing?: boolean;
-  /** Adds writes of all types, and runs `atoll verify` after each fault. */
+  /** Adds writes of all types, checks `atoll status` in each fault, and runs `atoll verify` after it. */
   readonly verifies?: boolean;
   /** See `calmDown`. */
   readonly calmMs?: number;
@@ -232,8 +274,8 @@ export async function soakSite(options: SoakOptions): Promise<number> {
   let [number, breaches] = [0, 0];
   const report = (name: string, outcome: Outcome): void => {
     outcomes.push(outcome);
-    const { outageMs, lostMs, cut } = outcome;
-    const figures = `served after ${seconds(outageMs)}, lost ${seconds(lostMs)}`;
+    const { outageMs, lostMs, cut, status } = outcome;
+    const figures = `served after ${seconds(outageMs)}, lost ${seconds(lostMs)}${status ? `, status ${status}` : ""}`;
     const time = `${Math.round((performance.now() - startedMs) / 1000)} s`.padStart(6);
     const verdict = cut ? `; said healthy, so ${cut} lost power` : "";
     print(`${String(number).padStart(4)} ${time}  ${name.padEnd(19)}${figures}${verdict}`);
@@ -242,6 +284,7 @@ export async function soakSite(options: SoakOptions): Promise<number> {
     number >= count || signal?.aborted === true || (breaches > 0 && !keepsGoing);
   while (!isOver()) {
     await using days = await BadDays.create(random.uint32(), site);
+    days.checksStatus = options.verifies === true;
     await days.found();
     await using load = options.verifies ? new VerifiedLoad(days.site, seed) : undefined;
     let name = "";

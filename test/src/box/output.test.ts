@@ -2,7 +2,7 @@
 import { expect, test } from "bun:test";
 import { withoutDetach } from "../../../src/box/detach.ts";
 import { adviceOf, BoxOutput, isWell } from "../../../src/box/output.ts";
-import { boxLines } from "../../../src/cli/up/box-status.ts";
+import { boxLines } from "../../../src/cli/status/box.ts";
 import type { BoxLine } from "../../../src/keeper/effects.ts";
 import type { NodeReport } from "../../../src/keeper/report.ts";
 import { boxOptions, boxRecord } from "../../support/site/box-folder.ts";

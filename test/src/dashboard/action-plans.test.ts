@@ -5,8 +5,8 @@ import {
   slotChanges,
   typedAddress,
 } from "../../../src/dashboard/action-plans.ts";
-import type { Fleet } from "../../../src/deployment/fleet.ts";
 import type { Action, FailoverMode } from "../../../src/dashboard/protocol.ts";
+import type { Fleet } from "../../../src/deployment/fleet.ts";
 import {
   changed,
   failedNode,

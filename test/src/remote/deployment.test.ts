@@ -1,9 +1,7 @@
 import { afterEach, beforeEach, expect, test } from "bun:test";
-import { Access } from "../../../src/remote/deployment.ts";
-import { TlsOptions } from "../../../src/remote/tls-options.ts";
+import { remoteProblem } from "../../../src/deployment/collect/round.ts";
+import { RemoteSource } from "../../../src/remote/deployment.ts";
 
-const login = { user: undefined, password: "secret", option: "--password" };
-const accessWithin = (timeoutMs: number) => new Access({ tls: new TlsOptions(), timeoutMs });
 let listener: Bun.TCPSocketListener;
 let received: string;
 let reply: string;
@@ -20,22 +18,29 @@ beforeEach(() => {
 
 afterEach(() => listener.stop(true));
 
-async function visit(access: Access, namedBy?: { machine: string }) {
-  const place = await access.locate({ host: "127.0.0.1", port: listener.port }, namedBy);
-  return access.visit(place, login, async () => "asked");
+async function read(timeoutMs = 60_000) {
+  await using source = new RemoteSource({ password: "secret", timeoutMs });
+  return await source.read(`127.0.0.1:${listener.port}`, "server");
 }
 
 test("a server that needs no password gets none", async () => {
-  expect(await visit(accessWithin(60_000))).toBe("asked");
+  expect(await read()).toMatchObject({ info: "PONG" });
   expect(received).not.toContain("secret");
 });
 
-test("the loopback address of another machine is not tried on this one", async () => {
-  expect(await visit(accessWithin(60_000), { machine: "far" })).toMatchObject({ cause: "remote" });
-  expect(received).toBe("");
+test("a loopback address belongs to the machine that names it", async () => {
+  const source = new RemoteSource({ timeoutMs: 60_000 });
+  const address = { host: "127.0.0.1", port: listener.port };
+  expect(remoteProblem(await source.locate(address, { machine: "far" }))?.code).toBe("remote");
+  expect(remoteProblem(await source.locate(address))).toBeUndefined();
 });
 
 test("a server that does not reply is given up", async () => {
   reply = "";
-  expect(await visit(accessWithin(50))).toMatchObject({ cause: "silent" });
+  expect(await read(50)).toMatchObject({ code: "silent" });
+});
+
+test("a server without room for a client says so", async () => {
+  reply = "-ERR max number of clients reached\r\n";
+  expect((await read()).text).toContain("the connection is refused (ERR max number");
 });

@@ -1,7 +1,7 @@
 /** Nodes of a fleet that a function plays, for the parts of the dashboard's page that ask many nodes. */
 
-import type { FleetNode } from "../../../src/deployment/fleet.ts";
 import { Inquiry } from "../../../src/dashboard/page/data/inquiry.ts";
+import type { FleetNode } from "../../../src/deployment/fleet.ts";
 
 /** `build` is such as `Redis 7.0.15`. The label is the port. */
 export function pretendedNode(port: number, build = "Atoll 1.0.0", more = {}): FleetNode {

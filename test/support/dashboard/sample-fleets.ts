@@ -8,15 +8,28 @@ export function sampleFacts(more: Partial<NodeFacts> = {}): NodeFacts {
   return {
     product: "Atoll",
     version: "1.0.0",
+    runId: "",
+    role: more.link ? "replica" : "primary",
     uptimeSeconds: 86_400,
     isLoading: false,
     memoryBytes: 400 * mebibyte,
+    uncountedBytes: 0,
     ceilingBytes: 1024 * mebibyte,
     evicts: false,
     keys: [[0, 200_000]],
     clients: 12,
     commandsPerSecond: 1500,
     link: null,
+    replication: {
+      id: "h",
+      formerId: "",
+      offset: 0,
+      replicaCount: 0,
+      goodReplicaCount: null,
+      source: null,
+      priority: 100,
+      linkDownMs: 0,
+    },
     save: { ageSeconds: 60, changes: 5, isRunning: false, hasFailed: false, isAppendOnly: false },
     ...more,
   };
@@ -55,6 +68,7 @@ export function sampleFleet(shape: SampleShape = {}): Fleet {
       standing: "up",
       facts: sampleFacts({ link: role === "replica" ? { state: "up", lagBytes: 0 } : null }),
       problem: null,
+      place: { host: hostOf(index), port: 7000 + index, ip: hostOf(index), machine: hostOf(index) },
     };
   });
   const groups = nodes.slice(0, kind === "sentinel" ? primaries : 0).map(({ group, address }) => ({
@@ -66,7 +80,31 @@ export function sampleFleet(shape: SampleShape = {}): Fleet {
     isFailingOver: false,
   }));
   const cluster = kind === "cluster" && { cluster: { isDown: false, replicasVote: false } };
-  return { kind, nowMs: 0, nodes, groups, missingRight: null, ...cluster };
+  return withViews({ kind, nowMs: 0, nodes, groups, missingRight: null, ...cluster });
+}
+
+/** Gives each group the view of its first sentinel, to match the nodes and the group's other fields. */
+export function withViews(fleet: Fleet): Fleet {
+  const seen = (isWanted: (node: FleetNode) => boolean) =>
+    fleet.nodes.filter(isWanted).map(({ place, address, standing, reportedLink }) => ({
+      place,
+      id: address,
+      contact: standing === "up" ? "good" : "silent",
+      downMs: 0,
+      priority: 100,
+      offset: 0,
+      isLinkUp: reportedLink !== "down",
+      linkDownMs: 0,
+    }));
+  const groups = fleet.groups.map((group) => {
+    const [own, ...peers] = seen(({ address }) => group.sentinels.includes(address));
+    const [primary] = seen(({ address }) => address === group.primary);
+    const replicas = seen((node) => node.primary === group.primary);
+    const { quorum, isFailingOver } = group;
+    const view = { ...own, quorum, isFailingOver, downAfterMs: 1000, primary, replicas, peers };
+    return { ...group, views: [view], unasked: [] };
+  });
+  return { ...fleet, groups };
 }
 
 export type NodeChange = Omit<Partial<FleetNode>, "facts"> & { facts?: Partial<NodeFacts> | null };
@@ -84,7 +122,7 @@ export function changed(fleet: Fleet, changes: Readonly<Record<number, NodeChang
       facts: facts === null ? null : node.facts && { ...node.facts, ...facts },
     };
   });
-  return { ...fleet, nodes };
+  return withViews({ ...fleet, nodes });
 }
 
 export function keeperSays(state: KeeperState, next = "", isPausedHere = false): NodeChange {

@@ -1,14 +1,14 @@
 /** Waits for the nodes of a cluster. Each wait has an end. */
 
+import { type FailoverVerdict, judgeFailover } from "../../../deployment/findings/single-shard.ts";
+import { doSignaturesAgree } from "../../../deployment/findings/views.ts";
 import type { ManagedNode } from "../../../remote/managed-node.ts";
 import { poll } from "../../../remote/poll.ts";
-import { doSignaturesAgree } from "../../../deployment/findings/views.ts";
 import { readClusterFacts } from "../../../resp/cluster-info.ts";
 import { infoText } from "../../../resp/info-fields.ts";
 import { type NodeLine, parseClusterNodes, slotSignature } from "../../../resp/node-lines.ts";
 import { meet } from "./addresses.ts";
 import type { ClusterManager } from "./manager.ts";
-import { type FailoverVerdict, judgeFailover } from "../../../deployment/findings/single-shard.ts";
 import type { ClusterTool } from "./tool.ts";
 
 const POLL_MS = 100;

@@ -5,13 +5,13 @@
 
 import { attempt } from "../../../base/attempt.ts";
 import { fromByteText, toByteText } from "../../../base/bytes/bytes.ts";
+import { passwordHash } from "../../../base/hashes/password-hash.ts";
 import type { Address } from "../../../base/net/address.ts";
 import { quote, splitArguments } from "../../../config/quoting.ts";
 import { addressOf } from "../../../sentinel/address.ts";
 import { defaultPeriods } from "../../../sentinel/periods.ts";
 import { readConfig, writeConfig } from "../../../supervisor/config-file.ts";
 import type { NodePlace } from "../../../supervisor/node.ts";
-import { passwordHash } from "../../../base/hashes/password-hash.ts";
 import { SENTINEL_SETUP } from "../options.ts";
 
 const { name } = SENTINEL_SETUP;

@@ -7,7 +7,7 @@ import type { NodePlace } from "../../../supervisor/node.ts";
 import { commandLine, suggest } from "../../../supervisor/texts.ts";
 import { placesOf } from "../layout.ts";
 import { passwordOf, SENTINEL_SETUP } from "../options.ts";
-import { StatusProbe } from "../status.ts";
+import { StatusProbe } from "../probe.ts";
 import { summarize } from "../summary.ts";
 import {
   promoteFreshest,

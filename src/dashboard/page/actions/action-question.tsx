@@ -1,9 +1,9 @@
 /** The question before an action: what will happen, or why it cannot be done. */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { dataPrimariesOf, obstacleTo, type SlotChange } from "../../action-plans.ts";
-import { type Fleet, replicasOf } from "../../../deployment/fleet.ts";
 import { counted, countText } from "../../../base/text/format.ts";
+import { type Fleet, replicasOf } from "../../../deployment/fleet.ts";
+import { dataPrimariesOf, obstacleTo, type SlotChange } from "../../action-plans.ts";
 import type { Action } from "../../protocol.ts";
 import { useSurroundings } from "../data/hooks.ts";
 import { Notice, Table } from "../parts/parts.tsx";

@@ -4,9 +4,9 @@
  */
 import type { ComponentChildren, JSX } from "preact";
 import { useMemo, useState } from "preact/hooks";
+import type { Fleet } from "../../../deployment/fleet.ts";
 import { sentinelCount } from "../../action-plans.ts";
 import { actionCommands } from "../../action-rights.ts";
-import type { Fleet } from "../../../deployment/fleet.ts";
 import type { Action } from "../../protocol.ts";
 import { call, command } from "../data/api.ts";
 import { useLoaded, useSurroundings } from "../data/hooks.ts";

@@ -1,8 +1,8 @@
 /** The buttons of actions. Each is shown only where it makes sense, and only to a user who may press it. */
 import type { JSX } from "preact";
 import { useContext } from "preact/hooks";
-import { failoverModeFor, isAnswering } from "../../action-plans.ts";
 import type { Fleet, FleetNode } from "../../../deployment/fleet.ts";
+import { failoverModeFor, isAnswering } from "../../action-plans.ts";
 import type { Action } from "../../protocol.ts";
 import { useSurroundings } from "../data/hooks.ts";
 import { OfferContext } from "./context.ts";

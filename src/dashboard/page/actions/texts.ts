@@ -2,6 +2,17 @@
 
 import { VOTERS_MIN } from "../../../base/redis/votes.ts";
 import { durationText } from "../../../base/text/duration.ts";
+import { bytesText, counted, countText } from "../../../base/text/format.ts";
+import { confirmingOf, isDurable } from "../../../deployment/findings/durable.ts";
+import { namesOf } from "../../../deployment/findings/finding.ts";
+import {
+  type Fleet,
+  type FleetNode,
+  nodeAt,
+  replicasOf,
+  slotCountOf,
+} from "../../../deployment/fleet.ts";
+import { keepingOf } from "../../../deployment/keeper.ts";
 import {
   isAnswering,
   movedBytes,
@@ -11,11 +22,6 @@ import {
   slotChanges,
   slotOwnersOf,
 } from "../../action-plans.ts";
-import { confirmingOf, isDurable } from "../../../deployment/findings/durable.ts";
-import { namesOf } from "../../../deployment/findings/finding.ts";
-import { type Fleet, type FleetNode, nodeAt, replicasOf, slotCountOf } from "../../../deployment/fleet.ts";
-import { bytesText, counted, countText } from "../../../base/text/format.ts";
-import { keepingOf } from "../../../deployment/keeper.ts";
 import type { Action, FailoverMode, Job } from "../../protocol.ts";
 
 export interface Heading {

@@ -1,6 +1,7 @@
 /** The most used keys of many nodes as one list. */
-import { fieldsOf } from "../../../resp/reply.ts";
+
 import type { FleetNode } from "../../../deployment/fleet.ts";
+import { fieldsOf } from "../../../resp/reply.ts";
 import { type Gaps, type Inquiry, isGap } from "../data/inquiry.ts";
 
 export const hotKeysDirective = "hotkeys-top-k";

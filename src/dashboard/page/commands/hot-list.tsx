@@ -2,9 +2,9 @@
 
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
+import { countText } from "../../../base/text/format.ts";
 import { namesOf } from "../../../deployment/findings/finding.ts";
 import type { FleetNode } from "../../../deployment/fleet.ts";
-import { countText } from "../../../base/text/format.ts";
 import type { Inquiry } from "../data/inquiry.ts";
 import type { Change, Settings } from "../data/setting.ts";
 import { KeyLink } from "../parts/key-link.tsx";

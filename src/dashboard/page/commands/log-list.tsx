@@ -2,9 +2,9 @@
 
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
+import { counted, countText } from "../../../base/text/format.ts";
 import { namesOf } from "../../../deployment/findings/finding.ts";
 import type { FleetNode } from "../../../deployment/fleet.ts";
-import { counted, countText } from "../../../base/text/format.ts";
 import type { Words } from "../../protocol.ts";
 import type { Settings } from "../data/setting.ts";
 import { shown } from "../data/text.ts";

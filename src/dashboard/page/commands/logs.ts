@@ -1,7 +1,8 @@
 /** The slow and large commands of many nodes as one list. */
-import type { Reply } from "../../../resp/reply.ts";
-import type { FleetNode } from "../../../deployment/fleet.ts";
+
 import { bytesText, microsecondsText } from "../../../base/text/format.ts";
+import type { FleetNode } from "../../../deployment/fleet.ts";
+import type { Reply } from "../../../resp/reply.ts";
 import { clientName, type Words } from "../../protocol.ts";
 import { type Gap, type Gaps, type Inquiry, isGap, type Outcome } from "../data/inquiry.ts";
 import type { Settings } from "../data/setting.ts";

@@ -1,7 +1,8 @@
 /** Turns a reply into the lines that `redis-cli` would show, but with readable UTF-8 and a bound. */
+
+import { counted } from "../../../base/text/format.ts";
 import { isPlainText } from "../../../commands/plain-text.ts";
 import type { Reply } from "../../../resp/reply.ts";
-import { counted } from "../../../base/text/format.ts";
 import type { Words } from "../../protocol.ts";
 import { shown } from "../data/text.ts";
 

@@ -1,8 +1,8 @@
 /** Sends commands to many nodes again and again, but not to those that are silent, or that have refused them before. */
 
-import type { Reply } from "../../../resp/reply.ts";
 import { namesOf } from "../../../deployment/findings/finding.ts";
 import type { FleetNode, NodeFacts } from "../../../deployment/fleet.ts";
+import type { Reply } from "../../../resp/reply.ts";
 import type { Batch, Words } from "../../protocol.ts";
 import { type Answer, isFailure } from "./api.ts";
 import { shown } from "./text.ts";

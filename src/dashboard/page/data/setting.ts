@@ -1,6 +1,7 @@
 /** Reads and changes a directive at all nodes that have it. */
-import { fieldsOf } from "../../../resp/reply.ts";
+
 import type { FleetNode } from "../../../deployment/fleet.ts";
+import { fieldsOf } from "../../../resp/reply.ts";
 import { type Gap, gapsText, type Inquiry, isGap, type Request } from "./inquiry.ts";
 
 /** The values by name, for each node that has answered. */

@@ -1,7 +1,7 @@
 /** The numbers of an open Bloom filter. It cannot list its items. */
 import type { JSX } from "preact";
-import { fieldsOf } from "../../../resp/reply.ts";
 import { bytesText, countText } from "../../../base/text/format.ts";
+import { fieldsOf } from "../../../resp/reply.ts";
 import { Figure, WhenLoaded } from "../parts/parts.tsx";
 import { useFresh } from "./pieces.tsx";
 import type { Desk } from "./questions.tsx";

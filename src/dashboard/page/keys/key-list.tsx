@@ -3,7 +3,13 @@
 import type { JSX } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";
 import { keyListedNameBytesMax, keyOpenedNameBytesMax } from "../../../base/limits.ts";
-import { bytesText, counted, countText, percentText, roughText } from "../../../base/text/format.ts";
+import {
+  bytesText,
+  counted,
+  countText,
+  percentText,
+  roughText,
+} from "../../../base/text/format.ts";
 import { useKept } from "../data/hooks.ts";
 import { Empty, Loading, Meter, Notice, Table } from "../parts/parts.tsx";
 import { hrefTo, hrefToKey } from "./address.ts";

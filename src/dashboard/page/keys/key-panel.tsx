@@ -1,8 +1,8 @@
 /** The open key. */
 
 import type { JSX } from "preact";
-import { fieldsOf } from "../../../resp/reply.ts";
 import { bytesText, counted } from "../../../base/text/format.ts";
+import { fieldsOf } from "../../../resp/reply.ts";
 import { Badge, Card, Empty, Table, WhenLoaded } from "../parts/parts.tsx";
 import { BloomValue } from "./bloom-value.tsx";
 import { Collection } from "./collection.tsx";

@@ -3,8 +3,8 @@
 import type { JSX } from "preact";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { keyListedNameBytesMax, keySearchPauseMs } from "../../../base/limits.ts";
-import { namesOf } from "../../../deployment/findings/finding.ts";
 import { counted } from "../../../base/text/format.ts";
+import { namesOf } from "../../../deployment/findings/finding.ts";
 import { call, runAll } from "../data/api.ts";
 import { useSurroundings } from "../data/hooks.ts";
 import { useRoute } from "../data/route.ts";

@@ -1,7 +1,7 @@
 /** The table of types: what the parts of an element are called, how elements are read, and the commands that change them. */
 import { wholeValueBytesMax } from "../../../base/limits.ts";
-import { isError } from "../../../resp/reply.ts";
 import { bytesText, counted } from "../../../base/text/format.ts";
+import { isError } from "../../../resp/reply.ts";
 import type { Words } from "../../protocol.ts";
 import {
   hashPage,

@@ -1,8 +1,8 @@
 /** An open time series, and the panel that draws several series by their labels. */
 import type { JSX } from "preact";
 import { seriesCurvesMax } from "../../../base/limits.ts";
-import { fieldsOf, type Reply } from "../../../resp/reply.ts";
 import { countText } from "../../../base/text/format.ts";
+import { fieldsOf, type Reply } from "../../../resp/reply.ts";
 import { shown } from "../data/text.ts";
 import { Card, Empty, WhenLoaded } from "../parts/parts.tsx";
 import { type Address, go, hrefTo } from "./address.ts";

@@ -3,8 +3,8 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { durationText } from "../../../base/text/duration.ts";
-import { infoPairs } from "../../../resp/info-fields.ts";
 import { bytesText, countText } from "../../../base/text/format.ts";
+import { infoPairs } from "../../../resp/info-fields.ts";
 import { command } from "../data/api.ts";
 import { useLoaded } from "../data/hooks.ts";
 import { fromTyped, shown } from "../data/text.ts";

@@ -2,8 +2,8 @@
 import { decode } from "@msgpack/msgpack";
 import type { JSX } from "preact";
 import { useMemo, useState } from "preact/hooks";
-import type { Curves } from "../../../resp/history.ts";
 import type { FleetNode } from "../../../deployment/fleet.ts";
+import type { Curves } from "../../../resp/history.ts";
 import { run } from "../data/api.ts";
 import { useKept, useLoaded } from "../data/hooks.ts";
 import { hrefWith } from "../data/route.ts";

@@ -2,8 +2,14 @@
 
 import type { JSX } from "preact";
 import { durationText } from "../../../base/text/duration.ts";
+import {
+  bytesText,
+  counted,
+  countText,
+  percentText,
+  roughText,
+} from "../../../base/text/format.ts";
 import { memoryPartHigh } from "../../../deployment/findings/conditions.ts";
-import { bytesText, counted, countText, percentText, roughText } from "../../../base/text/format.ts";
 import { Figure, Meter } from "../parts/parts.tsx";
 import { units } from "./plots.ts";
 import {

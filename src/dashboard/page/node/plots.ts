@@ -1,7 +1,7 @@
 /** Which curves there are, and their units and axes. */
 
-import type { Curves } from "../../../resp/history.ts";
 import { bytesText, percentText, roughText } from "../../../base/text/format.ts";
+import type { Curves } from "../../../resp/history.ts";
 import { hitRateOf, type Point, type Values } from "./readings.ts";
 
 export interface Unit {

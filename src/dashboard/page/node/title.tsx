@@ -2,8 +2,8 @@
 
 import { Fragment, type JSX } from "preact";
 import { durationText } from "../../../base/text/duration.ts";
-import { type FleetNode, replicasOf, roleOf, slotCountOf } from "../../../deployment/fleet.ts";
 import { bytesText, counted } from "../../../base/text/format.ts";
+import { type FleetNode, replicasOf, roleOf, slotCountOf } from "../../../deployment/fleet.ts";
 import { NodeActions } from "../actions/buttons.tsx";
 import { useSurroundings } from "../data/hooks.ts";
 import { hrefWith } from "../data/route.ts";

@@ -1,8 +1,8 @@
 /** What has happened lately, as sentences. */
 
 import type { JSX } from "preact";
-import type { HistoryEvent } from "../../../resp/history.ts";
 import { counted } from "../../../base/text/format.ts";
+import type { HistoryEvent } from "../../../resp/history.ts";
 import { call, pollMsMax } from "../data/api.ts";
 import { useLoaded } from "../data/hooks.ts";
 import { hrefWith, useRoute } from "../data/route.ts";

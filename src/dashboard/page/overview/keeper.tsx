@@ -1,9 +1,9 @@
 /** The keeper's next step, or what it waits for, and the button that pauses it. */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import type { KeeperState } from "../../../resp/keeper-info.ts";
 import { isDown, namesOf } from "../../../deployment/findings/finding.ts";
 import { type Keeping, pausesKeeper, stepText } from "../../../deployment/keeper.ts";
+import type { KeeperState } from "../../../resp/keeper-info.ts";
 import { useSurroundings } from "../data/hooks.ts";
 import { changeSetting } from "../data/setting.ts";
 import { useInquiry } from "../parts/asking.tsx";

@@ -2,10 +2,10 @@
 
 import type { JSX } from "preact";
 import { splitAddress } from "../../../base/net/address.ts";
+import { bytesText, counted } from "../../../base/text/format.ts";
 import { isDown, machinesOf } from "../../../deployment/findings/finding.ts";
 import type { FleetNode } from "../../../deployment/fleet.ts";
 import { roleOf } from "../../../deployment/fleet.ts";
-import { bytesText, counted } from "../../../base/text/format.ts";
 import { useSurroundings } from "../data/hooks.ts";
 import { hrefOf, hrefWith, useRoute } from "../data/route.ts";
 import { shardsOf } from "../data/shards.ts";

@@ -1,6 +1,7 @@
 /** The primaries, each with its replicas beneath it. */
 
 import type { JSX } from "preact";
+import { bytesText, counted, countText } from "../../../base/text/format.ts";
 import { memoryPartHigh, memoryPartOf } from "../../../deployment/findings/conditions.ts";
 import type { Finding } from "../../../deployment/findings/finding.ts";
 import {
@@ -11,7 +12,6 @@ import {
   roleOf,
   slotCountOf,
 } from "../../../deployment/fleet.ts";
-import { bytesText, counted, countText } from "../../../base/text/format.ts";
 import { NodeActions } from "../actions/buttons.tsx";
 import { useSurroundings } from "../data/hooks.ts";
 import { hrefWith, useRoute } from "../data/route.ts";

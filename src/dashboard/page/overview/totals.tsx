@@ -1,10 +1,22 @@
 /** The fleet in figures. Replicas repeat what their primaries hold and do, so only their clients count. */
 
 import type { JSX } from "preact";
+import {
+  bytesText,
+  counted,
+  countText,
+  percentText,
+  roughText,
+} from "../../../base/text/format.ts";
 import { confirmingOf, isDurable } from "../../../deployment/findings/durable.ts";
-import { allSlotCount, isDown, machinesOf, ownersOf, slotSumOf } from "../../../deployment/findings/finding.ts";
+import {
+  allSlotCount,
+  isDown,
+  machinesOf,
+  ownersOf,
+  slotSumOf,
+} from "../../../deployment/findings/finding.ts";
 import { type FleetNode, keyCountOf, type NodeFacts } from "../../../deployment/fleet.ts";
-import { bytesText, counted, countText, percentText, roughText } from "../../../base/text/format.ts";
 import { useSurroundings } from "../data/hooks.ts";
 import { Figure } from "../parts/parts.tsx";
 

@@ -2,10 +2,10 @@
 
 import type { JSX } from "preact";
 import { useMemo } from "preact/hooks";
-import { uplinkAmong } from "../../../resp/uplink-info.ts";
 import type { Finding } from "../../../deployment/findings/finding.ts";
 import { headlineOf, reassuranceOf } from "../../../deployment/judge.ts";
 import { keepingOf } from "../../../deployment/keeper.ts";
+import { uplinkAmong } from "../../../resp/uplink-info.ts";
 import { useSurroundings } from "../data/hooks.ts";
 import { Badge } from "../parts/parts.tsx";
 import { Keeper } from "./keeper.tsx";

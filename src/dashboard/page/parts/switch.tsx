@@ -2,9 +2,9 @@
 
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
+import { counted } from "../../../base/text/format.ts";
 import { namesOf } from "../../../deployment/findings/finding.ts";
 import type { FleetNode } from "../../../deployment/fleet.ts";
-import { counted } from "../../../base/text/format.ts";
 import { type Inquiry, isSilent } from "../data/inquiry.ts";
 import { type Change, changeSetting } from "../data/setting.ts";
 import { Question } from "./question.tsx";

@@ -3,10 +3,10 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { messageOf } from "../../../base/attempt.ts";
-import type { Reply } from "../../../resp/reply.ts";
+import { microsecondsText } from "../../../base/text/format.ts";
 import { allSlotCount } from "../../../deployment/findings/finding.ts";
 import type { FleetNode } from "../../../deployment/fleet.ts";
-import { microsecondsText } from "../../../base/text/format.ts";
+import type { Reply } from "../../../resp/reply.ts";
 import type { Words } from "../../protocol.ts";
 import { useLoaded, useSurroundings } from "../data/hooks.ts";
 import { gapsText, type Inquiry, isGap, isSilent } from "../data/inquiry.ts";

@@ -1,9 +1,9 @@
 /** What explains the map: its marks and colours, the table of owners, and the table of the top slots. */
 
 import type { JSX } from "preact";
+import { counted, countText, percentText } from "../../../base/text/format.ts";
 import { allSlotCount } from "../../../deployment/findings/finding.ts";
 import { keyCountOf, rangesText, slotCountOf } from "../../../deployment/fleet.ts";
-import { counted, countText, percentText } from "../../../base/text/format.ts";
 import { isSilent } from "../data/inquiry.ts";
 import { Mark, NodeLink, StateBadge } from "../parts/nodes.tsx";
 import { Badge, Card, Empty, Loading, Meter, Table } from "../parts/parts.tsx";

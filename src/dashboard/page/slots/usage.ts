@@ -1,8 +1,8 @@
 /** Reads the keys and the traffic of all slots from their owners. */
 
-import type { Reply } from "../../../resp/reply.ts";
 import { allSlotCount } from "../../../deployment/findings/finding.ts";
 import { type FleetNode, slotCountOf } from "../../../deployment/fleet.ts";
+import type { Reply } from "../../../resp/reply.ts";
 import type { Words } from "../../protocol.ts";
 import { type Gap, type Gaps, type Inquiry, isGap } from "../data/inquiry.ts";
 import type { Change } from "../data/setting.ts";

@@ -20,7 +20,10 @@ export function failoverOutlook(fleet: Fleet, group: Group): FailoverOutlook {
   const watched = watchedOf(fleet, group);
   const leaders = electable(watched);
   // Without a leader, the user still wants to know what else is wrong.
-  const { candidates, findings } = chooseReplica(watched, leaders.length > 0 ? leaders : watched.sentinels);
+  const { candidates, findings } = chooseReplica(
+    watched,
+    leaders.length > 0 ? leaders : watched.sentinels,
+  );
   const all = [...judgeSentinels(watched), ...findings, ...judgeServers(watched, candidates)];
   const unique = new Map(all.map((each) => [each.text, each]));
   const having = (effect: Finding["failover"]): Finding[] =>

@@ -36,7 +36,11 @@ function flawOf(
       `Run SENTINEL RESET ${watched.name} on each sentinel.`,
     ];
   if (facts?.role === "primary")
-    return ["it is a primary itself", "The sentinels should make it a replica within seconds.", "two-primaries"];
+    return [
+      "it is a primary itself",
+      "The sentinels should make it a replica within seconds.",
+      "two-primaries",
+    ];
   if (facts?.isLoading) return ["it is loading its data", ""];
   if (replica.priority === 0)
     return [
@@ -80,7 +84,9 @@ export function chooseReplica(watched: Watched, leaders: readonly SentinelView[]
   const findings = [
     ...(best === undefined ? [lackOfReplicas(watched, unfit.length)] : []),
     ...unfit.map(({ place, flaw }) =>
-      finding(flaw![2] ?? "unfit-replica", [{ place }], 
+      finding(
+        flaw![2] ?? "unfit-replica",
+        [{ place }],
         "possible",
         `Replica ${addressText(place)} cannot be promoted: ${flaw![0]}.`,
         flaw![1],
@@ -95,7 +101,13 @@ export function chooseReplica(watched: Watched, leaders: readonly SentinelView[]
 }
 
 function lackOfReplicas(watched: Watched, knownCount: number): Finding {
-  if (knownCount > 0) return finding("no-replica", [watched.sentinels[0]!.primary], "prevented", "No replica can be promoted.");
+  if (knownCount > 0)
+    return finding(
+      "no-replica",
+      [watched.sentinels[0]!.primary],
+      "prevented",
+      "No replica can be promoted.",
+    );
   const { place } = watched.sentinels[0]!.primary;
   const hasSome = (at(watched.servers, place)?.facts.replication.replicaCount ?? 0) > 0;
   const advice = hasSome
@@ -105,17 +117,33 @@ function lackOfReplicas(watched: Watched, knownCount: number): Finding {
 }
 
 /** The sentinels ignore all of this when they choose. */
-function judgeData({ servers }: Watched, replica: Seen, isChosen: boolean, primary: Seen): Finding[] {
+function judgeData(
+  { servers }: Watched,
+  replica: Seen,
+  isChosen: boolean,
+  primary: Seen,
+): Finding[] {
   const that = `Replica ${addressText(replica.place)}`;
   const wait = "Wait until it has synchronized. If it does not, its log says why.";
   const loss = (text: string, advice: string): Finding[] =>
     isChosen
-      ? [finding("wrong-data", [replica], "prevented", `${text} The sentinels would promote it all the same.`, advice)]
+      ? [
+          finding(
+            "wrong-data",
+            [replica],
+            "prevented",
+            `${text} The sentinels would promote it all the same.`,
+            advice,
+          ),
+        ]
       : [finding("wrong-data", [replica], "possible", text, advice)];
   if (replica.linkDownMs < 0)
     return loss(`${that} has had no link since its start, so it has old data or none.`, wait);
   const [own, wanted] = [replica, primary].map(({ place }) => at(servers, place)?.facts);
-  if (own?.link?.state === "up" && wanted?.role === "primary" && own.replication.id !== wanted.replication.id
+  if (
+    own?.link?.state === "up" &&
+    wanted?.role === "primary" &&
+    own.replication.id !== wanted.replication.id
   ) {
     const advice = `Run there: REPLICAOF ${primary.place.host} ${primary.place.port}`;
     return loss(

@@ -21,17 +21,22 @@ function votesNeeded({ quorum, peers }: SentinelView): number {
 function votersOf(watched: Watched, sentinel: SentinelView): Seen[] {
   return sentinel.peers.filter(({ contact, place }) => {
     const peer = at(watched.sentinels, place);
-    if (contact !== "good" || at(watched.unaskedSentinels, place)?.code === "stranger") return false;
+    if (contact !== "good" || at(watched.unaskedSentinels, place)?.code === "stranger")
+      return false;
     return peer === undefined || isSameServer(peer.primary, sentinel.primary);
   });
 }
 
 /** Returns why this sentinel would win no election, or undefined. In TILT a sentinel votes, but calls nothing down. */
-function obstacleOf(watched: Watched, sentinel: SentinelView): Pick<Finding, "text" | "advice"> | undefined {
+function obstacleOf(
+  watched: Watched,
+  sentinel: SentinelView,
+): Pick<Finding, "text" | "advice"> | undefined {
   const { quorum, peers } = sentinel;
   const known = peers.length + 1;
   const voters = votersOf(watched, sentinel);
-  const isTilted = ({ place }: Located): boolean => at(watched.answeringSentinels, place)?.facts.isTilted === true;
+  const isTilted = ({ place }: Located): boolean =>
+    at(watched.answeringSentinels, place)?.facts.isTilted === true;
   const agreeing = [sentinel, ...voters].filter((each) => !isTilted(each)).length;
   if (known < quorum) {
     return {
@@ -74,7 +79,15 @@ export function judgeSentinels(watched: Watched): Finding[] {
 function judgeElection(watched: Watched): Finding[] {
   if (electable(watched).length > 0) return [];
   const { text, advice } = obstacleOf(watched, watched.sentinels[0]!)!;
-  return [finding("no-quorum", [watched.sentinels[0]!.primary], "prevented", `No sentinel can be elected: ${text}.`, advice)];
+  return [
+    finding(
+      "no-quorum",
+      [watched.sentinels[0]!.primary],
+      "prevented",
+      `No sentinel can be elected: ${text}.`,
+      advice,
+    ),
+  ];
 }
 
 function judgeAgreement({ name, sentinels }: Watched): Finding[] {
@@ -88,7 +101,9 @@ function judgeAgreement({ name, sentinels }: Watched): Finding[] {
       return `${sentinelsThat(camp, "names", "name")} ${addressText(primary.place)} (epoch ${epoch}).`;
     });
     findings.push(
-      finding("primary-disputed", sentinels, 
+      finding(
+        "primary-disputed",
+        sentinels,
         "prevented",
         `The sentinels disagree about the primary. ${views.join(" ")}`,
         `If this lasts, run SENTINEL REMOVE ${name} and SENTINEL MONITOR with the right address on those that are wrong.`,
@@ -100,7 +115,9 @@ function judgeAgreement({ name, sentinels }: Watched): Finding[] {
     if (sentinels.every((each) => each[key] === sentinels[0]![key])) continue;
     const values = sentinels.map((each) => `${each[key]} at ${addressText(each.place)}`).join(", ");
     findings.push(
-      finding("sentinel-settings", sentinels, 
+      finding(
+        "sentinel-settings",
+        sentinels,
         "possible",
         `The sentinels differ in ${settings[key]}: ${values}.`,
         `Give each the same value: SENTINEL SET ${name} ${settings[key]} N.`,
@@ -115,12 +132,16 @@ function judgeStates({ sentinels, answeringSentinels }: Watched): Finding[] {
   const busy = sentinels.filter(({ isFailingOver }) => isFailingOver);
   if (busy.length > 0) {
     const text = `A failover is in progress at ${labels(busy)}.`;
-    findings.push(finding("failing-over", busy, "prevented", text, "Check again when it has ended."));
+    findings.push(
+      finding("failing-over", busy, "prevented", text, "Check again when it has ended."),
+    );
   }
   const tilted = answeringSentinels.filter(({ facts }) => facts.isTilted);
   if (tilted.length > 0) {
     findings.push(
-      finding("tilt", tilted, 
+      finding(
+        "tilt",
+        tilted,
         "possible",
         `${sentinelsThat(tilted, "is", "are")} in TILT mode, and will not act.`,
         "It ends 30 s after the last jump of the clock or pause of the process. If it returns, look at the machine's load.",
@@ -130,7 +151,9 @@ function judgeStates({ sentinels, answeringSentinels }: Watched): Finding[] {
   for (const twins of Map.groupBy(sentinels, ({ id }) => id).values()) {
     if (twins.length === 1) continue;
     findings.push(
-      finding("sentinel-twins", twins, 
+      finding(
+        "sentinel-twins",
+        twins,
         "possible",
         `Sentinels ${labels(twins)} have the same ID, so they count as one.`,
         "If a file was copied: stop that sentinel, delete the line 'sentinel myid', and start it.",
@@ -155,7 +178,13 @@ function judgePeers(watched: Watched): Finding[] {
     const [good, silent, refused] = [seeing("good"), seeing("silent"), seeing("refused")];
     if (unasked?.code === "stranger") {
       const text = `${that} counts for the majority, but does not monitor '${name}'.`;
-      add("sentinel-stranger", [unasked], "possible", text, `Let it monitor the primary, or ${forget}`);
+      add(
+        "sentinel-stranger",
+        [unasked],
+        "possible",
+        text,
+        `Let it monitor the primary, or ${forget}`,
+      );
       continue;
     }
     if (unasked?.code === "silent" && good.length + refused.length === 0) {
@@ -166,10 +195,18 @@ function judgePeers(watched: Watched): Finding[] {
     findings.push(...notAsked(watched, "Sentinel", unasked));
     if (silent.length > 0) {
       const text = `${sentinelsThat(silent, "gets", "get")} no reply from sentinel ${that}.`;
-      add("no-contact", [{ place }], "possible", text, "Look at firewalls, and at its bind, protected-mode and TLS settings.");
+      add(
+        "no-contact",
+        [{ place }],
+        "possible",
+        text,
+        "Look at firewalls, and at its bind, protected-mode and TLS settings.",
+      );
     }
     if (refused.length > 0) {
-      add("login-refused", [{ place }], 
+      add(
+        "login-refused",
+        [{ place }],
         "possible",
         `${sentinelsThat(refused, "cannot", "cannot")} log in to sentinel ${that}.`,
         "Give all sentinels the same requirepass, or set sentinel-user and sentinel-pass. Without a password, look at protected-mode.",
@@ -178,7 +215,9 @@ function judgePeers(watched: Watched): Finding[] {
     const unaware = seeing(undefined);
     if (unaware.length > 0 && unasked === undefined) {
       const text = `${sentinelsThat(unaware, "does", "do")} not know sentinel ${that}.`;
-      add("no-contact", [{ place }], 
+      add(
+        "no-contact",
+        [{ place }],
         "possible",
         text,
         "If this lasts, look at its announce-ip, and at its access to the primary.",
@@ -199,7 +238,9 @@ function judgeLoopback({ sentinels, unaskedServers }: Watched): Finding[] {
   const isRemote = unaskedServers.some(({ code }) => code === "remote");
   if (loopback.length === 0 || !(isSpread || isRemote)) return [];
   return [
-    finding("loopback", loopback, 
+    finding(
+      "loopback",
+      loopback,
       isSpread ? "prevented" : "possible",
       `The sentinels announce ${labels(loopback)}. Other machines cannot use a loopback address.`,
       "Use addresses that all machines reach in 'sentinel monitor', 'replicaof', 'replica-announce-ip' and 'sentinel announce-ip'.",
@@ -212,8 +253,8 @@ function judgeMachines(watched: Watched): Finding[] {
   const { machine } = watched.sentinels[0]!.primary.place;
   const survives = (leader: SentinelView): boolean =>
     (leader.place.machine !== machine || !watched.isThorough) &&
-    [leader, ...votersOf(watched, leader)].filter(({ place }) => place.machine !== machine).length >=
-      votesNeeded(leader);
+    [leader, ...votersOf(watched, leader)].filter(({ place }) => place.machine !== machine)
+      .length >= votesNeeded(leader);
   if (leaders.length === 0 || leaders.some(survives)) return [];
   const all = [...watched.answeringSentinels, ...watched.unaskedSentinels];
   const beside = all.filter(({ place }) => place.machine === machine);
@@ -222,7 +263,13 @@ function judgeMachines(watched: Watched): Finding[] {
       ? "All sentinels are"
       : `Too many sentinels (${labels(beside)}) are`;
   const text = `${who} on the primary's machine. If that fails as a whole, there is no failover.`;
-  const found = finding("crowded-votes", beside, "possible", text, "Run three sentinels on three machines.");
+  const found = finding(
+    "crowded-votes",
+    beside,
+    "possible",
+    text,
+    "Run three sentinels on three machines.",
+  );
   // Whoever runs everything on one machine does not expect to outlive it.
   const everyone = [...all, ...watched.sentinels.flatMap(everyoneNamedBy)];
   const isOneMachine = everyone.every(({ place }) => place.machine === machine);

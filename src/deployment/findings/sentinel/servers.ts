@@ -1,9 +1,27 @@
 /** Finds what keeps a server from being watched, from being promoted, or from following a new primary. */
 import { addressText } from "../../../base/net/address.ts";
-import { at, distinct, isSame, type Place, type Seen, type SentinelView, type ServerSettings, type ServerSetup, type UserFacts } from "../../groups.ts";
+import {
+  at,
+  distinct,
+  isSame,
+  type Place,
+  type Seen,
+  type SentinelView,
+  type ServerSettings,
+  type ServerSetup,
+  type UserFacts,
+} from "../../groups.ts";
 import { isProblem } from "../../problem.ts";
 import type { Finding } from "../finding.ts";
-import { type Answering, allListed, finding, labels, notAsked, sentinelsThat, type Watched } from "./watched.ts";
+import {
+  type Answering,
+  allListed,
+  finding,
+  labels,
+  notAsked,
+  sentinelsThat,
+  type Watched,
+} from "./watched.ts";
 
 /** An election and a promotion take a few seconds. */
 const OVERDUE_MS = 15_000;
@@ -16,7 +34,9 @@ export function judgeServers(watched: Watched, candidates: readonly Place[]): Fi
   const named = distinct(
     watched.sentinels.flatMap(({ primary, replicas }) => [primary, ...replicas]),
   );
-  const audited = watched.servers.flatMap((server) => (server.setup ? { ...server, ...server.setup } : []));
+  const audited = watched.servers.flatMap((server) =>
+    server.setup ? { ...server, ...server.setup } : [],
+  );
   const isCandidate = ({ place }: Audited): boolean =>
     candidates.some((each) => isSame(each, place));
   return [
@@ -36,7 +56,9 @@ function judgePrimary({ name, sentinels, servers }: Watched): Finding[] {
     const facts = at(servers, place)?.facts;
     if (facts?.role !== "replica") return [];
     const source = facts.replication.source === null ? "" : ` of ${facts.replication.source}`;
-    return finding("no-primary", [{ place }], 
+    return finding(
+      "no-primary",
+      [{ place }],
       "prevented",
       `${addressText(place)} is monitored as the primary, but is a replica${source}.`,
       `Every sentinel needs the address of the one primary in 'sentinel monitor ${name}', not that of the server beside it.`,
@@ -64,7 +86,9 @@ function judgeContact(watched: Watched, place: Place): Finding[] {
   const isBlind = watching.length > 0 && good.length === 0;
   if (silent.length > 0) {
     findings.push(
-      finding(isBlind && unasked !== undefined ? "primary-down" : "no-contact", [{ place }], 
+      finding(
+        isBlind && unasked !== undefined ? "primary-down" : "no-contact",
+        [{ place }],
         isBlind && unasked === undefined ? "prevented" : "possible",
         `${sentinelsThat(silent, "gets", "get")} no reply from server ${that}.`,
         "Look at firewalls, and at its bind, protected-mode and TLS settings.",
@@ -73,7 +97,9 @@ function judgeContact(watched: Watched, place: Place): Finding[] {
   }
   if (refused.length > 0) {
     findings.push(
-      finding("login-refused", [{ place }], 
+      finding(
+        "login-refused",
+        [{ place }],
         isBlind ? "prevented" : "possible",
         `${sentinelsThat(refused, "cannot", "cannot")} log in to server ${that}.`,
         `All servers need the same password, and each sentinel needs it: SENTINEL SET ${name} auth-pass PASSWORD (and auth-user).`,
@@ -87,8 +113,11 @@ function judgeOutage(name: string, watching: readonly SentinelView[]): Finding {
   const { primary } = watching[0]!;
   const that = `The primary ${addressText(primary.place)}`;
   const downMs = Math.min(...watching.map(({ primary }) => primary.downMs));
-  if (downMs <= OVERDUE_MS) return finding("primary-down", [primary], "possible", `${that} is down.`);
-  return finding("primary-down", [primary], 
+  if (downMs <= OVERDUE_MS)
+    return finding("primary-down", [primary], "possible", `${that} is down.`);
+  return finding(
+    "primary-down",
+    [primary],
     "prevented",
     `${that} has been down for ${Math.round(downMs / 1000)} s, and has not been replaced.`,
     `After a failed attempt, sentinels may wait for twice the failover-timeout. SENTINEL FAILOVER ${name} does not wait.`,
@@ -99,7 +128,9 @@ function judgeOutage(name: string, watching: readonly SentinelView[]): Finding {
 function judgeCommands(watched: Watched, server: Audited, isCandidate: boolean): Finding[] {
   const { place, absent, forbidden } = server;
   const that = addressText(place);
-  const usesTransactions = watched.answeringSentinels.some(({ facts }) => facts.product !== "Atoll");
+  const usesTransactions = watched.answeringSentinels.some(
+    ({ facts }) => facts.product !== "Atoll",
+  );
   const report = (commands: readonly string[], how: string, advice: string): Finding[] => {
     const needed = commands.filter((each) => usesTransactions || !/^(?:MULTI|EXEC)$/.test(each));
     if (needed.length === 0) return [];
@@ -107,11 +138,26 @@ function judgeCommands(watched: Watched, server: Audited, isCandidate: boolean):
     const names = allListed(needed.map((each) => each.replace("SLAVEOF", "SLAVEOF (REPLICAOF)")));
     const effect = isFatal ? "cannot change its role" : "can change its role, but not finish that";
     const text = `Server ${that} ${how} ${names}, so the sentinels ${effect}.`;
-    return [finding("missing-commands", [server], isFatal && isCandidate ? "prevented" : "possible", text, advice)];
+    return [
+      finding(
+        "missing-commands",
+        [server],
+        isFatal && isCandidate ? "prevented" : "possible",
+        text,
+        advice,
+      ),
+    ];
   };
   const rename = `Remove its rename-command. Or give each sentinel 'sentinel rename-command ${watched.name} OLD NEW', and this check --renamed OLD=NEW.`;
   const findings = isProblem(absent)
-    ? [finding("unchecked", [server], "unknown", `Whether ${that} has the commands of a failover: ${absent.text}.`)]
+    ? [
+        finding(
+          "unchecked",
+          [server],
+          "unknown",
+          `Whether ${that} has the commands of a failover: ${absent.text}.`,
+        ),
+      ]
     : report(absent, "does not have", rename);
   if (isProblem(forbidden)) {
     const text = `Whether the sentinels may change the role of ${that}: ${forbidden.text}.`;
@@ -132,14 +178,26 @@ function judgeLogin(servers: readonly Audited[], server: Audited): Finding[] {
   const that = addressText(server.place);
   const question = `Whether ${that} can log in to`;
   if (isProblem(settings))
-    return [finding("unchecked", [server], "unknown", `${question} a new primary (masterauth): ${settings.text}.`)];
+    return [
+      finding(
+        "unchecked",
+        [server],
+        "unknown",
+        `${question} a new primary (masterauth): ${settings.text}.`,
+      ),
+    ];
   const findings: Finding[] = [];
   const others = servers.filter((other) => other.facts.runId !== facts.runId);
   const failures = Map.groupBy(others, (other) => {
     const user = other.users.get(settings.user || "default")!;
     if (!isProblem(user)) return loginFailure(settings, user);
     findings.push(
-      finding("unchecked", [other], "unknown", `Which replicas ${addressText(other.place)} accepts: ${user.text}.`),
+      finding(
+        "unchecked",
+        [other],
+        "unknown",
+        `Which replicas ${addressText(other.place)} accepts: ${user.text}.`,
+      ),
     );
     return undefined;
   });
@@ -148,7 +206,9 @@ function judgeLogin(servers: readonly Audited[], server: Audited): Finding[] {
     const who =
       facts.role === "primary" ? `The primary ${that} could not return as` : `${that} cannot be`;
     findings.push(
-      finding("replica-login", [server], 
+      finding(
+        "replica-login",
+        [server],
         "possible",
         `${who} a replica of ${labels(targets)}: ${failure}.`,
         "Give all servers, the primary too, the same users and the same masterauth (and masteruser): CONFIG SET, then CONFIG REWRITE.",
@@ -180,7 +240,9 @@ function judgeFile({ place, hasFile, hasFailedRewrite }: Audited): Finding[] {
     ? "has failed to rewrite its configuration file"
     : "runs without a configuration file";
   return [
-    finding("no-config-file", [{ place }], 
+    finding(
+      "no-config-file",
+      [{ place }],
       "possible",
       `Server ${addressText(place)} ${cause}. After a failover, a restart would give it its old role.`,
       "Start it with a file that it may write, in a directory that it may write.",
@@ -195,7 +257,9 @@ function judgeWrites({ sentinels }: Watched, { place, settings }: Audited): Find
   const left = distinct(working).length - 1;
   if (isProblem(settings) || settings.replicasToWrite <= left) return [];
   return [
-    finding("too-few-replicas", [{ place }], 
+    finding(
+      "too-few-replicas",
+      [{ place }],
       "possible",
       `As the primary, ${addressText(place)} would refuse writes: min-replicas-to-write is ${settings.replicasToWrite}, and the number of replicas left would be ${left}.`,
       "Add a replica, or lower the setting.",

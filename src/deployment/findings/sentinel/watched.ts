@@ -1,7 +1,15 @@
 /** Selects the part of a fleet that concerns one monitored primary, and has the words that the rules for Sentinel share. */
 import { addressText } from "../../../base/net/address.ts";
 import type { Fleet, NodeFacts } from "../../fleet.ts";
-import { distinct, type Group, keyOf, type Place, type SentinelView, type ServerSetup, type Unasked } from "../../groups.ts";
+import {
+  distinct,
+  type Group,
+  keyOf,
+  type Place,
+  type SentinelView,
+  type ServerSetup,
+  type Unasked,
+} from "../../groups.ts";
 import type { FindingCode } from "../codes.ts";
 import type { Finding } from "../finding.ts";
 
@@ -25,7 +33,10 @@ export interface Watched {
   readonly unaskedServers: readonly Unasked[];
 }
 
-export function watchedOf({ nodes, isThorough = false }: Fleet, { name, views, unasked }: Group): Watched {
+export function watchedOf(
+  { nodes, isThorough = false }: Fleet,
+  { name, views, unasked }: Group,
+): Watched {
   const byPlace = new Map(nodes.map((node) => [node.place && keyOf(node.place), node]));
   const answering = (named: readonly Located[]): Answering[] =>
     distinct(named).flatMap(({ place }) => {
@@ -51,7 +62,12 @@ export function watchedOf({ nodes, isThorough = false }: Fleet, { name, views, u
 }
 
 /** These mean that clients suffer now, whether or not a failover would succeed. */
-const outageCodes: readonly FindingCode[] = ["primary-down", "silent-primary", "no-primary", "primary-disputed"];
+const outageCodes: readonly FindingCode[] = [
+  "primary-down",
+  "silent-primary",
+  "no-primary",
+  "primary-disputed",
+];
 
 export function finding(
   code: FindingCode,
@@ -61,14 +77,31 @@ export function finding(
   advice = "",
 ): Finding {
   const severity = outageCodes.includes(code) ? "bad" : "warning";
-  return { severity, code, failover, text, advice, nodes: subjects.map(({ place }) => addressText(place)) };
+  return {
+    severity,
+    code,
+    failover,
+    text,
+    advice,
+    nodes: subjects.map(({ place }) => addressText(place)),
+  };
 }
 
 /** The dashboard has one remark for all nodes that refuse its visitor. */
-export function notAsked({ isThorough }: Watched, noun: "Server" | "Sentinel", unasked: Unasked | undefined, isPrimary = false): Finding[] {
+export function notAsked(
+  { isThorough }: Watched,
+  noun: "Server" | "Sentinel",
+  unasked: Unasked | undefined,
+  isPrimary = false,
+): Finding[] {
   if (unasked === undefined || (unasked.code === "denied" && !isThorough)) return [];
   const silentCode = isPrimary && isThorough ? "silent-primary" : "silent";
-  const codes = { silent: silentCode, denied: "denied", remote: "unchecked", stranger: "sentinel-stranger" } as const;
+  const codes = {
+    silent: silentCode,
+    denied: "denied",
+    remote: "unchecked",
+    stranger: "sentinel-stranger",
+  } as const;
   const text = `${noun} ${addressText(unasked.place)}: ${unasked.text.replace(/\.$/, "")}.`;
   return [finding(codes[unasked.code], [unasked], "unknown", text)];
 }
@@ -85,5 +118,7 @@ export function labels(members: readonly Located[]): string {
 
 /** Returns "Sentinel a has" or "Sentinels a and b have". */
 export function sentinelsThat(all: readonly Located[], one: string, several: string): string {
-  return all.length === 1 ? `Sentinel ${labels(all)} ${one}` : `Sentinels ${labels(all)} ${several}`;
+  return all.length === 1
+    ? `Sentinel ${labels(all)} ${one}`
+    : `Sentinels ${labels(all)} ${several}`;
 }

@@ -10,15 +10,15 @@ import {
   censusWaitsMax,
 } from "../../../base/limits.ts";
 import { memoize } from "../../../base/memoize.ts";
-import type { Fleet, FleetNode } from "../../../deployment/fleet.ts";
 import type { Words } from "../../../dashboard/protocol.ts";
-import type { BareNode } from "../../../node/bare-node.ts";
 import { collect, nodesOf } from "../../../deployment/collect/collect.ts";
 import { roleIn } from "../../../deployment/collect/facts.ts";
 import { endpointAt, isLocal, type Member } from "../../../deployment/collect/round.ts";
 import { isAnswer, type Reading, type Source } from "../../../deployment/collect/source.ts";
+import type { Fleet, FleetNode } from "../../../deployment/fleet.ts";
 import { THIS_MACHINE } from "../../../deployment/groups.ts";
 import { isProblem } from "../../../deployment/problem.ts";
+import type { BareNode } from "../../../node/bare-node.ts";
 import { CallRefusal, type Visitor } from "../visitor.ts";
 import { Readings } from "./readings.ts";
 
@@ -121,8 +121,11 @@ class CensusTaker {
     const isFresh = clock.monotonicMs() - this.takenMs < censusRestMs;
     if (this.last && isFresh && missingRight === null && isLargeAndCalm(this.last))
       return this.last;
-    const fleet = missingRight === null ? await this.findAll(kind) : await this.findSelf(kind, missingRight);
-    this.known = new Set(fleet.nodes.filter((it) => !it.isUnverified).map(({ address }) => address));
+    const fleet =
+      missingRight === null ? await this.findAll(kind) : await this.findSelf(kind, missingRight);
+    this.known = new Set(
+      fleet.nodes.filter((it) => !it.isUnverified).map(({ address }) => address),
+    );
     this.takenMs = clock.monotonicMs();
     this.last = fleet;
     return fleet;
@@ -142,14 +145,20 @@ class CensusTaker {
     const earlier = this.recent.filter((each) => seenMs - each.seenMs < censusMissedMs);
     const recent = earlier.map(({ member }) => member);
     this.readings.forgetOld();
-    const fleet = await collect(this.newSource(), { address: this.visitor.ownAddress, kind, recent });
+    const fleet = await collect(this.newSource(), {
+      address: this.visitor.ownAddress,
+      kind,
+      recent,
+    });
     if (isProblem(fleet)) throw refusal(fleet.text);
     if (kind !== "servers") return fleet;
-    this.recent = fleet.nodes.slice(0, censusServersMax).flatMap(({ address, host, role, primary, isMissed }) =>
-      isMissed
-        ? earlier.filter(({ member }) => member.address === address)
-        : { member: { address, host, role, primary }, seenMs },
-    );
+    this.recent = fleet.nodes
+      .slice(0, censusServersMax)
+      .flatMap(({ address, host, role, primary, isMissed }) =>
+        isMissed
+          ? earlier.filter(({ member }) => member.address === address)
+          : { member: { address, host, role, primary }, seenMs },
+      );
     return fleet;
   }
 
@@ -198,4 +207,3 @@ function isLargeAndCalm({ nodes }: Fleet): boolean {
 function refusal(reason: string): CallRefusal {
   return new CallRefusal(503, `The node that serves this page cannot list the nodes. ${reason}`);
 }
-

@@ -1,6 +1,12 @@
 /** Asks nodes for INFO as one user, so that a frozen node costs neither time nor a growing queue of requests. */
 import { censusDenialMs, censusReplyMsMax } from "../../../base/limits.ts";
-import { firstReply, isAnswer, type Reading, silence, type Words } from "../../../deployment/collect/source.ts";
+import {
+  firstReply,
+  isAnswer,
+  type Reading,
+  silence,
+  type Words,
+} from "../../../deployment/collect/source.ts";
 import { isProblem, type Problem } from "../../../deployment/problem.ts";
 import type { Clock } from "../../../node/clock.ts";
 import type { Reply } from "../../../resp/reply.ts";
@@ -49,7 +55,8 @@ export class Readings {
   /** A command that the user may not run is not tried, because each refusal is an entry in ACL LOG. */
   async ask(address: string, commands: readonly Words[]): Promise<Reply[] | Problem> {
     const forbidden = commands.find((words) => !this.visitor.may(words));
-    if (forbidden) return { code: "denied", text: `This user may not run ${forbidden.slice(0, 2).join(" ")}.` };
+    if (forbidden)
+      return { code: "denied", text: `This user may not run ${forbidden.slice(0, 2).join(" ")}.` };
     const replies = await this.visitor.ask(address, commands, censusReplyMsMax);
     if (Array.isArray(replies)) return replies;
     return { code: replies.code === "denied" ? "denied" : "silent", text: replies.text };

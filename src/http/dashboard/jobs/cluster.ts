@@ -1,9 +1,10 @@
 /** The actions on a cluster. Each returns the sentence that says what has happened. */
+
+import { counted } from "../../../base/text/format.ts";
 import { deletedNodeUnaware } from "../../../base/tools/tool-warnings.ts";
 import { isAnswering, typedAddress } from "../../../dashboard/action-plans.ts";
-import { type FleetNode, nodeAt, replicasOf, slotCountOf } from "../../../deployment/fleet.ts";
-import { counted } from "../../../base/text/format.ts";
 import type { FailoverMode } from "../../../dashboard/protocol.ts";
+import { type FleetNode, nodeAt, replicasOf, slotCountOf } from "../../../deployment/fleet.ts";
 import { runTool } from "./tool.ts";
 import { JobFailure, type Work } from "./work.ts";
 

@@ -2,9 +2,9 @@
 import { toByteText } from "../../../base/bytes/bytes.ts";
 import { jobCatchUpMsMax, jobSentinelMsMax } from "../../../base/limits.ts";
 import { isAnswering } from "../../../dashboard/action-plans.ts";
+import { endpointOf, isLocal, portOf } from "../../../deployment/collect/round.ts";
 import { type FleetNode, nodeAt, replicasOf } from "../../../deployment/fleet.ts";
 import { infoText } from "../../../resp/info-fields.ts";
-import { isLocal, placeOf, portOf } from "../../../deployment/collect/round.ts";
 import { JobFailure, type Work } from "./work.ts";
 
 export async function failOverServers(
@@ -64,7 +64,7 @@ export async function failOverGroup(work: Work, group: string): Promise<string> 
     const { items } = await work.ask(sentinel, "SENTINEL", "MASTER", name);
     const field = (wanted: string): string =>
       items[items.findIndex(({ text }, at) => at % 2 === 0 && text === wanted) + 1]?.text ?? "";
-    const { address } = placeOf(field("ip"), field("port"));
+    const { address } = endpointOf(field("ip"), field("port"));
     return { address, isRunning: field("flags").includes("failover_in_progress") };
   };
   work.summary = `The sentinel is promoting a replica of ${group}.`;

@@ -1,7 +1,8 @@
 /** Saves nodes with BGSAVE, and waits for the results. */
+
+import { counted } from "../../../base/text/format.ts";
 import { isAnswering } from "../../../dashboard/action-plans.ts";
 import type { FleetNode } from "../../../deployment/fleet.ts";
-import { counted } from "../../../base/text/format.ts";
 import { infoText } from "../../../resp/info-fields.ts";
 import { failureOf, JobFailure, type Work } from "./work.ts";
 

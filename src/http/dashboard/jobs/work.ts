@@ -1,8 +1,8 @@
 /** What an action works with while it runs, and where it reports how far it is. */
 import { jobLineLengthMax, jobLinesMax, jobPollMs, jobStallMsMax } from "../../../base/limits.ts";
 import { printableUnicode } from "../../../base/text/printable.ts";
-import type { Fleet, FleetNode } from "../../../deployment/fleet.ts";
 import type { Job, Words } from "../../../dashboard/protocol.ts";
+import type { Fleet, FleetNode } from "../../../deployment/fleet.ts";
 import type { RunningTool } from "../../../io/process/own-tool.ts";
 import type { BareNode } from "../../../node/bare-node.ts";
 import type { Reply } from "../../../resp/reply.ts";

@@ -1,9 +1,9 @@
 import { expect, test } from "bun:test";
-import { readNodeStatus } from "../../../../src/cli/up/status.ts";
+import { readingOf } from "../../../../src/cli/up/probe.ts";
 import { summarize } from "../../../../src/cli/up/summary.ts";
 
 const layout = { nodes: 6, replicas: 2, port: 1, host: "::1", formed: true, sentinel: true };
-const read = (info) => ({ ...readNodeStatus(info, ""), operationsPerSecond: 0 });
+const read = (info) => ({ ...readingOf(info, ""), operationsPerSecond: 0 });
 const primary = read("role:master");
 const replica = read("role:slave\r\nmaster_link_status:up");
 const sentinel = (port = 1, known = 3, tilt = 0) =>

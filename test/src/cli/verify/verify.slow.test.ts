@@ -1,7 +1,7 @@
 /** The comparison of copies with real processes: in a durable shard that is made by hand, and in a site. */
 import { afterEach, beforeEach, describe, expect, test } from "bun:test";
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { readNodeStatus } from "../../../../src/cli/up/status.ts";
+import { readingOf } from "../../../../src/cli/up/probe.ts";
 import { summarize } from "../../../../src/cli/up/summary.ts";
 import { readComparison } from "../../../../src/resp/comparison-info.ts";
 import { type ClusterMember, TestCluster } from "../../../support/cluster/cluster.ts";
@@ -81,10 +81,7 @@ describe("a durable shard", () => {
       "not a connected",
     );
     await until(() => replicas[1].nodesConf.includes("dataDisputed"));
-    const status = readNodeStatus(
-      await primary.must("INFO"),
-      await primary.must("CLUSTER", "INFO"),
-    );
+    const status = readingOf(await primary.must("INFO"), await primary.must("CLUSTER", "INFO"));
     expect(summarize({}, [status]).isOk).toBe(false);
     // This makes one replica a clone of the damaged primary.
     await replicas[0].must("CLUSTER", "VERIFY", "COPY", primary.id);

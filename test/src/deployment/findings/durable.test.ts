@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { obstacleTo } from "../../../../src/dashboard/action-plans.ts";
-import { findingsOf } from "../../../../src/deployment/judge.ts";
 import { forecastOf } from "../../../../src/dashboard/page/actions/texts.ts";
+import { judge } from "../../../../src/deployment/judge.ts";
 import { changed, failedNode, sampleFleet } from "../../../support/dashboard/sample-fleets.ts";
 
 const base = sampleFleet({ primaries: 1, replicas: 2 });
@@ -21,18 +21,18 @@ test.each([
   ["durable-tight", { 0: says("confirming", { currentIds: ids.slice(0, 2) }) }],
   ["durable-cramped", { 1: says("none", { missingDiskBytes: 1 }) }],
   ["durable-lacking", { 2: {} }],
-])("the findings of a durable shard: %p", (kinds, changes) => {
+])("the findings of a durable shard: %p", (codes, changes) => {
   expect(
-    findingsOf(shard(changes))
-      .map(({ kind }) => kind)
+    judge(shard(changes))
+      .findings.map(({ code }) => code)
       .join(),
-  ).toBe(kinds);
+  ).toBe(codes);
 });
 
 test("advice and actions fit the mode", () => {
   const { address } = base.nodes[2];
   const alone = shard({ 0: failedNode, 1: failedNode });
-  expect(findingsOf(alone)[0].advice).toContain("LOSE-DATA");
+  expect(judge(alone).findings[0].advice).toContain("LOSE-DATA");
   expect(obstacleTo({ kind: "failover", replica: address, mode: "takeover" }, alone)).toContain(
     "majority",
   );

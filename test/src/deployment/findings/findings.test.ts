@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { shareText } from "../../../../src/deployment/findings/finding.ts";
 import type { Fleet } from "../../../../src/deployment/fleet.ts";
-import { findingsOf } from "../../../../src/deployment/judge.ts";
+import { judge } from "../../../../src/deployment/judge.ts";
 import {
   changed,
   failedNode,
@@ -10,6 +10,7 @@ import {
   sampleFacts,
   sampleFleet,
   silentNode,
+  withViews,
 } from "../../../support/dashboard/sample-fleets.ts";
 
 const six = sampleFleet();
@@ -18,7 +19,8 @@ const single = sampleFleet({ kind: "servers", replicas: 0 });
 const watched = sampleFleet({ kind: "sentinel" });
 const shard = sampleFleet({ primaries: 1, replicas: 2 });
 const withCluster = (fleet, state) => ({ ...fleet, cluster: { ...fleet.cluster, ...state } });
-const withGroup = (fleet, more) => ({ ...fleet, groups: [{ ...fleet.groups[0], ...more }] });
+const withGroup = (fleet, more) =>
+  withViews({ ...fleet, groups: [{ ...fleet.groups[0], ...more }] });
 const empty = { role: "primary", primary: null, facts: { link: null } };
 const witness = { ...empty, isWitness: true };
 const link = (state, lagBytes = null) => ({ facts: { link: { state, lagBytes } } });
@@ -30,7 +32,7 @@ const seven = sampleFleet({ replicas: 4 });
 const boxes = sampleFleet({ machines: [1, 2, 3, 2, 3, 1] });
 const uneven = changed(boxes, { 0: { slots: [[0, 99]] }, 1: { slots: [[100, 10_922]] } });
 
-/** The fleet, the kinds of its findings in their order, and the first one's severity and text. */
+/** The fleet, the codes of its findings in their order, and the first one's severity and text. */
 const cases: Record<string, [Fleet, string, string?]> = {
   "six machines": [six, ""],
   "three machines, crosswise": [sampleFleet({ machines: [1, 2, 3, 2, 3, 1] }), ""],
@@ -213,8 +215,8 @@ const cases: Record<string, [Fleet, string, string?]> = {
   ],
   "no quorum": [
     withGroup(changed(watched, { 3: failedNode, 4: failedNode }), { reachableSentinelCount: 1 }),
-    "no-quorum failed",
-    "warning: No failover is possible for the group shop0: it takes 2 sentinels, and this one reaches 1, itself included.",
+    "no-quorum failed failed",
+    "warning: No sentinel can be elected: only 1 of 3 sentinels would vote, and 2 are needed.",
   ],
   "a sentinel in TILT mode": [changed(watched, { 2: { facts: { isTilted: true } } }), "tilt"],
   "a lone sentinel": [
@@ -227,22 +229,23 @@ const cases: Record<string, [Fleet, string, string?]> = {
   ],
   "sentinels fail over": [
     withGroup(changed(watched, { 0: failedNode }), { isFailingOver: true }),
-    "lost-waiting failing-over",
+    "primary-down failing-over",
   ],
 };
 
-test.each(Object.entries(cases))("%s", (_, [fleet, kinds, first]) => {
-  const findings = findingsOf(fleet);
-  expect(findings.map(({ kind }) => kind).join(" ")).toBe(kinds);
+test.each(Object.entries(cases))("%s", (_, [fleet, codes, first]) => {
+  const findings = judge(fleet).findings;
+  expect(findings.map(({ code }) => code).join(" ")).toBe(codes);
   if (first !== undefined) expect(`${findings[0]?.severity}: ${findings[0]?.text}`).toBe(first);
-  for (const { text, advice } of findings) {
+  for (const { code, text, advice } of findings) {
     expect(`${text} ${advice}`).not.toMatch(/undefined|NaN|null/);
-    expect(advice).toMatch(/^[A-Z].*\.$/);
+    // While the sentinels replace a primary, there is nothing to do.
+    expect(advice).toMatch(code === "primary-down" ? /^$/ : /^[A-Z].*\.$/);
   }
 });
 
 test.each([1, 4])("the advice says why node %d is silent", (index) => {
-  expect(findingsOf(changed(six, { [index]: silentNode }))[0]?.advice).toStartWith("No way. ");
+  expect(judge(changed(six, { [index]: silentNode })).findings[0]?.advice).toStartWith("No way. ");
 });
 
 test.each([
@@ -257,8 +260,8 @@ test.each([
 
 test("with a running keeper, no advice works against it", () => {
   const adviceOf = (fleet: Fleet) =>
-    findingsOf(fleet)
-      .map(({ advice }) => advice)
+    judge(fleet)
+      .findings.map(({ advice }) => advice)
       .join(" ");
   const lost = changed(boxes, { 3: failedNode });
   expect(adviceOf(kept(lost, "waiting"))).toContain("atoll leave --box");

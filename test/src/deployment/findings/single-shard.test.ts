@@ -1,5 +1,8 @@
 import { expect, test } from "bun:test";
-import { judgeFailover } from "../../../../src/deployment/findings/single-shard.ts";
+import { judgeFailover as judgeFacts } from "../../../../src/deployment/findings/single-shard.ts";
+import { readClusterFacts } from "../../../../src/resp/cluster-info.ts";
+
+const judgeFailover = (infos: string[]) => judgeFacts(infos.map(readClusterFacts));
 
 function info(vote: number, voters: number, reachable: number, automatic: number): string {
   return (

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { findingsOf, headlineOf } from "../../../../src/deployment/judge.ts";
+import { headlineOf, judge } from "../../../../src/deployment/judge.ts";
 import {
   changed,
   failedNode,
@@ -36,18 +36,26 @@ test.each([
   ["no memory, and no word of it", judged(memory(100), "healthy"), "7001 is at its", "memory-full"],
   ["boxes without a verdict", kept(boxes, "healthy"), "All is well.", ""],
   ["the same, crowded", kept(crowded, "healthy"), "10.0.0.1 has 2 of the 3", "crowded-votes"],
-])("%s", (_, fleet, headline, kinds) => {
-  const findings = findingsOf(fleet);
+])("%s", (_, fleet, headline, codes) => {
+  const findings = judge(fleet).findings;
   expect(headlineOf(fleet, findings).text).toStartWith(headline);
-  expect(findings.map(({ kind }) => kind).join(" ")).toBe(kinds);
+  expect(findings.map(({ code }) => code).join(" ")).toBe(codes);
 });
 
 test("the verdict has its reason, and marks the nodes that need attention", () => {
-  const [verdict] = findingsOf(judged(cut, "at-risk", "a `copy` is behind"));
+  const [verdict] = judge(judged(cut, "at-risk", "a `copy` is behind")).findings;
   expect(verdict).toMatchObject({
     severity: "warning",
     reason: "a `copy` is behind",
     nodes: [cut.nodes[3].address],
   });
-  expect(findingsOf(judged(twoLost, "down"))[0].severity).toBe("bad");
+  expect(judge(judged(twoLost, "down")).findings[0].severity).toBe("bad");
+});
+
+test("a verdict that is old does not hide what the nodes show", () => {
+  const silent = judged(changed(boxes, { 1: silentNode }), "healthy");
+  expect(judge({ ...silent, isThorough: true }).verdict).toBe("at-risk");
+  expect(judge(judged(memory(100), "healthy")).verdict).toBe("at-risk");
+  expect(judge(judged(twoLost, "at-risk", "", "absent")).verdict).toBe("down");
+  expect(judge(judged(boxes, "at-risk", "", "absent")).verdict).toBe("at-risk");
 });

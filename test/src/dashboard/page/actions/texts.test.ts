@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
-import type { Fleet } from "../../../../../src/deployment/fleet.ts";
 import { forecastOf, progressText } from "../../../../../src/dashboard/page/actions/texts.ts";
 import type { Action } from "../../../../../src/dashboard/protocol.ts";
+import type { Fleet } from "../../../../../src/deployment/fleet.ts";
 import {
   changed,
   failedNode,

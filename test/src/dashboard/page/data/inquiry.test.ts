@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
-import { namesOf } from "../../../../../src/deployment/findings/finding.ts";
 import { gapsText } from "../../../../../src/dashboard/page/data/inquiry.ts";
+import { namesOf } from "../../../../../src/deployment/findings/finding.ts";
 import { pretendedInquiry, pretendedNode } from "../../../../support/dashboard/pretended-nodes.ts";
 
 const hotKeysAt = (nodes) => nodes.map((node) => [node, [["HOTKEYS", "GET"]]]);

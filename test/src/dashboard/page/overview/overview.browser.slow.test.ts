@@ -149,7 +149,7 @@ describeWithBrowser("the overview", () => {
     const config = `sentinel monitor shop 127.0.0.1 ${server.port} 2\n`;
     const sentinel = await started(startDashboard({ config, args: ["--sentinel"] }));
     const watch = await open(sentinel.httpPort);
-    await untilSentence(watch, "No failover is possible for the group shop");
+    await untilSentence(watch, "No sentinel can be elected");
     for (const _ of [1, 2]) await started(startServer({ config, args: ["--sentinel"] }));
     await watch.untilText("Quorum 2 · 3 of 3 sentinels reachable");
     await untilSentence(watch, "All is well.");

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
-import { rangesText } from "../../../../../src/deployment/fleet.ts";
 import { ownershipOf, slotOf } from "../../../../../src/dashboard/page/slots/owners.ts";
+import { rangesText } from "../../../../../src/deployment/fleet.ts";
 import { pretendedNode } from "../../../../support/dashboard/pretended-nodes.ts";
 
 test("owners are in the order of their slots; gaps and moves are found", () => {

@@ -1,5 +1,6 @@
 import { describe, expect, test } from "bun:test";
-import { describeVerdict, judge } from "../../../../../src/cli/sentinel/report.ts";
+import { describeOutlook } from "../../../../../src/cli/sentinel/report.ts";
+import { failoverOutlook } from "../../../../../src/deployment/findings/sentinel/outlook.ts";
 import { parseServerInfo } from "../../../../../src/sentinel/watch/server-info.ts";
 
 const place = (machine, port) => {
@@ -48,11 +49,30 @@ function healthy() {
   };
 }
 
+/** Puts a scenario's servers and sentinels into the form of a fleet's nodes. */
+function nodesOf({ sentinels, servers, unaskedServers }) {
+  const factsOf = (info) => ({
+    ...info,
+    role: info.role === "master" ? "primary" : "replica",
+    link: { state: info.isLinkUp ? "up" : "down" },
+    replication: { ...info, id: info.replicationId, source: "10.0.0.1:6379" },
+  });
+  return [
+    ...sentinels.map(({ place, isAtoll, isTilted }) => ({
+      place,
+      facts: { product: isAtoll ? "Atoll" : "Redis", isTilted },
+    })),
+    ...servers.map(({ place, info, ...setup }) => ({ place, facts: factsOf(info), setup })),
+    ...unaskedServers.map(({ place, ...problem }) => ({ place, problem })),
+  ];
+}
+
 function report(change) {
   const facts = healthy();
   change(facts);
-  const verdict = judge(facts);
-  return { ...verdict, text: describeVerdict(facts, verdict) };
+  const group = { name: facts.name, views: facts.sentinels, unasked: facts.unaskedSentinels };
+  const outlook = failoverOutlook({ isThorough: true, nodes: nodesOf(facts) }, group);
+  return { ...outlook, text: describeOutlook(group, outlook) };
 }
 
 const set = (all, values) => {
@@ -62,21 +82,20 @@ const peers = (facts) => facts.sentinels.flatMap((each) => each.peers);
 const primaries = (facts) => facts.sentinels.map((each) => each.primary);
 const replicaInfos = (facts) => facts.servers.slice(1).map(({ info }) => info);
 const userAt = (facts, index) => facts.servers[index].users.get("default");
-const refused = { cause: "refused", text: "no" };
+const refused = { code: "denied", text: "no" };
 
 function addGhosts(facts, count) {
   for (let index = 0; index < count; index++) {
     const where = place(10 + index, 26379);
-    facts.unaskedSentinels.push({ place: where, cause: "silent", text: "" });
+    facts.unaskedSentinels.push({ place: where, code: "silent", text: "" });
     for (const each of facts.sentinels)
       each.peers.push(seen(where, `g${index}`, { contact: "silent" }));
   }
 }
 
-function unask(facts, kind, count, cause) {
+function unask(facts, kind, count, code) {
   const list = kind === "servers" ? facts.unaskedServers : facts.unaskedSentinels;
-  for (const each of facts[kind].splice(-count))
-    list.push({ place: each.place, cause, text: "no" });
+  for (const each of facts[kind].splice(-count)) list.push({ place: each.place, code, text: "no" });
 }
 
 test("a healthy setup has no findings", () => {
@@ -102,7 +121,7 @@ const cases = {
       "down for 60 s, and has not been replaced",
       (f) => {
         set(primaries(f), { contact: "silent", downMs: 60_000 });
-        f.unaskedServers.push({ place: f.servers.shift().place, cause: "silent", text: "" });
+        f.unaskedServers.push({ place: f.servers.shift().place, code: "silent", text: "" });
       },
     ],
     ["quorum is 4, but the number of known sentinels is 3", (f) => set(f.sentinels, { quorum: 4 })],
@@ -197,12 +216,12 @@ const cases = {
       (f) => {
         set(primaries(f), { contact: "silent", downMs: 5000 });
         set(replicaInfos(f), { isLinkUp: false, linkDownMs: 14_000 });
-        f.unaskedServers.push({ place: f.servers.shift().place, cause: "silent", text: "" });
+        f.unaskedServers.push({ place: f.servers.shift().place, code: "silent", text: "" });
       },
     ],
   ],
   unknown: [
-    ["Not checked: Server 10.0.0.3:6379: no.", (f) => unask(f, "servers", 1, "refused")],
+    ["Not checked: Server 10.0.0.3:6379: no.", (f) => unask(f, "servers", 1, "denied")],
     ["Not checked: Sentinel 10.0.0.3:26379: no.", (f) => unask(f, "sentinels", 1, "silent")],
     [
       "can log in to a new primary (masterauth): no.",
@@ -234,7 +253,7 @@ for (const [expected, rows] of Object.entries(cases)) {
 test("a server's text neither steers the terminal nor adds a line", () => {
   const text = "\x1b[2J\nA failover would succeed now.\u202e";
   const shown = report((facts) =>
-    set([facts.servers[0]], { absent: { cause: "refused", text } }),
+    set([facts.servers[0]], { absent: { code: "denied", text } }),
   ).text;
   expect(shown).toContain("\\x1b[2J\\nA failover would succeed now.\\xe2\\x80\\xae");
 });

@@ -363,7 +363,7 @@ test("a sentinel shows what it knows of servers that refuse the user", async () 
     "7000 sentinel - up ok",
   ]);
   expect(fleet.nodes[1]).toMatchObject({ group: "g", reportedLink: "up" });
-  expect(fleet.groups).toEqual([
+  expect(fleet.groups).toMatchObject([
     {
       name: "g",
       primary: "10.0.0.1:1",

@@ -5,8 +5,8 @@ import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { actionCommands, rightName } from "../../../../../src/dashboard/action-rights.ts";
-import { nodeAt, slotCountOf } from "../../../../../src/deployment/fleet.ts";
 import type { Action } from "../../../../../src/dashboard/protocol.ts";
+import { nodeAt, slotCountOf } from "../../../../../src/deployment/fleet.ts";
 import { descriptorTargets } from "../../../../../src/io/process/open-files.ts";
 import { TestCluster, useExecutable } from "../../../../support/cluster/cluster.ts";
 import {

@@ -1,11 +1,11 @@
 import { expect, test } from "bun:test";
-import { findingsOf, reassuranceOf } from "../../../src/deployment/judge.ts";
+import { judge, reassuranceOf } from "../../../src/deployment/judge.ts";
 import { changed, failedNode, sampleFleet } from "../../support/dashboard/sample-fleets.ts";
 
 test("the worst comes first, and 100 nodes give few lines", () => {
   const changes = { 0: { facts: { version: "2" } }, 49: failedNode };
   for (let index = 50; index < 100; index++) changes[index] = failedNode;
-  const findings = findingsOf(changed(sampleFleet({ primaries: 50 }), changes));
+  const findings = judge(changed(sampleFleet({ primaries: 50 }), changes)).findings;
   expect(findings.map(({ severity, nodes }) => `${severity} ${nodes.length}`)).toEqual([
     "bad 1",
     "warning 50",
@@ -16,7 +16,7 @@ test("the worst comes first, and 100 nodes give few lines", () => {
 
 test("a failure comes before the crowding of voters", () => {
   const fleet = changed(sampleFleet({ machines: [1, 1, 2, 2, 2, 1] }), { 5: failedNode });
-  expect(findingsOf(fleet).map(({ kind }) => kind)).toEqual([
+  expect(judge(fleet).findings.map(({ code }) => code)).toEqual([
     "failed",
     "crowded-votes",
     "no-replica",
@@ -25,9 +25,9 @@ test("a failure comes before the crowding of voters", () => {
 
 test("a fleet that the user cannot see is not judged", () => {
   const fleet = sampleFleet();
-  expect(findingsOf({ ...fleet, nodes: fleet.nodes.slice(0, 1), missingRight: "INFO" })).toEqual(
-    [],
-  );
+  expect(
+    judge({ ...fleet, nodes: fleet.nodes.slice(0, 1), missingRight: "INFO" }).findings,
+  ).toEqual([]);
 });
 
 test.each([

@@ -13,9 +13,9 @@ import { countOf } from "../../keeper/ranges.ts";
 import { type AbsentNode, type NodeReport, reportOf } from "../../keeper/report.ts";
 import { rangesText } from "../../resp/node-lines.ts";
 import { NodeProcess } from "../../supervisor/node.ts";
-import { writeText } from "../../terminal/visible.ts";
 import { reportError } from "../shared/own-options.ts";
-import { durableText } from "./durable-status.ts";
+import { durableText } from "./durable.ts";
+import type { DirectoryStatus } from "./report.ts";
 
 /** More ranges than this are only counted. */
 const RANGES_SHOWN_MAX = 4;
@@ -26,8 +26,11 @@ const ABSENCES: Readonly<Record<AbsentNode["reason"], string>> = {
   down: "is down",
 };
 
-/** Returns the exit code: 0 when all boxes and nodes answer, and all slots take writes. `isStrict`: only when it is healthy. */
-export async function boxStatus(directory: string, isStrict: boolean): Promise<number> {
+/** The status is good when all boxes and nodes answer, and all slots take writes. `isStrict`: only when it is healthy. After an error, returns the exit code. */
+export async function boxStatus(
+  directory: string,
+  isStrict: boolean,
+): Promise<DirectoryStatus | number> {
   const reply = await askBox(directory);
   if (!("state" in reply)) return statusWithoutBox(directory, reply);
   const {
@@ -44,7 +47,8 @@ export async function boxStatus(directory: string, isStrict: boolean): Promise<n
   const isRunning = phase === "running";
   const last = isRunning ? summaryOf(outlook, boxes) : `this box is ${phase}`;
   const release = boxes.find(({ isOwn }) => isOwn)?.release ?? version;
-  const verdict = isRunning && outlook.state !== "forming" ? healthLines(health) : [];
+  const isFormed = isRunning && outlook.state !== "forming";
+  const verdict = isFormed ? healthLines(health) : [];
   // The command that ends an outage may need it.
   const password = health?.level === "down" && verdict.length > 0 ? advice.slice(0, 1) : [];
   const lines = boxLines(boxes, `process ${pid}, Atoll ${release}`);
@@ -53,10 +57,13 @@ export async function boxStatus(directory: string, isStrict: boolean): Promise<n
     health?.level === "down",
   );
   const mode = durable === undefined ? [] : [`Durable writes   ${durable}`];
-  print([...lines, ...dashboard, ...protection, ...mode, ...password, ...verdict, last]);
   // A box of release 0.1.0 gives no verdict.
   const isGood = isStrict ? health?.level === "healthy" : health?.level !== "down";
-  return isRunning && outlook.state !== "forming" && isWell(boxes) && isGood ? 0 : 1;
+  return {
+    lines: [...lines, ...dashboard, ...protection, ...mode, ...password, ...verdict, last],
+    isGood: isFormed && isWell(boxes) && isGood,
+    health: isFormed ? health : undefined,
+  };
 }
 
 /** `ownText` describes this box. */
@@ -117,16 +124,16 @@ function oddNotes({ site }: NodeReport): string[] {
 }
 
 /** Shows what the files and the nodes that still run can tell. */
-async function statusWithoutBox(directory: string, { problem, isDown }: NoReply): Promise<number> {
+async function statusWithoutBox(
+  directory: string,
+  { problem, isDown }: NoReply,
+): Promise<DirectoryStatus | number> {
   const [file, left] = [readBoxFile(directory), leftNodes(directory)];
   if (typeof file !== "object" || typeof left === "string") {
     return reportError("status", typeof file === "string" ? file : problem);
   }
   const { id, site, hasEnded } = file.record;
-  if (hasEnded) {
-    print([endedText(directory)]);
-    return 1;
-  }
+  if (hasEnded) return { lines: [endedText(directory)], isGood: false };
   const nodes: NodeReport[] = [];
   const absent: AbsentNode[] = [];
   const looks = left.places.map(async (place) => {
@@ -146,14 +153,10 @@ async function statusWithoutBox(directory: string, { problem, isDown }: NoReply)
         : { ...line, silence: "was not asked", nodes: [], absent: [] };
     })
     .sort((one, other) => one.name.localeCompare(other.name, "en", { numeric: true }));
-  print([
+  const lines = [
     ...boxLines(boxes, isDown ? "not running" : "no reply"),
     `${problem.charAt(0).toUpperCase()}${problem.slice(1)}.`,
     ...(isDown ? [`This starts it: ${startCommand(directory, file)}`] : []),
-  ]);
-  return 1;
-}
-
-function print(lines: readonly string[]): void {
-  writeText(1, `${lines.join("\n")}\n`);
+  ];
+  return { lines, isGood: false };
 }

@@ -16,7 +16,7 @@ const check = (...words: string[]) =>
 
 test.each([
   [["nowhere"], "needs a sentinel's HOST:PORT"],
-  [["127.0.0.1:1", "--timeout", "0"], "--timeout must be a whole number"],
+  [["127.0.0.1:1", "--timeout", "0"], "--timeout needs a time from"],
   [["127.0.0.1:1", "--renamed", "CONFIG"], "--renamed needs OLD=NEW"],
 ])("%j is bad usage", async (words, text) => {
   expect(await check(...words)).toMatchObject({ code: 2, errors: expect.stringContaining(text) });

@@ -1,14 +1,7 @@
 import { expect, test } from "bun:test";
-import {
-  commandRate,
-  describeHealth,
-  describeLoad,
-  describeNode,
-  type NodeReading,
-  readNodeStatus,
-  StatusProbe,
-  sumStatus,
-} from "../../../../src/cli/up/status.ts";
+import { describeNode } from "../../../../src/cli/status/local.ts";
+import { commandRate, readingOf, StatusProbe } from "../../../../src/cli/up/probe.ts";
+import { summarize } from "../../../../src/cli/up/summary.ts";
 import { CallFailure } from "../../../../src/remote/call-failure.ts";
 import { StatusLine } from "../../../../src/terminal/status-line.ts";
 
@@ -26,48 +19,34 @@ const info = [
 ].join("\r\n");
 const clusterInfo = "cluster_state:ok\r\ncluster_slots_ok:16384\r\n";
 
-function reading(changes: Partial<NodeReading> = {}): NodeReading {
-  return { ...readNodeStatus(info, clusterInfo), operationsPerSecond: 10, ...changes };
+/** The fields of `first` take precedence. */
+function reading(first = "", cluster = clusterInfo) {
+  return { ...readingOf(`${first}\r\n${info}`, cluster), operationsPerSecond: 10 };
 }
 
-test("parses INFO and CLUSTER INFO", () => {
-  expect(readNodeStatus(info, clusterInfo)).toEqual({
-    role: "primary",
-    isLinked: true,
-    clusterState: "ok",
-    slotsOk: 16384,
-    keys: 9,
-    commandsProcessed: 100,
-    replicasConnected: 1,
-    memoryBytes: 2097152,
-  });
-  const replica = readNodeStatus("role:slave\r\nmaster_link_status:down\r\n", clusterInfo);
-  expect(replica).toMatchObject({ role: "replica", isLinked: false });
-});
-
 test("sums up a cluster without counting keys and commands of replicas", () => {
-  const replica = reading({ role: "replica" });
-  const status = sumStatus([reading(), reading(), reading(), replica, replica, replica]);
-  expect(describeHealth(status)).toBe("cluster ok | 3 primaries, 3 replicas | 16384 slots");
-  expect(describeLoad(status)).toBe("27 keys | 30 ops/s | 12.0 MB");
+  const replica = reading("role:slave\r\nmaster_link_status:up");
+  expect(summarize({}, [reading(), reading(), reading(), replica, replica, replica])).toEqual({
+    health: "cluster ok | 3 primaries, 3 replicas | 16384 slots",
+    load: "27 keys | 30 ops/s | 12.0 MB",
+    isOk: true,
+  });
 });
 
 test("reports nodes that are down or not in sync", () => {
-  const lost = reading({ role: "replica", isLinked: false });
-  expect(describeHealth(sumStatus([reading(), reading(), undefined, lost]))).toBe(
+  const healthOf = (...readings) => summarize({}, readings).health;
+  expect(healthOf(reading(), reading(), undefined, reading("role:slave"))).toBe(
     "cluster ok | 2 primaries, 1 replicas (1 not in sync), 1 down | 16384 slots",
   );
-  const failing = reading({ clusterState: "fail", slotsOk: 10923 });
-  expect(describeHealth(sumStatus([reading(), failing]))).toContain("cluster inconsistent");
-  expect(describeHealth(sumStatus([undefined]))).toBe(
-    "cluster down | 0 primaries, 0 replicas, 1 down | 0 slots",
-  );
+  expect(healthOf(reading(), reading("", "cluster_state:fail"))).toContain("cluster inconsistent");
+  expect(healthOf(undefined)).toBe("cluster down | 0 primaries, 0 replicas, 1 down | 0 slots");
 });
 
 test("the command rate excludes acknowledgements and the tool's own commands", () => {
-  expect(commandRate(reading(), reading({ commandsProcessed: 100 + 3 }), 1000)).toBe(0);
-  expect(commandRate(reading(), reading({ commandsProcessed: 100 + 2004 }), 2000)).toBe(1000);
-  expect(commandRate(reading(), reading({ commandsProcessed: 5 }), 1000)).toBe(0);
+  const after = (count) => reading(`total_commands_processed:${count}`);
+  expect(commandRate(reading(), after(100 + 3), 1000)).toBe(0);
+  expect(commandRate(reading(), after(100 + 2004), 2000)).toBe(1000);
+  expect(commandRate(reading(), after(5), 1000)).toBe(0);
 });
 
 test("a terminal's status line is updated and cut to its width; other outputs get new lines", () => {

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { durableText } from "../../../../src/cli/up/durable-status.ts";
+import { durableText } from "../../../../src/cli/status/durable.ts";
 import { readDurableFacts } from "../../../../src/resp/durable-info.ts";
 
 test.each([

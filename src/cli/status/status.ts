@@ -1,0 +1,123 @@
+/** `atoll status`: says whether a deployment is healthy, at risk or down, given an address or a directory of `atoll up`. */
+import { messageOf } from "../../base/attempt.ts";
+import { addressText } from "../../base/net/address.ts";
+import { PORT_MAX } from "../../base/net/ip.ts";
+import { silence } from "../../deployment/collect/source.ts";
+import { siteVerdict } from "../../deployment/findings/site.ts";
+import { isProblem } from "../../deployment/problem.ts";
+import { collectDeployment } from "../../remote/deployment.ts";
+import type { Health } from "../../resp/keeper-info.ts";
+import { writeText } from "../../terminal/visible.ts";
+import { parseAddress } from "../cluster/manager/addresses.ts";
+import { deploymentOptions, readAccess } from "../shared/deployment-options.ts";
+import { type CommandTable, flag } from "../shared/option-rows.ts";
+import { type Arguments, readArguments } from "../shared/option-table.ts";
+import { reportError } from "../shared/own-options.ts";
+import { directoryOption, readDirectoryCommand } from "../up/command.ts";
+import { type FoundCluster, findCluster, nodesIn } from "../up/control.ts";
+import { localStatus } from "./local.ts";
+import { isGood, type Report, reportJson, reportLines, reportOf } from "./report.ts";
+
+export const statusTable = {
+  name: "status",
+  usage: ["[--dir PATH] [--strict] [--json]", "HOST:PORT [options]"],
+  about: `With HOST:PORT, says whether the deployment of that server is healthy, at risk or down, and why.
+It may be any node or sentinel of Atoll, Redis or Valkey. All nodes that it knows are asked, and
+get the password if they ask for one. Nothing is changed.
+
+Otherwise shows the cluster, Sentinel setup or box that atoll up runs in PATH, and the address of
+its dashboard. A box shows all boxes and the next step, and needs no password. Other nodes get
+that of REDISCLI_AUTH or VALKEYCLI_AUTH, or else the one in the files of a Sentinel setup.`,
+  options: {
+    ...directoryOption,
+    strict: flag("exit with 0 only if the verdict is healthy; for HOST:PORT or a box"),
+    json: flag("print the verdict, the findings with their codes, and the nodes as JSON"),
+    ...deploymentOptions,
+  },
+  notes: `Exit code: 0 if all nodes answer and the verdict is not down, otherwise 1. For a cluster or Sentinel
+setup in PATH it is 0 if all nodes answer, the state is ok, and no copy is known to be damaged.`,
+  wordsMax: 1,
+} satisfies CommandTable;
+
+/** Returns the exit code. */
+export async function status(argv: readonly string[]): Promise<number> {
+  const command = readArguments(statusTable, argv);
+  if (typeof command === "number") return command;
+  const [typed] = command.words;
+  return typed === undefined ? statusOfDirectory(argv) : statusOfAddress(typed, command);
+}
+
+async function statusOfAddress(
+  typed: string,
+  { values, given }: Arguments<typeof statusTable.options>,
+): Promise<number> {
+  const address = parseAddress(typed);
+  if (address === undefined || address.port > PORT_MAX)
+    return fail(
+      `unexpected argument "${typed}"; give a HOST:PORT such as 127.0.0.1:6379, or --dir PATH`,
+    );
+  if (given.has("dir")) return fail("give either HOST:PORT or --dir, not both");
+  const access = await readAccess(values).catch((error) => fail(messageOf(error)));
+  if (typeof access === "number") return access;
+  const report = reportOf(addressText(address), await collectDeployment(address, access));
+  print(values.json ? [reportJson(report)] : reportLines(report));
+  return isGood(report, values.strict) ? 0 : 1;
+}
+
+async function statusOfDirectory(argv: readonly string[]): Promise<number> {
+  const command = readDirectoryCommand(statusTable, argv);
+  if (typeof command === "number") return command;
+  const { strict, json, timeout } = command.values;
+  const misplaced = [...command.given].find((name) => name in deploymentOptions);
+  if (misplaced !== undefined) return fail(`--${misplaced} needs a HOST:PORT`);
+  const found = findCluster("status", command.directory);
+  if (typeof found === "number") return found;
+  if (strict && !("box" in found)) return fail("--strict is for a box of atoll up --join");
+  const shown =
+    "box" in found
+      ? await (await import("./box.ts")).boxStatus(found.box, strict)
+      : await localStatus(found);
+  if (typeof shown === "number") return shown;
+  print(
+    json
+      ? [reportJson(withVerdictOfBox(await askNodesIn(found, timeout), shown.health))]
+      : shown.lines,
+  );
+  return shown.isGood ? 0 : 1;
+}
+
+/** Begins at the first node of the directory that answers. A sentinel knows more than a server, so sentinels come first. */
+async function askNodesIn(
+  found: FoundCluster | { readonly box: string },
+  timeoutMs: number,
+): Promise<Report> {
+  const nodes = await nodesIn(found);
+  const text = typeof nodes === "string" ? nodes : "it has no nodes";
+  let report = reportOf("this box", { code: "silent", text });
+  if (typeof nodes === "string") return report;
+  const sentinels = nodes.places.filter(({ kind }) => kind === "sentinel");
+  for (const place of new Set([...sentinels, ...nodes.places])) {
+    const state = await collectDeployment(place, { ...nodes.login, tls: place.tls, timeoutMs });
+    const sentinelProblem = place.kind === "server" && silence("none of them answers");
+    report = reportOf(addressText(place), {
+      ...state,
+      ...(sentinelProblem && { sentinelProblem }),
+    });
+    if (!isProblem(state) || state.code === "denied") break;
+  }
+  return report;
+}
+
+/** A box knows the verdict before its nodes do, and also while they are down. */
+function withVerdictOfBox(report: Report, health: Health | undefined): Report {
+  if (health === undefined || health.level === report.verdict) return report;
+  return { ...report, verdict: health.level, findings: siteVerdict(health, []) };
+}
+
+function fail(text: string): number {
+  return reportError("status", text);
+}
+
+function print(lines: readonly string[]): void {
+  writeText(1, `${lines.join("\n")}\n`);
+}

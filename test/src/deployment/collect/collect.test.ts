@@ -1,0 +1,101 @@
+/** The thorough collection against scripted nodes. The test of the dashboard's census covers the walks between nodes. */
+import { expect, test } from "bun:test";
+import { collectFrom } from "../../../../src/deployment/collect/entry.ts";
+import { THIS_MACHINE } from "../../../../src/deployment/groups.ts";
+import { isRecoverable, judge } from "../../../../src/deployment/judge.ts";
+
+const replyOf = (value = "-NOPERM") =>
+  Array.isArray(value)
+    ? { type: "array", text: "", items: value.map(replyOf) }
+    : {
+        type: value.startsWith("-") ? "error" : "string",
+        text: value.replace(/^-/, ""),
+        items: [],
+      };
+
+/** `nodes` has the replies by address and command. The collection begins at `a:1`. */
+async function run(nodes) {
+  const asked = new Set();
+  const source = {
+    isThorough: true,
+    followsAnnouncements: false,
+    nowMs: () => 0,
+    locate: async ({ host, port }, namedBy) => {
+      const machine = host === "127.0.0.1" ? (namedBy?.machine ?? THIS_MACHINE) : host;
+      return { host, port, ip: host, machine };
+    },
+    ask: async (address, commands) =>
+      commands.map((words) => replyOf(nodes[address][words.join(" ")])),
+    async read(address) {
+      asked.add(address);
+      if (!(address in nodes)) return { code: "silent", text: "refused" };
+      return { info: nodes[address].INFO.replaceAll(" ", "\r\n"), askedMs: 0, answeredMs: 0 };
+    },
+  };
+  const fleet = await collectFrom(source, "a:1");
+  if ("code" in fleet) return { outline: fleet.text };
+  const { verdict, findings } = judge(fleet);
+  const codes = findings.filter(({ severity }) => severity !== "remark").map(({ code }) => code);
+  const outline = [verdict, ...codes, ...(isRecoverable(fleet, verdict) ? ["(recover)"] : [])].join(
+    " ",
+  );
+  return { outline, asked: [...asked] };
+}
+
+const line = (id, flags, slots = "", host = id) =>
+  `${id} ${host}:1@2 ${flags} ${flags.includes("slave") ? "a" : "-"} 0 0 1 connected ${slots}`;
+const member = (role, state, ...lines) => ({
+  INFO: `cluster_enabled:1 role:${role} master_link_status:up`,
+  "CLUSTER NODES": lines.join("\n"),
+  "CLUSTER INFO": `cluster_size:1\r\ncluster_state:${state}`,
+});
+const all = "0-16383";
+const owner = (state, host = "b") =>
+  member("master", state, line("a", "myself,master", all), line("b", "slave", "", host));
+const follower = (state, slots = all) =>
+  member("slave", state, line("a", "master", slots), line("b", "myself,slave"));
+const rival = member("master", "ok", line("a", "master,fail"), line("b", "myself,master", all));
+
+test.each([
+  ["healthy", owner("ok"), follower("ok")],
+  ["down two-primaries", owner("ok"), rival],
+  ["down cut-off cluster-down disagreement", owner("fail"), rival],
+  ["down cluster-down (recover)", owner("fail"), follower("fail")],
+  ["at-risk cut-off", owner("ok"), follower("fail")],
+  ["at-risk disagreement", owner("ok"), follower("ok", "0-99")],
+  ["at-risk no-failover", owner("ok\r\ncluster_automatic_failover:0"), follower("ok")],
+  ["at-risk unchecked", owner("ok"), { INFO: follower("ok").INFO }],
+])("a cluster: %s", async (expected, first, second) => {
+  expect((await run({ "a:1": first, "b:1": second })).outline).toBe(expected);
+});
+
+test.each([
+  ["down loading", "role:master loading:1"],
+  ["at-risk loading", "role:slave cluster_enabled:1 loading:1"],
+  ["down too-few-replicas unchecked", "role:master min_slaves_good_slaves:0"],
+  ["at-risk unchecked", "role:master min_slaves_good_slaves:1"],
+  ["at-risk memory-high", "role:master maxmemory:100 used_memory:100 mem_not_counted_for_evict:5"],
+  ["down no-primary link-down", "role:slave master_host:a master_port:1"],
+  ["use the usual port of a node", "role:master plain_client:1"],
+  ["usual port tells why", "sentinel_masters:0"],
+  ["names no role", "hello"],
+])("%s: %s", async (expected, INFO) => {
+  expect((await run({ "a:1": { INFO } })).outline).toEndWith(expected);
+});
+
+test("the loopback address of another machine is not tried on this one", async () => {
+  expect(await run({ "a:1": owner("ok", "127.0.0.1") })).toEqual({
+    outline: "at-risk unchecked",
+    asked: ["a:1"],
+  });
+  const sentinel = {
+    INFO: "sentinel_masters:1 tcp_port:1",
+    "SENTINEL MASTERS": [["name", "m", "ip", "127.0.0.1", "port", "2", "quorum", "1"]],
+    "SENTINEL SLAVES m": [],
+    "SENTINEL SENTINELS m": [],
+  };
+  expect(await run({ "a:1": sentinel })).toMatchObject({
+    outline: expect.stringContaining("loopback"),
+    asked: ["a:1"],
+  });
+});
