@@ -270,6 +270,39 @@ describe("parts that stay apart", () => {
   });
 });
 
+describe("the tools share one client", () => {
+  const files = [...TOOLS, "deployment"].flatMap((folder) => sources(`src/${folder}/**/*.ts`));
+  const filesWith = (pattern: RegExp): string[] =>
+    files.filter(({ code }) => pattern.test(code)).map(({ path }) => path);
+
+  test("one file builds AUTH", () => {
+    // The two exceptions name an environment variable, and a step in a message of redis-cli.
+    const command = /(?<!clientVariable\(|prepare\()"AUTH2?"\s*[,\])]/;
+    expect(filesWith(command)).toEqual(["src/remote/login.ts"]);
+  });
+
+  test("one file reads redirects", () => {
+    // The benchmark only recognizes them, among the errors that pass.
+    expect(filesWith(/["(^:|]MOVED\b/)).toEqual([
+      "src/remote/slot-map.ts",
+      "src/cli/benchmark/load.ts",
+    ]);
+  });
+
+  test("only the client opens links", () => {
+    expect(filesWith(/\b(?:openLink|new Link|new Socket|Bun\.connect)\(/)).toEqual([
+      "src/remote/open-link.ts",
+      "src/remote/resp-client.ts",
+      // Boxes do not speak RESP to each other.
+      "src/box/peers/outgoing.ts",
+      // The load of the benchmark must cost less than the server that it measures.
+      "src/cli/benchmark/load.ts",
+      // It only checks whether a port is open.
+      "src/cli/create-cluster.ts",
+    ]);
+  });
+});
+
 describe("no import cycles, not even for types", () => {
   for (const top of ["src", "assembly", "test", "build"]) {
     test(`in ${top}/`, () => expect(circle(`${top}/**/*.{ts,tsx,mjs}`)).toEqual([]));

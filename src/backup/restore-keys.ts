@@ -1,6 +1,7 @@
 /** Finds the primary for each key of a backup, and sends it there. */
-import { SlotMap } from "../remote/slot-map.ts";
+
 import { globMatch } from "../base/text/glob.ts";
+import { SlotMap } from "../remote/slot-map.ts";
 import { encodeAround, encodeCommand } from "../resp/command.ts";
 import { infoVersion } from "../resp/info-fields.ts";
 import type { BackupPart } from "./plain-files.ts";
@@ -16,7 +17,9 @@ export function* sharesOf(
   const owners = SlotMap.of(shards, ({ node }) => node.slots);
   const valkeys = new Set(shards.filter(({ info }) => infoVersion(info, "valkey") !== undefined));
   for (const batch of reader.batches(part, (slot) => valkeys.has(owners.ownerOf(slot)!)))
-    yield Map.groupBy(batch, ({ slot }) => (part.slots.has(slot) ? owners.ownerOf(slot) : undefined));
+    yield Map.groupBy(batch, ({ slot }) =>
+      part.slots.has(slot) ? owners.ownerOf(slot) : undefined,
+    );
 }
 
 export function isWanted({ key }: Pick<BackupKey, "key">, pattern: string | undefined): boolean {

@@ -1,12 +1,12 @@
 /** The servers that hold all keys: the primaries of a cluster, or one server, which then counts as the owner of all slots. */
 
-import { parseRedirect } from "../remote/slot-map.ts";
 import { messageOf } from "../base/attempt.ts";
 import { fromByteText } from "../base/bytes/bytes.ts";
 import type { Address } from "../base/net/address.ts";
 import type { ServerConnection } from "../remote/connection.ts";
 import { isPlainPort, ManagedNode } from "../remote/managed-node.ts";
 import { closedByServer } from "../remote/open-link.ts";
+import { parseRedirect } from "../remote/slot-map.ts";
 import { infoDatabases, infoNumber, infoText } from "../resp/info-fields.ts";
 import type { Reply } from "../resp/reply.ts";
 import { slotsIn } from "./plain-files.ts";

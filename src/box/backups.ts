@@ -1,13 +1,13 @@
 /** Runs `atoll backup` for the site, in a process of its own, and tells the schedule how that goes. */
 
-import { startOwnTool } from "../io/process/own-tool.ts";
-import { type ToolEnd, type ToolJob, ToolRunner } from "../io/process/tool-runner.ts";
 import { rm } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { siteName } from "../backup/source-name.ts";
 import { fromByteText, toByteText } from "../base/bytes/bytes.ts";
 import { addressText } from "../base/net/address.ts";
 import { printableUnicode } from "../base/text/printable.ts";
+import { startOwnTool } from "../io/process/own-tool.ts";
+import { type ToolEnd, type ToolJob, ToolRunner } from "../io/process/tool-runner.ts";
 import { type BackupPlan, backupPlanOf } from "../keeper/backup-plan.ts";
 import type { CheckResult } from "../keeper/backup-proof.ts";
 import type { BackupResult, BackupSchedule } from "../keeper/backups.ts";

@@ -1,11 +1,11 @@
 /** A box's connection to one of its nodes, and what it reads there in each round. */
 
-import { type Login } from "../remote/login.ts";
-import { ClientPool } from "../remote/client-pool.ts";
 import { HeartbeatPage } from "../io/process/heartbeat-page.ts";
 import type { OwnNode } from "../keeper/report.ts";
 import type { Site } from "../keeper/site.ts";
 import { CallFailure } from "../remote/call-failure.ts";
+import { ClientPool } from "../remote/client-pool.ts";
+import type { Login } from "../remote/login.ts";
 import { RespClient } from "../remote/resp-client.ts";
 import { comparisonReport, comparisonWarning, readComparison } from "../resp/comparison-info.ts";
 import { type DurableFacts, readDurableFacts } from "../resp/durable-info.ts";

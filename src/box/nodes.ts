@@ -1,6 +1,5 @@
 /** The processes of a box's nodes: starts them or takes them over, restarts those that die, and removes the last one. */
 
-import { type Login } from "../remote/login.ts";
 import { renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
@@ -9,6 +8,7 @@ import { splitAddress } from "../base/net/address.ts";
 import type { Outlook } from "../keeper/effects.ts";
 import type { AbsentNode, Look, NodeReport, OwnNode } from "../keeper/report.ts";
 import type { BoxRecord, Site } from "../keeper/site.ts";
+import type { Login } from "../remote/login.ts";
 import { DAMAGES_FILES } from "../resp/file-check-info.ts";
 import type { NodeShare } from "../resp/site-orders.ts";
 import {

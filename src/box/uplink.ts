@@ -1,11 +1,11 @@
 /** Runs `atoll uplink` in a process of its own when that is this box's duty, and tells the box's nodes how the uplink is doing. */
 
-import { type ToolEnd, ToolRunner } from "../io/process/tool-runner.ts";
 import { resolve } from "node:path";
 import { attempt } from "../base/attempt.ts";
 import { addressText } from "../base/net/address.ts";
 import { printableUnicode } from "../base/text/printable.ts";
 import { startOwnTool } from "../io/process/own-tool.ts";
+import { type ToolEnd, ToolRunner } from "../io/process/tool-runner.ts";
 import { essenceOf } from "../keeper/report.ts";
 import type { UplinkDuty } from "../keeper/uplink.ts";
 import { CallFailure } from "../remote/call-failure.ts";

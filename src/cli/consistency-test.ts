@@ -3,12 +3,12 @@
  * lost. Known from the cluster tutorial of Redis (consistency-test.rb).
  */
 
-import { ClusterClient } from "../remote/cluster-client.ts";
-import { ClientPool } from "../remote/client-pool.ts";
-import { RespClient } from "../remote/resp-client.ts";
-import { authCommand, type Login } from "../remote/login.ts";
 import { messageOf } from "../base/attempt.ts";
-import { type Address } from "../base/net/address.ts";
+import type { Address } from "../base/net/address.ts";
+import { ClientPool } from "../remote/client-pool.ts";
+import { ClusterClient } from "../remote/cluster-client.ts";
+import { authCommand, type Login } from "../remote/login.ts";
+import { RespClient } from "../remote/resp-client.ts";
 import { TlsOptions, tlsUsage } from "../remote/tls-options.ts";
 import { clientVariable } from "../terminal/environment.ts";
 import { writeText } from "../terminal/visible.ts";

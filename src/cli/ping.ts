@@ -4,8 +4,8 @@ import { writeSync } from "node:fs";
 import { messageOf } from "../base/attempt.ts";
 import { fromByteText } from "../base/bytes/bytes.ts";
 import { PORT_MAX } from "../base/net/ip.ts";
+import { withOptionalPassword } from "../remote/login.ts";
 import { RespClient } from "../remote/resp-client.ts";
-import type { TlsOptions } from "../remote/tls-options.ts";
 import { isStatus } from "../resp/reply.ts";
 import { loginOptions, readLogin } from "./shared/login-options.ts";
 import { type CommandTable, text, withDefault } from "./shared/option-rows.ts";
@@ -41,11 +41,11 @@ export async function ping(argv: readonly string[]): Promise<number> {
   if (!Number.isInteger(port) || port < 1 || port > PORT_MAX) {
     return reportError("ping", `"${portText}" is not a port`);
   }
-  const { tls, user, password = "" } = await readLogin(values);
-  const credentials = user === undefined ? [password].filter(Boolean) : [user, password];
+  const { tls, ...login } = await readLogin(values);
+  const server = { host: values.host, port, tls, timeoutMs: TIMEOUT_MS };
   const problem =
     values.dir === undefined
-      ? await ask(values.host, port, credentials, tls)
+      ? await RespClient.once({ ...server, ...withOptionalPassword(login) }, ask).catch(messageOf)
       : await (await import("../box/health.ts")).healthProblem(values.dir);
   if (problem !== undefined) return reportError("ping", problem);
   // To create `process.stdout` takes as long as all the rest.
@@ -53,22 +53,8 @@ export async function ping(argv: readonly string[]): Promise<number> {
   return 0;
 }
 
-async function ask(
-  host: string,
-  port: number,
-  credentials: readonly string[],
-  tls: TlsOptions,
-): Promise<string | undefined> {
-  let client: RespClient | undefined;
-  try {
-    client = await RespClient.connect({ host, port, tls, timeoutMs: TIMEOUT_MS });
-    if (credentials.length > 0) await client.call("AUTH", ...credentials);
-    const reply = await client.send(["PING"]);
-    if (reply.type === "error") return fromByteText(reply.text);
-    return isStatus(reply, "PONG") ? undefined : "the reply is not PONG";
-  } catch (error) {
-    return messageOf(error);
-  } finally {
-    client?.close();
-  }
+async function ask(client: RespClient): Promise<string | undefined> {
+  const reply = await client.send(["PING"]);
+  if (reply.type === "error") return fromByteText(reply.text);
+  return isStatus(reply, "PONG") ? undefined : "the reply is not PONG";
 }

@@ -9,8 +9,8 @@
  * If two boxes run at once all the same, that only wastes work: `src/backup/transfer.ts`.
  */
 
-import { backOff } from "../base/backoff.ts";
 import { assert } from "../base/assert.ts";
+import { backOff } from "../base/backoff.ts";
 import type { BackupStanding } from "../resp/keeper-info.ts";
 import type { BackupPlan } from "./backup-plan.ts";
 import { BackupProof, type CheckResult, isShut } from "./backup-proof.ts";

@@ -3,12 +3,12 @@
  * Texts are bytes, and failures have the words of redis-cli. `atoll cli`, `atoll cluster` and backups use it.
  */
 
-import { commandName } from "./login.ts";
-import { RespClient } from "./resp-client.ts";
 import { encodeCommand } from "../resp/command.ts";
 import type { Link, Loss } from "../resp/link.ts";
 import type { Reply } from "../resp/reply.ts";
-import { type LinkTarget } from "./open-link.ts";
+import { commandName } from "./login.ts";
+import type { LinkTarget } from "./open-link.ts";
+import { RespClient } from "./resp-client.ts";
 
 export interface Target extends LinkTarget {
   /** The version of IP to prefer for a host name. */

@@ -1,6 +1,5 @@
 /** One server process of `atoll up` or a box. This program has started it, or found it running in the node's directory. */
 
-import { type Login } from "../remote/login.ts";
 import {
   closeSync,
   existsSync,
@@ -16,6 +15,7 @@ import { join } from "node:path";
 import { attempt } from "../base/attempt.ts";
 import { sharingMemory } from "../io/process/machine-memory.ts";
 import { missingQuietVariables } from "../io/process/quiet-runtime.ts";
+import type { Login } from "../remote/login.ts";
 import { RespClient } from "../remote/resp-client.ts";
 import type { TlsOptions } from "../remote/tls-options.ts";
 import { isError } from "../resp/reply.ts";

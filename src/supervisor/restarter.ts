@@ -1,8 +1,8 @@
 /** Restarts nodes of `atoll up` or a box that have died, in a way that loses no data and does not overload the machine. */
 
-import { backOff } from "../base/backoff.ts";
-import { type Login } from "../remote/login.ts";
 import { messageOf } from "../base/attempt.ts";
+import { backOff } from "../base/backoff.ts";
+import type { Login } from "../remote/login.ts";
 import { damagePrint } from "./damaged-files.ts";
 import type { NodePlace, NodeProcess } from "./node.ts";
 

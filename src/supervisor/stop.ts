@@ -3,7 +3,7 @@
  * cannot save is left running. No node with unsaved data is killed.
  */
 
-import { type Login } from "../remote/login.ts";
+import type { Login } from "../remote/login.ts";
 import { RespClient } from "../remote/resp-client.ts";
 import { infoNumber } from "../resp/info-fields.ts";
 import { refusalIn } from "../resp/shutdown-refusal.ts";

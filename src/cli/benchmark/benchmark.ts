@@ -1,13 +1,13 @@
 /** `atoll benchmark`, also as `redis-benchmark`: measures a server with many parallel connections. */
 
-import { parseClusterSlots } from "../../remote/slot-map.ts";
-import { authCommand } from "../../remote/login.ts";
 import { messageOf } from "../../base/attempt.ts";
 import { latin1 } from "../../base/bytes/bytes.ts";
 import { keyHashSlot, SLOT_COUNT } from "../../base/redis/hash-slot.ts";
 import { didYouMean } from "../../base/text/spelling.ts";
 import { redisVersion } from "../../base/version.ts";
 import { ServerConnection } from "../../remote/connection.ts";
+import { authCommand } from "../../remote/login.ts";
+import { parseClusterSlots } from "../../remote/slot-map.ts";
 import { encodeCommand } from "../../resp/command.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { writeBytes, writeText } from "../../terminal/visible.ts";

@@ -1,5 +1,5 @@
-import { authCommand } from "../../remote/login.ts";
 import { concat, latin1 } from "../../base/bytes/bytes.ts";
+import { authCommand } from "../../remote/login.ts";
 import { systemText } from "../../remote/system-text.ts";
 import type { TlsOptions } from "../../remote/tls-options.ts";
 import { encodeCommand } from "../../resp/command.ts";

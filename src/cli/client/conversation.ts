@@ -3,12 +3,12 @@
  * prints the replies, and connects again when necessary.
  */
 
-import { parseRedirect, type Redirect } from "../../remote/slot-map.ts";
-import { authCommand } from "../../remote/login.ts";
 import { messageOf } from "../../base/attempt.ts";
 import { addressText } from "../../base/net/address.ts";
 import { isPlainText } from "../../commands/plain-text.ts";
 import { ServerConnection, type Target } from "../../remote/connection.ts";
+import { authCommand } from "../../remote/login.ts";
+import { parseRedirect, type Redirect } from "../../remote/slot-map.ts";
 import { withoutEcho } from "../../resp/echo.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { Exit } from "./exit.ts";

@@ -1,6 +1,7 @@
 /** The servers of the centre. Each node must prove that it belongs to the centre, and retries are spaced out to save traffic. */
-import { parseClusterSlots } from "../../remote/slot-map.ts";
+
 import { Backoff } from "../../remote/backoff.ts";
+import { parseClusterSlots } from "../../remote/slot-map.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { Connection } from "./connection.ts";
 import type { End } from "./options.ts";

@@ -1,9 +1,10 @@
 /** `atoll uplink --check`: tests whether the centre would take the site's data. */
-import { parseRedirect } from "../../remote/slot-map.ts";
+
 import { addressText } from "../../base/net/address.ts";
 import { keyHashSlot } from "../../base/redis/hash-slot.ts";
 import { printableUnicode } from "../../base/text/printable.ts";
 import { poll } from "../../remote/poll.ts";
+import { parseRedirect } from "../../remote/slot-map.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { writeText } from "../../terminal/visible.ts";
 import { rightsScript } from "../../uplink/centre.ts";

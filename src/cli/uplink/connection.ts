@@ -1,5 +1,5 @@
 /** A connection to a server at either end of an uplink. It batches requests, and records what `Peer` needs to choose its pauses. */
-import { type RespClient } from "../../remote/resp-client.ts";
+import type { RespClient } from "../../remote/resp-client.ts";
 import type { Loss } from "../../resp/link.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { Command } from "../../uplink/source.ts";

@@ -1,9 +1,9 @@
 /** Reads the arguments of `atoll uplink`, and the files that they name. */
 
-import { authCommand, withOptionalPassword } from "../../remote/login.ts";
 import { toByteText } from "../../base/bytes/bytes.ts";
 import { type Address, isIpAddress } from "../../base/net/address.ts";
 import { cleanText } from "../../base/text/saved-text.ts";
+import { authCommand, withOptionalPassword } from "../../remote/login.ts";
 import { TlsOptions, tlsOptionNames } from "../../remote/tls-options.ts";
 import { readSmallFile } from "../../secret/secret-file.ts";
 import { clientVariable } from "../../terminal/environment.ts";

@@ -1,11 +1,11 @@
 /** One server at either end of an uplink. A peer connects and logs in, and decides when to do so again after a failure. */
 
-import { RespClient } from "../../remote/resp-client.ts";
-import { Backoff } from "../../remote/backoff.ts";
 import { messageOf } from "../../base/attempt.ts";
 import { toByteText } from "../../base/bytes/bytes.ts";
 import { shortReplyLimits } from "../../base/limits.ts";
 import { type Address, addressText } from "../../base/net/address.ts";
+import { Backoff } from "../../remote/backoff.ts";
+import { RespClient } from "../../remote/resp-client.ts";
 import type { TlsOptions } from "../../remote/tls-options.ts";
 import type { Command } from "../../uplink/source.ts";
 import { Connection, idleShareOfTimeout } from "./connection.ts";

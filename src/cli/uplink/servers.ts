@@ -2,8 +2,14 @@
  * One end of an uplink: a server, or the nodes of a cluster and their slots. It finds them again after each failure.
  * `SiteServers` and `CentreServers` add what only one of the two ends needs.
  */
-import { completeAddress, parseClusterSlots, parseRedirect, SlotMap } from "../../remote/slot-map.ts";
+
 import { type Address, addressText } from "../../base/net/address.ts";
+import {
+  completeAddress,
+  parseClusterSlots,
+  parseRedirect,
+  SlotMap,
+} from "../../remote/slot-map.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { End } from "./options.ts";
 import { Peer, type PeerEvent, type PeerOwner } from "./peer.ts";

@@ -1,6 +1,7 @@
 /** The nodes that `atoll verify` talks to. */
-import { ClientPool } from "../../remote/client-pool.ts";
+
 import { type Address, addressText } from "../../base/net/address.ts";
+import { ClientPool } from "../../remote/client-pool.ts";
 import { RespClient, type RespClientOptions } from "../../remote/resp-client.ts";
 import { type NodeLine, parseClusterNodes } from "../../resp/node-lines.ts";
 import type { Reply } from "../../resp/reply.ts";

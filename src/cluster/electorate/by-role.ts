@@ -5,7 +5,7 @@
  * While a witness is known and one primary has all slots, its replicas also vote. A primary, a replica and a witness are
  * then three voters, and any one of them may fail. With only two voters the loss of either would stop the cluster.
  */
-import { paceByList, paceByRole } from "./pace.ts";
+
 import { majorityOf, votesByRole } from "../../base/redis/votes.ts";
 import { type BusMessage, NodeFlag } from "../bus/message.ts";
 import type { ClusterContext } from "../context.ts";
@@ -13,6 +13,7 @@ import { lacksData } from "../failover/held-data.ts";
 import { isTooFarBehind } from "../failover/lag.ts";
 import type { ClusterNode } from "../state.ts";
 import type { Electorate, Obstacle, Pace } from "./electorate.ts";
+import { paceByList, paceByRole } from "./pace.ts";
 
 export interface Voters {
   /** Undefined: the roles decide. A node counts even if we do not know it. */

@@ -9,7 +9,15 @@
 import { type BusMessage, MessageFlag, NodeFlag } from "../bus/message.ts";
 import { type CannotFailover, type ClusterContext, noElection } from "../context.ts";
 import { mayReplacePrimary } from "../electorate/by-role.ts";
-import { cannotFailoverQuietMs, cannotFailoverRelogMs, electionTimeoutMinMs, electionTimeoutNodeTimeouts, manualFailoverMarginMs, singleCandidateDelayMs, unfitElectionDelayMs } from "../limits.ts";
+import {
+  cannotFailoverQuietMs,
+  cannotFailoverRelogMs,
+  electionTimeoutMinMs,
+  electionTimeoutNodeTimeouts,
+  manualFailoverMarginMs,
+  singleCandidateDelayMs,
+  unfitElectionDelayMs,
+} from "../limits.ts";
 import { broadcastPong, sendPing } from "../membership/gossip.ts";
 import { becomePrimary } from "../membership/roles.ts";
 import { nextEpoch, outbidUnheardClaim } from "../slots/epochs.ts";
@@ -98,7 +106,8 @@ function scheduleElection(context: ClusterContext): void {
     context.due.failover = true;
   } else {
     election.rank = context.electorate.rank();
-    election.startMs = nowMs + electionDelay(context) + election.rank * context.electorate.pace.delayPerRankMs;
+    election.startMs =
+      nowMs + electionDelay(context) + election.rank * context.electorate.pace.delayPerRankMs;
   }
   context.log(
     "warning",

@@ -1,5 +1,5 @@
-import { backOff } from "../../base/backoff.ts";
 import { Gate } from "../../../assembly/settings.ts";
+import { backOff } from "../../base/backoff.ts";
 import {
   aofRewriteFailuresMax,
   aofRewriteRetryMs,

@@ -1,5 +1,5 @@
-import { backOff } from "../../base/backoff.ts";
 import { partMarker, partVersion } from "../../../assembly/abi.ts";
+import { backOff } from "../../base/backoff.ts";
 import { latin1 } from "../../base/bytes/bytes.ts";
 import {
   forwardLossesMax,

@@ -1,5 +1,5 @@
-import { backOff } from "../../base/backoff.ts";
 import { assert } from "../../base/assert.ts";
+import { backOff } from "../../base/backoff.ts";
 import {
   forwardedBacklogBytesMax,
   forwardedBatchBytes,

@@ -1,5 +1,10 @@
 import { expect, test } from "bun:test";
-import { authCommand, commandName, migrateLogin, withOptionalPassword } from "../../../src/remote/login.ts";
+import {
+  authCommand,
+  commandName,
+  migrateLogin,
+  withOptionalPassword,
+} from "../../../src/remote/login.ts";
 
 test.each([
   [{ user: "ann" }, undefined, []],

@@ -1,6 +1,11 @@
 import { expect, test } from "bun:test";
 import { latin1 } from "../../../src/base/bytes/bytes.ts";
-import { completeAddress, parseClusterSlots, parseRedirect, SlotMap } from "../../../src/remote/slot-map.ts";
+import {
+  completeAddress,
+  parseClusterSlots,
+  parseRedirect,
+  SlotMap,
+} from "../../../src/remote/slot-map.ts";
 import { ReplyReader } from "../../../src/resp/reader.ts";
 
 function replyOf(text: string) {

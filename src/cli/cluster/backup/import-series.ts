@@ -1,5 +1,5 @@
 /** Names the rules of time series that `import` would stop. */
-import { SlotMap } from "../../../remote/slot-map.ts";
+
 import {
   listRules,
   type RuleProblem,
@@ -9,6 +9,7 @@ import {
   type SeriesRule,
 } from "../../../backup/series-rules.ts";
 import type { ManagedNode } from "../../../remote/managed-node.ts";
+import { SlotMap } from "../../../remote/slot-map.ts";
 import { infoVersion } from "../../../resp/info-fields.ts";
 import type { ClusterManager } from "../manager/manager.ts";
 

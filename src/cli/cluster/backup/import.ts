@@ -1,10 +1,10 @@
 /** `import`: moves or copies all keys of a single server into the cluster. */
 
-import { SlotMap } from "../../../remote/slot-map.ts";
-import { authCommand, migrateLogin } from "../../../remote/login.ts";
 import { messageOf } from "../../../base/attempt.ts";
 import { ServerConnection } from "../../../remote/connection.ts";
+import { authCommand, migrateLogin } from "../../../remote/login.ts";
 import { isPlainPort, ManagedNode } from "../../../remote/managed-node.ts";
+import { SlotMap } from "../../../remote/slot-map.ts";
 import { infoDatabases, infoNumber } from "../../../resp/info-fields.ts";
 import type { Reply } from "../../../resp/reply.ts";
 import { nodesUser } from "../../../secret/derived.ts";

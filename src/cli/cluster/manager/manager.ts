@@ -1,9 +1,9 @@
 /** What all commands of the cluster manager use: the nodes of the cluster, calls to them, messages and questions. */
 
-import { authCommand } from "../../../remote/login.ts";
 import { messageOf } from "../../../base/attempt.ts";
 import type { Address } from "../../../base/net/address.ts";
 import { ServerConnection } from "../../../remote/connection.ts";
+import { authCommand } from "../../../remote/login.ts";
 import { ManagedNode, whyNoCluster } from "../../../remote/managed-node.ts";
 import { encodeCommand } from "../../../resp/command.ts";
 import { readDurableFacts } from "../../../resp/durable-info.ts";
@@ -263,8 +263,14 @@ export class ClusterManager implements ClusterTool {
     return this.updateNode(node);
   }
 
-  async updateNode(node: ManagedNode, withinMs = Infinity): Promise<readonly NodeLine[] | undefined> {
-    const reply = this.unlessError(node, await this.callWithin(withinMs, node, ["CLUSTER", "NODES"]));
+  async updateNode(
+    node: ManagedNode,
+    withinMs = Infinity,
+  ): Promise<readonly NodeLine[] | undefined> {
+    const reply = this.unlessError(
+      node,
+      await this.callWithin(withinMs, node, ["CLUSTER", "NODES"]),
+    );
     const lines = parseClusterNodes(reply?.text ?? "");
     const own = lines.find(({ flags }) => flags.includes("myself"));
     if (own === undefined) return undefined;
@@ -309,7 +315,11 @@ export class ClusterManager implements ClusterTool {
     this.countReplicas();
   }
 
-  private async loadOther(node: ManagedNode, failure: string | undefined, withinMs: number): Promise<boolean> {
+  private async loadOther(
+    node: ManagedNode,
+    failure: string | undefined,
+    withinMs: number,
+  ): Promise<boolean> {
     if (failure !== undefined) {
       if (failure !== "") this.reportFailure(node, failure);
       return false;

@@ -1,11 +1,11 @@
 /** Runs `atoll cluster` as the user, and follows its output. */
 
-import { type ToolEnd, ToolRunner } from "../../../io/process/tool-runner.ts";
 import { fromByteText, toByteText } from "../../../base/bytes/bytes.ts";
 import { jobLineLengthMax, jobResultBytesMax } from "../../../base/limits.ts";
 import { printableUnicode } from "../../../base/text/printable.ts";
 import type { Job } from "../../../dashboard/protocol.ts";
 import type { ToolStart } from "../../../io/process/own-tool.ts";
+import { type ToolEnd, ToolRunner } from "../../../io/process/tool-runner.ts";
 import type { Visitor } from "../visitor.ts";
 import { JobFailure, type Work } from "./work.ts";
 
