@@ -1,6 +1,7 @@
 /** Checks the cluster from a client's side: can the addresses that it is sent to be reached from this machine? */
 
 import { ManagedNode } from "../../../remote/managed-node.ts";
+import { parseClusterSlots } from "../../../remote/slot-map.ts";
 import type { Reply } from "../../../resp/reply.ts";
 import type { ClusterManager } from "../manager/manager.ts";
 
@@ -42,11 +43,9 @@ export async function checkClientAddresses(manager: ClusterManager): Promise<voi
 
 function endpointsIn(slots: Reply | undefined, ownHost: string): Endpoint[] {
   const found = new Map<string, Endpoint>();
-  for (const { items } of slots?.items ?? []) {
-    for (const { items: node } of items.slice(2)) {
-      const [host, port, id] = node.map(({ text }) => text);
-      if (id !== undefined) found.set(id, { id, host: host || ownHost, port: Number(port) });
-    }
+  for (const { nodes } of slots ? parseClusterSlots(slots) : []) {
+    for (const { id, host, port } of nodes)
+      if (id !== "") found.set(id, { id, host: host || ownHost, port });
   }
   return [...found.values()];
 }

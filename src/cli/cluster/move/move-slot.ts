@@ -2,6 +2,7 @@
 
 import { migrateLogin } from "../../../remote/login.ts";
 import type { ManagedNode } from "../../../remote/managed-node.ts";
+import { parseClusterSlots } from "../../../remote/slot-map.ts";
 import type { Reply } from "../../../resp/reply.ts";
 import { forEachDatabase } from "../manager/databases.ts";
 import type { ClusterManager } from "../manager/manager.ts";
@@ -172,9 +173,8 @@ async function remedyFor(
 ): Promise<"retry" | "replace" | "give up" | undefined> {
   if (!error.includes("BUSYKEY")) {
     const owners = await manager.call(source, "CLUSTER", "SLOTS");
-    const isServed = owners?.items.some(
-      ({ items: [first, last] }) => slot >= Number(first?.text) && slot <= Number(last?.text),
-    );
+    const isServed =
+      owners && parseClusterSlots(owners).some(({ first, last }) => slot >= first && slot <= last);
     if (isServed !== false) return undefined;
     if (!manager.isFixing) return "retry";
     manager.log("warning", `*** Slot was not served, setting owner to node ${target.address}.\n`);
