@@ -35,7 +35,7 @@ export async function collectFrom(
   if (roleIn(reading) === "sentinel") {
     const isOfSite = infoText(info, "tcp_port") === undefined;
     return isOfSite
-      ? behindSentinelPort(source, reading)
+      ? behindSentinelPort(source, address, reading)
       : collect(source, { address, kind: "sentinel" });
   }
   if (infoNumber(info, "plain_client") === 1) return behindPlainPort(source, address);
@@ -64,12 +64,21 @@ function includes({ nodes }: Fleet, { info }: Answer): boolean {
   return nodes.some(({ facts }) => facts?.runId === (infoText(info, "run_id") ?? ""));
 }
 
-async function behindSentinelPort(source: Source, { info }: Answer): Promise<Fleet | Problem> {
+async function behindSentinelPort(
+  source: Source,
+  address: string,
+  { info }: Answer,
+): Promise<Fleet | Problem> {
   const named = infoParts(infoText(info, "master0")).get("address");
-  if (named !== undefined) return behindPlainPort(source, addressText(splitAddress(named)));
-  return silence(
-    "it is the Sentinel port of a box that knows no working primary; the box's usual port tells why",
+  if (named === undefined)
+    return silence(
+      "it is the Sentinel port of a box that knows no working primary; the box's usual port tells why",
+    );
+  const place = await source.locate(
+    splitAddress(named),
+    await source.locate(splitAddress(address)),
   );
+  return remoteProblem(place) ?? behindPlainPort(source, addressText(place));
 }
 
 /** A plain port hides the cluster. The run ID shows whether the usual port on the same host leads to the same cluster. */

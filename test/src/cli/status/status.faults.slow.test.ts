@@ -2,9 +2,10 @@
 import { afterEach, beforeAll, expect, test } from "bun:test";
 import { TestCluster, useExecutable } from "../../../support/cluster/cluster.ts";
 import { scaled } from "../../../support/run/machine-speed.ts";
-import { freePort } from "../../../support/run/ports.ts";
+import { freePort, freePorts } from "../../../support/run/ports.ts";
 import { startServer, type TestServer } from "../../../support/servers/server.ts";
 import { TestSite } from "../../../support/site/site.ts";
+import { SECRET_FILE } from "../../../support/site/site-box.ts";
 import { askStatus, untilStatus } from "../../../support/tools/status.ts";
 
 const servers: TestServer[] = [];
@@ -95,8 +96,9 @@ test("a cluster by hand", async () => {
 });
 
 test("a site, by each of its ports and by its directory", async () => {
-  const plainPort = freePort();
-  const sentinelPort = freePort();
+  // A box reserves a plain port for each node that it may run.
+  const plainPort = freePorts(20);
+  const sentinelPort = freePorts(2);
   const args = [
     "--shards",
     "1",
@@ -105,12 +107,13 @@ test("a site, by each of its ports and by its directory", async () => {
     "--sentinel-port",
     `${sentinelPort}`,
   ];
-  await using site = await TestSite.create({ args });
+  await using site = await TestSite.create({ args, waitMs: 40_000 });
   await site.found();
   const [second, third, box] = site.boxes;
   const at = (port: number) => [`${box.host}:${port}`, "-a", box.password, ...soon];
   const directory = ["--dir", box.directory];
-  for (const words of [at(site.port), at(plainPort), at(sentinelPort), directory])
+  const withTls = [`${box.host}:${site.port}`, "--secret-file", `${box.setup.home}/${SECRET_FILE}`];
+  for (const words of [at(site.port), withTls, at(plainPort), at(sentinelPort), directory])
     expect((await untilStatus(/^0 healthy$/, words)).deployment).toBe("site");
   await second.kill();
   await untilStatus(/^1 at-risk site-at-risk lost-nodes$/, at(site.port));

@@ -242,7 +242,7 @@ describe("a cluster", () => {
   });
 
   test("a node that is loading shows itself", async () => {
-    const replies = { "CLUSTER NODES": error("LOADING") };
+    const replies = { "CLUSTER NODES": error("LOADING"), "CLUSTER INFO": error("LOADING") };
     const fleet = await setUp("cluster", { [own]: info("loading:1") }, replies).fleet();
     expect(fleet.nodes.map(({ facts }) => facts?.isLoading)).toEqual([true]);
   });
