@@ -8,10 +8,22 @@ import {
 } from "../../src/cli/shared/option-help.ts";
 import type { CommandTable, OptionRows } from "../../src/cli/shared/option-rows.ts";
 import { code, generatedNote, sections, table } from "./markdown.ts";
+import { commands } from "../../src/cli/cluster/commands.ts";
+import { clusterTables } from "../../src/cli/cluster/help.ts";
 
 /** One line for each table, in the order of the page. */
 export const commandTables: readonly CommandTable[] = [
+  (await import("../../src/cli/up/option-values.ts")).upTable,
+  (await import("../../src/cli/up/restart.ts")).restartTable,
+  (await import("../../src/cli/up/durable.ts")).durableTable,
+  (await import("../../src/cli/up/leave.ts")).leaveTable,
   (await import("../../src/cli/ping.ts")).pingTable,
+  (await import("../../src/cli/secret.ts")).secretTable,
+  ...clusterTables(commands),
+  (await import("../../src/cli/check/rdb.ts")).checkRdbTable,
+  (await import("../../src/cli/check/aof.ts")).checkAofTable,
+  (await import("../../src/cli/licenses.ts")).licensesTable,
+  (await import("../../src/cli/create-cluster.ts")).createClusterTable,
 ];
 
 export function optionsPage(): string {

@@ -11,6 +11,9 @@ import { poll } from "../remote/poll.ts";
 import { currentDirectory } from "../terminal/environment.ts";
 import { cli } from "./client/client.ts";
 import { reportError } from "./shared/own-options.ts";
+import { type CommandTable, flag } from "./shared/option-rows.ts";
+import { readArguments } from "./shared/option-table.ts";
+import { helpText } from "./shared/option-help.ts";
 
 interface Settings {
   /** A folder with another `redis-server`, or "". */
@@ -41,11 +44,11 @@ const WATCH_EVERY_MS = 1000;
 const START_POLL_MS = 50;
 const START_LIMIT_MS = 30_000;
 
-type Run = (settings: Settings, args: readonly string[]) => Promise<number>;
+type Run = (settings: Settings, args: readonly string[], isConfirmed: boolean) => Promise<number>;
 
 const commands: Readonly<Record<string, readonly [run: Run, text: string]>> = {
   start: [start, "start the nodes"],
-  create: [create, "create [-f]: make them a cluster; -f: without asking"],
+  create: [create, "make them a cluster"],
   stop: [stop, "stop the nodes"],
   restart: [restart, "stop and start the nodes"],
   watch: [watch, "show CLUSTER NODES of the first node continuously"],
@@ -56,43 +59,44 @@ const commands: Readonly<Record<string, readonly [run: Run, text: string]>> = {
   "clean-logs": [cleanLogs, "remove the logs"],
 };
 
+const commandLines = Object.entries(commands).map(([name, [, text]]) => `  ${name.padEnd(11)} ${text}`);
+const settingLines = Object.entries(defaults).map(([name, value]) => `  ${name}=${value}`);
+
+export const createClusterTable = {
+  name: "create-cluster",
+  usage: ["COMMAND"],
+  about: `Runs cluster nodes in this directory, for experiments. 'atoll up' is the simpler way.
+
+${commandLines.join("\n")}`,
+  options: { yes: flag("with create: do not ask for confirmation", { short: "f" }) },
+  notes: `The file ${CONFIG_FILE} in this directory can change these settings:
+${settingLines.join("\n")}`,
+  wordsMax: Infinity,
+} satisfies CommandTable;
+
 /** Returns the exit code. */
 export async function createCluster(words: readonly string[]): Promise<number> {
   const [name = "", ...args] = words;
   const command = Object.hasOwn(commands, name) ? commands[name] : undefined;
   // What follows `call` is for the client.
   const own = name === "call" && args.length > 1 ? [] : words;
-  if (name === "" || name === "help" || own.includes("--help") || own.includes("-h"))
-    return printHelp();
-  const refuse = (problem: string): number =>
-    reportError("create-cluster", `${problem} See 'atoll create-cluster help'.`);
-  if (command === undefined) {
-    return refuse(`unknown command '${name}'.${didYouMean(name, Object.keys(commands))}`);
+  if (name === "" || name === "help" || own.includes("--help") || own.includes("-h")) {
+    process.stdout.write(helpText(createClusterTable));
+    return 0;
   }
-  // `clean --dry-run` must not clean.
-  const unknown =
-    name === "call" ? undefined : args.find((word) => word.startsWith("-") && word !== "-f");
-  if (unknown !== undefined) return refuse(`unknown option ${unknown}.`);
+  if (command === undefined) {
+    const advice = didYouMean(name, Object.keys(commands));
+    return reportError("create-cluster", `unknown command '${name}'.${advice} See 'atoll create-cluster help'.`);
+  }
+  const parsed = readArguments(createClusterTable, name === "call" ? ["--", ...args] : args);
+  if (typeof parsed === "number") return parsed;
   if (currentDirectory() === undefined) {
     return reportError("create-cluster", "the current directory was deleted; go to another one");
   }
   const settings = readSettings();
-  if (settings !== undefined) return command[0](settings, args);
+  if (settings !== undefined) return command[0](settings, parsed.words, parsed.values.yes);
   process.stderr.write(`The shell could not read ${CONFIG_FILE} to its end.\n`);
   return 1;
-}
-
-function printHelp(): number {
-  const lines = Object.entries(commands).map(
-    ([each, [, text]]) => `  ${each.padEnd(11)} ${text}\n`,
-  );
-  const settings = Object.entries(defaults).map(([name, value]) => `  ${name}=${value}\n`);
-  process.stdout.write(
-    "Usage: atoll create-cluster <command>\n\n" +
-      "Runs cluster nodes in this directory, for experiments. 'atoll up' is the simpler way.\n\n" +
-      `${lines.join("")}\nThe file ${CONFIG_FILE} in this directory can change these settings:\n${settings.join("")}`,
-  );
-  return 0;
 }
 
 /** Lets a shell read config.sh, because the file is a script. Returns undefined if that fails. */
@@ -168,9 +172,9 @@ async function isListening(hostname: string, port: number): Promise<boolean> {
   }
 }
 
-function create(settings: Settings, args: readonly string[]): Promise<number> {
+function create(settings: Settings, _: readonly string[], isConfirmed: boolean): Promise<number> {
   const addresses = ports(settings).map((port) => `${settings.CLUSTER_HOST}:${port}`);
-  const yes = args[0] === "-f" ? ["--cluster-yes"] : [];
+  const yes = isConfirmed ? ["--cluster-yes"] : [];
   const replicas = ["--cluster-replicas", settings.REPLICAS];
   return cli(["--cluster", "create", ...addresses, ...replicas, ...yes]);
 }

@@ -8,37 +8,28 @@ import { authorityOf } from "../secret/authority.ts";
 import { clientsPassword } from "../secret/derived.ts";
 import { newSecretText, type Secret } from "../secret/secret.ts";
 import { readSecrets } from "../secret/secret-file.ts";
-import { errorText, isBad, readOptions, reportError } from "./shared/own-options.ts";
+import { reportError } from "./shared/own-options.ts";
+import { type CommandTable, text } from "./shared/option-rows.ts";
+import { readArguments } from "./shared/option-table.ts";
 
-const HELP = `usage: atoll secret > FILE
-       atoll secret --password FILE
-       atoll secret --ca FILE > ca.crt
-
-Prints a new secret for 'atoll up --secret-file' or cluster-bus-secret-file. If the output is a file,
-only its owner can read it afterwards. Copy the file to each machine.
-
-  --password FILE   print the clients' password, which follows from the last secret in FILE
-  --ca FILE         print the authority that clients with TLS must trust, for each secret in FILE,
-                    the last one first
-
-To change the secret, add a new one as a second line on each machine. Give the clients the new
-password and authority. Then remove the first line on each machine. Nothing needs a restart.
-`;
+export const secretTable = {
+  name: "secret",
+  usage: ["> FILE", "--password FILE", "--ca FILE > ca.crt"],
+  about: `Prints a new secret for 'atoll up --secret-file' or cluster-bus-secret-file. If the output is a file,
+only its owner can read it afterwards. Copy the file to each machine.`,
+  options: {
+    password: text("FILE", "print the clients' password, which follows from the last secret in FILE"),
+    ca: text("FILE", "print the authority that clients with TLS must trust, for each secret in FILE, the last one first"),
+  },
+  notes: `To change the secret, add a new one as a second line on each machine. Give the clients the new
+password and authority. Then remove the first line on each machine. Nothing needs a restart.`,
+} satisfies CommandTable;
 
 /** Returns the exit code. */
 export function secret(argv: readonly string[]): number {
-  const options = {
-    password: { type: "string" },
-    ca: { type: "string" },
-    help: { type: "boolean", short: "h" },
-  } as const;
-  const values = readOptions("secret", argv, options);
-  if (isBad(values)) return reportError("secret", errorText(values));
-  if (values.help) {
-    process.stdout.write(HELP);
-    return 0;
-  }
-  const { password, ca } = values;
+  const command = readArguments(secretTable, argv);
+  if (typeof command === "number") return command;
+  const { password, ca } = command.values;
   const file = password ?? ca;
   if (file === undefined) return printPrivately(newSecretText());
   if (password !== undefined && ca !== undefined)

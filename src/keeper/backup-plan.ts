@@ -1,5 +1,6 @@
 /** The lines of the site's text that are for the boxes, and not for the nodes. So no client can read or change them. */
 import { containsSecret } from "../base/text/secret-text.ts";
+import { dayMs, parseDuration } from "../base/text/duration.ts";
 
 export interface BackupPlan {
   /** Equal where the same backups count: for the same target and key file. */
@@ -14,16 +15,9 @@ export interface BackupPlan {
 /** The default of `backup-keep`. */
 export const backupsKept = 30;
 
-const dayMs = 86_400_000;
-const unitsMs: Readonly<Record<string, number>> = {
-  m: 60_000,
-  h: 3_600_000,
-  d: dayMs,
-};
-
+/** Reads `backup-interval`. It accepts only the forms that boxes of earlier releases read, because they share the line. */
 export function durationMs(text: string): number | undefined {
-  const [, count, unit = ""] = /^([1-9]\d{0,6})([smhd]?)$/.exec(text) ?? [];
-  return count === undefined ? undefined : Number(count) * (unitsMs[unit] ?? 1000);
+  return /^[1-9]\d{0,6}[smhd]?$/.test(text) ? parseDuration(text, "s") : undefined;
 }
 
 export function countOf(text: string): number | undefined {

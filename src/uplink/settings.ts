@@ -1,6 +1,7 @@
 /** The values of `atoll uplink`, which the `uplink-*` lines of a site's text have, too. Problems are clauses that quote no value. */
 import { type Address, isHostName, withoutBrackets } from "../base/net/address.ts";
 import { ipBytes, PORT_MAX } from "../base/net/ip.ts";
+import { dayMs, parseDuration } from "../base/text/duration.ts";
 
 export interface Centre extends Address {
   readonly hasTls: boolean;
@@ -65,13 +66,13 @@ export function rateProblem(text: string): string | undefined {
   return parseRate(text) ? undefined : "needs bytes a second from 100 on, such as 20kb";
 }
 
-const timeUnits: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 };
+export const timeRange = { bareUnit: "s", minMs: 10, maxMs: dayMs } as const;
 
-/** Returns milliseconds, from 10 to a day. A number alone means seconds. */
+/** Reads `uplink-interval`. It accepts only the forms that boxes of earlier releases read, because they share the line. */
 export function parseTime(text: string): number | undefined {
-  const [, count, unit = "s"] = /^(\d{1,8})(ms|[smh])?$/.exec(text) ?? [];
-  const ms = Number(count) * (timeUnits[unit] ?? 0);
-  return ms >= 10 && ms <= 86_400_000 ? ms : undefined;
+  const { bareUnit, minMs, maxMs } = timeRange;
+  const ms = /^\d{1,8}(?:ms|[smh])?$/.test(text) ? parseDuration(text, bareUnit) : undefined;
+  return ms !== undefined && ms >= minMs && ms <= maxMs ? ms : undefined;
 }
 
 export function timeProblem(text: string): string | undefined {

@@ -18,6 +18,7 @@ import { type BenchmarkOptions, parseBenchmarkOptions } from "./options.ts";
 import { csvTitles, liveLine, report } from "./report.ts";
 import { defaultTests, sampleData } from "./tests.ts";
 import { benchmarkUsage } from "./usage.ts";
+import { readLoginPassword } from "../client/password.ts";
 
 export async function benchmark(words: readonly string[], program: string): Promise<number> {
   if (words.includes("--help") || words.join() === "-h") return print(benchmarkUsage(program));
@@ -28,6 +29,7 @@ export async function benchmark(words: readonly string[], program: string): Prom
     writeText(1, `${options}\nSee '${program} --help'.\n`);
     return 1;
   }
+  if (options.askPassword) options.password = await readLoginPassword();
   Object.assign(options, options.tls.loginInsteadOf(options.user, options.password));
   if (options.warning !== undefined) writeText(2, options.warning);
   if (!checkTests(options)) return 1;

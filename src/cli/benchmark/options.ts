@@ -14,6 +14,7 @@ export interface BenchmarkOptions {
   readonly tls: TlsOptions;
   user: string | undefined;
   password: string | undefined;
+  askPassword: boolean;
   database: number;
   clients: number;
   requests: number;
@@ -43,6 +44,8 @@ export interface BenchmarkOptions {
 
 type Setter = (options: BenchmarkOptions, value: string) => void;
 
+const setPassword: Setter = (options, value) => (options.password = value);
+
 const withValue: Readonly<Record<string, Setter>> = {
   "-c": (options, value) => (options.clients = Math.max(1, integerOf(value))),
   "-n": (options, value) => (options.requests = integerOf(value)),
@@ -50,7 +53,9 @@ const withValue: Readonly<Record<string, Setter>> = {
   "-h": (options, value) => (options.host = value),
   "-p": (options, value) => (options.port = integerOf(value)),
   "-s": (options, value) => (options.socketPath = value),
-  "-a": (options, value) => (options.password = value),
+  "-a": setPassword,
+  "--pass": setPassword,
+  "--password": setPassword,
   "--user": (options, value) => (options.user = value),
   "-d": (options, value) =>
     (options.dataBytes = Math.min(1024 ** 3, Math.max(1, integerOf(value)))),
@@ -82,6 +87,7 @@ const alone: Readonly<Record<string, (options: BenchmarkOptions) => void>> = {
   "-3": (options) => (options.resp3 = true),
   "-q": (options) => (options.quiet = true),
   "-e": (options) => options.ignored.push("-e"),
+  "--askpass": (options) => (options.askPassword = true),
   "--csv": (options) => (options.csv = true),
   "-l": (options) => (options.loop = true),
   "-I": (options) => (options.idle = true),
@@ -100,6 +106,7 @@ export function parseBenchmarkOptions(words: readonly string[]): BenchmarkOption
     tls: new TlsOptions(),
     user: undefined,
     password: undefined,
+    askPassword: false,
     database: 0,
     clients: 50,
     requests: 100_000,

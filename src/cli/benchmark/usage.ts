@@ -1,5 +1,6 @@
 /** The text of `--help`. */
-import { tlsUsage } from "../../remote/tls-options.ts";
+import { tlsOptions } from "../shared/login-options.ts";
+import { optionsHelp } from "../shared/option-help.ts";
 
 export const benchmarkUsage = (
   program: string,
@@ -12,11 +13,15 @@ Connection:
   -p <port>          Port of the server (default: 6379)
   -s <socket>        Path of a unix socket, instead of host and port
   -u <uri>           redis://[[user:]password@]host[:port][/database]; also valkey://
-  -a <password>      Password. --user <name>: user name for it
+  -a, --pass, --password <text>
+                     Password (default, if the server needs one: REDISCLI_AUTH or VALKEYCLI_AUTH)
+  --user <name>      User name for the password
+  --askpass          Ask for the password
   --dbnum <number>   Database
   -3                 Use RESP3
   --cluster          Send requests to all primaries. The keys of a command need {tag}
-${tlsUsage}
+
+${optionsHelp(tlsOptions)}
 
 Load:
   -c <clients>       Parallel connections (default: 50)

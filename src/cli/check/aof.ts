@@ -24,6 +24,7 @@ import { judgeFiles } from "../../persistence/recovery.ts";
 import { StreamIndex } from "../../persistence/stream-index.ts";
 import { answerOptions, printLine } from "./options.ts";
 import { checkRdbFile } from "./rdb.ts";
+import { type CommandTable, flag, text } from "../shared/option-rows.ts";
 
 interface Request {
   readonly path: string;
@@ -51,13 +52,16 @@ interface CheckResult {
   readonly text: string;
 }
 
-const about = `
-Checks an append-only file, or all files that a manifest lists. Stop the server before a repair.
-The exit code is 0 if they are valid or were made valid, otherwise 1.
-
-  --fix                              cut the last file off where it is damaged; asks first
-  --truncate-to-timestamp <seconds>  cut off what was written after this Unix time; needs a file
-                                     that was written with aof-timestamp-enabled yes`;
+export const checkAofTable = {
+  name: "check-aof",
+  usage: ["[--fix | --truncate-to-timestamp SECONDS] FILE"],
+  about: `Checks an append-only file, or all files that a manifest lists. Stop the server before a repair.
+The exit code is 0 if they are valid or were made valid, otherwise 1.`,
+  options: {
+    fix: flag("cut the last file off where it is damaged; asks first"),
+    "truncate-to-timestamp": text("SECONDS", "cut off what was written after this Unix time; needs a file that was written with aof-timestamp-enabled yes"),
+  },
+} satisfies CommandTable;
 
 const passed = (text: string): CheckResult => ({ ok: true, text });
 const failed = (text: string): CheckResult => ({ ok: false, text });
@@ -66,8 +70,8 @@ const failed = (text: string): CheckResult => ({ ok: false, text });
 export async function checkAof(words: readonly string[], program: string): Promise<number> {
   const name = program === "atoll" ? "atoll check-aof" : program;
   const usage = `Usage: ${name} [--fix|--truncate-to-timestamp $timestamp] <file.manifest|file.aof>`;
-  const options = ["--fix", "--truncate-to-timestamp"];
-  const code = answerOptions(words, "redis-check-aof", `${usage}\n${about}`, options);
+  const options = Object.keys(checkAofTable.options).map((option) => `--${option}`);
+  const code = answerOptions(words, checkAofTable, usage);
   if (code !== undefined) return code;
   const request = options.includes(words.at(-1) ?? "") ? undefined : parseRequest(words);
   if (request === undefined) {

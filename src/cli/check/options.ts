@@ -3,23 +3,29 @@ import { existsSync } from "node:fs";
 import { didYouMean } from "../../base/text/spelling.ts";
 import { redisVersion } from "../../base/version.ts";
 import { writeBytes, writeText } from "../../terminal/visible.ts";
+import { type CommandTable } from "../shared/option-rows.ts";
+import { optionsHelp } from "../shared/option-help.ts";
 
-/** Answers --help, --version and unknown options, and returns the exit code. Returns undefined for all else. */
+/**
+ * Answers --help, --version and unknown options, and returns the exit code. Returns undefined for all else.
+ * `usage` is the line that Redis's program prints.
+ */
 export function answerOptions(
   words: readonly string[],
-  program: string,
-  help: string,
-  known: readonly string[],
+  table: CommandTable,
+  usage: string,
 ): number | undefined {
+  const known = Object.keys(table.options).map((name) => `--${name}`);
+  const help = [usage, table.about, optionsHelp(table.options)].join("\n\n").trimEnd();
   const option = words.find(
     (word) => /^--?[a-z]/i.test(word) && !known.includes(word) && !existsSync(word),
   );
   if (option === undefined) return undefined;
   if (option === "-h" || option === "--help") writeText(1, `${help}\n`);
-  else if (option === "-v" || option === "--version") printLine(`${program} ${redisVersion}`);
+  else if (option === "-v" || option === "--version") printLine(`redis-${table.name} ${redisVersion}`);
   else {
     const advice = didYouMean(option, [...known, "--help", "--version"]);
-    writeText(2, `Unknown option '${option}'.${advice}\n${help.split("\n")[0]}\n`);
+    writeText(2, `Unknown option '${option}'.${advice}\n${usage}\n`);
     return 1;
   }
   return 0;

@@ -12,10 +12,15 @@ import { compileHostCode } from "../../io/process/compiler-policy.ts";
 import { engineModule } from "../../io/wasm/engine-module.ts";
 import { startEngine } from "../../io/wasm/start-engine.ts";
 import { answerOptions, printLine } from "./options.ts";
+import { type CommandTable } from "../shared/option-rows.ts";
 
-const about = `
-Loads an RDB file as the server would, and says where it is damaged. The file is not changed.
-The exit code is 0 if it is valid, otherwise 1.`;
+export const checkRdbTable = {
+  name: "check-rdb",
+  usage: ["FILE"],
+  about: `Loads an RDB file as the server would, and says where it is damaged. The file is not changed.
+The exit code is 0 if it is valid, otherwise 1.`,
+  options: {},
+} satisfies CommandTable;
 
 /** More databases than any server has. */
 const databases = 65_536;
@@ -28,7 +33,7 @@ const headerBytesMax = 4096;
 export async function checkRdb(words: readonly string[], program: string): Promise<number> {
   const [word, ...others] = words;
   const usage = `Usage: ${program === "atoll" ? "atoll check-rdb" : program} <rdb-file-name>`;
-  const code = answerOptions(words, "redis-check-rdb", `${usage}\n${about}`, []);
+  const code = answerOptions(words, checkRdbTable, usage);
   if (code !== undefined) return code;
   if (word === undefined || others.length > 0) {
     process.stderr.write(`${usage}\n`);

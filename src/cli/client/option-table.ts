@@ -1,7 +1,7 @@
 /** What each option of the command line does. Their names and meaning are those of redis-cli and valkey-cli. */
 import { splitArguments } from "../../config/quoting.ts";
 import type { OutputFormat } from "./format.ts";
-import { integerOf, type Mode, type Options } from "./options.ts";
+import { integerOf, type Mode, msWithUnit, type Options } from "./options.ts";
 import { type Output, refuse } from "./output.ts";
 import { parseUri } from "./uri.ts";
 
@@ -149,19 +149,20 @@ export const optionsWithValue: Readonly<Record<string, Setter>> = {
     options.socketPath = value;
   },
   "-t": (options, value) => {
-    options.timeoutMs = Math.round(Number.parseFloat(value) * 1000) || 0;
+    options.timeoutMs = msWithUnit(value) ?? (Math.round(Number.parseFloat(value) * 1000) || 0);
   },
   "-r": (options, value, output) => {
     options.repeat = numberOf("-r", value, output);
   },
   "-i": (options, value) => {
-    options.intervalMs = Number.parseFloat(value) * 1000 || 0;
+    options.intervalMs = msWithUnit(value) ?? (Number.parseFloat(value) * 1000 || 0);
   },
   "-n": (options, value, output) => {
     options.database = numberOf("-n", value, output);
   },
   "-a": setPassword,
   "--pass": setPassword,
+  "--password": setPassword,
   "--user": (options, value) => {
     options.user = value;
   },
@@ -202,7 +203,7 @@ export const optionsWithValue: Readonly<Record<string, Setter>> = {
     options.clientName = value;
   },
   "--pipe-timeout": (options, value) => {
-    options.pipeTimeoutSeconds = integerOf(value);
+    options.pipeTimeoutSeconds = (msWithUnit(value) ?? integerOf(value) * 1000) / 1000;
   },
   "--pattern": (options, value) => {
     options.pattern = value;

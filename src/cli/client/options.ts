@@ -2,6 +2,7 @@
 import { splitArguments } from "../../config/quoting.ts";
 import { TlsOptions } from "../../remote/tls-options.ts";
 import type { OutputFormat } from "./format.ts";
+import { parseDuration } from "../../base/text/duration.ts";
 
 /** What the client does instead of sending the given command. */
 export type Mode =
@@ -125,6 +126,11 @@ export function defaultOptions(forTerminal: boolean): Options {
 /** Reads a number as the C function atoi does: up to the first character that is no digit. */
 export function integerOf(text: string): number {
   return Number.parseInt(text, 10) || 0;
+}
+
+/** Returns the milliseconds of a duration with a unit. Any other text is left to the lenient rules of redis-cli. */
+export function msWithUnit(text: string): number | undefined {
+  return /[a-z]$/.test(text) ? parseDuration(text, "ms") : undefined;
 }
 
 /** Removes the quotes of each word. Returns undefined if one of them is not a single quoted text. */

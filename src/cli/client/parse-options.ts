@@ -1,50 +1,11 @@
 /** Reads the command line of the client. */
 import { didYouMean } from "../../base/text/spelling.ts";
 import { tlsOptionNames } from "../../remote/tls-options.ts";
+import { clusterOptions } from "./cluster-options.ts";
 import { Exit } from "./exit.ts";
 import { optionsWithValue, plainOptions } from "./option-table.ts";
-import { type ClusterOptions, defaultOptions, type Options } from "./options.ts";
+import { type ClusterOptions, defaultOptions, msWithUnit, type Options } from "./options.ts";
 import { type Output, refuse } from "./output.ts";
-
-/** Options of the cluster manager, and whether a value follows. */
-export const clusterOptions: Readonly<Record<string, boolean>> = {
-  "only-masters": false,
-  "only-replicas": false,
-  replicas: true,
-  shards: true,
-  "master-id": true,
-  from: true,
-  to: true,
-  "from-user": true,
-  "from-pass": true,
-  "from-askpass": false,
-  slots: true,
-  timeout: true,
-  pipeline: true,
-  threshold: true,
-  yes: false,
-  simulate: false,
-  replace: false,
-  copy: false,
-  force: false,
-  takeover: false,
-  progress: false,
-  slave: false,
-  "use-empty-masters": false,
-  "use-atomic-slot-migration": false,
-  "search-multiple-owners": false,
-  "fix-with-unreachable-masters": false,
-};
-
-/** Valkey's names of the same options. Its help says `primaries-id`, but it takes only `primary-id`. */
-export const clusterAliases: ReadonlyMap<string, string> = new Map([
-  ["only-primaries", "only-masters"],
-  ["primary-id", "master-id"],
-  ["primaries-id", "master-id"],
-  ["replica", "slave"],
-  ["use-empty-primaries", "use-empty-masters"],
-  ["fix-with-unreachable-primaries", "fix-with-unreachable-masters"],
-]);
 
 const clusterNumbers = ["replicas", "shards", "slots", "timeout", "pipeline", "threshold"];
 
@@ -98,7 +59,7 @@ function shownOption(word: string, { isOwnCommand }: Options): string {
 
 /** Returns the error for a word that begins with a minus sign and was not taken. */
 function unknownOption(word: string, options: Options): string {
-  const ofCluster = [...Object.keys(clusterOptions), ...clusterAliases.keys(), "weight"];
+  const ofCluster = [...clusterOptions.keys()];
   const names = [
     ...ofCluster.map((name) => `--cluster-${name}`),
     ...clientOptionNames,
@@ -162,14 +123,15 @@ function readClusterWord(
     return readWeights(words, at + 1, forCluster, output);
   }
   const given = word.startsWith("--cluster-") ? word.slice("--cluster-".length) : "";
-  const name = clusterAliases.get(given) ?? given;
-  if (Object.hasOwn(clusterOptions, name)) {
-    const hasValue = clusterOptions[name] === true;
+  const option = clusterOptions.get(given);
+  if (option !== undefined) {
+    const { name, hasValue } = option;
     if (hasValue && value === undefined) return undefined;
     if (clusterNumbers.includes(name) && value && Number.isNaN(Number.parseFloat(value))) {
       refuse(output, `${shownOption(word, options)} needs a number, not '${value}'.`);
     }
-    forCluster.set(name, hasValue ? (value ?? "") : "");
+    const text = hasValue ? (value ?? "") : "";
+    forCluster.set(name, name === "timeout" ? String(msWithUnit(text) ?? text) : text);
     return at + (hasValue ? 2 : 1);
   }
   if (options.cluster === undefined || word.startsWith("-")) return undefined;
@@ -194,6 +156,8 @@ function endOfArguments(words: readonly string[], start: number, isCall = false)
 function isOption(word: string): boolean {
   // After `call`, these are more likely numbers: `incrby key -4`.
   if (word === "-4" || word === "-6") return false;
+  // redis-cli lacks this spelling, so it remains an argument of the command.
+  if (word === "--password") return false;
   return (
     word.startsWith("--cluster-") ||
     Object.hasOwn(plainOptions, word) ||

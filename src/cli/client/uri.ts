@@ -2,6 +2,7 @@
 import { withoutBrackets } from "../../base/net/address.ts";
 import { PORT_MAX } from "../../base/net/ip.ts";
 import { integerOf } from "./options.ts";
+import { parseDuration } from "../../base/text/duration.ts";
 
 export interface ServerAddress {
   tls?: true;
@@ -49,14 +50,14 @@ function readQuery(query: string, address: ServerAddress): string | undefined {
   for (const parameter of query.split("&").filter((each) => each !== "")) {
     const [name = "", ...rest] = parameter.split("=");
     const value = decode(rest.join("="));
-    const [, amount, unit] = /^(\d+(?:\.\d+)?)(m?s)?$/.exec(value) ?? [];
+    const timeoutMs = name === "timeout" ? parseDuration(value, "s") : undefined;
     if (name === "password") address.password = value;
     else if (name === "user" || name === "username") address.user = value;
     else if (name === "db" || name === "database") {
       if (!/^\d+$/.test(value)) return "Invalid database in the URI";
       address.database = Number(value);
-    } else if (name === "timeout" && amount !== undefined) {
-      address.timeoutMs = Math.round(Number(amount) * (unit === "ms" ? 1 : 1000));
+    } else if (timeoutMs !== undefined) {
+      address.timeoutMs = timeoutMs;
     } else ignored.push(name);
   }
   if (ignored.length > 0) {

@@ -1,12 +1,14 @@
 /** The text of `--help`. */
 import { redisVersion } from "../../base/version.ts";
-import { tlsUsage } from "../../remote/tls-options.ts";
+import { tlsOptions } from "../shared/login-options.ts";
+import { optionsHelp } from "../shared/option-help.ts";
 
 export const usage = (program: string): string => `redis-cli ${redisVersion} (Atoll)
 
 Usage: ${program} [OPTIONS] [command [argument ...]]
 
 Without a command, it reads commands from the terminal or from standard input.
+A time in seconds may also have a unit, such as 500ms or 2m.
 
 Connection:
   -h <host>          Host name or address of the server (default: 127.0.0.1)
@@ -16,7 +18,8 @@ Connection:
   -u <uri>           redis://[[user:]password@]host[:port][/database][?timeout=<seconds>]
                      Also valkey://; with TLS rediss:// or valkeys://
   -4, -6             Prefer the IPv4 or the IPv6 address of a host name
-  -a, --pass <text>  Password. The environment variable REDISCLI_AUTH or VALKEYCLI_AUTH is safer
+  -a, --pass, --password <text>
+                     Password. The environment variable REDISCLI_AUTH or VALKEYCLI_AUTH is safer
   --user <name>      User name for the password
   --askpass          Ask for the password
   --no-auth-warning  Do not warn of passwords in the command line
@@ -24,7 +27,8 @@ Connection:
   --name <text>      Name of the connection, as in CLIENT LIST
   -2, -3             Use RESP2 or RESP3
   -c                 Follow the redirections of a cluster
-${tlsUsage}
+
+${optionsHelp(tlsOptions)}
 
 Command:
   -r <count>         Run the command so many times (-1: forever)

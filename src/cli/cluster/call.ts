@@ -1,6 +1,6 @@
 /** `call` and `set-timeout`: commands for all nodes. */
 import { formatRaw } from "../client/format.ts";
-import { integerOf } from "../client/options.ts";
+import { integerOf, msWithUnit } from "../client/options.ts";
 import { addressIn } from "./manager/addresses.ts";
 import type { ClusterManager } from "./manager/manager.ts";
 
@@ -30,7 +30,8 @@ export async function setTimeoutOfAll(
   args: readonly string[],
 ): Promise<boolean> {
   const { host, port } = addressIn(manager, args.slice(0, 1));
-  const timeoutMs = integerOf(args[1] ?? "");
+  const time = args[1] ?? "";
+  const timeoutMs = msWithUnit(time) ?? integerOf(time);
   if (timeoutMs < TIMEOUT_MIN_MS) {
     manager.fail("Setting a node timeout of less than 100 milliseconds is a bad idea.\n");
   }

@@ -4,8 +4,9 @@ import { didYouMean } from "../../base/text/spelling.ts";
 import { writeText } from "../../terminal/visible.ts";
 import { cli } from "../client/client.ts";
 import { commands } from "./commands.ts";
-import { commandHelp, overview } from "./help.ts";
+import { commandHelp, overviewTable } from "./help.ts";
 import { clusterArguments } from "./short-options.ts";
+import { helpText } from "../shared/option-help.ts";
 
 /** Returns the exit code. */
 export async function cluster(words: readonly string[], program: string): Promise<number> {
@@ -14,7 +15,7 @@ export async function cluster(words: readonly string[], program: string): Promis
   const name = (asksForHelp ? words : words.slice(0, 1)).find(
     (word) => !/^(?:help|--help|-h)$/.test(word),
   );
-  if (name === undefined) return print(overview(commands));
+  if (name === undefined) return print(helpText(overviewTable(commands)));
   const command = Object.hasOwn(commands, name) ? commands[name] : undefined;
   if (command === undefined) {
     const advice = name.startsWith("-")

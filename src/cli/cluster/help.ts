@@ -1,6 +1,9 @@
 /** The help of `atoll cluster`. That of `--cluster help` is the list of redis-cli, in `commands.ts`. */
 import type { ClusterOptions } from "../client/options.ts";
-import { clusterAliases } from "../client/parse-options.ts";
+import { clusterRows } from "../client/cluster-options.ts";
+import { loginOptions } from "../shared/login-options.ts";
+import { helpText } from "../shared/option-help.ts";
+import { type CommandTable, flag, grouped, type OptionRows, text } from "../shared/option-rows.ts";
 
 export interface CommandFacts {
   readonly args: string;
@@ -14,61 +17,55 @@ export interface CommandFacts {
   readonly about: string;
 }
 
-/** The value and the meaning of each option. A key with a command's name comes first. */
-const optionTexts: Readonly<Record<string, readonly [value: string, meaning: string]>> = {
-  replicas: ["<count>", "replicas of each primary (default 0)"],
-  shards: ["<count>", "number of primaries, also 1; all other nodes are replicas"],
-  yes: ["", "do not ask before the change"],
-  "search-multiple-owners": ["", "also look for slots with keys on several nodes"],
-  "fix-with-unreachable-masters": [
-    "",
-    "give the slots of lost primaries to others; their keys are lost",
-  ],
-  from: ["<id>,...", "the primaries that give slots, or 'all'"],
-  to: ["<id>", "the primary that gets them"],
-  slots: ["<count>", "how many slots to move"],
-  timeout: ["<ms>", "time limit for each MIGRATE (default 60000)"],
-  pipeline: ["<count>", "keys for each MIGRATE (default 10)"],
-  replace: ["", "overwrite keys that the target has already"],
-  "use-atomic-slot-migration": ["", "fail if the slots cannot move in one step"],
-  weight: ["<id>=<weight> ...", "the share of a primary (default 1); 0 takes all its slots"],
-  "use-empty-masters": ["", "also give slots to primaries that have none"],
-  simulate: ["", "only show what would move"],
-  threshold: ["<percent>", "move nothing if all are this close to their share (default 2)"],
-  slave: ["", "add the node as a replica"],
-  "master-id": ["<id>", "its primary (default: one with the fewest replicas)"],
-  force: ["", "without the primary; writes that the replica lacks are lost"],
-  "restore force": ["", "also if the data seems not to fit"],
-  takeover: ["", "also without the votes of other nodes, if most are lost for good"],
-  "only-masters": ["", "only to primaries"],
-  "only-replicas": ["", "only to replicas"],
-  "import from": ["<host>:<port>", "the single server"],
-  "from-user": ["<name>", "the user there"],
-  "from-pass": ["<password>", "the password there"],
-  "from-askpass": ["", "ask for that password"],
-  copy: ["", "leave the keys there, too"],
+/** Options that have another meaning for one command. */
+const specialRows: OptionRows = {
+  "restore force": flag("restore even if the data seems not to fit"),
+  "import from": text("HOST:PORT", "the single server"),
 };
 
-const common = `Options for all commands:
-  -a <password>, --user <name>, --askpass   log in; REDISCLI_AUTH in the environment is safer than -a
-  --tls ...                                 see 'atoll cli --help'
-  --json                                    print the result as one object
-  --progress                                the same, after lines of JSON that say how far it is
-  --verbose                                 print more, such as each slot that moves
-`;
+const commonOptions = {
+  ...grouped("For all commands", {
+    json: flag("print the result as one JSON object"),
+    progress: clusterRows["progress"]!,
+    verbose: flag("print more, such as each slot that moves"),
+  }),
+  ...loginOptions,
+};
 
-export function overview(commands: Readonly<Record<string, CommandFacts>>): string {
-  const lines = Object.entries(commands).map(
-    ([name, { about }]) => `  ${name.padEnd(13)}${about}\n`,
-  );
-  return `Usage: atoll cluster <command> <host>:<port> ... [options]
+type Commands = Readonly<Record<string, CommandFacts>>;
 
-Creates, checks and changes a cluster of running nodes. The address is that of any of its nodes.
+export function overviewTable(commands: Commands): CommandTable {
+  const lines = Object.entries(commands).map(([name, { about }]) => `  ${name.padEnd(13)}${about}`);
+  return {
+    name: "cluster",
+    usage: ["COMMAND HOST:PORT ... [options]"],
+    about: `Creates, checks and changes a cluster of running nodes. The address is that of any of its nodes.
 
-${lines.join("")}
-${common}
-'atoll cluster help <command>' shows the arguments and options of a command.
-`;
+${lines.join("\n")}`,
+    options: commonOptions,
+    notes: "'atoll cluster help <command>' shows the arguments and options of a command.",
+  };
+}
+
+/** Returns the table of `atoll cluster` itself, and one with the further options of each command. */
+export function clusterTables(commands: Commands): CommandTable[] {
+  const own = Object.entries(commands).filter(([name]) => name !== "help");
+  return [overviewTable(commands), ...own.map(([name, command]) => commandTable(name, command))];
+}
+
+function commandTable(name: string, command: CommandFacts): CommandTable {
+  const rows = optionsOf(command).map((option) => {
+    const row = specialRows[`${name} ${option}`] ?? clusterRows[option]!;
+    // Valkey's name of an option comes first, because it uses the words of the manual.
+    const [shown, ...aliases] = [...(row.aliases ?? []), option];
+    return [shown, { ...row, aliases }];
+  });
+  return {
+    name: `cluster ${name}`,
+    usage: [`${command.args} [options]`],
+    about: command.about,
+    options: Object.fromEntries(rows),
+  };
 }
 
 export function usageLine(name: string, { args }: CommandFacts): string {
@@ -76,14 +73,8 @@ export function usageLine(name: string, { args }: CommandFacts): string {
 }
 
 export function commandHelp(name: string, command: CommandFacts): string {
-  const rows = optionsOf(command).map((option) => {
-    const [value, meaning] = optionTexts[`${name} ${option}`] ?? optionTexts[option] ?? ["", ""];
-    const alias = [...clusterAliases].find(([, each]) => each === option)?.[0];
-    const also = alias === undefined ? "" : `\n${" ".repeat(4)}or --${option}`;
-    return `  ${`--${alias ?? option} ${value}`.padEnd(34)}${meaning}${also}\n`;
-  });
-  const options = rows.length === 0 ? "" : `${rows.join("")}\n`;
-  return `${usageLine(name, command)}\n${command.about}\n\n${options}${common}`;
+  const table = commandTable(name, command);
+  return helpText({ ...table, options: { ...table.options, ...commonOptions } });
 }
 
 /** Returns a warning for each given option that the command does not use. */

@@ -2,7 +2,7 @@
 
 import { TlsOptions } from "../../remote/tls-options.ts";
 import { optionsWithValue } from "../client/option-table.ts";
-import { clusterAliases, clusterOptions } from "../client/parse-options.ts";
+import { clusterOptions } from "../client/cluster-options.ts";
 
 /** Returns the arguments of `redis-cli` for those after `atoll cluster`. */
 export function clusterArguments(words: readonly string[]): string[] {
@@ -24,30 +24,26 @@ export function clusterArguments(words: readonly string[]): string[] {
     // What follows the address is a command for the nodes.
     if (name === "call" && !word.startsWith("-")) return [...args, ...others.slice(at)];
     const given = word.startsWith("--") ? word.slice(2) : "";
-    const option = clusterAliases.get(given) ?? given;
+    const option = clusterOptions.get(given);
     const tlsWords = new TlsOptions().take(others, at, "utf8");
     if (tlsWords > 0) {
       // They must not stand between `call` and its address.
       args.unshift(...others.slice(at, at + tlsWords));
       at += tlsWords - 1;
-    } else if (name === "call" && takesValue(word) && at + 1 < others.length) {
+    } else if (name === "call" && Object.hasOwn(optionsWithValue, word) && at + 1 < others.length) {
       // The value is not the address.
-      args.unshift(word === "--password" ? "--pass" : word, others[++at]!);
+      args.unshift(word, others[++at]!);
     } else if (word === "--user" && at + 1 < others.length) {
       // The name may look like an option.
       args.push(word, others[++at]!);
-    } else if (option === "weight") {
+    } else if (option?.name === "weight") {
       while (others[at + 1]?.includes("=")) weights.push(others[++at]!);
-    } else if (Object.hasOwn(clusterOptions, option)) {
-      args.push(`--cluster-${option}`);
-      if (clusterOptions[option] && at + 1 < others.length) args.push(others[++at]!);
+    } else if (option !== undefined) {
+      args.push(`--cluster-${option.name}`);
+      if (option.hasValue && at + 1 < others.length) args.push(others[++at]!);
     } else {
-      args.push(word === "--password" ? "--pass" : word);
+      args.push(word);
     }
   }
   return weights.length === 0 ? args : [...args, "--cluster-weight", ...weights];
-}
-
-function takesValue(word: string): boolean {
-  return word === "--password" || Object.hasOwn(optionsWithValue, word);
 }

@@ -1,5 +1,4 @@
 /** The options for the login and for TLS, which every subcommand that connects to a server has in its table. */
-import { fromByteText } from "../../base/bytes/bytes.ts";
 import { TlsOptions } from "../../remote/tls-options.ts";
 import { clientVariable } from "../../terminal/environment.ts";
 import { flag, grouped, text, type ValuesOf } from "./option-rows.ts";
@@ -59,7 +58,7 @@ export async function withAskedPassword<Values extends LoginValues>(
 ): Promise<Values> {
   if (!values.askpass) return values;
   const { readLoginPassword } = await import("../client/password.ts");
-  return { ...values, password: fromByteText(await readLoginPassword()) };
+  return { ...values, password: await readLoginPassword() };
 }
 
 /** Does not ask for a password. Each call reads the secret file again, so a long-running tool can follow a new secret. */

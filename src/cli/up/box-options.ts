@@ -7,13 +7,13 @@ import type { BoxOptions } from "../../box/options.ts";
 import { busPortIncrement } from "../../cluster/limits.ts";
 import { parseLocalAccess } from "./local-access.ts";
 import {
-  BadArgument,
   checkDurable,
   type OptionValues,
   parseAddress,
-  parseCount,
+  parsePort,
   parseShared,
 } from "./option-values.ts";
+import { BadArgument } from "../shared/option-rows.ts";
 
 const FIRST_PORT_MAX = PORT_MAX - busPortIncrement;
 
@@ -26,14 +26,14 @@ const REFUSED = {
 } as const;
 
 /** Throws `BadArgument`. Does not check ports and files. */
-export function boxOptionsOf(values: OptionValues, serverArguments: readonly string[]): BoxOptions {
+export function boxOptionsOf(values: OptionValues, given: ReadonlySet<string>, serverArguments: readonly string[]): BoxOptions {
   for (const [name, reason] of Object.entries(REFUSED)) {
-    if (name in values) throw new BadArgument(`--${name} does not go with --join: ${reason}`);
+    if (given.has(name)) throw new BadArgument(`--${name} does not go with --join: ${reason}`);
   }
   const { shards, replicas, plainPort, ...shared } = parseShared(values);
   checkDurable(values, { shards, replicas });
-  const port = parseCount("--port", values.port, 1, FIRST_PORT_MAX) ?? 7000;
-  const list = parseList(values.join ?? [], port);
+  const port = parsePort("--port", values.port, FIRST_PORT_MAX) ?? 7000;
+  const list = parseList(values.join, port);
   const secretFile = values["secret-file"];
   if (!secretFile) {
     throw new BadArgument(
@@ -45,14 +45,14 @@ export function boxOptionsOf(values: OptionValues, serverArguments: readonly str
     ...shared,
     list,
     port,
-    isWitness: values.witness ?? false,
+    isWitness: values.witness,
     shape: { shards, replicas },
     secretFile,
-    wantsDurable: values.durable,
-    requiresTls: values["require-tls"],
+    wantsDurable: values.durable || undefined,
+    requiresTls: values["require-tls"] || undefined,
     bind: bind && (normalIp(bind) ?? bind),
     plainPort: plainPort || undefined,
-    probePort: parseCount("--probe-port", values["probe-port"], 1, PORT_MAX),
+    probePort: values["probe-port"],
     ...parseLocalAccess(values, Boolean(plainPort)),
     ...parseSentinel(values, Boolean(plainPort)),
     serverArguments,
@@ -63,9 +63,9 @@ function parseSentinel(
   values: OptionValues,
   hasPlainPort: boolean,
 ): Pick<BoxOptions, "sentinelPort" | "sentinelName"> {
-  const sentinelPort = parseCount("--sentinel-port", values["sentinel-port"], 1, PORT_MAX);
+  const sentinelPort = values["sentinel-port"];
   if (sentinelPort === undefined) {
-    if ("sentinel-name" in values) throw new BadArgument("--sentinel-name needs --sentinel-port");
+    if (values["sentinel-name"] !== undefined) throw new BadArgument("--sentinel-name needs --sentinel-port");
     return {};
   }
   if (!hasPlainPort && !values.witness)
@@ -100,6 +100,6 @@ function parseEntry(entry: string, ownPort: number): string {
       `"${entry}" in --join is not the name or address of a box, such as box1, 192.0.2.10:7000 or [2001:db8::1]`,
     );
   }
-  const port = parseCount(`the port of "${entry}" in --join`, portText, 1, FIRST_PORT_MAX);
+  const port = parsePort(`the port of "${entry}" in --join`, portText, FIRST_PORT_MAX);
   return addressText(address, port ?? ownPort);
 }

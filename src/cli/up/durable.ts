@@ -1,31 +1,29 @@
 /** `atoll durable`: switches a running site of one shard to durable writes. */
 import { VOTERS_MIN } from "../../base/redis/votes.ts";
 import { askBox, type BoxState } from "../../box/control-socket.ts";
-import { SERVICE_DIRECTORY } from "../../box/paths.ts";
-import { DIRECTORY } from "../../supervisor/directory.ts";
 import { suggest } from "../../supervisor/texts.ts";
 import { writeText } from "../../terminal/visible.ts";
 import { readLine } from "../client/input.ts";
 import { reportError } from "../shared/own-options.ts";
-import { readCommand } from "./command.ts";
+import { directoryOption, readDirectoryCommand } from "./command.ts";
 import { FOLLOW_EVERY_MS, INTERRUPTED, makeWish, newProgress, watchInterrupt } from "./wishes.ts";
+import { type CommandTable, flag } from "../shared/option-rows.ts";
 
-const HELP = `usage: atoll durable [--yes] [--dir PATH]
-
-Switches a running site of one shard to durable writes: a write is confirmed when the majority of
+export const durableTable = {
+  name: "durable",
+  usage: ["[--yes] [--dir PATH]"],
+  about: `Switches a running site of one shard to durable writes: a write is confirmed when the majority of
 the copies has it on disk. This cannot be undone. Run it on one box, while all boxes answer. Clients
-keep working. The command returns when the primary confirms writes in this way.
-
-  --yes         do not ask
-  --dir PATH    the directory of this box (default ./${DIRECTORY}, or else ${SERVICE_DIRECTORY})
-`;
+keep working. The command returns when the primary confirms writes in this way.`,
+  options: { yes: flag("do not ask for confirmation"), ...directoryOption },
+} satisfies CommandTable;
 
 const QUESTION = `Each write will wait for the disks of the majority, and earlier releases cannot run this site.
 This cannot be undone. Switch to durable writes? (type 'yes' to accept): `;
 
 /** Returns the exit code: 0 when writes are durable. */
 export async function durable(argv: readonly string[]): Promise<number> {
-  const command = readCommand("durable", argv, HELP, { yes: { type: "boolean" } });
+  const command = readDirectoryCommand(durableTable, argv);
   if (typeof command === "number") return command;
   const { directory, values } = command;
   const first = await askBox(directory);

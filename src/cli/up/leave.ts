@@ -3,37 +3,31 @@
 import { askBox } from "../../box/control-socket.ts";
 import { readBoxFile } from "../../box/folder.ts";
 import { outlookText } from "../../box/output.ts";
-import { SERVICE_DIRECTORY } from "../../box/paths.ts";
-import { DIRECTORY } from "../../supervisor/directory.ts";
 import { suggest } from "../../supervisor/texts.ts";
 import { reportError } from "../shared/own-options.ts";
-import { readCommand } from "./command.ts";
+import { directoryOption, readDirectoryCommand } from "./command.ts";
 import { FOLLOW_EVERY_MS, INTERRUPTED, makeWish, newProgress, watchInterrupt } from "./wishes.ts";
+import { type CommandTable, flag, text } from "../shared/option-rows.ts";
 
-const HELP = `usage: atoll leave [--cancel] [--dir PATH]
-       atoll leave --box NAME [--lose-data] [--dir PATH]
-
-Takes this box out of its cluster. Its slots and replicas first move to the other boxes. The command
-returns when the box has left and stopped. After Ctrl-C the box continues to leave.
-
-  --cancel      the box stays after all
-  --box NAME    instead give up another box, which is silent and will not return; atoll status
-                shows the names
-  --lose-data   with --box: also if no other box has a copy of its slots, which then start empty,
-                or if a durable site confirms no writes without it
-  --dir PATH    the directory of this box (default ./${DIRECTORY}, or else ${SERVICE_DIRECTORY})
-`;
+export const leaveTable = {
+  name: "leave",
+  usage: ["[--cancel] [--dir PATH]", "--box NAME [--lose-data] [--dir PATH]"],
+  about: `Takes this box out of its cluster. Its slots and replicas first move to the other boxes. The command
+returns when the box has left and stopped. After Ctrl-C the box continues to leave.`,
+  options: {
+    cancel: flag("let the box stay after all"),
+    box: text("NAME", "instead give up another box, which is silent and will not return; atoll status shows the names"),
+    "lose-data": flag("with --box: also if no other box has a copy of its slots, which then start empty, or if a durable site confirms no writes without it"),
+    ...directoryOption,
+  },
+} satisfies CommandTable;
 
 /** Returns the exit code: 0 when the box has left. */
 export async function leave(argv: readonly string[]): Promise<number> {
-  const command = readCommand("leave", argv, HELP, {
-    cancel: { type: "boolean" },
-    box: { type: "string" },
-    "lose-data": { type: "boolean" },
-  });
+  const command = readDirectoryCommand(leaveTable, argv);
   if (typeof command === "number") return command;
   const { directory } = command;
-  const { cancel, box, "lose-data": losesData = false } = command.values;
+  const { cancel, box, "lose-data": losesData } = command.values;
   if (losesData && box === undefined) {
     return reportError("leave", "--lose-data needs --box; a box that runs leaves without a loss");
   }

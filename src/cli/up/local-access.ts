@@ -4,10 +4,11 @@ import { isLoopback, normalIp } from "../../base/net/ip.ts";
 import type { BoxOptions, PlainSocket } from "../../box/options.ts";
 import { defaultText } from "../../config/directives.ts";
 import { localUserProblem } from "../../config/local-access.ts";
-import { BadArgument, type OptionValues } from "./option-values.ts";
+import type { OptionValues } from "./option-values.ts";
+import { BadArgument } from "../shared/option-rows.ts";
 
 const SOCKET_OPTIONS = ["socket-permissions", "socket-group", "socket-user"] as const;
-export const LOCAL_ACCESS_OPTIONS = ["plain-socket", ...SOCKET_OPTIONS, "loopback-user"] as const;
+const LOCAL_ACCESS_OPTIONS = ["plain-socket", ...SOCKET_OPTIONS, "loopback-user"] as const;
 
 /** Throws `BadArgument`, also for an option that could have no effect. */
 export function parseLocalAccess(
@@ -30,7 +31,7 @@ export function parseLocalAccess(
 function parseSocket(values: OptionValues): PlainSocket | undefined {
   const path = values["plain-socket"];
   if (path === undefined) {
-    const idle = SOCKET_OPTIONS.find((name) => name in values);
+    const idle = SOCKET_OPTIONS.find((name) => values[name] !== undefined);
     if (idle !== undefined) throw new BadArgument(`--${idle} needs --plain-socket`);
     return undefined;
   }

@@ -1,81 +1,98 @@
-/** The options of `atoll up`, and the values that mean the same with and without --join. */
+/** The table of options of `atoll up`, and the values that mean the same with and without --join. */
 
 import { isIP } from "node:net";
-import type { parseArgs } from "node:util";
 import { PORT_MAX } from "../../base/net/ip.ts";
+import { BOX_PORT_DISTANCE } from "../../box/options.ts";
+import { busPortIncrement } from "../../cluster/limits.ts";
 import { durableShapeProblem } from "../../keeper/durable.ts";
 import type { Shape } from "../../keeper/site.ts";
 import { DIRECTORY, NODES_MAX } from "../../supervisor/directory.ts";
+import { BadArgument, type CommandTable, count, duration, flag, grouped, parseCount, repeated, text, type ValuesOf, withDefault } from "../shared/option-rows.ts";
 
 const REPLICAS_MAX = 10;
 const NODE_TIMEOUT_MS_MAX = 600_000;
 
-export const OPTIONS = {
-  sentinel: { type: "boolean" },
-  shards: { type: "string" },
-  nodes: { type: "string" },
-  replicas: { type: "string" },
-  port: { type: "string" },
-  "plain-port": { type: "string" },
-  "plain-socket": { type: "string" },
-  "socket-permissions": { type: "string" },
-  "socket-group": { type: "string" },
-  "socket-user": { type: "string" },
-  "loopback-user": { type: "string" },
-  "dashboard-port": { type: "string" },
-  "probe-port": { type: "string" },
-  "sentinel-port": { type: "string" },
-  "sentinel-name": { type: "string" },
-  host: { type: "string" },
-  tls: { type: "boolean" },
-  dir: { type: "string" },
-  "node-timeout": { type: "string" },
-  detach: { type: "boolean", short: "d" },
-  verbose: { type: "boolean" },
-  help: { type: "boolean", short: "h" },
-  join: { type: "string", multiple: true },
-  "secret-file": { type: "string" },
-  bind: { type: "string" },
-  "require-tls": { type: "boolean" },
-  durable: { type: "boolean" },
-  witness: { type: "boolean" },
-} as const;
+const commonOptions = {
+  shards: count("N", "the number of primaries, which share the slots (default 3; with --join, one for each box)", 1, NODES_MAX),
+  replicas: count("N", "the replicas of each primary (default 1; with --shards 1 it is 2)", 0, REPLICAS_MAX),
+  durable: flag("start one shard that confirms a write only when the majority of its nodes has it on disk"),
+  port: text("PORT", `the port of the first node; the others use the following ports, and the cluster bus uses each port + ${busPortIncrement} (default 7000)`),
+  "plain-port": count("PORT", "a second port for each node, from this one on, for clients without a cluster mode; can be changed at a later start; 0 removes these ports", 0, PORT_MAX),
+  "dashboard-port": count("PORT", "the port of the first node's dashboard, always on 127.0.0.1 and without TLS; the others use the following ports; can be changed at a later start; 0 turns the dashboard off (default: --port + 21000; off with --tls)", 0, PORT_MAX),
+  dir: text("PATH", `the directory for the files of the nodes (default ./${DIRECTORY})`),
+  "node-timeout": withDefault("5s", duration("replace a node that is silent for this long", { bareUnit: "ms", maxMs: NODE_TIMEOUT_MS_MAX })),
+  detach: flag("exit when the cluster is running, and leave it in the background; a box waits for the cluster only if all boxes answer", { short: "d" }),
+};
 
-export type OptionValues = ReturnType<typeof parseArgs<{ options: typeof OPTIONS }>>["values"];
+const localOptions = grouped("On one machine", {
+  sentinel: flag('instead of a cluster, start a primary and two replicas on the ports 7050 to 7052, and three sentinels on 7053 to 7055, which call the primary "mymaster"'),
+  nodes: count("N", "the number of nodes (default 6, or what --shards needs)", 1, NODES_MAX),
+  host: text("ADDRESS", "the IP address to listen on and to announce (default 127.0.0.1)"),
+  tls: flag("use only TLS, with certificates that are created in <dir>/tls"),
+  verbose: flag("print each step, with the IDs of the nodes"),
+});
 
-/** The functions here throw it. Its message is for the user. */
-export class BadArgument extends Error {}
+export const boxOptions = grouped("For a box of a site", {
+  join: repeated("A,B,C", "the names or addresses of the boxes; write A:PORT if the --port of a box differs from that of this one"),
+  "secret-file": text("FILE", "the site's secret, the same on each box; atoll secret prints one"),
+  bind: text("ADDRESS", "use only this address of the machine (default: all)"),
+  witness: flag("this box holds no data and only votes, as the third beside two others"),
+  "require-tls": flag("refuse clients of other machines that connect without TLS"),
+  "probe-port": count("PORT", "answer /healthz and /readyz for this box, as Kubernetes asks them", 1, PORT_MAX),
+  "sentinel-port": count("PORT", "tell clients in Sentinel mode which plain port to use; usually 26379", 1, PORT_MAX),
+  "sentinel-name": text("NAME", "the name for which these clients ask (default mymaster)"),
+  "plain-socket": text("PATH", "a unix socket that works like the plain port, for programs on this box"),
+  "socket-permissions": text("MODE", "the permissions of that socket (default 660)"),
+  "socket-group": text("GROUP", "the group that owns that socket (default: that of the process)"),
+  "socket-user": text("NAME", "log the clients of that socket in as this user of the site"),
+  "loopback-user": text("NAME", "the same for clients of the plain port at 127.0.0.1 or ::1; beware that a proxy on this box makes remote clients look local"),
+});
+
+export const upTable = {
+  name: "up",
+  usage: ["[options] [-- server options]", "--join BOXES --secret-file FILE [options] [-- server options]"],
+  about: `Starts a cluster on this machine, shows its status, and restarts nodes that have died. Ctrl-C saves
+the data and stops all nodes. The next start with the same directory starts the same cluster again.
+Nodes that are still running are kept.
+
+With --join, this machine is one box of a cluster on several machines. Run the same command on each
+box, in any order. They form the cluster, keep each shard on different boxes, and give slots to a
+box that comes later. The boxes talk to each other on --port + ${BOX_PORT_DISTANCE}.`,
+  options: { ...commonOptions, ...localOptions, ...boxOptions },
+  notes: `Options after "--" are passed to every server: atoll up -- --maxmemory 100mb
+They apply to this start only. Permanent settings belong in <dir>/<port>/redis.conf, and those of a
+box's nodes in <dir>/site.conf. With --sentinel these options are stored, because a failover
+rewrites the files anyway. The password of --requirepass is then also that of the sentinels.
+
+atoll status    shows the nodes of ./${DIRECTORY}, or of --dir PATH
+atoll down      saves their data and stops them
+atoll restart   restarts this box when that is safe, with the executable that is there now
+atoll durable   switches a running site of one shard to durable writes
+atoll leave     moves this box's data to the others, and takes the box out of the cluster`,
+} satisfies CommandTable;
+
+export type OptionValues = ValuesOf<typeof upTable.options>;
 
 export function parseShared(values: OptionValues) {
   return {
-    shards: parseCount("--shards", values.shards, 1, NODES_MAX) ?? (values.durable ? 1 : undefined),
-    replicas: parseCount("--replicas", values.replicas, 0, REPLICAS_MAX),
-    plainPort: parseCount("--plain-port", values["plain-port"], 0, PORT_MAX),
-    dashboardPort: parseCount("--dashboard-port", values["dashboard-port"], 0, PORT_MAX),
+    shards: values.shards ?? (values.durable ? 1 : undefined),
+    replicas: values.replicas,
+    plainPort: values["plain-port"],
+    dashboardPort: values["dashboard-port"],
     directory: values.dir ?? DIRECTORY,
-    nodeTimeoutMs:
-      parseCount("--node-timeout", values["node-timeout"], 1, NODE_TIMEOUT_MS_MAX) ?? 5000,
-    detach: values.detach ?? false,
+    nodeTimeoutMs: values["node-timeout"],
+    detach: values.detach,
   };
 }
 
-export function checkDurable({ durable, witness = false }: OptionValues, shape: Shape): void {
+export function checkDurable({ durable, witness }: OptionValues, shape: Shape): void {
   const problem = durable ? durableShapeProblem(shape, witness) : undefined;
   if (problem !== undefined) throw new BadArgument(problem);
 }
 
-export function parseCount(
-  name: string,
-  text: string | undefined,
-  min: number,
-  max: number,
-): number | undefined {
-  if (text === undefined) return undefined;
-  const value = Number(text);
-  if (!/^\d+$/.test(text) || value < min || value > max) {
-    throw new BadArgument(`${name} must be a whole number from ${min} to ${max}, not "${text}"`);
-  }
-  return value;
+/** The table cannot check a first port, because the highest one depends on what is started. */
+export function parsePort(subject: string, typed: string | undefined, max: number): number | undefined {
+  return typed === undefined ? undefined : parseCount(subject, typed, 1, max);
 }
 
 export function parseAddress(name: string, host: string): string {

@@ -1,21 +1,13 @@
 /** Parses the arguments of `atoll up`. */
 import { PORT_MAX } from "../../base/net/ip.ts";
-import { BOX_PORT_DISTANCE, type BoxOptions } from "../../box/options.ts";
+import type { BoxOptions } from "../../box/options.ts";
 import { busPortIncrement } from "../../cluster/limits.ts";
-import { DIRECTORY, NODES_MAX } from "../../supervisor/directory.ts";
+import { NODES_MAX } from "../../supervisor/directory.ts";
 import { PRIMARIES_MIN } from "../cluster/members/formation.ts";
-import { type BadArguments, isBad, readOptions } from "../shared/own-options.ts";
+import { BadArgument } from "../shared/option-rows.ts";
+import { type BadArguments, parseArguments } from "../shared/option-table.ts";
 import { boxOptionsOf } from "./box-options.ts";
-import { LOCAL_ACCESS_OPTIONS } from "./local-access.ts";
-import {
-  BadArgument,
-  checkDurable,
-  OPTIONS,
-  type OptionValues,
-  parseAddress,
-  parseCount,
-  parseShared,
-} from "./option-values.ts";
+import { boxOptions, checkDurable, type OptionValues, parseAddress, parsePort, parseShared, upTable } from "./option-values.ts";
 import { clusterProblem, primariesOf, type Shape, sizeForShards } from "./shape.ts";
 
 export interface UpOptions extends Shape {
@@ -43,7 +35,7 @@ export type UpArguments =
   | { readonly kind: "options"; readonly options: UpOptions }
   | { readonly kind: "box"; readonly options: BoxOptions }
   | { readonly kind: "help" }
-  | ({ readonly kind: "error" } & BadArguments);
+  | BadArguments;
 
 /** With --sentinel: a primary, its replicas, and then the sentinels. Steps of 100 from 7000 are for further clusters. */
 export const SENTINEL_SETUP = {
@@ -54,74 +46,6 @@ export const SENTINEL_SETUP = {
   port: 7050,
   name: "mymaster",
 } as const;
-
-export const UP_HELP = `usage: atoll up [options] [-- server options]
-       atoll up --join BOXES --secret-file FILE [options] [-- server options]
-
-Starts a cluster on this machine, shows its status, and restarts nodes that have died. Ctrl-C saves
-the data and stops all nodes. The next start with the same directory starts the same cluster again.
-Nodes that are still running are kept.
-
-  --sentinel           instead of a cluster: a primary and two replicas on the ports 7050 to 7052,
-                       and three sentinels on 7053 to 7055, which call the primary "mymaster"
-  --durable            one shard of three nodes, which confirms a write when two have it on disk
-  --shards N           number of primaries, which share the slots (default 3)
-  --replicas N         replicas of each primary (default 1; with --shards 1 it is 2)
-  --nodes N            number of nodes (default 6, or what --shards needs)
-  --port P             port of the first node; the others use the following ports (default 7000);
-                       the cluster bus uses the same ports + ${busPortIncrement}
-  --plain-port P       a second port for each node, from P on, for clients without a cluster mode;
-                       can be changed at a later start; 0 removes these ports
-  --dashboard-port P   port of the first node's dashboard, always on 127.0.0.1 and without TLS; the
-                       others use the following ports (default: --port + 21000; off with --tls);
-                       can be changed at a later start; 0 turns the dashboard off
-  --host ADDRESS       IP address to listen on and to announce (default 127.0.0.1)
-  --tls                use only TLS, with certificates that are created in <dir>/tls
-  --dir PATH           directory for the files of the nodes (default ./atoll-data)
-  --node-timeout MS    cluster-node-timeout, or down-after-milliseconds (default 5000)
-  -d, --detach         exit when the cluster is running; the nodes continue in the background
-  --verbose            print each step, with the IDs of the nodes
-  --help               show this text
-
-Options after "--" are passed to every server: atoll up -- --maxmemory 100mb
-They apply to this start only. Permanent settings belong in <dir>/<port>/redis.conf.
-With --sentinel they are stored there, because a failover rewrites these files anyway. The password
-of --requirepass is then also that of the sentinels.
-
-atoll status           shows the nodes of ./${DIRECTORY}, or of --dir PATH
-atoll down             saves their data and stops them
-
-With --join, this machine is one box of a cluster on several machines. Run the same command on each
-box, in any order. They form the cluster, keep each shard on different boxes, and give slots to a
-box that comes later.
-
-  --join A,B,C         names or addresses of the boxes; A:P if the --port of a box differs from ours
-  --secret-file FILE   the same file on each box; atoll secret > FILE creates one
-  --bind ADDRESS       use only this address of the machine (default: all)
-  --require-tls        refuse clients of other machines that connect without TLS
-  --probe-port P       answer /healthz and /readyz for this box, as Kubernetes asks them
-  --sentinel-port P    tell clients in Sentinel mode which plain port to use; usually 26379
-  --sentinel-name NAME the name for which these clients ask (default mymaster)
-  --plain-socket PATH  a unix socket that works like the plain port, for programs on this box
-  --socket-permissions MODE
-                       the permissions of that socket (default 660)
-  --socket-group GROUP the group of the system that owns that socket
-  --socket-user NAME   log the clients of that socket in as this user of the site
-  --loopback-user NAME the same for clients of the plain port at 127.0.0.1 or ::1; beware that a
-                       proxy on this box makes remote clients look local
-  --durable            found a site of one shard that loses no confirmed write with any one box
-  --witness            this box holds no data and only votes, as the third beside two others
-  --shards N           number of primaries (default: one for each box)
-  --replicas N         replicas of each primary, each on another box (default as above)
-  -d, --detach         continue in the background; if all boxes answer, wait for the cluster first
-
---port, --plain-port, --dashboard-port, --dir and --node-timeout are as above. The boxes talk to
-each other on --port + ${BOX_PORT_DISTANCE}. Permanent settings of a box's nodes belong in <dir>/site.conf.
-
-atoll restart          restarts this box when that is safe, with the executable that is there now
-atoll durable          switches a running site of one shard to durable writes
-atoll leave            moves this box's data to the others, and takes the box out of the cluster
-`;
 
 /** Returns the value of the last --requirepass in the servers' arguments, or undefined. */
 export function passwordOf(serverArguments: readonly string[]): string | undefined {
@@ -142,37 +66,27 @@ export function parseUpArguments(argv: readonly string[]): UpArguments {
   const split = argv.indexOf("--");
   const own = split < 0 ? argv : argv.slice(0, split);
   const serverArguments = split < 0 ? [] : argv.slice(split + 1);
-  const values = readOptions("up", own, OPTIONS);
-  if (isBad(values)) {
-    const isForServer = values.unknownOption?.startsWith("--");
+  const parsed = parseArguments(upTable, own);
+  if (parsed.kind === "help") return parsed;
+  if (parsed.kind === "error") {
+    const isForServer = parsed.unknownOption?.startsWith("--");
     const otherwise = isForServer ? 'Options for the servers follow "--".' : "";
-    return { kind: "error", reason: values.reason, advice: values.advice || otherwise };
+    return { kind: "error", reason: parsed.reason, advice: parsed.advice || otherwise };
   }
-  if (values.help) return { kind: "help" };
+  const { values, given } = parsed;
   try {
-    return values.join === undefined
-      ? localOptionsOf(values, serverArguments)
-      : { kind: "box", options: boxOptionsOf(values, serverArguments) };
+    return given.has("join")
+      ? { kind: "box", options: boxOptionsOf(values, given, serverArguments) }
+      : localOptionsOf(values, given, serverArguments);
   } catch (error) {
     if (error instanceof BadArgument) return failure(error.message);
     throw error;
   }
 }
 
-function localOptionsOf(values: OptionValues, serverArguments: readonly string[]): UpArguments {
-  const { sentinel } = values;
-  const forBox = (
-    [
-      "secret-file",
-      "bind",
-      "witness",
-      "require-tls",
-      "probe-port",
-      "sentinel-port",
-      "sentinel-name",
-      ...LOCAL_ACCESS_OPTIONS,
-    ] as const
-  ).find((name) => name in values);
+function localOptionsOf(values: OptionValues, given: ReadonlySet<string>, serverArguments: readonly string[]): UpArguments {
+  const { sentinel, nodes } = values;
+  const forBox = Object.keys(boxOptions).find((name) => given.has(name));
   if (forBox !== undefined) {
     const hint = forBox === "bind" ? "; on a single machine, --host sets the address" : "";
     return failure(`--${forBox} needs --join with the list of the boxes${hint}`);
@@ -189,7 +103,6 @@ function localOptionsOf(values: OptionValues, serverArguments: readonly string[]
   const preset = sentinel ? SENTINEL_SETUP : { nodes: 6, replicas: 1, port: 7000 };
   const portMax = sentinel ? PORT_MAX - preset.nodes + 1 : PORT_MAX - busPortIncrement;
   const { shards, replicas, ...shared } = parseShared(values);
-  const nodes = parseCount("--nodes", values.nodes, 1, NODES_MAX);
   const size =
     shards === undefined
       ? { nodes: nodes ?? preset.nodes, replicas: replicas ?? preset.replicas }
@@ -199,13 +112,13 @@ function localOptionsOf(values: OptionValues, serverArguments: readonly string[]
     ...shared,
     ...size,
     ...(values.durable && { durable: true }),
-    port: parseCount("--port", values.port, 1, portMax) ?? preset.port,
+    port: parsePort("--port", values.port, portMax) ?? preset.port,
     host: parseAddress("--host", values.host ?? "127.0.0.1"),
-    tls: values.tls ?? false,
+    tls: values.tls,
     ...(sentinel ? { sentinel } : {}),
     ...(values.verbose ? { verbose: true } : {}),
     serverArguments: withPrimaryPassword(serverArguments),
-    given: new Set(LAYOUT_OPTIONS.filter((name) => values[name] !== undefined)),
+    given: new Set(LAYOUT_OPTIONS.filter((name) => given.has(name))),
   });
 }
 

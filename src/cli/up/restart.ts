@@ -3,31 +3,30 @@ import { readFileSync } from "node:fs";
 import { attempt } from "../../base/attempt.ts";
 import { askBox, type BoxState } from "../../box/control-socket.ts";
 import { healthLines, isWell, outlookText, type Progress } from "../../box/output.ts";
-import { SERVICE_DIRECTORY } from "../../box/paths.ts";
-import { DIRECTORY } from "../../supervisor/directory.ts";
 import { suggest } from "../../supervisor/texts.ts";
 import { reportError } from "../shared/own-options.ts";
-import { readCommand } from "./command.ts";
+import { directoryOption, readDirectoryCommand } from "./command.ts";
 import { FOLLOW_EVERY_MS, INTERRUPTED, makeWish, newProgress, watchInterrupt } from "./wishes.ts";
+import { type CommandTable } from "../shared/option-rows.ts";
 
-const HELP = `usage: atoll restart [--dir PATH]
-
-Restarts this box of a cluster on several machines, without a lost write. It waits until the other
+export const restartTable = {
+  name: "restart",
+  usage: ["[--dir PATH]"],
+  about: `Restarts this box of a cluster on several machines, without a lost write. It waits until the other
 boxes can do without this one, and lets their replicas take over. Then the box runs the executable
 that is now at its path, with the same options and process ID, and its nodes read site.conf again.
 
 The command returns when the keeper has nothing left to do, so that the next box can follow. To upgrade,
 replace the executable and run it on one box after the other. Ctrl-C takes back a restart that has
-not begun.
-
-  --dir PATH    the directory of this box (default ./${DIRECTORY}, or else ${SERVICE_DIRECTORY})
-`;
+not begun.`,
+  options: directoryOption,
+} satisfies CommandTable;
 
 const SILENCE_MS_MAX = 30_000;
 
 /** Returns the exit code: 0 when the box is back, and the site is well. */
 export async function restart(argv: readonly string[]): Promise<number> {
-  const command = readCommand("restart", argv, HELP, {});
+  const command = readDirectoryCommand(restartTable, argv);
   if (typeof command === "number") return command;
   const { directory } = command;
   const isInterrupted = watchInterrupt();

@@ -17,7 +17,8 @@ import { plainPortProblem, portProblem } from "../../supervisor/ports.ts";
 import { directoryProblem, suggest } from "../../supervisor/texts.ts";
 import { outputColumns } from "../../terminal/status-line.ts";
 import { writeText } from "../../terminal/visible.ts";
-import { errorText } from "../shared/own-options.ts";
+import { helpText } from "../shared/option-help.ts";
+import { errorText } from "../shared/option-table.ts";
 import {
   clearUnfinished,
   findLayout,
@@ -29,7 +30,8 @@ import {
   updatePlainPorts,
   writeLayout,
 } from "./layout.ts";
-import { parseUpArguments, UP_HELP, type UpOptions } from "./options.ts";
+import { upTable } from "./option-values.ts";
+import { parseUpArguments, type UpOptions } from "./options.ts";
 import { UpRun } from "./run.ts";
 
 /**
@@ -43,7 +45,7 @@ export async function up(argv: readonly string[], given?: UpModules): Promise<nu
   const parsed = parseUpArguments(argv);
   const modules = given ?? processModules("options" in parsed && parsed.options.detach);
   if (parsed.kind === "help") {
-    modules.write(UP_HELP);
+    modules.write(helpText(upTable));
     return 0;
   }
   if (parsed.kind === "error") return fail(modules, errorText(parsed));

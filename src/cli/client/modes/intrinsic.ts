@@ -2,6 +2,7 @@
 import type { Conversation } from "../conversation.ts";
 import { fixed } from "./numbers.ts";
 import { untilInterrupted } from "./scan.ts";
+import { integerOf, msWithUnit } from "../options.ts";
 
 const ROUNDS = 1000;
 /** How often the process looks whether Ctrl-C was pressed. */
@@ -9,7 +10,7 @@ const YIELD_EVERY_MS = 100;
 
 export async function measureIntrinsicLatency({ options, output }: Conversation): Promise<number> {
   const stop = untilInterrupted();
-  const durationUs = (Number.parseInt(options.modeValue, 10) || 0) * 1_000_000;
+  const durationUs = (msWithUnit(options.modeValue) ?? integerOf(options.modeValue) * 1000) * 1000;
   const endAt = performance.now() + durationUs / 1000;
   let longestUs = 0;
   let runs = 0;

@@ -4,6 +4,7 @@ import { fieldsOf, isError, type Reply } from "../../../resp/reply.ts";
 import type { Words } from "../../protocol.ts";
 import { json, type Kind, keyIsGone, kinds } from "./kinds.ts";
 import { accepted, type Change, checkThat, type Store } from "./store.ts";
+import { parseDuration, unitMs } from "../../../base/text/duration.ts";
 
 export interface Summary {
   /** `none` if the key does not exist. */
@@ -124,25 +125,12 @@ export function expire(key: string, field: string | undefined, ttlMs: number | u
   return { key, checks: [], writes: [command], ifNothing };
 }
 
-const unitMs: Readonly<Record<string, number>> = {
-  ms: 1,
-  s: 1000,
-  m: 60_000,
-  min: 60_000,
-  h: 3_600_000,
-  d: 86_400_000,
-};
-
 /** Takes `90`, which is seconds, `15 min` or `1 d 12 h`. Nothing means no expiry. Zero would delete, and is refused. */
 export function ttlMsOf(typed: string): number | undefined {
-  const text = typed.trim().replace(/^[\d.]+$/, "$& s");
+  const text = typed.trim();
   if (text === "") return undefined;
-  let sum = 0;
-  const rest = text.replace(/(\d+(?:\.\d+)?)\s*(ms|min|[smhd])\s*/g, (_, amount, unit) => {
-    sum += Number(amount) * unitMs[unit]!;
-    return "";
-  });
-  if (rest === "" && sum >= 1 && sum <= Number.MAX_SAFE_INTEGER) return Math.round(sum);
+  const ttlMs = parseDuration(text, "s");
+  if (ttlMs !== undefined && ttlMs > 0) return ttlMs;
   throw new Error(
     "A time to live is more than zero, and looks like 90 s, 15 min, 2 h or 1 d 12 h.",
   );
@@ -151,9 +139,9 @@ export function ttlMsOf(typed: string): number | undefined {
 /** `1 d 2 h 5 s`, as `ttlMsOf` takes it. */
 export function exactTtlText(ttlMs: number): string {
   let restMs = Math.max(1000, Math.round(ttlMs / 1000) * 1000);
-  const parts = ["d", "h", "min", "s"].flatMap((unit) => {
-    const amount = Math.floor(restMs / unitMs[unit]!);
-    restMs %= unitMs[unit]!;
+  const parts = (["d", "h", "min", "s"] as const).flatMap((unit) => {
+    const amount = Math.floor(restMs / unitMs[unit]);
+    restMs %= unitMs[unit];
     return amount === 0 ? [] : [`${amount} ${unit}`];
   });
   return parts.join(" ");
