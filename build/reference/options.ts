@@ -19,10 +19,13 @@ export const commandTables: readonly CommandTable[] = [
   (await import("../../src/cli/up/leave.ts")).leaveTable,
   (await import("../../src/cli/ping.ts")).pingTable,
   (await import("../../src/cli/secret.ts")).secretTable,
+  (await import("../../src/cli/verify/verify.ts")).verifyTable,
+  (await import("../../src/cli/uplink/options.ts")).uplinkTable,
   ...clusterTables(commands),
   (await import("../../src/cli/check/rdb.ts")).checkRdbTable,
   (await import("../../src/cli/check/aof.ts")).checkAofTable,
   (await import("../../src/cli/licenses.ts")).licensesTable,
+  (await import("../../src/cli/consistency-test.ts")).consistencyTestTable,
   (await import("../../src/cli/create-cluster.ts")).createClusterTable,
 ];
 

@@ -9,20 +9,23 @@ import { ClientPool } from "../remote/client-pool.ts";
 import { ClusterClient } from "../remote/cluster-client.ts";
 import { authCommand, type Login } from "../remote/login.ts";
 import { RespClient } from "../remote/resp-client.ts";
-import { TlsOptions, tlsUsage } from "../remote/tls-options.ts";
-import { clientVariable } from "../terminal/environment.ts";
+import type { TlsOptions } from "../remote/tls-options.ts";
 import { writeText } from "../terminal/visible.ts";
 import { parseAddress } from "./cluster/manager/addresses.ts";
 import { reportError } from "./shared/own-options.ts";
+import { type CommandTable } from "./shared/option-rows.ts";
+import { readArguments } from "./shared/option-table.ts";
+import { loginOptions, readLogin } from "./shared/login-options.ts";
 
-const usage = `Usage: atoll consistency-test <host>:<port> [-a <password>] [--tls ...]
-
-Writes to a cluster until it is stopped, and prints every second:
+export const consistencyTestTable = {
+  name: "consistency-test",
+  usage: ["HOST:PORT [options]"],
+  about: `Writes to a cluster until it is stopped, and prints every second:
   reads and writes with their errors, lost increments, and increments that were
-  stored although the cluster had reported an error (noack).
-
-${tlsUsage}
-`;
+  stored although the cluster had reported an error (noack).`,
+  options: loginOptions,
+  wordsMax: 1,
+} satisfies CommandTable;
 
 const WORKING_SET = 1000;
 const KEYS = 10_000;
@@ -31,25 +34,13 @@ const deadlines = { connectMsMax: 1000, timeoutMs: 30_000 };
 const RETRY_MS = 100;
 
 export async function consistencyTest(words: readonly string[]): Promise<number> {
-  const { tls, rest } = TlsOptions.extract(words);
-  if (rest.includes("--help") || rest.at(-1) === "-h") {
-    process.stdout.write(usage);
-    return 0;
-  }
-  const at = rest.indexOf("-a");
-  const password = at < 0 ? undefined : rest[at + 1];
-  const [address = "", extra] = password === undefined ? rest : rest.toSpliced(at, 2);
-  const { host, port } = parseAddress(address) ?? {};
-  if (host === undefined || port === undefined || extra !== undefined) {
-    const wrong = host === undefined ? address : extra;
-    const problem =
-      wrong === "" ? "the address of a node is missing" : `unexpected argument "${wrong}"`;
-    return reportError("consistency-test", `${problem}\n${usage.split("\n")[0]}`);
-  }
-  const login = tls.loginInsteadOf(undefined, password) ?? {
-    password: password ?? clientVariable("AUTH"),
-  };
-  await new ConsistencyTest(host, port, login, tls).run();
+  const command = readArguments(consistencyTestTable, words);
+  if (typeof command === "number") return command;
+  const address = parseAddress(command.words[0] ?? "");
+  if (address === undefined)
+    return reportError("consistency-test", "it needs the HOST:PORT of a node; see atoll consistency-test --help");
+  const { tls, ...login } = await readLogin(command.values);
+  await new ConsistencyTest(address.host, address.port, login, tls).run();
   return 0;
 }
 

@@ -103,7 +103,7 @@ test.each([
   ["check-rdb --fix x", "Unknown option '--fix'"],
   ["check-aof --fxi x", "Did you mean '--fix'?"],
   ["create-cluster strat", "Did you mean 'start'?"],
-  ["consistency-test a:1 -x", 'unexpected argument "-x"'],
+  ["consistency-test a:1 -x", "unknown option -x"],
 ])("atoll %s fails with advice", async (line, advice) => {
   expect(await atoll(line)).toMatchObject({ code: 1, errors: expect.stringContaining(advice) });
 });

@@ -19,6 +19,8 @@ import { csvTitles, liveLine, report } from "./report.ts";
 import { defaultTests, sampleData } from "./tests.ts";
 import { benchmarkUsage } from "./usage.ts";
 import { readLoginPassword } from "../client/password.ts";
+import { isError } from "../../resp/reply.ts";
+import { clientVariable } from "../../terminal/environment.ts";
 
 export async function benchmark(words: readonly string[], program: string): Promise<number> {
   if (words.includes("--help") || words.join() === "-h") return print(benchmarkUsage(program));
@@ -80,6 +82,7 @@ class Benchmark implements Servers {
 
   async run(): Promise<void> {
     const { options } = this;
+    options.password ??= await this.passwordFromEnvironment();
     if (options.cluster) await this.findPrimaries();
     else await this.readConfiguration();
     if (options.idle) {
@@ -145,6 +148,16 @@ class Benchmark implements Servers {
     if (reply?.type === "error")
       throw new Error(`Node ${host}:${port} replied with error:\n${reply.text}`);
     return connection;
+  }
+
+  /** redis-benchmark ignores the environment, so its password is used only if the server demands one. */
+  private async passwordFromEnvironment(): Promise<string | undefined> {
+    const password = clientVariable("AUTH");
+    if (password === undefined) return undefined;
+    const connection = await this.connect(this.options.host, this.options.port);
+    const reply = await connection.call("PING");
+    connection.close();
+    return isError(reply, /^NOAUTH/) ? password : undefined;
   }
 
   /** Returns `save` and `appendonly`, or nothing if the server does not show them. */

@@ -4,27 +4,26 @@ import { toByteText } from "../../base/bytes/bytes.ts";
 import { type Address, isIpAddress } from "../../base/net/address.ts";
 import { cleanText } from "../../base/text/saved-text.ts";
 import { authCommand, withOptionalPassword } from "../../remote/login.ts";
-import { TlsOptions, tlsOptionNames } from "../../remote/tls-options.ts";
+import { TlsOptions } from "../../remote/tls-options.ts";
 import { readSmallFile } from "../../secret/secret-file.ts";
-import { clientVariable } from "../../terminal/environment.ts";
 import {
   type Centre,
   centreProblem,
   databaseProblem,
   parseCentre,
   parseRate,
-  parseTime,
   patternsProblem,
   prefixProblem,
   rateProblem,
-  timeProblem,
+  timeRange,
 } from "../../uplink/settings.ts";
 import type { Command } from "../../uplink/source.ts";
 import { parseAddress } from "../cluster/manager/addresses.ts";
-import { errorText, isBad, readOptions } from "../shared/own-options.ts";
 import type { Access, PeerOptions } from "./peer.ts";
+import { type CommandTable, duration, flag, repeated, text, type ValuesOf, withDefault } from "../shared/option-rows.ts";
+import { loginOf, loginOptions, tlsOf } from "../shared/login-options.ts";
 
-export const passwordVariable = "ATOLL_UPLINK_PASSWORD";
+const passwordVariable = "ATOLL_UPLINK_PASSWORD";
 /** A frozen node of the site must not hold up the keys of the others for long. */
 const siteTimeoutMsMax = 10_000;
 const reconnectMsMax = 30_000;
@@ -47,38 +46,39 @@ export interface UplinkOptions {
   readonly isCheck: boolean;
 }
 
-const word = { type: "string" } as const;
-const flag = { type: "boolean" } as const;
-const table = {
-  keys: { ...word, multiple: true },
-  prefix: word,
-  rate: word,
-  db: word,
-  user: word,
-  progress: flag,
-  check: flag,
-  "centre-user": word,
-  "centre-password-file": word,
-  "centre-cacert": word,
-  "centre-cert": word,
-  "centre-key": word,
-  interval: { ...word, default: "5s" },
-  timeout: { ...word, default: "60s" },
-  pass: { ...word, short: "a" },
-  help: { ...flag, short: "h" },
-} as const;
+export const uplinkTable = {
+  name: "uplink",
+  usage: ["HOST:PORT rediss://CENTRE[:PORT][/DB] --keys PATTERN --prefix PREFIX [options]"],
+  about: `Sends the streams and time series of a server or a cluster to a centre: each entry once, in order,
+also after the line or either end has failed. It runs until it is stopped. The centre is Redis,
+Valkey or Atoll, single or a cluster. With redis:// there is no TLS.`,
+  options: {
+    keys: repeated("PATTERN", "the keys to send, such as 'readings:*'; repeat it for up to 16 patterns"),
+    prefix: text("PREFIX", "begins their names at the centre, such as plant7:"),
+    "centre-user": text("NAME", "the site's user at the centre (default: default)"),
+    "centre-password-file": text("FILE", `the file with that user's password (default: ${passwordVariable} in the environment)`),
+    "centre-cacert": text("FILE", "the centre's authority (default: those of the system)"),
+    "centre-cert": text("FILE", "the site's certificate, if the centre asks for one"),
+    "centre-key": text("FILE", "the key of that certificate"),
+    rate: text("BYTES", "send at most this much in a second, such as 20kb (default: no limit)"),
+    interval: withDefault("5s", duration("send new data this often", timeRange)),
+    timeout: withDefault("60s", duration("connect again after this long without a reply", timeRange)),
+    db: withDefault("0", text("N", "the site's database")),
+    check: flag("only test the login at the centre, and that the user can write"),
+    progress: flag("print the state as lines of JSON, instead of telling the site's nodes"),
+    ...loginOptions,
+  },
+  notes: "The options for login and TLS apply to the site, not to the centre.",
+  // An error must not quote a surplus argument, which may be a URL with a password.
+  wordsMax: Infinity,
+} satisfies CommandTable;
 
-type CentreValues = { readonly [Name in keyof typeof table & `centre-${string}`]?: string };
+type UplinkValues = ValuesOf<typeof uplinkTable.options>;
 
-/** Returns "help" for `--help`. Throws what is wrong. */
-export function readUplinkOptions(argv: readonly string[]): UplinkOptions | "help" {
-  const { tls, rest } = TlsOptions.extract(argv);
-  const words: string[] = [];
-  const values = readOptions("uplink", rest, table, tlsOptionNames, words);
-  if (isBad(values)) throw new Error(errorText(values));
-  if (values.help) return "help";
+/** Throws what is wrong. */
+export function uplinkOptionsOf(values: UplinkValues, words: readonly string[]): UplinkOptions {
   const [from = "", url = ""] = words;
-  const { keys = [], prefix = "", rate, interval, timeout, db = "0" } = values;
+  const { keys, prefix = "", rate, interval: intervalMs, timeout: timeoutMs, db } = values;
   if (words.length !== 2)
     throw new Error("it takes HOST:PORT and the centre's URL; see atoll uplink --help");
   const address = /[@/]/.test(from) ? undefined : parseAddress(from);
@@ -87,23 +87,18 @@ export function readUplinkOptions(argv: readonly string[]): UplinkOptions | "hel
   refuse("--keys", patternsProblem(keys));
   refuse("--prefix", prefixProblem(prefix));
   refuse("--rate", rate !== undefined && rateProblem(rate));
-  refuse("--interval", timeProblem(interval));
-  refuse("--timeout", timeProblem(timeout));
   refuse("--db", databaseProblem(db));
   const centre = parseCentre(url)!;
-  const intervalMs = parseTime(interval)!;
-  const timeoutMs = parseTime(timeout)!;
   const hasTlsFile = values["centre-cacert"] ?? values["centre-cert"] ?? values["centre-key"];
   refuse(
     "a certificate for the centre",
     hasTlsFile !== undefined && !centre.hasTls && "needs a URL with rediss://",
   );
   const pauseMsMax = Math.min(reconnectRoundsMax * intervalMs, reconnectMsMax);
+  const tls = tlsOf(values);
   const siteAccess = (): Access => {
-    const given = { user: values.user, password: values.pass };
-    const { user, password = clientVariable("AUTH") } =
-      tls.loginInsteadOf(given.user, given.password) ?? given;
-    const login = loginOf(user, password && toByteText(password), Number(db));
+    const { user, password } = loginOf(values, tls);
+    const login = loginCommands(user, password && toByteText(password), Number(db));
     // Our readings must not make a key look used, which would change what the site evicts.
     return { tls, login, wishes: [clientName, ["CLIENT", "NO-TOUCH", "ON"]] };
   };
@@ -126,8 +121,8 @@ export function readUplinkOptions(argv: readonly string[]): UplinkOptions | "hel
     prefix,
     intervalMs,
     rate: rate === undefined ? Infinity : parseRate(rate)!,
-    hasProgress: values.progress === true,
-    isCheck: values.check === true,
+    hasProgress: values.progress,
+    isCheck: values.check,
   };
 }
 
@@ -137,7 +132,7 @@ function refuse(subject: string, problem: string | false | undefined): void {
   if (problem) throw new Error(`${subject} ${problem}`);
 }
 
-function loginOf(
+function loginCommands(
   user: string | undefined,
   password: string | undefined,
   database: number,
@@ -148,7 +143,7 @@ function loginOf(
 }
 
 /** A node's certificate must have the name in the URL, or the one by which the centre has named that node. */
-function centreAccess(centre: Centre, node: Address, values: CentreValues): Access {
+function centreAccess(centre: Centre, node: Address, values: UplinkValues): Access {
   const given = (["cacert", "cert", "key"] as const).flatMap((name) => {
     const path = values[`centre-${name}`];
     return path === undefined ? [] : [`--${name}`, path];
@@ -162,7 +157,7 @@ function centreAccess(centre: Centre, node: Address, values: CentreValues): Acce
     path === undefined ? toByteText(process.env[passwordVariable] ?? "") : passwordIn(path);
   return {
     tls,
-    login: loginOf(values["centre-user"], password, centre.database),
+    login: loginCommands(values["centre-user"], password, centre.database),
     wishes: [clientName],
     release: () => tls.unload(),
   };

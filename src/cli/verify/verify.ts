@@ -2,42 +2,37 @@
 import { messageOf } from "../../base/attempt.ts";
 import { readBoxFile } from "../../box/folder.ts";
 import { leftNodes } from "../../box/nodes.ts";
-import { SERVICE_DIRECTORY } from "../../box/paths.ts";
 import { TlsOptions } from "../../remote/tls-options.ts";
-import { DIRECTORY } from "../../supervisor/directory.ts";
 import { suggest } from "../../supervisor/texts.ts";
-import { clientVariable } from "../../terminal/environment.ts";
 import { parseAddress } from "../cluster/manager/addresses.ts";
 import { reportError } from "../shared/own-options.ts";
-import { readCommand } from "../up/command.ts";
+import { directoryOption, readDirectoryCommand } from "../up/command.ts";
 import { findLayout, placesOf } from "../up/layout.ts";
 import { compareShard } from "./compare.ts";
 import { checkFiles } from "./files.ts";
 import { keepVersion } from "./keep.ts";
 import { type Login, Nodes, nameOf, type Outcome, outcomes, type Shard, say } from "./nodes.ts";
+import { type CommandTable, flag, text } from "../shared/option-rows.ts";
+import { loginOptions, readLogin } from "../shared/login-options.ts";
 
-const HELP = `usage: atoll verify [HOST:PORT] [--keep HOST:PORT] [--yes] [--dir PATH]
-
-Compares the data of each primary with that of its replicas, in a site or a durable cluster.
+export const verifyTable = {
+  name: "verify",
+  usage: ["[HOST:PORT] [options]"],
+  about: `Compares the data of each primary with that of its replicas, in a site or a durable cluster.
 Clients keep working. A replica gets a new copy if it differs and the other nodes agree. In every
 other case nothing is overwritten, and the command names some of the keys that differ.
 Then each node reads its files from the disk, and rewrites damaged ones from memory.
 
 On a box it needs no address and no password. The exit code is 0 if all is well, 1 if a fault
-remains or the command has failed, and 2 if some node could not be checked.
-
-  --keep HOST:PORT   after a difference: give the other nodes of its shard the data of this node
-  --yes              do not ask
-  --dir PATH         the directory of atoll up (default ./${DIRECTORY}, or else ${SERVICE_DIRECTORY})
-  -a PASSWORD, --user NAME, --secret-file FILE, --tls ...   log in, as atoll cli does
-`;
-
-const OPTIONS = {
-  keep: { type: "string" },
-  yes: { type: "boolean" },
-  user: { type: "string" },
-  pass: { type: "string", short: "a" },
-} as const;
+remains or the command has failed, and 2 if some node could not be checked.`,
+  options: {
+    keep: text("HOST:PORT", "after a difference, give the other nodes of its shard the data of this node"),
+    yes: flag("do not ask for confirmation"),
+    ...directoryOption,
+    ...loginOptions,
+  },
+  wordsMax: Infinity,
+} satisfies CommandTable;
 
 const endings: Readonly<Record<Outcome, { readonly code: number; readonly text: string }>> = {
   good: { code: 0, text: "All nodes are in order." },
@@ -47,22 +42,15 @@ const endings: Readonly<Record<Outcome, { readonly code: number; readonly text: 
 
 /** Returns the exit code. */
 export async function verify(argv: readonly string[]): Promise<number> {
-  const { tls, rest } = TlsOptions.extract(argv);
-  const words: string[] = [];
-  const command = readCommand("verify", rest, HELP, OPTIONS, words);
+  const command = readDirectoryCommand(verifyTable, argv);
   if (typeof command === "number") return command;
-  const { values, directory } = command;
-  const login = {
-    tls,
-    user: values.user,
-    password: values.pass ?? clientVariable("AUTH"),
-    ...tls.loginInsteadOf(values.user, values.pass),
-  };
+  const { values, words, directory } = command;
+  const login = await readLogin(values);
   const keepCommand =
     words.length > 0 ? `atoll verify ${words[0]} --keep` : `${suggest("verify", directory)} --keep`;
   try {
     const nodes = words.length > 0 ? nodesAt(words, login) : nodesIn(directory, login);
-    if (values.keep !== undefined) await keepVersion(nodes, values.keep, values.yes === true);
+    if (values.keep !== undefined) await keepVersion(nodes, values.keep, values.yes);
     const { code, text } = endings[await checkAll(nodes, keepCommand)];
     say(text);
     return code;

@@ -1,24 +1,25 @@
 /** The two ends of an uplink in the test's own process, and servers for them. Disposing the rig ends them all. */
 import { createServer, type Socket } from "node:net";
 import { openEnds } from "../../../../src/cli/uplink/ends.ts";
-import { readUplinkOptions } from "../../../../src/cli/uplink/options.ts";
+import { uplinkOptionsOf, uplinkTable } from "../../../../src/cli/uplink/options.ts";
 import { ReplyReader } from "../../../../src/resp/reader.ts";
 import { freePort } from "../../../support/run/ports.ts";
 import { type ServerOptions, startServer } from "../../../support/servers/server.ts";
+import { parseArguments } from "../../../../src/cli/shared/option-table.ts";
 
 type Answer = (words: string[], socket: Socket) => string;
 
 export class Rig extends AsyncDisposableStack {
   ends(sitePort: number, centrePort: number, ...args: string[]) {
     const places = [`127.0.0.1:${sitePort}`, `redis://127.0.0.1:${centrePort}`];
-    const options = readUplinkOptions([
+    const { values, words } = parseArguments(uplinkTable, [
       ...places,
       "--keys=*",
       "--prefix=p:",
       "--interval=20ms",
       ...args,
     ]);
-    const ends = openEnds(options, () => undefined);
+    const ends = openEnds(uplinkOptionsOf(values, words), () => undefined);
     this.defer(() => ends.site.close());
     this.defer(() => ends.centre.close());
     return ends;

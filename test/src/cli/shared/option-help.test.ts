@@ -1,0 +1,25 @@
+import { expect, test } from "bun:test";
+import { helpText } from "../../../../src/cli/shared/option-help.ts";
+import { flag, grouped, text } from "../../../../src/cli/shared/option-rows.ts";
+
+test("the help has each form, each spelling, the groups and wrapped descriptions", () => {
+  const options = {
+    ...grouped("Login", { password: text("TEXT", "the password", { short: "a", aliases: ["pass"] }) }),
+    quiet: flag("word ".repeat(15).trim()),
+  };
+  const table = { name: "tool", usage: ["", "FILE"], about: "About.", options, notes: "Notes." };
+  expect(helpText(table)).toBe(`usage: atoll tool
+       atoll tool FILE
+
+About.
+
+  --quiet                  ${"word ".repeat(14).trim()}
+                           word
+
+Login:
+  -a, --password, --pass TEXT
+                           the password
+
+Notes.
+`);
+});
