@@ -1,4 +1,7 @@
 /** The page of all options of Atoll's own subcommands. */
+
+import { commands } from "../../src/cli/cluster/commands.ts";
+import { clusterTables } from "../../src/cli/cluster/help.ts";
 import { loginOptions } from "../../src/cli/shared/login-options.ts";
 import {
   groupsOf,
@@ -8,8 +11,6 @@ import {
 } from "../../src/cli/shared/option-help.ts";
 import type { CommandTable, OptionRows } from "../../src/cli/shared/option-rows.ts";
 import { code, generatedNote, sections, table } from "./markdown.ts";
-import { commands } from "../../src/cli/cluster/commands.ts";
-import { clusterTables } from "../../src/cli/cluster/help.ts";
 
 /** One line for each table, in the order of the page. */
 export const commandTables: readonly CommandTable[] = [

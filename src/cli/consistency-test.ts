@@ -12,10 +12,10 @@ import { RespClient } from "../remote/resp-client.ts";
 import type { TlsOptions } from "../remote/tls-options.ts";
 import { writeText } from "../terminal/visible.ts";
 import { parseAddress } from "./cluster/manager/addresses.ts";
-import { reportError } from "./shared/own-options.ts";
-import { type CommandTable } from "./shared/option-rows.ts";
-import { readArguments } from "./shared/option-table.ts";
 import { loginOptions, readLogin } from "./shared/login-options.ts";
+import type { CommandTable } from "./shared/option-rows.ts";
+import { readArguments } from "./shared/option-table.ts";
+import { reportError } from "./shared/own-options.ts";
 
 export const consistencyTestTable = {
   name: "consistency-test",
@@ -38,7 +38,10 @@ export async function consistencyTest(words: readonly string[]): Promise<number>
   if (typeof command === "number") return command;
   const address = parseAddress(command.words[0] ?? "");
   if (address === undefined)
-    return reportError("consistency-test", "it needs the HOST:PORT of a node; see atoll consistency-test --help");
+    return reportError(
+      "consistency-test",
+      "it needs the HOST:PORT of a node; see atoll consistency-test --help",
+    );
   const { tls, ...login } = await readLogin(command.values);
   await new ConsistencyTest(address.host, address.port, login, tls).run();
   return 0;

@@ -10,10 +10,10 @@ import { ownCommand } from "../io/process/own-program.ts";
 import { poll } from "../remote/poll.ts";
 import { currentDirectory } from "../terminal/environment.ts";
 import { cli } from "./client/client.ts";
-import { reportError } from "./shared/own-options.ts";
+import { helpText } from "./shared/option-help.ts";
 import { type CommandTable, flag } from "./shared/option-rows.ts";
 import { readArguments } from "./shared/option-table.ts";
-import { helpText } from "./shared/option-help.ts";
+import { reportError } from "./shared/own-options.ts";
 
 interface Settings {
   /** A folder with another `redis-server`, or "". */
@@ -59,7 +59,9 @@ const commands: Readonly<Record<string, readonly [run: Run, text: string]>> = {
   "clean-logs": [cleanLogs, "remove the logs"],
 };
 
-const commandLines = Object.entries(commands).map(([name, [, text]]) => `  ${name.padEnd(11)} ${text}`);
+const commandLines = Object.entries(commands).map(
+  ([name, [, text]]) => `  ${name.padEnd(11)} ${text}`,
+);
 const settingLines = Object.entries(defaults).map(([name, value]) => `  ${name}=${value}`);
 
 export const createClusterTable = {
@@ -86,7 +88,10 @@ export async function createCluster(words: readonly string[]): Promise<number> {
   }
   if (command === undefined) {
     const advice = didYouMean(name, Object.keys(commands));
-    return reportError("create-cluster", `unknown command '${name}'.${advice} See 'atoll create-cluster help'.`);
+    return reportError(
+      "create-cluster",
+      `unknown command '${name}'.${advice} See 'atoll create-cluster help'.`,
+    );
   }
   const parsed = readArguments(createClusterTable, name === "call" ? ["--", ...args] : args);
   if (typeof parsed === "number") return parsed;

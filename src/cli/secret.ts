@@ -8,9 +8,9 @@ import { authorityOf } from "../secret/authority.ts";
 import { clientsPassword } from "../secret/derived.ts";
 import { newSecretText, type Secret } from "../secret/secret.ts";
 import { readSecrets } from "../secret/secret-file.ts";
-import { reportError } from "./shared/own-options.ts";
 import { type CommandTable, text } from "./shared/option-rows.ts";
 import { readArguments } from "./shared/option-table.ts";
+import { reportError } from "./shared/own-options.ts";
 
 export const secretTable = {
   name: "secret",
@@ -18,8 +18,14 @@ export const secretTable = {
   about: `Prints a new secret for 'atoll up --secret-file' or cluster-bus-secret-file. If the output is a file,
 only its owner can read it afterwards. Copy the file to each machine.`,
   options: {
-    password: text("FILE", "print the clients' password, which follows from the last secret in FILE"),
-    ca: text("FILE", "print the authority that clients with TLS must trust, for each secret in FILE, the last one first"),
+    password: text(
+      "FILE",
+      "print the clients' password, which follows from the last secret in FILE",
+    ),
+    ca: text(
+      "FILE",
+      "print the authority that clients with TLS must trust, for each secret in FILE, the last one first",
+    ),
   },
   notes: `To change the secret, add a new one as a second line on each machine. Give the clients the new
 password and authority. Then remove the first line on each machine. Nothing needs a restart.`,

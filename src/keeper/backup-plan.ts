@@ -1,6 +1,7 @@
 /** The lines of the site's text that are for the boxes, and not for the nodes. So no client can read or change them. */
-import { containsSecret } from "../base/text/secret-text.ts";
+
 import { dayMs, parseDuration } from "../base/text/duration.ts";
+import { containsSecret } from "../base/text/secret-text.ts";
 
 export interface BackupPlan {
   /** Equal where the same backups count: for the same target and key file. */

@@ -10,17 +10,17 @@ import { authCommand } from "../../remote/login.ts";
 import { parseClusterSlots } from "../../remote/slot-map.ts";
 import { encodeCommand } from "../../resp/command.ts";
 import type { Reply } from "../../resp/reply.ts";
+import { isError } from "../../resp/reply.ts";
+import { clientVariable } from "../../terminal/environment.ts";
 import { writeBytes, writeText } from "../../terminal/visible.ts";
 import { Exit } from "../client/exit.ts";
 import { readAll } from "../client/input.ts";
+import { readLoginPassword } from "../client/password.ts";
 import { Load, type LoadTarget, type Servers } from "./load.ts";
 import { type BenchmarkOptions, parseBenchmarkOptions } from "./options.ts";
 import { csvTitles, liveLine, report } from "./report.ts";
 import { defaultTests, sampleData } from "./tests.ts";
 import { benchmarkUsage } from "./usage.ts";
-import { readLoginPassword } from "../client/password.ts";
-import { isError } from "../../resp/reply.ts";
-import { clientVariable } from "../../terminal/environment.ts";
 
 export async function benchmark(words: readonly string[], program: string): Promise<number> {
   if (words.includes("--help") || words.join() === "-h") return print(benchmarkUsage(program));

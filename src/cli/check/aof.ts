@@ -22,9 +22,9 @@ import {
 import { lastPosition, positionLine, voidMark } from "../../persistence/position-marks.ts";
 import { judgeFiles } from "../../persistence/recovery.ts";
 import { StreamIndex } from "../../persistence/stream-index.ts";
+import { type CommandTable, flag, text } from "../shared/option-rows.ts";
 import { answerOptions, printLine } from "./options.ts";
 import { checkRdbFile } from "./rdb.ts";
-import { type CommandTable, flag, text } from "../shared/option-rows.ts";
 
 interface Request {
   readonly path: string;
@@ -59,7 +59,10 @@ export const checkAofTable = {
 The exit code is 0 if they are valid or were made valid, otherwise 1.`,
   options: {
     fix: flag("cut the last file off where it is damaged; asks first"),
-    "truncate-to-timestamp": text("SECONDS", "cut off what was written after this Unix time; needs a file that was written with aof-timestamp-enabled yes"),
+    "truncate-to-timestamp": text(
+      "SECONDS",
+      "cut off what was written after this Unix time; needs a file that was written with aof-timestamp-enabled yes",
+    ),
   },
 } satisfies CommandTable;
 

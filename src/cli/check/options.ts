@@ -3,8 +3,8 @@ import { existsSync } from "node:fs";
 import { didYouMean } from "../../base/text/spelling.ts";
 import { redisVersion } from "../../base/version.ts";
 import { writeBytes, writeText } from "../../terminal/visible.ts";
-import { type CommandTable } from "../shared/option-rows.ts";
 import { optionsHelp } from "../shared/option-help.ts";
+import type { CommandTable } from "../shared/option-rows.ts";
 
 /**
  * Answers --help, --version and unknown options, and returns the exit code. Returns undefined for all else.
@@ -22,7 +22,8 @@ export function answerOptions(
   );
   if (option === undefined) return undefined;
   if (option === "-h" || option === "--help") writeText(1, `${help}\n`);
-  else if (option === "-v" || option === "--version") printLine(`redis-${table.name} ${redisVersion}`);
+  else if (option === "-v" || option === "--version")
+    printLine(`redis-${table.name} ${redisVersion}`);
   else {
     const advice = didYouMean(option, [...known, "--help", "--version"]);
     writeText(2, `Unknown option '${option}'.${advice}\n${usage}\n`);

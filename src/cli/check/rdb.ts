@@ -11,8 +11,8 @@ import { CheckedFile } from "../../io/files/checked-file.ts";
 import { compileHostCode } from "../../io/process/compiler-policy.ts";
 import { engineModule } from "../../io/wasm/engine-module.ts";
 import { startEngine } from "../../io/wasm/start-engine.ts";
+import type { CommandTable } from "../shared/option-rows.ts";
 import { answerOptions, printLine } from "./options.ts";
-import { type CommandTable } from "../shared/option-rows.ts";
 
 export const checkRdbTable = {
   name: "check-rdb",

@@ -10,7 +10,10 @@ export const clusterRows: OptionRows = {
   yes: flag("do not ask before the change"),
   progress: flag("print the progress as lines of JSON, and then the result as --json does"),
   "search-multiple-owners": flag("also look for slots with keys on several nodes"),
-  "fix-with-unreachable-masters": flag("give the slots of lost primaries to others; their keys are lost", { aliases: ["fix-with-unreachable-primaries"] }),
+  "fix-with-unreachable-masters": flag(
+    "give the slots of lost primaries to others; their keys are lost",
+    { aliases: ["fix-with-unreachable-primaries"] },
+  ),
   from: text("ID,...", "the primaries that give slots, or 'all'"),
   to: text("ID", "the primary that gets them"),
   slots: text("N", "how many slots to move"),
@@ -19,12 +22,16 @@ export const clusterRows: OptionRows = {
   replace: flag("overwrite keys that the target has already"),
   "use-atomic-slot-migration": flag("fail if the slots cannot move in one step"),
   weight: text("ID=WEIGHT ...", "the share of a primary (default 1); 0 takes all its slots"),
-  "use-empty-masters": flag("also give slots to primaries that have none", { aliases: ["use-empty-primaries"] }),
+  "use-empty-masters": flag("also give slots to primaries that have none", {
+    aliases: ["use-empty-primaries"],
+  }),
   simulate: flag("only show what would move"),
   threshold: text("PERCENT", "move nothing if all are this close to their share (default 2)"),
   slave: flag("add the node as a replica", { aliases: ["replica"] }),
   // Valkey's help says `primaries-id`, but it takes only `primary-id`.
-  "master-id": text("ID", "its primary (default: one with the fewest replicas)", { aliases: ["primary-id", "primaries-id"] }),
+  "master-id": text("ID", "its primary (default: one with the fewest replicas)", {
+    aliases: ["primary-id", "primaries-id"],
+  }),
   force: flag("fail over without the primary; writes that the replica lacks are lost"),
   takeover: flag("also without the votes of other nodes, if most are lost for good"),
   "only-masters": flag("send the command only to primaries", { aliases: ["only-primaries"] }),
@@ -44,6 +51,8 @@ export interface ClusterOption {
 /** The options by each of their names. */
 export const clusterOptions: ReadonlyMap<string, ClusterOption> = new Map(
   Object.entries(clusterRows).flatMap(([name, { aliases = [], placeholder }]) =>
-    [name, ...aliases].map((each) => [each, { name, hasValue: placeholder !== undefined }] as const),
+    [name, ...aliases].map(
+      (each) => [each, { name, hasValue: placeholder !== undefined }] as const,
+    ),
   ),
 );

@@ -1,8 +1,9 @@
 /** The options of the client, and their defaults. */
+
+import { parseDuration } from "../../base/text/duration.ts";
 import { splitArguments } from "../../config/quoting.ts";
 import { TlsOptions } from "../../remote/tls-options.ts";
 import type { OutputFormat } from "./format.ts";
-import { parseDuration } from "../../base/text/duration.ts";
 
 /** What the client does instead of sending the given command. */
 export type Mode =

@@ -1,9 +1,10 @@
 /** Reads a password for --askpass. */
+
+import { fromByteText } from "../../base/bytes/bytes.ts";
 import { isTerminal } from "../../terminal/environment.ts";
 import { Exit } from "./exit.ts";
 import { readLine } from "./input.ts";
 import { Output } from "./output.ts";
-import { fromByteText } from "../../base/bytes/bytes.ts";
 
 export const passwordPrompt = "Please input password: ";
 

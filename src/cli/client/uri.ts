@@ -1,8 +1,8 @@
 /** Server addresses of the form `redis://[[user:]password@][host[:port]][/database][?name=value&...]`. */
 import { withoutBrackets } from "../../base/net/address.ts";
 import { PORT_MAX } from "../../base/net/ip.ts";
-import { integerOf } from "./options.ts";
 import { parseDuration } from "../../base/text/duration.ts";
+import { integerOf } from "./options.ts";
 
 export interface ServerAddress {
   tls?: true;

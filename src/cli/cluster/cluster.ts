@@ -3,10 +3,10 @@
 import { didYouMean } from "../../base/text/spelling.ts";
 import { writeText } from "../../terminal/visible.ts";
 import { cli } from "../client/client.ts";
+import { helpText } from "../shared/option-help.ts";
 import { commands } from "./commands.ts";
 import { commandHelp, overviewTable } from "./help.ts";
 import { clusterArguments } from "./short-options.ts";
-import { helpText } from "../shared/option-help.ts";
 
 /** Returns the exit code. */
 export async function cluster(words: readonly string[], program: string): Promise<number> {

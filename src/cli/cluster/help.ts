@@ -1,6 +1,7 @@
 /** The help of `atoll cluster`. That of `--cluster help` is the list of redis-cli, in `commands.ts`. */
-import type { ClusterOptions } from "../client/options.ts";
+
 import { clusterRows } from "../client/cluster-options.ts";
+import type { ClusterOptions } from "../client/options.ts";
 import { loginOptions } from "../shared/login-options.ts";
 import { helpText } from "../shared/option-help.ts";
 import { type CommandTable, flag, grouped, type OptionRows, text } from "../shared/option-rows.ts";

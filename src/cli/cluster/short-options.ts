@@ -1,8 +1,8 @@
 /** The options of `atoll cluster` and of Redis 4's `redis-trib.rb`: `--replicas` stands for `--cluster-replicas`. */
 
 import { TlsOptions } from "../../remote/tls-options.ts";
-import { optionsWithValue } from "../client/option-table.ts";
 import { clusterOptions } from "../client/cluster-options.ts";
+import { optionsWithValue } from "../client/option-table.ts";
 
 /** Returns the arguments of `redis-cli` for those after `atoll cluster`. */
 export function clusterArguments(words: readonly string[]): string[] {

@@ -5,6 +5,7 @@ import { addressText, isWellFormedName } from "../../base/net/address.ts";
 import { normalIp, PORT_MAX } from "../../base/net/ip.ts";
 import type { BoxOptions } from "../../box/options.ts";
 import { busPortIncrement } from "../../cluster/limits.ts";
+import { BadArgument } from "../shared/option-rows.ts";
 import { parseLocalAccess } from "./local-access.ts";
 import {
   checkDurable,
@@ -13,7 +14,6 @@ import {
   parsePort,
   parseShared,
 } from "./option-values.ts";
-import { BadArgument } from "../shared/option-rows.ts";
 
 const FIRST_PORT_MAX = PORT_MAX - busPortIncrement;
 
@@ -26,7 +26,11 @@ const REFUSED = {
 } as const;
 
 /** Throws `BadArgument`. Does not check ports and files. */
-export function boxOptionsOf(values: OptionValues, given: ReadonlySet<string>, serverArguments: readonly string[]): BoxOptions {
+export function boxOptionsOf(
+  values: OptionValues,
+  given: ReadonlySet<string>,
+  serverArguments: readonly string[],
+): BoxOptions {
   for (const [name, reason] of Object.entries(REFUSED)) {
     if (given.has(name)) throw new BadArgument(`--${name} does not go with --join: ${reason}`);
   }
@@ -65,7 +69,8 @@ function parseSentinel(
 ): Pick<BoxOptions, "sentinelPort" | "sentinelName"> {
   const sentinelPort = values["sentinel-port"];
   if (sentinelPort === undefined) {
-    if (values["sentinel-name"] !== undefined) throw new BadArgument("--sentinel-name needs --sentinel-port");
+    if (values["sentinel-name"] !== undefined)
+      throw new BadArgument("--sentinel-name needs --sentinel-port");
     return {};
   }
   if (!hasPlainPort && !values.witness)

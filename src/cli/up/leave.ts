@@ -4,10 +4,10 @@ import { askBox } from "../../box/control-socket.ts";
 import { readBoxFile } from "../../box/folder.ts";
 import { outlookText } from "../../box/output.ts";
 import { suggest } from "../../supervisor/texts.ts";
+import { type CommandTable, flag, text } from "../shared/option-rows.ts";
 import { reportError } from "../shared/own-options.ts";
 import { directoryOption, readDirectoryCommand } from "./command.ts";
 import { FOLLOW_EVERY_MS, INTERRUPTED, makeWish, newProgress, watchInterrupt } from "./wishes.ts";
-import { type CommandTable, flag, text } from "../shared/option-rows.ts";
 
 export const leaveTable = {
   name: "leave",
@@ -16,8 +16,13 @@ export const leaveTable = {
 returns when the box has left and stopped. After Ctrl-C the box continues to leave.`,
   options: {
     cancel: flag("let the box stay after all"),
-    box: text("NAME", "instead give up another box, which is silent and will not return; atoll status shows the names"),
-    "lose-data": flag("with --box: also if no other box has a copy of its slots, which then start empty, or if a durable site confirms no writes without it"),
+    box: text(
+      "NAME",
+      "instead give up another box, which is silent and will not return; atoll status shows the names",
+    ),
+    "lose-data": flag(
+      "with --box: also if no other box has a copy of its slots, which then start empty, or if a durable site confirms no writes without it",
+    ),
     ...directoryOption,
   },
 } satisfies CommandTable;

@@ -4,8 +4,8 @@ import { isLoopback, normalIp } from "../../base/net/ip.ts";
 import type { BoxOptions, PlainSocket } from "../../box/options.ts";
 import { defaultText } from "../../config/directives.ts";
 import { localUserProblem } from "../../config/local-access.ts";
-import type { OptionValues } from "./option-values.ts";
 import { BadArgument } from "../shared/option-rows.ts";
+import type { OptionValues } from "./option-values.ts";
 
 const SOCKET_OPTIONS = ["socket-permissions", "socket-group", "socket-user"] as const;
 const LOCAL_ACCESS_OPTIONS = ["plain-socket", ...SOCKET_OPTIONS, "loopback-user"] as const;

@@ -7,25 +7,73 @@ import { busPortIncrement } from "../../cluster/limits.ts";
 import { durableShapeProblem } from "../../keeper/durable.ts";
 import type { Shape } from "../../keeper/site.ts";
 import { DIRECTORY, NODES_MAX } from "../../supervisor/directory.ts";
-import { BadArgument, type CommandTable, count, duration, flag, grouped, parseCount, repeated, text, type ValuesOf, withDefault } from "../shared/option-rows.ts";
+import {
+  BadArgument,
+  type CommandTable,
+  count,
+  duration,
+  flag,
+  grouped,
+  parseCount,
+  repeated,
+  text,
+  type ValuesOf,
+  withDefault,
+} from "../shared/option-rows.ts";
 
 const REPLICAS_MAX = 10;
 const NODE_TIMEOUT_MS_MAX = 600_000;
 
 const commonOptions = {
-  shards: count("N", "the number of primaries, which share the slots (default 3; with --join, one for each box)", 1, NODES_MAX),
-  replicas: count("N", "the replicas of each primary (default 1; with --shards 1 it is 2)", 0, REPLICAS_MAX),
-  durable: flag("start one shard that confirms a write only when the majority of its nodes has it on disk"),
-  port: text("PORT", `the port of the first node; the others use the following ports, and the cluster bus uses each port + ${busPortIncrement} (default 7000)`),
-  "plain-port": count("PORT", "a second port for each node, from this one on, for clients without a cluster mode; can be changed at a later start; 0 removes these ports", 0, PORT_MAX),
-  "dashboard-port": count("PORT", "the port of the first node's dashboard, always on 127.0.0.1 and without TLS; the others use the following ports; can be changed at a later start; 0 turns the dashboard off (default: --port + 21000; off with --tls)", 0, PORT_MAX),
+  shards: count(
+    "N",
+    "the number of primaries, which share the slots (default 3; with --join, one for each box)",
+    1,
+    NODES_MAX,
+  ),
+  replicas: count(
+    "N",
+    "the replicas of each primary (default 1; with --shards 1 it is 2)",
+    0,
+    REPLICAS_MAX,
+  ),
+  durable: flag(
+    "start one shard that confirms a write only when the majority of its nodes has it on disk",
+  ),
+  port: text(
+    "PORT",
+    `the port of the first node; the others use the following ports, and the cluster bus uses each port + ${busPortIncrement} (default 7000)`,
+  ),
+  "plain-port": count(
+    "PORT",
+    "a second port for each node, from this one on, for clients without a cluster mode; can be changed at a later start; 0 removes these ports",
+    0,
+    PORT_MAX,
+  ),
+  "dashboard-port": count(
+    "PORT",
+    "the port of the first node's dashboard, always on 127.0.0.1 and without TLS; the others use the following ports; can be changed at a later start; 0 turns the dashboard off (default: --port + 21000; off with --tls)",
+    0,
+    PORT_MAX,
+  ),
   dir: text("PATH", `the directory for the files of the nodes (default ./${DIRECTORY})`),
-  "node-timeout": withDefault("5s", duration("replace a node that is silent for this long", { bareUnit: "ms", maxMs: NODE_TIMEOUT_MS_MAX })),
-  detach: flag("exit when the cluster is running, and leave it in the background; a box waits for the cluster only if all boxes answer", { short: "d" }),
+  "node-timeout": withDefault(
+    "5s",
+    duration("replace a node that is silent for this long", {
+      bareUnit: "ms",
+      maxMs: NODE_TIMEOUT_MS_MAX,
+    }),
+  ),
+  detach: flag(
+    "exit when the cluster is running, and leave it in the background; a box waits for the cluster only if all boxes answer",
+    { short: "d" },
+  ),
 };
 
 const localOptions = grouped("On one machine", {
-  sentinel: flag('instead of a cluster, start a primary and two replicas on the ports 7050 to 7052, and three sentinels on 7053 to 7055, which call the primary "mymaster"'),
+  sentinel: flag(
+    'instead of a cluster, start a primary and two replicas on the ports 7050 to 7052, and three sentinels on 7053 to 7055, which call the primary "mymaster"',
+  ),
   nodes: count("N", "the number of nodes (default 6, or what --shards needs)", 1, NODES_MAX),
   host: text("ADDRESS", "the IP address to listen on and to announce (default 127.0.0.1)"),
   tls: flag("use only TLS, with certificates that are created in <dir>/tls"),
@@ -33,24 +81,46 @@ const localOptions = grouped("On one machine", {
 });
 
 export const boxOptions = grouped("For a box of a site", {
-  join: repeated("A,B,C", "the names or addresses of the boxes; write A:PORT if the --port of a box differs from that of this one"),
+  join: repeated(
+    "A,B,C",
+    "the names or addresses of the boxes; write A:PORT if the --port of a box differs from that of this one",
+  ),
   "secret-file": text("FILE", "the site's secret, the same on each box; atoll secret prints one"),
   bind: text("ADDRESS", "use only this address of the machine (default: all)"),
   witness: flag("this box holds no data and only votes, as the third beside two others"),
   "require-tls": flag("refuse clients of other machines that connect without TLS"),
-  "probe-port": count("PORT", "answer /healthz and /readyz for this box, as Kubernetes asks them", 1, PORT_MAX),
-  "sentinel-port": count("PORT", "tell clients in Sentinel mode which plain port to use; usually 26379", 1, PORT_MAX),
+  "probe-port": count(
+    "PORT",
+    "answer /healthz and /readyz for this box, as Kubernetes asks them",
+    1,
+    PORT_MAX,
+  ),
+  "sentinel-port": count(
+    "PORT",
+    "tell clients in Sentinel mode which plain port to use; usually 26379",
+    1,
+    PORT_MAX,
+  ),
   "sentinel-name": text("NAME", "the name for which these clients ask (default mymaster)"),
-  "plain-socket": text("PATH", "a unix socket that works like the plain port, for programs on this box"),
+  "plain-socket": text(
+    "PATH",
+    "a unix socket that works like the plain port, for programs on this box",
+  ),
   "socket-permissions": text("MODE", "the permissions of that socket (default 660)"),
   "socket-group": text("GROUP", "the group that owns that socket (default: that of the process)"),
   "socket-user": text("NAME", "log the clients of that socket in as this user of the site"),
-  "loopback-user": text("NAME", "the same for clients of the plain port at 127.0.0.1 or ::1; beware that a proxy on this box makes remote clients look local"),
+  "loopback-user": text(
+    "NAME",
+    "the same for clients of the plain port at 127.0.0.1 or ::1; beware that a proxy on this box makes remote clients look local",
+  ),
 });
 
 export const upTable = {
   name: "up",
-  usage: ["[options] [-- server options]", "--join BOXES --secret-file FILE [options] [-- server options]"],
+  usage: [
+    "[options] [-- server options]",
+    "--join BOXES --secret-file FILE [options] [-- server options]",
+  ],
   about: `Starts a cluster on this machine, shows its status, and restarts nodes that have died. Ctrl-C saves
 the data and stops all nodes. The next start with the same directory starts the same cluster again.
 Nodes that are still running are kept.
@@ -91,7 +161,11 @@ export function checkDurable({ durable, witness }: OptionValues, shape: Shape): 
 }
 
 /** The table cannot check a first port, because the highest one depends on what is started. */
-export function parsePort(subject: string, typed: string | undefined, max: number): number | undefined {
+export function parsePort(
+  subject: string,
+  typed: string | undefined,
+  max: number,
+): number | undefined {
   return typed === undefined ? undefined : parseCount(subject, typed, 1, max);
 }
 

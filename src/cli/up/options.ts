@@ -7,7 +7,15 @@ import { PRIMARIES_MIN } from "../cluster/members/formation.ts";
 import { BadArgument } from "../shared/option-rows.ts";
 import { type BadArguments, parseArguments } from "../shared/option-table.ts";
 import { boxOptionsOf } from "./box-options.ts";
-import { boxOptions, checkDurable, type OptionValues, parseAddress, parsePort, parseShared, upTable } from "./option-values.ts";
+import {
+  boxOptions,
+  checkDurable,
+  type OptionValues,
+  parseAddress,
+  parsePort,
+  parseShared,
+  upTable,
+} from "./option-values.ts";
 import { clusterProblem, primariesOf, type Shape, sizeForShards } from "./shape.ts";
 
 export interface UpOptions extends Shape {
@@ -84,7 +92,11 @@ export function parseUpArguments(argv: readonly string[]): UpArguments {
   }
 }
 
-function localOptionsOf(values: OptionValues, given: ReadonlySet<string>, serverArguments: readonly string[]): UpArguments {
+function localOptionsOf(
+  values: OptionValues,
+  given: ReadonlySet<string>,
+  serverArguments: readonly string[],
+): UpArguments {
   const { sentinel, nodes } = values;
   const forBox = Object.keys(boxOptions).find((name) => given.has(name));
   if (forBox !== undefined) {

@@ -19,9 +19,17 @@ import {
 } from "../../uplink/settings.ts";
 import type { Command } from "../../uplink/source.ts";
 import { parseAddress } from "../cluster/manager/addresses.ts";
-import type { Access, PeerOptions } from "./peer.ts";
-import { type CommandTable, duration, flag, repeated, text, type ValuesOf, withDefault } from "../shared/option-rows.ts";
 import { loginOf, loginOptions, tlsOf } from "../shared/login-options.ts";
+import {
+  type CommandTable,
+  duration,
+  flag,
+  repeated,
+  text,
+  type ValuesOf,
+  withDefault,
+} from "../shared/option-rows.ts";
+import type { Access, PeerOptions } from "./peer.ts";
 
 const passwordVariable = "ATOLL_UPLINK_PASSWORD";
 /** A frozen node of the site must not hold up the keys of the others for long. */
@@ -53,16 +61,25 @@ export const uplinkTable = {
 also after the line or either end has failed. It runs until it is stopped. The centre is Redis,
 Valkey or Atoll, single or a cluster. With redis:// there is no TLS.`,
   options: {
-    keys: repeated("PATTERN", "the keys to send, such as 'readings:*'; repeat it for up to 16 patterns"),
+    keys: repeated(
+      "PATTERN",
+      "the keys to send, such as 'readings:*'; repeat it for up to 16 patterns",
+    ),
     prefix: text("PREFIX", "begins their names at the centre, such as plant7:"),
     "centre-user": text("NAME", "the site's user at the centre (default: default)"),
-    "centre-password-file": text("FILE", `the file with that user's password (default: ${passwordVariable} in the environment)`),
+    "centre-password-file": text(
+      "FILE",
+      `the file with that user's password (default: ${passwordVariable} in the environment)`,
+    ),
     "centre-cacert": text("FILE", "the centre's authority (default: those of the system)"),
     "centre-cert": text("FILE", "the site's certificate, if the centre asks for one"),
     "centre-key": text("FILE", "the key of that certificate"),
     rate: text("BYTES", "send at most this much in a second, such as 20kb (default: no limit)"),
     interval: withDefault("5s", duration("send new data this often", timeRange)),
-    timeout: withDefault("60s", duration("connect again after this long without a reply", timeRange)),
+    timeout: withDefault(
+      "60s",
+      duration("connect again after this long without a reply", timeRange),
+    ),
     db: withDefault("0", text("N", "the site's database")),
     check: flag("only test the login at the centre, and that the user can write"),
     progress: flag("print the state as lines of JSON, instead of telling the site's nodes"),

@@ -3,14 +3,14 @@ import { messageOf } from "../../base/attempt.ts";
 import { compileHostCode } from "../../io/process/compiler-policy.ts";
 import { unstartedUplink, uplinkReportMs } from "../../resp/uplink-info.ts";
 import { writeText } from "../../terminal/visible.ts";
-import { reportError } from "../shared/own-options.ts";
-import { check } from "./check.ts";
-import { Forwarder } from "./forwarder.ts";
-import { uplinkOptionsOf, uplinkTable, type UplinkOptions } from "./options.ts";
-import { Reporter } from "./reporter.ts";
 import { withAskedPassword } from "../shared/login-options.ts";
 import { helpText } from "../shared/option-help.ts";
 import { errorText, parseArguments } from "../shared/option-table.ts";
+import { reportError } from "../shared/own-options.ts";
+import { check } from "./check.ts";
+import { Forwarder } from "./forwarder.ts";
+import { type UplinkOptions, uplinkOptionsOf, uplinkTable } from "./options.ts";
+import { Reporter } from "./reporter.ts";
 
 const endWithinMs = 1000;
 
@@ -26,8 +26,7 @@ export async function uplink(argv: readonly string[]): Promise<number | undefine
     if (parsed.kind === "error") throw new Error(errorText(parsed));
     options = uplinkOptionsOf(await withAskedPassword(parsed.values), parsed.words);
     // Later, a bad file is only a reason to try again.
-    for (const end of [options.site, options.centre])
-      end.accessTo(end.address).tls.load();
+    for (const end of [options.site, options.centre]) end.accessTo(end.address).tls.load();
   } catch (error) {
     if (argv.includes("--progress"))
       writeText(1, `${JSON.stringify(unstartedUplink(messageOf(error)))}\n`);

@@ -5,6 +5,8 @@ import { leftNodes } from "../../box/nodes.ts";
 import { TlsOptions } from "../../remote/tls-options.ts";
 import { suggest } from "../../supervisor/texts.ts";
 import { parseAddress } from "../cluster/manager/addresses.ts";
+import { loginOptions, readLogin } from "../shared/login-options.ts";
+import { type CommandTable, flag, text } from "../shared/option-rows.ts";
 import { reportError } from "../shared/own-options.ts";
 import { directoryOption, readDirectoryCommand } from "../up/command.ts";
 import { findLayout, placesOf } from "../up/layout.ts";
@@ -12,8 +14,6 @@ import { compareShard } from "./compare.ts";
 import { checkFiles } from "./files.ts";
 import { keepVersion } from "./keep.ts";
 import { type Login, Nodes, nameOf, type Outcome, outcomes, type Shard, say } from "./nodes.ts";
-import { type CommandTable, flag, text } from "../shared/option-rows.ts";
-import { loginOptions, readLogin } from "../shared/login-options.ts";
 
 export const verifyTable = {
   name: "verify",
@@ -26,7 +26,10 @@ Then each node reads its files from the disk, and rewrites damaged ones from mem
 On a box it needs no address and no password. The exit code is 0 if all is well, 1 if a fault
 remains or the command has failed, and 2 if some node could not be checked.`,
   options: {
-    keep: text("HOST:PORT", "after a difference, give the other nodes of its shard the data of this node"),
+    keep: text(
+      "HOST:PORT",
+      "after a difference, give the other nodes of its shard the data of this node",
+    ),
     yes: flag("do not ask for confirmation"),
     ...directoryOption,
     ...loginOptions,

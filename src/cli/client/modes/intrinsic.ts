@@ -1,8 +1,8 @@
 /** `--intrinsic-latency`: measures for how long the system stops a process that only computes. Needs no server. */
 import type { Conversation } from "../conversation.ts";
+import { integerOf, msWithUnit } from "../options.ts";
 import { fixed } from "./numbers.ts";
 import { untilInterrupted } from "./scan.ts";
-import { integerOf, msWithUnit } from "../options.ts";
 
 const ROUNDS = 1000;
 /** How often the process looks whether Ctrl-C was pressed. */

@@ -1,10 +1,10 @@
 /** What is the same for keys of all types: their summary, and creating, renaming, expiring and deleting them. */
 import { keyListedNameBytesMax, wholeValueBytesMax } from "../../../base/limits.ts";
+import { parseDuration, unitMs } from "../../../base/text/duration.ts";
 import { fieldsOf, isError, type Reply } from "../../../resp/reply.ts";
 import type { Words } from "../../protocol.ts";
 import { json, type Kind, keyIsGone, kinds } from "./kinds.ts";
 import { accepted, type Change, checkThat, type Store } from "./store.ts";
-import { parseDuration, unitMs } from "../../../base/text/duration.ts";
 
 export interface Summary {
   /** `none` if the key does not exist. */

@@ -26,6 +26,9 @@ test("the caller says what a bare number means", () => {
   expect([parseDuration("20", "s"), parseDuration("20", "ms")]).toEqual([20_000, 20]);
 });
 
-test.each(["", "s", "-1s", "1h30", "5x", "1e3", "1.2.3", "1M", "0.1ms", "999999999999d"])("%j is no duration", (text) => {
-  expect(parseDuration(text, "s")).toBeUndefined();
-});
+test.each(["", "s", "-1s", "1h30", "5x", "1e3", "1.2.3", "1M", "0.1ms", "999999999999d"])(
+  "%j is no duration",
+  (text) => {
+    expect(parseDuration(text, "s")).toBeUndefined();
+  },
+);

@@ -5,9 +5,16 @@ import { clusterArguments } from "../../../../src/cli/cluster/short-options.ts";
 
 const parse = (words: string[]) => parseOptions(words, new Output(), { help: "", version: "" });
 
-test.each(["-t 120 -i 0.5 --pipe-timeout 60", "-t 2m -i 500ms --pipe-timeout 1m"])("times are in seconds unless they have a unit: %s", (line) => {
-  expect(parse(line.split(" "))).toMatchObject({ timeoutMs: 120_000, intervalMs: 500, pipeTimeoutSeconds: 60 });
-});
+test.each(["-t 120 -i 0.5 --pipe-timeout 60", "-t 2m -i 500ms --pipe-timeout 1m"])(
+  "times are in seconds unless they have a unit: %s",
+  (line) => {
+    expect(parse(line.split(" "))).toMatchObject({
+      timeoutMs: 120_000,
+      intervalMs: 500,
+      pipeTimeoutSeconds: 60,
+    });
+  },
+);
 
 test.each(["2000", "2s"])("the cluster manager's --timeout %s is two seconds", (time) => {
   const { cluster } = parse(clusterArguments(["fix", "box:1", "--timeout", time]));

@@ -22,8 +22,13 @@ test.each([
   ["benchmark", "-n 1 -c 1 ping"],
 ])("atoll %s accepts each spelling of the login", async (tool, rest) => {
   const run = (login: string, options: object) =>
-    runAtollAs("atoll", `${tool} -p ${shared.server.port} ${login} ${rest}`.trim().split(/ +/), options);
-  for (const [login, options] of logins) expect(await run(login, options), login).toMatchObject({ code: 0 });
+    runAtollAs(
+      "atoll",
+      `${tool} -p ${shared.server.port} ${login} ${rest}`.trim().split(/ +/),
+      options,
+    );
+  for (const [login, options] of logins)
+    expect(await run(login, options), login).toMatchObject({ code: 0 });
   expect(await run("", { env: wrong })).toMatchObject({ code: 1 });
 });
 
@@ -38,5 +43,9 @@ test("atoll benchmark ignores the environment's password if the server needs non
 });
 
 test("each TLS option of the client has a row", () => {
-  expect(Object.keys(tlsOptions).map((name) => `--${name}`).sort()).toEqual(tlsOptionNames.toSorted());
+  expect(
+    Object.keys(tlsOptions)
+      .map((name) => `--${name}`)
+      .sort(),
+  ).toEqual(tlsOptionNames.toSorted());
 });

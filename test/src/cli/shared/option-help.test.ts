@@ -4,7 +4,9 @@ import { flag, grouped, text } from "../../../../src/cli/shared/option-rows.ts";
 
 test("the help has each form, each spelling, the groups and wrapped descriptions", () => {
   const options = {
-    ...grouped("Login", { password: text("TEXT", "the password", { short: "a", aliases: ["pass"] }) }),
+    ...grouped("Login", {
+      password: text("TEXT", "the password", { short: "a", aliases: ["pass"] }),
+    }),
     quiet: flag("word ".repeat(15).trim()),
   };
   const table = { name: "tool", usage: ["", "FILE"], about: "About.", options, notes: "Notes." };

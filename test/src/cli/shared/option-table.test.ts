@@ -8,7 +8,8 @@ const options = {
   quiet: flag("", { short: "q" }),
   password: text("TEXT", "", { aliases: ["pass"], mayBeginWithDash: true }),
 };
-const parse = (line: string) => parseArguments({ name: "tool", options, wordsMax: 1 }, line.split(" "));
+const parse = (line: string) =>
+  parseArguments({ name: "tool", options, wordsMax: 1 }, line.split(" "));
 
 test.each([
   ["-p 7000 --quiet", { port: "7000", quiet: true }],
@@ -38,7 +39,12 @@ test.each([
   ["--quiet=yes", "--quiet takes no value"],
   ["--constructor", "unknown option --constructor", { unknownOption: "--constructor" }],
 ])("%s: %s", (...[line, problem, more]) => {
-  expect(parse(line)).toEqual({ kind: "error", reason: `${problem}; see atoll tool --help`, advice: "", ...more });
+  expect(parse(line)).toEqual({
+    kind: "error",
+    reason: `${problem}; see atoll tool --help`,
+    advice: "",
+    ...more,
+  });
 });
 
 test("a similar option is suggested", () => {

@@ -1,11 +1,11 @@
 /** The two ends of an uplink in the test's own process, and servers for them. Disposing the rig ends them all. */
 import { createServer, type Socket } from "node:net";
+import { parseArguments } from "../../../../src/cli/shared/option-table.ts";
 import { openEnds } from "../../../../src/cli/uplink/ends.ts";
 import { uplinkOptionsOf, uplinkTable } from "../../../../src/cli/uplink/options.ts";
 import { ReplyReader } from "../../../../src/resp/reader.ts";
 import { freePort } from "../../../support/run/ports.ts";
 import { type ServerOptions, startServer } from "../../../support/servers/server.ts";
-import { parseArguments } from "../../../../src/cli/shared/option-table.ts";
 
 type Answer = (words: string[], socket: Socket) => string;
 
