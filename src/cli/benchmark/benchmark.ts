@@ -1,7 +1,7 @@
 /** `atoll benchmark`, also as `redis-benchmark`: measures a server with many parallel connections. */
 
 import { messageOf } from "../../base/attempt.ts";
-import { latin1 } from "../../base/bytes/bytes.ts";
+import { latin1, toByteText } from "../../base/bytes/bytes.ts";
 import { keyHashSlot, SLOT_COUNT } from "../../base/redis/hash-slot.ts";
 import { didYouMean } from "../../base/text/spelling.ts";
 import { redisVersion } from "../../base/version.ts";
@@ -31,7 +31,7 @@ export async function benchmark(words: readonly string[], program: string): Prom
     writeText(1, `${options}\nSee '${program} --help'.\n`);
     return 1;
   }
-  if (options.askPassword) options.password = await readLoginPassword();
+  if (options.askPassword) options.password = toByteText(await readLoginPassword());
   Object.assign(options, options.tls.loginInsteadOf(options.user, options.password));
   if (options.warning !== undefined) writeText(2, options.warning);
   if (!checkTests(options)) return 1;
@@ -157,7 +157,7 @@ class Benchmark implements Servers {
     const connection = await this.connect(this.options.host, this.options.port);
     const reply = await connection.call("PING");
     connection.close();
-    return isError(reply, /^NOAUTH/) ? password : undefined;
+    return isError(reply, /^NOAUTH/) ? toByteText(password) : undefined;
   }
 
   /** Returns `save` and `appendonly`, or nothing if the server does not show them. */

@@ -1,6 +1,7 @@
 /** The command line of redis-benchmark 7.0. */
 
 import { messageOf } from "../../base/attempt.ts";
+import { toByteText } from "../../base/bytes/bytes.ts";
 import { Prng } from "../../base/prng.ts";
 import { didYouMean } from "../../base/text/spelling.ts";
 import { TlsOptions, tlsOptionNames } from "../../remote/tls-options.ts";
@@ -12,6 +13,7 @@ export interface BenchmarkOptions {
   port: number;
   socketPath: string | undefined;
   readonly tls: TlsOptions;
+  /** The user and the password have one character for each byte. */
   user: string | undefined;
   password: string | undefined;
   askPassword: boolean;
@@ -44,7 +46,7 @@ export interface BenchmarkOptions {
 
 type Setter = (options: BenchmarkOptions, value: string) => void;
 
-const setPassword: Setter = (options, value) => (options.password = value);
+const setPassword: Setter = (options, value) => (options.password = toByteText(value));
 
 const withValue: Readonly<Record<string, Setter>> = {
   "-c": (options, value) => (options.clients = Math.max(1, integerOf(value))),
@@ -56,7 +58,7 @@ const withValue: Readonly<Record<string, Setter>> = {
   "-a": setPassword,
   "--pass": setPassword,
   "--password": setPassword,
-  "--user": (options, value) => (options.user = value),
+  "--user": (options, value) => (options.user = toByteText(value)),
   "-d": (options, value) =>
     (options.dataBytes = Math.min(1024 ** 3, Math.max(1, integerOf(value)))),
   "-P": (options, value) => (options.pipeline = Math.max(1, integerOf(value))),
