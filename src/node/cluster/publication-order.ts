@@ -5,7 +5,8 @@
  * - Messages in the stream wait until the bus announces the change, because all earlier messages precede that announcement.
  * - Messages on the bus wait until the stream has brought the last message that the announcement names.
  *
- * If the old route is broken, the wait ends after `heldMsMax`, or at `heldBytesMax`.
+ * If the old route is broken, the wait ends after `heldMsMax`, or at `heldBytesMax`. Messages that the stream brings after
+ * that are dropped: Pub/Sub may lose a message on a broken link, but a subscriber must not get an old value after a newer one.
  */
 import type { PublishBody } from "../../cluster/bus/message.ts";
 
@@ -25,6 +26,8 @@ export class PublicationOrder {
   /** Set while the primary has returned to the bus, but the stream still lacks messages up to this serial number. */
   private endSerial: number | undefined;
   private serial = 0;
+  /** The bus has overtaken the stream's messages up to this serial number. */
+  private overtakenSerial = 0;
   /** Messages of the other route. */
   private held: PublishBody[] = [];
   private heldBytes = 0;
@@ -50,9 +53,11 @@ export class PublicationOrder {
   onStreamLost(): void {
     this.serial = 0;
     this.changeTo("bus");
+    this.overtakenSerial = 0;
   }
 
-  fromStream(body: PublishBody): void {
+  fromStream(body: PublishBody, serial: number): void {
+    if (serial <= this.overtakenSerial) return;
     if (this.route === "stream") this.modules.deliver(body);
     else this.hold(body, "stream");
   }
@@ -77,6 +82,7 @@ export class PublicationOrder {
 
   private changeTo(route: "bus" | "stream"): void {
     const { held } = this;
+    if (held.length > 0 && this.endSerial !== undefined) this.overtakenSerial = this.endSerial;
     this.route = route;
     this.endSerial = undefined;
     this.held = [];

@@ -128,6 +128,7 @@ export class ClusterRouter implements Router {
   private onStreamed(type: PublishBody["type"]): void {
     const { publisher, engine } = this.node;
     const { arguments: given, memory } = engine;
+    const serial = Number(given.latin1(2));
     if (publisher.subscribers.size > 0) {
       const run = new PublicationRun();
       run.add(
@@ -137,9 +138,9 @@ export class ClusterRouter implements Router {
         given.addressOf(4),
         given.lengthOf(4),
       );
-      this.order.fromStream(run.take(type));
+      this.order.fromStream(run.take(type), serial);
     }
-    this.order.onSerial(Number(given.latin1(2)));
+    this.order.onSerial(serial);
   }
 
   private deliverNow(body: PublishBody): void {

@@ -79,10 +79,11 @@ export class LazyLink implements LazyReading {
   }
 
   private facts(): LazyFacts {
-    const { publisher, monitors, tracking, clients, configuration } = this.node;
+    const { publisher, monitors, tracking, clients, configuration, pauses } = this.node;
     const { core, upstream } = this.replication;
     return {
-      canCatchUp: upstream.canReadLazily,
+      // A paused replica stops its stream at the first write, and published messages would wait behind that write.
+      canCatchUp: upstream.canReadLazily && !pauses.isInForce,
       listenerCount:
         publisher.subscribers.size +
         Number(monitors.isActive) +

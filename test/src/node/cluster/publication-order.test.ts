@@ -21,7 +21,7 @@ function open() {
 
 test("messages that overtake those of the other route wait for them", () => {
   const { order, delivered, timers } = open();
-  order.fromStream(message(2));
+  order.fromStream(message(2), 499);
   order.fromBus(message(1));
   order.onStreamChosen();
   order.onBusChosen(500);
@@ -29,7 +29,7 @@ test("messages that overtake those of the other route wait for them", () => {
   // The timer of the first wait does not end the second.
   timers[0]();
   order.onSerial(499);
-  order.fromStream(message(3));
+  order.fromStream(message(3), 500);
   order.onSerial(500);
   order.fromBus(message(5));
   expect(delivered).toEqual([1, 2, 3, 4, 5]);
@@ -44,4 +44,20 @@ test.each(["time", "size", "loss"])("the wait for a broken stream ends by %s", (
   if (cause === "loss") order.onStreamLost();
   order.fromBus(message(2));
   expect(delivered).toEqual([1, 2]);
+});
+
+test("a message that the bus has overtaken is dropped, and later ones are not", () => {
+  const { order, delivered, timers } = open();
+  order.onStreamChosen();
+  order.onBusChosen(500);
+  order.fromBus(message(2));
+  timers[0]();
+  order.fromStream(message(1), 500);
+  order.onStreamChosen();
+  order.fromStream(message(3), 501);
+  // Another primary counts from the start.
+  order.onStreamLost();
+  order.onStreamChosen();
+  order.fromStream(message(4), 1);
+  expect(delivered).toEqual([2, 3, 4]);
 });

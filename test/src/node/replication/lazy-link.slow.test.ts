@@ -106,6 +106,7 @@ test.concurrent("a replica stops being lazy as soon as anybody listens", async (
   const commands = [
     "PSUBSCRIBE *",
     "MONITOR",
+    "CLIENT PAUSE 600000 WRITE",
     "CLIENT TRACKING on",
     "XREAD BLOCK 0 STREAMS s $",
     "PSYNC ? -1",
