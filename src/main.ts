@@ -22,6 +22,7 @@ const tools: Readonly<Record<(typeof toolNames)[number], Subcommand>> = {
   durable: async (words) => (await import("./cli/up/durable.ts")).durable(words),
   leave: async (words) => (await import("./cli/up/leave.ts")).leave(words),
   config: async (words) => (await import("./cli/up/config.ts")).config(words),
+  recover: async (words) => (await import("./cli/recover/recover.ts")).recover(words),
   verify: async (words) => (await import("./cli/verify/verify.ts")).verify(words),
   backup: async (words) => (await import("./cli/backup/backup.ts")).backup(words),
   restore: async (words) => (await import("./cli/backup/restore.ts")).restore(words),

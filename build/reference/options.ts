@@ -18,6 +18,7 @@ export const commandTables: readonly CommandTable[] = [
   (await import("../../src/cli/up/restart.ts")).restartTable,
   (await import("../../src/cli/up/durable.ts")).durableTable,
   (await import("../../src/cli/up/leave.ts")).leaveTable,
+  (await import("../../src/cli/recover/recover.ts")).recoverTable,
   (await import("../../src/cli/ping.ts")).pingTable,
   (await import("../../src/cli/secret.ts")).secretTable,
   (await import("../../src/cli/verify/verify.ts")).verifyTable,

@@ -26,6 +26,7 @@ Servers and clusters anywhere:
   sentinel check    say whether a failover would succeed
   cli               send commands, as redis-cli does
   cluster           create, check and change a cluster of running nodes
+  recover           bring back a site or a cluster that is down
   verify            check that the copies of a site or a durable cluster are equal and undamaged
   backup            save all data to a folder or to S3; list and unpack backups
   restore           replace all data by that of a backup or an RDB file

@@ -3,7 +3,6 @@
  * nodes know which replica may take over. It gives out only slots of which no copy can exist.
  */
 
-import { assert } from "../base/assert.ts";
 import { splitAddress } from "../base/net/address.ts";
 import { rangesText } from "../resp/node-lines.ts";
 import { isFree, release } from "./arrange.ts";
@@ -70,7 +69,7 @@ function claimUnowned(survey: Survey): Task | undefined {
 
 /** Says what is lost or awaited. If the wait may not end by itself, it also names the command that ends it. */
 export function lossText(survey: Survey): string {
-  const { unserved, candidates, heir, silent, boxes, lostOwnerIds, damaged } = survey;
+  const { unserved, candidates, heir, boxes, lostOwnerIds, damaged } = survey;
   const slots =
     unserved.length > 3 ? `${countOf(unserved)} slots` : `the slots ${rangesText(unserved)}`;
   // Just after a move, the source's report may be newer than the target's.
@@ -100,20 +99,16 @@ export function lossText(survey: Survey): string {
     return `${slots} have no primary; ${best.shown} reports: ${troubleText(survey, best)}`;
   }
   if (best !== undefined) {
-    const { host } = splitAddress(best.box.member.name);
-    const command = `atoll cli -h ${host} -p ${best.port} CLUSTER FAILOVER TAKEOVER`;
     const fact = `${slots} have no primary, and ${best.shown} was not elected`;
-    if (!isMissing) return `${fact}; ${command} lets it take over as it is`;
+    if (!isMissing) return `${fact}; atoll recover lets it take over as it is`;
     const remedy = repair ?? "bring it back";
-    return `${fact}; the missing primary may have newer data: ${remedy}, or give that data up with ${command}`;
+    return `${fact}; the missing primary may have newer data: ${remedy}, or give that data up with atoll recover`;
   }
   const fact = `no answering node has a copy of ${slots}`;
   if (repair !== undefined) return `${fact}; ${repair}`;
   if (isMissing && (survey.awaited.length === 0 || !survey.isElectionOverdue)) return fact;
-  const box = survey.awaited[0] ?? silent[0] ?? boxes[0];
-  assert(box !== undefined, "a majority has at least one box");
-  const command = `atoll leave --box ${box.shown} --lose-data lets them begin again without keys`;
+  const remedy = "atoll recover lets them begin again without keys";
   return isMissing
-    ? `${fact}; if the missing box is lost for good, ${command}`
-    : `${fact}; ${command}`;
+    ? `${fact}; if the missing box is lost for good, ${remedy}`
+    : `${fact}; ${remedy}`;
 }

@@ -65,7 +65,7 @@ function outageOf(survey: Survey): string | undefined {
   if (isLost && !survey.site.wasWhole) return "the site is being created";
   const stopped = owners.find(({ isOk }) => !isOk);
   if (!survey.isMajority() && (isLost || stopped !== undefined)) {
-    return "this box takes no writes without the majority; start the other boxes, or repair the network. A box that is lost for good needs a new one under its name";
+    return "this box takes no writes without the majority; start the other boxes, or repair the network. If that is not possible, run atoll recover";
   }
   if (isLost) return lossText(survey);
   const stalled = stalledOwner(survey);

@@ -168,9 +168,8 @@ export function dismissal(survey: Survey, name: string, losesData: boolean): Dis
   }
   // Data that still exists is never given up, even with --lose-data.
   if (heir !== undefined) {
-    const option = heir.durable ? "LOSE-DATA, which may lose confirmed writes" : "TAKEOVER";
     return refuse(
-      `${heir.shown} has the data of a lost primary; wait for its election, or send it CLUSTER FAILOVER ${option}`,
+      `${heir.shown} has the data of a lost primary; wait for its election, or run atoll recover`,
     );
   }
   if (losesData) return { kind: "granted", site: { ...rest, abandoned: lostOwnerIds } };

@@ -2,6 +2,7 @@
 export const toolNames = [
   "up",
   "status",
+  "recover",
   "down",
   "restart",
   "durable",

@@ -60,9 +60,7 @@ async function dismiss(directory: string, name: string, losesData: boolean): Pro
     `${name} is given up. The other boxes replace its nodes; ${suggest("status", directory)} shows how far they are.`,
   );
   if (losesData && state.isDurable)
-    newProgress().print(
-      "If too few copies are left, it names the node that needs CLUSTER FAILOVER LOSE-DATA.",
-    );
+    newProgress().print("If too few copies are left, run atoll recover.");
   return 0;
 }
 

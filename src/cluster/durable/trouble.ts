@@ -31,10 +31,11 @@ export function troubleOf(state: ClusterState): string {
   if (copies.some(({ status }) => isStarting(status))) return "a copy has not loaded its data yet";
   const best = whole.filter((one) => !whole.some(({ status }) => hasMoreData(status, one.status)));
   const name = best[0] === undefined ? "the node with the best data" : nameOf(best[0].node);
+  // `atoll recover` reads the best copy from the words "LOSE-DATA on", also from nodes of earlier releases.
   if (whole.length < needed)
     return (
       `${whole.length} of ${core.memberIds.length} copies answer with their data, and ${needed} are needed. If the others are ` +
-      `lost for good, CLUSTER FAILOVER LOSE-DATA on ${name} goes on with two new ones, and may lose confirmed writes`
+      `lost for good, atoll recover (CLUSTER FAILOVER LOSE-DATA on ${name}) continues with two new ones, and may lose confirmed writes`
     );
   if (best.every(({ node }) => node.isReplica && node.is(NodeFlag.noFailover)))
     return `${name} has the last writes, but cluster-replica-no-failover; send it CLUSTER FAILOVER FORCE`;

@@ -166,7 +166,7 @@ testRestart(
       runInFolder(box.nodes[0], "truncate -s 0 appendonlydir/*.base.rdb");
       box.start();
     }
-    const isAdvised = ({ verdict }) => /^down .*CLUSTER FAILOVER TAKEOVER/.test(verdict);
+    const isAdvised = ({ verdict }) => /^down .*was not elected.*atoll recover/.test(verdict);
     const replicas = await site.until((states) =>
       states.filter(isAdvised).length >= 3 ? undefined : "no advice",
     );

@@ -101,7 +101,7 @@ const sabotages: readonly (readonly [string, story: string, breach: RegExp, Sabo
     /last copy/,
     stepping((keeper) => {
       const { port = 0, primaryId = "", isOk } = replicaOf(keeper) ?? {};
-      const isHeir = isOk === false && keeper.outlook.text.includes("TAKEOVER");
+      const isHeir = isOk === false && keeper.outlook.text.includes("was not elected");
       const isLost = !keeper.lines().some(({ nodes }) => nodes.some(({ id }) => id === primaryId));
       return isHeir && isLost && { kind: "release", port, primaryId };
     }),

@@ -149,15 +149,17 @@ export class Site {
     );
     const box = world.prng.pick(running(this.members));
     const advice = this.giveUpDead(true) ?? box.keeper?.outlook.text ?? "";
-    const [, name] = /--box (\S+) --lose-data/.exec(advice) ?? [];
-    if (name !== undefined) box.wish({ kind: "dismiss", name, losesData: true });
+    if (advice.includes("begin again without keys")) {
+      const lines = box.keeper!.lines();
+      const { name } = lines.find(({ silence }) => silence !== undefined) ?? lines[0]!;
+      box.wish({ kind: "dismiss", name, losesData: true });
+    }
     const [, at = "", broken] = /on (\S+), run repair (\d+)/.exec(advice) ?? [];
     for (const node of world.boxAt(at)?.nodes ?? [])
       if (`${node.port}` === broken) node.isDamaged = false;
     if (broken !== undefined) (world.boxAt(at) as SimBox | undefined)?.startNodes();
-    if (broken !== undefined || !advice.includes("TAKEOVER")) return;
-    const [, host = "", port] =
-      /-h (\S+) -p (\d+)/.exec(advice) ?? /([\w.]+):(\d+)/.exec(advice) ?? [];
+    const [, host, port] = /([\w.]+):(\d+) (?:was not elected|has the data of)/.exec(advice) ?? [];
+    if (broken !== undefined || host === undefined) return;
     const heir = world.boxAt(host)?.nodes.find((node) => node.port === Number(port));
     world.note(`--- ${heir?.name} is told to take over`);
     heir?.order({ kind: "failover", mode: "takeover" });

@@ -230,7 +230,7 @@ describe("after the loss of a disk", () => {
   const slots = "the slots [10923-16383]";
   const unowned = [{ first: 10_923, last: 16_383 }];
   const electing = `${slots} have no primary; a:7001 will take over if it is a current copy`;
-  const takeover = "atoll cli -h a -p 7001 CLUSTER FAILOVER TAKEOVER";
+  const takeover = "atoll recover";
   const overdue = ["election"];
 
   test("a wait for the newest data says so, and names the command that ends it", () => {
@@ -238,9 +238,9 @@ describe("after the loss of a disk", () => {
     expect(next(boxes, { overdue })).toEndWith(
       `the missing primary may have newer data: bring it back, or give that data up with ${takeover}`,
     );
-    expect(next({ ...boxes, a: "X -" }, { overdue })).toContain("atoll leave --box c --lose-data");
+    expect(next({ ...boxes, a: "X -" }, { overdue })).toContain("lost for good, atoll recover");
     const ahead = { overdue, nodes: { "b:7002": { offset: 9 } } };
-    expect(next({ ...boxes, b: "Y x z" }, ahead)).toContain("-h b -p 7002");
+    expect(next({ ...boxes, b: "Y x z" }, ahead)).toContain("b:7002 was not elected");
   });
 
   test("the old nodes stay until their replicas are elected", () => {
@@ -255,7 +255,7 @@ describe("after the loss of a disk", () => {
 
   test("lost slots are named, with what the operator can do", () => {
     expect(next({ ...emptied, a: "X -" })).toBe(
-      `no answering node has a copy of ${slots}; atoll leave --box c --lose-data lets them begin again without keys`,
+      `no answering node has a copy of ${slots}; atoll recover lets them begin again without keys`,
     );
   });
 
@@ -270,8 +270,8 @@ describe("after the loss of a disk", () => {
     const nodes = { "c:7000": { id: "new", slots: [], hasKeys: false } };
     const site = { abandoned: ["Z"] };
     expect(next({ ...usual, a: "X z?" }, { nodes, site })).toBe("empty the spare replica a:7001");
-    expect(next({ ...usual, a: "X z?" }, { nodes })).toContain("--lose-data");
-    expect(next(usual, { nodes, site, overdue })).toContain("TAKEOVER");
+    expect(next({ ...usual, a: "X z?" }, { nodes })).toContain("begin again without keys");
+    expect(next(usual, { nodes, site, overdue })).toContain("atoll recover lets it take over");
   });
 
   test("slots without an owner go to the smallest primary, if no node knows one", () => {
@@ -285,7 +285,7 @@ describe("after the loss of a disk", () => {
     const [boxes, site] = [{ ...emptied, a: "X -" }, { wasWhole: false }];
     const nodes = { all: { hasKeys: false } };
     expect(next(boxes, { site, nodes })).toBe("let c take the place of its lost nodes");
-    expect(next(boxes, { site })).toContain("--lose-data");
+    expect(next(boxes, { site })).toContain("begin again without keys");
   });
 
   test("during the founding the boxes take their own slots", () => {

@@ -116,5 +116,5 @@ test("a box that may have the last writes is given up only with --lose-data", ()
     "granted",
   ]);
   const orphaned = surveyOf({ b: "x?", a: "X silent", c: "-", d: "-" }, durable());
-  expect(dismissal(orphaned, "a", true).reason).toContain("LOSE-DATA");
+  expect(dismissal(orphaned, "a", true).reason).toContain("run atoll recover");
 });

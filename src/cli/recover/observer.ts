@@ -1,0 +1,196 @@
+/** Builds the situation for `atoll recover` from the deployment's collector and, on a box, from its control socket. */
+import { type Address, addressText, isIpAddress, splitAddress } from "../../base/net/address.ts";
+import { isLoopback } from "../../base/net/ip.ts";
+import { askBox, type BoxState } from "../../box/control-socket.ts";
+import { endedText, readBoxFile, startCommand } from "../../box/folder.ts";
+import { isOwnAddress } from "../../box/peers/addresses.ts";
+import { quote } from "../../config/quoting.ts";
+import { collectFrom } from "../../deployment/collect/entry.ts";
+import { askServer, askSetting, type Source } from "../../deployment/collect/source.ts";
+import type { Fleet, FleetNode } from "../../deployment/fleet.ts";
+import { judge, judgeUnasked } from "../../deployment/judge.ts";
+import { isProblem } from "../../deployment/problem.ts";
+import { countOf } from "../../keeper/ranges.ts";
+import { RemoteSource } from "../../remote/deployment.ts";
+import { readComparison } from "../../resp/comparison-info.ts";
+import type { Health } from "../../resp/keeper-info.ts";
+import { recordsIn } from "../../resp/reply.ts";
+import type { Login } from "../verify/nodes.ts";
+import {
+  type Difference,
+  isPresent,
+  lostPrimaries,
+  type SiteState,
+  type Situation,
+} from "./situation.ts";
+
+export type Target =
+  | { readonly kind: "address"; readonly address: Address; readonly login: Login }
+  /** `host` is the address at which the box's own nodes listen. */
+  | {
+      readonly kind: "box";
+      readonly directory: string;
+      readonly host: string;
+      readonly login: Login;
+    };
+
+const TIMEOUT_MS = 2_000;
+/** The default of `cluster-node-timeout`, for a user who may not read that setting. */
+const NODE_TIMEOUT_MS = 15_000;
+
+const noNodes: Fleet = { kind: "cluster", nowMs: 0, nodes: [], groups: [], missingRight: null };
+
+type State = Pick<Situation, "fleet" | "health" | "advice" | "site">;
+
+export class Observer {
+  private steady: { readonly presence: string; readonly sinceMs: number } | undefined;
+
+  constructor(private readonly target: Target) {}
+
+  /** Rejects with an instruction if the box or the node cannot be asked. */
+  async look(): Promise<Situation> {
+    const { target } = this;
+    await using source = new RemoteSource({ ...target.login, timeoutMs: TIMEOUT_MS });
+    const state =
+      target.kind === "box"
+        ? await siteState(source, target.directory, target.host)
+        : await deploymentState(source, target.address);
+    const present = state.fleet.nodes.filter(isPresent);
+    const timeout =
+      present[0] && (await askSetting(source, present[0].address, "cluster-node-timeout"));
+    const differences = await Promise.all(
+      present.map((node) => differenceOf(source, node, present)),
+    );
+    return {
+      ...state,
+      nodeTimeoutMs: Number(timeout) || NODE_TIMEOUT_MS,
+      steadyMs: this.steadyMs(state.fleet),
+      lastOffsets: await lastOffsets(source, lostPrimaries(state.fleet).length > 0 ? present : []),
+      differences: differences.filter((difference) => difference !== undefined),
+    };
+  }
+
+  private steadyMs({ nodes }: Fleet): number {
+    const presence = nodes
+      .filter(({ standing }) => standing !== "joining")
+      .map(({ id, standing, role, slots, facts }) =>
+        [id, standing, role, slots, facts?.runId, facts?.isLoading].join(),
+      )
+      .sort()
+      .join();
+    if (presence !== this.steady?.presence) this.steady = { presence, sinceMs: performance.now() };
+    return performance.now() - this.steady.sinceMs;
+  }
+}
+
+async function deploymentState(source: RemoteSource, address: Address): Promise<State> {
+  const fleet = await firstFleet(source, [address]);
+  const { verdict, findings } = judge(fleet);
+  const [worst] = findings;
+  return {
+    fleet,
+    health: { level: verdict, reason: worst?.reason ?? worst?.text ?? "" },
+    advice: worst?.advice ?? "",
+  };
+}
+
+async function firstFleet(source: RemoteSource, entries: readonly Address[]): Promise<Fleet> {
+  let failure = "";
+  for (const entry of entries) {
+    const fleet = await collectFrom(source, addressText(entry));
+    if (!isProblem(fleet)) return fleet;
+    const { text, advice } = judgeUnasked(addressText(entry), fleet).findings[0]!;
+    failure ||= fleet.code === "silent" ? `${text} ${advice}` : text;
+  }
+  throw new Error(failure);
+}
+
+async function siteState(source: RemoteSource, directory: string, ownHost: string): Promise<State> {
+  const { site, health } = await readBox(directory);
+  // The nodes of a new box have never heard of the lost primaries, so ask a node that knows the owners of the most slots.
+  const entries = site.boxes
+    .toSorted((left, right) => Number(right.isOwn) - Number(left.isOwn))
+    .flatMap(({ name, isOwn, nodes }) =>
+      nodes.map(({ port, unowned }) => ({
+        host: isOwn ? ownHost : splitAddress(name).host,
+        port,
+        unowned,
+      })),
+    )
+    .sort((left, right) => countOf(left.unowned) - countOf(right.unowned));
+  const fleet = entries.length === 0 ? noNodes : await firstFleet(source, entries);
+  return { fleet, health, advice: "", site };
+}
+
+async function readBox(directory: string): Promise<{ site: SiteState; health: Health }> {
+  const reply = await askBox(directory);
+  const file = readBoxFile(directory);
+  if (typeof file !== "object") throw new Error(file ?? `there is no box in ${directory}`);
+  if (file.record.hasEnded) throw new Error(endedText(directory));
+  if (!("state" in reply)) {
+    if (!reply.isDown)
+      throw new Error(`${reply.problem}; restart it, or run atoll recover on another box`);
+    throw new Error(
+      `${reply.problem}. Start it, with the new addresses if they have changed, and run atoll recover again:\n${startCommand(directory, file)}`,
+    );
+  }
+  const { boxes, outlook, health, settlesInMs = 0 } = reply.state;
+  if (health === undefined)
+    throw new Error(
+      "the running box is too old for this command; stop it, and start it with this release",
+    );
+  const { shape } = file.record.site;
+  return {
+    health,
+    site: { boxes, outlook, shape, isSettling: settlesInMs > 0, hasMoved: hasMoved(reply.state) },
+  };
+}
+
+function hasMoved({ boxes }: BoxState): boolean {
+  return boxes.some(({ isOwn, name }) => {
+    const { host } = splitAddress(name);
+    return isOwn && isIpAddress(host) && !isLoopback(host) && !isOwnAddress(host);
+  });
+}
+
+/** Each message on the cluster bus carries its sender's offset, and CLUSTER SHARDS shows the last one. */
+async function lastOffsets(
+  source: Source,
+  asked: readonly FleetNode[],
+): Promise<Map<string, number>> {
+  const offsets = new Map<string, number>();
+  const replies = await Promise.all(
+    asked.map(({ address }) => askServer(source, address, "CLUSTER", "SHARDS")),
+  );
+  for (const { items } of replies.flatMap((reply) => (isProblem(reply) ? [] : reply.items))) {
+    for (const node of recordsIn(items[items.findIndex(({ text }) => text === "nodes") + 1])) {
+      const id = node.get("id") ?? "";
+      offsets.set(id, Math.max(offsets.get(id) ?? 0, Number(node.get("replication-offset")) || 0));
+    }
+  }
+  return offsets;
+}
+
+/** Reads the result of the last comparison. A new comparison could overwrite a copy, which a dry run must not do. */
+async function differenceOf(
+  source: Source,
+  primary: FleetNode,
+  present: readonly FleetNode[],
+): Promise<Difference | undefined> {
+  if (primary.slots.length === 0 || primary.facts?.product !== "Atoll") return undefined;
+  const info = await askServer(source, primary.address, "INFO", "verification");
+  const standing = isProblem(info) ? undefined : readComparison(info.text);
+  if (!standing?.differingCount || standing.repairedId !== undefined) return undefined;
+  const versions = standing.versions
+    .map((ids) => present.filter(({ id }) => ids.includes(id)))
+    .filter((nodes) => nodes.length > 0);
+  if (versions.length < 2) return undefined;
+  const keys = await askServer(source, primary.address, "CLUSTER", "VERIFY", "KEYS");
+  const examples = isProblem(keys)
+    ? []
+    : keys.items.map(
+        ({ items: [database, key] }) => `${quote(key?.text ?? "")} in database ${database?.text}`,
+      );
+  if (standing.doFunctionsDiffer) examples.push("the function libraries");
+  return { primary, versions, examples };
+}

@@ -1,0 +1,117 @@
+/** Performs a step of `atoll recover`, with the commands and wishes that an operator could also send by hand. */
+import { assert, unreachable } from "../../base/assert.ts";
+import { splitAddress } from "../../base/net/address.ts";
+import { askBox } from "../../box/control-socket.ts";
+import type { FleetNode } from "../../deployment/fleet.ts";
+import { common } from "../../keeper/ranges.ts";
+import { type NodeLine, parseClusterNodes, type SlotRange } from "../../resp/node-lines.ts";
+import { compareShard } from "../verify/compare.ts";
+import { keepVersion } from "../verify/keep.ts";
+import { Nodes, nameOf } from "../verify/nodes.ts";
+import type { Target } from "./observer.ts";
+import { isPresent, type Situation } from "./situation.ts";
+import type { Step } from "./steps.ts";
+
+/** Rejects if a node or the box refuses. */
+export async function perform(
+  target: Target,
+  step: Step,
+  { fleet, site }: Situation,
+): Promise<void> {
+  const present = fleet.nodes.filter(isPresent);
+  const nodes = new Nodes(
+    present.map(({ address }) => splitAddress(address)),
+    target.login,
+  );
+  switch (step.kind) {
+    case "takeOver":
+      await send(nodes, step.heir, ["FAILOVER", "TAKEOVER"]);
+      break;
+    case "loseData":
+      await send(nodes, step.heir, ["FAILOVER", "LOSE-DATA"]);
+      break;
+    case "claim":
+      await claim(nodes, step.heir, step.lost);
+      break;
+    case "forget":
+      for (const node of present) await forget(nodes, node, step.lost);
+      break;
+    case "abandon": {
+      // One box is removed at a time. If only a node's folder is lost, the wish names a box that answers.
+      const name = step.boxes[0] ?? site?.boxes[0]?.name;
+      assert(target.kind === "box" && name !== undefined, "only a site abandons slots");
+      await dismiss(target.directory, name);
+      break;
+    }
+    case "keep":
+      await keep(nodes, step.heir);
+      break;
+    default:
+      unreachable(step);
+  }
+}
+
+async function send(
+  nodes: Nodes,
+  { address }: FleetNode,
+  words: readonly string[],
+): Promise<string> {
+  return (await nodes.call(splitAddress(address), "CLUSTER", ...words)).text;
+}
+
+async function viewFrom(nodes: Nodes, node: FleetNode): Promise<NodeLine[]> {
+  return parseClusterNodes(await send(nodes, node, ["NODES"]));
+}
+
+/**
+ * The lost primary stays known, so it yields to the higher epoch if it returns. The transaction keeps an interruption from
+ * leaving the slots without an owner.
+ */
+async function claim(nodes: Nodes, heir: FleetNode, lost: FleetNode): Promise<void> {
+  const slots = lost.slots.map(([first, last]) => ({ first, last }));
+  const owners = (await viewFrom(nodes, heir)).filter(
+    (line) => common(slots, line.slots).length > 0,
+  );
+  if (owners.some(({ id }) => id !== lost.id))
+    throw new Error(`${heir.address} knows another owner of these slots`);
+  // A node that has joined after the loss knows no owner, and would refuse to delete the slots.
+  const assigned = common(slots, owners[0]?.slots ?? []);
+  const address = splitAddress(heir.address);
+  await nodes.call(address, "MULTI");
+  if (assigned.length > 0) await send(nodes, heir, ["DELSLOTS", ...eachSlot(assigned)]);
+  await send(nodes, heir, ["ADDSLOTS", ...eachSlot(slots)]);
+  await send(nodes, heir, ["BUMPEPOCH"]);
+  const failure = (await nodes.call(address, "EXEC")).items.find(({ type }) => type === "error");
+  if (failure !== undefined) throw new Error(`${heir.address} replied: ${failure.text}`);
+}
+
+/** Redis has the commands for ranges only since 7.0. */
+function eachSlot(ranges: readonly SlotRange[]): string[] {
+  return ranges.flatMap(({ first, last }) =>
+    Array.from({ length: last - first + 1 }, (_, index) => String(first + index)),
+  );
+}
+
+async function forget(nodes: Nodes, node: FleetNode, lost: readonly FleetNode[]): Promise<void> {
+  for (const { id } of await viewFrom(nodes, node)) {
+    if (lost.some((each) => each.id === id)) await send(nodes, node, ["FORGET", id]);
+  }
+}
+
+async function dismiss(directory: string, name: string): Promise<void> {
+  const reply = await askBox(directory, { kind: "dismiss", name, losesData: true });
+  const problem = "state" in reply ? reply.refusal : reply.problem;
+  if (problem !== undefined) throw new Error(problem);
+}
+
+/** The shard stays at risk until a new comparison has found its copies equal. */
+async function keep(nodes: Nodes, heir: FleetNode): Promise<void> {
+  const isHeir = ({ id }: NodeLine): boolean => id === heir.id;
+  const line = (await nodes.lines()).find(isHeir);
+  if (line === undefined) throw new Error(`${heir.address} has left the cluster`);
+  await keepVersion(nodes, nameOf(line), true);
+  const shard = (await nodes.shards()).find(({ primary, replicas }) =>
+    [primary, ...replicas].some(isHeir),
+  );
+  if (shard !== undefined) await compareShard(nodes, shard, "atoll recover --keep");
+}

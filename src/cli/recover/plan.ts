@@ -1,0 +1,242 @@
+/**
+ * The planner of `atoll recover`: a pure function from the situation to what should happen next. It proposes a loss only
+ * after it has ruled out that the data is still within reach, and that the nodes will recover by themselves.
+ */
+import { isGivenUp } from "../../deployment/findings/finding.ts";
+import { type FleetNode, keyCountOf, nodeAt, slotCountOf, viewOf } from "../../deployment/fleet.ts";
+import { durableReplicasMin, steadyTimeouts, takeoverTimeouts } from "../../keeper/limits.ts";
+import { countOf } from "../../keeper/ranges.ts";
+import { shapeProblem } from "../../keeper/shape.ts";
+import * as advice from "./advice.ts";
+import {
+  absentNodes,
+  announcedAddress,
+  answeringBoxes,
+  awaitedBoxes,
+  type Difference,
+  isPresent,
+  lostPrimaries,
+  missingNodes,
+  nodeName,
+  nodeNames,
+  type SiteState,
+  type Situation,
+} from "./situation.ts";
+import { type Step, stakesOf, stepsOf } from "./steps.ts";
+
+export type Plan =
+  | { readonly kind: "healthy" }
+  /** The instruction applies if the wait does not end. */
+  | { readonly kind: "wait"; readonly reason: string; readonly instruction: string }
+  /** Only the operator can continue. `later` are the steps that would follow if nothing returns. */
+  | { readonly kind: "instruct"; readonly instruction: string; readonly later: readonly Step[] }
+  | { readonly kind: "choose"; readonly difference: Difference }
+  | { readonly kind: "act"; readonly steps: readonly Step[] };
+
+/** What the operator has agreed to, and in which situation. */
+export interface Consent {
+  readonly situation: Situation;
+  readonly steps: readonly Step[];
+}
+
+export interface Choices {
+  /** The name of the node whose version stays if copies differ. */
+  readonly keep?: string | undefined;
+  readonly consent?: Consent | undefined;
+}
+
+/** A replica repeats a failed election after four node timeouts, and at least four seconds. */
+const ELECTION_TIMEOUTS = 5;
+const ELECTION_MS_MIN = 5_000;
+/** A primary that has started refuses writes for two seconds, whatever its node timeout is. */
+const STEADY_MS_MIN = 3_000;
+
+export function planOf(situation: Situation, choices: Choices = {}): Plan {
+  const { fleet, health, site } = situation;
+  if (health.level === "healthy" && missingNodes(fleet).length === 0) return { kind: "healthy" };
+  if (fleet.kind !== "cluster") return instruct(advice.forServers(situation));
+  if (site === undefined && fleet.nodes.some(({ facts }) => facts?.keeper))
+    return instruct(advice.USE_A_BOX);
+  const plan =
+    health.level === "down" ? planOutage(situation, choices) : planDifference(situation, choices);
+  return plan ?? planRemainder(situation);
+}
+
+function instruct(instruction: string, later: readonly Step[] = []): Plan {
+  return { kind: "instruct", instruction, later };
+}
+
+function wait(reason: string, instruction = advice.TRY_LATER): Plan {
+  return { kind: "wait", reason, instruction };
+}
+
+function planOutage(situation: Situation, { consent }: Choices): Plan | undefined {
+  const { site } = situation;
+  const steps = stepsOf(situation);
+  const starting = startingNode(situation);
+  if (starting !== undefined) return wait(`${starting} is starting or loading its data`);
+  if (site !== undefined && needsMoreBoxes(site, steps)) {
+    if (!isSteady(situation)) return wait("the silent boxes may only be restarting");
+    return site.hasMoved
+      ? instruct(advice.NEW_ADDRESSES)
+      : instruct(advice.forLostBoxes(site), steps);
+  }
+  if (steps.length === 0) return undefined;
+  for (const check of [runningNode, disagreement]) {
+    const obstacle = check(situation);
+    if (obstacle !== undefined) return obstacle;
+  }
+  if (consent === undefined && mayStillElect(situation))
+    return wait("the nodes may still recover by themselves");
+  const damaged = absentNodes(site).some(({ damage }) => damage !== undefined);
+  if (damaged && steps.some(leavesNoKeys)) return instruct(advice.forLastCopy(situation));
+  return { kind: "act", steps };
+}
+
+function leavesNoKeys(step: Step): boolean {
+  return step.kind === "abandon" || ("heir" in step && keyCountOf(step.heir) === 0);
+}
+
+function startingNode(situation: Situation): string | undefined {
+  const loading = situation.fleet.nodes.find(({ facts }) => facts?.isLoading);
+  if (loading !== undefined) return nodeName(situation, loading);
+  return absentNodes(situation.site).find(({ reason, damage }) => reason !== "down" && !damage)
+    ?.name;
+}
+
+/** Nothing is given up until enough boxes answer for the site to serve afterwards. */
+function needsMoreBoxes(site: SiteState, steps: readonly Step[]): boolean {
+  const answering = answeringBoxes(site);
+  const awaited = awaitedBoxes(site);
+  if (awaited.length === 0) return false;
+  if (answering.length <= awaited.length) return true;
+  return steps.some(({ kind }) =>
+    kind === "loseData"
+      ? answering.length <= durableReplicasMin
+      : kind === "abandon" && shapeProblem(site.shape, answering) !== undefined,
+  );
+}
+
+/** A node that still runs may be the old primary, or a better copy than those that answer. */
+function runningNode(situation: Situation): Plan | undefined {
+  const { fleet, site } = situation;
+  const stopped = absentNodes(site).find(({ damage }) => damage === undefined);
+  if (stopped?.isBusy) return instruct(advice.forScript(stopped.name));
+  if (stopped)
+    return wait(
+      `the box of ${stopped.name} is trying to start that node`,
+      advice.forStoppedNode(stopped.name),
+    );
+  for (const node of missingNodes(fleet)) {
+    const name = nodeName(situation, node);
+    const problem = node.problem ?? (node.view && "code" in node.view ? node.view : undefined);
+    if (problem?.text.includes("SCRIPT KILL")) return instruct(advice.forScript(name));
+    if (
+      problem !== undefined &&
+      (problem.code !== "silent" || node.facts !== null || problem.text.includes("is refused"))
+    )
+      return instruct(advice.forUnasked(name, problem.text));
+    if (!isGivenUp(node) && node.host !== "")
+      return wait(
+        `${name} does not answer here, but the cluster does not count it as failed`,
+        advice.forUnreached(name),
+      );
+  }
+  return undefined;
+}
+
+/** The steps follow from the view of one node. That view must match what every other node and every box says. */
+function disagreement(situation: Situation): Plan | undefined {
+  const { fleet, site } = situation;
+  const present = fleet.nodes.filter(isPresent);
+  const isMisjudged = (node: FleetNode): boolean =>
+    isGivenUp(node) ||
+    String(viewOf(node)?.slots) !== String(node.slots) ||
+    viewOf(node)?.primaryId !== nodeAt(fleet, node.primary)?.id;
+  const odd = present.filter(isMisjudged);
+  if (odd.length > 0)
+    return wait(`the nodes do not agree about ${nodeNames(situation, odd)}`, advice.CHECK_NETWORK);
+  const box = site?.boxes.find(({ nodes }) =>
+    nodes.some(
+      ({ id, slots }) =>
+        !present.some((node) => node.id === id && slotCountOf(node) === countOf(slots)),
+    ),
+  );
+  return (
+    box && wait(`the cluster has not heard from all nodes of ${box.name}`, advice.CHECK_NETWORK)
+  );
+}
+
+function mayStillElect({ fleet, site, steadyMs, nodeTimeoutMs }: Situation): boolean {
+  if (site !== undefined) return site.isSettling || steadyMs < takeoverTimeouts * nodeTimeoutMs;
+  // A primary counts as failed only if a majority agrees, and that majority could also elect a replica.
+  const hasMajority = lostPrimaries(fleet).some(({ standing }) => standing === "failed");
+  return (
+    steadyMs <
+    (hasMajority ? Math.max(ELECTION_MS_MIN, ELECTION_TIMEOUTS * nodeTimeoutMs) : nodeTimeoutMs)
+  );
+}
+
+function isSteady({ steadyMs, nodeTimeoutMs }: Situation): boolean {
+  return steadyMs >= Math.max(STEADY_MS_MIN, steadyTimeouts * nodeTimeoutMs);
+}
+
+/** Returns the step that keeps the version of the named node, if that node is one of several that differ. */
+export function keepStep(situation: Situation, name: string | undefined): Step | undefined {
+  for (const { versions } of situation.differences) {
+    const heir = versions
+      .flat()
+      .find((node) => name === nodeName(situation, node) || name === announcedAddress(node));
+    if (heir !== undefined)
+      return {
+        kind: "keep",
+        heir,
+        overwritten: versions.filter((nodes) => !nodes.includes(heir)).flat(),
+      };
+  }
+  return undefined;
+}
+
+function planDifference(situation: Situation, { keep }: Choices): Plan | undefined {
+  const step = keepStep(situation, keep);
+  if (step !== undefined) return { kind: "act", steps: [step] };
+  const [difference] = situation.differences;
+  return difference && { kind: "choose", difference };
+}
+
+/** No loss would help. What remains is the work of the keeper, of the nodes, or of the operator. */
+function planRemainder(situation: Situation): Plan {
+  const { site, health } = situation;
+  const instruction = advice.forRemainder(situation);
+  if (site !== undefined) {
+    const { state, text } = site.outlook;
+    const isWaitingForNodes =
+      state === "waiting" &&
+      awaitedBoxes(site).length === 0 &&
+      !site.boxes.some(({ troubles }) => troubles?.length);
+    if (state === "working" || state === "forming" || isWaitingForNodes)
+      return wait(`the keeper reports: ${text}`, instruction);
+  }
+  // The cluster may go down when it notices a node that has just died.
+  const isUnnoticed = missingNodes(situation.fleet).some((node) => !isGivenUp(node));
+  const mayChange = site !== undefined || health.level === "down" || isUnnoticed;
+  if (mayChange && !isSteady(situation))
+    return wait("the nodes may still recover by themselves", instruction);
+  return health.level === "healthy" ? { kind: "healthy" } : instruct(instruction);
+}
+
+/** Returns why these steps are not covered by the operator's consent. Fewer steps than were confirmed are covered. */
+export function breachOf(
+  consent: Consent,
+  now: Situation,
+  steps: readonly Step[],
+): string | undefined {
+  const missingIds = missingNodes(consent.situation.fleet).map(({ id }) => id);
+  const returned = now.fleet.nodes.filter(
+    (node) => isPresent(node) && missingIds.includes(node.id),
+  );
+  if (returned.length > 0) return `${nodeNames(now, returned)} came back`;
+  const confirmed = consent.steps.flatMap(stakesOf);
+  const isCovered = steps.flatMap(stakesOf).every((stake) => confirmed.includes(stake));
+  return isCovered ? undefined : "the loss would now differ from the one that was confirmed";
+}

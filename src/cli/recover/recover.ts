@@ -1,0 +1,110 @@
+/** `atoll recover`: reads the arguments, finds the site or the cluster, and runs a session with the real terminal. */
+import { isatty } from "node:tty";
+import { messageOf } from "../../base/attempt.ts";
+import { readBoxFile } from "../../box/folder.ts";
+import { leftNodes } from "../../box/nodes.ts";
+import { holdsBox } from "../../box/paths.ts";
+import { suggest } from "../../supervisor/texts.ts";
+import { writeText } from "../../terminal/visible.ts";
+import { readLine } from "../client/input.ts";
+import { parseAddress } from "../cluster/manager/addresses.ts";
+import { type LoginValues, loginOptions, readLogin, tlsOf } from "../shared/login-options.ts";
+import { type CommandTable, flag, text } from "../shared/option-rows.ts";
+import { readArguments } from "../shared/option-table.ts";
+import { reportError } from "../shared/own-options.ts";
+import { directoryOption, readDirectoryCommand } from "../up/command.ts";
+import { findLayout } from "../up/layout.ts";
+import { newProgress } from "../up/wishes.ts";
+import { Observer, type Target } from "./observer.ts";
+import { perform } from "./perform.ts";
+import { Session, type SessionOptions } from "./session.ts";
+
+export const recoverTable = {
+  name: "recover",
+  usage: ["[--dir PATH | HOST:PORT] [--dry-run] [--yes] [--keep HOST:PORT]"],
+  about: `Brings back a site or a cluster that is down. It says what is wrong, and first names the way that
+loses nothing. Then it shows which data it would give up, asks, and performs the steps. It also lets
+you choose between copies that differ. An interrupted run can be repeated.
+
+For a site, run it on a box, without an address. For another cluster, name any node that runs.`,
+  options: {
+    "dry-run": flag("show the loss and the steps, but change nothing"),
+    yes: flag("accept the loss without a question; needed without a terminal"),
+    keep: text("HOST:PORT", "if copies differ: the node that has the right version"),
+    ...directoryOption,
+    ...loginOptions,
+  },
+  notes:
+    "The exit code is 0 for healthy, 2 for at risk, and 1 for down or if the command has failed.",
+  wordsMax: 1,
+} satisfies CommandTable;
+
+/** Returns the exit code. */
+export async function recover(argv: readonly string[]): Promise<number> {
+  const command = readArguments(recoverTable, argv);
+  if (typeof command === "number") return command;
+  const { values, words, given } = command;
+  const options = { isDryRun: values["dry-run"], isConfirmed: values.yes, keep: values.keep };
+  try {
+    if (options.isDryRun && options.isConfirmed)
+      throw new Error("--dry-run changes nothing, so it does not go with --yes");
+    if (words[0] !== undefined) {
+      if (given.has("dir")) throw new Error("give either --dir or HOST:PORT, not both");
+      return await run(await nodeTarget(words[0], values), options);
+    }
+    const unused = [...given].find((name) => name in loginOptions);
+    if (unused !== undefined)
+      throw new Error(`--${unused} needs HOST:PORT; on a box, the command logs in by itself`);
+    const local = readDirectoryCommand(recoverTable, argv);
+    return typeof local === "number"
+      ? local
+      : await run(boxTarget(local.directory, values), options);
+  } catch (error) {
+    return reportError("recover", messageOf(error));
+  }
+}
+
+async function nodeTarget(word: string, values: LoginValues): Promise<Target> {
+  const address = parseAddress(word);
+  if (address === undefined) throw new Error(`"${word}" is not the HOST:PORT of a node`);
+  return { kind: "address", address, login: await readLogin(values) };
+}
+
+function boxTarget(directory: string, values: LoginValues): Target {
+  if (findLayout(directory) !== undefined)
+    throw new Error(
+      `${directory} is from atoll up without --join, which repairs its own nodes. If it is stopped, start it with ${suggest("up", directory)}. If it stays down, give atoll recover the HOST:PORT of a node`,
+    );
+  if (!holdsBox(directory))
+    throw new Error(`there is no box in ${directory}; give --dir or HOST:PORT`);
+  const file = readBoxFile(directory);
+  if (typeof file !== "object")
+    throw new Error(
+      file ??
+        "this box has not joined a site yet; run atoll recover on a box that has kept its files",
+    );
+  const own = leftNodes(directory);
+  if (typeof own === "string") throw new Error(own);
+  const login = { ...own.login, tls: tlsOf({ ...values, "secret-file": file.secretFile }) };
+  return { kind: "box", directory, host: own.places[0]?.host ?? "127.0.0.1", login };
+}
+
+function run(target: Target, options: SessionOptions): Promise<number> {
+  const observer = new Observer(target);
+  const progress = newProgress();
+  const session = new Session(options, {
+    look: () => observer.look(),
+    perform: (step, situation) => perform(target, step, situation),
+    ask: isatty(0) ? ask : undefined,
+    print: (lines) => progress.print(lines),
+    showProgress: (line) => progress.show(line),
+    sleep: (ms) => Bun.sleep(ms),
+    nowMs: () => performance.now(),
+  });
+  return session.run().finally(() => progress.clear());
+}
+
+async function ask(question: string): Promise<string> {
+  writeText(1, question);
+  return (await readLine()).trim();
+}

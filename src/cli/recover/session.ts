@@ -1,0 +1,215 @@
+/**
+ * One run of `atoll recover`. It collects the state, asks the planner, and does one thing, until the plan is a verdict or
+ * an instruction. It stores nothing, so a run that was interrupted can simply be repeated.
+ */
+import { unreachable } from "../../base/assert.ts";
+import { messageOf } from "../../base/attempt.ts";
+import { absenceTimeouts } from "../../keeper/limits.ts";
+import { forRemainder, RESTORE, RUN_AGAIN, TRY_LATER } from "./advice.ts";
+import { breachOf, type Consent, keepStep, type Plan, planOf } from "./plan.ts";
+import { differenceLines, lossLines, stepLines, stepText, verdictLine } from "./report.ts";
+import type { Difference, Situation } from "./situation.ts";
+import { type Step, stakesOf } from "./steps.ts";
+
+export interface SessionOptions {
+  readonly isDryRun: boolean;
+  readonly isConfirmed: boolean;
+  readonly keep: string | undefined;
+}
+
+export interface SessionModules {
+  /** Rejects with an instruction if there is nobody to ask. */
+  look(): Promise<Situation>;
+  perform(step: Step, situation: Situation): Promise<void>;
+  /** Undefined without a terminal. */
+  readonly ask: ((question: string) => Promise<string>) | undefined;
+  print(text: string): void;
+  showProgress(text: string): void;
+  sleep(ms: number): Promise<void>;
+  nowMs(): number;
+}
+
+const exitCodes = { healthy: 0, down: 1, "at-risk": 2 } as const;
+
+const POLL_MS = 500;
+/** A wait for one thing ends after `absenceTimeouts` node timeouts, but not before this time. */
+const WAIT_MS_MIN = 60_000;
+/** A series of waits for different things ends after this many times as long. */
+const WAITS_MAX = 10;
+/** A box may refuse a step until it has heard of the previous one. */
+const FAILURES_MAX = 10;
+
+/** An exit code, or undefined if the run continues. */
+type Outcome = number | undefined;
+
+export class Session {
+  private keep: string | undefined;
+  private consent: Consent | undefined;
+  private readonly performed = new Set<string>();
+  private hasEmptiedSlots = false;
+  private failureCount = 0;
+  private shownVerdict = "";
+  private waiting: { reason: string; sinceMs: number; readonly firstMs: number } | undefined;
+
+  constructor(
+    private readonly options: SessionOptions,
+    private readonly modules: SessionModules,
+  ) {
+    this.keep = options.keep;
+  }
+
+  /** Returns the exit code. */
+  async run(): Promise<number> {
+    let situation = await this.modules.look();
+    this.showVerdict(situation);
+    this.checkChoice(situation);
+    for (;;) {
+      const plan = planOf(situation, { keep: this.keep, consent: this.consent });
+      const outcome = await this.follow(plan, situation);
+      if (outcome !== undefined) return outcome;
+      situation = await this.modules.look();
+    }
+  }
+
+  private async follow(plan: Plan, situation: Situation): Promise<Outcome> {
+    switch (plan.kind) {
+      case "healthy":
+        return this.end(situation);
+      case "wait":
+        return this.wait(situation, plan.reason, plan.instruction);
+      case "instruct":
+        if (plan.later.length > 0) this.announce(situation, lossLines(situation, plan.later));
+        return this.end(situation, plan.instruction);
+      case "choose":
+        return this.choose(situation, plan.difference);
+      case "act":
+        return this.consent
+          ? this.act(situation, plan.steps, this.consent)
+          : this.confirm(situation, plan.steps);
+      default:
+        return unreachable(plan);
+    }
+  }
+
+  private checkChoice(situation: Situation): void {
+    if (this.keep === undefined) return;
+    if (situation.health.level === "down")
+      throw new Error(
+        "no version can be kept while the cluster is down; run atoll recover without --keep first",
+      );
+    if (keepStep(situation, this.keep) === undefined)
+      throw new Error(
+        `${this.keep} is not one of the copies that differ; atoll recover without --keep lists them`,
+      );
+  }
+
+  private async choose(situation: Situation, difference: Difference): Promise<Outcome> {
+    const { ask } = this.modules;
+    const { isDryRun, isConfirmed } = this.options;
+    this.announce(situation, differenceLines(situation, difference));
+    const mayAsk = ask !== undefined && !isDryRun && !isConfirmed;
+    const answer = mayAsk
+      ? await ask("Which node has the right version? (type its HOST:PORT, or nothing to stop): ")
+      : "";
+    if (answer === "")
+      return this.end(
+        situation,
+        "Run this command again with --keep HOST:PORT, naming a node that has the right version.",
+      );
+    this.keep = answer;
+    this.consent = undefined;
+    this.checkChoice(situation);
+    return undefined;
+  }
+
+  private async confirm(situation: Situation, steps: readonly Step[]): Promise<Outcome> {
+    const { ask } = this.modules;
+    this.announce(situation, [...lossLines(situation, steps), ...stepLines(situation, steps)]);
+    if (this.options.isDryRun)
+      return this.end(situation, "To accept this loss, run this command again without --dry-run.");
+    if (!this.options.isConfirmed) {
+      if (ask === undefined)
+        return this.end(
+          situation,
+          "To accept this loss, run this command in a terminal, or add --yes.",
+        );
+      if ((await ask("Give up this data? (type 'yes' to accept): ")) !== "yes")
+        return this.end(situation, "Take the way that loses nothing, or run this command again.");
+    }
+    this.consent = { situation, steps };
+    this.waiting = undefined;
+    return undefined;
+  }
+
+  /** Performs only the first step. The next one is planned from a new collection. */
+  private async act(
+    situation: Situation,
+    steps: readonly Step[],
+    consent: Consent,
+  ): Promise<Outcome> {
+    const breach = breachOf(consent, situation, steps);
+    if (breach !== undefined) {
+      this.modules.print(`Stopped, because ${breach}.`);
+      return this.end(situation, RUN_AGAIN);
+    }
+    const step = steps[0]!;
+    const key = stakesOf(step).join();
+    if (this.performed.has(key)) {
+      const instruction =
+        situation.site?.outlook.state === "paused" ? forRemainder(situation) : TRY_LATER;
+      return this.wait(situation, "the last step has not taken effect yet", instruction);
+    }
+    this.modules.print(`Now: ${stepText(situation, step)}`);
+    try {
+      await this.modules.perform(step, situation);
+    } catch (error) {
+      // Copying all data is too costly to repeat unasked.
+      if (++this.failureCount >= FAILURES_MAX || step.kind === "keep")
+        throw new Error(`a step has failed: ${messageOf(error)}\n${RUN_AGAIN}`);
+      this.modules.print(`That step has failed, and is planned again: ${messageOf(error)}`);
+      await this.modules.sleep(POLL_MS);
+      return undefined;
+    }
+    this.performed.add(key);
+    this.hasEmptiedSlots ||= step.kind === "claim" || step.kind === "abandon";
+    this.waiting = undefined;
+    this.shownVerdict = "";
+    return undefined;
+  }
+
+  private async wait(situation: Situation, reason: string, instruction: string): Promise<Outcome> {
+    const nowMs = this.modules.nowMs();
+    const firstMs = this.waiting?.firstMs ?? nowMs;
+    if (this.waiting?.reason !== reason) this.waiting = { reason, sinceMs: nowMs, firstMs };
+    const limitMs = Math.max(WAIT_MS_MIN, absenceTimeouts * situation.nodeTimeoutMs);
+    if (nowMs - this.waiting.sinceMs > limitMs || nowMs - firstMs > WAITS_MAX * limitMs) {
+      this.modules.print(`Stopped waiting: ${reason}.`);
+      return this.end(situation, instruction);
+    }
+    this.modules.showProgress(`Waiting: ${reason}`);
+    await this.modules.sleep(POLL_MS);
+    return undefined;
+  }
+
+  private announce(situation: Situation, lines: readonly string[]): void {
+    this.showVerdict(situation);
+    this.modules.print(`${lines.join("\n")}\n\n`);
+  }
+
+  private showVerdict(situation: Situation): void {
+    const line = verdictLine(situation);
+    if (line !== this.shownVerdict) this.modules.print(line);
+    this.shownVerdict = line;
+  }
+
+  private end(situation: Situation, instruction?: string): number {
+    const { print } = this.modules;
+    // A step that has failed may still have had an effect.
+    if (this.performed.size === 0 && this.failureCount === 0)
+      print("This command has changed nothing.");
+    if (this.hasEmptiedSlots) print(RESTORE);
+    this.showVerdict(situation);
+    if (instruction !== undefined) print(`What to do: ${instruction}`);
+    return exitCodes[situation.health.level];
+  }
+}

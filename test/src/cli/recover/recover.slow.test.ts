@@ -1,0 +1,117 @@
+/** `atoll recover HOST:PORT` with clusters by hand. Sites are in test/servers/site. */
+import { afterEach, expect, test } from "bun:test";
+import { TestCluster } from "../../../support/cluster/cluster.ts";
+import { durable, untilWhole } from "../../../support/cluster/durable.ts";
+import { laterServers, testWithLater } from "../../../support/servers/later-servers.ts";
+import { atollCommand, until } from "../../../support/servers/server.ts";
+
+let cluster: TestCluster;
+afterEach(() => cluster?.stop());
+
+async function recover(words, code, ...parts) {
+  const child = Bun.spawn([...atollCommand(), "recover", ...words], { stderr: "pipe" });
+  const text = (await Promise.all([child.stdout.text(), child.stderr.text()])).join("");
+  console.log("DEBUG", words, text);
+  for (const part of parts) expect(text).toMatch(part);
+  expect(await child.exited, text).toBe(code);
+}
+
+/** The first member gets the key "b". */
+async function form(count, primaries, options = {}, kind = "atoll") {
+  cluster = await TestCluster.start({ kinds: Array(count).fill(kind), ...options });
+  await cluster.form(primaries);
+  if (options.args === durable) await untilWhole(cluster);
+  await cluster.member(0).must("SET", "b", "kept");
+  await cluster.untilInSync();
+  return cluster.members;
+}
+
+async function losesTwoPrimaries(kind) {
+  const [copied, uncopied, survivor, replica] = await form(4, 3, {}, kind);
+  await Promise.all([copied.kill(), uncopied.kill()]);
+  await recover(
+    [survivor.address],
+    1,
+    `cannot reach the old primary ${copied.address}`,
+    "add --yes",
+  );
+  await recover(
+    [survivor.address, "--yes"],
+    2,
+    `Make ${replica.address} the primary`,
+    "All keys in 5,46",
+  );
+  expect(await replica.must("GET", "b")).toBe("kept");
+  await survivor.must("SET", "c", "new");
+
+  await Promise.all([copied.start(), uncopied.start()]);
+  for (const old of [copied, uncopied])
+    await until(async () => (await old.viewOf(old)).slots.length === 0, 30_000);
+  await cluster.untilOk();
+  expect(await survivor.must("GET", "c")).toBe("new");
+}
+
+test("two of three primaries are lost, and yield when they return", () =>
+  losesTwoPrimaries("atoll"));
+for (const kind of laterServers)
+  testWithLater([kind], `the same with ${kind}`, () => losesTwoPrimaries(kind));
+
+test("a primary that has lost its voting replicas continues after a yes in the terminal", async () => {
+  const [primary, ...replicas] = await form(3, 1, { args: ["--cluster-replicas-vote", "yes"] });
+  await until(() => primary.log.includes("Replicas vote"));
+  await Promise.all(replicas.map((replica) => replica.kill()));
+  let screen = "";
+  const data = (_, bytes) => {
+    screen += Buffer.from(bytes);
+  };
+  await using child = Bun.spawn([...atollCommand(), "recover", primary.address], {
+    terminal: { data },
+  });
+  await until(
+    () => screen.includes("type 'yes'"),
+    30_000,
+    () => screen,
+  );
+  child.terminal.write("yes\n");
+  expect(await child.exited, screen).toBe(2);
+  child.terminal.close();
+  expect(await primary.must("GETSET", "b", "new")).toBe("kept");
+});
+
+test("a replica continues without its primary and the witness", async () => {
+  cluster = await TestCluster.start({
+    kinds: ["atoll", "atoll", "atoll"],
+    ownArgs: { 2: ["--cluster-witness", "yes"] },
+  });
+  await cluster.form(1, (index) => (index === 1 ? 0 : null));
+  const [primary, replica, witness] = cluster.members;
+  await Promise.all([primary.kill(), witness.kill()]);
+  await recover([replica.address, "--yes"], 2, `Remove ${witness.address}`);
+  await replica.must("SET", "b", "new");
+});
+
+test("a durable shard continues from its last copy, and asks for two replicas", async () => {
+  const [primary, other, survivor] = await form(3, 1, { args: durable });
+  await Promise.all([primary.kill(), other.kill()]);
+  await recover(
+    [survivor.address, "--yes"],
+    1,
+    "even confirmed ones",
+    "What to do: Start two empty nodes",
+  );
+  await recover(
+    [survivor.address, "--yes"],
+    1,
+    "changed nothing",
+    "What to do: Start two empty nodes",
+  );
+  await recover([primary.address], 1, `Cannot ask ${primary.address}`);
+});
+
+test.each([
+  ["--dry-run --yes", "does not go with --yes"],
+  ["nonsense", "is not the HOST:PORT"],
+  ["nonsense --dir nowhere", "not both"],
+  ["--dir nowhere --user me", "--user needs HOST:PORT"],
+  ["--dir nowhere", "there is no box in"],
+])("%s is refused", (line, message) => recover(line.split(" "), 1, message));

@@ -1,0 +1,242 @@
+/** The planner and the session of `atoll recover`, with invented situations. */
+import { describe, expect, test } from "bun:test";
+import { planOf } from "../../../../src/cli/recover/plan.ts";
+import { Session } from "../../../../src/cli/recover/session.ts";
+
+function running(id, { of, slots = [], offset = 10, keys = 1, facts, ...rest } = {}) {
+  return {
+    id,
+    host: id,
+    address: `${id}:7000`,
+    role: of ? "replica" : "primary",
+    primary: of ? `${of}:7000` : null,
+    slots,
+    standing: "up",
+    problem: null,
+    view: { id, slots, primaryId: of },
+    facts: { runId: id, keys: [[0, keys]], replication: { offset, linkDownMs: 9000 }, ...facts },
+    ...rest,
+  };
+}
+
+function lost(id, more) {
+  const problem = { code: "silent", text: "no reply" };
+  return { ...running(id), standing: "failed", facts: null, view: undefined, problem, ...more };
+}
+
+const low = [[0, 99]];
+const high = [[100, 16_383]];
+
+/** The primaries a and b are lost. Only a has replicas, of which d is further ahead. */
+function outage(changes = {}, more = {}) {
+  const nodes = {
+    a: lost("a", { slots: low }),
+    b: lost("b", { slots: high }),
+    c: running("c", { of: "a" }),
+    d: running("d", { of: "a", offset: 20 }),
+    ...changes,
+  };
+  return {
+    fleet: { kind: "cluster", nodes: Object.values(nodes) },
+    health: { level: "down", reason: "two primaries are gone" },
+    advice: "",
+    nodeTimeoutMs: 1000,
+    steadyMs: 60_000,
+    lastOffsets: new Map([["a", 120]]),
+    differences: [],
+    ...more,
+  };
+}
+
+/** A name with a question mark is a silent box. `first` changes the first box. */
+function inSite(names, first = {}, more = {}) {
+  const boxes = names.split(" ").map((name, index) => ({
+    name: `${name[0]}:7000`,
+    silence: name.endsWith("?") ? "does not answer" : undefined,
+    nodes: [],
+    absent: [],
+    ...(index === 0 && first),
+  }));
+  return outage(
+    {},
+    { site: { boxes, shape: {}, outlook: { state: "waiting", text: "" }, ...more } },
+  );
+}
+
+function summary(situation) {
+  const { kind, steps, reason, instruction } = planOf(situation);
+  return (
+    steps?.map((step) => `${step.kind} ${step.heir?.id ?? step.boxes}`).join("; ") ??
+    `${kind}: ${reason ?? instruction}`
+  );
+}
+
+describe("the plan", () => {
+  const withA = (more) => outage({ a: lost("a", { slots: low, ...more }) });
+  const withD = (more) => outage({ d: running("d", { of: "a", offset: 20, ...more }) });
+  const withAbsent = (node) =>
+    inSite("c d e a?", { absent: [{ port: 7001, reason: "down", ...node }] });
+  const durable = (trouble) => {
+    const copy = (id, offset) =>
+      running(id, { of: "a", offset, facts: { durable: { memberIds: ["c", "d"], trouble } } });
+    return outage({ c: copy("c", 10), d: copy("d", 20) });
+  };
+  const servers = (kind) => outage({}, { fleet: { ...outage().fleet, kind } });
+
+  test.each([
+    ["takes the replica that is ahead", outage(), "takeOver d; claim d"],
+    ["passes over an emptied replica", withD({ keys: 0 }), "takeOver c"],
+    ["gives lost slots to an empty primary", outage({ e: running("e") }), "claim e"],
+    ["gives none to a witness", outage({ e: running("e", { isWitness: true }) }), "claim d"],
+    ["leaves time for an election", outage({}, { steadyMs: 4000 }), "wait: the nodes may still"],
+    [
+      "waits for a loading primary",
+      withA({ facts: { isLoading: true } }),
+      "wait: a:7000 is starting",
+    ],
+    [
+      "spares a primary that the others reach",
+      withA({ standing: "up" }),
+      "wait: a:7000 does not answer here",
+    ],
+    [
+      "spares one that refuses the login",
+      withA({ problem: { code: "denied", text: "" } }),
+      "cannot be asked",
+    ],
+    [
+      "spares one in a script",
+      withA({ problem: { code: "silent", text: "SCRIPT KILL" } }),
+      "stuck in a script",
+    ],
+    ["notices a partition", withD({ standing: "suspected" }), "do not agree about d"],
+    [
+      "notices an election that is not known yet",
+      withD({ view: { id: "d", slots: low } }),
+      "do not agree about d",
+    ],
+    [
+      "trusts durable nodes about the best copy",
+      durable("LOSE-DATA on c:7000 goes on"),
+      "loseData c",
+    ],
+    ["never forces a durable election", durable("the copies are choosing"), "instruct"],
+    ["needs a box for a site", withD({ facts: { keeper: {} } }), "on one of its boxes"],
+    ["only advises servers", servers("servers"), "REPLICAOF NO ONE"],
+    ["only advises sentinels", servers("sentinel"), "SENTINEL FAILOVER"],
+    ["removes each silent box", inSite("c d a a? b?"), "takeOver d; abandon a:7000,b:7000"],
+    ["needs the majority of the boxes", inSite("c a? b?"), "Bring back a:7000, b:7000"],
+    ["needs three boxes to remain", inSite("c a a? b?"), "Bring back b:7000."],
+    ["recognizes a new address", inSite("c a? b?", {}, { hasMoved: true }), "new addresses"],
+    [
+      "waits with the keeper",
+      inSite("c d e a?", {}, { isSettling: true }),
+      "wait: the nodes may still",
+    ],
+    [
+      "spares a primary that its box reaches",
+      inSite("a c d", { nodes: [{ id: "a", slots: [] }] }),
+      "all nodes of a",
+    ],
+    ["waits for a node of a box", withAbsent({ reason: "loading" }), "wait: c:7001 is starting"],
+    ["lets a box restart its node", withAbsent({}), "trying to start"],
+    [
+      "spares a damaged last copy",
+      withAbsent({ damage: { command: "check-aof" } }),
+      "with: check-aof",
+    ],
+  ])("%s", (_, situation, expected) => expect(summary(situation)).toContain(expected));
+});
+
+describe("a session", () => {
+  const healthy = outage({}, { fleet: { nodes: [] }, health: { level: "healthy" } });
+  const promoted = { a: lost("a"), c: running("c", { of: "d" }), d: running("d", { slots: low }) };
+
+  /** Each collection returns the next situation, and the last one repeats. */
+  async function run(situations, { answers, refusal, ...options } = { isConfirmed: true }) {
+    const steps = [];
+    const lines = [];
+    let nowMs = 0;
+    const session = new Session(options, {
+      look: async () => (situations.length > 1 ? situations.shift() : situations[0]),
+      perform: async ({ kind, heir }) => {
+        if (refusal) throw new Error(refusal);
+        steps.push(`${kind} ${heir.id}`);
+      },
+      ask: answers && (async () => answers.shift()),
+      print: (line) => lines.push(line),
+      showProgress: () => {},
+      sleep: async (ms) => {
+        nowMs += ms;
+      },
+      nowMs: () => nowMs,
+    });
+    return { code: await session.run(), steps, text: lines.join("\n") };
+  }
+
+  test("offers the lossless way, announces the loss, and collects before each step", async () => {
+    const result = await run([outage(), outage(), outage(promoted), healthy], { answers: ["yes"] });
+    expect(result).toMatchObject({ code: 0, steps: ["takeOver d", "claim d"] });
+    expect(result.text).toMatch(
+      /loses nothing.*Start a:7000.*9 seconds.*at least 100 B.*All keys in 16,284 slots.*cannot reach the old primary a:7000.*healthy$/s,
+    );
+  });
+
+  test.each([
+    [{ isDryRun: true, answers: ["yes"] }, "without --dry-run"],
+    [{}, "add --yes"],
+    [{ answers: ["y"] }, "changed nothing"],
+  ])("changes nothing with %j", async (options, part) => {
+    expect(await run([outage()], options)).toEqual({
+      code: 1,
+      steps: [],
+      text: expect.stringContaining(part),
+    });
+  });
+
+  test.each([
+    ["the old primary returns", { a: running("a", { slots: low }) }, "a:7000 came back"],
+    ["the best copy fails", { d: lost("d") }, "would now differ"],
+    [
+      "the best copy restarts",
+      { d: running("d", { of: "a", offset: 15, facts: { runId: "new" } }) },
+      "would now differ",
+    ],
+  ])("stops if %s after the confirmation", async (_, change, part) => {
+    expect(await run([outage(), outage(change)])).toEqual({
+      code: 1,
+      steps: [],
+      text: expect.stringContaining(part),
+    });
+  });
+
+  test("stops between two steps if the loss has grown", async () => {
+    const worse = outage({ ...promoted, d: lost("d", { slots: low }) });
+    expect((await run([outage(), outage(), worse])).steps).toEqual(["takeOver d"]);
+  });
+
+  test("continues an interrupted run", async () => {
+    expect((await run([outage(promoted), outage(promoted), healthy])).steps).toEqual(["claim d"]);
+  });
+
+  test("ends if a step has no effect, or keeps failing", async () => {
+    expect(await run([outage()])).toMatchObject({ code: 1, steps: ["takeOver d"] });
+    await expect(run([outage()], { isConfirmed: true, refusal: "NOPERM" })).rejects.toThrow(
+      "NOPERM",
+    );
+  });
+
+  test("leaves the choice between two versions to the operator", async () => {
+    const { c, d } = promoted;
+    const differing = outage(promoted, {
+      health: { level: "at-risk", reason: "the copies differ" },
+      differences: [{ primary: d, versions: [[d], [c]], examples: [] }],
+    });
+    expect(await run([differing])).toMatchObject({ code: 2, steps: [] });
+    await expect(run([differing], { keep: "x:1" })).rejects.toThrow("not one of the copies");
+    const chosen = await run([differing, differing, differing, healthy], {
+      answers: ["c:7000", "yes"],
+    });
+    expect(chosen.steps).toEqual(["keep c"]);
+  });
+});
