@@ -9,6 +9,7 @@ import {
   type SiteState,
   type Situation,
 } from "./situation.ts";
+import type { Step } from "./steps.ts";
 
 const AGAIN = "Then run atoll recover again.";
 
@@ -18,8 +19,15 @@ export const USE_A_BOX =
   "This node belongs to a site. Run atoll recover on one of its boxes, without an address.";
 export const CHECK_NETWORK = `Check that all running nodes reach each other on their client ports and their bus ports (client port + 10000). ${AGAIN}`;
 export const NEW_ADDRESSES = `This machine does not have the address by which the site knows it. Stop each box with atoll down, and start it with its old folder and the new addresses in --join. That loses nothing. ${AGAIN}`;
-export const RESTORE =
+const COPY_FIRST = "A replaced node drops its own data when it returns. If you need that data, copy its folder first.";
+const RESTORE =
   "The emptied slots have no keys. If you have a backup, atoll restore brings them back.";
+
+export function notesAfter({ kind }: Step): string[] {
+  if (kind === "claim") return [COPY_FIRST, RESTORE];
+  if (kind === "abandon") return [RESTORE];
+  return kind === "takeOver" || kind === "loseData" ? [COPY_FIRST] : [];
+}
 
 /** Returns the ways out of an outage that lose nothing. */
 export function losslessWays(situation: Situation): string[] {

@@ -17,7 +17,7 @@ import { findLayout } from "../up/layout.ts";
 import { newProgress } from "../up/wishes.ts";
 import { Observer, type Target } from "./observer.ts";
 import { perform } from "./perform.ts";
-import { Session, type SessionOptions } from "./session.ts";
+import { RecoverySession, type SessionOptions } from "./session.ts";
 
 export const recoverTable = {
   name: "recover",
@@ -92,7 +92,7 @@ function boxTarget(directory: string, values: LoginValues): Target {
 function run(target: Target, options: SessionOptions): Promise<number> {
   const observer = new Observer(target);
   const progress = newProgress();
-  const session = new Session(options, {
+  const session = new RecoverySession(options, {
     look: () => observer.look(),
     perform: (step, situation) => perform(target, step, situation),
     ask: isatty(0) ? ask : undefined,

@@ -5,7 +5,7 @@
 import { unreachable } from "../../base/assert.ts";
 import { messageOf } from "../../base/attempt.ts";
 import { absenceTimeouts } from "../../keeper/limits.ts";
-import { forRemainder, RESTORE, RUN_AGAIN, TRY_LATER } from "./advice.ts";
+import { forRemainder, notesAfter, RUN_AGAIN, TRY_LATER } from "./advice.ts";
 import { breachOf, type Consent, keepStep, type Plan, planOf } from "./plan.ts";
 import { differenceLines, lossLines, stepLines, stepText, verdictLine } from "./report.ts";
 import type { Difference, Situation } from "./situation.ts";
@@ -42,11 +42,12 @@ const FAILURES_MAX = 10;
 /** An exit code, or undefined if the run continues. */
 type Outcome = number | undefined;
 
-export class Session {
+export class RecoverySession {
   private keep: string | undefined;
   private consent: Consent | undefined;
   private readonly performed = new Set<string>();
-  private hasEmptiedSlots = false;
+  /** What the operator should know about the steps that were performed. */
+  private readonly notes = new Set<string>();
   private failureCount = 0;
   private shownVerdict = "";
   private waiting: { reason: string; sinceMs: number; readonly firstMs: number } | undefined;
@@ -171,7 +172,7 @@ export class Session {
       return undefined;
     }
     this.performed.add(key);
-    this.hasEmptiedSlots ||= step.kind === "claim" || step.kind === "abandon";
+    for (const note of notesAfter(step)) this.notes.add(note);
     this.waiting = undefined;
     this.shownVerdict = "";
     return undefined;
@@ -207,7 +208,7 @@ export class Session {
     // A step that has failed may still have had an effect.
     if (this.performed.size === 0 && this.failureCount === 0)
       print("This command has changed nothing.");
-    if (this.hasEmptiedSlots) print(RESTORE);
+    for (const note of this.notes) print(note);
     this.showVerdict(situation);
     if (instruction !== undefined) print(`What to do: ${instruction}`);
     return exitCodes[situation.health.level];

@@ -1,7 +1,7 @@
 /** The planner and the session of `atoll recover`, with invented situations. */
 import { describe, expect, test } from "bun:test";
 import { planOf } from "../../../../src/cli/recover/plan.ts";
-import { Session } from "../../../../src/cli/recover/session.ts";
+import { RecoverySession } from "../../../../src/cli/recover/session.ts";
 
 function running(id, { of, slots = [], offset = 10, keys = 1, facts, ...rest } = {}) {
   return {
@@ -157,7 +157,7 @@ describe("a session", () => {
     const steps = [];
     const lines = [];
     let nowMs = 0;
-    const session = new Session(options, {
+    const session = new RecoverySession(options, {
       look: async () => (situations.length > 1 ? situations.shift() : situations[0]),
       perform: async ({ kind, heir }) => {
         if (refusal) throw new Error(refusal);
@@ -178,7 +178,7 @@ describe("a session", () => {
     const result = await run([outage(), outage(), outage(promoted), healthy], { answers: ["yes"] });
     expect(result).toMatchObject({ code: 0, steps: ["takeOver d", "claim d"] });
     expect(result.text).toMatch(
-      /loses nothing.*Start a:7000.*9 seconds.*at least 100 B.*All keys in 16,284 slots.*cannot reach the old primary a:7000.*healthy$/s,
+      /loses nothing.*Start a:7000.*9 seconds.*at least 100 B.*All keys in 16,284 slots.*cannot reach the old primary a:7000.*copy its folder first.*healthy$/s,
     );
   });
 
