@@ -92,6 +92,8 @@ export interface ReplicationFacts {
   readonly id: string;
   readonly formerId: string;
   readonly offset: number;
+  /** For a restarted replica of Atoll that has no offset yet: the offset of the data in its file. */
+  readonly fileOffset?: number | undefined;
   readonly replicaCount: number;
   /** The replicas that count for `min-replicas-to-write`. Null if that setting is off. */
   readonly goodReplicaCount: number | null;

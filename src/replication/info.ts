@@ -70,6 +70,9 @@ function upstreamLines(context: ReplicationContext, replica: ReplicaSide): strin
     `slave_read_repl_offset:${known ? replica.readOffset : 1}`,
     `slave_repl_offset:${known ? history.offset : 1}`,
   ];
+  // `atoll recover` compares replicas that have restarted, and have not reached their primary since.
+  if (!known && replica.filePoint !== undefined)
+    lines.push(`replica_file_offset:${replica.filePoint.offset}`);
   if (replica.transfer !== null) {
     const { totalBytes, readBytes } = replica.transfer.bulk;
     // Before the header has arrived, C prints 0 / -1 * 100 with a minus sign.

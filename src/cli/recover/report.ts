@@ -1,10 +1,10 @@
 /** The text in which `atoll recover` announces what is wrong, what would be given up, and what it will do. */
 import { unreachable } from "../../base/assert.ts";
 import { bytesText, counted } from "../../base/text/format.ts";
-import { type FleetNode, keyCountOf, rangesText, slotCountOf } from "../../deployment/fleet.ts";
+import { type FleetNode, keyCountOf, rangesText, replicasOf, slotCountOf } from "../../deployment/fleet.ts";
 import { losslessWays } from "./advice.ts";
 import { type Difference, missingNodes, nodeName, nodeNames, type Situation } from "./situation.ts";
-import { offsetOf, type Step } from "./steps.ts";
+import { hasOffset, offsetOf, type Step } from "./steps.ts";
 
 const RANGES_SHOWN_MAX = 8;
 
@@ -90,7 +90,7 @@ function lossesOf(situation: Situation, step: Step): string[] {
 function copyText(situation: Situation, heir: FleetNode, lost: FleetNode | undefined): string {
   const sentences = [
     `${nodeName(situation, heir)}.`,
-    `That is the best reachable copy, with ${counted(keyCountOf(heir), "key")}.`,
+    `That is ${rankText(situation, heir, lost)}, with ${counted(keyCountOf(heir), "key")}.`,
   ];
   const downMs = heir.facts?.replication.linkDownMs ?? 0;
   if (downMs > 0)
@@ -98,13 +98,18 @@ function copyText(situation: Situation, heir: FleetNode, lost: FleetNode | undef
       `Its link to the primary has been down for ${counted(downMs / 1000, "second")}.`,
     );
   const gap = (situation.lastOffsets.get(lost?.id ?? "") ?? 0) - offsetOf(heir);
-  // A replica that has restarted may have its keys but no offset, which it reports as 0 or 1.
   sentences.push(
-    gap > 0 && offsetOf(heir) > 1
+    gap > 0 && hasOffset(heir)
       ? `It lacks at least ${bytesText(gap)} of the replication stream.`
       : "The reachable nodes cannot tell how many writes it lacks, if any.",
   );
   return sentences.join(" ");
+}
+
+function rankText({ fleet }: Situation, heir: FleetNode, lost: FleetNode | undefined): string {
+  const copies = lost ? replicasOf(fleet, lost).filter((node) => keyCountOf(node) > 0) : [];
+  const isKnown = heir.facts?.durable !== undefined || copies.length < 2 || copies.every(hasOffset);
+  return isKnown ? "the best reachable copy" : "perhaps not the newest copy (a replica does not know its offset)";
 }
 
 export function stepText(situation: Situation, step: Step): string {

@@ -62,7 +62,12 @@ export function stepsOf(situation: Situation): Step[] {
 }
 
 export function offsetOf({ facts }: FleetNode): number {
-  return facts?.replication.offset ?? 0;
+  return facts?.replication.fileOffset ?? facts?.replication.offset ?? 0;
+}
+
+/** A replica that has restarted may have its keys but no offset, which it reports as 0 or 1. */
+export function hasOffset(node: FleetNode): boolean {
+  return offsetOf(node) > 1;
 }
 
 /** A broken transfer can leave a replica empty with a high offset, so a copy with keys comes first. */

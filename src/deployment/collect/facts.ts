@@ -107,6 +107,7 @@ function replicationOf(answer: Answer): ReplicationFacts {
     id: infoText(info, "master_replid") ?? "",
     formerId: infoText(info, "master_replid2") ?? "",
     offset: numberIn(info, isReplica(answer) ? "slave_repl_offset" : "master_repl_offset"),
+    fileOffset: infoNumber(info, "replica_file_offset"),
     replicaCount: numberIn(info, "connected_slaves"),
     goodReplicaCount: infoNumber(info, "min_slaves_good_slaves") ?? null,
     source: host === undefined ? null : addressText(host, numberIn(info, "master_port")),

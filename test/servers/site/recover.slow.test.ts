@@ -42,7 +42,6 @@ async function untilStatus(box, pattern) {
 
 async function recover(box, words, code, ...parts) {
   const run = await box.run("recover", ...words);
-  console.log("DEBUG", words, run.text);
   for (const part of parts) expect(run.text).toMatch(part);
   expect(run.code, run.text).toBe(code);
   return run.text;

@@ -11,7 +11,6 @@ afterEach(() => cluster?.stop());
 async function recover(words, code, ...parts) {
   const child = Bun.spawn([...atollCommand(), "recover", ...words], { stderr: "pipe" });
   const text = (await Promise.all([child.stdout.text(), child.stderr.text()])).join("");
-  console.log("DEBUG", words, text);
   for (const part of parts) expect(text).toMatch(part);
   expect(await child.exited, text).toBe(code);
 }

@@ -85,6 +85,7 @@ describe("the plan", () => {
 
   test.each([
     ["takes the replica that is ahead", outage(), "takeOver d; claim d"],
+    ["counts the file of a restarted replica", withD({ facts: { replication: { offset: 1, fileOffset: 20 } } }), "takeOver d"],
     ["passes over an emptied replica", withD({ keys: 0 }), "takeOver c"],
     ["gives lost slots to an empty primary", outage({ e: running("e") }), "claim e"],
     ["gives none to a witness", outage({ e: running("e", { isWitness: true }) }), "claim d"],
@@ -213,6 +214,11 @@ describe("a session", () => {
   test("stops between two steps if the loss has grown", async () => {
     const worse = outage({ ...promoted, d: lost("d", { slots: low }) });
     expect((await run([outage(), outage(), worse])).steps).toEqual(["takeOver d"]);
+  });
+
+  test("admits that a replica without an offset may be newer", async () => {
+    const { text } = await run([outage({ c: running("c", { of: "a", offset: 1 }) })], {});
+    expect(text).toContain("perhaps not the newest copy");
   });
 
   test("continues an interrupted run", async () => {
