@@ -19,7 +19,8 @@ export const USE_A_BOX =
   "This node belongs to a site. Run atoll recover on one of its boxes, without an address.";
 export const CHECK_NETWORK = `Check that all running nodes reach each other on their client ports and their bus ports (client port + 10000). ${AGAIN}`;
 export const NEW_ADDRESSES = `This machine does not have the address by which the site knows it. Stop each box with atoll down, and start it with its old folder and the new addresses in --join. That loses nothing. ${AGAIN}`;
-const COPY_FIRST = "A replaced node drops its own data when it returns. If you need that data, copy its folder first.";
+const COPY_FIRST =
+  "A replaced node drops its own data when it returns. If you need that data, copy its folder first.";
 const RESTORE =
   "The emptied slots have no keys. If you have a backup, atoll restore brings them back.";
 

@@ -1,7 +1,13 @@
 /** The text in which `atoll recover` announces what is wrong, what would be given up, and what it will do. */
 import { unreachable } from "../../base/assert.ts";
 import { bytesText, counted } from "../../base/text/format.ts";
-import { type FleetNode, keyCountOf, rangesText, replicasOf, slotCountOf } from "../../deployment/fleet.ts";
+import {
+  type FleetNode,
+  keyCountOf,
+  rangesText,
+  replicasOf,
+  slotCountOf,
+} from "../../deployment/fleet.ts";
 import { losslessWays } from "./advice.ts";
 import { type Difference, missingNodes, nodeName, nodeNames, type Situation } from "./situation.ts";
 import { hasOffset, offsetOf, type Step } from "./steps.ts";
@@ -109,7 +115,9 @@ function copyText(situation: Situation, heir: FleetNode, lost: FleetNode | undef
 function rankText({ fleet }: Situation, heir: FleetNode, lost: FleetNode | undefined): string {
   const copies = lost ? replicasOf(fleet, lost).filter((node) => keyCountOf(node) > 0) : [];
   const isKnown = heir.facts?.durable !== undefined || copies.length < 2 || copies.every(hasOffset);
-  return isKnown ? "the best reachable copy" : "perhaps not the newest copy (a replica does not know its offset)";
+  return isKnown
+    ? "the best reachable copy"
+    : "perhaps not the newest copy (a replica does not know its offset)";
 }
 
 export function stepText(situation: Situation, step: Step): string {

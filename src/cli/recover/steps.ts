@@ -84,6 +84,11 @@ function durableSteps(fleet: Fleet, members: readonly FleetNode[]): Step[] {
   const named = (primary ? [primary] : members).map(
     ({ facts }) => /LOSE-DATA on ([^\s)]+)/.exec(facts?.durable?.trouble ?? "")?.[1],
   );
+  // An idle primary reports no trouble until its replication links time out.
+  const own = primary?.facts?.durable;
+  const isAlone = own?.trouble === "" && members.length < majorityOf(own.memberIds.length);
+  if (primary !== undefined && isAlone)
+    return [{ kind: "loseData", lost: undefined, heir: primary }];
   if (named.includes(undefined)) return [];
   const heir = members.find((node) => announcedAddress(node) === named[0]) ?? bestCopy(members);
   return heir ? [{ kind: "loseData", lost: lostPrimaries(fleet)[0], heir }] : [];

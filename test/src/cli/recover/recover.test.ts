@@ -85,7 +85,11 @@ describe("the plan", () => {
 
   test.each([
     ["takes the replica that is ahead", outage(), "takeOver d; claim d"],
-    ["counts the file of a restarted replica", withD({ facts: { replication: { offset: 1, fileOffset: 20 } } }), "takeOver d"],
+    [
+      "counts the file of a restarted replica",
+      withD({ facts: { replication: { offset: 1, fileOffset: 20 } } }),
+      "takeOver d",
+    ],
     ["passes over an emptied replica", withD({ keys: 0 }), "takeOver c"],
     ["gives lost slots to an empty primary", outage({ e: running("e") }), "claim e"],
     ["gives none to a witness", outage({ e: running("e", { isWitness: true }) }), "claim d"],
