@@ -8,13 +8,16 @@ import { NodeLink } from "../../box/look.ts";
 import { leftNodes } from "../../box/nodes.ts";
 import { healthLines, isWell, summaryOf } from "../../box/output.ts";
 import { findDirective } from "../../config/directives.ts";
+import { siteVerdict } from "../../deployment/findings/site.ts";
 import type { BoxLine } from "../../keeper/effects.ts";
 import { countOf } from "../../keeper/ranges.ts";
 import { type AbsentNode, type NodeReport, reportOf } from "../../keeper/report.ts";
+import type { Health } from "../../resp/keeper-info.ts";
 import { rangesText } from "../../resp/node-lines.ts";
 import { NodeProcess } from "../../supervisor/node.ts";
 import { reportError } from "../shared/own-options.ts";
 import { durableText } from "./durable.ts";
+import { type NodeRow, statusJson } from "./json.ts";
 import type { DirectoryStatus } from "./report.ts";
 
 /** More ranges than this are only counted. */
@@ -62,17 +65,73 @@ export async function boxStatus(
   return {
     lines: [...lines, ...dashboard, ...protection, ...mode, ...password, ...verdict, last],
     isGood: isFormed && isWell(boxes) && isGood,
-    health: isFormed ? health : undefined,
+    json: () => boxJson(boxes, (isFormed && health) || healthWithoutVerdict(boxes, last)),
   };
 }
 
-/** `ownText` describes this box. */
-export function boxLines(boxes: readonly BoxLine[], ownText: string): string[] {
-  const names = new Map(
+/** For a box that is stopped, starting or of release 0.1.0. */
+function healthWithoutVerdict(boxes: readonly BoxLine[], state: string): Health {
+  const reason = `this box gives no verdict (${state})`;
+  return { level: isAnyOk(boxes) ? "at-risk" : "down", reason };
+}
+
+function isAnyOk(boxes: readonly BoxLine[]): boolean {
+  return boxes.some(({ nodes }) => nodes.some(({ isOk }) => isOk));
+}
+
+/** Uses only what the box knows, so the nodes' password never crosses the network. */
+function boxJson(boxes: readonly BoxLine[], health: Health): string {
+  const names = addressesById(boxes);
+  const nodes = boxes.flatMap(({ name, isWitness, release, silence, nodes, absent }): NodeRow[] => {
+    const { host, port } = splitAddress(name);
+    const rowAt = (port: number, problem: string | null): NodeRow => ({
+      address: addressText(host, port),
+      id: null,
+      role: null,
+      primary: null,
+      group: null,
+      slots: [],
+      link: null,
+      keys: null,
+      version: release === undefined ? null : `Atoll ${release}`,
+      problem,
+    });
+    const rowOf = ({ port, id, primaryId, slots, isSynchronized }: NodeReport): NodeRow => ({
+      ...rowAt(port, null),
+      id,
+      role: isWitness ? "witness" : primaryId === undefined ? "primary" : "replica",
+      primary: names.get(primaryId ?? "") ?? null,
+      slots: slots.map(({ first, last }) => [first, last]),
+      link: primaryId === undefined ? null : isSynchronized ? "up" : "down",
+    });
+    if (silence !== undefined) return [rowAt(port, `its box ${silence}`)];
+    return [
+      ...nodes.map(rowOf),
+      ...absent.map((node) => rowAt(node.port, `it ${absenceText(node)}`)),
+    ];
+  });
+  const troubled = nodes.filter(({ problem }) => problem !== null).map(({ address }) => address);
+  return statusJson({
+    verdict: health.level,
+    deployment: "site",
+    recoverable:
+      health.level === "down" && (!isAnyOk(boxes) || health.reason.includes("atoll recover")),
+    findings: siteVerdict(health, troubled),
+    nodes,
+  });
+}
+
+function addressesById(boxes: readonly BoxLine[]): Map<string, string> {
+  return new Map(
     boxes.flatMap(({ name, nodes }) =>
       nodes.map(({ id, port }) => [id, addressText(splitAddress(name).host, port)] as const),
     ),
   );
+}
+
+/** `ownText` describes this box. */
+export function boxLines(boxes: readonly BoxLine[], ownText: string): string[] {
+  const names = addressesById(boxes);
   return boxes.flatMap((box) => {
     const notes = [
       box.isOwn ? `this box (${ownText})` : box.release ? `(Atoll ${box.release})` : [],
@@ -133,7 +192,10 @@ async function statusWithoutBox(
     return reportError("status", typeof file === "string" ? file : problem);
   }
   const { id, site, hasEnded } = file.record;
-  if (hasEnded) return { lines: [endedText(directory)], isGood: false };
+  if (hasEnded) {
+    const reason = endedText(directory);
+    return { lines: [reason], isGood: false, json: () => boxJson([], { level: "down", reason }) };
+  }
   const nodes: NodeReport[] = [];
   const absent: AbsentNode[] = [];
   const looks = left.places.map(async (place) => {
@@ -158,5 +220,5 @@ async function statusWithoutBox(
     `${problem.charAt(0).toUpperCase()}${problem.slice(1)}.`,
     ...(isDown ? [`This starts it: ${startCommand(directory, file)}`] : []),
   ];
-  return { lines, isGood: false };
+  return { lines, isGood: false, json: () => boxJson(boxes, healthWithoutVerdict(boxes, problem)) };
 }

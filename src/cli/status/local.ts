@@ -1,13 +1,17 @@
 /** `atoll status` for the directory of a cluster or Sentinel setup that `atoll up` has made. */
+
+import { addressText } from "../../base/net/address.ts";
 import { megabytes } from "../../base/text/megabytes.ts";
+import { silence } from "../../deployment/collect/source.ts";
 import { judgeFailover } from "../../deployment/findings/single-shard.ts";
 import { keyCountOf } from "../../deployment/fleet.ts";
 import type { CallFailure, Refusal } from "../../remote/call-failure.ts";
+import { collectDeployment } from "../../remote/deployment.ts";
 import { comparisonReport, comparisonText, readComparison } from "../../resp/comparison-info.ts";
 import { hiddenSamplesText } from "../../resp/hidden-info.ts";
 import { uplinkAmong, uplinkText } from "../../resp/uplink-info.ts";
 import { addressLines, servedPorts } from "../../supervisor/dashboard.ts";
-import { NodeProcess } from "../../supervisor/node.ts";
+import { type NodePlace, NodeProcess } from "../../supervisor/node.ts";
 import { suspension } from "../../supervisor/processes.ts";
 import { suggest } from "../../supervisor/texts.ts";
 import { type FoundCluster, passwordFor } from "../up/control.ts";
@@ -16,7 +20,7 @@ import { SENTINEL_SETUP } from "../up/options.ts";
 import { type NodeReading, StatusProbe } from "../up/probe.ts";
 import { isLinked, summarize, type Watch, watchOf } from "../up/summary.ts";
 import { durableText } from "./durable.ts";
-import type { DirectoryStatus } from "./report.ts";
+import { type DirectoryStatus, reportJson, reportOf } from "./report.ts";
 
 const PROBE_TIMEOUT_MS = 2_000;
 
@@ -65,7 +69,24 @@ export async function localStatus(found: FoundCluster): Promise<DirectoryStatus>
     const options = found.layout.sentinel ? ["--sentinel"] : [];
     lines.push(`${suggest("up", found.directory, ...options)} starts the nodes that are down.`);
   }
-  return { lines, isGood: isOk };
+  const reached = nodes.filter(({ reading }) => reading).map(({ place }) => place);
+  return { lines, isGood: isOk, json: () => jsonOf(reached, nodes[0]!.place, password) };
+}
+
+/** A sentinel knows more than a server, so the collection begins at one if possible. */
+async function jsonOf(
+  answering: readonly NodePlace[],
+  first: NodePlace,
+  password: string | undefined,
+): Promise<string> {
+  const place = answering.find(({ kind }) => kind === "sentinel") ?? answering[0] ?? first;
+  const state = await collectDeployment(place, {
+    password,
+    tls: place.tls,
+    timeoutMs: PROBE_TIMEOUT_MS,
+  });
+  const gap = place.kind === "server" && { sentinelProblem: silence("none of them answers") };
+  return reportJson(reportOf(addressText(place), { ...state, ...gap }));
 }
 
 /** Returns a node's line of `atoll status`. `pid` is undefined when its process was not found. `failure`: see `StatusProbe`. */

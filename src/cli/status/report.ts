@@ -1,7 +1,7 @@
-/** What `atoll status` prints about a deployment, as text and as JSON. docs/reference/status.md describes the fields. */
+/** What `atoll status` prints about a deployment, as text and as JSON. */
 import { counted } from "../../base/text/format.ts";
 import { megabytes } from "../../base/text/megabytes.ts";
-import { type Finding, isDown } from "../../deployment/findings/finding.ts";
+import { isDown } from "../../deployment/findings/finding.ts";
 import {
   type Fleet,
   type FleetNode,
@@ -18,15 +18,14 @@ import {
 } from "../../deployment/judge.ts";
 import { keepingOf } from "../../deployment/keeper.ts";
 import { isProblem, type Problem } from "../../deployment/problem.ts";
-import type { Health } from "../../resp/keeper-info.ts";
 import { oneLine } from "../../terminal/visible.ts";
+import { type StatusDocument, statusJson } from "./json.ts";
 
 /** What `atoll status --dir` has found. */
 export interface DirectoryStatus {
   readonly lines: readonly string[];
   readonly isGood: boolean;
-  /** The verdict of a running box. */
-  readonly health?: Health | undefined;
+  json(): string | Promise<string>;
 }
 
 export interface Report extends Judgement {
@@ -52,24 +51,17 @@ export function isGood({ verdict, fleet }: Report, isStrict: boolean): boolean {
   return isStrict ? verdict === "healthy" : verdict !== "down";
 }
 
-function kindOf(fleet: Fleet): "server" | "replication" | "sentinel" | "cluster" | "site" {
+function kindOf(fleet: Fleet): StatusDocument["deployment"] {
   if (fleet.kind === "servers") return fleet.nodes.length === 1 ? "server" : "replication";
   return keepingOf(fleet) === undefined ? fleet.kind : "site";
 }
 
-function sentenceOf({ text, reason }: Finding): string {
-  return reason ? `${text.slice(0, -1)}: ${reason}.` : text;
-}
-
 export function reportJson({ verdict, findings, fleet }: Report): string {
-  const json = JSON.stringify({
+  return statusJson({
     verdict,
     deployment: fleet === undefined ? null : kindOf(fleet),
     recoverable: fleet !== undefined && isRecoverable(fleet, verdict),
-    findings: findings.map((finding) => {
-      const { code, severity, advice, nodes } = finding;
-      return { code, severity, text: sentenceOf(finding), advice, nodes };
-    }),
+    findings,
     nodes: (fleet?.nodes ?? []).map((node) => ({
       address: node.address,
       id: node.id || null,
@@ -83,8 +75,6 @@ export function reportJson({ verdict, findings, fleet }: Report): string {
       problem: node.problem?.text ?? null,
     })),
   });
-  // A terminal would obey these control characters, which JSON leaves as they are.
-  return json.replace(/[\x7f-\x9f]/g, (found) => `\\u00${found.charCodeAt(0).toString(16)}`);
 }
 
 const headings = { bad: "Problem", warning: "Warning", remark: "Note" } as const;

@@ -2,11 +2,7 @@
 import { messageOf } from "../../base/attempt.ts";
 import { addressText } from "../../base/net/address.ts";
 import { PORT_MAX } from "../../base/net/ip.ts";
-import { silence } from "../../deployment/collect/source.ts";
-import { siteVerdict } from "../../deployment/findings/site.ts";
-import { isProblem } from "../../deployment/problem.ts";
 import { collectDeployment } from "../../remote/deployment.ts";
-import type { Health } from "../../resp/keeper-info.ts";
 import { writeText } from "../../terminal/visible.ts";
 import { parseAddress } from "../cluster/manager/addresses.ts";
 import { deploymentOptions, readAccess } from "../shared/deployment-options.ts";
@@ -14,9 +10,9 @@ import { type CommandTable, flag } from "../shared/option-rows.ts";
 import { type Arguments, readArguments } from "../shared/option-table.ts";
 import { reportError } from "../shared/own-options.ts";
 import { directoryOption, readDirectoryCommand } from "../up/command.ts";
-import { type FoundCluster, findCluster, nodesIn } from "../up/control.ts";
+import { findCluster } from "../up/control.ts";
 import { localStatus } from "./local.ts";
-import { isGood, type Report, reportJson, reportLines, reportOf } from "./report.ts";
+import { isGood, reportJson, reportLines, reportOf } from "./report.ts";
 
 export const statusTable = {
   name: "status",
@@ -67,7 +63,7 @@ async function statusOfAddress(
 async function statusOfDirectory(argv: readonly string[]): Promise<number> {
   const command = readDirectoryCommand(statusTable, argv);
   if (typeof command === "number") return command;
-  const { strict, json, timeout } = command.values;
+  const { strict, json } = command.values;
   const misplaced = [...command.given].find((name) => name in deploymentOptions);
   if (misplaced !== undefined) return fail(`--${misplaced} needs a HOST:PORT`);
   const found = findCluster("status", command.directory);
@@ -78,40 +74,8 @@ async function statusOfDirectory(argv: readonly string[]): Promise<number> {
       ? await (await import("./box.ts")).boxStatus(found.box, strict)
       : await localStatus(found);
   if (typeof shown === "number") return shown;
-  print(
-    json
-      ? [reportJson(withVerdictOfBox(await askNodesIn(found, timeout), shown.health))]
-      : shown.lines,
-  );
+  print(json ? [await shown.json()] : shown.lines);
   return shown.isGood ? 0 : 1;
-}
-
-/** Begins at the first node of the directory that answers. A sentinel knows more than a server, so sentinels come first. */
-async function askNodesIn(
-  found: FoundCluster | { readonly box: string },
-  timeoutMs: number,
-): Promise<Report> {
-  const nodes = await nodesIn(found);
-  const text = typeof nodes === "string" ? nodes : "it has no nodes";
-  let report = reportOf("this box", { code: "silent", text });
-  if (typeof nodes === "string") return report;
-  const sentinels = nodes.places.filter(({ kind }) => kind === "sentinel");
-  for (const place of new Set([...sentinels, ...nodes.places])) {
-    const state = await collectDeployment(place, { ...nodes.login, tls: place.tls, timeoutMs });
-    const sentinelProblem = place.kind === "server" && silence("none of them answers");
-    report = reportOf(addressText(place), {
-      ...state,
-      ...(sentinelProblem && { sentinelProblem }),
-    });
-    if (!isProblem(state) || state.code === "denied") break;
-  }
-  return report;
-}
-
-/** A box knows the verdict before its nodes do, and also while they are down. */
-function withVerdictOfBox(report: Report, health: Health | undefined): Report {
-  if (health === undefined || health.level === report.verdict) return report;
-  return { ...report, verdict: health.level, findings: siteVerdict(health, []) };
 }
 
 function fail(text: string): number {

@@ -41,7 +41,7 @@ export function passwordFor({ directory, layout }: FoundCluster): string | undef
 }
 
 /** Returns the nodes of a directory and their login, or why the files of a box cannot be read. */
-export async function nodesIn(
+async function nodesIn(
   found: FoundCluster | { readonly box: string },
 ): Promise<{ places: NodePlace[]; login: Login } | string> {
   if ("box" in found) return (await import("../../box/nodes.ts")).leftNodes(found.box);

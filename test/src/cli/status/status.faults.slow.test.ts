@@ -121,5 +121,5 @@ test("a site, by each of its ports and by its directory", async () => {
   for (const words of [at(site.port), directory]) await untilStatus(/^1 down site-down$/, words);
   for (const port of [plainPort, sentinelPort]) await untilStatus(/^1 down/, at(port));
   await box.kill();
-  expect((await askStatus(...directory)).outline).toBe("1 down unreachable");
+  expect((await askStatus(...directory)).outline).toBe("1 down site-down");
 });

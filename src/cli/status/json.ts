@@ -1,0 +1,37 @@
+/** The output of `atoll status --json`. Programs read it, so fields may only be added. docs/reference/status.md describes them. */
+import type { SlotRanges } from "../../deployment/fleet.ts";
+import type { Judgement } from "../../deployment/judge.ts";
+
+export interface StatusDocument extends Judgement {
+  readonly deployment: "server" | "replication" | "sentinel" | "cluster" | "site" | null;
+  readonly recoverable: boolean;
+  readonly nodes: readonly NodeRow[];
+}
+
+export interface NodeRow {
+  readonly address: string;
+  readonly id: string | null;
+  readonly role: "primary" | "replica" | "witness" | "sentinel" | null;
+  readonly primary: string | null;
+  readonly group: string | null;
+  readonly slots: SlotRanges;
+  readonly link: "up" | "down" | "synchronizing" | null;
+  readonly keys: number | null;
+  readonly version: string | null;
+  readonly problem: string | null;
+}
+
+export function statusJson(document: StatusDocument): string {
+  const findings = document.findings.map(({ code, severity, text, reason, advice, nodes }) => ({
+    code,
+    severity,
+    text: reason ? `${text.slice(0, -1)}: ${reason}.` : text,
+    advice,
+    nodes,
+  }));
+  // A terminal would obey these control characters, which JSON leaves as they are.
+  return JSON.stringify({ ...document, findings }).replace(
+    /[\x7f-\x9f]/g,
+    (found) => `\\u00${found.charCodeAt(0).toString(16)}`,
+  );
+}
