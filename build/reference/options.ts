@@ -15,11 +15,14 @@ import { code, generatedNote, sections, table } from "./markdown.ts";
 /** One line for each table, in the order of the page. */
 export const commandTables: readonly CommandTable[] = [
   (await import("../../src/cli/up/option-values.ts")).upTable,
+  (await import("../../src/cli/status/status.ts")).statusTable,
+  (await import("../../src/cli/up/control.ts")).downTable,
   (await import("../../src/cli/up/restart.ts")).restartTable,
   (await import("../../src/cli/up/durable.ts")).durableTable,
   (await import("../../src/cli/up/leave.ts")).leaveTable,
   (await import("../../src/cli/recover/recover.ts")).recoverTable,
   (await import("../../src/cli/ping.ts")).pingTable,
+  (await import("../../src/cli/sentinel/check.ts")).sentinelCheckTable,
   (await import("../../src/cli/secret.ts")).secretTable,
   (await import("../../src/cli/verify/verify.ts")).verifyTable,
   (await import("../../src/cli/uplink/options.ts")).uplinkTable,

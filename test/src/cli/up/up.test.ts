@@ -308,6 +308,10 @@ describe("atoll up", () => {
         expect(shown.text).toContain(`127.0.0.1:${first}  primary | 0 keys`);
         expect(shown.text).toContain("cluster ok | 3 primaries, 0 replicas | 16384 slots");
         expect(shown).toMatchObject({ code: 0 });
+        expect(JSON.parse(run("status", "--dir", home, "--json").text)).toMatchObject({
+          verdict: "at-risk",
+          deployment: "cluster",
+        });
 
         // If the file cannot be written, the node keeps running and reports it at once.
         expect(await ask(first + 2, "SET", "k1", "v1")).toBe("OK");

@@ -109,6 +109,7 @@ test("it starts with TLS and a password, survives the primary's death, and conti
   expect(again.output).toContain(`cli -p ${promoted} `);
   expect((await call(promoted, "GET", "key")).text).toBe("value");
   expect((await call(old, "CONFIG", "GET", "maxmemory")).items[1].text).toBe(String(77 << 20));
+  expect(JSON.parse((await inDirectory("status", "--json")).output).deployment).toBe("sentinel");
   expect(await inDirectory("status")).toMatchObject({
     code: 0,
     output: expect.stringContaining(
