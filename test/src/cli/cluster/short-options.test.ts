@@ -15,7 +15,7 @@ test("options of redis-trib.rb are those of redis-cli without 'cluster-'", () =>
   expect(translated("call --only-masters h:1 config get --from")).toBe(
     "--cluster call --cluster-only-masters h:1 config get --from",
   );
-  expect(translated("check --password x h:1")).toBe("--cluster check --pass x h:1");
+  expect(translated("check --password x h:1")).toBe("--cluster check --password x h:1");
   expect(translated("check --user --force h:1")).toBe("--cluster check --user --force h:1");
   for (const line of ["help", "--help", "create --help", "check h:1 -h"]) {
     expect(translated(line)).toBe("--cluster help");
