@@ -9,6 +9,7 @@ import { isRunningJob } from "../resp/node-lines.ts";
 import { recordsIn } from "../resp/reply.ts";
 import { UNFINISHED_KEY } from "../resp/site-orders.ts";
 import { hex, randomBytes, type Secret } from "../secret/secret.ts";
+import { packConfiguration, type SavedConfiguration } from "./configuration.ts";
 import { type Manifest, Packer, type StoredFile } from "./format.ts";
 import { PieceWriter } from "./pieces.ts";
 import { BackupReader } from "./reader.ts";
@@ -88,12 +89,13 @@ export interface Capture {
   readonly keep: number | undefined;
   readonly secret: Secret | undefined;
   readonly origin: string | undefined;
+  readonly configuration: SavedConfiguration | undefined;
 }
 
 /** Fills the empty spool. After a failure it is empty again. */
 export async function capture(
   tool: BackupTool,
-  { address, shards, spool, number, keep, secret, origin }: Capture,
+  { address, shards, spool, number, keep, secret, origin, configuration }: Capture,
 ): Promise<Manifest> {
   const id = hex(randomBytes(16));
   const packer = new Packer(id, secret);
@@ -143,6 +145,7 @@ export async function capture(
       run: runOf(shards),
       origin,
       files,
+      configuration: configuration && packConfiguration(packer, configuration),
     });
     spool.saveManifest(manifest);
     return manifest;

@@ -1,5 +1,6 @@
 /** Opens the newest backup as a restore would, but reads only its manifest. */
 import { isFinished, listEntries, readNewest } from "./catalog.ts";
+import { unpackConfiguration } from "./configuration.ts";
 import { Packer } from "./format.ts";
 import { type Place, timeText } from "./open.ts";
 import { BackupFault } from "./store.ts";
@@ -33,7 +34,8 @@ export async function checkBackup(
   const { number, manifest, flaw } = finished.at(-1) ?? {};
   if (manifest === undefined)
     throw new BackupFault(flaw ? `Backup ${number} ${flaw}` : `${store.address} has no backup`);
-  Packer.of(manifest, secrets);
+  const packer = Packer.of(manifest, secrets);
+  if (manifest.configuration !== undefined) unpackConfiguration(packer, manifest);
   Object.assign(result, { number: manifest.number, madeMs: manifest.createdMs });
   tool.say(
     "success",

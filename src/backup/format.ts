@@ -41,6 +41,7 @@ const manifestSchema = z.object({
   origin: z.optional(digits),
   key: z.optional(digits),
   files: z.array(fileSchema).check(z.minLength(1)),
+  configuration: z.optional(z.string()),
   signature: z.optional(digits),
 });
 

@@ -5,8 +5,9 @@ import type { Address } from "../base/net/address.ts";
 import { earliestTimeMs } from "../keeper/limits.ts";
 import { capture, runOf, settledShards, stateOf } from "./capture.ts";
 import { isWhole, nextNumber } from "./catalog.ts";
+import { type SavedConfiguration, unpackConfiguration } from "./configuration.ts";
 import { FolderStore } from "./folder-store.ts";
-import type { Manifest } from "./format.ts";
+import { type Manifest, Packer } from "./format.ts";
 import type { Place } from "./open.ts";
 import { type Newest, Series } from "./series.ts";
 import { type Shard, timeOf } from "./shards.ts";
@@ -23,12 +24,13 @@ export interface Order {
   readonly keep: number | undefined;
   /** Set for a timer: no backup is made if the newest is younger, or has the present data. */
   readonly ageMsMin: number | undefined;
+  readonly configuration?: SavedConfiguration | undefined;
 }
 
 export async function makeBackup(
   tool: BackupTool,
   place: Place,
-  { address, keep, ageMsMin }: Order,
+  { address, keep, ageMsMin, configuration }: Order,
   newest: Newest,
 ): Promise<void> {
   const { store, name, secrets } = place;
@@ -52,7 +54,8 @@ export async function makeBackup(
   const isSpared = (shards: readonly Shard[], isAsked: boolean): boolean => {
     const { last } = series;
     const ageMs = ageOf(last, shards, origin);
-    if (last?.state === stateOf(shards) && ageMs < trustedMsMax && !isAsked) {
+    const isCurrent = last?.state === stateOf(shards) && holds(last, configuration, place);
+    if (isCurrent && ageMs < trustedMsMax && !isAsked) {
       newest.savedMs = timeOf(shards);
       tool.say("success", `Nothing has changed since backup ${last.number}.`);
     } else if (ageMs < (ageMsMin ?? 0))
@@ -70,18 +73,29 @@ export async function makeBackup(
       .prune(Math.max(keep ?? Infinity, series.last?.keep ?? Infinity))
       .catch(() => series.read());
   await makeRoom();
-  const cut = await series.finishCut();
+  const cut = await series.finishCut(configuration !== undefined);
   if (cut !== undefined) await makeRoom();
   const shards = await settledShards(tool, address);
   if (!isSpared(shards, ageMsMin === undefined && series.last?.id !== (cut?.id ?? ""))) {
     const [{ spool, entries }, secret] = [series, secrets?.at(-1)];
     const number = nextNumber(entries);
     await series.send(
-      await capture(tool, { address, shards, spool, secret, number, keep, origin }),
+      await capture(tool, { address, shards, spool, secret, number, keep, origin, configuration }),
     );
   }
   for (const warning of await series.prune(keep)) tool.say("warning", warning);
   series.noteTidy(keep);
+}
+
+/** Returns true if the backup has this configuration, or if none is wanted. */
+function holds(
+  manifest: Manifest,
+  wanted: SavedConfiguration | undefined,
+  { secrets }: Place,
+): boolean {
+  if (wanted === undefined) return true;
+  const saved = attempt(() => unpackConfiguration(Packer.of(manifest, secrets), manifest));
+  return Bun.deepEquals(saved, wanted);
 }
 
 /** The machine that has made the newest backup keeps the usual name. Once a source has its second name, it stays there. */

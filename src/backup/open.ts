@@ -2,6 +2,7 @@
 
 import type { Secrets } from "../secret/secret.ts";
 import { choose, dwarfs, isWhole, readCatalog } from "./catalog.ts";
+import { type SavedConfiguration, unpackConfiguration } from "./configuration.ts";
 import { type Manifest, Packer, totalOf } from "./format.ts";
 import { unpackFile } from "./pieces.ts";
 import { type BackupPart, slotsIn } from "./plain-files.ts";
@@ -23,12 +24,16 @@ export interface Place {
   readonly workFolder: string;
 }
 
-/** If `use` fails, the download stays for the next try. */
+/**
+ * If `use` fails, the download stays for the next try. With `useConfiguration`, the backup must have a configuration, which that
+ * function gets before the download.
+ */
 export async function withBackup(
   tool: BackupTool,
   { store, name, secrets, workFolder }: Place,
   number: number | undefined,
   use: (parts: BackupPart[], sameOptions: string) => unknown,
+  useConfiguration?: (saved: SavedConfiguration) => unknown,
 ): Promise<void> {
   const entries = await readCatalog(store, name);
   const backup = choose(entries, store.address, number);
@@ -46,6 +51,9 @@ export async function withBackup(
       "warning",
       `Backup ${larger.number} is much larger, in all or in one shard: it has ${totalOf(larger.manifest, "keys")} keys. --number chooses it.`,
     );
+  if (useConfiguration !== undefined) await useConfiguration(unpackConfiguration(packer, manifest));
+  else if (manifest.configuration !== undefined)
+    tool.say("info", "Its users and settings are left out. --with-configuration includes them.");
   const spool = new Spool(workFolder, `from ${store.address}`);
   await download(store, spool, backup, tool.begin);
   await use(

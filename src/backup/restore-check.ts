@@ -165,7 +165,7 @@ async function tryLibraries({ node }: Shard, trial: Uint8Array): Promise<void> {
   throw new BackupFault(`${message}. --force restores the keys all the same`);
 }
 
-function checkMemory({ node, info }: Shard, load: Load): void {
+function checkMemory({ node, info }: Shard, load: Load, comingLimit: number): void {
   const { isWary, pattern } = load.rules;
   const figure = (name: string): number => infoNumber(info, name) ?? 0;
   const isOther = infoVersion(info, "atoll") === undefined;
@@ -177,7 +177,7 @@ function checkMemory({ node, info }: Shard, load: Load): void {
       : figure("used_memory");
   const rest = Math.max(0, kept - figure("mem_not_counted_for_evict"));
   const needed = growth * (load.bytes + tables) + rest + margin.bytes + load.largest.length;
-  const limit = figure("maxmemory") || figure("total_system_memory") || Infinity;
+  const limit = comingLimit || figure("maxmemory") || figure("total_system_memory") || Infinity;
   const isRough = growth > margin.factor;
   if (needed > limit && (load.keys > 0 || pattern === undefined))
     throw new BackupFault(
@@ -185,19 +185,20 @@ function checkMemory({ node, info }: Shard, load: Load): void {
     );
 }
 
-/** Throws if the primary would not take its load, or the commands that come before it. */
+/** Throws if the primary would not take its load, or the commands that come before it. `coming` has settings that will apply by then. */
 export async function checkShard(
   tool: BackupTool,
   shard: Shard,
   load: Load,
   commands: readonly [string, ...string[]][],
+  coming?: ReadonlyMap<string, string>,
 ): Promise<void> {
   const { node } = shard;
   const { isForced } = load.rules;
-  if (!isForced) checkMemory(shard, load);
+  if (!isForced) checkMemory(shard, load, Number(coming?.get("maxmemory") ?? 0));
   for (const name of ["proto-max-bulk-len", "client-query-buffer-limit"]) {
     const { key, length } = load.largest;
-    if (length > Number((await settingOf(tool, node, name)) ?? Infinity))
+    if (length > Number(coming?.get(name) ?? (await settingOf(tool, node, name)) ?? Infinity))
       throw new BackupFault(
         `The key ${quote(key.slice(0, 100))} has ${megabytes(length)}, which is more than '${name}' of ${node.address}`,
       );

@@ -26,15 +26,23 @@ interface Target extends Shard {
   readonly commands: readonly [string, ...string[]][];
 }
 
+/** A new configuration. It is applied after all checks and before the data, so that its users protect the first key. */
+export interface Preparation {
+  /** The values that the primaries will have. */
+  readonly settings: ReadonlyMap<string, string>;
+  apply(): Promise<void>;
+}
+
 interface RestoreOptions extends RestoreRules {
   readonly source: string;
   /** What a second attempt needs to find the same backup. */
   readonly sameOptions?: string | undefined;
   readonly isConfirmed: boolean;
+  readonly preparation?: Preparation | undefined;
 }
 
-/** The old data is gone. */
-class Unfinished extends BackupFault {}
+/** A failure after the restore has begun to change the data or the configuration. */
+export class Unfinished extends BackupFault {}
 
 /** Completes the message of a restore that has failed. */
 export function unchanged(error: unknown): unknown {
@@ -49,7 +57,7 @@ export async function restoreParts(
   parts: readonly BackupPart[],
   options: RestoreOptions,
 ): Promise<number> {
-  const { source, sameOptions = "", isConfirmed, pattern } = options;
+  const { source, sameOptions = "", isConfirmed, pattern, preparation } = options;
   const shards = await findShards(tool, address);
   if (shards[0]?.isCluster !== false) {
     if (!(await tool.checkCluster()))
@@ -69,16 +77,28 @@ export async function restoreParts(
   if (pattern !== undefined && total === 0)
     throw new BackupFault("No key of the backup matches the pattern");
 
-  let targets = await checkedTargets(tool, address, shards, loads);
+  let targets = await checkedTargets(tool, address, shards, loads, preparation?.settings);
   await series.warn(tool, targets);
   const keys = sum(targets.map(({ info }) => infoKeyCount(info)));
-  if (!isConfirmed && (keys > 0 || targets.some(({ hasLibraries }) => hasLibraries))) {
+  if (
+    !isConfirmed &&
+    (preparation || keys > 0 || targets.some(({ hasLibraries }) => hasLibraries))
+  ) {
     const place = `the ${shards[0]?.isCluster ? "cluster" : "server"} at ${address.host}:${address.port}`;
     const question = pattern
       ? `Restore the ${total} keys that match, and replace those with the same names on ${place}?`
       : `Delete the ${keys} keys and the function libraries of ${place}, and restore the ${total} keys of the backup?`;
-    if (!(await tool.confirm(question))) throw new BackupFault("The restore was not confirmed");
-    targets = await checkedTargets(tool, address, shards, loads);
+    const notice = preparation ? "The site's users and settings will be replaced. " : "";
+    if (!(await tool.confirm(notice + question)))
+      throw new BackupFault("The restore was not confirmed");
+    targets = await checkedTargets(tool, address, shards, loads, preparation?.settings);
+  }
+  if (preparation !== undefined) {
+    await preparation.apply();
+    targets = await checkedTargets(tool, address, shards, loads).catch((error) => {
+      if (!(error instanceof BackupFault)) throw error;
+      throw new Unfinished(`${error.message}. The configuration is restored, but not the data`);
+    });
   }
   let stopped: SeriesRule[] = [];
   const sendAll = async (): Promise<void> => {
@@ -108,6 +128,7 @@ async function checkedTargets(
   address: Address,
   before: readonly Shard[],
   loads: readonly Load[],
+  comingSettings?: Preparation["settings"],
 ): Promise<Target[]> {
   const shards = await findShards(tool, address);
   const layoutOf = (some: readonly Shard[]): string =>
@@ -121,7 +142,7 @@ async function checkedTargets(
     const commands: [string, ...string[]][] = [];
     if (hasLibraries) commands.push(["FUNCTION", "FLUSH"]);
     for (const code of load.libraries) commands.push(["FUNCTION", "LOAD", "REPLACE", code]);
-    await checkShard(tool, shard, load, isWhole ? [FLUSH, ...commands] : []);
+    await checkShard(tool, shard, load, isWhole ? [FLUSH, ...commands] : [], comingSettings);
     targets.push({ ...shard, load, hasLibraries, commands });
   }
   return targets;

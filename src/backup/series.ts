@@ -97,11 +97,13 @@ export class Series {
   }
 
   /** Sends what an earlier run has left in the spool, or drops it. Returns its manifest. */
-  async finishCut(): Promise<Manifest | undefined> {
+  async finishCut(allowsConfiguration: boolean): Promise<Manifest | undefined> {
     const { spool, entries } = this;
     const cut = spool.manifest;
     const isUsable =
-      cut?.number === nextNumber(entries) && cut.key === this.secrets.at(-1)?.fingerprint;
+      cut?.number === nextNumber(entries) &&
+      cut.key === this.secrets.at(-1)?.fingerprint &&
+      (allowsConfiguration || cut.configuration === undefined);
     const folder = cut && folderOf(this.source, cut);
     if (isUsable && attempt(() => verify(spool.folder, cut, this.tool.begin)))
       await this.send(cut).catch((fault: BackupFault) => {

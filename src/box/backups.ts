@@ -8,9 +8,10 @@ import { addressText } from "../base/net/address.ts";
 import { printableUnicode } from "../base/text/printable.ts";
 import { startOwnTool } from "../io/process/own-tool.ts";
 import { type ToolEnd, type ToolJob, ToolRunner } from "../io/process/tool-runner.ts";
-import { type BackupPlan, backupPlanOf } from "../keeper/backup-plan.ts";
+import { type BackupPlan, backupDefaults, backupPlanOf } from "../keeper/backup-plan.ts";
 import type { CheckResult } from "../keeper/backup-proof.ts";
 import type { BackupResult, BackupSchedule } from "../keeper/backups.ts";
+import type { BoxRecord } from "../keeper/site.ts";
 import { backupText } from "../resp/keeper-info.ts";
 import type { BoxOptions } from "./options.ts";
 import { parseText } from "./share/text.ts";
@@ -110,9 +111,9 @@ export class BoxBackups {
     return [`Backups          to ${this.plan.target}; ${backupText(standing)}`];
   }
 
-  /** `text` is the site's shared configuration. */
-  follow(text: string): void {
-    const plan = planOf(parseText(text).settings);
+  follow({ site, shared }: BoxRecord): void {
+    const { settings } = parseText(shared?.text ?? "");
+    const plan = planOf(new Map([...backupDefaults(site), ...settings]));
     if (JSON.stringify(plan) === JSON.stringify(this.plan)) return;
     this.stop();
     if (this.plan !== undefined && plan?.id !== this.plan.id) this.removeWork();
@@ -139,6 +140,7 @@ export class BoxBackups {
       ...[addressText(options.bind ?? "127.0.0.1", port), plan.target, ...plan.words],
       ...["--secret-file", resolve(options.secretFile)],
       ...["--work-dir", join(this.directory, WORK_FOLDER)],
+      ...(plan.hasConfiguration ? ["--with-configuration", "--dir", this.directory] : []),
     ]);
   }
 

@@ -43,6 +43,7 @@ import { silences } from "./peers/settings.ts";
 import { startHeartbeats } from "./resting.ts";
 import { hasOwnPassword, ownSettings, settingsProblem, settingsWarnings } from "./settings.ts";
 import { ShareDesk } from "./share/desk.ts";
+import { reportedSettings } from "./share/overview.ts";
 import { takeStep } from "./steps.ts";
 import { BoxUplink } from "./uplink.ts";
 
@@ -105,13 +106,15 @@ export class Box {
     private readonly modules: UpModules,
   ) {
     const { options, directory, record, secrets } = start;
-    const own = ownSettings(directory, options)?.values ?? {};
+    const settings = ownSettings(directory, options);
+    const own = settings?.values ?? {};
     const hasPlainClients = (options.plainPort ?? options.plainSocket) !== undefined;
     this.keeper = new Keeper(
       {
         ...options,
         databases: wantedDatabases(own) ?? (hasPlainClients ? plainDatabases : 1),
         hasOwnPassword: hasOwnPassword(options),
+        ownSettings: reportedSettings(settings, options),
         lacksLog: own["appendonly"] === "no" || undefined,
         machineName: hostname(),
         release: RELEASE,
@@ -207,7 +210,7 @@ export class Box {
    */
   private follow(record: BoxRecord): void {
     this.nodes.follow(record);
-    this.backups.follow(record.shared?.text ?? "");
+    this.backups.follow(record);
     this.uplink.follow(record.shared?.text ?? "");
     const userNames = [...new Set(this.nodes.readOwn().userNames)];
     this.keeper.ownUsers = userNames.join().length < ownUsersBytesMax ? userNames : undefined;
@@ -504,7 +507,9 @@ export class Box {
     if (this.freshRound !== undefined) await atMost(this.freshRound, FRESH_ROUND_MS_MAX);
     const refusal = wish && (await this.grant(wish));
     const share = request && (await this.desk.answer(request));
-    return { refusal, share, state: this.state() };
+    const overview =
+      request?.kind === "show" ? (this.desk.overview(this.start.options) ?? null) : undefined;
+    return { refusal, share, overview, state: this.state() };
   }
 
   private async grant(wish: Wish): Promise<string | undefined> {

@@ -23,6 +23,7 @@ import type { BoxLine, Outlook, Wish } from "../keeper/effects.ts";
 import type { Health } from "../resp/keeper-info.ts";
 import type { ShareReply, ShareRequest } from "../resp/site-orders.ts";
 import { deniedText } from "./paths.ts";
+import type { SiteOverview } from "./share/overview.ts";
 
 export interface BoxState {
   readonly pid: number;
@@ -58,6 +59,8 @@ export interface ControlReply {
   readonly state: BoxState;
   readonly refusal?: string | undefined;
   readonly share?: ShareReply | undefined;
+  /** Comes with the reply to "show", since release 0.4.0. It is null while the box does not know its site. */
+  readonly overview?: SiteOverview | null | undefined;
 }
 
 /** `isDown`: no process listens. */
@@ -85,6 +88,12 @@ const requestSchema = z.object({
         rules: words,
         base: words,
         channelDefault: z.enum(["allchannels", "resetchannels"]),
+      }),
+      z.object({
+        kind: z.enum(["set", "unset"]),
+        words,
+        isTrial: z.boolean(),
+        isConfirmed: z.optional(z.boolean()),
       }),
       z.object({ kind: z.literal("deleteUsers"), names: words, own: words }),
     ]),
@@ -142,17 +151,32 @@ async function serveAt(path: string, answer: Answerer): Promise<() => void> {
   };
 }
 
-export async function askBox(
+export function askBox(
   directory: string,
   wish?: Wish,
   isProbe?: true,
 ): Promise<ControlReply | NoReply> {
+  return call(directory, { wish, isProbe }, wish === undefined ? STATE_WITHIN_MS : WISH_WITHIN_MS);
+}
+
+export async function askForOverview(directory: string): Promise<SiteOverview | NoReply> {
+  const reply = await call(directory, { share: { kind: "show" } }, WISH_WITHIN_MS);
+  if ("problem" in reply) return reply;
+  if (reply.overview) return reply.overview;
+  const problem =
+    reply.overview === null
+      ? "this box is still starting, or is in no site yet"
+      : `this box still runs release ${reply.state.version}, which cannot do that; run atoll restart`;
+  return { problem, isDown: false };
+}
+
+async function call(
+  directory: string,
+  request: object,
+  withinMs: number,
+): Promise<ControlReply | NoReply> {
   try {
-    return (await callBox(
-      directory,
-      { wish, isProbe },
-      wish === undefined ? STATE_WITHIN_MS : WISH_WITHIN_MS,
-    )) as ControlReply;
+    return (await callBox(directory, request, withinMs)) as ControlReply;
   } catch (error) {
     if (codeOf(error) === "EACCES")
       return { problem: `the box in ${deniedText(directory)}`, isDown: false };

@@ -2,12 +2,14 @@
 
 import { dayMs, parseDuration } from "../base/text/duration.ts";
 import { containsSecret } from "../base/text/secret-text.ts";
+import type { Site } from "./site.ts";
 
 export interface BackupPlan {
   /** Equal where the same backups count: for the same target and key file. */
   readonly id: string;
   readonly intervalMs: number;
   readonly target: string;
+  readonly hasConfiguration: boolean;
   /** The options of `atoll backup` that open the target, and those that only making a backup takes. */
   readonly accessWords: readonly string[];
   readonly words: readonly string[];
@@ -15,6 +17,9 @@ export interface BackupPlan {
 
 /** The default of `backup-keep`. */
 export const backupsKept = 30;
+const usualInterval = "1d";
+
+export const BACKS_UP_CONFIGURATION = "backup-configuration";
 
 /** Reads `backup-interval`. It accepts only the forms that boxes of earlier releases read, because they share the line. */
 export function durationMs(text: string): number | undefined {
@@ -52,9 +57,19 @@ export const backupSettings: ReadonlyMap<string, (text: string) => string | unde
     (text) => (durationMs(text) ? undefined : "needs a time such as 30m, 6h or 1d"),
   ],
   ["backup-keep", (text) => (countOf(text) ? undefined : "needs a whole number from 1 on")],
+  [BACKS_UP_CONFIGURATION, (text) => (/^(?:yes|no)$/.test(text) ? undefined : "needs yes or no")],
   ["backup-key-file", pathProblem],
   ["backup-credentials-file", pathProblem],
 ]);
+
+/** Returns the values that apply unless the shared configuration has others. */
+export function backupDefaults(site: Site): [name: string, value: string][] {
+  return [
+    ["backup-interval", usualInterval],
+    ["backup-keep", String(backupsKept)],
+    [BACKS_UP_CONFIGURATION, site.backsUpConfiguration ? "yes" : "no"],
+  ];
+}
 
 /** Returns undefined without a target. */
 export function backupPlanOf(
@@ -72,8 +87,9 @@ export function backupPlanOf(
     "--keep",
     settingOf("backup-keep") ?? String(backupsKept),
     "--if-older",
-    settingOf("backup-interval") ?? "1d",
+    settingOf("backup-interval") ?? usualInterval,
   ];
   const id = digest(`${target}\n${settingOf("backup-key-file")}`);
-  return { id, intervalMs, target, accessWords, words };
+  const hasConfiguration = settingOf(BACKS_UP_CONFIGURATION) === "yes";
+  return { id, intervalMs, target, hasConfiguration, accessWords, words };
 }

@@ -238,6 +238,7 @@ export class Keeper {
       release,
       nodeTimeoutMs,
       hasOwnPassword,
+      ownSettings: this.settings.ownSettings,
       sentinelName: this.settings.sentinelName ?? "",
       backup: this.backups.report,
       uplink: this.uplink.report,

@@ -1,7 +1,7 @@
 /** What the keeper asks its box to do. `port` always names a node of this box. */
 import type { toldStates } from "../resp/keeper-info.ts";
 import type { SlotRange } from "../resp/node-lines.ts";
-import type { AbsentNode, NodeReport } from "./report.ts";
+import type { AbsentNode, NodeReport, OwnSetting } from "./report.ts";
 import type { BoxRecord } from "./site.ts";
 
 /** A change of the cluster. The site takes one at a time. The box looks at the node again just before it. */
@@ -77,4 +77,7 @@ export interface BoxLine {
   readonly silence?: string | undefined;
   readonly nodes: readonly NodeReport[];
   readonly absent: readonly AbsentNode[];
+  /** Each is undefined if the box has not reported it. */
+  readonly ownSettings?: readonly OwnSetting[] | undefined;
+  readonly ownUsers?: readonly string[] | undefined;
 }

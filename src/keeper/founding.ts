@@ -154,6 +154,7 @@ function foundSite(own: BoxReport, answers: readonly Answer[]): Search {
   const abilities = founders.every(({ shared }) => shared) && {
     isEncrypted: true,
     sharesUsers: true,
+    backsUpConfiguration: true,
   };
   const site = {
     id: proposal,

@@ -32,6 +32,7 @@ export interface BoxSettings {
   readonly nodeTimeoutMs: number;
   /** The clients' password does not follow from the secret. */
   readonly hasOwnPassword?: boolean | undefined;
+  readonly ownSettings?: readonly OwnSetting[] | undefined;
   /** `--sentinel-name`. It is set only for a box with a Sentinel port. */
   readonly sentinelName?: string | undefined;
   /** `--require-tls`. Such a box joins only an encrypted site. */
@@ -220,6 +221,8 @@ export interface BoxReport {
   /** Settings that should be the same on all boxes. */
   readonly nodeTimeoutMs?: number | undefined;
   readonly hasOwnPassword?: boolean | undefined;
+  /** As they were when the box started. Releases before 0.4.0 do not send them. */
+  readonly ownSettings?: readonly OwnSetting[] | undefined;
   /** Empty if the box has no Sentinel port. Releases before 0.4.0 do not send it. */
   readonly sentinelName?: string | undefined;
   readonly backup?: BackupReport | undefined;
@@ -318,4 +321,12 @@ export function reportOf({ view, ...figures }: OwnNode): NodeReport {
     layout,
     ...(own?.flags.includes("nofailover") && { isBarred: true }),
   };
+}
+
+/** A directive that a box has from its `site.conf` or its command line. */
+export interface OwnSetting {
+  readonly name: string;
+  /** Left out if it is secret or very long. */
+  readonly value?: string | undefined;
+  readonly isOption: boolean;
 }

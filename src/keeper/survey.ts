@@ -279,7 +279,19 @@ export class Survey {
       const troubles = [diskTrouble ?? [], clockTrouble ?? []].flat();
       const silence = this.silent.find((box) => box.member.id === id)?.silence;
       const [isOwn, isLeaving] = [id === this.own.id, state === "leaving"];
-      return { name, isOwn, isWitness, isLeaving, release, troubles, silence, nodes, absent };
+      return {
+        name,
+        isOwn,
+        isWitness,
+        isLeaving,
+        release,
+        troubles,
+        silence,
+        nodes,
+        absent,
+        ownSettings: box?.report.ownSettings,
+        ownUsers: box?.report.shared?.ownUsers,
+      };
     };
     return [...this.boxes, ...this.silent]
       .map(({ member }) => lineOf(member))

@@ -172,6 +172,13 @@ export type ShareRequest =
       readonly isTrial: boolean;
       readonly isConfirmed?: boolean | undefined;
     }
+  /** `words` are those after `atoll config set` or `unset`. */
+  | {
+      readonly kind: "set" | "unset";
+      readonly words: readonly string[];
+      readonly isTrial: boolean;
+      readonly isConfirmed?: boolean | undefined;
+    }
   /** `base` has the rules with which the user begins if the text does not name it. */
   | {
       readonly kind: "setUser";

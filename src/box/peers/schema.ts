@@ -15,6 +15,7 @@ import type {
   BoxReport,
   DurableReport,
   NodeReport,
+  OwnSetting,
   ProofReport,
   UplinkReport,
 } from "../../keeper/report.ts";
@@ -77,6 +78,7 @@ export const siteSchema: z.ZodMiniType<Site> = fields<Site>({
   isEncrypted: z.optional(flag),
   isDurable: z.optional(flag),
   sharesUsers: z.optional(flag),
+  backsUpConfiguration: z.optional(flag),
   seats: listOf(fields<Seat>({ name: word, isWitness: flag })),
   members: listOf(member),
   wasWhole: flag,
@@ -207,6 +209,12 @@ const uplink = fields<UplinkReport>({
   standing: z.catch(z.optional(standingSchema), undefined),
 });
 
+const ownSetting = fields<OwnSetting>({
+  name: sentence,
+  value: z.optional(z.string().check(z.maxLength(boxTextLengthMax))),
+  isOption: flag,
+});
+
 export const reportSchema: z.ZodMiniType<BoxReport> = fields<BoxReport>({
   id: word,
   runId: word,
@@ -237,6 +245,7 @@ export const reportSchema: z.ZodMiniType<BoxReport> = fields<BoxReport>({
   release: z.optional(sentence),
   nodeTimeoutMs: z.optional(count),
   hasOwnPassword: z.optional(flag),
+  ownSettings: z.optional(listOf(ownSetting)),
   sentinelName: z.optional(sentence),
   backup: z.optional(backup),
   uplink: z.optional(uplink),

@@ -44,6 +44,8 @@ const checks: ReadonlyMap<string, Check> = new Map([
   ...uplinkOptions.map(([name, , check]) => [name, check] as const),
 ]);
 
+export const boxSettingNames: readonly string[] = [...checks.keys()];
+
 /** Also true for a misspelled name, or one of a later release. */
 export function isForBoxes(name = ""): boolean {
   return /^(?:backup|uplink)-/i.test(name);
@@ -54,7 +56,7 @@ export function boxLineProblem(name: string, values: readonly string[]): string 
   const check = checks.get(name);
   const shown = name.replace(/[^\w-].*/s, "...");
   if (check === undefined)
-    return `there is no setting ${shown}.${didYouMean(shown, [...checks.keys()])}`;
+    return `there is no setting ${shown}.${didYouMean(shown, boxSettingNames)}`;
   const isCounted = values.length === 1 || name === KEYS;
   const problem = isCounted ? check(fromByteText(values.join(" "))) : "takes one value";
   return problem && `${name} ${problem}`;
@@ -66,10 +68,11 @@ export function boxSettingsOf(rows: readonly (readonly string[])[]): Settings | 
   const settings = new Map(pairs);
   const count = (pattern: RegExp): number =>
     [...settings.keys()].filter((name) => pattern.test(name)).length;
-  if (count(/^backup-/) > 0 && !settings.has("backup-target"))
+  // An operator must be able to keep the password hashes out before the first backup is made.
+  if (count(/^backup-(?!configuration$)/) > 0 && !settings.has("backup-target"))
     return "the settings for backups need backup-target";
   if (count(/^uplink-/) > 0 && count(/^uplink-(?:target|keys|prefix)$/) < 3)
-    return "an uplink needs uplink-target, uplink-keys and uplink-prefix";
+    return "an uplink needs uplink-target, uplink-keys and uplink-prefix. Apply or unset its settings together";
   if (pairs.filter(([name]) => name === KEYS).length > 1)
     return "uplink-keys needs all its patterns on one line";
   if (count(/^uplink-(?:cert|key)-file$/) === 1)

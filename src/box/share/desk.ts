@@ -3,13 +3,19 @@
  * refused it.
  */
 
+import { resolve } from "node:path";
+import { backupDefaults } from "../../keeper/backup-plan.ts";
 import type { Keeper } from "../../keeper/core.ts";
 import { versionName } from "../../keeper/shared-state.ts";
 import type { EditEnd, TextChange } from "../../keeper/shared-text.ts";
 import type { ShareReply, ShareRequest } from "../../resp/site-orders.ts";
 import { countBackups } from "../backups.ts";
+import { defaultLines } from "../node-config.ts";
+import type { BoxOptions } from "../options.ts";
 import type { OwnSettings } from "../settings.ts";
+import { reportedSettings, type SiteOverview } from "./overview.ts";
 import { answerShare } from "./requests.ts";
+import { linesOf } from "./text.ts";
 
 export class ShareDesk {
   private readonly waiting = new Map<string, (problem: string | undefined) => void>();
@@ -42,6 +48,24 @@ export class ShareDesk {
     if (reply.refusal !== undefined) return reply;
     if (isEdit) for (const line of reply.lines) modules.log(`Configuration: ${line}`);
     return { ...reply, warnings: [...reply.warnings, ...this.gaps(isEdit)] };
+  }
+
+  /** Returns undefined until the box has a site and has called the other boxes once. */
+  overview(options: BoxOptions): SiteOverview | undefined {
+    const { record, shared } = this.keeper;
+    const boxes = this.keeper.lines();
+    if (record === undefined || boxes.length === 0) return undefined;
+    const { site } = record;
+    return {
+      siteId: site.id,
+      text: shared.text,
+      version: versionName(shared.version),
+      defaults: [...defaultLines(site), ...linesOf(backupDefaults(site))].join("\n"),
+      boxes,
+      nextSettings: reportedSettings(this.modules.readOwn(), options),
+      ownHost: options.bind ?? "127.0.0.1",
+      secretFile: resolve(options.secretFile),
+    };
   }
 
   onEnded({ id, problem }: EditEnd): void {

@@ -5,12 +5,14 @@ import { newUser, ruleFaultText, withRules } from "../../acl/user.ts";
 import { cleanText } from "../../base/text/saved-text.ts";
 import { findDirective } from "../../config/directives.ts";
 import { asArgument } from "../../config/quoting.ts";
+import { BACKS_UP_CONFIGURATION } from "../../keeper/backup-plan.ts";
 import { sharedTextBytesMax } from "../../keeper/limits.ts";
 import type { TextChange } from "../../keeper/shared-text.ts";
 import type { ShareReply, ShareRequest } from "../../resp/site-orders.ts";
 import { SITE_CONFIG } from "../paths.ts";
 import { checkText } from "./check.ts";
 import { changesRotation, dangersOf, type RunningNode } from "./dangers.ts";
+import { setLine, unsetLines } from "./line-edits.ts";
 import { formatText, parseText, rulesOf, type SiteText } from "./text.ts";
 
 export interface ShareHost {
@@ -48,7 +50,7 @@ const SHARES_USERS = "cluster-shared-users";
  */
 const BASE_MARK = "# based on ";
 
-function baseLine(text: string): string {
+export function baseLine(text: string): string {
   return BASE_MARK + Bun.SHA256.hash(text, "hex").slice(0, 12);
 }
 
@@ -58,6 +60,9 @@ export async function answerShare(request: ShareRequest, host: ShareHost): Promi
       return { lines: [baseLine(host.text), ...(host.text.match(/.+/g) ?? [])], warnings: [] };
     case "apply":
       return carryOut(await applying(request, host), host);
+    case "set":
+    case "unset":
+      return carryOut(await editingLines(request, host), host);
     case "setUser":
       return carryOut(settingUser(request, host), host);
     case "deleteUsers":
@@ -126,12 +131,41 @@ async function applying(
     // A file that merely lacks this line must not make ACL DELUSER local again.
     if (before.settings.get(SHARES_USERS) === "yes" && !text.settings.has(SHARES_USERS))
       text.settings.set(SHARES_USERS, "yes");
+    // Nor may it start or stop the backups of password hashes.
+    const backsUp = before.settings.get(BACKS_UP_CONFIGURATION);
+    if (backsUp !== undefined && !text.settings.has(BACKS_UP_CONFIGURATION))
+      text.settings.set(BACKS_UP_CONFIGURATION, backsUp);
     return text;
   };
-  const mayDelete =
-    !isConfirmed && changesRotation(parseText(host.text).settings, checked.settings);
-  const backupCount = mayDelete ? await host.countBackups(checked.settings) : undefined;
+  const backupCount = isConfirmed ? undefined : await endangeredBackups(checked, host);
   return { next, warnings: checked.warnings, backupCount, isTrial, isConfirmed };
+}
+
+/** Counts the backups in the target, if the change may delete some of them. */
+async function endangeredBackups(
+  { settings }: SiteText,
+  host: ShareHost,
+): Promise<number | undefined> {
+  const mayDelete = changesRotation(parseText(host.text).settings, settings);
+  return mayDelete ? host.countBackups(settings) : undefined;
+}
+
+/** The edit is made on the text that the majority has, so it keeps a change that another box makes at the same time. */
+async function editingLines(
+  { kind, words, isTrial, isConfirmed }: ShareRequest & { kind: "set" | "unset" },
+  host: ShareHost,
+): Promise<Edit | string> {
+  const edit = kind === "set" ? setLine : unsetLines;
+  const preview = edit(parseText(host.text), words, host.isDurable);
+  if (preview.kind === "refused") return preview.reason;
+  const next: Edit["next"] = (text, before) => {
+    const result = edit(text, words, host.isDurable);
+    if (result.kind === "refused") return result.reason;
+    keepDeleted(before, result.text, host, true);
+    return result.text;
+  };
+  const backupCount = isConfirmed ? undefined : await endangeredBackups(preview.text, host);
+  return { next, warnings: preview.warnings, backupCount, isTrial, isConfirmed };
 }
 
 function settingUser(

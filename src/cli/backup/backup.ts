@@ -7,34 +7,54 @@ import { makeBackup } from "../../backup/make.ts";
 import { timeText } from "../../backup/open.ts";
 import { BackupFault } from "../../backup/store.ts";
 import { unpackBackup } from "../../backup/unpack.ts";
+import { alignColumns } from "../../base/text/columns.ts";
 import { megabytes } from "../../base/text/megabytes.ts";
-import { commonHelp, type Job, runJob } from "./job.ts";
+import { configurationToSave, savedAsFile } from "../../box/share/saved.ts";
+import { type CommandTable, duration, flag } from "../shared/option-rows.ts";
+import { commonOptions, type Job, runJob, wholeNumber } from "./job.ts";
+import { findLocalSite } from "./site-configuration.ts";
 
-const HELP = `usage: atoll backup HOST:PORT TARGET [--keep N] [--if-older TIME]
-       atoll backup --list TARGET
-       atoll backup --check TARGET
-       atoll backup --unpack TARGET FOLDER [--number N]
+export const backupTable = {
+  name: "backup",
+  usage: [
+    "HOST:PORT TARGET [--keep N] [--if-older TIME]",
+    "--list TARGET",
+    "--check TARGET",
+    "--unpack TARGET FOLDER [--number N]",
+  ],
+  about: `Saves all data of a server or a cluster, also of Redis or Valkey. TARGET is a folder, or
+s3://bucket/name. After an interruption, the same command continues the upload.`,
+  options: {
+    keep: wholeNumber(
+      "then delete all but the newest N backups of this source (default: keep all)",
+    ),
+    "if-older": duration(
+      "for timers: save only if the data has changed, and the newest backup is this old",
+      { bareUnit: "s" },
+    ),
+    list: flag("show the backups"),
+    check: flag("test that the newest backup opens with this key and these rights"),
+    unpack: flag("write a backup as plain RDB files"),
+    "with-configuration": flag(
+      "on a box of a site: also save its shared settings and users, with their password hashes; with --unpack: also write them to shared.conf",
+    ),
+    ...commonOptions,
+  },
+  wordsMax: Infinity,
+} satisfies CommandTable;
 
-Saves all data of a server or a cluster, also of Redis or Valkey. TARGET is a folder, or
-s3://bucket/name. After an interruption, the same command continues the upload.
-
-  --keep N                 then delete all but the newest N backups of this source (default: none)
-  --if-older TIME          for timers: only if the data has changed, and the newest is as old as 30m, 6h ...
-  --list                   show the backups
-  --check                  test that the newest one opens with this key and these rights
-  --unpack                 write one as plain RDB files
-  --number N               which one (default: the newest)
-${commonHelp}`;
+type BackupJob = Job<typeof backupTable.options>;
 
 /** Returns the exit code. */
 export function backup(argv: readonly string[]): Promise<number> {
-  return runJob("backup", argv, HELP, (job) => {
-    if (job.has("check")) return check(job);
-    return job.has("list") ? list(job) : job.has("unpack") ? unpack(job) : make(job);
+  return runJob(backupTable, argv, (job) => {
+    job.onlyWith("with-configuration", "dir");
+    if (job.values.check) return check(job);
+    return job.values.list ? list(job) : job.values.unpack ? unpack(job) : make(job);
   });
 }
 
-function check(job: Job): Promise<void> {
+function check(job: BackupJob): Promise<void> {
   const [target = ""] = job.expect(
     "--check TARGET",
     "keep",
@@ -42,42 +62,66 @@ function check(job: Job): Promise<void> {
     "list",
     "unpack",
     "number",
+    "with-configuration",
   );
   return checkBackup(job.tool, job.place(target), job.result);
 }
 
-async function list(job: Job): Promise<void> {
-  const [target = ""] = job.expect("--list TARGET", "keep", "if-older", "unpack", "number");
-  const entries = (await readCatalog(job.store(target), job.name)).filter(isFinished);
+async function list(job: BackupJob): Promise<void> {
+  const [target = ""] = job.expect(
+    "--list TARGET",
+    "keep",
+    "if-older",
+    "unpack",
+    "number",
+    "with-configuration",
+  );
+  const entries = (await readCatalog(job.store(target), job.values.name)).filter(isFinished);
   const backups = entries.filter(isWhole);
   const rows = backups.map(({ source, number, manifest }) => [
-    ...[source || ".", String(number), timeText(manifest), String(totalOf(manifest, "keys"))],
-    ...[megabytes(totalOf(manifest, "storedBytes")), manifest.key ? "yes" : "no"],
+    source || ".",
+    String(number),
+    timeText(manifest),
+    String(totalOf(manifest, "keys")),
+    megabytes(totalOf(manifest, "storedBytes")),
+    manifest.key ? "yes" : "no",
+    manifest.configuration ? "yes" : "no",
   ]);
-  const table = [["name", "number", "made", "keys", "size", "encrypted"], ...rows];
-  const widths = table[0]!.map((_, at) =>
-    table.reduce((most, row) => Math.max(most, row[at]!.length), 0),
-  );
-  const lines = table.map((row) =>
-    row
-      .map((cell, at) => cell.padEnd(widths[at]!))
-      .join("  ")
-      .trimEnd(),
-  );
+  const titles = ["name", "number", "made", "keys", "size", "encrypted"];
+  if (backups.some(({ manifest }) => manifest.configuration)) titles.push("configuration");
+  const lines = alignColumns([titles, ...rows.map((row) => row.slice(0, titles.length))]);
   job.manager.print(`${rows.length > 0 ? lines.join("\n") : "There is no backup."}\n`);
-  job.result["backups"] = backups.map(({ source, manifest }) => ({ name: source, ...manifest }));
+  job.result["backups"] = backups.map(({ source, manifest }) => ({
+    name: source,
+    ...manifest,
+    // The field itself holds password hashes, which must not reach a log.
+    configuration: manifest.configuration === undefined ? undefined : true,
+  }));
   const flaws = entries.flatMap(({ folder, flaw }) => (flaw ? `${folder} ${flaw}` : []));
   if (flaws.length > 0) throw new BackupFault(flaws.join("; "));
 }
 
-function unpack(job: Job): Promise<void> {
-  const [target = "", folder = ""] = job.expect("--unpack TARGET FOLDER", "keep", "if-older");
-  return unpackBackup(job.tool, job.place(target), job.count("number"), folder);
+function unpack(job: BackupJob): Promise<void> {
+  const [target = "", folder = ""] = job.expect(
+    "--unpack TARGET FOLDER",
+    "keep",
+    "if-older",
+    "dir",
+  );
+  const format = job.values["with-configuration"] ? savedAsFile : undefined;
+  return unpackBackup(job.tool, job.place(target), job.values.number, folder, format);
 }
 
-function make(job: Job): Promise<void> {
+async function make(job: BackupJob): Promise<void> {
+  const { tool, values } = job;
   const [server = "", target = ""] = job.expect("HOST:PORT TARGET", "number");
-  const [address, place] = [job.address(server), job.place(target)];
-  const order = { address, keep: job.count("keep"), ageMsMin: job.durationMs("if-older") };
-  return makeBackup(job.tool, place, order, job.result);
+  const address = job.address(server);
+  const place = job.place(target);
+  const configuration = values["with-configuration"]
+    ? configurationToSave((await findLocalSite(tool, address, values.dir)).overview)
+    : undefined;
+  for (const name of configuration?.omitted ?? [])
+    tool.say("warning", `The backup leaves out the line ${name}, which contains a credential.`);
+  const order = { address, keep: values.keep, ageMsMin: values["if-older"], configuration };
+  return makeBackup(tool, place, order, job.result);
 }

@@ -10,11 +10,9 @@ import { BackupFault, requestMs, type Store } from "../../backup/store.ts";
 import type { BackupTool } from "../../backup/tool.ts";
 import { fromByteText, toByteText } from "../../base/bytes/bytes.ts";
 import type { Address } from "../../base/net/address.ts";
-import { countOf, durationMs, targetProblem } from "../../keeper/backup-plan.ts";
-import { TlsOptions } from "../../remote/tls-options.ts";
+import { countOf, targetProblem } from "../../keeper/backup-plan.ts";
 import type { Secrets } from "../../secret/secret.ts";
 import { readSecrets } from "../../secret/secret-file.ts";
-import { writeText } from "../../terminal/visible.ts";
 import { completeLogin } from "../client/client.ts";
 import { Exit } from "../client/exit.ts";
 import { defaultOptions } from "../client/options.ts";
@@ -23,45 +21,80 @@ import { backupToolOf } from "../cluster/backup/tool.ts";
 import { parseAddress } from "../cluster/manager/addresses.ts";
 import { ClusterManager } from "../cluster/manager/manager.ts";
 import { ProgressLines } from "../cluster/manager/progress-lines.ts";
-import { errorText, isBad, readOptions, reportError } from "../shared/own-options.ts";
+import { loginOptions, tlsOf } from "../shared/login-options.ts";
+import {
+  BadArgument,
+  type CommandTable,
+  duration,
+  flag,
+  type OptionRow,
+  parsed,
+  type ValuesOf,
+  withDefault,
+} from "../shared/option-rows.ts";
+import { type Arguments, parseArguments, readArguments } from "../shared/option-table.ts";
+import { reportError } from "../shared/own-options.ts";
+import { directoryOption } from "../up/command.ts";
 
-export const commonHelp = `  --name NAME              the source's folder in the target (default: the site's ID, or host and port)
-  --key-file FILE          the key of encrypted backups; atoll secret prints a new one
-  --credentials-file FILE  the keys for S3, instead of the AWS_* variables
-  --work-dir FOLDER        holds one compressed backup on its way (default ~/.cache/atoll-backup)
-  --timeout SECONDS        of silence in a request to the target, and more for each 256 KB (default ${requestMs / 1000})
-  --progress               print lines of JSON that say how far it is, and the result
-  -a PASSWORD, --user NAME, --askpass, --secret-file FILE, --tls ...   log in, as atoll cli does
-`;
+function filledText(placeholder: string, about: string): OptionRow<string | undefined> {
+  return checked(placeholder, about, (typed) => typed, "a value");
+}
 
-const word = { type: "string" } as const;
-const flag = { type: "boolean" } as const;
-const commonOptions = {
-  ...{ name: word, number: word, timeout: word, user: word, askpass: flag, progress: flag },
-  ...{ "key-file": word, "credentials-file": word, "work-dir": word },
-  pass: { ...word, short: "a" },
-  help: { ...flag, short: "h" },
+export function wholeNumber(about: string): OptionRow<number | undefined> {
+  return checked("N", about, countOf, "a whole number from 1 on");
+}
+
+function checked<Value>(
+  placeholder: string,
+  about: string,
+  parse: (typed: string) => Value | undefined,
+  wanted: string,
+): OptionRow<Value | undefined> {
+  return parsed(placeholder, about, (typed, option) => {
+    if (typed === "") throw new BadArgument(`${option} needs a value`);
+    const value = parse(typed);
+    if (value === undefined) throw new BadArgument(`${option} needs ${wanted}`);
+    return value;
+  });
+}
+
+export const commonOptions = {
+  ...directoryOption,
+  number: wholeNumber("which backup (default: the newest)"),
+  name: checked(
+    "NAME",
+    "the source's folder in the target (default: the site's ID, or host and port)",
+    (typed) => sourcePattern.exec(typed)?.[0],
+    "letters, digits, dots and dashes",
+  ),
+  "key-file": filledText("FILE", "the key of encrypted backups; atoll secret prints a new one"),
+  "credentials-file": filledText("FILE", "the keys for S3, instead of the AWS_* variables"),
+  "work-dir": filledText(
+    "FOLDER",
+    "holds one compressed backup on its way (default ~/.cache/atoll-backup)",
+  ),
+  timeout: withDefault(
+    `${requestMs / 1000}s`,
+    duration("how long a request to the target may be silent, plus some time for each 256 KB", {
+      bareUnit: "s",
+    }),
+  ),
+  progress: flag("print lines of JSON that say how far it is, and the result"),
+  ...loginOptions,
 };
-const ownOptions = {
-  backup: { keep: word, "if-older": word, list: flag, check: flag, unpack: flag },
-  restore: { yes: flag, force: flag, keys: { ...word, multiple: true } },
-};
-type Command = keyof typeof ownOptions;
-type Option = keyof (typeof commonOptions &
-  (typeof ownOptions)["backup"] &
-  (typeof ownOptions)["restore"]);
+
+type CommonRows = typeof commonOptions;
 
 /** A server may be silent for so many timeouts, as in FLUSHALL. */
 const serverTimeouts = 6;
 
-export class Job {
+export class Job<Rows extends CommonRows> {
   /** For the last line of `--progress`. */
   readonly result: Record<string, unknown> = {};
 
   constructor(
-    private readonly command: Command,
-    private readonly words: readonly string[],
-    private readonly values: Partial<Record<Option, unknown>>,
+    private readonly command: string,
+    private readonly typed: Arguments<Rows>,
     readonly manager: ClusterManager,
   ) {}
 
@@ -69,44 +102,30 @@ export class Job {
     return backupToolOf(this.manager);
   }
 
-  has(option: Option): boolean {
-    return this.values[option] !== undefined;
+  get values(): ValuesOf<Rows> & ValuesOf<CommonRows> {
+    return this.typed.values;
   }
 
-  text(option: Option): string | undefined {
-    const [value, second] = [this.values[option]].flat();
-    if (value === "") throw new BackupFault(`--${option} needs a value`);
-    if (second !== undefined) throw new BackupFault(`--${option} may be given only once`);
-    return value?.toString();
-  }
-
-  count(option: Option): number | undefined {
-    return this.parsed(option, countOf, "a whole number from 1 on");
-  }
-
-  durationMs(option: Option): number | undefined {
-    return this.parsed(option, durationMs, "a time such as 90s, 30m, 6h or 1d");
-  }
-
-  get name(): string | undefined {
-    return this.parsed(
-      "name",
-      (text) => sourcePattern.exec(text)?.[0],
-      "letters, digits, dots and dashes",
-    );
+  /** Refuses each of `options` unless `needed` is given, too. */
+  onlyWith(needed: keyof Rows & string, ...options: (keyof Rows & string)[]): void {
+    const { given } = this.typed;
+    const odd = options.find((option) => given.has(option));
+    if (odd !== undefined && !given.has(needed))
+      throw new BackupFault(`--${odd} needs --${needed}`);
   }
 
   get timeoutMs(): number {
     // Longer deadlines would overflow a timer.
-    return Math.min(this.durationMs("timeout") ?? requestMs, 86_400_000);
+    return Math.min(this.values.timeout, 86_400_000);
   }
 
   /** Returns the arguments, which must be those of `form`. `barred` are options that make no sense with it. */
-  expect(form: string, ...barred: Option[]): readonly string[] {
-    const odd = barred.find((option) => this.has(option));
+  expect(form: string, ...barred: (keyof Rows & string)[]): readonly string[] {
+    const { given, words } = this.typed;
+    const odd = barred.find((option) => given.has(option));
     const usage = `atoll ${this.command} ${form}`;
     if (odd !== undefined) throw new BackupFault(`--${odd} does not go with ${usage}`);
-    if (this.words.length === form.match(/[A-Z:]+/g)?.length) return this.words;
+    if (words.length === form.match(/[A-Z:]+/g)?.length) return words;
     throw new BackupFault(`It takes ${usage}; see --help`);
   }
 
@@ -124,64 +143,52 @@ export class Job {
       onFlow: () => this.manager.progressLines?.beat(),
     };
     if (!address.startsWith("s3://")) return new FolderStore(address, patience);
-    return new S3Store(address, findAccess(this.text("credentials-file"), process.env), patience);
+    return new S3Store(address, findAccess(this.values["credentials-file"], process.env), patience);
   }
 
   place(address: string): Place {
     const caches = process.env["XDG_CACHE_HOME"] || join(homedir(), ".cache");
-    const workFolder = this.text("work-dir") ?? join(caches, "atoll-backup");
-    return { store: this.store(address), name: this.name, secrets: this.secrets(), workFolder };
+    const workFolder = this.values["work-dir"] ?? join(caches, "atoll-backup");
+    return {
+      store: this.store(address),
+      name: this.values.name,
+      secrets: this.secrets(),
+      workFolder,
+    };
   }
 
   private secrets(): Secrets | undefined {
-    const path = this.text("key-file");
+    const path = this.values["key-file"];
     const read = path === undefined ? undefined : readSecrets(path);
     if (read && "problem" in read) throw new BackupFault(read.problem.replace(/\.$/, ""));
     return read?.secrets;
   }
-
-  private parsed<Value>(
-    option: Option,
-    parse: (text: string) => Value | undefined,
-    wanted: string,
-  ): Value | undefined {
-    const text = this.text(option);
-    const value = text === undefined ? undefined : parse(text);
-    if (text !== undefined && value === undefined)
-      throw new BackupFault(`--${option} needs ${wanted}`);
-    return value;
-  }
 }
 
 /** Returns the exit code. */
-export async function runJob(
-  command: Command,
+export async function runJob<Rows extends CommonRows>(
+  table: CommandTable<Rows>,
   argv: readonly string[],
-  help: string,
-  work: (job: Job) => Promise<void>,
+  work: (job: Job<Rows>) => Promise<void>,
 ): Promise<number> {
-  const { tls, rest } = TlsOptions.extract(argv);
-  const words: string[] = [];
-  const values = readOptions(
-    command,
-    rest,
-    { ...commonOptions, ...ownOptions[command] },
-    [],
-    words,
-  );
-  if (isBad(values)) return reportError(command, errorText(values));
-  if (values.help) {
-    writeText(1, help);
-    return 0;
+  const command = table.name;
+  const typed = readArguments(table, argv);
+  if (typeof typed === "number") {
+    // A program that reads the lines of --progress also expects a result after a wrong argument.
+    const failure = parseArguments(table, argv);
+    if (failure.kind === "error" && argv.includes("--progress"))
+      new ProgressLines(0).end({ ok: false, error: failure.reason });
+    return typed;
   }
+  const values: ValuesOf<CommonRows> = typed.values;
   const lines = values.progress ? new ProgressLines(0) : undefined;
   const output = new Output(lines ? 2 : 1);
-  const options = { ...defaultOptions(false), tls, isOwnCommand: true };
+  const options = { ...defaultOptions(false), tls: tlsOf(values), isOwnCommand: true };
   options.user = values.user && toByteText(values.user);
-  options.password = values.pass && toByteText(values.pass);
+  options.password = values.password && toByteText(values.password);
   options.askPassword = values.askpass ? "text" : false;
   const manager = new ClusterManager(options, new Map(), output, lines);
-  const job = new Job(command, words, values, manager);
+  const job = new Job(command, typed, manager);
   let error: string | undefined;
   try {
     options.timeoutMs = job.timeoutMs;

@@ -1,50 +1,90 @@
-/** `atoll restore`: finds the backup, and passes it to the restore of `atoll cluster`. */
+/** `atoll restore`: finds the backup, and restores its data, and its configuration if that is asked for. */
 
+import type { SavedConfiguration } from "../../backup/configuration.ts";
 import { withBackup } from "../../backup/open.ts";
 import { type BackupPart, isPlainBackup, openBackup } from "../../backup/plain-files.ts";
 import { restoreParts, unchanged } from "../../backup/restore.ts";
 import { findShards } from "../../backup/shards.ts";
+import { BackupFault } from "../../backup/store.ts";
 import { toByteText } from "../../base/bytes/bytes.ts";
-import { commonHelp, runJob } from "./job.ts";
+import { type CommandTable, flag, repeated } from "../shared/option-rows.ts";
+import { commonOptions, type Job, runJob } from "./job.ts";
+import {
+  type ConfigurationRestore,
+  checkLogin,
+  findLocalSite,
+  prepareConfiguration,
+} from "./site-configuration.ts";
 
-const HELP = `usage: atoll restore HOST:PORT SOURCE [--number N] [--keys PATTERN] [--yes]
-
-Replaces all keys and functions of a server or a cluster. It checks everything first, and asks.
-SOURCE is a target of atoll backup or a folder in it, an RDB file, or a folder of atoll cluster backup.
-
-  --number N               which backup (default: the newest)
-  --keys PATTERN           only the keys that match, as in KEYS; all others and the functions stay
-  --yes                    do not ask
-  --force                  also if the data seems not to fit, or the functions are refused
-${commonHelp}`;
+export const restoreTable = {
+  name: "restore",
+  usage: ["HOST:PORT SOURCE [--number N] [--keys PATTERN] [--yes]"],
+  about: `Replaces all keys and functions of a server or a cluster. It checks everything first, and asks.
+SOURCE is a target of atoll backup or a folder in it, an RDB file, or a folder of atoll cluster backup.`,
+  options: {
+    keys: repeated(
+      "PATTERN",
+      "restore only the keys that match, as in KEYS; all others and the functions stay",
+    ),
+    yes: flag("do not ask"),
+    force: flag("restore even if the data seems not to fit, or the functions are refused"),
+    "with-configuration": flag(
+      "on a box of a site: also replace its shared settings and users by those of the backup",
+    ),
+    "with-targets": flag(
+      "also restore the settings for backups and the uplink; use it only if the saved site is gone",
+    ),
+    ...commonOptions,
+  },
+  wordsMax: Infinity,
+} satisfies CommandTable;
 
 /** Returns the exit code. */
 export function restore(argv: readonly string[]): Promise<number> {
-  return runJob("restore", argv, HELP, async (job) => {
-    const [server = "", source = ""] = job.expect("HOST:PORT SOURCE");
-    const { tool } = job;
-    const pattern = job.has("keys") ? toByteText(job.text("keys")!) : undefined;
-    const address = job.address(server);
-    const use = async (parts: BackupPart[], sameOptions?: string): Promise<void> => {
-      job.result["stoppedRules"] = await restoreParts(tool, address, parts, {
-        source,
-        sameOptions,
-        pattern,
-        isWary: true,
-        isConfirmed: job.has("yes"),
-        isForced: job.has("force"),
-      });
-    };
-    try {
-      if (isPlainBackup(toByteText(source))) {
-        job.expect("HOST:PORT FILES", "number", "name", "key-file");
-        return await use(openBackup(toByteText(source)));
-      }
-      // A wrong address or password must show before a long download.
-      await findShards(tool, address);
-      await withBackup(tool, job.place(source), job.count("number"), use);
-    } catch (error) {
-      throw unchanged(error);
+  return runJob(restoreTable, argv, run);
+}
+
+async function run(job: Job<typeof restoreTable.options>): Promise<void> {
+  const { tool, values } = job;
+  const [server = "", source = ""] = job.expect("HOST:PORT SOURCE");
+  job.onlyWith("with-configuration", "with-targets", "dir");
+  if (values["with-configuration"]) job.expect("HOST:PORT SOURCE --with-configuration", "keys");
+  const pattern = patternOf(values.keys);
+  const address = job.address(server);
+  let preparation: ConfigurationRestore | undefined;
+  const prepare = async (saved: SavedConfiguration): Promise<void> => {
+    const site = await findLocalSite(tool, address, values.dir);
+    await checkLogin(site);
+    preparation = await prepareConfiguration(tool, site, saved, values["with-targets"]);
+  };
+  const use = async (parts: BackupPart[], sameOptions?: string): Promise<void> => {
+    job.result["stoppedRules"] = await restoreParts(tool, address, parts, {
+      source,
+      sameOptions,
+      pattern,
+      preparation,
+      isWary: true,
+      isConfirmed: values.yes,
+      isForced: values.force,
+    });
+    job.result["leftOut"] = await preparation?.finish();
+  };
+  try {
+    if (isPlainBackup(toByteText(source))) {
+      job.expect("HOST:PORT FILES", "number", "name", "key-file", "with-configuration");
+      return await use(openBackup(toByteText(source)));
     }
-  });
+    // A wrong address or password must show before a long download.
+    await findShards(tool, address);
+    const useConfiguration = values["with-configuration"] ? prepare : undefined;
+    await withBackup(tool, job.place(source), values.number, use, useConfiguration);
+  } catch (error) {
+    throw unchanged(error);
+  }
+}
+
+function patternOf([pattern, second]: readonly string[]): string | undefined {
+  if (pattern === "") throw new BackupFault("--keys needs a value");
+  if (second !== undefined) throw new BackupFault("--keys may be given only once");
+  return pattern && toByteText(pattern);
 }

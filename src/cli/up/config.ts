@@ -3,86 +3,168 @@
 import { openSync, readSync } from "node:fs";
 import { isatty } from "node:tty";
 import { messageOf } from "../../base/attempt.ts";
-import { fromByteText } from "../../base/bytes/bytes.ts";
-import { holdsBox, SERVICE_DIRECTORY } from "../../box/paths.ts";
+import { fromByteText, toByteText } from "../../base/bytes/bytes.ts";
+import { askForOverview } from "../../box/control-socket.ts";
+import { holdsBox } from "../../box/paths.ts";
+import { findSetting } from "../../box/share/line-edits.ts";
 import { askForShare } from "../../io/net/box-socket.ts";
 import { sharedTextBytesMax } from "../../keeper/limits.ts";
 import type { ShareReply, ShareRequest } from "../../resp/site-orders.ts";
-import { DIRECTORY } from "../../supervisor/directory.ts";
 import { writeText } from "../../terminal/visible.ts";
 import { readLine } from "../client/input.ts";
+import { type CommandTable, flag } from "../shared/option-rows.ts";
 import { reportError } from "../shared/own-options.ts";
-import { readCommand } from "./command.ts";
+import { directoryOption, readDirectoryCommand } from "./command.ts";
+import { type Subject, valueLines } from "./config-get.ts";
 
-const HELP = `usage: atoll config show [--dir PATH]
-       atoll config apply FILE [--dry-run] [--yes] [--dir PATH]
+export const configTable = {
+  name: "config",
+  usage: [
+    "show [--dir PATH]",
+    "get NAME",
+    "set NAME VALUE... [--dry-run] [--yes]",
+    "unset NAME... [--dry-run] [--yes]",
+    "apply FILE [--dry-run] [--yes]",
+  ],
+  about: `Shows or changes the users and settings of all boxes of a site, in the syntax of redis.conf. Run it
+on any box. A change is checked first, and needs the majority of the boxes.
 
-Shows or replaces the users and settings of all boxes of a site, in the syntax of redis.conf. Run it
-on any box. apply checks the file first, needs the majority of the boxes, and says what has changed.
-What the file does not name is removed, so begin with the output of show. "-" is standard input.
+get shows the value in effect on each box, and where it comes from. set and unset change only what
+they name. For a user, write "user NAME" in place of NAME. apply removes whatever the file does not
+name, so begin with the output of show. "-" is standard input.`,
+  options: {
+    "dry-run": flag("only check the change, and say what it would do"),
+    yes: flag(
+      "do not ask before a change that deletes keys or backups, stops writes, or makes the uplink send everything again",
+    ),
+    ...directoryOption,
+  },
+  notes: `A value may begin with one dash, as -1 and -@all do. Write -- before one that begins with two.`,
+  wordsMax: Infinity,
+} satisfies CommandTable;
 
-  --dry-run     only check the file, and say what would change
-  --yes         do not ask before a change that deletes keys or backups, stops writes, or
-                makes the uplink send everything again
-  --dir PATH    the directory of this box (default ./${DIRECTORY}, or else ${SERVICE_DIRECTORY})
-`;
+type Change = Extract<ShareRequest, { isTrial: boolean }>;
+
+type Action =
+  | Change
+  | { readonly kind: "show" }
+  | { readonly kind: "get"; readonly subject: Subject }
+  | { readonly kind: "refused"; readonly reason: string };
 
 /** Comments are not stored, so a file may be longer than the text. */
 const fileBytesMax = 4 * sharedTextBytesMax;
 
 /** Returns the exit code. */
 export async function config(argv: readonly string[]): Promise<number> {
-  const words: string[] = [];
-  const flag = { type: "boolean" } as const;
-  const command = readCommand("config", argv, HELP, { "dry-run": flag, yes: flag }, words);
+  const command = readDirectoryCommand(configTable, withValuesLast(argv));
   if (typeof command === "number") return command;
-  const { directory, values } = command;
-  const request = requestOf(words, values["dry-run"] === true);
-  if (typeof request === "string") return reportError("config", request);
+  const { directory, values, words } = command;
+  const action = actionOf(words, values["dry-run"], values.yes);
+  if (action.kind === "refused") return fail(action.reason);
   if (!holdsBox(directory))
-    return reportError("config", `there is no box in ${directory}; set its directory with --dir`);
-  const ask = (isConfirmed: boolean): Promise<ShareReply> =>
-    askForShare(directory, request.kind === "apply" ? { ...request, isConfirmed } : request);
-  let reply = await ask(values.yes === true);
-  const mayAsk = request.kind === "apply" && isatty(0) && words[1] !== "-";
+    return fail(`there is no box in ${directory}; set its directory with --dir`);
+  if (action.kind === "show") return report(await askForShare(directory, action), []);
+  if (action.kind === "apply") return change(directory, action, isatty(0) && words[1] !== "-");
+  // This also recognizes a box of an earlier release, which would drop a request to set or unset without a reason.
+  const site = await askForOverview(directory);
+  if ("problem" in site) return fail(site.problem);
+  if (action.kind === "get") return print(await valueLines(site, action.subject));
+  return change(directory, action, isatty(0));
+}
+
+/** Moves the words of `set` behind a `--`, so that values such as -1 and -@all are not taken for options. */
+export function withValuesLast(argv: readonly string[]): readonly string[] {
+  const end = argv.includes("--") ? argv.indexOf("--") : argv.length;
+  const options: string[] = [];
+  const words: string[] = [];
+  for (const [at, word] of argv.slice(0, end).entries()) {
+    const isOption = word.startsWith(words.length < 2 ? "-" : "--") || argv[at - 1] === "--dir";
+    (isOption ? options : words).push(word);
+  }
+  return words[0] === "set" ? [...options, "--", ...words, ...argv.slice(end + 1)] : argv;
+}
+
+function actionOf(typed: readonly string[], isTrial: boolean, isConfirmed: boolean): Action {
+  const [kind, ...rest] = typed;
+  const words = rest.map(toByteText);
+  if (kind === "show" && words.length === 0) return { kind };
+  if (kind === "get" && (isTrial || isConfirmed))
+    return refused("get changes nothing, so it takes neither --dry-run nor --yes");
+  if (kind === "get" && words.length > 0) return getActionOf(words);
+  if (kind === "set" && words.length < 2)
+    return refused('set takes a name and a value as separate arguments. "" is the empty value');
+  if ((kind === "set" || kind === "unset") && words.length > 0)
+    return { kind, words, isTrial, isConfirmed };
+  const [file, extra] = rest;
+  if (kind !== "apply" || file === undefined || extra !== undefined)
+    return refused(
+      "it takes show, or apply and a file, or get, set or unset and a name; see atoll config --help",
+    );
+  try {
+    const text = readStart(file, fileBytesMax + 1);
+    if (text.length <= fileBytesMax) return { kind, text, isTrial, isConfirmed };
+    return refused(`${file} has more than ${fileBytesMax / 1024} KB`);
+  } catch (error) {
+    return refused(`cannot read ${file}: ${messageOf(error)}`);
+  }
+}
+
+function getActionOf([word = "", ...rest]: readonly string[]): Action {
+  const found = findSetting(word);
+  if (found.kind === "refused") return found;
+  if (rest.length !== (found.name === "user" ? 1 : 0))
+    return refused("get takes the name of one setting, or user and the name of one user");
+  // A site stores requirepass as the password of the user default.
+  const user = found.name === "requirepass" ? "default" : rest[0];
+  const subject: Subject =
+    user === undefined ? { kind: "setting", name: found.name } : { kind: "user", name: user };
+  return { kind: "get", subject };
+}
+
+function refused(reason: string): Action {
+  return { kind: "refused", reason };
+}
+
+function readStart(file: string, bytesMax: number): string {
+  const bytes = Buffer.alloc(bytesMax);
+  const descriptor = file === "-" ? 0 : openSync(file, "r");
+  let length = 0;
+  for (let read = 1; read > 0 && length < bytes.length; length += read)
+    read = readSync(descriptor, bytes, length, bytes.length - length, null);
+  return bytes.toString("latin1", 0, length);
+}
+
+async function change(directory: string, request: Change, mayAsk: boolean): Promise<number> {
+  let reply = await askForShare(directory, request);
   if (mayAsk && reply.refusal !== undefined && reply.dangers?.length) {
     const { lines } = await askForShare(directory, { ...request, isTrial: true });
     const question = `Careful: ${reply.dangers.join("; ")}.\nApply it? (type 'yes' to accept): `;
     writeText(2, fromByteText([...lines, question].join("\n")));
     if ((await readLine()).trim() !== "yes")
-      return reportError("config", "the change was not confirmed. Nothing was changed");
-    reply = await ask(true);
+      return fail("the change was not confirmed. Nothing was changed");
+    reply = await askForShare(directory, { ...request, isConfirmed: true });
   }
-  const { refusal, lines, warnings, dangers = [] } = reply;
-  if (values["dry-run"]) for (const danger of dangers) reportError("config", `warning: ${danger}`);
-  for (const warning of warnings) reportError("config", fromByteText(warning));
-  if (refusal !== undefined) return reportError("config", fromByteText(refusal));
-  const done = values["dry-run"]
-    ? "The file is valid. It was not applied."
+  if (request.isTrial)
+    for (const danger of reply.dangers ?? []) reportError("config", `warning: ${danger}`);
+  const done = request.isTrial
+    ? `The ${request.kind === "apply" ? "file" : "change"} is valid. It was not applied.`
     : "The majority of the boxes has stored it.";
-  const end = request.kind === "show" ? [] : [lines.length === 0 ? "Nothing changes." : done];
-  writeText(1, `${fromByteText([...lines, ...end].join("\n"))}\n`);
+  return report(reply, [reply.lines.length === 0 ? "Nothing changes." : done]);
+}
+
+async function report(reply: ShareReply, lastLines: readonly string[]): Promise<number> {
+  for (const warning of reply.warnings) reportError("config", fromByteText(warning));
+  if (reply.refusal !== undefined) return fail(fromByteText(reply.refusal));
+  return print([...reply.lines, ...lastLines]);
+}
+
+async function print(lines: readonly string[]): Promise<number> {
+  writeText(1, `${fromByteText(lines.join("\n"))}\n`);
   // The exit would drop what a pipe has not taken yet, and a cut text deletes users when it is applied.
   await new Promise<void>((resolve) => process.stdout.end(resolve));
   return 0;
 }
 
-function requestOf(
-  [action, file, extra]: readonly string[],
-  isTrial: boolean,
-): ShareRequest | string {
-  if (action === "show" && file === undefined) return { kind: "show" };
-  if (action !== "apply" || file === undefined || extra !== undefined)
-    return "it takes show, or apply and a file; see atoll config --help";
-  const bytes = Buffer.alloc(fileBytesMax + 1);
-  let length = 0;
-  try {
-    const descriptor = file === "-" ? 0 : openSync(file, "r");
-    for (let read = 1; read > 0 && length < bytes.length; length += read)
-      read = readSync(descriptor, bytes, length, bytes.length - length, null);
-  } catch (error) {
-    return `cannot read ${file}: ${messageOf(error)}`;
-  }
-  if (length > fileBytesMax) return `${file} has more than ${fileBytesMax / 1024} KB`;
-  return { kind: "apply", text: bytes.toString("latin1", 0, length), isTrial };
+function fail(reason: string): number {
+  return reportError("config", reason);
 }

@@ -75,7 +75,7 @@ export class StartFiles {
       node.log.warning("The RDB file has changed, too. With 'appendonly yes' it is not loaded.");
     if (kind === "whole" && (rdb?.modifiedMs ?? 0) > (record.stop?.timeMs ?? 0))
       node.log.warning(
-        "The RDB file was written again, but has not changed. That is no restore: use 'atoll cluster restore'.",
+        "The RDB file was written again, but has not changed. That is no restore: use 'atoll restore'.",
       );
     // The load repairs files, which the next start would take for a restore. A durable copy wins by neither, and it must
     // keep the record until its file says that it is void.

@@ -214,3 +214,103 @@ test("an uplink needs three lines, and another target or prefix needs a confirma
   expect((await apply(uplink.replace("a:*", "b:*"))).refusal).toBeUndefined();
   expect((await apply("# none")).refusal).toBeUndefined();
 });
+
+const set = (...words: string[]) => ask({ kind: "set", words, isTrial: false });
+const unset = (...words: string[]) => ask({ kind: "unset", words, isTrial: false });
+const stored = (name: string) => parseText(text).settings.get(name);
+const uplinkLines = "uplink-target redis://centre.invalid\nuplink-keys a:*\nuplink-prefix p:";
+
+test("set and unset change one line, under any of its names", async () => {
+  await apply(sample);
+  const before = text;
+  expect((await set("SLAVE-lazy-flush", "yes")).lines).toEqual([
+    "replica-lazy-flush: (not set) -> yes",
+  ]);
+  expect(text.replace("replica-lazy-flush yes\n", "")).toBe(before);
+  await unset("slave-lazy-flush");
+  expect((await unset("hz")).warnings).toEqual(["hz is not in the shared configuration"]);
+  await ask({ kind: "set", words: ["hz", "20"], isTrial: true });
+  expect(text).toBe(before);
+});
+
+test("set replaces a list, but keeps the output limits of other classes", async () => {
+  await apply(`${sample}${uplinkLines}\nclient-output-buffer-limit normal 8mb 0 0`);
+  await set("save", "30", "2");
+  await set("uplink-keys", "b:*", "c:*");
+  await set("client-output-buffer-limit", "pubsub 1 2 3");
+  expect([stored("save"), stored("uplink-keys")]).toEqual(["30 2", "b:* c:*"]);
+  expect(stored("client-output-buffer-limit")).toMatch(/^normal 8388608 .* pubsub 1 2 3$/);
+  await set("save", "");
+  expect(stored("save")).toBe("");
+  expect((await unset("uplink-keys")).refusal).toContain("together");
+  expect((await unset("uplink-keys", "uplink-target", "uplink-prefix")).lines).toHaveLength(3);
+});
+
+test.each(["a\nuser eve on nopass", 'it\'s "x" \\n # y', "-x", "\xc3\xa0\r"])(
+  "the value %j stays one value",
+  async (value) => {
+    await set("syslog-ident", value);
+    await set("hz", "20");
+    expect([stored("syslog-ident"), text.split("\n").length]).toEqual([value, 2]);
+  },
+);
+
+test.each([
+  ["port 1", /^port cannot be set/],
+  ["maxclients 5", /lock the boxes out/],
+  ["maxmemory 1mb", /add --yes/],
+  ["hz often", /^argument/],
+  ["maxmemroy 1gb", /Did you mean 'maxmemory'/],
+  ["#hz 1", /no setting/],
+  ["requirepass=hunter2 x", /separate arguments/],
+  ["http-token hunter2", /cannot be stored/],
+  ["user atoll-node off", /cannot change/],
+  ["user app", /all rules/],
+  ["user app >my hunter2", /Syntax error/],
+  ["backup-keep 3", /need backup-target/],
+  ["backup-configuration maybe", /yes or no/],
+])("set %s is refused", async (line, reason) => {
+  const { refusal } = await set(...line.split(" "));
+  expect(refusal).toMatch(reason);
+  expect(refusal).not.toContain("hunter2");
+  expect(text).toBe("");
+});
+
+test("set asks before a new target loses backups", async () => {
+  backupCount = 40;
+  expect((await set("backup-target", "/mnt/nas")).refusal).toContain("deletes up to 10 backups");
+});
+
+test("set replaces all rules of a user, and unset keeps it from returning", async () => {
+  await set("user", "local", "on", ">old", "+@all");
+  await set("user", "local", "on", ">new one", "+get");
+  expect(text).toMatch(new RegExp(`^user local on [^#]*#${hashOf("new one")} [^#]*-@all \\+get$`));
+  await unset("user", "local");
+  await unset("user", "local");
+  expect(text).toBe("deleted-user local");
+});
+
+test("requirepass changes only the password of a restricted default user", async () => {
+  await apply("user default on >old ~a:* +get");
+  const expected = text.replace(hashOf("old"), hashOf("new"));
+  await set("requirepass", "new");
+  expect((await unset("requirepass")).refusal).toContain("unset user default");
+  expect((await set("requirepass", "")).refusal).toContain("always has a password");
+  expect(text).toBe(expected);
+  await apply("requirepass old");
+  await unset("requirepass");
+  expect(text).toBe("");
+});
+
+test("two edits that begin with the same text both last, and the later one names what it replaces", async () => {
+  const replies = await Promise.all([set("hz", "20"), set("timeout", "9"), set("hz", "30")]);
+  expect([text, replies[2].lines]).toEqual(["hz 30\ntimeout 9", ["hz: 20 -> 30"]]);
+});
+
+test.each(["yes", "no"])("backup-configuration %s outlasts a file without it", async (value) => {
+  await set("backup-configuration", value);
+  await apply("hz 20");
+  expect(stored("backup-configuration")).toBe(value);
+  await unset("backup-configuration");
+  expect(text).toBe("hz 20");
+});

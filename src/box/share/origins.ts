@@ -1,0 +1,133 @@
+/** Works out, for `atoll config get`, which layer of a site's settings has given a value to the nodes of a box. */
+import { defaultText, findDirective } from "../../config/directives.ts";
+import { asArgument } from "../../config/quoting.ts";
+import { BACKS_UP_CONFIGURATION } from "../../keeper/backup-plan.ts";
+import type { BoxLine } from "../../keeper/effects.ts";
+import type { OwnSetting } from "../../keeper/report.ts";
+import { nodesUser } from "../../secret/derived.ts";
+import { SITE_CONFIG } from "../paths.ts";
+import { reservation } from "../settings.ts";
+import { DEFAULT_USER, holdsCredentials, isSensitive, type SiteOverview } from "./overview.ts";
+import { parseText } from "./text.ts";
+
+export interface Explained {
+  readonly value: string;
+  readonly origin: string;
+}
+
+interface Layer {
+  readonly name: string;
+  /** Undefined if the value cannot be compared with that of a node. */
+  readonly value?: string | undefined;
+}
+
+const SHARED = "shared configuration";
+const HIDDEN = "(hidden)";
+const NOT_SET = "(not set)";
+
+/** `actual` is the value that a node of the box has in effect. */
+export function explainDirective(
+  site: SiteOverview,
+  box: BoxLine,
+  name: string,
+  actual: string,
+): Explained {
+  const layer = layerOf(site, box, name);
+  let origin = layer.name;
+  if (layer.value !== undefined && layer.value !== actual) {
+    const wanted = `${shown(name, layer.value)} (${layer.name})`;
+    // A box of an earlier release does not report its own settings, but its nodes name the shared ones that they lack.
+    const isKnown =
+      box.ownSettings !== undefined ||
+      box.nodes.some((node) => node.site?.oddSettings?.includes(name));
+    if (!isKnown) origin = `${SITE_CONFIG}, command line or CONFIG SET`;
+    else if (isBehind(site, box)) origin = `unknown; should be ${wanted}`;
+    else if (findDirective(name)?.directive.flags.immutable)
+      origin = `an earlier setting; needs atoll restart to get ${wanted}`;
+    else origin = `CONFIG SET, instead of ${wanted}`;
+  }
+  return { value: shown(name, actual), origin: withRemarks(origin, site, box, name) };
+}
+
+/** `rules` are those that a node of the box lists for the user, if it has the user. */
+export function explainUser(
+  site: SiteOverview,
+  box: BoxLine,
+  user: string,
+  rules: string | undefined,
+): Explained {
+  const value = rules?.replace(/(?<=^| )#[0-9a-f]{64}/g, `#${HIDDEN}`) ?? "(no such user)";
+  const origin = userLayer(site, box, user) ?? (rules === undefined ? "default" : "ACL SETUSER");
+  return {
+    value: holdsCredentials(value) ? HIDDEN : value,
+    origin: withRemarks(origin, site, box, `user ${user}`),
+  };
+}
+
+/** Explains a setting of the backups or the uplink, which the boxes follow themselves. */
+export function explainBoxSetting(site: SiteOverview, box: BoxLine, name: string): Explained {
+  if (name === BACKS_UP_CONFIGURATION && box.ownSettings === undefined)
+    return { value: "no", origin: `${releaseOf(box)} backs up only the data` };
+  if (isBehind(site, box))
+    return { value: "(unknown)", origin: "the box has another version of the configuration" };
+  const layer = layerOf(site, box, name);
+  const value = layer.value === undefined ? NOT_SET : shown(name, layer.value);
+  return { value, origin: layer.name };
+}
+
+/** The order is that of `writeNodeConfig`, from the strongest layer to the weakest. */
+function layerOf(site: SiteOverview, box: BoxLine, name: string): Layer {
+  if (reservation(name) !== undefined) return { name: "atoll up" };
+  const own = settingIn(box.ownSettings, name);
+  // The box counts this port up for its nodes.
+  if (own !== undefined && name === "http-port") return { name: ownLayer(own) };
+  if (own !== undefined) return { name: ownLayer(own), value: own.value };
+  if (name === "cluster-databases") return { name: "atoll up" };
+  const shared = parseText(site.text).settings.get(name);
+  if (shared !== undefined) return { name: SHARED, value: shared };
+  const usual = parseText(site.defaults).settings.get(name);
+  if (usual !== undefined) return { name: "site default", value: usual };
+  const entry = findDirective(name);
+  return { name: "default", value: entry && defaultText(entry.name) };
+}
+
+/** Unlike a setting, a shared user overrides that of a box. */
+function userLayer(site: SiteOverview, box: BoxLine, user: string): string | undefined {
+  if (parseText(site.text).users.has(user)) return SHARED;
+  const own = user === "default" ? settingIn(box.ownSettings, DEFAULT_USER) : undefined;
+  if (own !== undefined) return ownLayer(own);
+  if (user === "default" || user === nodesUser) return "the site's secret";
+  return box.ownUsers?.includes(user) === false ? undefined : "the files of the box";
+}
+
+function withRemarks(origin: string, site: SiteOverview, box: BoxLine, name: string): string {
+  const remarks = [origin];
+  if (box.ownSettings === undefined)
+    remarks.push(`${releaseOf(box)} does not report its own settings`);
+  if (isBehind(site, box)) remarks.push("the box has another version of the configuration");
+  const started = settingIn(box.ownSettings, name);
+  if (box.isOwn && !Bun.deepEquals(started, settingIn(site.nextSettings, name)))
+    remarks.push(`${SITE_CONFIG} has changed, which needs atoll restart`);
+  return remarks.join("; ");
+}
+
+function settingIn(all: readonly OwnSetting[] | undefined, name: string): OwnSetting | undefined {
+  return all?.find((setting) => setting.name === name);
+}
+
+function ownLayer({ isOption }: OwnSetting): string {
+  return isOption ? "command line" : SITE_CONFIG;
+}
+
+function isBehind({ version }: SiteOverview, { nodes }: BoxLine): boolean {
+  return nodes.some(({ site }) => site?.configVersion !== version);
+}
+
+export function releaseOf({ release = "" }: BoxLine): string {
+  return `release ${release.split(",")[0]}`;
+}
+
+function shown(name: string, value: string): string {
+  if (isSensitive(name)) return value === "" ? NOT_SET : HIDDEN;
+  return holdsCredentials(value) ? HIDDEN : asArgument(value);
+}

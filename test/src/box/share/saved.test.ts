@@ -1,0 +1,79 @@
+import { expect, test } from "bun:test";
+import { checkText } from "../../../../src/box/share/check.ts";
+import { configurationToSave, planRestore, savedAsFile } from "../../../../src/box/share/saved.ts";
+import { formatText } from "../../../../src/box/share/text.ts";
+import { backupDefaults } from "../../../../src/keeper/backup-plan.ts";
+import { mergeSites } from "../../../../src/keeper/site.ts";
+
+function siteWith(text: string, own = {}, ownUsers = []) {
+  const ownSettings = Object.entries(own).map(([name, value]) => ({ name, value }));
+  return { text, boxes: [{ name: "box", ownSettings, ownUsers }] };
+}
+const plan = (from, to = siteWith("")) => planRestore(configurationToSave(from), to, 1);
+
+test("only a new site saves its configuration by default, also if an older box has dropped that field", () => {
+  const old = { members: [], abandoned: [] };
+  const founded = { ...old, backsUpConfiguration: true };
+  const sites = [mergeSites(old, old), mergeSites(old, founded), mergeSites(founded, old)];
+  expect(sites.map((site) => new Map(backupDefaults(site)).get("backup-configuration"))).toEqual([
+    "no",
+    "yes",
+    "yes",
+  ]);
+});
+
+test("no password and no secret is saved, wherever it was written", () => {
+  const secret = `atoll1-${"ab".repeat(32)}`;
+  const file = `# hunter2\nrequirepass hunter2\nuser a on >hunter2\nuser b ~${secret}\nuser ${secret} on\nsyslog-ident redis://a:hunter2@b`;
+  const site = siteWith(`${formatText(checkText(file))}\nmasterauth hunter2`, {
+    logfile: "hunter2",
+  });
+  expect(JSON.stringify(configurationToSave(site))).not.toMatch(/hunter2|atoll1-/);
+  const { text, notes } = plan(site);
+  expect([...text.users.keys()]).toEqual(["a", "default"]);
+  expect(notes.join()).toMatch(
+    /again: logfile.*again: syslog-ident, masterauth, user \(hidden\), user b/,
+  );
+});
+
+test("a site keeps its own backups and uplink, and an unpacked file names no target", () => {
+  const live = siteWith("backup-target /live\nhz 20\nuplink-prefix live:");
+  const { text, targets } = plan(live, siteWith("backup-target /test\ntimeout 5\nuser tester on"));
+  expect(formatText(text)).toBe("backup-target /test\nhz 20");
+  expect([...targets.values()]).toEqual(["/live", "live:"]);
+  expect(formatText(checkText(savedAsFile(configurationToSave(live))))).toBe("hz 20");
+});
+
+test("what only site.conf had closed stays closed", () => {
+  const own = { "user default": undefined, "enable-debug-command": "no" };
+  const from = siteWith("enable-debug-command yes", own);
+  expect(formatText(plan(from).text)).toBe("user default off");
+  expect(formatText(plan(from, siteWith("", own)).text)).toBe("");
+  expect(formatText(plan(siteWith("user default ~redis://a:b@c")).text)).toBe("user default off");
+});
+
+test("own settings that would leave the site more open are found", () => {
+  const strict = siteWith("user app on", { "cluster-require-tls": "yes", "http-token": undefined });
+  const own = { "cluster-plain-loopback-user": "app", "http-port": "80", "http-rest": "no" };
+  const open = siteWith("", own, ["app", "guest"]);
+  expect(plan(strict, open).openings).toEqual([
+    "box has --loopback-user app",
+    "box has user guest",
+    "box lacks --require-tls",
+    "box lacks http-token",
+  ]);
+  for (const site of [strict, open])
+    expect(plan(site, site)).toMatchObject({ openings: [], notes: [] });
+});
+
+test("a box that could not be compared is named", () => {
+  const silent = { text: "", boxes: [{ name: "box" }] };
+  expect(plan(silent, silent).notes.join()).toMatch(/had not reported.*of box were not checked/);
+});
+
+test("min-replicas-to-write is left out if it would stop the restore", () => {
+  const sizes = [1, 2].map(
+    (count) => plan(siteWith(`min-replicas-to-write ${count}`)).text.settings.size,
+  );
+  expect(sizes).toEqual([1, 0]);
+});
