@@ -46,6 +46,7 @@ export function explainDirective(
       origin = `an earlier setting; needs atoll restart to get ${wanted}`;
     else origin = `CONFIG SET, instead of ${wanted}`;
   }
+  if (name === "maxmemory" && actual === "0") origin += "; the box chooses the limit";
   return { value: shown(name, actual), origin: withRemarks(origin, site, box, name) };
 }
 

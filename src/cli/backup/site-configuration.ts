@@ -91,10 +91,14 @@ export async function prepareConfiguration(
   say("info", [`Changes to the shared configuration: ${trial.lines.length}`, ...trial.lines]);
   say("warning", [...trial.warnings, ...(trial.dangers ?? [])]);
 
+  /** Names the boxes on which the stored configuration is not in effect yet. */
+  let gaps: string[] = [];
   const store = async (text: SiteText, stored: string, failure: string): Promise<void> => {
     const reply = await send(text, stored, false);
     if (reply.refusal !== undefined) throw new Unfinished(`${failure}: ${reasonOf(reply)}`);
-    say("warning", [...new Set(reply.warnings).difference(new Set(trial.warnings))]);
+    gaps = reply.warnings
+      .filter((warning) => !trial.warnings.includes(warning))
+      .map((gap) => `Not in effect everywhere: ${gap}. atoll status says what to do.`);
   };
   const isOverridden = (name: string): boolean =>
     overview.boxes.every(({ ownSettings }) => ownSettings?.some((own) => own.name === name));
@@ -110,7 +114,7 @@ export async function prepareConfiguration(
         });
         await store(withTargets(parseText(text), plan.targets), text, failure);
       }
-      const notes = [...plan.notes, ...targetNotes(plan, takesTargets)];
+      const notes = [...plan.notes, ...targetNotes(plan, takesTargets), ...gaps];
       if (notes.length === 0) tool.say("success", "The shared configuration is restored.");
       else say("warning", ["The shared configuration is restored, with exceptions:", ...notes]);
       return notes.map(fromByteText);

@@ -57,12 +57,12 @@ test(
     // The default of a new site now applies. Each change causes a backup, although the data stays the same.
     await must("config unset backup-configuration");
     await untilListed(/ 2 .* yes +yes\n/);
-    await must("config set timeout 600");
+    await must("config set syslog-ident shop");
     await untilListed(/ 3 .* yes +yes\n/);
     expect(await rig.must("backup --list store --progress")).toContain('"configuration":true');
     await rig.must(`backup --unpack store files ${key} --with-configuration`);
     const unpacked = readFileSync(rig.path("files", "shared.conf"), "utf8");
-    expect(unpacked).toContain("\ntimeout 600\nuser app on");
+    expect(unpacked).toContain("\nsyslog-ident shop\nuser app on");
     expect(unpacked).not.toContain("hunter2");
     const original = await shown();
 
@@ -96,13 +96,23 @@ test(
     await must(restore);
     expect(await shown()).toBe("");
 
-    expect(await must(`${whole} --yes`)).toMatch(/again: hz, http-token.*left out.*backup-target/s);
+    expect(await must(`${whole} --yes`)).toMatch(
+      /again: hz, http-token.*left out.*backup-target.*Not in effect/s,
+    );
     expect(await shown()).toBe(original.replace(/^backup-.*\n/gm, ""));
     expect(await must(`${whole} --with-targets --yes`)).toMatch(/each box has \S+backup.key/);
     expect(await shown()).toBe(original);
     expect(await must(`${asApp} get app:1`)).toBe("saved\n");
     expect(await must(`${asApp} get other`)).toContain("NOPERM");
     await site.untilHealthy();
+
+    // The data must fit the limit that comes with it, and not only the present one.
+    const byHand = `${places} --name small --secret-file site.key --with-configuration`;
+    await must("config set maxmemory 100kb --yes");
+    await must(`backup ${byHand}`);
+    await must("config unset maxmemory");
+    expect(await refusal(`restore ${byHand} --yes`)).toMatch(/does not fit.*Nothing was changed/);
+    expect(await shown()).toBe(original);
   },
   SITE_TIMEOUT_MS,
 );

@@ -22,6 +22,7 @@ const site = {
 
 test.each([
   ["tcp-keepalive", "300", "default"],
+  ["maxmemory", "0", "default; the box chooses the limit"],
   ["appendonly", "yes", "site default"],
   ["maxclients", "500", "shared configuration"],
   ["hz", "30", "site.conf"],
