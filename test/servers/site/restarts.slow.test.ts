@@ -167,11 +167,10 @@ testRestart(
       box.start();
     }
     const isAdvised = ({ verdict }) => /^down .*was not elected.*atoll recover/.test(verdict);
-    const replicas = await site.until((states) =>
+    await site.until((states) =>
       states.filter(isAdvised).length >= 3 ? undefined : "no advice",
     );
-    for (const { node, primaryId } of replicas)
-      if (primaryId !== undefined) await node.must("CLUSTER", "FAILOVER", "TAKEOVER");
+    expect(await site.box(0).must("recover", "--yes")).toContain("examine its damaged files");
     const states = await site.untilHealthy();
     for (const key of keys) expect(await ask(states, "GET", key)).toBe(key);
   },
