@@ -15,7 +15,7 @@ import { parseAddress } from "./cluster/manager/addresses.ts";
 import { loginOptions, readLogin } from "./shared/login-options.ts";
 import type { CommandTable } from "./shared/option-rows.ts";
 import { readArguments } from "./shared/option-table.ts";
-import { reportError } from "./shared/own-options.ts";
+import { reportError } from "./shared/report-error.ts";
 
 export const consistencyTestTable = {
   name: "consistency-test",

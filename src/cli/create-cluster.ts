@@ -13,7 +13,7 @@ import { cli } from "./client/client.ts";
 import { helpText } from "./shared/option-help.ts";
 import { type CommandTable, flag } from "./shared/option-rows.ts";
 import { readArguments } from "./shared/option-table.ts";
-import { reportError } from "./shared/own-options.ts";
+import { reportError } from "./shared/report-error.ts";
 
 interface Settings {
   /** A folder with another `redis-server`, or "". */

@@ -10,7 +10,7 @@ import { isStatus } from "../resp/reply.ts";
 import { loginOptions, readLogin } from "./shared/login-options.ts";
 import { type CommandTable, text, withDefault } from "./shared/option-rows.ts";
 import { readArguments } from "./shared/option-table.ts";
-import { reportError } from "./shared/own-options.ts";
+import { reportError } from "./shared/report-error.ts";
 
 const TIMEOUT_MS = 3_000;
 

@@ -10,7 +10,7 @@ import { newSecretText, type Secret } from "../secret/secret.ts";
 import { readSecrets } from "../secret/secret-file.ts";
 import { type CommandTable, text } from "./shared/option-rows.ts";
 import { readArguments } from "./shared/option-table.ts";
-import { reportError } from "./shared/own-options.ts";
+import { reportError } from "./shared/report-error.ts";
 
 export const secretTable = {
   name: "secret",

@@ -11,17 +11,6 @@ import {
   type TlsSettings,
 } from "../tls/session.ts";
 
-export const tlsUsage = `  --secret-file <file>   Use TLS with a site's secret. Without a user or password, also log in with all rights
-  --trust-secret <file>  The same without logging in
-  --tls              Use TLS. With it:
-    --cacert <file>, --cacertdir <directory>   trusted authorities (default: those of the system)
-    --cert <file>, --key <file>                the client's certificate and its key; asks for the key's password
-    --sni <host>                               the server name to ask for
-    --peer-name <names>                        accept only a certificate for one of these, separated by spaces
-    --insecure                                 accept any certificate
-    --tls-protocols <list>                     such as "TLSv1.2 TLSv1.3", which is the default
-    --tls-ciphers <list>, --tls-ciphersuites <list>   for TLS 1.2 and for TLS 1.3`;
-
 const settingOfOption = [
   ["--secret-file", "loginSecret"],
   ["--trust-secret", "trustedSecret"],

@@ -33,7 +33,7 @@ import {
   withDefault,
 } from "../shared/option-rows.ts";
 import { type Arguments, parseArguments, readArguments } from "../shared/option-table.ts";
-import { reportError } from "../shared/own-options.ts";
+import { reportError } from "../shared/report-error.ts";
 import { directoryOption } from "../up/command.ts";
 
 function filledText(placeholder: string, about: string): OptionRow<string | undefined> {

@@ -11,7 +11,7 @@ import { parseAddress } from "../cluster/manager/addresses.ts";
 import { type LoginValues, loginOptions, readLogin, tlsOf } from "../shared/login-options.ts";
 import { type CommandTable, flag, text } from "../shared/option-rows.ts";
 import { readArguments } from "../shared/option-table.ts";
-import { reportError } from "../shared/own-options.ts";
+import { reportError } from "../shared/report-error.ts";
 import { directoryOption, readDirectoryCommand } from "../up/command.ts";
 import { findLayout } from "../up/layout.ts";
 import { newProgress } from "../up/wishes.ts";

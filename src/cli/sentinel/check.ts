@@ -15,7 +15,7 @@ import { parseAddress } from "../cluster/manager/addresses.ts";
 import { deploymentOptions, readAccess } from "../shared/deployment-options.ts";
 import type { CommandTable } from "../shared/option-rows.ts";
 import { readArguments } from "../shared/option-table.ts";
-import { reportError } from "../shared/own-options.ts";
+import { reportError } from "../shared/report-error.ts";
 import { describeOutlook } from "./report.ts";
 
 const TOOL = "sentinel check";

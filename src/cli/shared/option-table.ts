@@ -16,7 +16,7 @@ import {
   spellingsOf,
   type ValuesOf,
 } from "./option-rows.ts";
-import { reportError } from "./own-options.ts";
+import { reportError } from "./report-error.ts";
 
 export interface Arguments<Rows extends OptionRows> {
   readonly kind: "arguments";

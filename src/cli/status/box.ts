@@ -15,7 +15,7 @@ import { type AbsentNode, type NodeReport, reportOf } from "../../keeper/report.
 import type { Health } from "../../resp/keeper-info.ts";
 import { rangesText } from "../../resp/node-lines.ts";
 import { NodeProcess } from "../../supervisor/node.ts";
-import { reportError } from "../shared/own-options.ts";
+import { reportError } from "../shared/report-error.ts";
 import { durableText } from "./durable.ts";
 import { type NodeRow, statusJson } from "./json.ts";
 import type { DirectoryStatus } from "./report.ts";

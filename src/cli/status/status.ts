@@ -8,7 +8,7 @@ import { parseAddress } from "../cluster/manager/addresses.ts";
 import { deploymentOptions, readAccess } from "../shared/deployment-options.ts";
 import { type CommandTable, flag } from "../shared/option-rows.ts";
 import { type Arguments, readArguments } from "../shared/option-table.ts";
-import { reportError } from "../shared/own-options.ts";
+import { reportError } from "../shared/report-error.ts";
 import { directoryOption, readDirectoryCommand } from "../up/command.ts";
 import { findCluster } from "../up/control.ts";
 import { localStatus } from "./local.ts";

@@ -13,7 +13,7 @@ import type { ShareReply, ShareRequest } from "../../resp/site-orders.ts";
 import { writeText } from "../../terminal/visible.ts";
 import { readLine } from "../client/input.ts";
 import { type CommandTable, flag } from "../shared/option-rows.ts";
-import { reportError } from "../shared/own-options.ts";
+import { reportError } from "../shared/report-error.ts";
 import { directoryOption, readDirectoryCommand } from "./command.ts";
 import { type Subject, valueLines } from "./config-get.ts";
 

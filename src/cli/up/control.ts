@@ -12,7 +12,7 @@ import { NodeStop } from "../../supervisor/stop.ts";
 import { clientVariable } from "../../terminal/environment.ts";
 import { writeText } from "../../terminal/visible.ts";
 import type { CommandTable } from "../shared/option-rows.ts";
-import { reportError } from "../shared/own-options.ts";
+import { reportError } from "../shared/report-error.ts";
 import { directoryOption, readDirectoryCommand } from "./command.ts";
 import { findLayout, type Layout, placesOf } from "./layout.ts";
 import { storedPassword } from "./sentinel/files.ts";

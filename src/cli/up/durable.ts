@@ -5,7 +5,7 @@ import { suggest } from "../../supervisor/texts.ts";
 import { writeText } from "../../terminal/visible.ts";
 import { readLine } from "../client/input.ts";
 import { type CommandTable, flag } from "../shared/option-rows.ts";
-import { reportError } from "../shared/own-options.ts";
+import { reportError } from "../shared/report-error.ts";
 import { directoryOption, readDirectoryCommand } from "./command.ts";
 import { FOLLOW_EVERY_MS, INTERRUPTED, makeWish, newProgress, watchInterrupt } from "./wishes.ts";
 

@@ -11,7 +11,7 @@ import { Progress } from "../../box/output.ts";
 import { holdsBox } from "../../box/paths.ts";
 import type { Wish } from "../../keeper/effects.ts";
 import { outputColumns } from "../../terminal/status-line.ts";
-import { reportError } from "../shared/own-options.ts";
+import { reportError } from "../shared/report-error.ts";
 import { findLayout } from "./layout.ts";
 
 export const FOLLOW_EVERY_MS = 200;

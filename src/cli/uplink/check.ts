@@ -9,7 +9,7 @@ import type { Reply } from "../../resp/reply.ts";
 import { writeText } from "../../terminal/visible.ts";
 import { rightsScript } from "../../uplink/centre.ts";
 import { stateKeyOf } from "../../uplink/names.ts";
-import { reportError } from "../shared/own-options.ts";
+import { reportError } from "../shared/report-error.ts";
 import { openEnds } from "./ends.ts";
 import { evictsAnyKey, reasons, withoutScriptPlace } from "./messages.ts";
 import type { UplinkOptions } from "./options.ts";

@@ -6,7 +6,7 @@ import { writeText } from "../../terminal/visible.ts";
 import { withAskedPassword } from "../shared/login-options.ts";
 import { helpText } from "../shared/option-help.ts";
 import { errorText, parseArguments } from "../shared/option-table.ts";
-import { reportError } from "../shared/own-options.ts";
+import { reportError } from "../shared/report-error.ts";
 import { check } from "./check.ts";
 import { Forwarder } from "./forwarder.ts";
 import { type UplinkOptions, uplinkOptionsOf, uplinkTable } from "./options.ts";

@@ -7,7 +7,7 @@ import { suggest } from "../../supervisor/texts.ts";
 import { parseAddress } from "../cluster/manager/addresses.ts";
 import { loginOptions, readLogin } from "../shared/login-options.ts";
 import { type CommandTable, flag, text } from "../shared/option-rows.ts";
-import { reportError } from "../shared/own-options.ts";
+import { reportError } from "../shared/report-error.ts";
 import { directoryOption, readDirectoryCommand } from "../up/command.ts";
 import { findLayout, placesOf } from "../up/layout.ts";
 import { compareShard } from "./compare.ts";
