@@ -1,0 +1,181 @@
+/**
+ * Finds the sites of a centre, and reads their records. `findSites` scans all keys, so a caller that asks often keeps its result
+ * and repeats only `readSites`. Both use read-only scripts, which keep a huge name or value from ever leaving the server.
+ */
+import { keyHashSlot } from "../../base/redis/hash-slot.ts";
+import { countText } from "../../base/text/format.ts";
+import { logText } from "../../base/text/printable.ts";
+import { isError, type Reply } from "../../resp/reply.ts";
+import { namePart } from "../../uplink/names.ts";
+import { prefixProblem } from "../../uplink/settings.ts";
+import { statusKeyOf } from "../../uplink/status.ts";
+import { firstReply, refusalOf, silence, type Words } from "../collect/source.ts";
+import { allSlotCount, ownersOf, slotSumOf } from "../findings/finding.ts";
+import type { Fleet, FleetNode } from "../fleet.ts";
+import { isProblem, type Problem } from "../problem.ts";
+import { fairShare } from "./fair-share.ts";
+import { parseRecord, type RecordFields, recordBytesMax, recordFields } from "./record.ts";
+import { judgeSite, type SiteRow, unknownSite, worstFirst } from "./row.ts";
+
+export const sitesMax = 10_000;
+const keysPerScan = 2000;
+const recordsPerRequest = 250;
+
+/** Sends commands to a node of the centre, and returns one reply for each. */
+export type AskNode = (address: string, commands: readonly Words[]) => Promise<Reply[] | Problem>;
+
+export interface FoundSites {
+  readonly prefixes: readonly string[];
+  /** Sentences that say why sites may be missing. */
+  readonly gaps: readonly string[];
+}
+
+export interface SiteList {
+  /** The worst come first. */
+  readonly sites: readonly SiteRow[];
+  /** Empty only if the list is complete. */
+  readonly gaps: readonly string[];
+}
+
+/** The hashes beside the data also count, because they reveal a site that has no record. */
+const scanScript = `local page, prefixes, seen = redis.call('SCAN', ARGV[1], 'MATCH', '*${namePart}[s:{#]*', 'COUNT', ${keysPerScan}), {}, {}
+for _, name in ipairs(page[2]) do
+  local prefix, rest = name:sub(1, 100):match('^(.-)${namePart.replace("-", "%-")}(.*)')
+  if prefix and not seen[prefix] and (rest == 'status' or rest:find('^[:{#]')) then
+    seen[prefix] = true
+    prefixes[#prefixes + 1] = prefix
+  end
+end
+return {page[1], prefixes}`;
+
+/** Replies the time and the fields, or only their size if that is too large. */
+const readScript = `local bytes = 0
+for _, field in ipairs(ARGV) do bytes = bytes + redis.call('HSTRLEN', KEYS[1], field) end
+if bytes > ${recordBytesMax} then return bytes end
+return {redis.call('TIME'), redis.call('HMGET', KEYS[1], unpack(ARGV))}`;
+
+export async function findSites(ask: AskNode, fleet: Fleet): Promise<FoundSites> {
+  const gaps = new Set(gapsOf(fleet));
+  let prefixes = new Set<string>();
+  const limit = (): void => {
+    prefixes = new Set(fairShare([...prefixes], sitesMax));
+    gaps.add(
+      `There are more than ${countText(sitesMax)} sites. Some were left out, of those whose prefixes most often begin alike.`,
+    );
+  };
+  const scan = async (node: FleetNode): Promise<void> => {
+    let cursor = "0";
+    do {
+      const replies = await askOwner(ask, node, [["EVAL_RO", scanScript, "0", cursor]]);
+      const reply = firstReply("EVAL_RO", replies);
+      if (isProblem(reply)) return void gaps.add(gapAt(node, reply));
+      for (const { text } of reply.items[1]?.items ?? [])
+        if (prefixProblem(text) === undefined) prefixes.add(text);
+      if (prefixes.size > 2 * sitesMax) limit();
+      cursor = reply.items[0]?.text ?? "0";
+    } while (cursor !== "0");
+  };
+  await Promise.all(ownersOf(fleet).map(scan));
+  if (prefixes.size > sitesMax) limit();
+  return { prefixes: [...prefixes], gaps: [...gaps] };
+}
+
+export async function readSites(ask: AskNode, fleet: Fleet, found: FoundSites): Promise<SiteList> {
+  const gaps = new Set([...found.gaps, ...gapsOf(fleet)]);
+  const owners = ownersOf(fleet);
+  const byOwner = Map.groupBy(found.prefixes, (prefix) => {
+    if (fleet.kind !== "cluster") return owners[0];
+    const slot = keyHashSlot(statusKeyOf(prefix));
+    return owners.find(({ slots }) => slots.some(([first, last]) => first <= slot && slot <= last));
+  });
+  const lists = await Promise.all(owners.map((node) => readAt(ask, node, byOwner.get(node) ?? [])));
+  for (const gap of lists.flatMap((list) => list.gaps)) gaps.add(gap);
+  return { sites: worstFirst(lists.flatMap(({ sites }) => sites)), gaps: [...gaps] };
+}
+
+async function readAt(
+  ask: AskNode,
+  node: FleetNode,
+  prefixes: readonly string[],
+): Promise<SiteList> {
+  const sites: SiteRow[] = [];
+  let refusal: Problem | undefined;
+  for (let start = 0; start < prefixes.length; start += recordsPerRequest) {
+    const batch = prefixes.slice(start, start + recordsPerRequest);
+    const commands = batch.map((prefix) => [
+      "EVAL_RO",
+      readScript,
+      "1",
+      statusKeyOf(prefix),
+      ...recordFields,
+    ]);
+    const replies = await askOwner(ask, node, commands);
+    if (isProblem(replies)) return { sites, gaps: [gapAt(node, replies)] };
+    for (const [at, reply] of replies.entries()) {
+      if (reply.type !== "error" || isError(reply, /^WRONGTYPE/))
+        sites.push(...rowsOf(batch[at]!, reply));
+      else refusal ??= refusalOf("EVAL_RO", reply);
+    }
+  }
+  return { sites, gaps: refusal === undefined ? [] : [gapAt(node, refusal)] };
+}
+
+/** Returns no row for a retired site. */
+function rowsOf(prefix: string, reply: Reply): SiteRow[] {
+  if (reply.type === "error")
+    return [unknownSite(prefix, "unreadable", "its record is not a hash")];
+  const [time, values] = reply.items;
+  if (time === undefined || values === undefined)
+    return [unknownSite(prefix, "unreadable", "its record is too large")];
+  const fields: RecordFields = {};
+  for (const [at, name] of recordFields.entries()) {
+    const value = values.items[at];
+    if (value?.type === "string") fields[name] = value.text;
+  }
+  if (fields.retired !== undefined) return [];
+  if (Object.keys(fields).length === 0)
+    return [
+      unknownSite(
+        prefix,
+        "no-record",
+        "it has no status record; an uplink of release 0.3.0 writes none",
+      ),
+    ];
+  const record = parseRecord(fields);
+  if (record === undefined) return [unknownSite(prefix, "unreadable", "its record is malformed")];
+  const [seconds = 0, microseconds = 0] = time.items.map(({ text }) => Number(text));
+  return [judgeSite(prefix, record, seconds * 1000 + microseconds / 1000)];
+}
+
+/** An address that may lead to another server must not get the user's password. */
+async function askOwner(
+  ask: AskNode,
+  node: FleetNode,
+  commands: readonly Words[],
+): Promise<Reply[] | Problem> {
+  if (!node.isUnverified && node.problem?.code !== "remote") return ask(node.address, commands);
+  return node.problem ?? silence("its address is not confirmed");
+}
+
+function gapsOf(fleet: Fleet): string[] {
+  const owners = ownersOf(fleet);
+  if (fleet.missingRight !== null)
+    return [
+      `The user may not run ${fleet.missingRight}, which is needed to find the centre's nodes.`,
+    ];
+  if (fleet.kind !== "cluster")
+    return owners.length === 1
+      ? []
+      : [`Found ${owners.length} primaries instead of one. Ask the centre's primary.`];
+  if (slotSumOf(owners) < allSlotCount) return ["Some slots of the centre have no primary."];
+  return owners.some(({ migrating }) => migrating.length > 0)
+    ? ["Slots of the centre are being moved."]
+    : [];
+}
+
+export function gapAt(
+  { address }: Pick<FleetNode, "address">,
+  { text, shortText }: Problem,
+): string {
+  return logText(`Cannot read the sites on ${address}: ${(shortText ?? text).replace(/\.$/, "")}.`);
+}

@@ -1,0 +1,64 @@
+/**
+ * The reasons that a site shows locally name its addresses, boxes and keys. These tables reduce them to codes for the centre, and
+ * turn the codes into words there.
+ */
+import { isSending, type UplinkStanding } from "../../resp/uplink-info.ts";
+
+type Reason = readonly [code: string, pattern: RegExp, text: string];
+
+/** The first match counts. */
+const uplinkReasons: readonly Reason[] = [
+  ["site-unreadable", /^the site cannot be read/, "the uplink cannot read the site"],
+  ["centre-full", /at the centre: (?:OOM|the centre has had no room)/, "the centre is full"],
+  [
+    "centre-denies",
+    /at the centre: .*(?:NOPERM|ACL|can't (?:run|access))/,
+    "the site's user lacks a right at the centre",
+  ],
+  ["wrong-type", /at the centre: .*WRONGTYPE/, "a key has another type at the centre"],
+  ["shared-prefix", /have the same prefix/, "another site may have the same prefix"],
+  ["centre-evicts", /was evicted|evicts |keeps losing keys/, "the centre evicts or loses keys"],
+  ["centre-refuses", /at the centre: /, "the centre refuses some keys"],
+  ["key-unreadable", /at the site: /, "some keys cannot be read at the site"],
+  ["site-read-only", /the site refuses writes/, "the site refuses writes"],
+  ["renumbered", /get other IDs/, "entries get other IDs at the centre"],
+  ["no-match", /^no stream or time series matches/, "a pattern matches no key"],
+  ["other", /./, "see the uplink's log at the site"],
+];
+
+/** For the reason of the keeper's verdict, which may have several parts. Each match counts. */
+const keeperReasons: readonly Reason[] = [
+  [
+    "box-missing",
+    /does not answer|do not answer|without the majority/,
+    "a box or a node does not answer",
+  ],
+  ["box-disk", /\bdisk\b/, "a disk is full or failing"],
+  ["box-memory", /maxmemory|too little memory/, "a node is short of memory"],
+  ["box-clock", /\bclocks?\b/, "a clock is wrong"],
+  ["box-link", /the link between|do not reach/, "a link between boxes is broken"],
+  [
+    "few-copies",
+    /no current copy|lacks a replica|too few copies|--replicas 0/,
+    "there are too few copies",
+  ],
+  ["few-votes", /too few votes/, "the loss of a box would leave too few votes"],
+  ["box-settings", /differs from \S+ in|latest configuration/, "the nodes' settings differ"],
+  ["backup", /\bbackups?\b/, "the backups need attention"],
+];
+
+export function uplinkReasonCode(standing: UplinkStanding): string {
+  if (!isSending(standing) && standing.state !== "failing") return "";
+  return uplinkReasons.find(([, pattern]) => pattern.test(standing.reason))?.[0] ?? "";
+}
+
+export function keeperReasonCodes(reason: string): string[] {
+  return keeperReasons.filter(([, pattern]) => pattern.test(reason)).map(([code]) => code);
+}
+
+const texts = new Map([...uplinkReasons, ...keeperReasons].map(([code, , text]) => [code, text]));
+
+/** The codes of findings, and those of later releases, are shown as they are. */
+export function reasonText(code: string): string {
+  return texts.get(code) ?? code;
+}
