@@ -377,6 +377,82 @@ groups:
           summary: "The box process of {{ $labels.instance }} is silent"
           description: If the node ends, nothing starts it again. Read the box's log, and start "atoll up --join" again.
 
+  # These need `http-sites-metrics yes` at the centre. An alert about a site has no label `instance`, so it is the same
+  # alert after a failover of the centre.
+  - name: atoll-centre
+    rules:
+      - alert: AtollCentreSiteSilent
+        expr: max without (instance, condition) (atoll_centre_site_condition{condition="silent"})
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "The centre no longer hears from the site {{ $labels.prefix }}"
+          description: >-
+            Check the line and the power of the site, and its login at the centre. "atoll sites" says when it last reported.
+
+      - alert: AtollCentreSiteDown
+        expr: max without (instance, condition) (atoll_centre_site_condition{condition="down"})
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "The site {{ $labels.prefix }} reports that it is down"
+          description: >-
+            "atoll sites" gives the cause, and "atoll status" at the site says what to do.
+
+      - alert: AtollCentreSiteAtRisk
+        expr: max without (instance, condition) (atoll_centre_site_condition{condition="at-risk"})
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "The site {{ $labels.prefix }} reports that it is at risk"
+          description: >-
+            "atoll sites" gives the cause, and "atoll status" at the site says what to do.
+
+      - alert: AtollCentreSiteBehind
+        expr: max without (instance, condition) (atoll_centre_site_condition{condition="behind"})
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: "The site {{ $labels.prefix }} has been behind for more than an hour"
+          description: >-
+            Its line or the limit on its rate may be too slow for the data. What the site trims before it is sent is lost.
+
+      - alert: AtollCentreSiteLostData
+        expr: max without (instance, condition) (atoll_centre_site_condition{condition="losing"})
+        labels: { severity: warning }
+        annotations:
+          summary: "The site {{ $labels.prefix }} has lost data within the last day"
+          description: >-
+            Raise MAXLEN or RETENTION at the site, and check that the centre evicts no keys.
+
+      - alert: AtollCentreSiteFails
+        expr: max without (instance, condition) (atoll_centre_site_condition{condition=~"failing|stopped"})
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "The uplink of the site {{ $labels.prefix }} fails or has stopped"
+          description: >-
+            "atoll sites" gives the cause, and the log of the uplink has the details.
+
+      - alert: AtollCentreSiteUnreadable
+        expr: max without (instance, condition) (atoll_centre_site_condition{condition="unreadable"})
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "The status record of the site {{ $labels.prefix }} is invalid"
+          description: >-
+            The state of the site is unknown. Find out what else writes to its record, and delete the record.
+
+      - alert: AtollCentreListIncomplete
+        expr: atoll_centre_sites_complete == 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "Sites may be missing from the metrics of {{ $labels.instance }}"
+          description: >-
+            Missing sites raise no alerts. If Prometheus logs in as an ACL user, give that user +hmget and
+            %R~*atoll-uplink:status. Otherwise, "atoll sites" says why the list is incomplete.
+
   - name: atoll-sentinel
     rules:
       # The labels that are left out change with the state, which would start the wait again.

@@ -531,6 +531,18 @@ export const censusMissedMs = 10 * 60_000;
 /** Servers that are found by following replication. */
 export const censusServersMax = 128;
 
+// The sites of a centre, in the dashboard and the metrics.
+
+/** The pause between two searches of all keys is a multiple of a search's duration, within these bounds. */
+export const sitesSearchRest = { factor: 100, msMin: 60_000, msMax: 3_600_000 } as const;
+/** The pause after a search that has failed, and after slots have moved. */
+export const sitesSearchRetry = { factor: 10, msMin: 2000, msMax: 300_000 } as const;
+/** A request waits this long for a search, and a scrape this long for the search and the records together. */
+export const sitesSearchWaitMs = 1000;
+export const sitesScrapeMsMax = 4000;
+/** The dashboard remembers the sites for this many users. */
+export const sitesUsersMax = 16;
+
 // TLS.
 
 /** How much is read and decrypted at once. A command that arrives in one read is not collected in a buffer first. */

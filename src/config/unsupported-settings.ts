@@ -73,6 +73,16 @@ const warnings: readonly Check[] = [
       return "http-dashboard has no effect without http-port.";
     },
   },
+  {
+    names: ["http-sites-metrics", "http-port"],
+    text(configuration) {
+      if (!configuration.get("http-sites-metrics")) return undefined;
+      if (configuration.mode === "sentinel")
+        return "http-sites-metrics has no effect on a sentinel.";
+      if (configuration.get("http-port") !== 0) return undefined;
+      return "http-sites-metrics has no effect without http-port.";
+    },
+  },
 ];
 
 export const tokenNames = ["http-token", "http-rest-token", "http-rest-read-only-token"] as const;

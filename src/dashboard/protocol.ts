@@ -4,6 +4,7 @@
  */
 
 import type { Fleet } from "../deployment/fleet.ts";
+import type { SiteRow } from "../deployment/sites/row.ts";
 import type { HistoryEvent } from "../resp/history.ts";
 
 export const apiType = "application/msgpack";
@@ -21,6 +22,8 @@ export interface Calls {
   readonly site: Call<null, Fleet>;
   /** The newest first. */
   readonly events: Call<null, readonly HistoryEvent[]>;
+  /** The sites that send to this centre. `mustSearch` starts a search of all keys, even if none is due. */
+  readonly sites: Call<{ readonly mustSearch: boolean }, VisibleSites>;
   readonly "start-job": Call<Action, Job>;
   /** The running or last job of this node; null if there is none, or if the user could not have started it. */
   readonly job: Call<null, Job | null>;
@@ -50,6 +53,17 @@ export interface SessionInfo {
   readonly mode: "cluster" | "standalone" | "sentinel";
   readonly version: string;
 }
+
+export type VisibleSites =
+  | { readonly kind: "forbidden"; readonly commands: readonly string[] }
+  | {
+      readonly kind: "list";
+      /** The worst come first. */
+      readonly sites: readonly SiteRow[];
+      /** Sentences that say why sites may be missing. */
+      readonly gaps: readonly string[];
+      readonly isSearching: boolean;
+    };
 
 export type Words = readonly string[];
 

@@ -23,6 +23,16 @@ export function requireCommand(node: BareNode, command: string): MiddlewareHandl
   };
 }
 
+/** Returns the ACL user of a request that `requireCommand` has admitted. A token and `http-auth none` involve no user. */
+export function admittedUser(
+  context: Context<HttpEnv>,
+  { configuration }: BareNode,
+): string | undefined {
+  const usesAcl =
+    configuration.get("http-token") === "" && configuration.get("http-auth") === "acl";
+  return usesAcl ? basicLogin(credentials(context, "Basic")).name : undefined;
+}
+
 /** An address that has sent too many wrong credentials does not learn whether these are right. */
 function judgeAttempt(
   context: Context<HttpEnv>,
@@ -63,14 +73,11 @@ function userRefusal(
     );
   }
   const encoded = credentials(context, "Basic");
-  const [given, ...rest] = Buffer.from(encoded ?? "", "base64")
-    .toString("latin1")
-    .split(":");
-  const name = given || "default";
+  const { name, password } = basicLogin(encoded);
   const log = (denied: Pick<Denied, "reason" | "object">): void =>
     logDenied(node, name, `addr=${remoteIp}`, denied);
   const isKnown =
-    encoded === undefined ? needsNoLogin : acceptsPassword(access.user(name), rest.join(":"));
+    encoded === undefined ? needsNoLogin : acceptsPassword(access.user(name), password);
   if (!isKnown) {
     if (encoded !== undefined) log(wrongPassword);
     return challenge(context, "Basic", "Send the name and password of an ACL user.");
@@ -83,6 +90,11 @@ function userRefusal(
   if (denied === undefined) return undefined;
   log(denied);
   return context.text(`This user has no permission to run '${command}'.\n`, 403);
+}
+
+function basicLogin(encoded = ""): { name: string; password: string } {
+  const [name, ...rest] = Buffer.from(encoded, "base64").toString("latin1").split(":");
+  return { name: name || "default", password: rest.join(":") };
 }
 
 type Scheme = "Basic" | "Bearer";

@@ -8,10 +8,11 @@ import { getPath } from "hono/utils/url";
 import type { HttpPeer } from "../base/net/http-peer.ts";
 import { printableUnicode } from "../base/text/printable.ts";
 import type { BareNode } from "../node/bare-node.ts";
-import { requireCommand } from "./access.ts";
+import { admittedUser, requireCommand } from "./access.ts";
 import type { DashboardModules, HttpEnv, HttpModules } from "./context.ts";
 import { expositionType } from "./metrics/exposition.ts";
 import { metricsText } from "./metrics/metrics.ts";
+import type { OwnSites } from "./metrics/own-sites.ts";
 import { whyNotReady } from "./readiness.ts";
 
 export interface Routes {
@@ -20,9 +21,15 @@ export interface Routes {
 
 export function createApp(modules: HttpModules): Routes {
   const { node } = modules;
+  let sites: Promise<OwnSites> | undefined;
   const pages = createRoutes(node, {
     whyNotReady: () => whyNotReady(modules),
-    metricsText: () => metricsText(modules),
+    metricsText: (user) => {
+      const text = metricsText(modules);
+      if (!node.configuration.get("http-sites-metrics")) return text;
+      sites ??= import("./metrics/own-sites.ts").then((loaded) => new loaded.OwnSites(node));
+      return sites.then(async (own) => text + (await own.metricsText(user)));
+    },
   });
   const rest = loadedOnUse(node, async () => (await import("./rest/routes.ts")).createRest(node));
   return withDashboard(modules, {
@@ -85,7 +92,8 @@ function notFound(context: Context<HttpEnv>): Response {
 /** What a data server and a sentinel answer differently. */
 export interface Pages {
   whyNotReady(): string | undefined;
-  metricsText(): string;
+  /** `user` is undefined if the request was not admitted as an ACL user. */
+  metricsText(user: string | undefined): string | Promise<string>;
 }
 
 export function createRoutes(node: BareNode, pages: Pages): Hono<HttpEnv> {
@@ -97,9 +105,10 @@ export function createRoutes(node: BareNode, pages: Pages): Hono<HttpEnv> {
     if (reason === undefined) return context.text("ok\n");
     return context.text(`${printableUnicode(reason)}\n`, 503);
   });
-  app.get("/metrics", requireCommand(node, "info"), (context) =>
-    context.body(pages.metricsText(), 200, { "Content-Type": expositionType }),
-  );
+  app.get("/metrics", requireCommand(node, "info"), async (context) => {
+    const text = await pages.metricsText(admittedUser(context, node));
+    return context.body(text, 200, { "Content-Type": expositionType });
+  });
   app.notFound(notFound);
   return app.onError(logError(node));
 }

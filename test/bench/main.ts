@@ -63,7 +63,7 @@ const HELP = `usage: npm run bench -- [options]
                      beside --release: site-memory (takes two hours)
   --profile FOLDER   for light and cost: leaves a profile of Atoll's processes for each row there (needs perf)
   --only PATTERN     for light, cost, items, commands, replies and growth: the rows whose names match this regular expression;
-                     for dashboard such names as "open: overview", "nodes: slots" and "keys: node";
+                     for dashboard such names as "open: overview", "nodes: slots", "keys: node" and "sites";
                      for site: "founding", "founding, kill", "fourth", "return", "restarts", "consumers", "checks" and "idle";
                      for uplink: "backlog" and "idle" (these need vde-switch and vde-wirefilter), "outage" and "cost";
                      for durable: "writes", "reads", "ratios" and "pauses";

@@ -86,5 +86,6 @@ export const httpDirectives = {
   "http-dashboard-hosts": optionalText({
     schema: textWhere([(names) => /^[\w. -]*$/.test(names), "host-names"]),
   }),
+  "http-sites-metrics": yesOrNo(false),
   "http-token": optionalText({ sensitive: true }),
 };

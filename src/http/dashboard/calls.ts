@@ -5,6 +5,7 @@ import { Census } from "./census/census.ts";
 import { FleetEvents, sentinelEvents } from "./events.ts";
 import * as inputs from "./inputs.ts";
 import { Jobs } from "./jobs/jobs.ts";
+import { CentreSites } from "./sites.ts";
 import type { Visit } from "./visit.ts";
 
 export type Handler = (visitor: Visit, body: Uint8Array) => unknown;
@@ -14,6 +15,7 @@ export function createCalls(modules: DashboardModules): ReadonlyMap<string, Hand
   const census = new Census(node);
   const fleetEvents = new FleetEvents(node);
   const jobs = new Jobs({ node, census, startTool });
+  const sites = new CentreSites(node);
   return new Map([
     call("may", inputs.commands, (visitor, commands) => commands.map((it) => visitor.may(it))),
     call("run", inputs.batches, (visitor, batches) =>
@@ -24,6 +26,9 @@ export function createCalls(modules: DashboardModules): ReadonlyMap<string, Hand
       events === undefined
         ? fleetEvents.list(visitor, await census.recentFleet(visitor))
         : sentinelEvents(visitor, events),
+    ),
+    call("sites", inputs.sitesRequest, async (visitor, { mustSearch }) =>
+      sites.list(visitor, await census.recentFleet(visitor), mustSearch),
     ),
     call("start-job", inputs.action, (visitor, action) =>
       jobs.start(visitor, action, visitor.source.peer.remoteIp),

@@ -28,6 +28,7 @@ function listOf<Value>(element: Schema<Value>, lengthMax = dashboardElementsMax)
 
 export const nothing = z.null();
 export const credentials = z.object({ user: byteText, password: byteText });
+export const sitesRequest = z.object({ mustSearch: z.boolean() });
 export const jobId = z.number();
 export const commands = listOf(words);
 

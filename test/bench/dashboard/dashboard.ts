@@ -4,6 +4,7 @@ import { type Programs, progress, say } from "../pair.ts";
 import { firstSightTable } from "./first-sight.ts";
 import { BenchFleet, VIEWS } from "./fleet.ts";
 import { openPageTable } from "./open-page.ts";
+import { sitesTable } from "./sites.ts";
 
 interface Plan {
   readonly rounds: number;
@@ -36,6 +37,8 @@ export async function measureDashboard(plan: Plan, programs: Programs): Promise<
       ),
     );
   }
+  if (plan.only.test("sites"))
+    report("A centre with 1000 sites", await sitesTable(programs, plan.fleet.keys, plan.rounds));
   for (const [part, nodes, keys] of [
     ["nodes", plan.fleet.nodes, KEYSPACE],
     ["keys", 6, plan.fleet.keys],

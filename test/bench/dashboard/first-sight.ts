@@ -17,7 +17,11 @@ function stopwatch({ content, isPart = false }: View): string {
   }).observe(document, { childList: true, subtree: true });`;
 }
 
-async function timeOnce(browser: TestBrowser, httpPort: number, view: View): Promise<number> {
+export async function timeOnce(
+  browser: TestBrowser,
+  httpPort: number,
+  view: View,
+): Promise<number> {
   const tab = await browser.open(httpPort, { at: view.at, initScript: stopwatch(view) });
   const { page } = tab;
   try {

@@ -47,6 +47,11 @@ const primary: Series = {
 };
 const cluster = { redis_cluster_state: 1, redis_cluster_slots_ok: 16384, redis_cluster_size: 3 };
 const member = { ...primary, ...cluster, redis_cluster_known_nodes: 6 };
+const centre = (condition: string, values: string | number = 1, instance = "n"): Series => ({
+  ...single,
+  [`atoll_centre_site_condition{instance="${instance}",prefix="a:",condition="${condition}"}`]:
+    values,
+});
 const checked = {
   ...member,
   atoll_compare_differing_nodes: 0,
@@ -197,6 +202,29 @@ const cases: [string, string[], Series, minute?: number][] = [
     ["UplinkLostData"],
     uplink("behind", { atoll_uplink_lost: "9x9 12x60" }),
   ],
+  ["a centre whose sites are well", [], { ...single, atoll_centre_sites_complete: 1 }],
+  ["a site whose release writes no record", [], centre("no-record")],
+  ["a silent site", ["CentreSiteSilent"], centre("silent")],
+  ["a site that has reported again", [], centre("silent", "1x18 stale")],
+  ["a remote site that is down", ["CentreSiteDown"], centre("down")],
+  ["a remote site at risk", ["CentreSiteAtRisk"], centre("at-risk")],
+  ["a site that is catching up", [], centre("behind")],
+  ["a site that stays behind", ["CentreSiteBehind"], centre("behind"), 65],
+  ["a site that has lost data", ["CentreSiteLostData"], centre("losing")],
+  ["a site whose keys are refused", ["CentreSiteFails"], centre("failing")],
+  ["a site whose uplink has ended", ["CentreSiteFails"], centre("stopped")],
+  ["an invalid record", ["CentreSiteUnreadable"], centre("unreadable")],
+  [
+    "a silent site that two nodes report",
+    ["CentreSiteSilent"],
+    { ...centre("silent"), ...centre("silent", 1, "other") },
+  ],
+  [
+    "a silent site during a failover of the centre",
+    ["CentreSiteSilent"],
+    { ...centre("silent", "1x17 stale"), ...centre("silent", "_x18 1x5", "other") },
+  ],
+  ["missing sites", ["CentreListIncomplete"], { ...single, atoll_centre_sites_complete: 0 }],
   ["durable writes", [], { ...member, 'atoll_durable_state{state="confirming"}': 1 }],
   [
     "no majority for them",
@@ -235,15 +263,17 @@ const cases: [string, string[], Series, minute?: number][] = [
 
 function withTarget(series: string): string {
   const [name, labels = ""] = series.split(/[{}]/);
-  return `${name}{instance="n",${labels.includes("job=") ? "" : 'job="cache",'}${labels}}`;
+  const instance = labels.includes("instance=") ? "" : 'instance="n",';
+  return `${name}{${instance}${labels.includes("job=") ? "" : 'job="cache",'}${labels}}`;
 }
 
 test("each rule has a case, a severity, and says what to do", () => {
   const covered = new Set(cases.flatMap(([, alerts]) => alerts.map((name) => `Atoll${name}`)));
   expect(rules.map(({ alert }) => alert).sort()).toEqual([...covered].sort());
-  for (const { labels, annotations } of rules) {
+  for (const { alert, labels, annotations } of rules) {
     expect(labels.severity).toBeOneOf(["warning", "critical"]);
-    expect(annotations.summary).toContain("{{ $labels.instance }}");
+    const subject = alert.startsWith("AtollCentreSite") ? "prefix" : "instance";
+    expect(annotations.summary).toContain(`{{ $labels.${subject} }}`);
     expect(annotations.description).toEndWith(".");
   }
 });

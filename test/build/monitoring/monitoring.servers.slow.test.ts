@@ -103,7 +103,10 @@ test("Atoll serves each metric that the files name, with the labels that they us
   const durable = await HttpNode.start(
     ..."--cluster-enabled yes --cluster-durable yes --appendonly yes".split(" "),
   );
-  for (const node of [...all, told, durable]) {
+  const centre = await HttpNode.start("--http-sites-metrics", "yes");
+  await centre.client.must("SET", "plant7:atoll-uplink:status", "no record");
+  await until(async () => (await centre.metrics())["atoll_centre_sites_complete"] === 1);
+  for (const node of [...all, told, durable, centre]) {
     for (const series of Object.keys(await node.metrics()))
       served.set(series.replace(/\{.*/, ""), series.match(/(?<=[{,])\w+(?==")/g) ?? []);
   }

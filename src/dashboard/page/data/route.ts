@@ -1,7 +1,7 @@
 /** The address of a view, such as `#/node?address=10.0.0.1:7000`. It is in the fragment, so the node never sees it. */
 import { useLayoutEffect, useState } from "preact/hooks";
 
-export type ViewName = "overview" | "node" | "slots" | "commands" | "keys" | "console";
+export type ViewName = "overview" | "node" | "slots" | "commands" | "keys" | "sites" | "console";
 
 export interface Route {
   readonly view: string;

@@ -86,11 +86,14 @@ export function Empty(props: { title: string; children?: ComponentChildren }): J
 /** Names the right that is missing, and how to grant it. */
 export function MayNot(props: {
   see: string;
-  command: string;
+  command: string | readonly string[];
   children?: ComponentChildren;
 }): JSX.Element {
   const user = shown(useSurroundings().session.user, 40);
-  const rule = `+${props.command.toLowerCase().replace(" ", "|")}`;
+  const rule = [props.command]
+    .flat()
+    .map((name) => `+${name.toLowerCase().replace(" ", "|")}`)
+    .join(" ");
   return (
     <Empty title={`This user may not see ${props.see}.`}>
       An administrator can allow it with <code>{`ACL SETUSER ${user} ${rule}`}</code>.

@@ -15,6 +15,7 @@ import { KeysView } from "../keys/keys.tsx";
 import { NodeView } from "../node/node.tsx";
 import { OverviewView } from "../overview/overview.tsx";
 import { Empty, Loading, Notice, ViewTitle } from "../parts/parts.tsx";
+import { SitesView } from "../sites/sites.tsx";
 import { SlotsView } from "../slots/slots.tsx";
 import { Brand } from "./brand.tsx";
 
@@ -35,6 +36,7 @@ const views: readonly View[] = [
   { name: "commands", title: "Commands", Component: CommandsView },
   { name: "keys", title: "Keys", Component: KeysView },
   { name: "console", title: "Console", Component: ConsoleView },
+  { name: "sites", title: "Sites", Component: SitesView, modes: ["cluster", "standalone"] },
 ];
 
 export function Shell(props: { session: SessionInfo; onLogout: () => void }): JSX.Element {

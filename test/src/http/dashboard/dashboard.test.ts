@@ -30,6 +30,8 @@ test("its code is loaded only when it is on and visited, and the log says where 
     await server.untilLogged(/modules:[1-9]/);
     await admin.must("CONFIG", "SET", "http-port", 0);
     await server.untilLogged("http-dashboard has no effect without http-port.");
+    await admin.must("CONFIG", "SET", "http-sites-metrics", "yes");
+    await server.untilLogged("http-sites-metrics has no effect without http-port.");
   } finally {
     await server.stop();
   }

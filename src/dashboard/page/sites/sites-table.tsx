@@ -1,0 +1,94 @@
+/** The table of the view of sites. On a narrow screen, each row becomes a block whose figures have their own labels. */
+
+import type { JSX } from "preact";
+import { durationText } from "../../../base/text/duration.ts";
+import { countText } from "../../../base/text/format.ts";
+import type { SiteRow } from "../../../deployment/sites/row.ts";
+import { shown } from "../data/text.ts";
+import { hrefTo } from "../keys/address.ts";
+import { Badge, Table, type Tone } from "../parts/parts.tsx";
+
+export const statusLooks: Readonly<Record<SiteRow["status"], readonly [Tone, string]>> = {
+  silent: ["bad", "Silent"],
+  down: ["bad", "Down"],
+  stopped: ["bad", "Stopped"],
+  losing: ["bad", "Losing data"],
+  failing: ["warning", "Failing"],
+  "at-risk": ["warning", "At risk"],
+  behind: ["warning", "Behind"],
+  unreadable: ["warning", "Unreadable"],
+  "no-record": ["neutral", "No record"],
+  ok: ["good", "OK"],
+};
+
+const ago = (seconds: number | null): string | null =>
+  seconds === null ? null : `${durationText(seconds)} ago`;
+const amount = (count: number | null): string | null => (count === null ? null : countText(count));
+
+/** Null means that the site has not reported the value. */
+const columns: readonly (readonly [title: string, textOf: (site: SiteRow) => string | null])[] = [
+  ["Last heard", (site) => ago(site.heardAgeSeconds)],
+  ["Last data", (site) => ago(site.dataAgeSeconds)],
+  ["Waiting", (site) => amount(site.waiting)],
+  ["Lost", (site) => amount(site.lost)],
+  ["Health", (site) => site.verdict?.replace("-", " ") ?? null],
+  ["Last backup", (site) => ago(site.backupAgeSeconds)],
+  ["Release", (site) => site.release],
+];
+
+export function SitesTable({ sites }: { sites: readonly SiteRow[] }): JSX.Element {
+  return (
+    <Table label="Sites">
+      <thead class="sites-head">
+        <tr>
+          <th>Status</th>
+          <th>Site</th>
+          {columns.map(([title]) => (
+            <th key={title} class="number">
+              {title}
+            </th>
+          ))}
+        </tr>
+      </thead>
+      <tbody>
+        {sites.map((site) => (
+          <Row key={site.prefix} site={site} />
+        ))}
+      </tbody>
+    </Table>
+  );
+}
+
+function Row({ site }: { site: SiteRow }): JSX.Element {
+  const [tone, status] = statusLooks[site.status];
+  const pattern = `${site.prefix}*`;
+  const keys = hrefTo({
+    group: undefined,
+    database: 0,
+    pattern,
+    type: "",
+    key: undefined,
+    find: "",
+  });
+  return (
+    <tr class="sites-row">
+      <td class="sites-status">
+        <Badge tone={tone}>{status}</Badge>
+      </td>
+      <th scope="row">
+        <a class="mono key-link" href={keys} title="Show the keys of this site">
+          {shown(site.prefix)}
+        </a>
+        {site.text !== "" && <p class="muted">{site.text}</p>}
+      </th>
+      {columns.map(([title, textOf]) => {
+        const text = textOf(site);
+        return (
+          <td key={title} class={text === null ? "number muted" : "number"} data-title={title}>
+            {text ?? "–"}
+          </td>
+        );
+      })}
+    </tr>
+  );
+}

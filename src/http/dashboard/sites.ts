@@ -1,0 +1,61 @@
+/** The call `sites`: finds and reads the sites of a centre as the visitor. */
+import { sitesUsersMax } from "../../base/limits.ts";
+import type { VisibleSites, Words } from "../../dashboard/protocol.ts";
+import { silence } from "../../deployment/collect/source.ts";
+import { ownersOf } from "../../deployment/findings/finding.ts";
+import type { Fleet } from "../../deployment/fleet.ts";
+import { type AskNode, readSites } from "../../deployment/sites/list.ts";
+import type { BareNode } from "../../node/bare-node.ts";
+import { statusKeyOf } from "../../uplink/status.ts";
+import { KnownSites } from "../known-sites.ts";
+import { CallRefusal, type Visitor } from "./visitor.ts";
+
+const neededCommands: readonly Words[] = [["EVAL_RO", "", "0"], ["SCAN"], ["TIME"]];
+
+export class CentreSites {
+  /** Nothing that one user has found is shown to another. The user who has asked last comes last. */
+  private readonly byUser = new Map<string, KnownSites>();
+
+  constructor(private readonly node: Pick<BareNode, "clock" | "system">) {}
+
+  async list(visitor: Visitor, fleet: Fleet, mustSearch: boolean): Promise<VisibleSites> {
+    if (fleet.kind === "sentinel")
+      throw new CallRefusal(404, "A sentinel has no sites. Open the dashboard of the primary.");
+    const missing = neededCommands.filter((words) => !visitor.may(words)).map(([name]) => name!);
+    if (fleet.missingRight !== null) missing.push(fleet.missingRight);
+    if (missing.length > 0) return { kind: "forbidden", commands: missing };
+    const ask = this.askAs(visitor);
+    const known = this.knownTo(visitor.user);
+    const found = await known.find({ ask, fleet, layout: layoutOf(fleet) }, mustSearch);
+    const { isSearching } = known;
+    // The nodes would refuse the other records anyway, but each refusal would be an entry in ACL LOG.
+    const prefixes = found.prefixes.filter((prefix) => visitor.may(["HMGET", statusKeyOf(prefix)]));
+    const gaps = [...found.gaps];
+    if (prefixes.length < found.prefixes.length)
+      gaps.push("Sites whose keys this user may not read are left out.");
+    return { kind: "list", ...(await readSites(ask, fleet, { prefixes, gaps })), isSearching };
+  }
+
+  private askAs(visitor: Visitor): AskNode {
+    return async (address, commands) => {
+      // This node answers within the same turn, so a search would otherwise keep its other clients waiting.
+      await new Promise<void>((resolve) => this.node.system.soon(resolve));
+      const replies = await visitor.ask(address, commands);
+      return Array.isArray(replies) ? replies : silence(replies.text);
+    };
+  }
+
+  private knownTo(user: string): KnownSites {
+    const known = this.byUser.get(user) ?? new KnownSites(this.node);
+    this.byUser.delete(user);
+    this.byUser.set(user, known);
+    for (const name of [...this.byUser.keys()].slice(0, -sitesUsersMax)) this.byUser.delete(name);
+    return known;
+  }
+}
+
+function layoutOf(fleet: Fleet): string {
+  return JSON.stringify(
+    ownersOf(fleet).map(({ address, slots, migrating }) => [address, slots, migrating]),
+  );
+}
