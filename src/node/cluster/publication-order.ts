@@ -17,6 +17,7 @@ const bodyBytes = 256;
 
 interface OrderModules {
   deliver(body: PublishBody): void;
+  warn(text: string): void;
   after(milliseconds: number, action: () => void): void;
 }
 
@@ -82,7 +83,12 @@ export class PublicationOrder {
 
   private changeTo(route: "bus" | "stream"): void {
     const { held } = this;
-    if (held.length > 0 && this.endSerial !== undefined) this.overtakenSerial = this.endSerial;
+    if (held.length > 0 && this.endSerial !== undefined && this.serial < this.endSerial) {
+      this.overtakenSerial = this.endSerial;
+      this.modules.warn(
+        "The replication link has stalled or ended, so subscribers of this node may miss some published messages.",
+      );
+    }
     this.route = route;
     this.endSerial = undefined;
     this.held = [];

@@ -45,6 +45,7 @@ export class ClusterRouter implements Router {
     this.stream = new StreamPublisher(node, core.queries, dispatch);
     this.order = new PublicationOrder({
       deliver: (body) => this.deliverNow(body),
+      warn: (text) => node.log.warning(text),
       after: (milliseconds, action) => system.after(milliseconds, action),
     });
     replication.lazyLink.cluster = {

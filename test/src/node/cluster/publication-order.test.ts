@@ -12,11 +12,13 @@ const message = (count: number, bytes = 1): PublishBody => ({
 function open() {
   const delivered: number[] = [];
   const timers: (() => void)[] = [];
+  const warnings: string[] = [];
   const order = new PublicationOrder({
+    warn: (text) => warnings.push(text),
     deliver: ({ count }) => delivered.push(count),
     after: (_, action) => timers.push(action),
   });
-  return { order, delivered, timers };
+  return { order, delivered, timers, warnings };
 }
 
 test("messages that overtake those of the other route wait for them", () => {
@@ -47,7 +49,7 @@ test.each(["time", "size", "loss"])("the wait for a broken stream ends by %s", (
 });
 
 test("a message that the bus has overtaken is dropped, and later ones are not", () => {
-  const { order, delivered, timers } = open();
+  const { order, delivered, timers, warnings } = open();
   order.onStreamChosen();
   order.onBusChosen(500);
   order.fromBus(message(2));
@@ -60,4 +62,5 @@ test("a message that the bus has overtaken is dropped, and later ones are not", 
   order.onStreamChosen();
   order.fromStream(message(4), 1);
   expect(delivered).toEqual([2, 3, 4]);
+  expect(warnings).toEqual([expect.stringContaining("may miss")]);
 });
