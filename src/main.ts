@@ -16,6 +16,7 @@ type Subcommand = (words: readonly string[], name: string) => Outcome | Promise<
 
 const tools: Readonly<Record<(typeof toolNames)[number], Subcommand>> = {
   up: runUp,
+  sites: async (words) => (await import("./cli/sites/sites.ts")).sites(words),
   status: async (words) => (await import("./cli/status/status.ts")).status(words),
   down: async (words) => (await import("./cli/up/control.ts")).down(words),
   restart: async (words) => (await import("./cli/up/restart.ts")).restart(words),

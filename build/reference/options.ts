@@ -29,6 +29,7 @@ export const commandTables: readonly CommandTable[] = [
   (await import("../../src/cli/secret.ts")).secretTable,
   (await import("../../src/cli/verify/verify.ts")).verifyTable,
   (await import("../../src/cli/uplink/options.ts")).uplinkTable,
+  (await import("../../src/cli/sites/sites.ts")).sitesTable,
   ...clusterTables(commands),
   (await import("../../src/cli/check/rdb.ts")).checkRdbTable,
   (await import("../../src/cli/check/aof.ts")).checkAofTable,

@@ -31,6 +31,7 @@ Servers and clusters anywhere:
   backup            save all data to a folder or to S3; list and unpack backups
   restore           replace all data by that of a backup or an RDB file
   uplink            send streams and time series to a centre, over a line that may fail
+  sites             list the sites that send to a centre, the worst first
   ping              check whether a server replies
   secret            print a new secret for a cluster, or its password or authority
 

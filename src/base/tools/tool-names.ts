@@ -16,6 +16,7 @@ export const toolNames = [
   "backup",
   "restore",
   "uplink",
+  "sites",
   "benchmark",
   "consistency-test",
   "create-cluster",

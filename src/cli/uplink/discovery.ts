@@ -2,6 +2,7 @@
 import { globMatch } from "../../base/text/glob.ts";
 import { namePart, streamOfStampsKey } from "../../uplink/names.ts";
 import type { Source } from "../../uplink/source.ts";
+import { isClockKey } from "../../uplink/status.ts";
 import type { Peer } from "./peer.ts";
 import type { Servers } from "./servers.ts";
 
@@ -111,7 +112,7 @@ export class Discovery {
   }
 
   private matches(key: string): boolean {
-    return this.options.patterns.some((each) => globMatch(each, key));
+    return !isClockKey(key) && this.options.patterns.some((each) => globMatch(each, key));
   }
 
   /** Scans all primaries, and returns a problem. */

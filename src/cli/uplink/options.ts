@@ -3,6 +3,7 @@
 import { toByteText } from "../../base/bytes/bytes.ts";
 import { type Address, isIpAddress } from "../../base/net/address.ts";
 import { cleanText } from "../../base/text/saved-text.ts";
+import type { DeploymentAccess } from "../../remote/deployment.ts";
 import { authCommand, withOptionalPassword } from "../../remote/login.ts";
 import { TlsOptions } from "../../remote/tls-options.ts";
 import { readSmallFile } from "../../secret/secret-file.ts";
@@ -52,6 +53,8 @@ export interface UplinkOptions {
   readonly intervalMs: number;
   readonly hasProgress: boolean;
   readonly isCheck: boolean;
+  /** Returns the login with which the site is judged. Undefined unless the site has chosen to send its verdict. */
+  readonly healthAccess: (() => DeploymentAccess) | undefined;
 }
 
 export const uplinkTable = {
@@ -81,6 +84,9 @@ Valkey or Atoll, single or a cluster. With redis:// there is no TLS.`,
       duration("connect again after this long without a reply", timeRange),
     ),
     db: withDefault("0", text("N", "the site's database")),
+    "send-health": flag(
+      "also tell the centre the site's verdict, the release and the age of the last backup",
+    ),
     check: flag("only test the login at the centre, and that the user can write"),
     progress: flag("print the state as lines of JSON, instead of telling the site's nodes"),
     ...loginOptions,
@@ -140,6 +146,9 @@ export function uplinkOptionsOf(values: UplinkValues, words: readonly string[]):
     rate: rate === undefined ? Infinity : parseRate(rate)!,
     hasProgress: values.progress,
     isCheck: values.check,
+    healthAccess: values["send-health"]
+      ? () => ({ ...loginOf(values, tls), timeoutMs: Math.min(timeoutMs, siteTimeoutMsMax) })
+      : undefined,
   };
 }
 

@@ -1,4 +1,4 @@
-/** Sums up how an uplink is doing, and tells its log, and the site's nodes or its box. */
+/** Sums up how an uplink is doing, and tells its log, the centre, and the site's nodes or its box. */
 import { toByteText } from "../../base/bytes/bytes.ts";
 import { printableUnicode } from "../../base/text/printable.ts";
 import {
@@ -13,6 +13,7 @@ import type { Forwarder } from "./forwarder.ts";
 import type { Key } from "./key.ts";
 import { withoutScriptPlace } from "./messages.ts";
 import type { UplinkOptions } from "./options.ts";
+import { StatusWriter } from "./status-writer.ts";
 
 /** An item that was read less long ago is on its usual way. */
 const graceMs = 10_000;
@@ -27,6 +28,7 @@ type Verdict = Pick<UplinkStanding, "state" | "reason">;
 export class Reporter {
   private state: UplinkStanding["state"] | undefined;
   private isCut = false;
+  private hasEnded = false;
   private sinceMs = performance.now();
   private told: UplinkStanding | undefined;
   private toldMs = performance.now();
@@ -35,11 +37,13 @@ export class Reporter {
   private readonly notices = new Map<string, { readonly key: string; readonly count: number }>();
   private loggedWarnings: readonly string[] = [];
   private noticedMs = -Infinity;
+  private readonly status: StatusWriter;
 
   constructor(
     private readonly forwarder: Forwarder,
     private readonly options: UplinkOptions,
   ) {
+    this.status = new StatusWriter(forwarder, options);
     forwarder.onNotice = ({ track }, text) => {
       const { key = track.source.key, count = 0 } = this.notices.get(text) ?? {};
       if (count > 0 || this.notices.size < noticesMax)
@@ -49,13 +53,14 @@ export class Reporter {
 
   /** Must be called regularly. It is silent in the first moments, until there is something to say. */
   check(): void {
+    if (this.hasEnded) return;
     const { centre, site, discovery } = this.forwarder;
     const nowMs = performance.now();
     const isDue = nowMs >= this.toldMs + uplinkReportMs - 1000;
     const knowsCentre = centre.problem !== undefined || centre.isReached;
     const knowsSite = discovery.hasPassed || (site.problem ?? discovery.problem) !== undefined;
     if (this.state === undefined && !isDue && !(knowsCentre && knowsSite)) return;
-    const findings = findingsOf(this.forwarder, this.options, nowMs);
+    const findings = this.findingsAt(nowMs);
     const verdict = this.verdict(findings, nowMs);
     const before = this.state;
     // A proxy may close an idle connection, which is back at once. So it takes two checks to be offline.
@@ -64,6 +69,7 @@ export class Reporter {
     if (this.isCut && !wasCut && before !== undefined) return;
     if (verdict.state !== before) [this.state, this.sinceMs] = [verdict.state, nowMs];
     const standing = this.standing(verdict, findings, nowMs);
+    void this.status.update(standing, nowMs);
     this.log(standing, before, nowMs);
     this.logNotices(findings.warnings.map(shortened), standing.reason, nowMs);
     if (verdict.state === before && !isDue && !this.isNews(standing)) return;
@@ -73,10 +79,15 @@ export class Reporter {
 
   tellEnd(): Promise<unknown> {
     this.sinceMs = performance.now();
-    const findings = findingsOf(this.forwarder, this.options, this.sinceMs);
-    return this.tell(
-      this.standing({ state: "stopped", reason: "it was stopped" }, findings, this.sinceMs),
-    );
+    const verdict: Verdict = { state: "stopped", reason: "it was stopped" };
+    const standing = this.standing(verdict, this.findingsAt(this.sinceMs), this.sinceMs);
+    this.hasEnded = true;
+    return Promise.all([this.tell(standing), this.status.end(standing, this.sinceMs)]);
+  }
+
+  private findingsAt(nowMs: number): Findings {
+    const findings = findingsOf(this.forwarder, this.options, nowMs);
+    return { ...findings, warnings: [...findings.warnings, ...this.status.warnings] };
   }
 
   /** The figures of an uplink that is current change all the time, and can wait for the next report. */

@@ -30,10 +30,10 @@ const uplinkReasons: readonly Reason[] = [
 const keeperReasons: readonly Reason[] = [
   [
     "box-missing",
-    /does not answer|do not answer|without the majority/,
+    /does not answer|refuses the connection|cannot be (?:reached|resolved)|has not joined|node \S+ is down|without the majority/,
     "a box or a node does not answer",
   ],
-  ["box-disk", /\bdisk\b/, "a disk is full or failing"],
+  ["box-disk", /\bdisk\b|cannot write|damaged files/, "a disk is full or failing"],
   ["box-memory", /maxmemory|too little memory/, "a node is short of memory"],
   ["box-clock", /\bclocks?\b/, "a clock is wrong"],
   ["box-link", /the link between|do not reach/, "a link between boxes is broken"],

@@ -94,7 +94,8 @@ class Rig extends AsyncDisposableStack {
       `rediss://${FarLine.centreHost}:6380`,
       ["--centre-cacert", authority.path("ca.crt")],
     ];
-    const start = () => this.uplink(`127.0.0.1:${site.port}`, url, trust, line.at("s"));
+    const start = (...args: string[]) =>
+      this.uplink(`127.0.0.1:${site.port}`, url, [...trust, ...args], line.at("s"));
     return { line, site: site.client, centre: centre.client, start };
   }
 }
@@ -138,11 +139,14 @@ async function backlog(rig: Rig, kind: Kind, keys: number, delayMs: number): Pro
 async function idle(rig: Rig): Promise<Row[]> {
   const { line, site, centre, start } = await rig.farApart(300);
   await fill(site, "entries", 1000, 1);
-  const { pid } = start();
+  const { pid } = start("--send-health");
   await untilAllHave(centre, "entries", 1000, 1);
   // The first heartbeat asks for each key that was written.
   await elapse(130_000);
-  const [before, beforeMs, seconds] = [await line.bytes(), cpuMsOf(pid), 360];
+  const before = await line.bytes();
+  const beforeMs = cpuMsOf(pid);
+  // This time has five heartbeats and two status records.
+  const seconds = 600;
   await elapse(seconds * 1000);
   const after = await line.bytes();
   const kb =

@@ -1,0 +1,68 @@
+/** The output of `atoll sites`, for people and for programs. */
+import { durationText } from "../../base/text/duration.ts";
+import { counted, countText } from "../../base/text/format.ts";
+import type { SiteList } from "../../deployment/sites/list.ts";
+import type { SiteRow } from "../../deployment/sites/row.ts";
+import { oneLine } from "../../terminal/visible.ts";
+
+type Column = readonly [heading: string, cellOf: (site: SiteRow) => string | null];
+
+const columns: readonly Column[] = [
+  ["SITE", (site) => site.prefix],
+  ["STATUS", (site) => site.status],
+  ["HEARD", (site) => ageText(site.heardAgeSeconds)],
+  ["LAST DATA", (site) => ageText(site.dataAgeSeconds)],
+  ["WAITING", (site) => (site.waiting === null ? null : countText(site.waiting))],
+  ["LOST", (site) => (site.lost === null ? null : countText(site.lost))],
+  ["VERDICT", (site) => site.verdict],
+  ["BACKUP", (site) => ageText(site.backupAgeSeconds)],
+  ["RELEASE", (site) => site.release],
+];
+
+export function isAllWell({ sites, gaps }: SiteList): boolean {
+  return gaps.length === 0 && sites.length > 0 && sites.every(({ status }) => status === "ok");
+}
+
+export function listJson(list: SiteList): string {
+  const { gaps, sites } = list;
+  return JSON.stringify({ ok: isAllWell(list), complete: gaps.length === 0, gaps, sites });
+}
+
+/** The last line sums up the list. */
+export function listLines(list: SiteList): string[] {
+  const table = list.sites.length === 0 ? [] : [...tableLines(list.sites), ""];
+  return [...table, ...list.gaps, summaryOf(list)].map(oneLine);
+}
+
+function tableLines(sites: readonly SiteRow[]): string[] {
+  const headings = columns.map(([heading]) => heading);
+  const rows = sites.map((site) => columns.map(([, cellOf]) => cellOf(site) ?? "-"));
+  const widths = headings.map((heading, at) =>
+    rows.reduce((width, row) => Math.max(width, row[at]!.length), heading.length),
+  );
+  const lineOf = (cells: readonly string[]): string =>
+    cells
+      .map((cell, at) => cell.padEnd(widths[at]!))
+      .join("  ")
+      .trimEnd();
+  return [
+    lineOf(headings),
+    ...sites.flatMap(({ text }, at) => [lineOf(rows[at]!), ...(text === "" ? [] : [`  ${text}`])]),
+  ];
+}
+
+function summaryOf({ sites, gaps }: SiteList): string {
+  const counts = [...Map.groupBy(sites, ({ status }) => status)].map(
+    ([status, group]) => `${countText(group.length)} ${status}`,
+  );
+  const found =
+    sites.length === 0 ? "no sites" : `${counted(sites.length, "site")}: ${counts.join(", ")}`;
+  if (gaps.length > 0) return `The list is incomplete. It has ${found}.`;
+  return sites.length === 0
+    ? "No site has reported here. Check the address and the database."
+    : `${found}.`;
+}
+
+function ageText(seconds: number | null): string | null {
+  return seconds === null ? null : `${durationText(seconds)} ago`;
+}

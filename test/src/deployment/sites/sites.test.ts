@@ -1,0 +1,105 @@
+import { expect, test } from "bun:test";
+import { silences } from "../../../../src/box/peers/settings.ts";
+import { reasons } from "../../../../src/cli/uplink/messages.ts";
+import { fairShare } from "../../../../src/deployment/sites/fair-share.ts";
+import { keeperReasonCodes, uplinkReasonCode } from "../../../../src/deployment/sites/reasons.ts";
+import { parseRecord } from "../../../../src/deployment/sites/record.ts";
+import { judgeSite, worstFirst } from "../../../../src/deployment/sites/row.ts";
+import { quietReport } from "../../../support/tools/site-records.ts";
+import { standingOf } from "../../../support/tools/uplink-standing.ts";
+
+const nowMs = 1_800_000_000_000;
+const ago = (seconds: number) => `${nowMs - 1000 * seconds}`;
+const health = {
+  verdict: "at-risk",
+  causes: ["box-clock", "lag"],
+  release: "0.4.0",
+  backupAgeSeconds: 50,
+};
+
+const recordOf = (report = {}, fields = {}) =>
+  parseRecord({
+    report: JSON.stringify({ ...quietReport, ...report }),
+    heard_at: ago(10),
+    ...fields,
+  });
+const rowOf = (report = {}, fields = {}) => judgeSite("a:", recordOf(report, fields), nowMs);
+
+test.each([
+  ["ok", {}, { heard_at: ago(900) }],
+  ["silent", {}, { heard_at: ago(901) }],
+  ["ok", { periodMs: 3_600_000 }, { heard_at: ago(7200) }],
+  ["ok", {}, { heard_at: ago(-60) }],
+  ["silent", {}, { heard_at: ago(-61) }],
+  ["losing", {}, { lost: "3", lost_at: ago(86_399) }],
+  ["ok", {}, { lost: "3", lost_at: ago(86_400) }],
+  ["ok", { state: "behind", lagSeconds: 600 }, {}],
+  ["behind", { state: "behind", lagSeconds: 601 }, {}],
+  ["failing", { state: "failing" }, {}],
+  ["stopped", { state: "stopped", health: { ...health, verdict: "down" } }, {}],
+])("a site is %s with %j and %j", (status, report, fields) => {
+  expect(rowOf(report, fields).status).toBe(status);
+});
+
+test("a row explains a fresh verdict, drops an old one, and takes no name from the record", () => {
+  const fresh = rowOf({ health, prefix: "b:", reason: "no-match" }, { data_at: ago(7000) });
+  expect(fresh).toMatchObject({ prefix: "a:", backupAgeSeconds: 60, dataAgeSeconds: 7000 });
+  expect(fresh.text).toBe(
+    "the site is at risk: a clock is wrong, lag; warning: a pattern matches no key",
+  );
+  const old = rowOf({ health }, { heard_at: ago(1000) });
+  expect(old).toMatchObject({ conditions: ["silent"], verdict: null, causes: [] });
+  expect(worstFirst([rowOf(), fresh, old])).toEqual([old, fresh, rowOf()]);
+});
+
+test("malformed records are rejected", () => {
+  const reports = [
+    { periodMs: 86_400_001 },
+    { state: "fine" },
+    { reason: "\x1b[2J" },
+    { waiting: -1 },
+    { lagSeconds: "1" },
+    { health: null },
+    { health: { ...health, release: "1<b>" } },
+    { health: { ...health, causes: [["lag"]] } },
+  ];
+  for (const report of reports) expect(recordOf(report)).toBeUndefined();
+  for (const fields of [
+    { report: "null" },
+    { report: "[" },
+    { heard_at: undefined },
+    { lost: "1e999" },
+  ])
+    expect(recordOf({}, fields)).toBeUndefined();
+});
+
+test("local reasons become codes", () => {
+  const codeOf = (reason: string) => uplinkReasonCode(standingOf("failing", { reason }));
+  expect(codeOf("the site cannot be read: box1:7000: refused")).toBe("site-unreadable");
+  expect(codeOf(`door: at the centre: ${reasons.outranked}`)).toBe("shared-prefix");
+  expect(codeOf(`door: at the centre: ${reasons.noRoom}`)).toBe("centre-full");
+  expect(codeOf(reasons.policy("allkeys-lru"))).toBe("centre-evicts");
+  expect(codeOf(reasons.unsaved("MISCONF"))).toBe("site-read-only");
+  expect(codeOf(reasons.unmatched("r:*"))).toBe("no-match");
+  expect(codeOf("10.0.0.1:6379: refused")).toBe("other");
+  for (const silence of [
+    silences.mute,
+    silences.refused,
+    silences.unreachable,
+    silences.unresolved,
+  ])
+    expect(keeperReasonCodes(`box1 ${silence}; the backup is overdue`)).toEqual([
+      "box-missing",
+      "backup",
+    ]);
+});
+
+test("invented names crowd out only each other, whatever their shape", () => {
+  const honest = Array.from({ length: 50 }, (_, at) => `plant${at}:`);
+  for (const radix of [2, 10, 36]) {
+    const invented = Array.from({ length: 1000 }, (_, at) => `plant1:${at.toString(radix)}`);
+    const kept = fairShare([...invented, ...honest], 100);
+    expect(kept).toHaveLength(100);
+    expect(kept).toEqual(expect.arrayContaining(honest));
+  }
+});
