@@ -43,3 +43,12 @@ export function unpackConfiguration(
   if (saved === undefined) throw new BackupFault(`Backup ${number} has a damaged configuration`);
   return saved;
 }
+
+/** Returns true if a new backup would add nothing. While a box is silent, its own settings do not count as removed. */
+export function isUpToDate(saved: SavedConfiguration, present: SavedConfiguration): boolean {
+  if (saved.text !== present.text || !Bun.deepEquals(saved.omitted, present.omitted)) return false;
+  const areAllSaved = present.local.every(({ name, value }) =>
+    saved.local.some((each) => each.name === name && each.value === value),
+  );
+  return areAllSaved && (!present.isLocalComplete || present.local.length === saved.local.length);
+}

@@ -5,7 +5,7 @@ import type { Address } from "../base/net/address.ts";
 import { earliestTimeMs } from "../keeper/limits.ts";
 import { capture, runOf, settledShards, stateOf } from "./capture.ts";
 import { isWhole, nextNumber } from "./catalog.ts";
-import { type SavedConfiguration, unpackConfiguration } from "./configuration.ts";
+import { isUpToDate, type SavedConfiguration, unpackConfiguration } from "./configuration.ts";
 import { FolderStore } from "./folder-store.ts";
 import { type Manifest, Packer } from "./format.ts";
 import type { Place } from "./open.ts";
@@ -95,7 +95,7 @@ function holds(
 ): boolean {
   if (wanted === undefined) return true;
   const saved = attempt(() => unpackConfiguration(Packer.of(manifest, secrets), manifest));
-  return Bun.deepEquals(saved, wanted);
+  return saved !== undefined && isUpToDate(saved, wanted);
 }
 
 /** The machine that has made the newest backup keeps the usual name. Once a source has its second name, it stays there. */

@@ -1,6 +1,7 @@
 /** A box that has a site: its record, and the rules by which members change their names, leave, and are given up. */
 
 import { assert } from "../base/assert.ts";
+import { BACKS_UP_CONFIGURATION } from "./backup-plan.ts";
 import { stalledOwner } from "./durable.ts";
 import type { Answer } from "./report.ts";
 import { shapeProblem } from "./shape.ts";
@@ -34,7 +35,11 @@ export class Membership {
 
   setShared(shared: SharedText): void {
     assert(!isNewerText(this.shared, shared), "no text and no promise is taken back");
-    if (shared !== this.shared) this.record = { ...this.record, shared };
+    if (shared === this.shared) return;
+    this.record = { ...this.record, shared };
+    // A box of release 0.3.0 drops this line when it applies a file. That must not resume the backups of password hashes.
+    if (shared.text.split("\n").includes(`${BACKS_UP_CONFIGURATION} no`))
+      this.merge({ ...this.site, backsUpConfiguration: false });
   }
 
   learnText(answers: readonly Answer[]): void {

@@ -47,7 +47,10 @@ export interface Site {
   readonly isDurable?: boolean | undefined;
   /** The default of `cluster-shared-users`, which the founders have chosen. */
   readonly sharesUsers?: boolean | undefined;
-  /** The default of `backup-configuration`, set in sites founded since release 0.4.0. Earlier releases drop this field. */
+  /**
+   * The default of `backup-configuration`. It is true in sites founded since release 0.4.0, until the operator turns the
+   * setting off. False is final. Earlier releases drop this field.
+   */
   readonly backsUpConfiguration?: boolean | undefined;
   readonly seats: readonly Seat[];
   /** Sorted by ID. */
@@ -76,8 +79,9 @@ export function mergeSites(own: Site, other: Site): Site {
   let base = databases > (own.databases ?? 1) ? { ...own, databases } : own;
   if (other.isEncrypted && !own.isEncrypted) base = { ...base, isEncrypted: true };
   if (other.isDurable && !own.isDurable) base = { ...base, isDurable: true };
-  if (other.backsUpConfiguration && !own.backsUpConfiguration)
-    base = { ...base, backsUpConfiguration: true };
+  const { backsUpConfiguration = own.backsUpConfiguration } = other;
+  if (own.backsUpConfiguration !== false && backsUpConfiguration !== own.backsUpConfiguration)
+    base = { ...base, backsUpConfiguration };
   const site = other.members.reduce(withMember, base);
   const wasWhole = own.wasWhole || other.wasWhole;
   const added = other.abandoned.filter((id) => !own.abandoned.includes(id));

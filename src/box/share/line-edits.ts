@@ -7,7 +7,7 @@ import { boxSettingNames } from "./box-settings.ts";
 import { checkText } from "./check.ts";
 import { formatText, linesOf, rulesOf, type SiteText } from "./text.ts";
 
-interface Refusal {
+export interface Refusal {
   readonly kind: "refused";
   readonly reason: string;
 }

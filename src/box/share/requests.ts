@@ -161,11 +161,26 @@ async function editingLines(
   const next: Edit["next"] = (text, before) => {
     const result = edit(text, words, host.isDurable);
     if (result.kind === "refused") return result.reason;
+    const setsPassword = kind === "set" && words[0]?.toLowerCase() === "requirepass";
+    const problem = setsPassword ? passwordProblem(before, host) : undefined;
+    if (problem !== undefined) return problem;
     keepDeleted(before, result.text, host, true);
     return result.text;
   };
   const backupCount = isConfirmed ? undefined : await endangeredBackups(preview.text, host);
   return { next, warnings: preview.warnings, backupCount, isTrial, isConfirmed };
+}
+
+/** Without a shared user `default`, a password creates one with all rights, which overrides the rules in the boxes' files. */
+function passwordProblem({ users }: SiteText, host: ShareHost): string | undefined {
+  if (users.get("default")) return undefined;
+  const ownUsers = host.usersOfBoxes().flat();
+  const advice = "Give its password and all its rules with atoll config set user default RULE...";
+  if (ownUsers.includes("default"))
+    return `the files of a box define the user default, and requirepass would give that user all rights. ${advice}`;
+  if (ownUsers.includes(undefined))
+    return `a box has not reported whether it restricts the user default, and requirepass would give that user all rights. ${advice}`;
+  return undefined;
 }
 
 function settingUser(

@@ -65,8 +65,6 @@ export interface RestorePlan {
   readonly targets: SiteText["settings"];
   /** Sentences about what does not come back, and what to do about it. */
   readonly notes: readonly string[];
-  /** One clause for each own setting of a box that would leave the site more open than the saved one. */
-  readonly openings: readonly string[];
 }
 
 /** `replicaCount` is the lowest number of replicas that a primary of the site has. */
@@ -84,16 +82,29 @@ export function planRestore(
     );
     text.settings.delete(REPLICAS_MIN);
   }
+  // These differences may be intended, as the new address of a replaced box is, so the operator decides.
+  const openings = site.boxes.filter(hasReported).flatMap((box) => openingsOf(box, saved, text));
+  if (openings.length > 0)
+    notes.push(
+      `This site may be more open than the saved one: ${openings.join("; ")}. If that is not intended, change ${SITE_CONFIG} or the options of atoll up, and restart the box.`,
+    );
   return {
     text: withTargets(text, targetsIn(parseText(site.text))),
     targets,
     notes,
-    openings: site.boxes.filter(hasReported).flatMap((box) => openingsOf(box, saved, text)),
   };
 }
 
 function targetsIn({ settings }: SiteText): SiteText["settings"] {
   return new Map([...settings].filter(([name]) => isForBoxes(name)));
+}
+
+/** Names the settings for backups and the uplink that differ between two shared texts. */
+export function changedTargets(oldText: string, newText: string): string[] {
+  const before = targetsIn(parseText(oldText));
+  const after = targetsIn(parseText(newText));
+  const names = new Set([...before.keys(), ...after.keys()]);
+  return [...names].filter((name) => before.get(name) !== after.get(name));
 }
 
 /** Returns the text with these settings for backups and the uplink in place of its own. */

@@ -2,6 +2,7 @@
 
 import { isFinished, isWhole, readCatalog } from "../../backup/catalog.ts";
 import { checkBackup } from "../../backup/check.ts";
+import type { SavedConfiguration } from "../../backup/configuration.ts";
 import { totalOf } from "../../backup/format.ts";
 import { makeBackup } from "../../backup/make.ts";
 import { timeText } from "../../backup/open.ts";
@@ -12,7 +13,7 @@ import { megabytes } from "../../base/text/megabytes.ts";
 import { configurationToSave, savedAsFile } from "../../box/share/saved.ts";
 import { type CommandTable, duration, flag } from "../shared/option-rows.ts";
 import { commonOptions, type Job, runJob, wholeNumber } from "./job.ts";
-import { findLocalSite } from "./site-configuration.ts";
+import { findLocalSite, UnreadConfiguration } from "./site-configuration.ts";
 
 export const backupTable = {
   name: "backup",
@@ -117,11 +118,21 @@ async function make(job: BackupJob): Promise<void> {
   const [server = "", target = ""] = job.expect("HOST:PORT TARGET", "number");
   const address = job.address(server);
   const place = job.place(target);
-  const configuration = values["with-configuration"]
-    ? configurationToSave((await findLocalSite(tool, address, values.dir)).overview)
-    : undefined;
+  let configuration: SavedConfiguration | undefined;
+  let gap: string | undefined;
+  try {
+    if (values["with-configuration"])
+      configuration = configurationToSave(
+        (await findLocalSite(tool, address, values.dir)).overview,
+      );
+  } catch (error) {
+    // Nobody watches a timer's run, so it saves the data first and reports the failure afterwards.
+    if (!(error instanceof UnreadConfiguration) || values["if-older"] === undefined) throw error;
+    gap = error.message;
+  }
   for (const name of configuration?.omitted ?? [])
     tool.say("warning", `The backup leaves out the line ${name}, which contains a credential.`);
   const order = { address, keep: values.keep, ageMsMin: values["if-older"], configuration };
-  return makeBackup(tool, place, order, job.result);
+  await makeBackup(tool, place, order, job.result);
+  if (gap !== undefined) throw new BackupFault(`Only the data is backed up. ${gap}`);
 }

@@ -8,10 +8,15 @@ import type { BackupTool } from "../../backup/tool.ts";
 import { fromByteText } from "../../base/bytes/bytes.ts";
 import type { Address } from "../../base/net/address.ts";
 import { askForOverview } from "../../box/control-socket.ts";
-import { accessProblem, holdsBox, SITE_CONFIG } from "../../box/paths.ts";
+import { accessProblem, holdsBox } from "../../box/paths.ts";
 import type { SiteOverview } from "../../box/share/overview.ts";
 import { baseLine } from "../../box/share/requests.ts";
-import { planRestore, type RestorePlan, withTargets } from "../../box/share/saved.ts";
+import {
+  changedTargets,
+  planRestore,
+  type RestorePlan,
+  withTargets,
+} from "../../box/share/saved.ts";
 import { formatText, linesOf, parseText, type SiteText } from "../../box/share/text.ts";
 import { askForShare } from "../../io/net/box-socket.ts";
 import { infoNumber } from "../../resp/info-fields.ts";
@@ -29,6 +34,9 @@ export interface ConfigurationRestore extends Preparation {
   /** Runs after the data is restored. Returns the sentences about what was left out, which it has also printed. */
   finish(): Promise<string[]>;
 }
+
+/** The box on this machine has not handed out the configuration. Its nodes may still serve the data. */
+export class UnreadConfiguration extends BackupFault {}
 
 /** Throws unless the box in `path` belongs to the same site as the server at `address`. */
 export async function findLocalSite(
@@ -52,7 +60,8 @@ export async function findLocalSite(
 
 async function overviewOf(directory: string): Promise<SiteOverview> {
   const reply = await askForOverview(directory);
-  if ("problem" in reply) throw new BackupFault(`Cannot read the configuration: ${reply.problem}`);
+  if ("problem" in reply)
+    throw new UnreadConfiguration(`Cannot read the configuration: ${reply.problem}`);
   return reply;
 }
 
@@ -73,10 +82,6 @@ export async function prepareConfiguration(
 ): Promise<ConfigurationRestore> {
   const replicaCounts = shards.map(({ info }) => infoNumber(info, "connected_slaves") ?? 0);
   const plan = planRestore(saved, overview, Math.min(...replicaCounts));
-  if (plan.openings.length > 0)
-    throw new BackupFault(
-      `This site would be more open than the saved one: ${fromByteText(plan.openings.join("; "))}. Change that in ${SITE_CONFIG} or the options of atoll up, and restart the box`,
-    );
   const send = async (text: SiteText, stored: string, isTrial: boolean): Promise<ShareReply> => {
     const file = `${baseLine(stored)}\n${formatText(text)}`;
     return askForShare(directory, { kind: "apply", text: file, isTrial, isConfirmed: !isTrial });
@@ -89,7 +94,7 @@ export async function prepareConfiguration(
   if (trial.refusal !== undefined)
     throw new BackupFault(`The site refuses the saved configuration: ${reasonOf(trial)}`);
   say("info", [`Changes to the shared configuration: ${trial.lines.length}`, ...trial.lines]);
-  say("warning", [...trial.warnings, ...(trial.dangers ?? [])]);
+  say("warning", [...trial.warnings, ...(trial.dangers ?? []), ...plan.notes]);
 
   /** Names the boxes on which the stored configuration is not in effect yet. */
   let gaps: string[] = [];
@@ -112,6 +117,11 @@ export async function prepareConfiguration(
         const { text } = await overviewOf(directory).catch(({ message }: Error) => {
           throw new Unfinished(`${failure}. ${message}`);
         });
+        const changed = changedTargets(overview.text, text).join(", ");
+        if (changed !== "")
+          throw new Unfinished(
+            `${failure}, because somebody has changed ${changed} meanwhile. Set the saved values that you still want with atoll config: ${fromByteText(linesOf(plan.targets).join("; ")) || "(none)"}`,
+          );
         await store(withTargets(parseText(text), plan.targets), text, failure);
       }
       const notes = [...plan.notes, ...targetNotes(plan, takesTargets), ...gaps];

@@ -4,9 +4,11 @@ import { openSync, readSync } from "node:fs";
 import { isatty } from "node:tty";
 import { messageOf } from "../../base/attempt.ts";
 import { fromByteText, toByteText } from "../../base/bytes/bytes.ts";
+import { cleanText } from "../../base/text/saved-text.ts";
 import { askForOverview } from "../../box/control-socket.ts";
 import { holdsBox } from "../../box/paths.ts";
-import { findSetting } from "../../box/share/line-edits.ts";
+import { findSetting, type Refusal } from "../../box/share/line-edits.ts";
+import { splitArguments } from "../../config/quoting.ts";
 import { askForShare } from "../../io/net/box-socket.ts";
 import { sharedTextBytesMax } from "../../keeper/limits.ts";
 import type { ShareReply, ShareRequest } from "../../resp/site-orders.ts";
@@ -31,7 +33,10 @@ on any box. A change is checked first, and needs the majority of the boxes.
 
 get shows the value in effect on each box, and where it comes from. set and unset change only what
 they name. For a user, write "user NAME" in place of NAME. apply removes whatever the file does not
-name, so begin with the output of show. "-" is standard input.`,
+name, so begin with the output of show.
+
+"-" in place of FILE or VALUE reads it from standard input, which keeps a password out of the
+shell's history.`,
   options: {
     "dry-run": flag("only check the change, and say what it would do"),
     yes: flag(
@@ -39,7 +44,7 @@ name, so begin with the output of show. "-" is standard input.`,
     ),
     ...directoryOption,
   },
-  notes: `A value may begin with one dash, as -1 and -@all do. Write -- before one that begins with two.`,
+  notes: `A value may begin with one dash, as -1 and -@all do. Write -- before one that looks like an option.`,
   wordsMax: Infinity,
 } satisfies CommandTable;
 
@@ -49,7 +54,7 @@ type Action =
   | Change
   | { readonly kind: "show" }
   | { readonly kind: "get"; readonly subject: Subject }
-  | { readonly kind: "refused"; readonly reason: string };
+  | Refusal;
 
 /** Comments are not stored, so a file may be longer than the text. */
 const fileBytesMax = 4 * sharedTextBytesMax;
@@ -78,13 +83,19 @@ export function withValuesLast(argv: readonly string[]): readonly string[] {
   const options: string[] = [];
   const words: string[] = [];
   for (const [at, word] of argv.slice(0, end).entries()) {
-    const isOption = word.startsWith(words.length < 2 ? "-" : "--") || argv[at - 1] === "--dir";
+    const optionPattern = words.length < 2 ? /^-/ : /^--|^-[a-z]$/i;
+    const isOption = optionPattern.test(word) || argv[at - 1] === "--dir";
     (isOption ? options : words).push(word);
   }
   return words[0] === "set" ? [...options, "--", ...words, ...argv.slice(end + 1)] : argv;
 }
 
-function actionOf(typed: readonly string[], isTrial: boolean, isConfirmed: boolean): Action {
+export function actionOf(
+  typed: readonly string[],
+  isTrial: boolean,
+  isConfirmed: boolean,
+  read = readSource,
+): Action {
   const [kind, ...rest] = typed;
   const words = rest.map(toByteText);
   if (kind === "show" && words.length === 0) return { kind };
@@ -93,6 +104,8 @@ function actionOf(typed: readonly string[], isTrial: boolean, isConfirmed: boole
   if (kind === "get" && words.length > 0) return getActionOf(words);
   if (kind === "set" && words.length < 2)
     return refused('set takes a name and a value as separate arguments. "" is the empty value');
+  if (kind === "set" && words.includes("-"))
+    return withInput({ kind, words, isTrial, isConfirmed }, read);
   if ((kind === "set" || kind === "unset") && words.length > 0)
     return { kind, words, isTrial, isConfirmed };
   const [file, extra] = rest;
@@ -100,9 +113,31 @@ function actionOf(typed: readonly string[], isTrial: boolean, isConfirmed: boole
     return refused(
       "it takes show, or apply and a file, or get, set or unset and a name; see atoll config --help",
     );
+  const source = read(file);
+  return source.kind === "refused" ? source : { kind, text: source.text, isTrial, isConfirmed };
+}
+
+/** Replaces the value "-" by the line on standard input. Only the rules of a user are split into words. */
+function withInput(change: Extract<Change, { words: unknown }>, read: typeof readSource): Action {
+  const isUser = change.words[0]?.toLowerCase() === "user";
+  const names = change.words.slice(0, isUser ? 2 : 1);
+  if (change.words.slice(names.length).join() !== "-")
+    return refused('"-" reads the whole value from standard input, so give no other value');
+  const source = read("-");
+  if (source.kind === "refused") return source;
+  const line = cleanText(source.text).replace(/\r?\n$/, "");
+  if (line === "" || line.includes("\n"))
+    return refused("standard input must contain the value, on exactly one line");
+  const values = isUser ? splitArguments(line) : [line];
+  if (values === undefined) return refused("the rules on standard input have unbalanced quotes");
+  return { ...change, words: [...names, ...values] };
+}
+
+function readSource(file: string): { readonly kind: "read"; readonly text: string } | Refusal {
+  if (file === "-" && isatty(0)) writeText(2, "Type the text, then press Enter and Ctrl-D.\n");
   try {
     const text = readStart(file, fileBytesMax + 1);
-    if (text.length <= fileBytesMax) return { kind, text, isTrial, isConfirmed };
+    if (text.length <= fileBytesMax) return { kind: "read", text };
     return refused(`${file} has more than ${fileBytesMax / 1024} KB`);
   } catch (error) {
     return refused(`cannot read ${file}: ${messageOf(error)}`);
@@ -121,7 +156,7 @@ function getActionOf([word = "", ...rest]: readonly string[]): Action {
   return { kind: "get", subject };
 }
 
-function refused(reason: string): Action {
+function refused(reason: string): Refusal {
   return { kind: "refused", reason };
 }
 

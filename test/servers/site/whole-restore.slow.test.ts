@@ -1,6 +1,8 @@
 /** A site is configured line by line, saves that configuration with its data, and returns with both. */
 import { expect, test } from "bun:test";
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { BOX_SOCKET } from "../../../src/resp/site-orders.ts";
 import { pace } from "../../support/run/time.ts";
 import { until } from "../../support/servers/server.ts";
 import { SITE_TIMEOUT_MS, TestSite } from "../../support/site/site.ts";
@@ -48,14 +50,17 @@ test(
     expect(await must("config get user app")).toMatch(/#\(hidden\) ~app:\*.* shared configuration/);
     await must(`${asApp} set app:1 saved`);
 
+    expect(await must("config get backup-configuration")).toMatch(/ yes /);
     mkdirSync(store);
     writeFileSync(rig.path("backup.key"), site.newSecret());
     const lines = `backup-target ${store}\nbackup-interval 1s\nbackup-key-file ${rig.path("backup.key")}`;
     writeFileSync(rig.path("shared.conf"), `${await shown()}${lines}\nbackup-configuration no`);
     await must(`config apply ${rig.path("shared.conf")}`);
     await untilListed(/encrypted\n\S+ +1 /);
-    // The default of a new site now applies. Each change causes a backup, although the data stays the same.
     await must("config unset backup-configuration");
+    expect(await must("config get backup-configuration")).not.toMatch(/ yes /);
+    // Each change causes a backup, although the data stays the same.
+    await must("config set backup-configuration yes");
     await untilListed(/ 2 .* yes +yes\n/);
     await must("config set syslog-ident shop");
     await untilListed(/ 3 .* yes +yes\n/);
@@ -76,7 +81,7 @@ test(
     await site.found();
     const restore = `restore ${places} --secret-file site.key`;
     const whole = `${restore} --with-configuration`;
-    expect(await refusal(`${whole} --yes`)).toMatch(/more open.*enable-debug-command yes/);
+    expect(await refusal(whole)).toMatch(/more open.*enable-debug-command yes.*not confirmed/s);
     await site.box(2).kill();
     expect(await must("config get hz")).toMatch(/10 +default\n.*\(unknown\)/);
     site.box(2).args = usualArgs;
@@ -113,6 +118,15 @@ test(
     await must("config unset maxmemory");
     expect(await refusal(`restore ${byHand} --yes`)).toMatch(/does not fit.*Nothing was changed/);
     expect(await shown()).toBe(original);
+
+    // This site has never set backup-configuration to no, so its default applies.
+    await must("config unset backup-configuration");
+    for (const box of site.boxes) rmSync(join(box.directory, BOX_SOCKET));
+    await must(`${asApp} set app:2 later`);
+    await untilListed(/ 2 +[\d.]+ \w+ +yes +no\n/);
+    await until(async () =>
+      /Only.+data.+backed.+up/.test(await must(`${cli} --secret-file site.key info cluster`)),
+    );
   },
   SITE_TIMEOUT_MS,
 );

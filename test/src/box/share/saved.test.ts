@@ -1,8 +1,15 @@
 import { expect, test } from "bun:test";
 import { checkText } from "../../../../src/box/share/check.ts";
-import { configurationToSave, planRestore, savedAsFile } from "../../../../src/box/share/saved.ts";
+import {
+  changedTargets,
+  configurationToSave,
+  planRestore,
+  savedAsFile,
+} from "../../../../src/box/share/saved.ts";
 import { formatText } from "../../../../src/box/share/text.ts";
 import { backupDefaults } from "../../../../src/keeper/backup-plan.ts";
+import { Membership } from "../../../../src/keeper/membership.ts";
+import { noText } from "../../../../src/keeper/shared-state.ts";
 import { mergeSites } from "../../../../src/keeper/site.ts";
 
 function siteWith(text: string, own = {}, ownUsers = []) {
@@ -20,6 +27,21 @@ test("only a new site saves its configuration by default, also if an older box h
     "yes",
     "yes",
   ]);
+});
+
+test("an opt-out from saving hashes lasts when an older box drops its line", () => {
+  const founded = { members: [{ id: "a", version: 1 }], abandoned: [], backsUpConfiguration: true };
+  const box = new Membership({ id: "a", site: founded });
+  for (const text of ["backup-configuration no\nhz 20", "hz 20"])
+    box.setShared({ ...noText, text });
+  for (const site of [mergeSites(box.site, founded), mergeSites(founded, box.site)])
+    expect(backupDefaults(site)).toContainEqual(["backup-configuration", "no"]);
+});
+
+test("targets that were edited during a restore are found", () => {
+  const before = "backup-keep 3\nbackup-target /a\nhz 20\nuplink-db 1";
+  const after = "backup-keep 4\nbackup-key-file /k\nbackup-target /a\nhz 30";
+  expect(changedTargets(before, after)).toEqual(["backup-keep", "uplink-db", "backup-key-file"]);
 });
 
 test("no password and no secret is saved, wherever it was written", () => {
@@ -56,14 +78,13 @@ test("own settings that would leave the site more open are found", () => {
   const strict = siteWith("user app on", { "cluster-require-tls": "yes", "http-token": undefined });
   const own = { "cluster-plain-loopback-user": "app", "http-port": "80", "http-rest": "no" };
   const open = siteWith("", own, ["app", "guest"]);
-  expect(plan(strict, open).openings).toEqual([
+  expect(/more open.*?: (.*?)\. /.exec(plan(strict, open).notes.join())[1].split("; ")).toEqual([
     "box has --loopback-user app",
     "box has user guest",
     "box lacks --require-tls",
     "box lacks http-token",
   ]);
-  for (const site of [strict, open])
-    expect(plan(site, site)).toMatchObject({ openings: [], notes: [] });
+  for (const site of [strict, open]) expect(plan(site, site)).toMatchObject({ notes: [] });
 });
 
 test("a box that could not be compared is named", () => {

@@ -314,3 +314,14 @@ test.each(["yes", "no"])("backup-configuration %s outlasts a file without it", a
   await unset("backup-configuration");
   expect(text).toBe("hz 20");
 });
+
+test.each([[["default"]], [undefined]])(
+  "requirepass lifts no rules of a box whose users are %j",
+  async (users) => {
+    otherBox = users;
+    expect((await set("RequirePass", "new")).refusal).toContain("set user default");
+    expect(text).toBe("");
+    await set("user", "default", "on", ">old", "+get");
+    expect((await set("requirepass", "new")).lines).toEqual(["user default: changed"]);
+  },
+);

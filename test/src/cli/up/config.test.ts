@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { parseArguments } from "../../../../src/cli/shared/option-table.ts";
-import { configTable, withValuesLast } from "../../../../src/cli/up/config.ts";
+import { actionOf, configTable, withValuesLast } from "../../../../src/cli/up/config.ts";
 
 const parse = (line: string) => parseArguments(configTable, withValuesLast(line.split(" ")));
 
@@ -15,5 +15,19 @@ test.each([
 
 test("a misspelled option does not become a value", () => {
   expect(parse("set uplink-keys a:* --dry-rum").kind).toBe("error");
+  expect(parse("set requirepass -y").kind).toBe("error");
+  expect(parse("set requirepass -h").kind).toBe("help");
   expect(parse("set -h").kind).toBe("help");
+});
+
+test.each([
+  ["requirepass -", "it's mine\r\n", { words: ["requirepass", "it's mine"] }],
+  ["user app -", 'on ">a b" +get', { words: ["user", "app", "on", ">a b", "+get"] }],
+  ["user app -", 'on ">a b', { kind: "refused" }],
+  ["user app on -", "+get", { kind: "refused" }],
+  ["save -", "", { kind: "refused" }],
+  ["requirepass -", "one\ntwo\n", { kind: "refused" }],
+])("config set %s with %j on standard input", (line, text, action) => {
+  const read = () => ({ kind: "read", text });
+  expect(actionOf(parse(`set ${line}`).words, false, false, read)).toMatchObject(action);
 });
