@@ -129,6 +129,10 @@ const halvingsMax = 10;
 export function dwarfs({ manifest: one }: Backup, { manifest: other }: Backup): boolean {
   const twins = new Map(other.files.map((file) => [String(file.slots), file]));
   const shards = one.files.filter(({ keys }) => keys >= shardKeysMin);
+  // The slots of a lost shard go to other shards, so only the total shows that its keys are gone.
+  const lostKeys = totalOf(one, "keys") - totalOf(other, "keys");
+  if (shards.some(({ slots, keys }) => !twins.has(String(slots)) && 2 * lostKeys > keys))
+    return true;
   return (["keys", "bytes"] as const).some(
     (field) =>
       totalOf(one, field) > 2 * totalOf(other, field) ||

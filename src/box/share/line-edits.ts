@@ -96,6 +96,18 @@ export function unsetLines(text: SiteText, words: readonly string[], isDurable: 
   return { kind: "edited", text, warnings };
 }
 
+/** `text` is the result of `set` with these words. Somebody who expects `set user` to add rules leaves an unusable user. */
+export function lockOuts({ users }: SiteText, words: readonly string[]): string[] {
+  const [word = "", name = "", ...typed] = words;
+  if (word.toLowerCase() !== "user" || typed.some((rule) => /^off$/i.test(rule))) return [];
+  const rules = users.get(name) ?? [];
+  const canLogIn = rules.includes("on") && rules.some(isPasswordRule);
+  if (canLogIn && rules.some((rule) => /(?:^|[ (])\+/.test(rule))) return [];
+  return [
+    `set replaces all rules, so the user ${asArgument(name)} could not ${canLogIn ? "run any command" : "log in"}. Give on, a password, keys and commands, or add single rules with ACL SETUSER`,
+  ];
+}
+
 function isPasswordRule(rule: string): boolean {
   return rule === "nopass" || rule.startsWith("#");
 }

@@ -12,7 +12,7 @@ import type { ShareReply, ShareRequest } from "../../resp/site-orders.ts";
 import { SITE_CONFIG } from "../paths.ts";
 import { checkText } from "./check.ts";
 import { changesRotation, dangersOf, type RunningNode } from "./dangers.ts";
-import { setLine, unsetLines } from "./line-edits.ts";
+import { lockOuts, setLine, unsetLines } from "./line-edits.ts";
 import { formatText, parseText, rulesOf, type SiteText } from "./text.ts";
 
 export interface ShareHost {
@@ -37,6 +37,7 @@ interface Edit {
   /** Returns the users that the reply treats as absent from the next text. */
   unlisted?(before: SiteText): readonly string[];
   readonly warnings?: readonly string[];
+  readonly dangers?: readonly string[];
   readonly backupCount?: number | undefined;
   readonly isTrial?: boolean;
   readonly isConfirmed?: boolean | undefined;
@@ -79,6 +80,7 @@ async function carryOut(edit: Edit | string, host: ShareHost): Promise<ShareRepl
     const after = edit.next(parseText(stored), before, stored);
     if (typeof after === "string") return { refusal: after };
     dangers = dangersOf(before.settings, after.settings, host.nodes, edit.backupCount);
+    dangers.push(...(edit.dangers ?? []));
     if (dangers.length > 0 && !edit.isTrial && !edit.isConfirmed)
       return { refusal: `${dangers.join("; ")}. If you mean that, add --yes` };
     const text = formatText(after);
@@ -168,7 +170,8 @@ async function editingLines(
     return result.text;
   };
   const backupCount = isConfirmed ? undefined : await endangeredBackups(preview.text, host);
-  return { next, warnings: preview.warnings, backupCount, isTrial, isConfirmed };
+  const dangers = kind === "set" ? lockOuts(preview.text, words) : [];
+  return { next, warnings: preview.warnings, dangers, backupCount, isTrial, isConfirmed };
 }
 
 /** Without a shared user `default`, a password creates one with all rights, which overrides the rules in the boxes' files. */

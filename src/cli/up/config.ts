@@ -1,6 +1,6 @@
 /** `atoll config`: shows and changes the users and settings that all boxes of a site share. */
 
-import { openSync, readSync } from "node:fs";
+import { existsSync, openSync, readSync } from "node:fs";
 import { isatty } from "node:tty";
 import { messageOf } from "../../base/attempt.ts";
 import { fromByteText, toByteText } from "../../base/bytes/bytes.ts";
@@ -40,7 +40,7 @@ shell's history.`,
   options: {
     "dry-run": flag("only check the change, and say what it would do"),
     yes: flag(
-      "do not ask before a change that deletes keys or backups, stops writes, or makes the uplink send everything again",
+      "do not ask before a change that deletes keys or backups, stops writes, locks a user out, or makes the uplink send everything again",
     ),
     ...directoryOption,
   },
@@ -74,7 +74,16 @@ export async function config(argv: readonly string[]): Promise<number> {
   const site = await askForOverview(directory);
   if ("problem" in site) return fail(site.problem);
   if (action.kind === "get") return print(await valueLines(site, action.subject));
+  const warning = action.kind === "set" ? pathWarning(action.words) : undefined;
+  if (warning !== undefined) reportError("config", `warning: ${warning}`);
   return change(directory, action, isatty(0));
+}
+
+/** The box does not check this itself, because a network folder that hangs would block it. */
+export function pathWarning([name = "", value = ""]: readonly string[]): string | undefined {
+  const takesPath = /^(?:backup-target|(?:backup|uplink)-\w+-file)$/i.test(name);
+  if (!takesPath || !value.startsWith("/") || existsSync(fromByteText(value))) return undefined;
+  return `the path of ${name} was not found on this box. Create or mount it on each box`;
 }
 
 /** Moves the words of `set` behind a `--`, so that values such as -1 and -@all are not taken for options. */

@@ -325,3 +325,13 @@ test.each([[["default"]], [undefined]])(
     expect((await set("requirepass", "new")).lines).toEqual(["user default: changed"]);
   },
 );
+
+test.each(["-flushall", "on +@all", "on >new -flushall"])(
+  "set user default %s asks first",
+  async (rules) => {
+    const words = ["user", "default", ...rules.split(" ")];
+    expect((await set(...words)).refusal).toMatch(/replaces all rules.*add --yes/);
+    expect((await ask({ kind: "set", words, isConfirmed: true })).lines).toHaveLength(1);
+    expect((await set("user", "default", "off")).refusal).toBeUndefined();
+  },
+);

@@ -1,6 +1,11 @@
 import { expect, test } from "bun:test";
 import { parseArguments } from "../../../../src/cli/shared/option-table.ts";
-import { actionOf, configTable, withValuesLast } from "../../../../src/cli/up/config.ts";
+import {
+  actionOf,
+  configTable,
+  pathWarning,
+  withValuesLast,
+} from "../../../../src/cli/up/config.ts";
 
 const parse = (line: string) => parseArguments(configTable, withValuesLast(line.split(" ")));
 
@@ -30,4 +35,11 @@ test.each([
 ])("config set %s with %j on standard input", (line, text, action) => {
   const read = () => ({ kind: "read", text });
   expect(actionOf(parse(`set ${line}`).words, false, false, read)).toMatchObject(action);
+});
+
+test("a missing folder or key file causes a warning", () => {
+  for (const name of ["backup-target", "backup-key-file"])
+    expect(pathWarning([name, `${import.meta.dir}/missing`])).toContain("not found");
+  for (const target of [import.meta.dir, "s3://bucket/name"])
+    expect(pathWarning(["backup-target", target])).toBeUndefined();
 });
