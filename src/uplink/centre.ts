@@ -11,11 +11,15 @@
  *   foreign    of a stream: ranges of IDs under which the centre has other entries than the site
  *   moved      the end of the last range. Release 0.3.0 knows only this field, and distrusts all IDs up to it
  *   parts      names a large entry, and says how many of its parts have arrived. They are in `part:1` and so on
+ *   unsent     a jump has written a cursor before the key existed, so the missing key is no loss
+ *
+ * `centre-limits.ts` has further fields.
  *
  * A request is one script, which writes nothing unless `head` is what the sender expects. So batches can follow each other
  * without waiting for replies: after one that was refused, all later ones fail, too. So does a batch that arrives late on an
  * old connection, or from a second uplink.
  */
+import { lengthLimit, retentionLimit } from "./centre-limits.ts";
 import type { Source } from "./source.ts";
 
 /** The first argument of a request. The second is the expected head, and the others are listed here. */
@@ -30,7 +34,11 @@ export const actions = {
   batch: "b",
   /** As `batch`, but with the expected value of `parts` in place of the entries. */
   join: "j",
+  /** A branch and its cursor: see `jump.ts`. The expected head may be `anyHead`. */
+  jump: "m",
 } as const;
+
+export const anyHead = "*";
 
 /** A write replies 0, or a list of the fields that the sender should know about, or one of these. */
 export const otherHead = "-1";
@@ -61,9 +69,14 @@ local function set(field, value)
 end
 local function tell(field, value) news[#news + 1] = field news[#news + 1] = value end
 local function publish(field, value) set(field, value) tell(field, value) end
+local function describe(...)
+  local list, fields = redis.call(...), {}
+  for at = 1, #list, 2 do fields[list[at].ok or list[at]] = list[at + 1] end
+  return fields
+end
 local head, isMissing = get('head'), redis.call('EXISTS', key) == 0
 local isAccepted = get('accepted') ~= ''
-local loss = isMissing and head ~= '' and not isAccepted
+local loss = isMissing and head ~= '' and not isAccepted and get('unsent') == ''
   and (not policy() and 'vanished' or (policy():find('allkeys') or info('stats', 'evicted_keys:[1-9]')) and 'evicted')
 local lostAt = loss and get(head:match('[^/]*'))
 if action == '${actions.check}' then
@@ -73,7 +86,7 @@ if action == '${actions.check}' then
   if loss then tell(loss, lostAt) end
   return news
 end
-if head ~= ARGV[2] then return ${otherHead} end
+if head ~= ARGV[2] and ARGV[2] ~= '${anyHead}' then return ${otherHead} end
 local parts = get('parts')
 local partCount = tonumber(parts:match(' (%d+)$') or 0)
 local function deleteParts()
@@ -85,12 +98,26 @@ if type(refusal) == 'table' then
   if refusal.err:find('^OOM') then deleteParts() end
   return refusal
 end
+if action == '${actions.jump}' then
+  deleteParts()
+  if isMissing and head == '' then set('unsent', '1') end
+  redis.call('HSET', state, 'head', ARGV[3] .. '/' .. (head:match('/(%d+)') or 0) + 1, ARGV[3], ARGV[4])
+  return 0
+end
 if action == '${actions.touch}' then set('head', ARGV[3]) set('rival', ARGV[4]) return 0 end`;
 
 const after = `redis.call('HSET', state, 'head', ARGV[3], ARGV[3]:match('[^/]+'), ARGV[4])
 if ARGV[5] ~= '' then set(ARGV[5], '') end
+if get('unsent') ~= '' and redis.call('EXISTS', key) == 1 then set('unsent', '') end
 if loss then publish(loss, lostAt) end
 return #news > 0 and news or 0`;
+
+/** Compares two IDs as text, because Lua's numbers have only 53 bits. */
+export const isAboveFunction = `local function isAbove(one, other)
+  local a, b, c, d = string.match(one .. ' ' .. other, '(%d+)-(%d+) (%d+)-(%d+)')
+  if a == c then a, c = b, d end
+  return #a > #c or (#a == #c and a > c)
+end`;
 
 /** The parts together are the words of an entry, each as `length:bytes`. */
 const parts = `if action == '${actions.part}' then
@@ -114,30 +141,28 @@ end`;
 
 /**
  * The arguments for a stream are 1 if the centre's entries are of an earlier stream, and the entries. An entry is its ID, the
- * number of its words, and these. IDs are compared as text, because Lua's numbers have only 53 bits.
+ * number of its words, and these.
+ * With a limit, the first argument also has that limit and the site's last ID, after spaces.
  *
  * The first entry is simply tried, because XINFO STREAM copies two whole entries, which may be large.
  * An entry whose ID is not above the centre's last may have been sent before. These rules decide:
  *
  * 1. It is skipped if the centre has the same ID and content, outside of the foreign ranges.
  * 2. It is skipped if the centre may have deleted it, and has a later entry of the batch whose ID is a time after 2001.
+ *    With a limit, an entry with such an ID is also skipped if the centre's first entry lies between it and the site's last.
  * 3. Otherwise it gets the next free ID, which becomes foreign.
  * 4. If it shows that the site has used its IDs again, all higher IDs become foreign: equal content there is chance.
  */
 const streamScript = `${before}
 ${parts}
-local function isAbove(one, other)
-  local a, b, c, d = string.match(one .. ' ' .. other, '(%d+)-(%d+) (%d+)-(%d+)')
-  if a == c then a, c = b, d end
-  return #a > #c or (#a == #c and a > c)
-end
+${isAboveFunction}
+local isNewStream, limit, siteLast = ARGV[6]:match('(%d) ?(%d*) ?(.*)')
+${lengthLimit}
 local stream, ranges, moved, isChanged = {}, {}, get('moved'), false
-local hasPassed = ARGV[6] == '0' and words[first]
-  and type(redis.pcall('XADD', key, words[first], unpack(words, first + 2, first + 1 + words[first + 1]))) == 'string'
+local hasPassed = isNewStream == '0' and words[first] and type(add(redis.pcall, words[first], first)) == 'string'
 if hasPassed then first = first + 2 + words[first + 1]
 elseif not isMissing then
-  local list = redis.call('XINFO', 'STREAM', key)
-  for at = 1, #list, 2 do stream[list[at]] = list[at + 1] end
+  stream = describe('XINFO', 'STREAM', key)
   for id in get('foreign'):gmatch('%S+') do ranges[#ranges + 1] = id end
   if moved ~= '' and moved ~= ranges[#ranges] then ranges = {'0-0', moved} end
 end
@@ -161,13 +186,14 @@ local function compare(at)
   if isForeign(id) then return 'absent' end
   local entry = redis.call('XRANGE', key, id, id)[1]
   if not entry then
+    if limit ~= '' and oldest and isTime(id) and isAbove(oldest[1], id) and not isAbove(oldest[1], siteLast) then return 'trimmed' end
     local mayBeDeleted = not oldest or isAbove(oldest[1], id) or not isAbove(id, stream['max-deleted-entry-id'])
     return mayBeDeleted and 'deleted' or 'absent'
   end
   for index, word in ipairs(entry[2]) do if word ~= words[at + 1 + index] then return 'other' end end
   return #entry[2] == words[at + 1] + 0 and 'same' or 'other'
 end
-if ARGV[6] == '1' and not isMissing then makeForeignAbove('0-0') end
+if isNewStream == '1' and not isMissing then makeForeignAbove('0-0') end
 local at, lastSame = first, 0
 while at <= #words and not isAbove(words[at], top) do
   local found = compare(at)
@@ -180,10 +206,10 @@ while at <= #words do
   hasPassed = hasPassed or isAbove(id, top)
   local found = not hasPassed and compare(at)
   if hasPassed then
-    redis.call('XADD', key, id, unpack(words, at + 2, last))
-  elseif found ~= 'same' and not (found == 'deleted' and at < lastSame) then
+    add(redis.call, id, at)
+  elseif found ~= 'same' and found ~= 'trimmed' and not (found == 'deleted' and at < lastSame) then
     local from = (found == 'other' or found == 'absent' and not isTime(id)) and id or top
-    top = redis.call('XADD', key, top:match('%d+') .. '-*', unpack(words, at + 2, last))
+    top = add(redis.call, top:match('%d+') .. '-*', at)
     makeForeignAbove(from)
   end
   at = last + 1
@@ -199,12 +225,15 @@ ${after}`;
  * The arguments for a series are the number of samples that are sent for the first time, the number of words of the labels,
  * these words, and the samples. The last label names the site. A sample is its time and its value. One that is outside of the
  * centre's retention, or has a value that it cannot store, would be refused for ever. So it is dropped.
+ * A limit follows the first argument, after a space. A sample from a time that this limit has trimmed is not counted as dropped.
  *
  * Redis takes a word such as `retention` for an option wherever it stands, and Atoll does so with a label's name in capitals.
  * Such a word gets an underscore. So does a name that is taken, such as the user's own label `uplink`.
  */
 const seriesScript = `${before}
-local first, dropped, labels = 8 + ARGV[7], 0, {}
+local first, dropped, creation = 8 + ARGV[7], 0, {'DUPLICATE_POLICY', 'LAST', 'LABELS'}
+local fresh, limit = ARGV[6]:match('(%S+) ?(%d*)')
+if limit ~= '' then creation = {'RETENTION', limit, unpack(creation)} end
 if isMissing then
   if not has('TS.ADD', key, 1, 1) then return ${lacksSeries} end
   if first == 8 then return ${lacksLabels} end
@@ -217,18 +246,25 @@ if isMissing then
     if (isName or not isAtoll) and options:find(' ' .. (isAtoll and word or word:upper()) .. ' ', 1, true) then word = word .. '_' end
     while isName and (owners[word] or at) ~= at do word = word .. '_' end
     if word ~= ARGV[at] then tell('label', word) end
-    labels[#labels + 1] = word
+    creation[#creation + 1] = word
   end
 end
+${retentionLimit}
+local isLimited = get('limit') ~= ''
 for at = first, #ARGV, 2 do
-  local reply = isMissing
-    and redis.pcall('TS.ADD', key, ARGV[at], ARGV[at + 1], 'DUPLICATE_POLICY', 'LAST', 'LABELS', unpack(labels))
+  local time = ARGV[at] + 0
+  local reply = isLimited and isAhead(time) and {err = 'ahead of the retention'}
+    or isMissing and redis.pcall('TS.ADD', key, ARGV[at], ARGV[at + 1], unpack(creation))
     or redis.pcall('TS.ADD', key, ARGV[at], ARGV[at + 1], 'ON_DUPLICATE', 'LAST')
-  if type(reply) ~= 'table' or not reply.err then isMissing = false
-  elseif reply.err:find('retention') or reply.err:find('invalid value') then dropped = dropped + 1
+  if type(reply) ~= 'table' or not reply.err then
+    isMissing, oldest, newest = false, oldest or time, math.max(newest or 0, time)
+  elseif reply.err:find('retention') then
+    if not (isLimited and oldest and oldest <= time and time < newest) then dropped = dropped + 1 end
+  elseif reply.err:find('invalid value') then dropped = dropped + 1
   else return reply end
 end
-dropped = math.min(dropped, ARGV[6])
+if isLimited and oldest then set('span', whole(oldest) .. ' ' .. whole(newest)) end
+dropped = math.min(dropped, fresh)
 if dropped > 0 then publish('dropped', (tonumber(get('dropped')) or 0) + dropped) end
 ${after}`;
 
@@ -238,8 +274,9 @@ export const scripts: Readonly<Record<Source["type"], string>> = {
 };
 
 /**
- * For `--check`. Replies the commands that the user may not run with these two keys, whether time series can be sent, and the
- * eviction policy. The write fails on a replica, and on a centre that is full or has a broken disk. It leaves nothing behind.
+ * For `--check`. Replies the commands that the user may not run with these two keys, whether time series can be sent, the
+ * eviction policy, and whether a retention can be changed.
+ * The write fails on a replica, and on a centre that is full or has a broken disk. It leaves nothing behind.
  */
 export const rightsScript = `${helpers}
 local key, state, denied = KEYS[1], KEYS[2], {}
@@ -254,4 +291,10 @@ if redis.acl_check_cmd('HSET', state, '', '') and redis.acl_check_cmd('HDEL', st
   redis.call('HDEL', state, 'check')
 end
 local series = not has('TS.ADD', key, 1, 1) and 'absent' or redis.acl_check_cmd('TS.ADD', key, 1, 1) and 'allowed' or 'denied'
-return {denied, series, policy() or ''}`;
+local mayAlter = series == 'allowed' and redis.acl_check_cmd('TS.INFO', key) and redis.acl_check_cmd('TS.ALTER', key)
+return {denied, series, policy() or '', mayAlter and 1 or 0}`;
+
+/** Deletes a hash without the right to run DEL. */
+export const deleteHashScript = `local fields = redis.call('HGETALL', KEYS[1])
+for at = 1, #fields, 2 do redis.call('HDEL', KEYS[1], fields[at]) end
+return 0`;

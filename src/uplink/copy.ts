@@ -1,7 +1,7 @@
 /** What an uplink knows about the centre's copy of one key. It makes the requests for the scripts of `centre.ts`, and reads their replies. */
 import { assert } from "../base/assert.ts";
 import { fieldsOf, type Reply } from "../resp/reply.ts";
-import { actions, lacksLabels, lacksSeries, otherHead } from "./centre.ts";
+import { actions, anyHead, lacksLabels, lacksSeries, otherHead } from "./centre.ts";
 import { type Mark, oldestOf, parseMark, parsePosition, type Stamp, stampsMax } from "./marks.ts";
 import { stateKeyOf } from "./names.ts";
 
@@ -13,6 +13,8 @@ export interface Request {
   readonly epoch: number;
   /** A part belongs to a large entry. A control request carries no data. */
   readonly kind: "batch" | "part" | "control";
+  /** The cursor that a batch writes for the branch of its head. */
+  readonly cursor?: Mark | undefined;
 }
 
 export type Verdict =
@@ -36,6 +38,8 @@ export class CentreCopy {
   cursors: Map<string, Mark> | undefined;
   /** The last write, by the same rule. */
   head = "";
+  /** The cursors without the batches that have no reply yet. */
+  confirmed: Map<string, Mark> | undefined;
   /** Changes whenever the cursors are doubted or replaced. Older requests and readings then mean nothing. */
   epoch = 0;
   needsLabels = false;
@@ -59,6 +63,11 @@ export class CentreCopy {
 
   get dropped(): number {
     return Number(this.facts.get("dropped")) || 0;
+  }
+
+  /** Why the key does not have the limit that the site asks for: see `centre-limits.ts`. */
+  get unmetLimit(): string {
+    return this.facts.get("unmet") ?? "";
   }
 
   /** Returns the cursor at which the key was found missing. */
@@ -111,7 +120,13 @@ export class CentreCopy {
   batch(action: "batch" | "join", branch: string, words: readonly string[]): Request {
     const expected = this.advance(branch, "");
     this.facts.delete("parts");
-    return { ...this.request(actions[action], expected, [this.head].concat(words)), kind: "batch" };
+    const request = this.request(actions[action], expected, [this.head].concat(words));
+    return { ...request, kind: "batch", cursor: this.cursors?.get(branch) };
+  }
+
+  /** With `mayHaveMoved`, the centre takes the cursor even if an uplink has written since it was asked. */
+  jump(branch: string, cursor: string, mayHaveMoved: boolean): Request {
+    return this.request(actions.jump, mayHaveMoved ? anyHead : this.head, [branch, cursor]);
   }
 
   /** Sets a cursor for the next batch. To bound the hash, it returns the oldest branch without a stamp, or "" while there is room. */
@@ -124,6 +139,7 @@ export class CentreCopy {
       [...cursors.keys()].filter((name) => !stamps.some((stamp) => stamp.branch === name)),
     );
     cursors.delete(oldest);
+    this.confirmed?.delete(oldest);
     return oldest;
   }
 
@@ -145,6 +161,7 @@ export class CentreCopy {
     if (request.epoch !== this.epoch) return { kind: "stale" };
     if (reply.type !== "array" && reply.text !== "0") return this.onFailure(reply);
     this.confirmedHead = request.head;
+    if (request.cursor) this.confirmed?.set(branchOf(request.head), request.cursor);
     if (request.kind !== "control") this.hasParts = request.kind === "part";
     const labels: string[] = [];
     for (let at = 0; at + 1 < reply.items.length; at += 2) {
@@ -182,6 +199,7 @@ export class CentreCopy {
       this.hasParts && [this.confirmedHead, ""].includes(head) && !fields.has("parts");
     this.hasParts = fields.has("parts");
     this.cursors = cursors;
+    this.confirmed = new Map(cursors);
     this.head = head;
     this.confirmedHead = head;
     this.highestNumber = Math.max(this.highestNumber, numberIn(head));

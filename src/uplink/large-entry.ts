@@ -12,13 +12,14 @@ const entryMegabytesMax = 32;
 /** Lua cannot pass many more to XADD. */
 export const fieldsMax = 3950;
 
+export const entryRemedy =
+  "Delete it with XDEL to let the stream continue, or run atoll uplink skip";
+
 /** Returns why the page's first entry can never be sent. Such an entry is large, so it is always the first of a page. */
 export function entryProblem({ largeBytes = 0, words: [id, wordCount] }: Page): string | undefined {
-  const remedy = "Delete it with XDEL to let the stream continue";
   if (largeBytes > entryMegabytesMax * 2 ** 20)
-    return `the entry ${id} is larger than ${entryMegabytesMax} MB. ${remedy}`;
-  if (Number(wordCount) > 2 * fieldsMax)
-    return `the entry ${id} has more than ${fieldsMax} fields. ${remedy}`;
+    return `the entry ${id} is larger than ${entryMegabytesMax} MB`;
+  if (Number(wordCount) > 2 * fieldsMax) return `the entry ${id} has more than ${fieldsMax} fields`;
   return undefined;
 }
 

@@ -6,6 +6,9 @@ import { keyHashSlot } from "../base/redis/hash-slot.ts";
 /** All these names contain this word. */
 export const namePart = "atoll-uplink:";
 
+/** The prefix follows this word in the name of an outbox's consumer group. Atoll does not hide such a group. */
+export const outboxPart = "atoll-outbox:";
+
 /** Returns the name of the hash at the centre. It begins with the prefix, so that the site's user may write it. */
 export function stateKeyOf(prefix: string, key: string): string {
   const slot = keyHashSlot(prefix + key);
@@ -26,6 +29,11 @@ export function stampsKeyOf(prefix: string, key: string): string {
 export function streamOfStampsKey(prefix: string, name: string): string | undefined {
   const key = name.slice(name.indexOf("}") + 1, name.lastIndexOf(":"));
   return name.startsWith(namePart) && stampsKeyOf(prefix, key) === name ? key : undefined;
+}
+
+/** A branch's name has this tag, which tells it from those that a key has brought along from another name. */
+export function nameTagOf(key: string): string {
+  return checksumOf(key).slice(-4).padStart(4, "0");
 }
 
 export function checksumOf(text: string): string {

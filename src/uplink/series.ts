@@ -5,6 +5,7 @@ import { checksumOf } from "./names.ts";
 import {
   type Command,
   type CompleteStamps,
+  type Entry,
   failureOf,
   type Look,
   type Reading,
@@ -84,6 +85,10 @@ export class SeriesSource implements Source {
       ...stamps.map(({ branch, note }) => ["TS.MARK", key, action, owner + branch, note]),
       ...obsolete.map(({ branch }) => ["TS.MARK", key, "DEL", owner + branch]),
     ];
+  }
+
+  removeAll(obsolete: readonly Entry[]): Command[] {
+    return this.write({ kind: "create", stamps: [], obsolete });
   }
 
   /** Returns the parts of the hole that have late samples, or the whole hole if the site cannot tell, as Atoll 0.3.0 cannot. */

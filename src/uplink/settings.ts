@@ -78,3 +78,24 @@ export function parseTime(text: string): number | undefined {
 export function timeProblem(text: string): string | undefined {
   return parseTime(text) ? undefined : "needs a time from 10ms to 24h, such as 500ms, 30s or 5m";
 }
+
+export function lengthProblem(text: string): string | undefined {
+  return /^[1-9]\d{0,11}$/.test(text)
+    ? undefined
+    : "needs a number of entries above 0, such as 1000000";
+}
+
+/** Takes only hours and days. A bare number could be meant in any unit, and `6m` as six months. */
+export function parseRetention(text: string): number | undefined {
+  return /^[1-9]\d{0,4}[hd]$/.test(text) ? parseDuration(text, "ms") : undefined;
+}
+
+export function retentionProblem(text: string): string | undefined {
+  return parseRetention(text)
+    ? undefined
+    : "needs hours or days with their unit, such as 48h or 365d";
+}
+
+export function groupsProblem(text: string): string | undefined {
+  return /^\d{1,3}$/.test(text) ? undefined : "needs a number of consumer groups from 0 to 999";
+}

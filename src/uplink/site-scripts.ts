@@ -2,7 +2,9 @@
  * The scripts that `stream.ts` runs at the site. XRANGE can only be limited by a number of entries, and XINFO STREAM returns
  * two whole ones. A server counts unsent replies towards `maxmemory`, and evicts keys for them. A script keeps the reply small.
  */
+import { isAboveFunction } from "./centre.ts";
 import { fieldsMax } from "./large-entry.ts";
+import { namePart, outboxPart } from "./names.ts";
 import { wordOverhead } from "./source.ts";
 
 /** Redis counts Lua's garbage as used memory, too. So a script that has handled large entries collects it before it ends. */
@@ -37,15 +39,16 @@ export const probeScript = readOnly(
  * declared as a key, because a user who may not use it could then not run the script at all.
  */
 const stamps = `local key, group, hash, place, prints = KEYS[1], ARGV[1], ARGV[2], ARGV[3], ARGV[4]
+local outbox = '${outboxPart}' .. group:sub(${namePart.length + 1})
 local function mayUseHash()
   local may = redis.acl_check_cmd
   return may('HGETALL', hash) and may('HSET', hash, '', '') and may('HDEL', hash, '') and may('TOUCH', hash)
 end
-local function isListed()
-  for _, fields in ipairs(redis.call('XINFO', 'GROUPS', key)) do if fields[2] == group then return true end end
+local function isListed(name)
+  for _, fields in ipairs(redis.call('XINFO', 'GROUPS', key)) do if fields[2] == name then return true end end
 end
 local function inGroup()
-  if place ~= 'hidden' and not isListed() then return false end
+  if place ~= 'hidden' and not isListed(group) then return false end
   local found = redis.pcall('XINFO', 'CONSUMERS', key, group)
   if found.err then return not found.err:find('^NOGROUP') and error(found) end
   for at, consumer in ipairs(found) do found[at] = consumer[2] end
@@ -129,7 +132,7 @@ if hashed or place == 'hash' then
 end
 local first = info['first-entry'] and info['first-entry'][1] or 'none'
 return {
-  {info['entries-added'], info.length, first, last, info['max-deleted-entry-id'], groups},
+  {info['entries-added'], info.length, first, last, info['max-deleted-entry-id'], groups, groups > 0 and isListed(outbox) and 1 or 0},
   {hashed or grouped or {}, hashed and 'hash' or grouped and 'group' or '', table.concat(kept, ' '), differs},
   {words, #page, from or '', large, sliced}}`);
 
@@ -170,3 +173,48 @@ return 1`;
 export const cleanScript = `#!lua flags=allow-oom
 ${stamps}
 if mayUseHash() and redis.pcall('XINFO', 'GROUPS', key).err then deleteHash() end`;
+
+/** Deletes the stamps of a stream wherever they are, and the group of its outbox. */
+export const removeScript = `#!lua flags=allow-oom
+${stamps}
+if mayUseHash() then deleteHash() end
+redis.call('XGROUP', 'DESTROY', key, group)
+return redis.call('XGROUP', 'DESTROY', key, outbox)`;
+
+/** One call deletes about this many entries at most, so that a long history does not block the site. */
+const trimmedMax = 20_000;
+
+/**
+ * Creates the group of the outbox. Further arguments, once the centre has answered: the last confirmed ID, the number of
+ * entries up to it, the stamp that proves it, and how many groups of applications the stream must have.
+ *
+ * If the group or the stamp is missing, the stream may have been replaced since it was read, so nothing is deleted. The trim
+ * ends at the slowest group, because Redis would otherwise walk through that group's whole backlog each time.
+ */
+export const outboxScript = `#!lua flags=allow-oom
+${stamps}
+${isAboveFunction}
+if not pcall(redis.acl_check_cmd, 'XACKDEL', key, outbox, 'IDS', 1, '0-1') then
+  return redis.error_reply('ERR it needs Atoll, or Redis 8.2 or later, because this server lacks ACKED')
+end
+local confirmed, proof, slowest, workers, position = ARGV[5], ARGV[7], ARGV[5], 0, nil
+for _, fields in ipairs(redis.call('XINFO', 'GROUPS', key)) do
+  local name, id = fields[2], fields[8]
+  if name == outbox then position = id elseif slowest and isAbove(slowest, id) then slowest = id end
+  if name:find('${outboxPart}', 1, true) ~= 1 and name:find('${namePart}', 1, true) ~= 1 then workers = workers + 1 end
+end
+if not position then return redis.call('XGROUP', 'CREATE', key, outbox, '0-0') end
+local isProved = confirmed == '0-0'
+for _, stamp in ipairs(inGroup() or place == 'hash' and inHash() or {}) do isProved = isProved or stamp == proof end
+if not isProved then return 0 end
+if position ~= confirmed then redis.call('XGROUP', 'SETID', key, outbox, confirmed, 'ENTRIESREAD', ARGV[6]) end
+if not redis.acl_check_cmd('XTRIM', key, 'MINID', 0) then
+  return redis.error_reply("ERR the site's user needs the right +xtrim")
+end
+if workers < ARGV[8] + 0 then return 'lacksGroups' end
+local time, sequence = slowest:match('(%d+)-(%d+)')
+local kept = #sequence < 14 and time .. '-' .. sequence + 1 or slowest
+if redis.call('XTRIM', key, 'MINID', '~', kept, 'LIMIT', ${trimmedMax}, 'ACKED') < ${trimmedMax / 2} then
+  redis.call('XTRIM', key, 'MINID', kept, 'ACKED')
+end
+return 0`;

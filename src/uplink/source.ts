@@ -36,6 +36,8 @@ export interface Look {
   readonly history: "unbroken" | "setBack" | "replaced";
   /** The stamps are stored in a form that does not suit this server. Any write of stamps moves them. */
   readonly isMisplaced: boolean;
+  /** The stream has the consumer group of this uplink's outbox. */
+  readonly hasOutbox?: boolean;
   /** Only if a hole was read: how many items follow `through`. */
   readonly ahead?: number | undefined;
   readonly page: Page;
@@ -90,6 +92,8 @@ export interface Source {
   read(wanted: Wanted | undefined, complete: CompleteStamps): SiteSteps<Reading>;
   /** The first reply is 1 if the change was made. */
   write(change: StampChange): Command[];
+  /** Removes all that the uplink keeps for this key at the site. */
+  removeAll(stamps: readonly Entry[]): Command[];
   /** The next commands may reach another server. */
   onNewConnection?(): void;
 }

@@ -7,6 +7,7 @@
  */
 import { isError, type Reply } from "../resp/reply.ts";
 import { oldestOf, openingNote, parseStamp, type Stamp } from "./marks.ts";
+import { nameTagOf } from "./names.ts";
 import type { Look, SiteSteps, Source, StampChange } from "./source.ts";
 
 const refusesAllWrites = /^(?:MISCONF|NOREPLICAS|OOM)\b/;
@@ -80,6 +81,12 @@ export class Stamps {
   private get missesLateSamples(): boolean {
     return this.source.type === "series" && without(this.unsaved, this.stored).length > 0;
   }
+}
+
+/** Returns no stamps if they belong to another name or history of the key. */
+export function validStamps({ key }: Source, { stamps, history }: Look): readonly Stamp[] {
+  const tag = `.${nameTagOf(key)}`;
+  return history === "unbroken" && stamps.every(({ branch }) => branch.includes(tag)) ? stamps : [];
 }
 
 function branchesOf(stamps: readonly Pick<Stamp, "branch">[]): string[] {

@@ -4,13 +4,22 @@
  */
 import { sha1Hex } from "../base/hashes/sha1.ts";
 import type { Reply } from "../resp/reply.ts";
-import { nowhere, type Position, parsePosition, parseStamp, type Stamp } from "./marks.ts";
-import { namePart, stampsKeyOf } from "./names.ts";
+import {
+  nowhere,
+  type Position,
+  parsePosition,
+  parseStamp,
+  type Stamp,
+  type Start,
+} from "./marks.ts";
+import { namePart, outboxPart, stampsKeyOf } from "./names.ts";
 import {
   cleanScript,
+  outboxScript,
   placeScript,
   probeScript,
   readScript,
+  removeScript,
   sliceBytesMin,
   sliceScript,
   writeScript,
@@ -34,9 +43,9 @@ const partMax = (1n << 64n) - 1n;
 const slicesMax = 32;
 
 /** From XINFO STREAM. */
-interface Counters extends Pick<Look, "added" | "length" | "first" | "last"> {
+interface Counters extends Pick<Look, "added" | "length" | "first" | "last" | "hasOutbox"> {
   readonly highestDeleted: Position;
-  /** Of the applications. */
+  /** Of the applications and of outboxes. */
   readonly groups: number;
 }
 
@@ -44,6 +53,7 @@ export class StreamSource implements Source {
   readonly type = "stream";
   place: StampPlace | undefined;
   private readonly group: string;
+  private readonly outbox: string;
   private readonly hash: string;
   /** From the last read: see `readScript`. */
   private fingerprints = "";
@@ -53,6 +63,7 @@ export class StreamSource implements Source {
     prefix: string,
   ) {
     this.group = namePart + prefix;
+    this.outbox = outboxPart + prefix;
     this.hash = stampsKeyOf(prefix, key);
   }
 
@@ -93,6 +104,24 @@ export class StreamSource implements Source {
   write({ kind, stamps, obsolete }: StampChange): Command[] {
     const written = stamps.map(({ branch, note }) => `${branch} ${note}`);
     return [this.script(writeScript, [kind, ...written, ...obsolete.map(({ branch }) => branch)])];
+  }
+
+  /** Creates the group of the outbox, or moves it to what the centre has confirmed. */
+  moveOutbox({ stamps }: Look, confirmed: Start | undefined, groupsMin: number): Command {
+    if (confirmed === undefined) return this.script(outboxScript);
+    const { through, count } = confirmed.mark;
+    const stamp = stamps.find(({ branch }) => branch === confirmed.branch);
+    const id = this.textOf(through === nowhere ? 0n : through);
+    const proof = stamp ? `${stamp.branch} ${stamp.note}` : "";
+    return this.script(outboxScript, [id, `${count}`, proof, `${groupsMin}`]);
+  }
+
+  removeOutbox(): Command {
+    return ["XGROUP", "DESTROY", this.key, this.outbox];
+  }
+
+  removeAll(): Command[] {
+    return [this.script(removeScript)];
   }
 
   /** Replaces the lengths and digests in the look's page by the words. */
@@ -150,7 +179,9 @@ export class StreamSource implements Source {
   }
 }
 
-function countersIn({ items: [added, length, first, last, deleted, groups] }: Reply): Counters {
+function countersIn({
+  items: [added, length, first, last, deleted, groups, outbox],
+}: Reply): Counters {
   return {
     added: Number(added!.text),
     length: Number(length!.text),
@@ -158,6 +189,7 @@ function countersIn({ items: [added, length, first, last, deleted, groups] }: Re
     last: parsePosition(last!.text) || nowhere,
     highestDeleted: parsePosition(deleted!.text),
     groups: Number(groups!.text),
+    hasOutbox: outbox!.text === "1",
   };
 }
 

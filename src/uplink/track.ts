@@ -4,8 +4,9 @@
  */
 import type { Reply } from "../resp/reply.ts";
 import { hasUnsent, markAfter, markAt } from "./advance.ts";
+import type { CentreLimits } from "./centre-limits.ts";
 import { CentreCopy, type Request, type Verdict } from "./copy.ts";
-import { entryProblem, LargeEntry, partBytes } from "./large-entry.ts";
+import { entryProblem, entryRemedy, LargeEntry, partBytes } from "./large-entry.ts";
 import { type Account, accountNameOf, backlogOf, type Ledger } from "./ledger.ts";
 import {
   type Cursors,
@@ -20,7 +21,8 @@ import {
   surplusOf,
   witnessOf,
 } from "./marks.ts";
-import { checksumOf } from "./names.ts";
+import { nameTagOf } from "./names.ts";
+import { Outbox, type OutboxOptions } from "./outbox.ts";
 import {
   bytesOf,
   type Entry,
@@ -30,7 +32,8 @@ import {
   type Source,
   type Wanted,
 } from "./source.ts";
-import { Stamps } from "./stamps.ts";
+import { Stamps, validStamps } from "./stamps.ts";
+import { StreamSource } from "./stream.ts";
 
 export interface TrackOptions {
   readonly prefix: string;
@@ -39,6 +42,8 @@ export interface TrackOptions {
   /** Returns letters and digits that no other process chooses. */
   randomName(): string;
   readonly ledger: Ledger;
+  readonly limits?: CentreLimits;
+  readonly outbox?: OutboxOptions | undefined;
 }
 
 export interface Batch extends Request {
@@ -73,6 +78,10 @@ const siteLabel = "uplink";
 export class Track {
   readonly copy: CentreCopy;
   readonly stamps: Stamps;
+  /** Undefined for a series. */
+  readonly outbox: Outbox | undefined;
+  /** Another process has read beyond what we know the centre to have. It may have sent or skipped those items. */
+  isOvertaken = false;
   /** The last visit has left something to send, or there was none since the cursors came. */
   hasBacklog = true;
   /** How many items the centre had when it evicted the key. */
@@ -87,8 +96,6 @@ export class Track {
   private upload: { readonly entry: LargeEntry; readonly finish: () => Batch } | undefined;
   private account: Account | undefined;
   private base = 0;
-  /** Tells our stamps from those that the key has brought along from another name. */
-  private readonly nameTag: string;
 
   /** `isNew`: the key has appeared while the uplink ran, so all that it was ever given should arrive. */
   constructor(
@@ -99,12 +106,18 @@ export class Track {
     this.copy = new CentreCopy(options.prefix, source.key);
     this.stamps = new Stamps(source);
     this.batchBytes = options.batchBytes;
-    this.nameTag = checksumOf(source.key).slice(-4).padStart(4, "0");
+    this.outbox = source instanceof StreamSource ? new Outbox(source, options.outbox) : undefined;
   }
 
   /** How many items the centre has not confirmed. */
   get waiting(): number {
     return this.account ? backlogOf(this.account) : 0;
+  }
+
+  /** The centre's copy exceeds its limit, and gets shorter with each batch. */
+  get isShrinking(): boolean {
+    const limit = this.options.limits?.[this.source.type === "stream" ? "length" : "retentionMs"];
+    return limit !== undefined && this.copy.unmetLimit === "shrinking";
   }
 
   /** The size of the large entry that is being sent. */
@@ -130,9 +143,8 @@ export class Track {
     if (reading.kind === "gone") return this.onGone(maySend);
     if (reading.kind !== "look") return reading;
     const { look } = reading;
-    const isRenamed = look.stamps.some(({ branch }) => !branch.includes(`.${this.nameTag}`));
-    if (isRenamed || look.history !== "unbroken" || look.stamps.length === 0)
-      return yield* this.startOver(look);
+    if (validStamps(source, look).length === 0) return yield* this.startOver(look);
+    if (this.outbox) yield* this.outbox.update(look, copy.confirmed);
     // A cursor that came after the look may be ahead of its stamp, if another process is at work.
     if ((yield* this.stamps.save(look)) || epoch !== copy.epoch) return { kind: "again" };
     // After SWAPDB, for example, the key has other data.
@@ -178,7 +190,7 @@ export class Track {
     const dispute = entryBytes === undefined ? undefined : this.findRival(look);
     if (dispute !== undefined) return dispute;
     if (!this.hasBacklog || entryBytes === undefined) {
-      this.quiet = { last: look.last, probes: 0 };
+      if (this.outbox?.isSettled ?? true) this.quiet = { last: look.last, probes: 0 };
       return { kind: "rest" };
     }
     const { own } = this;
@@ -241,7 +253,15 @@ export class Track {
     this.account.last = look.last;
     // A changed value waits, although it is no new item.
     this.account.unsent = Math.max(look.added - count, hasMore ? 1 : 0);
-    ledger.noteTotal(this.account.name, this.source.key, lost);
+    const confirmed = this.copy.confirmed && startOf(this.copy.confirmed, look.stamps).mark;
+    this.isOvertaken =
+      confirmed !== undefined &&
+      look.stamps.some(
+        (each) => each.branch !== this.own?.branch && each.mark.through > confirmed.through,
+      );
+    // The outbox of another process deletes what that process has sent. Only the centre can tell this from a loss.
+    const total = confirmed && this.isOvertaken && look.hasOutbox ? confirmed.lost : lost;
+    ledger.noteTotal(this.account.name, this.source.key, total);
     return this.account;
   }
 
@@ -260,7 +280,10 @@ export class Track {
 
   /** The key is then read again: a late sample that came after the look is noted only in the older stamps. */
   private *openBranch(number: number, note: string, obsolete: readonly Stamp[]): Visit {
-    const own = { branch: `${number}.${this.nameTag}${this.options.randomName()}`, note };
+    const own = {
+      branch: `${number}.${nameTagOf(this.source.key)}${this.options.randomName()}`,
+      note,
+    };
     const failure = yield* this.stamps.write({ kind: "create", stamps: [own], obsolete });
     if (failure !== undefined) return refusalOf(failure);
     this.own = own;
@@ -273,7 +296,7 @@ export class Track {
     const { epoch } = copy;
     const { page } = look;
     const problem = source.type === "stream" ? entryProblem(page) : undefined;
-    if (problem !== undefined) return { kind: "refused", reason: problem };
+    if (problem !== undefined) return { kind: "refused", reason: `${problem}. ${entryRemedy}` };
     if (page.largeBytes !== undefined) return { kind: "large", bytes: page.largeBytes };
     const mark = markAt(markAfter(start, look), look, this.hasLate(look));
     const cursor = markText(mark, source.textOf);
@@ -306,17 +329,19 @@ export class Track {
     return this.continueUpload(this.upload);
   }
 
-  private argumentsOfType({ stamps, page }: Look, start: Mark, mark: Mark): string[] {
+  private argumentsOfType({ stamps, page, last }: Look, start: Mark, mark: Mark): string[] {
     const { cursors = new Map(), needsLabels } = this.copy;
+    const { length, retentionMs } = this.options.limits ?? {};
     if (this.source.type === "series") {
       const labels = needsLabels ? [...page.labels, siteLabel, this.options.prefix] : [];
       const fresh = start.hole ? mark.count - mark.lost - (start.count - start.lost) : page.count;
-      return [`${fresh}`, `${labels.length}`, ...labels];
+      return [retentionMs ? `${fresh} ${retentionMs}` : `${fresh}`, `${labels.length}`, ...labels];
     }
     // Without a common branch, the stream was created again, or is a copy from before its first batch. An entry with the
     // same time and content is the same in both cases. But a counter or a clock at 1970 gives equal IDs to different ones.
     const isStranger = cursors.size > 0 && !stamps.some(({ branch }) => cursors.has(branch));
-    return [isStranger && parsePosition(page.words[0] ?? "0-0") < firstRealTime ? "1" : "0"];
+    const flag = isStranger && parsePosition(page.words[0] ?? "0-0") < firstRealTime ? "1" : "0";
+    return [length ? `${flag} ${length} ${this.source.textOf(last)}` : flag];
   }
 
   private continueUpload({ entry, finish }: NonNullable<Track["upload"]>): Outcome {

@@ -2,12 +2,16 @@
 import { fromByteText } from "../../base/bytes/bytes.ts";
 import { didYouMean } from "../../base/text/spelling.ts";
 import { backupSettings, pathProblem } from "../../keeper/backup-plan.ts";
+import type { BoxLine } from "../../keeper/effects.ts";
 import {
   centreProblem,
   databaseProblem,
+  groupsProblem,
+  lengthProblem,
   patternsProblem,
   prefixProblem,
   rateProblem,
+  retentionProblem,
   timeProblem,
   userProblem,
 } from "../../uplink/settings.ts";
@@ -24,8 +28,23 @@ function keysProblem(text: string): string | undefined {
     : patternsProblem(text.split(" "));
 }
 
+/** A setting with this check becomes an option without a value. */
+function switchProblem(text: string): string | undefined {
+  return text === "yes" || text === "no" ? undefined : "needs yes or no";
+}
+
+type UplinkOption = readonly [name: string, option: string, check: Check];
+
+/** A box of release 0.3.0 stores these settings, but does not pass them to its uplink. */
+const laterUplinkOptions: readonly UplinkOption[] = [
+  ["uplink-maxlen", "centre-maxlen", lengthProblem],
+  ["uplink-retention", "centre-retention", retentionProblem],
+  ["uplink-outbox", "outbox", switchProblem],
+  ["uplink-outbox-groups", "outbox-groups", groupsProblem],
+];
+
 /** The settings that become options of `atoll uplink`. */
-const uplinkOptions: readonly (readonly [name: string, option: string, check: Check])[] = [
+const uplinkOptions: readonly UplinkOption[] = [
   [KEYS, "keys", keysProblem],
   ["uplink-prefix", "prefix", prefixProblem],
   ["uplink-user", "centre-user", userProblem],
@@ -36,6 +55,7 @@ const uplinkOptions: readonly (readonly [name: string, option: string, check: Ch
   ["uplink-rate", "rate", rateProblem],
   ["uplink-interval", "interval", timeProblem],
   ["uplink-db", "db", databaseProblem],
+  ...laterUplinkOptions,
 ];
 
 const checks: ReadonlyMap<string, Check> = new Map([
@@ -79,6 +99,8 @@ export function boxSettingsOf(rows: readonly (readonly string[])[]): Settings | 
     return "uplink-cert-file and uplink-key-file need each other";
   if (count(/^uplink-(?:ca)?cert-file$/) > 0 && settings.get("uplink-target")?.startsWith("redis:"))
     return "certificates need an uplink-target that begins with rediss://";
+  if (settings.has("uplink-outbox-groups") && settings.get("uplink-outbox") !== "yes")
+    return "uplink-outbox-groups needs uplink-outbox yes. Unset the two together";
   return settings;
 }
 
@@ -86,10 +108,28 @@ export function boxSettingsOf(rows: readonly (readonly string[])[]): Settings | 
 export function uplinkWords(settings: Settings): string[] {
   const target = settings.get("uplink-target");
   if (target === undefined) return [];
-  const options = uplinkOptions.flatMap(([name, option]) => {
+  const options = uplinkOptions.flatMap(([name, option, check]) => {
     const value = settings.get(name);
     if (value === undefined) return [];
+    if (check === switchProblem) return value === "yes" ? [`--${option}`] : [];
     return (name === KEYS ? value.split(" ") : [value]).map((each) => `--${option}=${each}`);
   });
   return [target, ...options].map(fromByteText);
+}
+
+/** Returns a warning for each box that would run the uplink without some of its settings. */
+export function ignoredUplinkSettings(
+  settings: Settings,
+  boxes: readonly Pick<BoxLine, "name" | "release" | "isWitness">[],
+): string[] {
+  const names = laterUplinkOptions
+    .map(([name]) => name)
+    .filter((name) => (settings.get(name) ?? "no") !== "no");
+  if (names.length === 0) return [];
+  return boxes
+    .filter(({ release, isWitness }) => !isWitness && release?.startsWith("0.3."))
+    .map(
+      ({ name }) =>
+        `${name} has release 0.3, and ignores ${names.join(", ")} while it runs the uplink; upgrade it`,
+    );
 }

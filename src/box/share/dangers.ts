@@ -2,6 +2,7 @@
 import { megabytes } from "../../base/text/megabytes.ts";
 import { backupsKept } from "../../keeper/backup-plan.ts";
 import type { NodeReport } from "../../keeper/report.ts";
+import { parseRetention } from "../../uplink/settings.ts";
 
 type Settings = ReadonlyMap<string, string>;
 export type RunningNode = Pick<
@@ -59,7 +60,38 @@ export function dangersOf(
         changed(name) !== undefined &&
         `with another ${name}, the uplink sends everything that is not there yet, from the beginning`,
     ),
+    ...uplinkDangers(before, after),
   ].filter((clause) => typeof clause === "string");
+}
+
+function uplinkDangers(before: Settings, after: Settings): (string | false)[] {
+  const limitDanger = (
+    name: string,
+    parse: (text: string) => number | undefined,
+  ): string | false => {
+    const limitIn = (settings: Settings): number => parse(settings.get(name) ?? "") || Infinity;
+    return (
+      limitIn(after) < limitIn(before) &&
+      `${name} ${after.get(name)} deletes older data at the centre`
+    );
+  };
+  const hadOutbox = before.get("uplink-outbox") === "yes";
+  const groupsIn = (settings: Settings): number =>
+    settings.get("uplink-outbox") === "yes"
+      ? Number(settings.get("uplink-outbox-groups") ?? 1)
+      : Infinity;
+  const hasOtherStreams = ["uplink-keys", "uplink-prefix", "uplink-db"].some(
+    (name) => before.get(name) !== after.get(name),
+  );
+  return [
+    limitDanger("uplink-maxlen", Number),
+    limitDanger("uplink-retention", parseRetention),
+    groupsIn(after) < groupsIn(before) &&
+      "uplink-outbox deletes all entries at the site that are sent and acknowledged, also old ones",
+    hadOutbox &&
+      hasOtherStreams &&
+      "the outbox's group stays in streams that the uplink no longer sends, so ACKED deletes nothing there. Switch uplink-outbox off first, or run atoll uplink remove afterwards",
+  ];
 }
 
 function memoryDanger(

@@ -13,9 +13,10 @@ import { countBackups } from "../backups.ts";
 import { defaultLines } from "../node-config.ts";
 import type { BoxOptions } from "../options.ts";
 import type { OwnSettings } from "../settings.ts";
+import { ignoredUplinkSettings } from "./box-settings.ts";
 import { reportedSettings, type SiteOverview } from "./overview.ts";
 import { answerShare } from "./requests.ts";
-import { linesOf } from "./text.ts";
+import { linesOf, parseText } from "./text.ts";
 
 export class ShareDesk {
   private readonly waiting = new Map<string, (problem: string | undefined) => void>();
@@ -47,7 +48,8 @@ export class ShareDesk {
     });
     if (reply.refusal !== undefined) return reply;
     if (isEdit) for (const line of reply.lines) modules.log(`Configuration: ${line}`);
-    return { ...reply, warnings: [...reply.warnings, ...this.gaps(isEdit)] };
+    const ignored = ignoredUplinkSettings(parseText(keeper.shared.text).settings, keeper.lines());
+    return { ...reply, warnings: [...reply.warnings, ...this.gaps(isEdit), ...ignored] };
   }
 
   /** Returns undefined until the box has a site and has called the other boxes once. */

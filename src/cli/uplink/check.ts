@@ -3,9 +3,6 @@
 import { addressText } from "../../base/net/address.ts";
 import { keyHashSlot } from "../../base/redis/hash-slot.ts";
 import { printableUnicode } from "../../base/text/printable.ts";
-import { poll } from "../../remote/poll.ts";
-import { parseRedirect } from "../../remote/slot-map.ts";
-import type { Reply } from "../../resp/reply.ts";
 import { writeText } from "../../terminal/visible.ts";
 import { rightsScript } from "../../uplink/centre.ts";
 import { stateKeyOf } from "../../uplink/names.ts";
@@ -16,7 +13,6 @@ import type { UplinkOptions } from "./options.ts";
 import type { Peer } from "./peer.ts";
 import type { Servers } from "./servers.ts";
 
-const pollEveryMs = 20;
 /** Made-up names for each pattern. They reach every node that has a share of the slots worth mentioning. */
 const namesPerPattern = 1000;
 
@@ -29,16 +25,10 @@ const seriesWarnings: Readonly<Record<string, string>> = {
 export async function check(options: UplinkOptions): Promise<number> {
   const { centre } = openEnds(options, () => undefined);
   const warnings = new Set<string>();
-  let hasSlots = false;
-  void centre.refresh().then(() => {
-    hasSlots = true;
-  });
-  // The attempts have their own timeouts.
-  await poll(async () => centre.problem !== undefined || hasSlots, Infinity, pollEveryMs);
-  let { problem } = centre;
+  let problem = await centre.reach();
   for (const pattern of problem === undefined ? options.patterns : []) {
     for (const key of examplesOf(pattern, options.prefix, centre))
-      problem ??= await tryKey(centre, options.prefix, key, warnings);
+      problem ??= await tryKey(centre, options, key, warnings);
   }
   if (problem !== undefined) return reportError("uplink", printableUnicode(problem));
   for (const warning of warnings) writeText(2, `Warning: ${printableUnicode(warning)}.\n`);
@@ -63,29 +53,22 @@ function examplesOf(pattern: string, prefix: string, centre: Servers): Iterable<
 /** Returns a problem. */
 async function tryKey(
   centre: Servers,
-  prefix: string,
+  { prefix, limits }: UplinkOptions,
   key: string,
   warnings: Set<string>,
 ): Promise<string | undefined> {
   const keys = [prefix + key, stateKeyOf(prefix, key)];
-  let peer: Peer;
-  let reply: Reply | undefined;
-  let redirections = 0;
-  do {
-    peer = centre.peerFor(keyHashSlot(prefix + key))!;
-    await peer.open();
-    reply = await peer.connection?.call(["EVAL", rightsScript, "2", ...keys]);
-    if (reply === undefined) return peer.problem;
-    centre.note(peer, reply);
-  } while (parseRedirect(reply)?.kind === "moved" && redirections++ === 0);
+  const { peer, reply } = await centre.callFor(prefix + key, ["EVAL", rightsScript, "2", ...keys]);
+  if (reply === undefined) return peer.problem;
   const node = addressText(peer.address);
-  const [denied, series, policy] = reply.items;
+  const [denied, series, policy, mayAlter] = reply.items;
   if (!denied || !series || !policy)
     return `${node} refuses to write ${keys[0]}: ${withoutScriptPlace(reply.text)}`;
   if (denied.items.length > 0)
     return `${node}: the user may not run ${denied.items.map(({ text }) => text).join(", ")} for ${keys[0]}`;
   const ofSeries = seriesWarnings[series.text];
   if (ofSeries !== undefined) warnings.add(ofSeries);
+  else if (limits.retentionMs && mayAlter?.text !== "1") warnings.add(reasons.retentionDenied);
   if (evictsAnyKey(policy.text)) warnings.add(reasons.policy(policy.text));
   return undefined;
 }

@@ -6,7 +6,7 @@ import { isClockKey } from "../../uplink/status.ts";
 import type { Peer } from "./peer.ts";
 import type { Servers } from "./servers.ts";
 
-const typeNames = [
+export const typeNames = [
   ["stream", "stream"],
   ["series", "TSDB-TYPE"],
 ] as const;
@@ -115,27 +115,42 @@ export class Discovery {
     return !isClockKey(key) && this.options.patterns.some((each) => globMatch(each, key));
   }
 
-  /** Scans all primaries, and returns a problem. */
-  private async scan(
+  private scan(
     pattern: string,
     type: string,
     onKey: (key: string) => void,
   ): Promise<string | undefined> {
-    const options = ["MATCH", pattern, "COUNT", keysPerStep, "TYPE", type];
-    const scanOne = async (peer: Peer): Promise<string | undefined> => {
-      await peer.open();
-      const { connection } = peer;
-      for (let cursor = "0"; ; this.extraSteps++) {
-        const reply = await connection?.call(["SCAN", cursor, ...options]);
-        if (reply === undefined) return peer.problem;
-        if (reply.text.includes("unknown type")) return undefined;
-        const [next, keys] = reply.items;
-        if (next === undefined || keys === undefined) return reply.text;
-        for (const { text } of keys.items) onKey(text);
-        cursor = next.text;
-        if (cursor === "0") return undefined;
-      }
-    };
-    return (await Promise.all(this.site.primaries.map(scanOne))).find(Boolean);
+    return scanPrimaries(this.site, pattern, type, (keys, isLast) => {
+      for (const key of keys) onKey(key);
+      if (!isLast) this.extraSteps++;
+    });
   }
+}
+
+/** Scans all primaries of one end, and returns a problem. */
+export async function scanPrimaries(
+  end: Servers,
+  pattern: string,
+  type: string,
+  onStep: (keys: readonly string[], isLast: boolean) => void,
+): Promise<string | undefined> {
+  const options = ["MATCH", pattern, "COUNT", keysPerStep, "TYPE", type];
+  const scanOne = async (peer: Peer): Promise<string | undefined> => {
+    await peer.open();
+    const { connection } = peer;
+    for (let cursor = "0"; ; ) {
+      const reply = await connection?.call(["SCAN", cursor, ...options]);
+      if (reply === undefined) return peer.problem;
+      if (reply.text.includes("unknown type")) return undefined;
+      const [next, keys] = reply.items;
+      if (next === undefined || keys === undefined) return reply.text;
+      cursor = next.text;
+      onStep(
+        keys.items.map(({ text }) => text),
+        cursor === "0",
+      );
+      if (cursor === "0") return undefined;
+    }
+  };
+  return (await Promise.all(end.primaries.map(scanOne))).find(Boolean);
 }

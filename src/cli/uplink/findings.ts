@@ -35,6 +35,8 @@ export function findingsOf(forwarder: Forwarder, options: UplinkOptions, nowMs: 
     ...unmatched.filter(isList).map(reasons.unmatched),
   ];
   const warnings = [
+    ...about(({ track }) => track.isShrinking && reasons.shrinking),
+    ...about(({ track }) => track.copy.unmetLimit === "denied" && reasons.retentionDenied),
     ...about(({ track }) => track.hasVanished && reasons.vanished(track.copy)),
     ...about(({ rival }) => rival && !rival.isLive && nowMs < rival.untilMs && reasons.formerRival),
     ...about(({ track: { stamps } }) => stamps.refusal && reasons.unsaved(stamps.refusal)),
@@ -48,6 +50,7 @@ export function findingsOf(forwarder: Forwarder, options: UplinkOptions, nowMs: 
     ...(isSameServer ? [reasons.sameServer] : []),
     ...(looped === undefined ? [] : [aboutKeys(looped, discovery.looped.size, reasons.loop)]),
     ...about(({ track }) => track.source.place === "denied" && reasons.visibleGroup),
+    ...about(({ track }) => track.outbox?.lacksGroups && reasons.lacksGroups),
     ...unmatched.filter((pattern) => !isList(pattern)).map(reasons.unmatched),
   ];
   const failingKeys = troubles.length && keys.filter((key) => troubleOf(key, centre, nowMs)).length;
@@ -68,5 +71,7 @@ function troubleOf(key: Key, centre: Servers, nowMs: number): string | undefined
     return `at the ${failure.end}: ${failure.reason}`;
   if (rival?.isLive && nowMs < rival.untilMs) return `at the centre: ${reasons.rival}`;
   if (track.evicted > 0) return `at the centre: ${reasons.evicted(track.copy)}`;
+  if (track.outbox?.problem)
+    return `at the site: the outbox does not work: ${track.outbox.problem}`;
   return centre.problem === undefined ? peer?.trouble : undefined;
 }

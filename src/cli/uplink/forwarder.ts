@@ -106,11 +106,18 @@ export class Forwarder {
   }
 
   private add(name: string, type: Source["type"]): void {
-    const { prefix } = this.options;
+    const { prefix, limits, outbox } = this.options;
     if (this.keys.has(`${type} ${name}`) || this.keys.size > keysMax) return;
     const source =
       type === "stream" ? new StreamSource(name, prefix) : new SeriesSource(name, prefix);
-    const options = { prefix, batchBytes: this.line.batchBytes, randomName, ledger: this.ledger };
+    const options = {
+      prefix,
+      batchBytes: this.line.batchBytes,
+      randomName,
+      ledger: this.ledger,
+      limits,
+      outbox,
+    };
     const key: Key = {
       track: new Track(source, options, this.discovery.hasPassed),
       siteSlot: keyHashSlot(name),
@@ -208,6 +215,9 @@ export class Forwarder {
     else if (!track.hasBacklog) key.behindMs = undefined;
     if (isDue && outcome.kind !== "again") this.urgent.delete(key);
     this.afterVisit(key, outcome, couldSend);
+    // A key that is stuck at an entry sends nothing, so only a question can show that the entry was skipped.
+    const isStuck = outcome.kind === "refused" || outcome.kind === "large";
+    if (isStuck && key.failure?.isPaused && track.isOvertaken) track.doubt();
     if (maySend && (track.hasBacklog || !track.copy.isVerified)) key.peer?.wake();
     if (outcome.kind === "rest" || outcome.kind === "send") this.verifier.consider(key);
     this.pump();
@@ -332,6 +342,6 @@ export class Forwarder {
   }
 }
 
-function randomName(): string {
+export function randomName(): string {
   return crypto.getRandomValues(Buffer.alloc(6)).toString("hex");
 }

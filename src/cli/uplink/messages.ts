@@ -12,7 +12,7 @@ export const reasons = {
   rival: `${sharedPrefix}. The centre has data of both. ${ownPrefix}`,
   formerRival: `the centre has data from another copy of this key. That is usual after a restore; otherwise two sites have the same prefix. ${ownPrefix}`,
   noRoom:
-    "the centre has had no room for a large entry, which is sent again less and less often. Delete the entry, or raise maxmemory there and restart the uplink",
+    "the centre has had no room for a large entry, which is sent again less and less often. Delete the entry, skip it with atoll uplink skip, or raise maxmemory there and restart the uplink",
   unchecked:
     "the centre keeps losing keys, and may lack idle ones that have not been checked since. Restart the uplink to check them now",
   resent: "the centre has lost data that it had confirmed, and gets again what the site still has",
@@ -21,6 +21,12 @@ export const reasons = {
     "applications can see the uplink's consumer group. To replace it by a hash, give the site's user ~atoll-uplink:* +hgetall +hset +hdel +touch",
   loop: "it is a copy of this site's own data that has come back, and is not sent again. Choose patterns that leave out the keys of other sites",
   sameServer: "the centre has the address of the site, so the copies do not leave it",
+  shrinking:
+    "the centre has more than the limit allows, so each new item now deletes about two old ones there. If the limit is a mistake, correct it",
+  retentionDenied:
+    "the retention of an existing series cannot be changed at the centre. Give the user there +ts.info +ts.alter",
+  lacksGroups:
+    "the outbox deletes nothing until the workers have created their consumer groups. If there are no workers, set --outbox-groups or uplink-outbox-groups to 0",
   labels: (words: readonly string[]): string =>
     `at the centre, its labels have an underscore after a word that is reserved there: ${words.join(" ")}`,
   evicted: ({ stateKey }: CentreCopy): string =>

@@ -7,15 +7,21 @@ import type { DeploymentAccess } from "../../remote/deployment.ts";
 import { authCommand, withOptionalPassword } from "../../remote/login.ts";
 import { TlsOptions } from "../../remote/tls-options.ts";
 import { readSmallFile } from "../../secret/secret-file.ts";
+import type { CentreLimits } from "../../uplink/centre-limits.ts";
+import type { OutboxOptions } from "../../uplink/outbox.ts";
 import {
   type Centre,
   centreProblem,
   databaseProblem,
+  groupsProblem,
+  lengthProblem,
   parseCentre,
   parseRate,
+  parseRetention,
   patternsProblem,
   prefixProblem,
   rateProblem,
+  retentionProblem,
   timeRange,
 } from "../../uplink/settings.ts";
 import type { Command } from "../../uplink/source.ts";
@@ -25,6 +31,7 @@ import {
   type CommandTable,
   duration,
   flag,
+  grouped,
   repeated,
   text,
   type ValuesOf,
@@ -32,6 +39,8 @@ import {
 } from "../shared/option-rows.ts";
 import type { Access, PeerOptions } from "./peer.ts";
 
+/** At the site, the prefix follows this name, so that `remove` can tell whether its uplink is running. */
+export const clientName = "atoll-uplink";
 const passwordVariable = "ATOLL_UPLINK_PASSWORD";
 /** A frozen node of the site must not hold up the keys of the others for long. */
 const siteTimeoutMsMax = 10_000;
@@ -51,18 +60,49 @@ export interface UplinkOptions {
   /** Bytes a second. */
   readonly rate: number;
   readonly intervalMs: number;
+  readonly limits: CentreLimits;
+  readonly outbox: OutboxOptions | undefined;
   readonly hasProgress: boolean;
   readonly isCheck: boolean;
   /** Returns the login with which the site is judged. Undefined unless the site has chosen to send its verdict. */
   readonly healthAccess: (() => DeploymentAccess) | undefined;
 }
 
+const jobNames = ["start-now", "skip", "remove"] as const;
+
+export interface JobOptions {
+  readonly name: (typeof jobNames)[number];
+  readonly only: string | undefined;
+  readonly id: string | undefined;
+  readonly isDryRun: boolean;
+  readonly isConfirmed: boolean;
+}
+
+const jobOptions = grouped("Jobs", {
+  "dry-run": flag("only show what the job would give up"),
+  yes: flag("do not ask for confirmation"),
+  only: text("KEY", "for start-now and skip: act on this key alone"),
+  id: text(
+    "ID",
+    "for skip, with --only: the ID of the key's next entry, or the time of its next sample",
+  ),
+  dir: text("PATH", "the directory of the box, as for atoll status"),
+});
+
 export const uplinkTable = {
   name: "uplink",
-  usage: ["HOST:PORT rediss://CENTRE[:PORT][/DB] --keys PATTERN --prefix PREFIX [options]"],
+  usage: [
+    "HOST:PORT rediss://CENTRE[:PORT][/DB] --keys PATTERN --prefix PREFIX [options]",
+    "start-now|skip|remove [the same arguments] [--dry-run] [--yes]",
+  ],
   about: `Sends the streams and time series of a server or a cluster to a centre: each entry once, in order,
 also after the line or either end has failed. It runs until it is stopped. The centre is Redis,
-Valkey or Atoll, single or a cluster. With redis:// there is no TLS.`,
+Valkey or Atoll, single or a cluster. With redis:// there is no TLS.
+
+Three jobs take the arguments of the uplink. On a box of a site, they need none.
+  start-now   gives up all that waits, so that only new data is sent
+  skip        gives up an entry that blocks its key, and counts it as lost
+  remove      deletes what a stopped uplink has left at both ends, except the data`,
   options: {
     keys: repeated(
       "PATTERN",
@@ -77,6 +117,21 @@ Valkey or Atoll, single or a cluster. With redis:// there is no TLS.`,
     "centre-cacert": text("FILE", "the centre's authority (default: those of the system)"),
     "centre-cert": text("FILE", "the site's certificate, if the centre asks for one"),
     "centre-key": text("FILE", "the key of that certificate"),
+    "centre-maxlen": text(
+      "COUNT",
+      "keep this many entries of each stream at the centre (default: all)",
+    ),
+    "centre-retention": text(
+      "AGE",
+      "keep samples at the centre for this many hours or days, such as 48h or 365d",
+    ),
+    outbox: flag(
+      "make ACKED keep unsent entries, and delete entries at the site once they are sent and all groups have acknowledged them",
+    ),
+    "outbox-groups": text(
+      "N",
+      "the outbox deletes only from streams with at least this many groups of workers (default 1)",
+    ),
     rate: text("BYTES", "send at most this much in a second, such as 20kb (default: no limit)"),
     interval: withDefault("5s", duration("send new data this often", timeRange)),
     timeout: withDefault(
@@ -89,6 +144,7 @@ Valkey or Atoll, single or a cluster. With redis:// there is no TLS.`,
     ),
     check: flag("only test the login at the centre, and that the user can write"),
     progress: flag("print the state as lines of JSON, instead of telling the site's nodes"),
+    ...jobOptions,
     ...loginOptions,
   },
   notes: "The options for login and TLS apply to the site, not to the centre.",
@@ -98,8 +154,39 @@ Valkey or Atoll, single or a cluster. With redis:// there is no TLS.`,
 
 type UplinkValues = ValuesOf<typeof uplinkTable.options>;
 
+/** Returns undefined unless the first word names a job. Throws what is wrong. */
+export function jobOptionsOf(
+  values: UplinkValues,
+  words: readonly string[],
+): JobOptions | undefined {
+  const name = jobNames.find((each) => each === words[0]);
+  const { only, id, dir } = values;
+  const unsuitable = name === undefined ? Object.keys(jobOptions) : ["check", "progress"];
+  for (const option of unsuitable as (keyof UplinkValues)[])
+    refuse(
+      `--${option}`,
+      Boolean(values[option]) && `is ${name ? "not" : "only"} for start-now, skip and remove`,
+    );
+  if (name === undefined) return undefined;
+  refuse("--only", only !== undefined && name === "remove" && "is not for remove");
+  refuse("--dir", dir !== undefined && words.length > 1 && "cannot be combined with addresses");
+  if (id !== undefined) {
+    refuse("--id", (name !== "skip" || only === undefined) && "needs skip and --only KEY");
+    refuse("--id", !/^\d{1,20}(?:-\d{1,20})?$/.test(id) && "needs an ID such as 1700000000000-0");
+  }
+  return { name, only, id, isDryRun: values["dry-run"], isConfirmed: values.yes };
+}
+
+export function isJobOption(name: string): boolean {
+  return Object.hasOwn(jobOptions, name);
+}
+
 /** Throws what is wrong. */
-export function uplinkOptionsOf(values: UplinkValues, words: readonly string[]): UplinkOptions {
+export function uplinkOptionsOf(
+  values: UplinkValues,
+  words: readonly string[],
+  isJob = false,
+): UplinkOptions {
   const [from = "", url = ""] = words;
   const { keys, prefix = "", rate, interval: intervalMs, timeout: timeoutMs, db } = values;
   if (words.length !== 2)
@@ -119,11 +206,19 @@ export function uplinkOptionsOf(values: UplinkValues, words: readonly string[]):
   );
   const pauseMsMax = Math.min(reconnectRoundsMax * intervalMs, reconnectMsMax);
   const tls = tlsOf(values);
+  const name = isJob ? `${clientName}-job` : `${clientName}:${prefix}`;
   const siteAccess = (): Access => {
     const { user, password } = loginOf(values, tls);
     const login = loginCommands(user, password && toByteText(password), Number(db));
     // Our readings must not make a key look used, which would change what the site evicts.
-    return { tls, login, wishes: [clientName, ["CLIENT", "NO-TOUCH", "ON"]] };
+    return {
+      tls,
+      login,
+      wishes: [
+        ["CLIENT", "SETNAME", name],
+        ["CLIENT", "NO-TOUCH", "ON"],
+      ],
+    };
   };
   return {
     site: {
@@ -143,6 +238,8 @@ export function uplinkOptionsOf(values: UplinkValues, words: readonly string[]):
     patterns: keys.map(toByteText),
     prefix,
     intervalMs,
+    limits: limitsOf(values),
+    outbox: outboxOf(values),
     rate: rate === undefined ? Infinity : parseRate(rate)!,
     hasProgress: values.progress,
     isCheck: values.check,
@@ -152,7 +249,18 @@ export function uplinkOptionsOf(values: UplinkValues, words: readonly string[]):
   };
 }
 
-const clientName = ["CLIENT", "SETNAME", "atoll-uplink"];
+function limitsOf(values: UplinkValues): CentreLimits {
+  const { "centre-maxlen": length, "centre-retention": retention } = values;
+  refuse("--centre-maxlen", length !== undefined && lengthProblem(length));
+  refuse("--centre-retention", retention !== undefined && retentionProblem(retention));
+  return { length: Number(length) || undefined, retentionMs: parseRetention(retention ?? "") };
+}
+
+function outboxOf({ outbox, "outbox-groups": groups }: UplinkValues): OutboxOptions | undefined {
+  if (groups !== undefined)
+    refuse("--outbox-groups", outbox ? groupsProblem(groups) : "needs --outbox");
+  return outbox ? { groupsMin: Number(groups ?? 1) } : undefined;
+}
 
 function refuse(subject: string, problem: string | false | undefined): void {
   if (problem) throw new Error(`${subject} ${problem}`);
@@ -184,7 +292,7 @@ function centreAccess(centre: Centre, node: Address, values: UplinkValues): Acce
   return {
     tls,
     login: loginCommands(values["centre-user"], password, centre.database),
-    wishes: [clientName],
+    wishes: [["CLIENT", "SETNAME", clientName]],
     release: () => tls.unload(),
   };
 }

@@ -4,6 +4,8 @@
  */
 
 import { type Address, addressText } from "../../base/net/address.ts";
+import { keyHashSlot } from "../../base/redis/hash-slot.ts";
+import { poll } from "../../remote/poll.ts";
 import {
   completeAddress,
   parseClusterSlots,
@@ -11,12 +13,17 @@ import {
   SlotMap,
 } from "../../remote/slot-map.ts";
 import type { Reply } from "../../resp/reply.ts";
+import type { Command } from "../../uplink/source.ts";
 import type { End } from "./options.ts";
 import { Peer, type PeerEvent, type PeerOwner } from "./peer.ts";
 
 const peersMax = 2000;
 /** While nothing answers, the next known node is tried after this time. */
 export const searchMs = 250;
+const pollEveryMs = 20;
+
+/** A command, or a function that sends one to a node. */
+export type KeyRequest = Command | ((peer: Peer) => Promise<Reply | undefined>);
 
 export abstract class Servers implements PeerOwner {
   /** Set if the user may not ask for the slots. Only redirections then tell of other nodes. */
@@ -86,6 +93,34 @@ export abstract class Servers implements PeerOwner {
       this.onNews();
     });
     return this.search;
+  }
+
+  /** Waits for the first attempt to connect and learn the slots, which has its own timeout. Returns its problem. */
+  async reach(): Promise<string | undefined> {
+    let hasSlots = false;
+    void this.refresh().then(() => {
+      hasSlots = true;
+    });
+    await poll(async () => this.problem !== undefined || hasSlots, Infinity, pollEveryMs);
+    return this.problem;
+  }
+
+  /** Sends a request to the node of a key, and follows one redirection. `reach` must have succeeded. */
+  async callFor(
+    key: string,
+    request: KeyRequest,
+  ): Promise<{ peer: Peer; reply: Reply | undefined }> {
+    for (let redirections = 0; ; redirections++) {
+      const peer = this.peerFor(keyHashSlot(key))!;
+      peer.wake();
+      await peer.open();
+      const reply = await (typeof request === "function"
+        ? request(peer)
+        : peer.connection?.call(request));
+      if (reply !== undefined) this.note(peer, reply);
+      if (!reply || parseRedirect(reply)?.kind !== "moved" || redirections > 0)
+        return { peer, reply };
+    }
   }
 
   /** Ends all connections, and the search for nodes. */

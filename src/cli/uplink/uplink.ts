@@ -9,7 +9,14 @@ import { errorText, parseArguments } from "../shared/option-table.ts";
 import { reportError } from "../shared/report-error.ts";
 import { check } from "./check.ts";
 import { Forwarder } from "./forwarder.ts";
-import { type UplinkOptions, uplinkOptionsOf, uplinkTable } from "./options.ts";
+import {
+  isJobOption,
+  type JobOptions,
+  jobOptionsOf,
+  type UplinkOptions,
+  uplinkOptionsOf,
+  uplinkTable,
+} from "./options.ts";
 import { Reporter } from "./reporter.ts";
 
 const endWithinMs = 1000;
@@ -22,9 +29,15 @@ export async function uplink(argv: readonly string[]): Promise<number | undefine
     return 0;
   }
   let options: UplinkOptions;
+  let job: JobOptions | undefined;
   try {
     if (parsed.kind === "error") throw new Error(errorText(parsed));
-    options = uplinkOptionsOf(await withAskedPassword(parsed.values), parsed.words);
+    const { values, words, given } = parsed;
+    job = jobOptionsOf(values, words);
+    if (job === undefined) options = uplinkOptionsOf(await withAskedPassword(values), words);
+    else if (words.length === 1 && given.values().every(isJobOption))
+      options = await (await import("./jobs/box-options.ts")).optionsOfBox(job, values.dir);
+    else options = uplinkOptionsOf(await withAskedPassword(values), words.slice(1), true);
     // Later, a bad file is only a reason to try again.
     for (const end of [options.site, options.centre]) end.accessTo(end.address).tls.load();
   } catch (error) {
@@ -32,6 +45,7 @@ export async function uplink(argv: readonly string[]): Promise<number | undefine
       writeText(1, `${JSON.stringify(unstartedUplink(messageOf(error)))}\n`);
     return reportError("uplink", messageOf(error));
   }
+  if (job !== undefined) return (await import("./jobs/jobs.ts")).runJob(job, options);
   if (options.isCheck) return check(options);
   run(options);
   return undefined;

@@ -1,6 +1,10 @@
 /** Runs the commands of a visit at the site, all on one connection. */
+
+import type { SiteSteps } from "../../uplink/source.ts";
 import type { Outcome, Visit } from "../../uplink/track.ts";
+import type { Connection } from "./connection.ts";
 import type { Key } from "./key.ts";
+import type { Peer } from "./peer.ts";
 import type { Servers } from "./servers.ts";
 
 export async function performVisit(key: Key, site: Servers, visit: Visit): Promise<Outcome> {
@@ -10,7 +14,17 @@ export async function performVisit(key: Key, site: Servers, visit: Visit): Promi
   if (peer === undefined || connection === undefined) return broken();
   if (connection !== key.siteConnection) key.track.onNewSiteConnection();
   key.siteConnection = connection;
-  for (let step = visit.next(); ; ) {
+  return (await performSteps(site, peer, connection, visit)) ?? broken();
+}
+
+/** Returns undefined if the connection ends first. */
+export async function performSteps<Result>(
+  site: Servers,
+  peer: Peer,
+  connection: Connection,
+  steps: SiteSteps<Result>,
+): Promise<Result | undefined> {
+  for (let step = steps.next(); ; ) {
     if (step.done) return step.value;
     const isAlone = step.value.length === 1;
     const commands = isAlone ? step.value : [["MULTI"], ...step.value, ["EXEC"]];
@@ -20,8 +34,8 @@ export async function performVisit(key: Key, site: Servers, visit: Visit): Promi
     if (error !== undefined) {
       site.note(peer, error);
       // A transaction with such an error has not run.
-      step = visit.next([error]);
-    } else if (replies.length < commands.length) return broken();
-    else step = visit.next(isAlone ? replies : replies.at(-1)!.items);
+      step = steps.next([error]);
+    } else if (replies.length < commands.length) return undefined;
+    else step = steps.next(isAlone ? replies : replies.at(-1)!.items);
   }
 }

@@ -4,6 +4,7 @@ import { expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Cluster } from "ioredis";
+import { splitArguments } from "../../../src/config/quoting.ts";
 import { readUplinkInfo } from "../../../src/resp/uplink-info.ts";
 import { orSoak } from "../../support/run/effort.ts";
 import { freePorts } from "../../support/run/ports.ts";
@@ -177,10 +178,22 @@ for (const isDurable of [true, false]) {
       await untilStatus(site, /^Uplink .*; current; 12 keys$/m);
       expect(shown.join() + site.history).not.toContain(PASSWORD);
 
-      await apply(site, "# no uplink");
+      const box = site.box(0);
+      await box.must("config", "set", "uplink-outbox", "yes", "--yes");
+      await box.must("config", "set", "uplink-outbox-groups", "0", "--yes");
+      const blocker = await client.xadd("events:a", "*", ...Array(8000).fill("x"));
+      await until(async () => (await client.xlen("events:a")) === 1, 60_000);
+      expect(await box.must("uplink", "skip", "--yes")).toContain(`events:a: the entry ${blocker}`);
+      await until(async () => (await client.xlen("events:a")) === 0, 60_000);
+      const advice = (await box.run("uplink", "remove")).text.trim().split("\n");
+      const [unset, remove] = advice.slice(-2).map((line) => splitArguments(line).slice(1));
+      await box.must(...unset, "--yes");
       await untilNodesSay(site, undefined);
       await until(async () => !(await atCentre.must("CLIENT", "LIST")).includes("user=plant7"));
       expect((await site.box(0).run("status")).text).not.toContain("Uplink");
+      expect(await box.must(...remove, "--yes")).toContain("Removed the marks from 12 keys");
+      expect(await atCentre.must("KEYS", "*atoll-uplink*")).toEqual([]);
+      expect(await client.xinfo("GROUPS", "events:a")).toEqual([]);
     },
     SITE_TIMEOUT_MS,
   );

@@ -6,13 +6,13 @@ import { scripts } from "../../../src/uplink/centre.ts";
 import { Ledger, searchesToWait } from "../../../src/uplink/ledger.ts";
 import { SeriesSource } from "../../../src/uplink/series.ts";
 import { StreamSource } from "../../../src/uplink/stream.ts";
-import { type Batch, Track } from "../../../src/uplink/track.ts";
+import { type Batch, Track, type TrackOptions } from "../../../src/uplink/track.ts";
 import { startServer, type TestServer } from "../../support/servers/server.ts";
 import { type Call, entriesOf, PREFIX } from "../../support/tools/uplink.ts";
 
 let servers: TestServer[];
 export let siteLink: RespClient;
-let centreLink: RespClient;
+export let centreLink: RespClient;
 export let site: Call;
 export let centre: Call;
 const closers: (() => void)[] = [];
@@ -54,6 +54,7 @@ export class Sender {
     type: "stream" | "series",
     isNew = false,
     readonly ledger = new Ledger(),
+    settings: Pick<TrackOptions, "limits" | "outbox"> = {},
   ) {
     const source =
       type === "stream" ? new StreamSource(key, PREFIX) : new SeriesSource(key, PREFIX);
@@ -62,6 +63,7 @@ export class Sender {
       batchBytes: 200,
       randomName: () => `n${++names}`,
       ledger,
+      ...settings,
     };
     this.track = new Track(source, options, isNew);
   }

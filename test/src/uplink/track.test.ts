@@ -608,9 +608,11 @@ describe("random faults", () => {
     type: "stream" | "series",
     write: () => Promise<unknown>,
     failsOver: boolean,
+    settings = {},
   ) {
     await write();
-    const senders = [new Sender(key, type), new Sender(key, type)];
+    const start = () => new Sender(key, type, false, undefined, settings);
+    const senders = [start(), start()];
     const late: Batch[] = [];
     let [restoreCentre, restoreSite] = [await centreCopy(senders[0]!), await siteCopy(key)];
     for (let step = 0; step < 300; step++) {
@@ -627,9 +629,10 @@ describe("random faults", () => {
           await sender.arrive(batch);
       else if (roll < 94) {
         late.push(...sender.cut());
-        senders[at] = new Sender(key, type);
+        senders[at] = start();
       } else if (roll < 96) restoreCentre = await centreCopy(sender);
-      else if (roll < 97) await restoreCentre();
+      // An outbox cannot send again what the centre loses.
+      else if (roll < 97 && !settings.outbox) await restoreCentre();
       else if (roll < 99) restoreSite = await siteCopy(key);
       else if (failsOver) await restoreSite();
     }
@@ -650,6 +653,65 @@ describe("random faults", () => {
       };
       const senders = await run(random, key, "stream", write, false);
       expect(await valuesAt(key)).toEqual([...first, ...counting(1, count)]);
+      for (const sender of senders) expect(sender).toMatchObject({ lost: 0, waiting: 0 });
+    });
+
+    test(`an outbox deletes all entries, but none before the centre and the workers have it; seed ${seed}`, async () => {
+      const random = new Prng(seed);
+      const key = `outbox:${seed}`;
+      const failsOver = seed % 2 === 0;
+      for (const group of ["workers", `atoll-outbox:${PREFIX}`])
+        await site("XGROUP", "CREATE", key, group, 0, "MKSTREAM");
+      const processed = new Set();
+      const work = async (count) => {
+        const reply = await site(
+          "XREADGROUP",
+          "GROUP",
+          "workers",
+          "w",
+          "COUNT",
+          count,
+          "STREAMS",
+          key,
+          ">",
+        );
+        for (const [id, [, value]] of reply?.[0][1] ?? []) {
+          processed.add(value);
+          await site("XACKDEL", key, "workers", "ACKED", "IDS", 1, id);
+        }
+      };
+      // A failover takes back the last entries. The count of added entries tells which ones the site has kept.
+      const kept = [];
+      const dropLost = async () => {
+        const info = await site("XINFO", "STREAM", key);
+        kept.length = info[info.indexOf("entries-added") + 1];
+      };
+      let count = 0;
+      const write = async () => {
+        await dropLost();
+        kept.push(`${++count}`);
+        await site("XADD", key, "1-*", "v", count);
+        if (random.chance(0.4)) await work(1 + random.below(5));
+      };
+      const senders = await run(random, key, "stream", write, failsOver, {
+        outbox: { groupsMin: 1 },
+      });
+      await dropLost();
+      await work(count);
+      expect(await site("XLEN", key)).toBe(0);
+      const arrived = await valuesAt(key);
+      expect(kept.filter((value) => !arrived.includes(value) || !processed.has(value))).toEqual([]);
+      if (!failsOver) expect([arrived, ...senders.map(({ lost }) => lost)]).toEqual([kept, 0, 0]);
+    });
+
+    test(`a stream with a limit ends with its newest entries, each once; seed ${seed}`, async () => {
+      const key = `limited:${seed}`;
+      let count = 0;
+      const write = () => site("XADD", key, `${1.8e12 + ++count}-0`, "v", count);
+      const senders = await run(new Prng(seed), key, "stream", write, false, {
+        limits: { length: 5 },
+      });
+      expect(await valuesAt(key)).toEqual(counting(count - 4, count));
       for (const sender of senders) expect(sender).toMatchObject({ lost: 0, waiting: 0 });
     });
 

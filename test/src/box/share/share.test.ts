@@ -1,6 +1,6 @@
 import { beforeEach, expect, test } from "bun:test";
 import { hashOf } from "../../../../src/acl/user.ts";
-import { uplinkWords } from "../../../../src/box/share/box-settings.ts";
+import { ignoredUplinkSettings, uplinkWords } from "../../../../src/box/share/box-settings.ts";
 import { nodeShareOf } from "../../../../src/box/share/node-share.ts";
 import { answerShare } from "../../../../src/box/share/requests.ts";
 import { parseText } from "../../../../src/box/share/text.ts";
@@ -196,6 +196,10 @@ test.each([
   ["uplink-prefix *", "ASCII characters"],
   ["uplink-rate fast", "bytes a second"],
   ["uplink-interval 0", "needs a time"],
+  ["uplink-retention 365", "with their unit"],
+  ["uplink-maxlen 0", "above 0"],
+  ["uplink-outbox on", "yes or no"],
+  ["uplink-outbox-groups 2", "needs uplink-outbox yes"],
   ["uplink-db -1", "number"],
   ["uplink-key-file /key", "need each other"],
   ["uplink-target redis://centre\nuplink-cacert-file /ca", "rediss://"],
@@ -203,6 +207,27 @@ test.each([
   const { refusal } = await apply(uplink + lines);
   expect([refusal, text]).toEqual([expect.stringContaining(cause), ""]);
   expect(refusal).not.toContain("hunter2");
+});
+
+test("limits and the outbox need a confirmation when they delete more, and boxes of 0.3.0 are named", async () => {
+  const lines = ["uplink-maxlen 500", "uplink-retention 30d", "uplink-outbox yes"];
+  for (const line of lines) expect((await apply(uplink + line)).refusal).toContain("deletes");
+  const file = uplink + lines.join("\n");
+  await ask({ kind: "apply", text: file, isTrial: false, isConfirmed: true });
+  const { settings } = parseText(text);
+  expect(uplinkWords(settings).slice(4)).toEqual([
+    "--centre-maxlen=500",
+    "--centre-retention=30d",
+    "--outbox",
+  ]);
+  const boxes = ["0.3.0", "0.4.0"].map((release, at) => ({ name: `box${at}`, release }));
+  expect(ignoredUplinkSettings(settings, boxes)).toEqual([
+    expect.stringMatching(/^box0 .* uplink-outbox /),
+  ]);
+  expect((await apply(file.replace("30d", "40h"))).refusal).toContain("40h deletes");
+  expect((await apply("# none")).refusal).toContain("the outbox's group stays");
+  expect((await apply(file.replace("30d", "40d").replace("yes", "no"))).refusal).toBeUndefined();
+  expect(uplinkWords(parseText(text).settings)).not.toContain("--outbox");
 });
 
 test("an uplink needs three lines, and another target or prefix needs a confirmation", async () => {

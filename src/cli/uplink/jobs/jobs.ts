@@ -1,0 +1,60 @@
+/** Runs one job of `atoll uplink`: it shows what the job gives up, asks for confirmation, and then does it. */
+import { messageOf } from "../../../base/attempt.ts";
+import { toByteText } from "../../../base/bytes/bytes.ts";
+import { printableUnicode } from "../../../base/text/printable.ts";
+import { writeText } from "../../../terminal/visible.ts";
+import { readLine } from "../../client/input.ts";
+import { reportError } from "../../shared/report-error.ts";
+import type { JobOptions, UplinkOptions } from "../options.ts";
+import { Jumps } from "./jumps.ts";
+import { Removal } from "./remove.ts";
+import { type Plan, Session } from "./session.ts";
+
+const linesMax = 100;
+
+/** Returns the exit code, which is 1 if any part has failed. */
+export async function runJob(job: JobOptions, options: UplinkOptions): Promise<number> {
+  const session = new Session(options);
+  const tool = `uplink ${job.name}`;
+  let code = 0;
+  const reportProblems = (): void => {
+    for (const line of shortList(session.problems.splice(0)))
+      code = reportError(tool, printableUnicode(line));
+  };
+  try {
+    await session.reach("site");
+    const { lines, summary, perform } = await planOf(job, session);
+    print([...shortList(lines), ...summary.split("\n")]);
+    reportProblems();
+    if (perform === undefined || job.isDryRun) print(["Nothing was changed."]);
+    else if (job.isConfirmed || (await confirm())) print((await perform()).split("\n"));
+    else
+      session.problems.push(
+        "this was not confirmed, so nothing was changed. In a script, add --yes",
+      );
+  } catch (error) {
+    session.problems.push(messageOf(error));
+  }
+  reportProblems();
+  return code;
+}
+
+function planOf({ name, only, id, isDryRun }: JobOptions, session: Session): Promise<Plan> {
+  if (name === "remove") return new Removal(session).plan(isDryRun);
+  const jumps = new Jumps(session, only && toByteText(only));
+  return name === "skip" ? jumps.skip(id) : jumps.startNow();
+}
+
+async function confirm(): Promise<boolean> {
+  writeText(1, "Continue? (type 'yes' to accept): ");
+  return (await readLine()).trim() === "yes";
+}
+
+function shortList(lines: readonly string[]): readonly string[] {
+  if (lines.length <= linesMax) return lines;
+  return [...lines.slice(0, linesMax), `and ${lines.length - linesMax} more`];
+}
+
+function print(lines: readonly string[]): void {
+  for (const line of lines) writeText(1, `${printableUnicode(line)}\n`);
+}

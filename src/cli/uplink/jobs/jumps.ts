@@ -1,0 +1,147 @@
+/** `atoll uplink start-now` and `atoll uplink skip`. Both work beside a running uplink: see `src/uplink/jump.ts`. */
+import { counted } from "../../../base/text/format.ts";
+import type { Reply } from "../../../resp/reply.ts";
+import { scripts } from "../../../uplink/centre.ts";
+import { CentreCopy, type Request } from "../../../uplink/copy.ts";
+import {
+  changedMeanwhile,
+  type Jump,
+  planSkip,
+  planStartNow,
+  stampJump,
+} from "../../../uplink/jump.ts";
+import { type Cursors, parsePosition } from "../../../uplink/marks.ts";
+import type { Source } from "../../../uplink/source.ts";
+import { shownKey } from "../findings.ts";
+import { randomName } from "../forwarder.ts";
+import { Line } from "../line.ts";
+import { itemsText, type Plan, type Session, type SiteKey } from "./session.ts";
+
+interface KeyJump extends SiteKey {
+  readonly copy: CentreCopy;
+  readonly jump: Jump;
+}
+
+export class Jumps {
+  private readonly line: Line;
+
+  /** `only` is the name of a single key to act on. */
+  constructor(
+    private readonly session: Session,
+    private readonly only: string | undefined,
+  ) {
+    this.line = new Line(session.options.rate, () => undefined);
+  }
+
+  async startNow(): Promise<Plan> {
+    const keys = await this.plan(async ({ source, look }, cursors) => {
+      const plan = planStartNow(source, look, cursors);
+      return plan.kind === "jump" ? plan.jump : undefined;
+    });
+    if (keys.length === 0)
+      return { lines: [], summary: "Nothing was found that waits to be sent." };
+    return {
+      lines: keys.map(
+        ({ source, jump: { items, target } }) =>
+          `${shownKey(source.key)}: ${itemsText(source, items)}, up to ${source.textOf(target.through)}`,
+      ),
+      summary: `These will not be sent, and will not count as lost. ${this.fateOf(keys)}`,
+      perform: async () =>
+        `The uplink starts from now in ${counted(await this.perform(keys), "key")}.`,
+    };
+  }
+
+  /** Without `id`, it skips only entries that no centre can accept. So a repeated command never skips a good entry. */
+  async skip(id: string | undefined): Promise<Plan> {
+    const waiting = await this.plan(async ({ source, look, run }, cursors) => {
+      const plan = await run(planSkip(source, look, cursors));
+      if (plan.kind === "refused") throw new Error(plan.reason);
+      return plan.kind === "jump" ? plan.jump : undefined;
+    });
+    const keys = waiting.filter(({ jump: { skipped } }) =>
+      id === undefined ? skipped?.problem : skipped?.id === id,
+    );
+    if (keys.length > 0)
+      return {
+        lines: keys.map(nextItemLine),
+        summary: `These will not be sent, and will count as lost. ${this.fateOf(keys)}`,
+        perform: async () =>
+          `Skipped one item in ${counted(await this.perform(keys), "key")}. A running uplink continues at its next attempts.`,
+      };
+    if (id === undefined)
+      return {
+        lines: waiting.map(nextItemLine),
+        summary:
+          "No entry was found that is too large to send. To skip the next item of a key for another reason, add --only KEY --id ID.",
+      };
+    const next = waiting[0]?.jump.skipped?.id;
+    if (
+      next !== undefined &&
+      (next.includes("-") !== id.includes("-") || parsePosition(next) < parsePosition(id))
+    )
+      throw new Error(`only the next item can be skipped, which is ${next}`);
+    return { lines: [], summary: `${id} was not found among the items that wait to be sent.` };
+  }
+
+  private fateOf(keys: readonly KeyJump[]): string {
+    return this.session.options.outbox || keys.some(({ look }) => look.hasOutbox)
+      ? "The outbox will delete the entries at the site, as if they had been sent."
+      : "They stay at the site.";
+  }
+
+  /** The key is read before the centre is asked. Otherwise what an outbox deletes in between would look lost. */
+  private async plan(
+    jumpOf: (key: SiteKey, cursors: Cursors) => Promise<Jump | undefined>,
+  ): Promise<KeyJump[]> {
+    const { session, only } = this;
+    await session.reach("centre");
+    const sources = (await session.sources()).filter(
+      ({ key }) => session.matches(key) && key === (only ?? key),
+    );
+    if (sources.length === 0)
+      throw new Error(
+        `no stream or time series ${only === undefined ? "" : `named ${shownKey(only)} `}matches the uplink's patterns`,
+      );
+    return session.each(
+      sources,
+      ({ key }) => key,
+      async (source) => {
+        const key = await session.read(source);
+        if (key === undefined) return undefined;
+        const copy = new CentreCopy(session.options.prefix, source.key);
+        const question = copy.question();
+        copy.onAnswer(question, await this.send(source, question));
+        if (copy.cursors === undefined) throw new Error("the centre has not told what it has");
+        const jump = await jumpOf(key, copy.cursors);
+        return jump && { ...key, copy, jump };
+      },
+    );
+  }
+
+  /** Returns how many keys have moved. */
+  private async perform(keys: readonly KeyJump[]): Promise<number> {
+    const moved = await this.session.each(
+      keys,
+      ({ source }) => source.key,
+      async ({ source, run, copy, jump }) => {
+        const stamp = await run(stampJump(source, jump, randomName()));
+        if (stamp.kind === "refused") throw new Error(stamp.reason);
+        const request = copy.jump(stamp.branch, stamp.cursor, jump.skipped === undefined);
+        if ((await this.send(source, request)).text !== "0") throw new Error(changedMeanwhile);
+        return source;
+      },
+    );
+    return moved.length;
+  }
+
+  private send({ type }: Source, { words }: Request): Promise<Reply> {
+    return this.session.call("centre", words[0]!, (peer) =>
+      this.line.run(peer, scripts[type], words),
+    );
+  }
+}
+
+function nextItemLine({ source, jump: { skipped } }: KeyJump): string {
+  const item = source.type === "stream" ? "entry" : "sample";
+  return `${shownKey(source.key)}: ${skipped?.problem ?? `the next ${item} is ${skipped?.id}`}`;
+}

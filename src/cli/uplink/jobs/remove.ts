@@ -1,0 +1,170 @@
+/** `atoll uplink remove`: deletes what a stopped uplink has left at both ends, but no data. */
+
+import { messageOf } from "../../../base/attempt.ts";
+import { counted } from "../../../base/text/format.ts";
+import { deleteHashScript } from "../../../uplink/centre.ts";
+import { namePart, stateKeyOf, streamOfStampsKey } from "../../../uplink/names.ts";
+import { clockKeysOf, statusKeyOf } from "../../../uplink/status.ts";
+import { shownKey } from "../findings.ts";
+import { clientName } from "../options.ts";
+import { itemsText, type Plan, type Session, type SiteKey } from "./session.ts";
+
+const stillRunning = "the uplink is running, and would write its marks again. Stop it first";
+
+interface SiteTraces {
+  /** The keys with marks or an outbox. */
+  readonly marked: readonly SiteKey[];
+  readonly hashes: readonly string[];
+  /** The keys that may have been sent. */
+  readonly names: readonly string[];
+}
+
+interface CentreTraces {
+  readonly hashes: readonly string[];
+  readonly clocks: readonly string[];
+}
+
+export class Removal {
+  /** Sentences about what a user's rights do not allow. */
+  private readonly notes = new Set<string>();
+  private readonly prefix: string;
+
+  constructor(private readonly session: Session) {
+    this.prefix = session.options.prefix;
+  }
+
+  async plan(isDryRun: boolean): Promise<Plan> {
+    if (await this.isRunning()) {
+      if (!isDryRun) throw new Error(stillRunning);
+      this.notes.add("The uplink is running, and must be stopped first.");
+    }
+    const site = await this.findAtSite();
+    // The centre may be gone for good, and an outbox that stays would fill the site.
+    const centre = await this.findAtCentre(site.names).catch((error): CentreTraces => {
+      this.session.problems.push(`${messageOf(error)}. Nothing is removed there`);
+      return { hashes: [], clocks: [] };
+    });
+    const centreCount = centre.hashes.length + centre.clocks.length;
+    if (site.marked.length + site.hashes.length + centreCount === 0)
+      return {
+        lines: [],
+        summary: [`Nothing of the uplink ${this.prefix} was found.`, ...this.notes].join("\n"),
+      };
+    const summary = [
+      `This removes the marks of the uplink ${this.prefix} from ${counted(site.marked.length, "key")} at the site, and ${counted(centreCount, "key")} with its progress and status at the centre.`,
+      "The data stays. An uplink that starts later sends everything again, and may repeat entries.",
+      ...this.notes,
+    ].join("\n");
+    return {
+      lines: site.marked.map(tracesLine),
+      summary,
+      perform: () => this.perform(site, centre),
+    };
+  }
+
+  /** The uplink of release 0.3.0 has no prefix in its client's name, so it may be this one. */
+  private async isRunning(): Promise<boolean> {
+    const fields = [` name=${clientName} `, ` name=${clientName}:${this.prefix} `];
+    for (const peer of this.session.site.primaries) {
+      await peer.open();
+      const reply = await peer.connection?.call(["CLIENT", "LIST"]);
+      if (reply === undefined || reply.type === "error")
+        this.notes.add(
+          "The uplink must be stopped first. That could not be checked, which needs +client|list at the site.",
+        );
+      else if (fields.some((field) => reply.text.includes(field))) return true;
+    }
+    return false;
+  }
+
+  /** Looks at all keys, because the patterns may have been different earlier. */
+  private async findAtSite(): Promise<SiteTraces> {
+    const { session, prefix } = this;
+    const keys = await session.each(
+      await session.sources(),
+      ({ key }) => key,
+      (source) =>
+        session.read(source).catch((error) => {
+          if (
+            session.matches(source.key) ||
+            !/NOPERM|only be sent from Atoll/.test(messageOf(error))
+          )
+            throw error;
+          return undefined;
+        }),
+    );
+    const isMarked = ({ look }: SiteKey): boolean =>
+      look.stamps.length > 0 || look.hasOutbox === true;
+    const hashes = (await session.scan("site", `${namePart}*`, "hash")).filter(
+      (name) => streamOfStampsKey(prefix, name) !== undefined,
+    );
+    const sent = keys.filter((key) => isMarked(key) || session.matches(key.source.key));
+    const names = [
+      ...sent.map(({ source }) => source.key),
+      ...hashes.flatMap((name) => streamOfStampsKey(prefix, name) ?? []),
+    ];
+    return { marked: keys.filter(isMarked), hashes, names };
+  }
+
+  private async findAtCentre(names: readonly string[]): Promise<CentreTraces> {
+    const { session, prefix } = this;
+    await session.reach("centre");
+    const existing = (keys: readonly string[]): Promise<string[]> =>
+      session.each([...new Set(keys)], String, async (key) =>
+        (await session.call("centre", key, ["EXISTS", key])).text === "1" ? key : undefined,
+      );
+    const pattern = `${prefix}${namePart}*`;
+    const scanned = await session.scan("centre", pattern, "hash").catch(() => {
+      this.notes.add(
+        `The centre could not be searched, which needs +scan. If the site has deleted keys, their hashes stay there; they match ${pattern}`,
+      );
+      return [];
+    });
+    const derived = names.map((name) => stateKeyOf(prefix, name));
+    return {
+      hashes: await existing([statusKeyOf(prefix), ...derived, ...scanned]),
+      clocks: await existing(clockKeysOf(prefix)),
+    };
+  }
+
+  /** The centre comes first, because the site's marks tell a repeated command which keys were sent. */
+  private async perform(site: SiteTraces, centre: CentreTraces): Promise<string> {
+    const { session } = this;
+    if (await this.isRunning()) throw new Error(stillRunning);
+    const deleteHashes = (end: "site" | "centre", names: readonly string[]): Promise<unknown[]> =>
+      session.each(names, String, (name) =>
+        session.call(end, name, ["EVAL", deleteHashScript, "1", name]),
+      );
+    const hashes = await deleteHashes("centre", centre.hashes);
+    const denied: string[] = [];
+    const clocks = await session.each(centre.clocks, String, (name) =>
+      session.call("centre", name, ["DEL", name]).catch((error) => {
+        if (!messageOf(error).includes("NOPERM")) throw error;
+        denied.push(name);
+        return undefined;
+      }),
+    );
+    const cleaned = await session.each(
+      site.marked,
+      ({ source }) => source.key,
+      async ({ source, look }) => {
+        for (const command of source.removeAll(look.stamps))
+          await session.call("site", source.key, command);
+        return source;
+      },
+    );
+    await deleteHashes("site", site.hashes);
+    // Only Atoll has this command. Other uplinks of the site appear again with their next report.
+    for (const peer of session.site.primaries) await peer.connection?.call(["UPLINK", "FORGET"]);
+    const done = `Removed the marks from ${counted(cleaned.length, "key")} at the site, and ${counted(hashes.length + clocks.length, "key")} at the centre.`;
+    if (denied.length === 0) return done;
+    return `${done}\nThe user may not run DEL, so the uplink's clock stays at the centre. To remove it, run this there: DEL ${denied.join(" ")}`;
+  }
+}
+
+function tracesLine({ source, look }: SiteKey): string {
+  const read = Math.max(0, ...look.stamps.map(({ mark }) => mark.count));
+  const unsent = Math.min(look.length, look.added - read);
+  const traces = look.hasOutbox ? "marks and the outbox's group" : "marks";
+  return `${shownKey(source.key)}: ${traces}${unsent > 0 ? `; at least ${itemsText(source, unsent)} unsent` : ""}`;
+}

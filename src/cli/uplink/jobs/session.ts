@@ -1,0 +1,126 @@
+/** What a job needs of the two ends. Unlike the uplink, it does not retry: each failure is thrown as a message for the user. */
+import { messageOf } from "../../../base/attempt.ts";
+import { keyHashSlot } from "../../../base/redis/hash-slot.ts";
+import { counted } from "../../../base/text/format.ts";
+import { globMatch } from "../../../base/text/glob.ts";
+import type { Reply } from "../../../resp/reply.ts";
+import { readKey } from "../../../uplink/jump.ts";
+import { SeriesSource } from "../../../uplink/series.ts";
+import type { Look, SiteSteps, Source } from "../../../uplink/source.ts";
+import { isClockKey } from "../../../uplink/status.ts";
+import { StreamSource } from "../../../uplink/stream.ts";
+import { scanPrimaries, typeNames } from "../discovery.ts";
+import { openEnds } from "../ends.ts";
+import { shownKey } from "../findings.ts";
+import { withoutScriptPlace } from "../messages.ts";
+import type { UplinkOptions } from "../options.ts";
+import type { KeyRequest, Servers } from "../servers.ts";
+import { performSteps } from "../visit.ts";
+
+const namesMax = 1_000_000;
+/** This many keys are handled at a time, because the line may have a long round trip. */
+const parallelMax = 16;
+
+/** What a job would do. All texts have one character for each byte. */
+export interface Plan {
+  /** One line for each key that gives something up. */
+  readonly lines: readonly string[];
+  readonly summary: string;
+  /** Does it, and returns the closing sentences. It is missing if there is nothing to do. */
+  perform?(): Promise<string>;
+}
+
+export interface SiteKey {
+  readonly source: Source;
+  readonly look: Look;
+  /** Runs further steps on the connection that has read the look. */
+  run<Result>(steps: SiteSteps<Result>): Promise<Result>;
+}
+
+export class Session {
+  readonly site: Servers;
+  readonly centre: Servers;
+  /** What has failed while the job went on with other keys. */
+  readonly problems: string[] = [];
+
+  constructor(readonly options: UplinkOptions) {
+    const { site, centre } = openEnds(options, () => undefined);
+    this.site = site;
+    this.centre = centre;
+  }
+
+  async reach(end: "site" | "centre"): Promise<void> {
+    const problem = (await this[end].reach()) ?? this.site.slotsRefusal;
+    if (problem !== undefined) throw new Error(`the ${end} cannot be used: ${problem}`);
+  }
+
+  matches(key: string): boolean {
+    return this.options.patterns.some((pattern) => globMatch(pattern, key));
+  }
+
+  async scan(end: "site" | "centre", pattern: string, type: string): Promise<string[]> {
+    const names = new Set<string>();
+    const problem = await scanPrimaries(this[end], pattern, type, (keys) => {
+      for (const key of keys) if (names.size <= namesMax) names.add(key);
+    });
+    if (problem !== undefined) throw new Error(`the ${end} cannot be searched: ${problem}`);
+    if (names.size > namesMax) throw new Error(`the ${end} has more than ${namesMax} such keys`);
+    return [...names].sort();
+  }
+
+  /** Returns all streams and series of the site, also those that no pattern matches. */
+  async sources(): Promise<Source[]> {
+    const sources: Source[] = [];
+    for (const [type, name] of typeNames) {
+      const SourceOfType = type === "stream" ? StreamSource : SeriesSource;
+      for (const key of await this.scan("site", "*", name))
+        if (!isClockKey(key)) sources.push(new SourceOfType(key, this.options.prefix));
+    }
+    return sources;
+  }
+
+  /** Returns undefined if the key is gone. */
+  async read(source: Source): Promise<SiteKey | undefined> {
+    const peer = this.site.peerFor(keyHashSlot(source.key))!;
+    await peer.open();
+    const { connection } = peer;
+    const run = async <Result>(steps: SiteSteps<Result>): Promise<Result> => {
+      const result = connection && (await performSteps(this.site, peer, connection, steps));
+      if (result === undefined) throw new Error("the connection to the site was lost");
+      return result;
+    };
+    const reading = await run(readKey(source));
+    if (reading.kind === "refused") throw new Error(`at the site: ${reading.reason}`);
+    return reading.kind === "look" ? { source, look: reading.look, run } : undefined;
+  }
+
+  async call(end: "site" | "centre", key: string, command: KeyRequest): Promise<Reply> {
+    const { peer, reply } = await this[end].callFor(key, command);
+    if (reply !== undefined && reply.type !== "error") return reply;
+    throw new Error(`at the ${end}: ${reply?.text ?? peer.problem}`);
+  }
+
+  /** Returns the defined results in order. A failure is added to `problems`, and does not stop the other items. */
+  async each<Item, Result>(
+    items: readonly Item[],
+    nameOf: (item: Item) => string,
+    handle: (item: Item) => Promise<Result | undefined>,
+  ): Promise<Result[]> {
+    const results: Result[] = [];
+    for (let from = 0; from < items.length; from += parallelMax) {
+      const attempts = items.slice(from, from + parallelMax).map((item) =>
+        handle(item).catch((error) => {
+          this.problems.push(`${shownKey(nameOf(item))}: ${withoutScriptPlace(messageOf(error))}`);
+          return undefined;
+        }),
+      );
+      for (const result of await Promise.all(attempts))
+        if (result !== undefined) results.push(result);
+    }
+    return results;
+  }
+}
+
+export function itemsText({ type }: Source, count: number): string {
+  return type === "stream" ? counted(count, "entry", "entries") : counted(count, "sample");
+}

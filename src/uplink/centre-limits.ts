@@ -1,0 +1,74 @@
+/**
+ * The parts of the centre's scripts (`centre.ts`) that limit the size of a key there. They keep these fields in its hash:
+ *
+ *   limit      the length or the retention that is in force
+ *   unmet      why that is not the limit that the site asks for: `shrinking` or `denied`
+ *   span       of a series with a limit: the oldest and the newest time that it has had since
+ *
+ * A limit may be a typing error. So a key that exceeds it is never cut at once: each new item removes about two old ones,
+ * and the uplink warns until the key fits. That needs no clock, and an idle key loses nothing.
+ */
+
+export interface CentreLimits {
+  /** The most entries of a stream. */
+  readonly length?: number | undefined;
+  readonly retentionMs?: number | undefined;
+}
+
+const helpers = `local function noteLimit(inForce, unmet)
+  if get('limit') ~= inForce then set('limit', inForce) end
+  if get('unmet') ~= unmet then publish('unmet', unmet) end
+end
+local function whole(number) return string.format('%.0f', number) end`;
+
+/** Defines `add`, which appends the entry at an index of `words`. The last entry of a batch trims, so XTRIM is not needed. */
+export const lengthLimit = `${helpers}
+local lengthMax = limit
+if limit ~= '' and not isMissing and get('limit') ~= limit then
+  local length, at = describe('XINFO', 'STREAM', key).length, first
+  while at <= #words do length, at = length - 1, at + 2 + words[at + 1] end
+  lengthMax = whole(math.max(length, limit + 0))
+end
+noteLimit(lengthMax, lengthMax == limit and '' or 'shrinking')
+local function add(call, id, at)
+  local last = at + 1 + words[at + 1]
+  if limit == '' or last < #words then return call('XADD', key, id, unpack(words, at + 2, last)) end
+  return call('XADD', key, 'MAXLEN', lengthMax, id, unpack(words, at + 2, last))
+end`;
+
+/**
+ * Sets the retention of an existing series. Without a limit, it takes back only a retention that it has set itself.
+ *
+ * Retention counts back from the newest sample, so one sample from a clock that is years ahead would empty the series.
+ * `isAhead` finds such a sample by the centre's clock, unless the series was already ahead of that clock.
+ */
+export const retentionLimit = `${helpers}
+local oldest, newest = get('span'):match('(%d+) (%d+)')
+oldest, newest = not isMissing and tonumber(oldest), not isMissing and tonumber(newest)
+local nowMs
+local function isAhead(time)
+  local margin = limit ~= '' and newest and limit / 2
+  if not margin or time <= newest + margin then return false end
+  nowMs = nowMs or (info('server', 'server_time_usec:(%d+)') or math.huge) / 1000
+  return newest <= nowMs + margin and time > nowMs + margin
+end
+local function may(command) return has(command, key) and redis.acl_check_cmd(command, key) end
+if isMissing or get('limit') == limit then noteLimit(limit, '')
+elseif not (may('TS.INFO') and may('TS.ALTER')) then noteLimit(get('limit'), 'denied')
+else
+  local series, retention = describe('TS.INFO', key), tonumber(limit) or 0
+  local present, from, to = series.retentionTime, series.firstTimestamp, series.lastTimestamp
+  if series.totalSamples > 0 then oldest, newest = oldest or from, to end
+  if limit == '' then
+    if whole(present) ~= get('limit') then retention = present end
+  elseif series.totalSamples > 1 and (present == 0 or present > retention) then
+    local top, step = to, (to - from) / (series.totalSamples - 1)
+    for at = first, #ARGV, 2 do
+      if not isAhead(ARGV[at] + 0) then top, from = math.max(top, ARGV[at] + 0), from + 2 * step end
+    end
+    retention = math.max(retention, math.ceil(top - from))
+  end
+  if retention ~= present then redis.call('TS.ALTER', key, 'RETENTION', whole(retention)) end
+  local inForce = limit == '' and '' or whole(retention)
+  noteLimit(inForce, inForce == limit and '' or 'shrinking')
+end`;

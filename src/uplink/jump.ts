@@ -1,0 +1,124 @@
+/**
+ * Moves an uplink past items without sending them, for `atoll uplink start-now` and `atoll uplink skip`.
+ *
+ * A jump is a branch of its own (see `marks.ts`): a stamp at the site, and then a cursor at the centre. To a running uplink
+ * it looks like a second uplink that has sent these items. A jump that ends before it has written the cursor has no effect.
+ */
+import { hasUnsent, markAfter, markAt } from "./advance.ts";
+import { entryProblem } from "./large-entry.ts";
+import {
+  type Cursors,
+  type Mark,
+  markText,
+  nowhere,
+  numberOf,
+  oldestOf,
+  openingNote,
+  parsePosition,
+  type Start,
+  startOf,
+  surplusOf,
+} from "./marks.ts";
+import { nameTagOf } from "./names.ts";
+import type { Look, Reading, SiteSteps, Source, Wanted } from "./source.ts";
+import { validStamps } from "./stamps.ts";
+
+export interface Jump {
+  /** The key as it was before the centre told its cursors. */
+  readonly look: Look;
+  readonly start: Start;
+  readonly target: Mark;
+  /** How many items it gives up. */
+  readonly items: number;
+  /** Set if it skips one item. `problem` says why no centre can accept that item, if that is so. */
+  readonly skipped?: { readonly id: string; readonly problem: string | undefined };
+}
+
+type Refusal = Extract<Reading, { kind: "refused" }>;
+export type JumpPlan = { readonly kind: "jump"; readonly jump: Jump } | { readonly kind: "none" };
+export type JumpStamp =
+  | { readonly kind: "stamped"; readonly branch: string; readonly cursor: string }
+  | Refusal;
+
+export const changedMeanwhile = "the key has changed in the meantime; run the command again";
+
+export function readKey(source: Source, wanted?: Wanted): SiteSteps<Reading> {
+  return source.read(wanted, (stored) => stored);
+}
+
+/** Plans to give up all that waits. These items do not count as lost. */
+export function planStartNow(source: Source, look: Look, cursors: Cursors): JumpPlan {
+  const start = startIn(source, look, cursors);
+  if (look.length === 0 || !hasUnsent(start.mark, look)) return { kind: "none" };
+  const { count, lost } = markAt(start.mark, look, false);
+  const through = look.last > start.mark.through ? look.last : start.mark.through;
+  const target = { through, count: look.added, lost };
+  return { kind: "jump", jump: { look, start, target, items: Math.max(1, look.added - count) } };
+}
+
+/** Plans to give up the next item, which counts as lost. The content of an entry is not read. */
+export function* planSkip(
+  source: Source,
+  look: Look,
+  cursors: Cursors,
+): SiteSteps<JumpPlan | Refusal> {
+  const start = startIn(source, look, cursors);
+  const oneItem = { bytes: 1, entryBytes: 0, withLabels: false, lateSince: undefined };
+  const reading = yield* readKey(source, { ...start.mark, ...oneItem });
+  if (reading.kind !== "look") return refusalOf(reading);
+  const { page } = reading.look;
+  const [id] = page.words;
+  if (id === undefined) return { kind: "none" };
+  const isStream = source.type === "stream";
+  const passed = isStream ? { ...page, count: 1, next: parsePosition(id) + 1n } : page;
+  const mark = markAfter(start.mark, { ...reading.look, page: passed });
+  const target = { ...mark, lost: mark.lost + 1 };
+  const skipped = { id, problem: isStream ? entryProblem(page) : undefined };
+  return { kind: "jump", jump: { look, start, target, items: 1, skipped } };
+}
+
+/** Writes the jump's stamp. This must use the connection on which the jump was planned. */
+export function* stampJump(source: Source, jump: Jump, randomName: string): SiteSteps<JumpStamp> {
+  const before = yield* readKey(source);
+  if (before.kind !== "look") return refusalOf(before);
+  const { added, length } = jump.look;
+  const stamps = validStamps(source, before.look);
+  const base = stamps[0]?.base ?? Math.max(0, added - length);
+  const number = Math.max(0, ...stamps.map(({ branch }) => numberOf(branch))) + 1;
+  const branch = `${number}.${nameTagOf(source.key)}${randomName}`;
+  const [created] = yield source.write({
+    kind: "create",
+    stamps: [{ branch, note: openingNote(base, before.look.added) }],
+    obsolete: stamps.length > 0 ? surplusOf(stamps, jump.start.branch) : before.look.stamps,
+  });
+  if (created!.type === "error") return { kind: "refused", reason: created!.text };
+  const after = yield* readKey(source);
+  if (after.kind !== "look" || !stillHolds(source, jump, after.look)) return refusalOf(after);
+  const cursor = markText(jump.target, source.textOf);
+  const stamp = { branch, note: `${base}:${after.look.added}:${cursor}` };
+  const [reply] = yield source.write({ kind: "extend", stamps: [stamp], obsolete: [] });
+  if (reply!.text === "1") return { kind: "stamped", branch, cursor };
+  return { kind: "refused", reason: reply!.type === "error" ? reply!.text : changedMeanwhile };
+}
+
+function startIn(source: Source, look: Look, cursors: Cursors): Start {
+  const stamps = validStamps(source, look);
+  if (stamps.length > 0) return startOf(cursors, stamps);
+  const count = Math.max(0, look.added - look.length);
+  return { mark: { through: nowhere, count, lost: 0 }, branch: undefined };
+}
+
+/** The user may take long to confirm. The key must still be the same, and a skip must not pass over new late samples. */
+function stillHolds(source: Source, { look, start, skipped }: Jump, now: Look): boolean {
+  const origin = oldestOf(validStamps(source, look).map(({ branch }) => branch));
+  const isSameKey = validStamps(source, now).some(({ branch }) => !origin || branch === origin);
+  if (!isSameKey || now.added < look.added || now.last < look.last) return false;
+  const [was, is] = [look, now].map(
+    ({ stamps }) => stamps.find(({ branch }) => branch === start.branch)?.late,
+  );
+  return skipped === undefined || (was?.from === is?.from && was?.to === is?.to);
+}
+
+function refusalOf(reading: Reading): Refusal {
+  return reading.kind === "refused" ? reading : { kind: "refused", reason: changedMeanwhile };
+}

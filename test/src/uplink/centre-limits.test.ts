@@ -1,0 +1,132 @@
+import { describe, expect, test } from "bun:test";
+import { describeWithLater } from "../../support/servers/later-servers.ts";
+import { PREFIX, samplesOf } from "../../support/tools/uplink.ts";
+import {
+  add,
+  centre,
+  centreLink,
+  counting,
+  Sender,
+  site,
+  siteCopy,
+  useServers,
+  valuesAt,
+} from "./sender.ts";
+
+const hourMs = 3_600_000;
+const sendStream = (key, length?) =>
+  new Sender(key, "stream", false, undefined, { limits: { length } }).settle();
+const sendSeries = (key, hours?) =>
+  new Sender(key, "series", false, undefined, {
+    limits: { retentionMs: hours && hours * hourMs },
+  }).settle();
+const write = (key, from, to) => add(key, 1.7e12 + from, 1.7e12 + to, (n) => `${n - 1.7e12}`);
+async function record(key, from, to) {
+  for (let hour = from; hour <= to; hour++) await site("TS.ADD", key, 1.7e12 + hour * hourMs, hour);
+}
+const hoursAt = async (key) => [...(await samplesOf(centre, PREFIX + key)).values()];
+
+async function withRightsOfGuide(work, ...more) {
+  const rights = "+eval +exists +hget +hgetall +hset +hdel +xadd +xinfo +xrange +info";
+  await centre(
+    "ACL",
+    "SETUSER",
+    "plant7",
+    "on",
+    "nopass",
+    `~${PREFIX}*`,
+    ...rights.split(" "),
+    ...more,
+  );
+  await centreLink.send(["AUTH", "plant7", ""]);
+  await work().finally(() => centreLink.send(["AUTH", "default", ""]));
+}
+
+function streamTests() {
+  test("a long stream loses two entries for each new one, until it fits or the limit is corrected", () =>
+    withRightsOfGuide(async () => {
+      await write("long", 1, 60);
+      await sendStream("long");
+      await write("long", 61, 63);
+      expect((await sendStream("long", 5)).track.isShrinking).toBeTrue();
+      expect(await valuesAt("long")).toEqual(counting(7, 63));
+      await write("long", 64, 64);
+      expect((await sendStream("long", 500)).track.isShrinking).toBeFalse();
+      expect(await valuesAt("long")).toEqual(counting(7, 64));
+      await write("long", 65, 130);
+      expect(await sendStream("long", 5)).toMatchObject({ lost: 0, track: { isShrinking: false } });
+      expect(await valuesAt("long")).toEqual(counting(126, 130));
+    }));
+
+  test("what the limit has trimmed is neither repeated nor lost when the site loses its marks", async () => {
+    await write("again", 1, 40);
+    const restore = await siteCopy("again");
+    await sendStream("again", 5);
+    await restore();
+    expect(await sendStream("again", 5)).toMatchObject({ sent: 40, lost: 0 });
+    expect(await centre("XRANGE", `${PREFIX}again`, "-", "+")).toEqual(
+      (await site("XRANGE", "again", "-", "+")).slice(-5),
+    );
+  });
+
+  test("new entries are not taken for trimmed ones after a clock was ahead", async () => {
+    await write("clock", 901, 910);
+    await sendStream("clock", 3);
+    await site("DEL", "clock");
+    await write("clock", 1, 2);
+    await sendStream("clock", 3);
+    expect(await valuesAt("clock")).toEqual(["910", "1", "2"]);
+  });
+}
+
+describeWithLater(["valkey9"], "limits at Valkey", () => {
+  useServers({}, { real: "valkey9" });
+  streamTests();
+});
+
+describe("limits at Atoll", () => {
+  useServers();
+  streamTests();
+
+  test("samples that the retention has trimmed are no loss when they are sent again", async () => {
+    await record("resent", 1, 40);
+    const restore = await siteCopy("resent");
+    await sendSeries("resent", 4);
+    await restore();
+    expect(await sendSeries("resent", 4)).toMatchObject({ sent: 40, lost: 0 });
+    expect(await hoursAt("resent")).toEqual(counting(36, 40));
+  });
+
+  test("a long series shrinks as slowly, also after a long pause, and grows again without the limit", async () => {
+    await record("old", 1, 60);
+    await sendSeries("old");
+    await record("old", 200, 200);
+    expect((await sendSeries("old", 4)).track.isShrinking).toBeTrue();
+    expect(await hoursAt("old")).toEqual([...counting(3, 60), "200"]);
+    await record("old", 201, 270);
+    expect(await sendSeries("old", 4)).toMatchObject({ lost: 0, track: { isShrinking: false } });
+    expect(await hoursAt("old")).toEqual(counting(266, 270));
+    await record("old", 271, 280);
+    await sendSeries("old");
+    expect((await hoursAt("old")).slice(-15)).toEqual(counting(266, 280));
+  });
+
+  test("the guide's rights give a new series its retention, and a change is reported as denied", () =>
+    withRightsOfGuide(async () => {
+      await record("rights", 1, 10);
+      expect((await sendSeries("rights", 4)).track.copy.unmetLimit).toBe("");
+      await record("rights", 11, 11);
+      expect((await sendSeries("rights", 2)).track.copy.unmetLimit).toBe("denied");
+      expect(await hoursAt("rights")).toEqual(counting(7, 11));
+    }, "+ts.add"));
+
+  test("a sample from a wrong clock counts as lost, and does not empty the series", async () => {
+    await record("wrong", 1, 3);
+    await sendSeries("wrong");
+    await record("wrong", 900_000, 900_000);
+    expect((await sendSeries("wrong", 4)).lost).toBe(1);
+    await site("TS.ADD", "wrong", 5000, 0);
+    expect((await sendSeries("wrong", 4)).lost).toBe(2);
+    expect(await hoursAt("wrong")).toEqual(counting(1, 3));
+  });
+});
