@@ -1,0 +1,11 @@
+import { expect, test } from "bun:test";
+import { reasons } from "../../../../src/cli/uplink/messages.ts";
+import { uplinkReasonCode } from "../../../../src/deployment/sites/reasons.ts";
+
+test.each([
+  ["shrinking", reasons.shrinking],
+  ["retention-denied", reasons.retentionDenied],
+  ["outbox", reasons.lacksGroups],
+])("the list of sites gets the code %s for its warning", (code, reason) => {
+  expect(uplinkReasonCode({ state: "current", reason })).toBe(code);
+});
