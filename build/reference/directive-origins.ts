@@ -40,6 +40,7 @@ export const ownDirectives: ReadonlySet<string> = new Set([
   "http-rest-origins",
   "http-rest-read-only-token",
   "http-rest-token",
+  "http-sites-db",
   "http-sites-metrics",
   "http-timeout",
   "http-tls",

@@ -62,6 +62,7 @@ export type VisibleSites =
       readonly sites: readonly SiteRow[];
       /** Sentences that say why sites may be missing. */
       readonly gaps: readonly string[];
+      readonly database: number;
       readonly isSearching: boolean;
     };
 

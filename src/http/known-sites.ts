@@ -29,7 +29,10 @@ export class KnownSites {
   private last: Search | undefined;
   private running: Promise<void> | undefined;
 
-  constructor(private readonly node: Pick<BareNode, "clock" | "system">) {}
+  constructor(
+    private readonly node: Pick<BareNode, "clock" | "system">,
+    readonly database: number,
+  ) {}
 
   get isSearching(): boolean {
     return this.running !== undefined;

@@ -86,6 +86,7 @@ export const httpDirectives = {
   "http-dashboard-hosts": optionalText({
     schema: textWhere([(names) => /^[\w. -]*$/.test(names), "host-names"]),
   }),
+  "http-sites-db": integer(0, natural, "count"),
   "http-sites-metrics": yesOrNo(false),
   "http-token": optionalText({ sensitive: true }),
 };

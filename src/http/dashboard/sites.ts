@@ -16,37 +16,44 @@ export class CentreSites {
   /** Nothing that one user has found is shown to another. The user who has asked last comes last. */
   private readonly byUser = new Map<string, KnownSites>();
 
-  constructor(private readonly node: Pick<BareNode, "clock" | "system">) {}
+  constructor(private readonly node: Pick<BareNode, "clock" | "configuration" | "system">) {}
 
   async list(visitor: Visitor, fleet: Fleet, mustSearch: boolean): Promise<VisibleSites> {
     if (fleet.kind === "sentinel")
       throw new CallRefusal(404, "A sentinel has no sites. Open the dashboard of the primary.");
-    const missing = neededCommands.filter((words) => !visitor.may(words)).map(([name]) => name!);
+    const database = this.node.configuration.get("http-sites-db");
+    const missing = neededCommands
+      .filter((words) => !visitor.may(words, database))
+      .map(([name]) => name!);
     if (fleet.missingRight !== null) missing.push(fleet.missingRight);
     if (missing.length > 0) return { kind: "forbidden", commands: missing };
-    const ask = this.askAs(visitor);
-    const known = this.knownTo(visitor.user);
+    const ask = this.askAs(visitor, database);
+    const known = this.knownTo(visitor.user, database);
     const found = await known.find({ ask, fleet, layout: layoutOf(fleet) }, mustSearch);
     const { isSearching } = known;
     // The nodes would refuse the other records anyway, but each refusal would be an entry in ACL LOG.
-    const prefixes = found.prefixes.filter((prefix) => visitor.may(["HMGET", statusKeyOf(prefix)]));
+    const prefixes = found.prefixes.filter((prefix) =>
+      visitor.may(["HMGET", statusKeyOf(prefix)], database),
+    );
     const gaps = [...found.gaps];
     if (prefixes.length < found.prefixes.length)
       gaps.push("Sites whose keys this user may not read are left out.");
-    return { kind: "list", ...(await readSites(ask, fleet, { prefixes, gaps })), isSearching };
+    const list = await readSites(ask, fleet, { prefixes, gaps });
+    return { kind: "list", ...list, database, isSearching };
   }
 
-  private askAs(visitor: Visitor): AskNode {
+  private askAs(visitor: Visitor, database: number): AskNode {
     return async (address, commands) => {
       // This node answers within the same turn, so a search would otherwise keep its other clients waiting.
       await new Promise<void>((resolve) => this.node.system.soon(resolve));
-      const replies = await visitor.ask(address, commands);
+      const replies = await visitor.ask(address, commands, undefined, database);
       return Array.isArray(replies) ? replies : silence(replies.text);
     };
   }
 
-  private knownTo(user: string): KnownSites {
-    const known = this.byUser.get(user) ?? new KnownSites(this.node);
+  private knownTo(user: string, database: number): KnownSites {
+    const last = this.byUser.get(user);
+    const known = last?.database === database ? last : new KnownSites(this.node, database);
     this.byUser.delete(user);
     this.byUser.set(user, known);
     for (const name of [...this.byUser.keys()].slice(0, -sitesUsersMax)) this.byUser.delete(name);

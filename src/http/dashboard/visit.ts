@@ -41,26 +41,27 @@ export class Visit implements Visitor {
     return ownAddressOf(this.modules);
   }
 
-  may(command: Words): boolean {
+  may(command: Words, database = 0): boolean {
     const { commands, access } = this.modules.node;
     const row = rowOf(commands, command);
     if (row === undefined || this.session.hasEnded) return false;
     // The engine expects the arguments that the command needs.
     const length = Math.max(command.length, Math.abs(row.arity));
     const argv = Array.from({ length }, (_, at) => latin1(command[at] ?? ""));
-    return access.dryRun(this.user, row, argv, 0) === undefined;
+    return access.dryRun(this.user, row, argv, database) === undefined;
   }
 
   async ask(
     address: string,
     commands: readonly Words[],
     withinMs?: number,
+    database = 0,
   ): Promise<Reply[] | Failure> {
     const { runner } = this;
     const refusal = this.refusalOf(address);
     if (refusal !== undefined) return refusal;
     const result = await runner.withAllowance((allowance) =>
-      runner.run(this.routeTo(address), { commands }, { allowance, withinMs }),
+      runner.run(this.routeTo(address), { commands, database }, { allowance, withinMs }),
     );
     if ("failure" in result) return result.failure;
     const limits = address === this.ownAddress ? {} : { bytesMax: dashboardDecodedBytesMax };

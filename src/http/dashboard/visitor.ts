@@ -9,12 +9,17 @@ export interface Visitor {
   /** The address of this node in the `Fleet`. Commands for it need no socket. */
   readonly ownAddress: string;
   /** Returns true if this node's rules let the user run the command. Nothing is logged. */
-  may(command: Words): boolean;
+  may(command: Words, database?: number): boolean;
   /**
    * Runs commands on a node as the user, and returns one reply for each. The node gets the user's password, so the
    * address must come from a node of the fleet, never from the page.
    */
-  ask(address: string, commands: readonly Words[], withinMs?: number): Promise<Reply[] | Failure>;
+  ask(
+    address: string,
+    commands: readonly Words[],
+    withinMs?: number,
+    database?: number,
+  ): Promise<Reply[] | Failure>;
 }
 
 /** Ends a call with this status and text. */

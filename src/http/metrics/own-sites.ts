@@ -7,7 +7,7 @@ import { latin1, latin1Text } from "../../base/bytes/bytes.ts";
 import { sitesScrapeMsMax } from "../../base/limits.ts";
 import { keyHashSlot } from "../../base/redis/hash-slot.ts";
 import { nodesOf } from "../../deployment/collect/collect.ts";
-import { silence, type Words } from "../../deployment/collect/source.ts";
+import { refusalOf, silence, type Words } from "../../deployment/collect/source.ts";
 import type { Fleet } from "../../deployment/fleet.ts";
 import { type AskNode, readSites, type SiteList } from "../../deployment/sites/list.ts";
 import { LocalPeer } from "../../node/migration/local-peer.ts";
@@ -21,11 +21,11 @@ import { sitesMetricsText } from "./sites-metrics.ts";
 const garbageBytesPerCommand = 16 * 1024;
 
 export class OwnSites {
-  private readonly known: KnownSites;
+  private known: KnownSites;
   private running: Promise<SiteList> | undefined;
 
   constructor(private readonly node: Node) {
-    this.known = new KnownSites(node);
+    this.known = new KnownSites(node, 0);
   }
 
   /** An ACL user gets only the sites whose records it may read, because the sites' own users may run INFO, too. */
@@ -45,10 +45,16 @@ export class OwnSites {
   }
 
   private async read(): Promise<SiteList> {
-    const { cluster, engine } = this.node;
+    const { cluster, configuration, engine } = this.node;
+    const database = configuration.get("http-sites-db");
+    if (database !== this.known.database) this.known = new KnownSites(this.node, database);
     const owned = cluster && engine.slots.statesView().map((state) => state & SlotState.Owned);
     const layout = owned === undefined ? "" : latin1Text(owned);
-    const ask: AskNode = (_address, commands) => this.run(commands);
+    const ask: AskNode = async (_address, commands) => {
+      if (database === 0) return this.run(commands);
+      const [selected, ...replies] = await this.run([["SELECT", `${database}`], ...commands]);
+      return selected?.type === "error" ? refusalOf("SELECT", selected) : replies;
+    };
     const fleet = singlePrimary();
     const found = await this.known.find({ ask, fleet, layout });
     const prefixes = found.prefixes.filter(
@@ -73,7 +79,7 @@ export class OwnSites {
     // The user may have been deleted while the records were read.
     if (row === undefined || access.user(user) === undefined) return false;
     const words = ["hmget", statusKeyOf(prefix), "report"].map((word) => latin1(word));
-    return access.dryRun(user, row, words, 0) === undefined;
+    return access.dryRun(user, row, words, this.known.database) === undefined;
   }
 }
 

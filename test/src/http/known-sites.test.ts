@@ -8,7 +8,7 @@ async function start() {
   const rig = new Rig();
   const { visit } = rig.visitor();
   const fleet = await rig.client().call("site", null);
-  const known = new KnownSites(rig.node);
+  const known = new KnownSites(rig.node, 0);
   const line = { problem: undefined, hold: undefined, requests: 0 };
   const ask = async (_address, commands) => {
     line.requests++;

@@ -36,7 +36,13 @@ const columns: readonly (readonly [title: string, textOf: (site: SiteRow) => str
   ["Release", (site) => site.release],
 ];
 
-export function SitesTable({ sites }: { sites: readonly SiteRow[] }): JSX.Element {
+export function SitesTable({
+  sites,
+  database,
+}: {
+  sites: readonly SiteRow[];
+  database: number;
+}): JSX.Element {
   return (
     <Table label="Sites">
       <thead class="sites-head">
@@ -52,19 +58,19 @@ export function SitesTable({ sites }: { sites: readonly SiteRow[] }): JSX.Elemen
       </thead>
       <tbody>
         {sites.map((site) => (
-          <Row key={site.prefix} site={site} />
+          <Row key={site.prefix} site={site} database={database} />
         ))}
       </tbody>
     </Table>
   );
 }
 
-function Row({ site }: { site: SiteRow }): JSX.Element {
+function Row({ site, database }: { site: SiteRow; database: number }): JSX.Element {
   const [tone, status] = statusLooks[site.status];
   const pattern = `${site.prefix}*`;
   const keys = hrefTo({
     group: undefined,
-    database: 0,
+    database,
     pattern,
     type: "",
     key: undefined,

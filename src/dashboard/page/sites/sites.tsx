@@ -41,7 +41,7 @@ export function SitesView(): JSX.Element {
   );
   return (
     <>
-      <ViewTitle title="Sites" tools={button} />
+      <ViewTitle title="Sites" note={list && `in database ${list.database}`} tools={button} />
       <WhenLoaded loaded={loaded}>{(value) => <Content value={value} />}</WhenLoaded>
     </>
   );
@@ -49,11 +49,12 @@ export function SitesView(): JSX.Element {
 
 function Content({ value }: { value: VisibleSites }): JSX.Element {
   if (value.kind === "forbidden") return <MayNot see="the sites" command={value.commands} />;
-  const { sites, gaps } = value;
+  const { sites, gaps, database } = value;
   if (sites.length === 0 && gaps.length === 0) {
     return (
       <Empty title="No site sends its data here.">
         This view lists the sites that use this server as the centre for <code>atoll uplink</code>.
+        If they send to another database, set <code>http-sites-db</code>.
       </Empty>
     );
   }
@@ -64,12 +65,12 @@ function Content({ value }: { value: VisibleSites }): JSX.Element {
           <strong>This list may be incomplete.</strong> {gaps.join(" ")}
         </Notice>
       )}
-      {sites.length > 0 && <List sites={sites} />}
+      {sites.length > 0 && <List database={database} sites={sites} />}
     </>
   );
 }
 
-function List({ sites }: { sites: readonly SiteRow[] }): JSX.Element {
+function List({ sites, database }: { sites: readonly SiteRow[]; database: number }): JSX.Element {
   const chosen = useRoute().query.get("status") ?? undefined;
   const [filter, setFilter] = useState("");
   const [showsAll, setShowsAll] = useState(false);
@@ -92,7 +93,10 @@ function List({ sites }: { sites: readonly SiteRow[] }): JSX.Element {
         {matching.length === 0 ? (
           <Empty title="No site matches." />
         ) : (
-          <SitesTable sites={showsAll ? matching : matching.slice(0, firstRowCount)} />
+          <SitesTable
+            database={database}
+            sites={showsAll ? matching : matching.slice(0, firstRowCount)}
+          />
         )}
         {matching.length > firstRowCount && (
           <ShowAll count={matching.length} showsAll={showsAll} onChange={setShowsAll} />

@@ -56,3 +56,13 @@ test("other clients are served during a search", async () => {
   isDone = true;
   expect(counts.size).toBeGreaterThan(4);
 });
+
+test("http-sites-db chooses the database, and the list says if that does not exist", async () => {
+  const rig = await start();
+  rig.must("MOVE b:atoll-uplink:status 3");
+  expect(rowsOf(await list(rig.client()))).toEqual(["a: ok"]);
+  rig.must("CONFIG SET http-sites-db 3");
+  expect(rowsOf(await list(rig.client()))).toEqual(["b: failing"]);
+  rig.must("CONFIG SET http-sites-db 99");
+  expect((await list(rig.client())).gaps.join()).toContain("DB index is out of range");
+});

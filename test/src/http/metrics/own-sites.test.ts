@@ -58,3 +58,13 @@ test("a pause of all clients does not hold back the other metrics", async () => 
   await rig.pass(sitesScrapeMsMax);
   expect(await result).toBe("complete 0");
 });
+
+test("http-sites-db chooses the database, and one that does not exist makes the list incomplete", async () => {
+  const rig = start();
+  rig.must("MOVE b:atoll-uplink:status 3");
+  expect(await scrape(rig)).toBe("complete 1 a:");
+  rig.must("CONFIG SET http-sites-db 3");
+  expect(await scrape(rig)).toBe("complete 1 b:");
+  rig.must("CONFIG SET http-sites-db 99");
+  expect(await scrape(rig)).toBe("complete 0");
+});
