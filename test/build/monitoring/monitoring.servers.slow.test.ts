@@ -1,7 +1,6 @@
 /** The rules and the queries for Grafana, against a cluster, a single server, and a sentinel with its servers. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
-import { join } from "node:path";
 import { wordsOfOrders } from "../../../src/resp/site-orders.ts";
 import { nodesPassword, nodesUser } from "../../../src/secret/derived.ts";
 import { Secret } from "../../../src/secret/secret.ts";
@@ -11,6 +10,7 @@ import { freePort } from "../../support/run/ports.ts";
 import { outputOf } from "../../support/run/programs.ts";
 import { atollCommand, until } from "../../support/servers/server.ts";
 import { TestAuthority } from "../../support/servers/tls.ts";
+import { startPrometheus } from "../../support/tools/prometheus.ts";
 import { grafana, rules, rulesText, targets, testWithPrometheus } from "./support.ts";
 
 const authority = new TestAuthority();
@@ -132,28 +132,16 @@ test("Atoll serves each metric that the files name, with the labels that they us
   }
 });
 
-/** Starts a Prometheus whose alerts fire without their wait. */
-function startPrometheus(port: number) {
-  writeFileSync(authority.path("alerts.yml"), rulesText.replace(/^ +for: .*\n/gm, ""));
-  const settings = {
-    global: { scrape_interval: "1s", evaluation_interval: "500ms" },
-    rule_files: ["alerts.yml"],
-    scrape_configs: [{ job_name: "cache", static_configs: [{ targets: all.map(instanceOf) }] }],
-  };
-  writeFileSync(authority.path("prometheus.yml"), JSON.stringify(settings));
-  const options = [
-    `--config.file=${authority.path("prometheus.yml")}`,
-    `--storage.tsdb.path=${join(authority.directory, "data")}`,
-    `--web.listen-address=127.0.0.1:${port}`,
-  ];
-  return Bun.spawn(["prometheus", ...options], { stdout: "ignore", stderr: "ignore" });
-}
-
 testWithPrometheus(
   "Prometheus has data for each panel, no alert while all is well, and the right ones after kills",
   async () => {
     const port = freePort();
-    await using _prometheus = startPrometheus(port);
+    await using _prometheus = startPrometheus(
+      port,
+      authority.directory,
+      rulesText,
+      all.map(instanceOf),
+    );
     const call = async (path: string) => {
       const response = await fetch(`http://127.0.0.1:${port}/api/v1/${path}`);
       const { data, error } = await response.json();
