@@ -25,13 +25,14 @@ const ago = (seconds: number | null): string | null =>
   seconds === null ? null : `${durationText(seconds)} ago`;
 const amount = (count: number | null): string | null => (count === null ? null : countText(count));
 
-/** Null means that the site has not reported the value. */
+/** Null means that the value is unknown. */
 const columns: readonly (readonly [title: string, textOf: (site: SiteRow) => string | null])[] = [
   ["Last heard", (site) => ago(site.heardAgeSeconds)],
   ["Last data", (site) => ago(site.dataAgeSeconds)],
-  ["Waiting", (site) => amount(site.waiting)],
+  // The backlog of a silent site has probably grown since its last report.
+  ["Waiting", (site) => (site.status === "silent" ? null : amount(site.waiting))],
   ["Lost", (site) => amount(site.lost)],
-  ["Health", (site) => site.verdict?.replace("-", " ") ?? null],
+  ["Verdict", (site) => site.verdict?.replace("-", " ") ?? null],
   ["Last backup", (site) => ago(site.backupAgeSeconds)],
   ["Release", (site) => site.release],
 ];
