@@ -205,9 +205,9 @@ async function goThroughTrouble(centre: End, startObservers: () => Promise<Obser
   await fillMemory(servers.full, 1.05);
   await fillMemory(servers.risky, 0.94);
   const slow = sites.find(({ status }) => status === "behind");
-  await slow.restart("--rate", "20kb");
+  await slow.restart("--rate", "8kb");
   const entry = ["XADD", slow.key, "*", "value", "x".repeat(1000)];
-  await slow.server.client.pipeline(Array(10_000).fill(entry));
+  await slow.server.client.pipeline(Array(1600).fill(entry));
   await untilShown(observers, plans);
 
   for (const { line } of cutOff) line.isDown = false;
