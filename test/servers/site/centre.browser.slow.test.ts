@@ -164,7 +164,7 @@ async function startSites(centre: End) {
     // Every TestUplink also has the pattern r:*, which must match something.
     await server.call("XADD", "r:shared", "*", "value", 1);
     const args =
-      `--prefix ${prefix} --keys ${key} --send-health --interval 500ms --timeout ${scaled(700)}ms`.split(
+      `--prefix ${prefix} --keys ${key} --send-health --interval ${scaled(1000)}ms --timeout ${scaled(1000)}ms`.split(
         " ",
       );
     args.push("--centre-user", prefix, "--centre-password-file", passwordFile);
