@@ -83,6 +83,8 @@ export interface ClusterView extends ClusterFacts {
   readonly slots: SlotRanges;
   /** The slots that the node is importing or migrating. */
   readonly openSlots: readonly number[];
+  /** The other nodes that this node neither suspects nor counts as failed. */
+  readonly reachedIds: readonly string[];
   /** Equal for all nodes that agree about the owners of the slots. */
   readonly signature: string;
 }
@@ -99,6 +101,8 @@ export interface ReplicationFacts {
   readonly goodReplicaCount: number | null;
   /** The rest is about a replica. This is the address that it replicates from. */
   readonly source: string | null;
+  /** Why a replica of Atoll knows that its data is incomplete, and not merely behind. */
+  readonly shortfall?: string;
   readonly priority: number;
   /** Negative if the link was never up. */
   readonly linkDownMs: number;

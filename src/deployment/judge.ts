@@ -11,7 +11,7 @@ import {
   refusals,
   storage,
 } from "./findings/conditions.ts";
-import { confirmingOf, durability, isDurable } from "./findings/durable.ts";
+import { confirmingOf, durability, isDurable, isolatedPrimary } from "./findings/durable.ts";
 import {
   headless,
   lostOthers,
@@ -22,12 +22,18 @@ import {
 import { allSlotCount, type Finding, isDown, linkStateOf, ownersOf } from "./findings/finding.ts";
 import { idleKeeper, withKeeperAdvice } from "./findings/keeper.ts";
 import { monitoring } from "./findings/sentinel/outlook.ts";
-import { lostNodes, siteHealthOf, siteVerdict } from "./findings/site.ts";
+import { correctedHealth, lostNodes, siteHealthOf, siteVerdict } from "./findings/site.ts";
 import { uncovered, unsettled } from "./findings/slots.ts";
-import { disagreements, partitions, servingNodes, singleShard } from "./findings/views.ts";
+import {
+  disagreements,
+  nodesReaching,
+  partitions,
+  servingNodes,
+  singleShard,
+} from "./findings/views.ts";
 import { crowdedVoters, lostMajority, weakVotes } from "./findings/votes.ts";
-import type { Fleet } from "./fleet.ts";
-import type { Problem } from "./problem.ts";
+import type { Fleet, FleetNode } from "./fleet.ts";
+import { isProblem, type Problem } from "./problem.ts";
 
 export type Verdict = Health["level"];
 
@@ -96,10 +102,10 @@ function rulesFor(fleet: Fleet, health: Health | undefined): readonly Rule[] {
   }
 }
 
-/** There are no findings for a user who may not see the fleet. */
-export function judge(fleet: Fleet): Judgement {
+/** There are no findings for a user who may not see the fleet. A tool on a box passes the verdict of that box, which is newer than the copy in its nodes. */
+export function judge(fleet: Fleet, keeperHealth = siteHealthOf(fleet)): Judgement {
   if (fleet.missingRight !== null) return { verdict: "at-risk", findings: [] };
-  const health = siteHealthOf(fleet);
+  const health = keeperHealth && correctedHealth(fleet, keeperHealth);
   const rules = [...rulesFor(fleet, health), ...commonRules];
   const found = withKeeperAdvice(
     fleet,
@@ -114,8 +120,7 @@ export function judge(fleet: Fleet): Judgement {
     (node) => isDown(node) || (linkStateOf(node) ?? "up") !== "up",
   );
   // The keeper's verdict may be some seconds old, so fresh facts can take "healthy" away.
-  const isDoubtful =
-    worst === "bad" || (fleet.isThorough && fleet.nodes.some(({ facts }) => facts === null));
+  const isDoubtful = worst === "bad" || (fleet.isThorough && fleet.nodes.some(isUnasked));
   return {
     verdict: health.level === "healthy" && isDoubtful ? "at-risk" : health.level,
     findings: [
@@ -126,6 +131,22 @@ export function judge(fleet: Fleet): Judgement {
       ...findings,
     ],
   };
+}
+
+function isUnasked({ facts, view }: FleetNode): boolean {
+  return facts === null || (view !== undefined && isProblem(view));
+}
+
+/** Judges a box that is stopped, is starting, has left, or runs release 0.1.0. The other boxes have not been asked. */
+export function judgeBoxAlone(state: string, hasServingNode: boolean): Judgement {
+  const finding: Finding = {
+    severity: hasServingNode ? "warning" : "bad",
+    code: "no-verdict",
+    text: `This box gives no verdict on the site (${state}).`,
+    advice: "Run `atoll status` on another box. The site may still serve.",
+    nodes: [],
+  };
+  return { verdict: verdictsBySeverity[finding.severity], findings: [finding] };
 }
 
 /** Judges a deployment whose first node could not be asked. A server that refuses the user is running, but that is all that is known. */
@@ -146,8 +167,11 @@ export function judgeUnasked(address: string, { code, text, shortText }: Problem
 /** `atoll recover` replaces lost nodes of a cluster or a site. It cannot help a full node, and must not be run while another side serves. */
 export function isRecoverable(fleet: Fleet, verdict: Verdict): boolean {
   if (verdict !== "down" || fleet.kind !== "cluster" || ownersOf(fleet).length === 0) return false;
+  const lost = ownersOf(fleet).filter(isDown);
+  if (lost.some((node) => nodesReaching(fleet, node).length > 0)) return false;
+  if (isolatedPrimary(fleet) !== undefined) return true;
   if (fleet.cluster?.isDown) return servingNodes(fleet).length === 0;
-  return ownersOf(fleet).some(isDown) || (isDurable(fleet) && confirmingOf(fleet) === undefined);
+  return lost.length > 0 || (isDurable(fleet) && confirmingOf(fleet) === undefined);
 }
 
 export interface Headline {

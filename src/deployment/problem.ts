@@ -3,6 +3,8 @@ export interface Problem {
   /** `silent`: no reply. `denied`: the server refuses this user or this question. `remote`: a loopback address of another machine. */
   readonly code: "silent" | "denied" | "remote";
   readonly text: string;
+  /** Set for a silent server that is running, but replies with an error: because of a script, or for another reason. */
+  readonly obstacle?: "script" | "error";
   /** After a failure to connect: the reason alone, for a sentence that has the address already. */
   readonly shortText?: string;
 }

@@ -21,14 +21,14 @@ import { type Place, THIS_MACHINE } from "../deployment/groups.ts";
 import { isProblem, type Problem } from "../deployment/problem.ts";
 import { isError, type Reply } from "../resp/reply.ts";
 import { CallFailure } from "./call-failure.ts";
-import { authCommand, type Login } from "./login.ts";
-import { RespClient } from "./resp-client.ts";
-import type { TlsOptions } from "./tls-options.ts";
+import { type Access, authCommand, type Login } from "./login.ts";
+import { RespClient, type RespClientOptions } from "./resp-client.ts";
 
-export interface DeploymentAccess extends Login {
-  /** Without a password of their own, sentinels get that of the servers. */
+export interface DeploymentAccess extends Access {
+  /** Without this login, sentinels get the password of the servers. */
   readonly sentinels?: Login | undefined;
-  readonly tls?: TlsOptions | undefined;
+  /** True if the user has typed a password for sentinels, and so allows it to go to an address that may not be one. */
+  readonly expectsSentinels?: boolean;
   /** For each connection and each reply. */
   readonly timeoutMs: number;
   /** See `Source.renamed`. */
@@ -52,6 +52,8 @@ export class RemoteSource implements ListeningSource {
   readonly isThorough = true;
   readonly renamed: DeploymentAccess["renamed"];
   readonly followsAnnouncements: boolean;
+  readonly triesSentinelLogin: boolean;
+  private readonly logins: Readonly<Record<LoginKind, Login>>;
   private readonly clients = new Map<string, Promise<RespClient | Problem>>();
   private readonly ipOf = memoize((host: string) => this.resolve(host));
   private readonly ownIps = new Set(
@@ -62,8 +64,11 @@ export class RemoteSource implements ListeningSource {
 
   constructor(private readonly access: DeploymentAccess) {
     this.renamed = access.renamed;
-    this.followsAnnouncements =
-      access.password === undefined || access.sentinels?.password !== undefined;
+    const { password, sentinels = { password }, expectsSentinels = false } = access;
+    this.logins = { server: access, sentinel: sentinels };
+    this.followsAnnouncements = expectsSentinels || !(password || sentinels.password);
+    this.triesSentinelLogin =
+      expectsSentinels || !sentinels.password || sentinels.password === password;
   }
 
   nowMs(): number {
@@ -135,27 +140,9 @@ export class RemoteSource implements ListeningSource {
       onMessage,
     }).catch(problemOf);
     if (isProblem(client)) return client;
-    const problem = await this.logIn(client, kind).catch(problemOf);
+    const problem = await logIn(client, this.logins[kind], kind).catch(problemOf);
     if (problem !== undefined) client.close();
     return problem ?? client;
-  }
-
-  /** Without a user, only a server that asks for a password gets it. */
-  private async logIn(client: RespClient, kind: LoginKind): Promise<Problem | undefined> {
-    const { access } = this;
-    const { user, password = access.password } =
-      kind === "server" ? access : (access.sentinels ?? {});
-    const option = kind === "server" ? "--password" : "--sentinel-password";
-    const pong = await client.send(["PING"]);
-    // The server closes the connection after these errors.
-    if (isError(pong, /^(?:DENIED|ERR max number)/)) return refusalOf("the connection", pong);
-    if (user === undefined && !isError(pong, /^NOAUTH/)) return undefined;
-    const auth = authCommand({ user, password: user === undefined ? password : (password ?? "") });
-    if (auth === undefined)
-      return { code: "denied", text: `it needs a password; give it with ${option}` };
-    // An error may quote the command, and with it the password.
-    if ((await client.send(auth)).type !== "error") return undefined;
-    return { code: "denied", text: `it refuses the password; give the right one with ${option}` };
   }
 
   private async resolve(host: string): Promise<string> {
@@ -165,6 +152,38 @@ export class RemoteSource implements ListeningSource {
     const late = new Promise<undefined>((end) => setTimeout(end, this.access.timeoutMs).unref());
     return (await Promise.race([found, late]))?.address ?? host;
   }
+}
+
+/** Logs in exactly as a collection does, so that a tool acts as the same user that has read the state. */
+export async function connectLikeCollector({
+  user,
+  password,
+  ...options
+}: RespClientOptions): Promise<RespClient> {
+  const client = await RespClient.connect(options);
+  const problem = await logIn(client, { user, password }, "server");
+  if (problem === undefined) return client;
+  client.close();
+  throw new Error(`cannot log in to ${addressText(options)}: ${problem.text}`);
+}
+
+/** Without a user, only a server that asks for a password gets it. */
+async function logIn(
+  client: RespClient,
+  { user, password }: Login,
+  kind: LoginKind,
+): Promise<Problem | undefined> {
+  const option = kind === "server" ? "--password" : "--sentinel-password";
+  const pong = await client.send(["PING"]);
+  // The server closes the connection after these errors.
+  if (isError(pong, /^(?:DENIED|ERR max number)/)) return refusalOf("the connection", pong);
+  if (user === undefined && !isError(pong, /^NOAUTH/)) return undefined;
+  const auth = authCommand({ user, password: user === undefined ? password : (password ?? "") });
+  if (auth === undefined)
+    return { code: "denied", text: `it needs a password; give it with ${option}` };
+  // An error may quote the command, and with it the password.
+  if ((await client.send(auth)).type !== "error") return undefined;
+  return { code: "denied", text: `it refuses the password; give the right one with ${option}` };
 }
 
 function problemOf(error: unknown): Problem {

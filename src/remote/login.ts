@@ -1,10 +1,16 @@
 /** The words with which a tool logs in. No tool builds them on its own. */
+import type { TlsOptions } from "./tls-options.ts";
 
 export interface Login {
   /** The user of the password, if it is not `default`. */
   readonly user?: string | undefined;
   /** Without a password, the tool does not log in. */
   readonly password?: string | undefined;
+}
+
+/** All that a tool needs to be let in by a server. */
+export interface Access extends Login {
+  readonly tls?: TlsOptions | undefined;
 }
 
 /** Returns undefined if there is no password. The words keep the encoding of `login`. */

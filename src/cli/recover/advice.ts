@@ -5,6 +5,7 @@ import {
   boxNames,
   lostPrimaries,
   missingNodes,
+  nodeName,
   nodeNames,
   type SiteState,
   type Situation,
@@ -22,9 +23,9 @@ export const NEW_ADDRESSES = `This machine does not have the address by which th
 const COPY_FIRST =
   "A replaced node drops its own data when it returns. If you need that data, copy its folder first.";
 const RESTORE =
-  "The emptied slots have no keys. If you have a backup, atoll restore brings them back.";
+  "If you have a backup, atoll restore can bring the keys of these slots back afterwards.";
 
-export function notesAfter({ kind }: Step): string[] {
+export function notesFor({ kind }: Step): string[] {
   if (kind === "claim") return [COPY_FIRST, RESTORE];
   if (kind === "abandon") return [RESTORE];
   return kind === "takeOver" || kind === "loseData" ? [COPY_FIRST] : [];
@@ -93,18 +94,7 @@ export function forUnasked(name: string, problem: string): string {
 }
 
 export function forUnreached(name: string): string {
-  return `Run atoll recover on a machine that reaches ${name}, because that node seems to be running.`;
-}
-
-export function forServers({ fleet, health, advice }: Situation): string {
-  if (
-    health.level !== "down" ||
-    fleet.nodes.every(({ role, facts }) => role !== "primary" || facts !== null)
-  )
-    return advice || TRY_LATER;
-  return fleet.kind === "sentinel"
-    ? "Start the primary and the missing sentinels. If the primary is lost for good, send SENTINEL FAILOVER with the group's name to one sentinel, which gives up the writes that the replica lacks."
-    : "Start the primary with its files. If it is lost for good, send REPLICAOF NO ONE to the replica with the highest offset, which gives up the writes that this replica lacks.";
+  return `${name} seems to be running. Repair the network, or run atoll recover on a machine that reaches that node.`;
 }
 
 export function forRemainder(situation: Situation): string {
@@ -116,12 +106,18 @@ export function forRemainder(situation: Situation): string {
     if (health.level === "down" && repairs(site).length > 0) return forLastCopy(situation);
     if (site.outlook.state === "forming") return "Start all boxes of the list in --join.";
     if (site.outlook.state === "working") return TRY_LATER;
+    const unasked = missingNodes(fleet).find(
+      ({ standing, host }) => standing === "up" && host !== "",
+    );
+    if (unasked?.problem) return forUnasked(nodeName(situation, unasked), unasked.problem.text);
     return "Remove the cause that is named above. Giving up data would not help. The manual's page on troubleshooting explains each reason.";
   }
   if (fleet.nodes.some(({ facts }) => facts?.durable?.trouble.includes("waits for two replicas")))
     return "Start two empty nodes with cluster-durable yes and appendonly yes, and add each with atoll cluster add-node --replica.";
   const missing = missingNodes(fleet).filter(({ problem }) => problem?.code === "silent");
-  if (health.level === "down" || missing.length === 0 || lostPrimaries(fleet).length > 0)
-    return advice || TRY_LATER;
+  // For lost primaries and voters, the judge's advice is to run this command.
+  if (missing.length > 0 && (fleet.cluster?.isDown || lostPrimaries(fleet).length > 0))
+    return [...losslessWays(situation), AGAIN].join(" ");
+  if (health.level === "down" || missing.length === 0) return advice || TRY_LATER;
   return `Start ${nodeNames(situation, missing)} again. If a node is lost for good, remove it with atoll cluster del-node, and add a new one with atoll cluster add-node --replica.`;
 }

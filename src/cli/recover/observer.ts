@@ -5,17 +5,17 @@ import { askBox, type BoxState } from "../../box/control-socket.ts";
 import { endedText, readBoxFile, startCommand } from "../../box/folder.ts";
 import { isOwnAddress } from "../../box/peers/addresses.ts";
 import { quote } from "../../config/quoting.ts";
-import { collectFrom } from "../../deployment/collect/entry.ts";
+import { collectFromAny } from "../../deployment/collect/entry.ts";
 import { askServer, askSetting, type Source } from "../../deployment/collect/source.ts";
 import type { Fleet, FleetNode } from "../../deployment/fleet.ts";
 import { judge, judgeUnasked } from "../../deployment/judge.ts";
 import { isProblem } from "../../deployment/problem.ts";
-import { countOf } from "../../keeper/ranges.ts";
 import { RemoteSource } from "../../remote/deployment.ts";
+import type { Access } from "../../remote/login.ts";
 import { readComparison } from "../../resp/comparison-info.ts";
 import type { Health } from "../../resp/keeper-info.ts";
 import { recordsIn } from "../../resp/reply.ts";
-import type { Login } from "../verify/nodes.ts";
+import { type SiteAccess, siteEntries } from "../status/site-nodes.ts";
 import {
   type Difference,
   isPresent,
@@ -25,14 +25,8 @@ import {
 } from "./situation.ts";
 
 export type Target =
-  | { readonly kind: "address"; readonly address: Address; readonly login: Login }
-  /** `host` is the address at which the box's own nodes listen. */
-  | {
-      readonly kind: "box";
-      readonly directory: string;
-      readonly host: string;
-      readonly login: Login;
-    };
+  | { readonly kind: "address"; readonly address: Address; readonly login: Access }
+  | ({ readonly kind: "box"; readonly directory: string } & SiteAccess);
 
 const TIMEOUT_MS = 2_000;
 /** The default of `cluster-node-timeout`, for a user who may not read that setting. */
@@ -54,7 +48,7 @@ export class Observer {
     const state =
       target.kind === "box"
         ? await siteState(source, target.directory, target.host)
-        : await deploymentState(source, target.address);
+        : judgedState(await firstFleet(source, [addressText(target.address)]));
     const present = state.fleet.nodes.filter(isPresent);
     const timeout =
       present[0] && (await askSetting(source, present[0].address, "cluster-node-timeout"));
@@ -83,43 +77,30 @@ export class Observer {
   }
 }
 
-async function deploymentState(source: RemoteSource, address: Address): Promise<State> {
-  const fleet = await firstFleet(source, [address]);
-  const { verdict, findings } = judge(fleet);
+/** On a box, the judge starts from the verdict of that box, and makes it worse if the nodes contradict it. */
+export function judgedState(fleet: Fleet, boxHealth?: Health): State {
+  const { verdict, findings } = judge(fleet, boxHealth);
   const [worst] = findings;
   return {
     fleet,
     health: { level: verdict, reason: worst?.reason ?? worst?.text ?? "" },
-    advice: worst?.advice ?? "",
+    advice:
+      findings.find(({ severity, advice }) => severity !== "remark" && advice !== "")?.advice ?? "",
   };
 }
 
-async function firstFleet(source: RemoteSource, entries: readonly Address[]): Promise<Fleet> {
-  let failure = "";
-  for (const entry of entries) {
-    const fleet = await collectFrom(source, addressText(entry));
-    if (!isProblem(fleet)) return fleet;
-    const { text, advice } = judgeUnasked(addressText(entry), fleet).findings[0]!;
-    failure ||= fleet.code === "silent" ? `${text} ${advice}` : text;
-  }
-  throw new Error(failure);
+async function firstFleet(source: RemoteSource, entries: readonly string[]): Promise<Fleet> {
+  const state = await collectFromAny(source, entries);
+  if (!isProblem(state)) return state;
+  const { text, advice } = judgeUnasked(entries[0]!, state).findings[0]!;
+  throw new Error(state.code === "silent" ? `${text} ${advice}` : text);
 }
 
 async function siteState(source: RemoteSource, directory: string, ownHost: string): Promise<State> {
   const { site, health } = await readBox(directory);
-  // The nodes of a new box have never heard of the lost primaries, so ask a node that knows the owners of the most slots.
-  const entries = site.boxes
-    .toSorted((left, right) => Number(right.isOwn) - Number(left.isOwn))
-    .flatMap(({ name, isOwn, nodes }) =>
-      nodes.map(({ port, unowned }) => ({
-        host: isOwn ? ownHost : splitAddress(name).host,
-        port,
-        unowned,
-      })),
-    )
-    .sort((left, right) => countOf(left.unowned) - countOf(right.unowned));
+  const entries = siteEntries(site.boxes, ownHost);
   const fleet = entries.length === 0 ? noNodes : await firstFleet(source, entries);
-  return { fleet, health, advice: "", site };
+  return { ...judgedState(fleet, health), site };
 }
 
 async function readBox(directory: string): Promise<{ site: SiteState; health: Health }> {

@@ -4,6 +4,7 @@ import { splitAddress } from "../../base/net/address.ts";
 import { askBox } from "../../box/control-socket.ts";
 import type { FleetNode } from "../../deployment/fleet.ts";
 import { common } from "../../keeper/ranges.ts";
+import { connectLikeCollector } from "../../remote/deployment.ts";
 import { type NodeLine, parseClusterNodes, type SlotRange } from "../../resp/node-lines.ts";
 import { compareShard } from "../verify/compare.ts";
 import { keepVersion } from "../verify/keep.ts";
@@ -22,6 +23,7 @@ export async function perform(
   const nodes = new Nodes(
     present.map(({ address }) => splitAddress(address)),
     target.login,
+    connectLikeCollector,
   );
   switch (step.kind) {
     case "takeOver":

@@ -3,7 +3,17 @@
  * after it has ruled out that the data is still within reach, and that the nodes will recover by themselves.
  */
 import { isGivenUp } from "../../deployment/findings/finding.ts";
-import { type FleetNode, keyCountOf, nodeAt, slotCountOf, viewOf } from "../../deployment/fleet.ts";
+import { nodesReaching } from "../../deployment/findings/views.ts";
+import { canReplace } from "../../deployment/findings/votes.ts";
+import {
+  type Fleet,
+  type FleetNode,
+  keyCountOf,
+  nodeAt,
+  replicasOf,
+  slotCountOf,
+  viewOf,
+} from "../../deployment/fleet.ts";
 import { durableReplicasMin, steadyTimeouts, takeoverTimeouts } from "../../keeper/limits.ts";
 import { countOf } from "../../keeper/ranges.ts";
 import { shapeProblem } from "../../keeper/shape.ts";
@@ -54,7 +64,7 @@ const STEADY_MS_MIN = 3_000;
 export function planOf(situation: Situation, choices: Choices = {}): Plan {
   const { fleet, health, site } = situation;
   if (health.level === "healthy" && missingNodes(fleet).length === 0) return { kind: "healthy" };
-  if (fleet.kind !== "cluster") return instruct(advice.forServers(situation));
+  if (fleet.kind !== "cluster") return instruct(situation.advice || advice.TRY_LATER);
   if (site === undefined && fleet.nodes.some(({ facts }) => facts?.keeper))
     return instruct(advice.USE_A_BOX);
   const plan =
@@ -86,7 +96,7 @@ function planOutage(situation: Situation, { consent }: Choices): Plan | undefine
     const obstacle = check(situation);
     if (obstacle !== undefined) return obstacle;
   }
-  if (consent === undefined && mayStillElect(situation))
+  if ((consent === undefined || mayRaceElection(situation, steps[0])) && mayStillElect(situation))
     return wait("the nodes may still recover by themselves");
   const damaged = absentNodes(site).some(({ damage }) => damage !== undefined);
   if (damaged && steps.some(leavesNoKeys)) return instruct(advice.forLastCopy(situation));
@@ -130,12 +140,18 @@ function runningNode(situation: Situation): Plan | undefined {
   for (const node of missingNodes(fleet)) {
     const name = nodeName(situation, node);
     const problem = node.problem ?? (node.view && "code" in node.view ? node.view : undefined);
-    if (problem?.text.includes("SCRIPT KILL")) return instruct(advice.forScript(name));
+    if (problem?.obstacle === "script") return instruct(advice.forScript(name));
     if (
       problem !== undefined &&
-      (problem.code !== "silent" || node.facts !== null || problem.text.includes("is refused"))
+      (problem.code !== "silent" || node.facts !== null || problem.obstacle !== undefined)
     )
       return instruct(advice.forUnasked(name, problem.text));
+    const reaching = nodesReaching(fleet, node);
+    if (reaching.length > 0)
+      return wait(
+        `${name} does not answer here, but still counts as running for ${nodeNames(situation, reaching)}`,
+        advice.forUnreached(name),
+      );
     if (!isGivenUp(node) && node.host !== "")
       return wait(
         `${name} does not answer here, but the cluster does not count it as failed`,
@@ -167,13 +183,25 @@ function disagreement(situation: Situation): Plan | undefined {
   );
 }
 
+/** A primary counts as failed only if a majority agrees, and that majority could also elect a replica. */
+function hasMajority(fleet: Fleet): boolean {
+  return lostPrimaries(fleet).some((node) => node.standing === "failed" || canReplace(fleet, node));
+}
+
+/** An earlier step may have restored the majority, which could now elect another replica than the one of this step. */
+function mayRaceElection({ fleet, site }: Situation, step: Step | undefined): boolean {
+  if (step?.kind !== "takeOver" || replicasOf(fleet, step.lost).filter(isPresent).length < 2)
+    return false;
+  return site !== undefined || hasMajority(fleet);
+}
+
 function mayStillElect({ fleet, site, steadyMs, nodeTimeoutMs }: Situation): boolean {
   if (site !== undefined) return site.isSettling || steadyMs < takeoverTimeouts * nodeTimeoutMs;
-  // A primary counts as failed only if a majority agrees, and that majority could also elect a replica.
-  const hasMajority = lostPrimaries(fleet).some(({ standing }) => standing === "failed");
   return (
     steadyMs <
-    (hasMajority ? Math.max(ELECTION_MS_MIN, ELECTION_TIMEOUTS * nodeTimeoutMs) : nodeTimeoutMs)
+    (hasMajority(fleet)
+      ? Math.max(ELECTION_MS_MIN, ELECTION_TIMEOUTS * nodeTimeoutMs)
+      : nodeTimeoutMs)
   );
 }
 

@@ -1,17 +1,16 @@
 /** `atoll recover`: reads the arguments, finds the site or the cluster, and runs a session with the real terminal. */
 import { isatty } from "node:tty";
 import { messageOf } from "../../base/attempt.ts";
-import { readBoxFile } from "../../box/folder.ts";
-import { leftNodes } from "../../box/nodes.ts";
 import { holdsBox } from "../../box/paths.ts";
 import { suggest } from "../../supervisor/texts.ts";
 import { writeText } from "../../terminal/visible.ts";
 import { readLine } from "../client/input.ts";
 import { parseAddress } from "../cluster/manager/addresses.ts";
-import { type LoginValues, loginOptions, readLogin, tlsOf } from "../shared/login-options.ts";
+import { type LoginValues, loginOptions, readLogin } from "../shared/login-options.ts";
 import { type CommandTable, flag, text } from "../shared/option-rows.ts";
 import { readArguments } from "../shared/option-table.ts";
 import { reportError } from "../shared/report-error.ts";
+import { siteAccess } from "../status/site-nodes.ts";
 import { directoryOption, readDirectoryCommand } from "../up/command.ts";
 import { findLayout } from "../up/layout.ts";
 import { newProgress } from "../up/wishes.ts";
@@ -56,9 +55,7 @@ export async function recover(argv: readonly string[]): Promise<number> {
     if (unused !== undefined)
       throw new Error(`--${unused} needs HOST:PORT; on a box, the command logs in by itself`);
     const local = readDirectoryCommand(recoverTable, argv);
-    return typeof local === "number"
-      ? local
-      : await run(boxTarget(local.directory, values), options);
+    return typeof local === "number" ? local : await run(boxTarget(local.directory), options);
   } catch (error) {
     return reportError("recover", messageOf(error));
   }
@@ -70,23 +67,14 @@ async function nodeTarget(word: string, values: LoginValues): Promise<Target> {
   return { kind: "address", address, login: await readLogin(values) };
 }
 
-function boxTarget(directory: string, values: LoginValues): Target {
+function boxTarget(directory: string): Target {
   if (findLayout(directory) !== undefined)
     throw new Error(
       `${directory} is from atoll up without --join, which repairs its own nodes. If it is stopped, start it with ${suggest("up", directory)}. If it stays down, give atoll recover the HOST:PORT of a node`,
     );
   if (!holdsBox(directory))
     throw new Error(`there is no box in ${directory}; give --dir or HOST:PORT`);
-  const file = readBoxFile(directory);
-  if (typeof file !== "object")
-    throw new Error(
-      file ??
-        "this box has not joined a site yet; run atoll recover on a box that has kept its files",
-    );
-  const own = leftNodes(directory);
-  if (typeof own === "string") throw new Error(own);
-  const login = { ...own.login, tls: tlsOf({ ...values, "secret-file": file.secretFile }) };
-  return { kind: "box", directory, host: own.places[0]?.host ?? "127.0.0.1", login };
+  return { kind: "box", directory, ...siteAccess(directory) };
 }
 
 function run(target: Target, options: SessionOptions): Promise<number> {

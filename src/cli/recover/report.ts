@@ -10,7 +10,7 @@ import {
 } from "../../deployment/fleet.ts";
 import { losslessWays } from "./advice.ts";
 import { type Difference, missingNodes, nodeName, nodeNames, type Situation } from "./situation.ts";
-import { hasOffset, offsetOf, type Step } from "./steps.ts";
+import { hasOffset, offsetOf, type Step, shortfallOf } from "./steps.ts";
 
 const RANGES_SHOWN_MAX = 8;
 
@@ -61,11 +61,16 @@ function lossesOf(situation: Situation, step: Step): string[] {
   const allKeys = (lost: FleetNode): string =>
     `All keys in ${slotsText(lost)}. No reachable node has a copy of them.`;
   switch (step.kind) {
-    case "takeOver":
-      if (keyCountOf(step.heir) === 0) return [allKeys(step.lost)];
+    case "takeOver": {
+      const filled = replicasOf(situation.fleet, step.lost).filter((node) => keyCountOf(node) > 0);
+      if (filled.length === 0) return [allKeys(step.lost)];
       return [
         `The writes to ${slotsText(step.lost)} that did not reach ${copyText(situation, step.heir, step.lost)}`,
+        ...filled
+          .filter((node) => node !== step.heir)
+          .map((node) => rejectionText(situation, node, step.heir)),
       ];
+    }
     case "loseData":
       return [
         `All writes, even confirmed ones, that did not reach ${copyText(situation, step.heir, step.lost)}`,
@@ -98,6 +103,8 @@ function copyText(situation: Situation, heir: FleetNode, lost: FleetNode | undef
     `${nodeName(situation, heir)}.`,
     `That is ${rankText(situation, heir, lost)}, with ${counted(keyCountOf(heir), "key")}.`,
   ];
+  const shortfall = shortfallOf(heir);
+  if (shortfall !== undefined) sentences.push(`It may also lack older data, because ${shortfall}.`);
   const downMs = heir.facts?.replication.linkDownMs ?? 0;
   if (downMs > 0)
     sentences.push(
@@ -110,6 +117,20 @@ function copyText(situation: Situation, heir: FleetNode, lost: FleetNode | undef
       : "The reachable nodes cannot tell how many writes it lacks, if any.",
   );
   return sentences.join(" ");
+}
+
+/** A replica that is passed over takes the data of the new primary. */
+function rejectionText(situation: Situation, node: FleetNode, heir: FleetNode): string {
+  const lead = offsetOf(node) - offsetOf(heir);
+  const distance =
+    lead === 0
+      ? "has the same offset"
+      : `is ${bytesText(Math.abs(lead))} ${lead > 0 ? "ahead" : "behind"}`;
+  const position =
+    hasOffset(node) && hasOffset(heir) ? distance : "cannot be compared by its offset";
+  const shortfall = shortfallOf(node);
+  const flaw = shortfall === undefined ? "" : ` It is incomplete, because ${shortfall}.`;
+  return `Anything that only ${nodeName(situation, node)} has. That replica has ${counted(keyCountOf(node), "key")}, and ${position}.${flaw}`;
 }
 
 function rankText({ fleet }: Situation, heir: FleetNode, lost: FleetNode | undefined): string {

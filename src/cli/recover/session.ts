@@ -5,7 +5,7 @@
 import { unreachable } from "../../base/assert.ts";
 import { messageOf } from "../../base/attempt.ts";
 import { absenceTimeouts } from "../../keeper/limits.ts";
-import { forRemainder, notesAfter, RUN_AGAIN, TRY_LATER } from "./advice.ts";
+import { forRemainder, notesFor, RUN_AGAIN, TRY_LATER } from "./advice.ts";
 import { breachOf, type Consent, keepStep, type Plan, planOf } from "./plan.ts";
 import { differenceLines, lossLines, stepLines, stepText, verdictLine } from "./report.ts";
 import type { Difference, Situation } from "./situation.ts";
@@ -42,12 +42,15 @@ const FAILURES_MAX = 10;
 /** An exit code, or undefined if the run continues. */
 type Outcome = number | undefined;
 
+function waitLimitMs({ nodeTimeoutMs }: Situation): number {
+  return Math.max(WAIT_MS_MIN, absenceTimeouts * nodeTimeoutMs);
+}
+
 export class RecoverySession {
   private keep: string | undefined;
   private consent: Consent | undefined;
   private readonly performed = new Set<string>();
-  /** What the operator should know about the steps that were performed. */
-  private readonly notes = new Set<string>();
+  private readonly shownNotes = new Set<string>();
   private failureCount = 0;
   private shownVerdict = "";
   private waiting: { reason: string; sinceMs: number; readonly firstMs: number } | undefined;
@@ -68,7 +71,21 @@ export class RecoverySession {
       const plan = planOf(situation, { keep: this.keep, consent: this.consent });
       const outcome = await this.follow(plan, situation);
       if (outcome !== undefined) return outcome;
-      situation = await this.modules.look();
+      situation = await this.lookAgain(situation);
+    }
+  }
+
+  /** A node may stall for a moment, especially after a step. That must not end a run that is half finished. */
+  private async lookAgain(last: Situation): Promise<Situation> {
+    const endMs = this.modules.nowMs() + waitLimitMs(last);
+    for (;;) {
+      try {
+        return await this.modules.look();
+      } catch (error) {
+        if (this.modules.nowMs() > endMs) throw new Error(`${messageOf(error)}\n${RUN_AGAIN}`);
+        this.modules.showProgress("Waiting: the node or the box has stopped answering");
+        await this.modules.sleep(POLL_MS);
+      }
     }
   }
 
@@ -161,6 +178,11 @@ export class RecoverySession {
       return this.wait(situation, "the last step has not taken effect yet", instruction);
     }
     this.modules.print(`Now: ${stepText(situation, step)}`);
+    // A repeated run would not know of this step, so the notes cannot wait for the end.
+    for (const note of notesFor(step)) {
+      if (!this.shownNotes.has(note)) this.modules.print(note);
+      this.shownNotes.add(note);
+    }
     try {
       await this.modules.perform(step, situation);
     } catch (error) {
@@ -172,7 +194,6 @@ export class RecoverySession {
       return undefined;
     }
     this.performed.add(key);
-    for (const note of notesAfter(step)) this.notes.add(note);
     this.waiting = undefined;
     this.shownVerdict = "";
     return undefined;
@@ -182,7 +203,7 @@ export class RecoverySession {
     const nowMs = this.modules.nowMs();
     const firstMs = this.waiting?.firstMs ?? nowMs;
     if (this.waiting?.reason !== reason) this.waiting = { reason, sinceMs: nowMs, firstMs };
-    const limitMs = Math.max(WAIT_MS_MIN, absenceTimeouts * situation.nodeTimeoutMs);
+    const limitMs = waitLimitMs(situation);
     if (nowMs - this.waiting.sinceMs > limitMs || nowMs - firstMs > WAITS_MAX * limitMs) {
       this.modules.print(`Stopped waiting: ${reason}.`);
       return this.end(situation, instruction);
@@ -208,7 +229,6 @@ export class RecoverySession {
     // A step that has failed may still have had an effect.
     if (this.performed.size === 0 && this.failureCount === 0)
       print("This command has changed nothing.");
-    for (const note of this.notes) print(note);
     this.showVerdict(situation);
     if (instruction !== undefined) print(`What to do: ${instruction}`);
     return exitCodes[situation.health.level];

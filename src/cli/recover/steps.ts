@@ -70,11 +70,27 @@ export function hasOffset(node: FleetNode): boolean {
   return offsetOf(node) > 1;
 }
 
-/** A broken transfer can leave a replica empty with a high offset, so a copy with keys comes first. */
+export function shortfallOf({ facts }: FleetNode): string | undefined {
+  return facts?.replication.shortfall;
+}
+
+/**
+ * Prefers a copy without a shortfall, and then the highest offset. An empty copy competes only if the offsets prove that its keys
+ * were deleted, because it may also have lost them, or never have received them.
+ */
 function bestCopy(copies: readonly FleetNode[]): FleetNode | undefined {
   const filled = copies.filter((node) => keyCountOf(node) > 0);
-  return (filled.length > 0 ? filled : copies).toSorted(
-    (left, right) => offsetOf(right) - offsetOf(left) || keyCountOf(right) - keyCountOf(left),
+  const isWhole = (node: FleetNode): boolean => shortfallOf(node) === undefined;
+  const isAhead = (node: FleetNode): boolean =>
+    filled.every((other) => hasOffset(other) && offsetOf(other) < offsetOf(node));
+  const credible = copies.filter(
+    (node) => filled.includes(node) || (isWhole(node) && isAhead(node)),
+  );
+  return (credible.length > 0 ? credible : copies).toSorted(
+    (left, right) =>
+      Number(isWhole(right)) - Number(isWhole(left)) ||
+      offsetOf(right) - offsetOf(left) ||
+      keyCountOf(right) - keyCountOf(left),
   )[0];
 }
 
@@ -122,7 +138,7 @@ export function stakesOf(step: Step): string[] {
       // A copy that has restarted may hold less than was announced.
       const { lost, heir } = step;
       return [
-        `${step.kind} ${lost?.id} ${lost?.slots} ${heir.id} ${heir.facts?.runId} ${keyCountOf(heir) > 0}`,
+        `${step.kind} ${lost?.id} ${lost?.slots} ${heir.id} ${heir.facts?.runId} ${keyCountOf(heir) > 0} ${shortfallOf(heir)}`,
       ];
     }
     case "claim":

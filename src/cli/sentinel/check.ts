@@ -27,7 +27,7 @@ export const sentinelCheckTable = {
   about: `Says whether a failover would succeed now, which replica would be promoted, and what is wrong.
 HOST:PORT is any sentinel of Atoll, Redis or Valkey. All sentinels and servers that it knows are
 asked, and get the passwords if they ask for one. Nothing is changed. Without a name, all primaries
-of that sentinel are checked.`,
+of that sentinel are checked. Here, --secret-file only sets up TLS, and does not log in.`,
   options: deploymentOptions,
   notes: `Exit code: 0 if a failover would succeed, perhaps with warnings; 1 if not; 2 if that is not known,
 because something could not be checked or the arguments are wrong.`,
@@ -43,7 +43,9 @@ export async function checkSentinel(words: readonly string[]): Promise<number> {
   const address = parseAddress(typed);
   if (address === undefined || address.port > PORT_MAX)
     return fail(`needs a sentinel's HOST:PORT, such as 127.0.0.1:26379; see atoll ${TOOL} --help`);
-  const access = await readAccess(command.values).catch((error) => fail(messageOf(error)));
+  const access = await readAccess(command.values, { logsInWithSecret: false }).catch((error) =>
+    fail(messageOf(error)),
+  );
   if (typeof access === "number") return access;
   await using source = new RemoteSource(access);
   return await check(source, addressText(address), wanted);

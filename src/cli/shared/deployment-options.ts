@@ -1,6 +1,7 @@
 /** The options with which `atoll status` and `atoll sentinel check` reach all nodes of a deployment. */
 import type { DeploymentAccess } from "../../remote/deployment.ts";
-import { loginOptions, readLogin } from "./login-options.ts";
+import { clientVariable } from "../../terminal/environment.ts";
+import { loginOf, loginOptions, withAskedPassword } from "./login-options.ts";
 import {
   BadArgument,
   duration,
@@ -38,13 +39,23 @@ function parseRenaming(pair: string): [usual: string, own: string] {
   return [usual.toUpperCase(), own];
 }
 
-/** Throws if the files for TLS cannot be used. */
+/** Throws if the files for TLS cannot be used. Sentinels never get the password that follows from a secret. */
 export async function readAccess(
-  values: ValuesOf<typeof deploymentOptions>,
+  given: ValuesOf<typeof deploymentOptions>,
+  { logsInWithSecret = true } = {},
 ): Promise<DeploymentAccess> {
-  const login = await readLogin(values);
-  login.tls.load();
-  const password = values["sentinel-password"] ?? process.env["ATOLL_SENTINEL_AUTH"];
-  const sentinels = { user: values["sentinel-user"], password };
-  return { ...login, sentinels, timeoutMs: values.timeout, renamed: values.renamed };
+  const values = await withAskedPassword(given);
+  const { tls, ...withSecret } = loginOf(values);
+  tls.load();
+  const withoutSecret = { user: values.user, password: values.password ?? clientVariable("AUTH") };
+  const typed = values["sentinel-password"];
+  const password = typed ?? process.env["ATOLL_SENTINEL_AUTH"] ?? withoutSecret.password;
+  return {
+    ...(logsInWithSecret ? withSecret : withoutSecret),
+    tls,
+    sentinels: { user: values["sentinel-user"], password },
+    expectsSentinels: typed !== undefined,
+    timeoutMs: values.timeout,
+    renamed: values.renamed,
+  };
 }

@@ -1,4 +1,5 @@
 /** The options for the login and for TLS, which every subcommand that connects to a server has in its table. */
+import type { Login } from "../../remote/login.ts";
 import { TlsOptions } from "../../remote/tls-options.ts";
 import { clientVariable } from "../../terminal/environment.ts";
 import { flag, grouped, text, type ValuesOf } from "./option-rows.ts";
@@ -40,15 +41,8 @@ export const loginOptions = {
 
 export type LoginValues = ValuesOf<typeof loginOptions>;
 
-/** The user and the password are ordinary strings, not one character for each byte. */
-export interface Login {
-  readonly tls: TlsOptions;
-  readonly user: string | undefined;
-  readonly password: string | undefined;
-}
-
 /** Takes the password from the first of these that has one: --askpass, --password, --secret-file, the environment. */
-export async function readLogin(values: LoginValues): Promise<Login> {
+export async function readLogin(values: LoginValues): Promise<Login & { tls: TlsOptions }> {
   return loginOf(await withAskedPassword(values));
 }
 
@@ -62,7 +56,7 @@ export async function withAskedPassword<Values extends LoginValues>(
 }
 
 /** Does not ask for a password. Each call reads the secret file again, so a long-running tool can follow a new secret. */
-export function loginOf(values: LoginValues, tls = tlsOf(values)): Login {
+export function loginOf(values: LoginValues, tls = tlsOf(values)): Login & { tls: TlsOptions } {
   const { user, password } = tls.loginInsteadOf(values.user, values.password) ?? values;
   return { tls, user, password: password ?? clientVariable("AUTH") };
 }

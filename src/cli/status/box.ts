@@ -1,5 +1,6 @@
 /** `atoll status` for a box. */
 
+import { attempt } from "../../base/attempt.ts";
 import { addressText, splitAddress } from "../../base/net/address.ts";
 import { megabytes } from "../../base/text/megabytes.ts";
 import { askBox, type NoReply } from "../../box/control-socket.ts";
@@ -8,10 +9,16 @@ import { NodeLink } from "../../box/look.ts";
 import { leftNodes } from "../../box/nodes.ts";
 import { healthLines, isWell, summaryOf } from "../../box/output.ts";
 import { findDirective } from "../../config/directives.ts";
-import { siteVerdict } from "../../deployment/findings/site.ts";
+import { collectFromAny } from "../../deployment/collect/entry.ts";
+import { lacksMajority } from "../../deployment/findings/durable.ts";
+import { correctedHealth, siteVerdict } from "../../deployment/findings/site.ts";
+import type { Fleet } from "../../deployment/fleet.ts";
+import { isRecoverable, judgeBoxAlone } from "../../deployment/judge.ts";
+import { isProblem } from "../../deployment/problem.ts";
 import type { BoxLine } from "../../keeper/effects.ts";
 import { countOf } from "../../keeper/ranges.ts";
 import { type AbsentNode, type NodeReport, reportOf } from "../../keeper/report.ts";
+import { RemoteSource } from "../../remote/deployment.ts";
 import type { Health } from "../../resp/keeper-info.ts";
 import { rangesText } from "../../resp/node-lines.ts";
 import { NodeProcess } from "../../supervisor/node.ts";
@@ -19,9 +26,11 @@ import { reportError } from "../shared/report-error.ts";
 import { durableText } from "./durable.ts";
 import { type NodeRow, statusJson } from "./json.ts";
 import type { DirectoryStatus } from "./report.ts";
+import { siteAccess, siteEntries } from "./site-nodes.ts";
 
 /** More ranges than this are only counted. */
 const RANGES_SHOWN_MAX = 4;
+const REPLY_TIMEOUT_MS = 2_000;
 
 const ABSENCES: Readonly<Record<AbsentNode["reason"], string>> = {
   starting: "is starting",
@@ -29,17 +38,17 @@ const ABSENCES: Readonly<Record<AbsentNode["reason"], string>> = {
   down: "is down",
 };
 
-/** The status is good when all boxes and nodes answer, and all slots take writes. `isStrict`: only when it is healthy. After an error, returns the exit code. */
+/** The status is good when all boxes and nodes answer, and all slots take writes. `strict`: only when it is healthy. After an error, returns the exit code. */
 export async function boxStatus(
   directory: string,
-  isStrict: boolean,
+  { strict, json }: { strict: boolean; json: boolean },
 ): Promise<DirectoryStatus | number> {
   const reply = await askBox(directory);
-  if (!("state" in reply)) return statusWithoutBox(directory, reply);
+  if (!("state" in reply)) return statusWithoutBox(directory, reply, json);
   const {
     boxes,
     outlook,
-    health,
+    health: told,
     phase,
     pid,
     version,
@@ -47,6 +56,9 @@ export async function boxStatus(
     dashboard,
     protection = [],
   } = reply.state;
+  const needsNodes = told?.level === "down" ? json : mayLackCopies(boxes);
+  const fleet = needsNodes ? await askNodes(directory, boxes) : undefined;
+  const health = fleet && told ? correctedHealth(fleet, told) : told;
   const isRunning = phase === "running";
   const last = isRunning ? summaryOf(outlook, boxes) : `this box is ${phase}`;
   const release = boxes.find(({ isOwn }) => isOwn)?.release ?? version;
@@ -61,28 +73,56 @@ export async function boxStatus(
   );
   const mode = durable === undefined ? [] : [`Durable writes   ${durable}`];
   // A box of release 0.1.0 gives no verdict.
-  const isGood = isStrict ? health?.level === "healthy" : health?.level !== "down";
-  return {
-    lines: [...lines, ...dashboard, ...protection, ...mode, ...password, ...verdict, last],
-    isGood: isFormed && isWell(boxes) && isGood,
-    json: () => boxJson(boxes, (isFormed && health) || healthWithoutVerdict(boxes, last)),
-  };
+  const isGood = strict ? health?.level === "healthy" : health?.level !== "down";
+  const text = [...lines, ...dashboard, ...protection, ...mode, ...password, ...verdict, last];
+  const document = isFormed && health ? siteJson(boxes, health, fleet) : boxJson(boxes, last);
+  return { lines: json ? [document] : text, isGood: isFormed && isWell(boxes) && isGood };
 }
 
-/** For a box that is stopped, starting or of release 0.1.0. */
-function healthWithoutVerdict(boxes: readonly BoxLine[], state: string): Health {
-  const reason = `this box gives no verdict (${state})`;
-  return { level: isAnyOk(boxes) ? "at-risk" : "down", reason };
+/** The nodes of a silent box may still run, so only asking them shows whether a durable primary has lost its copies. */
+function mayLackCopies(boxes: readonly BoxLine[]): boolean {
+  const reported = addressesById(boxes);
+  return boxes
+    .flatMap(({ nodes }) => nodes)
+    .some(({ durable }) => durable && lacksMajority(durable, (id) => reported.has(id)));
 }
 
-function isAnyOk(boxes: readonly BoxLine[]): boolean {
-  return boxes.some(({ nodes }) => nodes.some(({ isOk }) => isOk));
+async function askNodes(directory: string, boxes: readonly BoxLine[]): Promise<Fleet | undefined> {
+  const access = attempt(() => siteAccess(directory));
+  if (access === undefined) return undefined;
+  await using source = new RemoteSource({ ...access.login, timeoutMs: REPLY_TIMEOUT_MS });
+  const state = await collectFromAny(source, siteEntries(boxes, access.host));
+  return isProblem(state) ? undefined : state;
 }
 
-/** Uses only what the box knows, so the nodes' password never crosses the network. */
-function boxJson(boxes: readonly BoxLine[], health: Health): string {
+function siteJson(boxes: readonly BoxLine[], health: Health, fleet: Fleet | undefined): string {
+  const nodes = nodeRows(boxes);
+  const troubled = nodes.filter(({ problem }) => problem !== null).map(({ address }) => address);
+  return statusJson({
+    verdict: health.level,
+    deployment: "site",
+    recoverable: fleet !== undefined && isRecoverable(fleet, health.level),
+    findings: siteVerdict(health, troubled),
+    nodes,
+  });
+}
+
+/** For a box that has no verdict of its keeper. */
+function boxJson(boxes: readonly BoxLine[], state: string): string {
+  const hasServingNode = boxes.some(({ nodes }) => nodes.some(({ isOk }) => isOk));
+  const { verdict, findings } = judgeBoxAlone(state, hasServingNode);
+  return statusJson({
+    verdict,
+    deployment: "site",
+    recoverable: false,
+    findings,
+    nodes: nodeRows(boxes),
+  });
+}
+
+function nodeRows(boxes: readonly BoxLine[]): NodeRow[] {
   const names = addressesById(boxes);
-  const nodes = boxes.flatMap(({ name, isWitness, release, silence, nodes, absent }): NodeRow[] => {
+  return boxes.flatMap(({ name, isWitness, release, silence, nodes, absent }): NodeRow[] => {
     const { host, port } = splitAddress(name);
     const rowAt = (port: number, problem: string | null): NodeRow => ({
       address: addressText(host, port),
@@ -109,15 +149,6 @@ function boxJson(boxes: readonly BoxLine[], health: Health): string {
       ...nodes.map(rowOf),
       ...absent.map((node) => rowAt(node.port, `it ${absenceText(node)}`)),
     ];
-  });
-  const troubled = nodes.filter(({ problem }) => problem !== null).map(({ address }) => address);
-  return statusJson({
-    verdict: health.level,
-    deployment: "site",
-    recoverable:
-      health.level === "down" && (!isAnyOk(boxes) || health.reason.includes("atoll recover")),
-    findings: siteVerdict(health, troubled),
-    nodes,
   });
 }
 
@@ -186,6 +217,7 @@ function oddNotes({ site }: NodeReport): string[] {
 async function statusWithoutBox(
   directory: string,
   { problem, isDown }: NoReply,
+  json: boolean,
 ): Promise<DirectoryStatus | number> {
   const [file, left] = [readBoxFile(directory), leftNodes(directory)];
   if (typeof file !== "object" || typeof left === "string") {
@@ -194,7 +226,7 @@ async function statusWithoutBox(
   const { id, site, hasEnded } = file.record;
   if (hasEnded) {
     const reason = endedText(directory);
-    return { lines: [reason], isGood: false, json: () => boxJson([], { level: "down", reason }) };
+    return { lines: [json ? boxJson([], reason) : reason], isGood: false };
   }
   const nodes: NodeReport[] = [];
   const absent: AbsentNode[] = [];
@@ -220,5 +252,5 @@ async function statusWithoutBox(
     `${problem.charAt(0).toUpperCase()}${problem.slice(1)}.`,
     ...(isDown ? [`This starts it: ${startCommand(directory, file)}`] : []),
   ];
-  return { lines, isGood: false, json: () => boxJson(boxes, healthWithoutVerdict(boxes, problem)) };
+  return { lines: json ? [boxJson(boxes, problem)] : lines, isGood: false };
 }

@@ -2,25 +2,28 @@
 
 import { addressText } from "../../base/net/address.ts";
 import { megabytes } from "../../base/text/megabytes.ts";
+import { collectFromAny } from "../../deployment/collect/entry.ts";
 import { silence } from "../../deployment/collect/source.ts";
 import { judgeFailover } from "../../deployment/findings/single-shard.ts";
 import { keyCountOf } from "../../deployment/fleet.ts";
+import { isProblem } from "../../deployment/problem.ts";
+import { isLinked, type Watch, watchOf } from "../../deployment/roster.ts";
 import type { CallFailure, Refusal } from "../../remote/call-failure.ts";
-import { collectDeployment } from "../../remote/deployment.ts";
+import { RemoteSource } from "../../remote/deployment.ts";
 import { comparisonReport, comparisonText, readComparison } from "../../resp/comparison-info.ts";
 import { hiddenSamplesText } from "../../resp/hidden-info.ts";
 import { uplinkAmong, uplinkText } from "../../resp/uplink-info.ts";
 import { addressLines, servedPorts } from "../../supervisor/dashboard.ts";
-import { type NodePlace, NodeProcess } from "../../supervisor/node.ts";
+import { NodeProcess } from "../../supervisor/node.ts";
 import { suspension } from "../../supervisor/processes.ts";
 import { suggest } from "../../supervisor/texts.ts";
 import { type FoundCluster, passwordFor } from "../up/control.ts";
 import { placesOf } from "../up/layout.ts";
 import { SENTINEL_SETUP } from "../up/options.ts";
 import { type NodeReading, StatusProbe } from "../up/probe.ts";
-import { isLinked, summarize, type Watch, watchOf } from "../up/summary.ts";
+import { summarize } from "../up/summary.ts";
 import { durableText } from "./durable.ts";
-import { type DirectoryStatus, reportJson, reportOf } from "./report.ts";
+import { type DirectoryStatus, type Report, reportOf } from "./report.ts";
 
 const PROBE_TIMEOUT_MS = 2_000;
 
@@ -69,24 +72,24 @@ export async function localStatus(found: FoundCluster): Promise<DirectoryStatus>
     const options = found.layout.sentinel ? ["--sentinel"] : [];
     lines.push(`${suggest("up", found.directory, ...options)} starts the nodes that are down.`);
   }
-  const reached = nodes.filter(({ reading }) => reading).map(({ place }) => place);
-  return { lines, isGood: isOk, json: () => jsonOf(reached, nodes[0]!.place, password) };
+  return { lines, isGood: isOk };
 }
 
 /** A sentinel knows more than a server, so the collection begins at one if possible. */
-async function jsonOf(
-  answering: readonly NodePlace[],
-  first: NodePlace,
-  password: string | undefined,
-): Promise<string> {
-  const place = answering.find(({ kind }) => kind === "sentinel") ?? answering[0] ?? first;
-  const state = await collectDeployment(place, {
-    password,
-    tls: place.tls,
+export async function localReport(found: FoundCluster): Promise<Report> {
+  const places = placesOf(found.directory, found.layout).toSorted(
+    (left, right) => Number(right.kind === "sentinel") - Number(left.kind === "sentinel"),
+  );
+  const addresses = places.map((place) => addressText(place));
+  await using source = new RemoteSource({
+    password: passwordFor(found),
+    tls: places[0]?.tls,
     timeoutMs: PROBE_TIMEOUT_MS,
   });
-  const gap = place.kind === "server" && { sentinelProblem: silence("none of them answers") };
-  return reportJson(reportOf(addressText(place), { ...state, ...gap }));
+  const state = await collectFromAny(source, addresses);
+  const lacksSentinels = !isProblem(state) && state.kind === "servers";
+  const gap = lacksSentinels && { sentinelProblem: silence("none of them answers") };
+  return reportOf(addresses[0] ?? found.directory, { ...state, ...gap });
 }
 
 /** Returns a node's line of `atoll status`. `pid` is undefined when its process was not found. `failure`: see `StatusProbe`. */
@@ -102,7 +105,8 @@ export function describeNode(
   const lag = isLinked(node) ? "" : " (not in sync)";
   const process = pid === undefined ? "" : ` | process ${pid}`;
   const { role, memoryBytes } = node.facts;
-  if (role === "sentinel") return `sentinel | ${describeWatch(watchOf(node))}${process}`;
+  if (role === "sentinel")
+    return `sentinel | ${describeWatch(watchOf(node, SENTINEL_SETUP.name))}${process}`;
   return `${role}${lag} | ${keyCountOf(node)} keys | ${megabytes(memoryBytes)}${process}`;
 }
 

@@ -25,7 +25,6 @@ import { type StatusDocument, statusJson } from "./json.ts";
 export interface DirectoryStatus {
   readonly lines: readonly string[];
   readonly isGood: boolean;
-  json(): string | Promise<string>;
 }
 
 export interface Report extends Judgement {

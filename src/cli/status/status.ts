@@ -11,8 +11,8 @@ import { type Arguments, readArguments } from "../shared/option-table.ts";
 import { reportError } from "../shared/report-error.ts";
 import { directoryOption, readDirectoryCommand } from "../up/command.ts";
 import { findCluster } from "../up/control.ts";
-import { localStatus } from "./local.ts";
-import { isGood, reportJson, reportLines, reportOf } from "./report.ts";
+import { localReport, localStatus } from "./local.ts";
+import { isGood, type Report, reportJson, reportLines, reportOf } from "./report.ts";
 
 export const statusTable = {
   name: "status",
@@ -31,7 +31,8 @@ that of REDISCLI_AUTH or VALKEYCLI_AUTH, or else the one in the files of a Senti
     ...deploymentOptions,
   },
   notes: `Exit code: 0 if all nodes answer and the verdict is not down, otherwise 1. For a cluster or Sentinel
-setup in PATH it is 0 if all nodes answer, the state is ok, and no copy is known to be damaged.`,
+setup in PATH, without --json, it is 0 if all nodes answer, the state is ok, and no copy is known
+to be damaged.`,
   wordsMax: 1,
 } satisfies CommandTable;
 
@@ -56,8 +57,12 @@ async function statusOfAddress(
   const access = await readAccess(values).catch((error) => fail(messageOf(error)));
   if (typeof access === "number") return access;
   const report = reportOf(addressText(address), await collectDeployment(address, access));
-  print(values.json ? [reportJson(report)] : reportLines(report));
-  return isGood(report, values.strict) ? 0 : 1;
+  return show(report, values);
+}
+
+function show(report: Report, { json, strict }: { json: boolean; strict: boolean }): number {
+  print(json ? [reportJson(report)] : reportLines(report));
+  return isGood(report, strict) ? 0 : 1;
 }
 
 async function statusOfDirectory(argv: readonly string[]): Promise<number> {
@@ -69,12 +74,13 @@ async function statusOfDirectory(argv: readonly string[]): Promise<number> {
   const found = findCluster("status", command.directory);
   if (typeof found === "number") return found;
   if (strict && !("box" in found)) return fail("--strict is for a box of atoll up --join");
+  if (json && !("box" in found)) return show(await localReport(found), command.values);
   const shown =
     "box" in found
-      ? await (await import("./box.ts")).boxStatus(found.box, strict)
+      ? await (await import("./box.ts")).boxStatus(found.box, command.values)
       : await localStatus(found);
   if (typeof shown === "number") return shown;
-  print(json ? [await shown.json()] : shown.lines);
+  print(shown.lines);
   return shown.isGood ? 0 : 1;
 }
 

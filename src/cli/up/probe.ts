@@ -2,18 +2,15 @@
 
 import { toByteText } from "../../base/bytes/bytes.ts";
 import { factsOf } from "../../deployment/collect/facts.ts";
-import type { NodeFacts } from "../../deployment/fleet.ts";
+import type { RosterReading } from "../../deployment/roster.ts";
 import { CallFailure } from "../../remote/call-failure.ts";
 import { RespClient } from "../../remote/resp-client.ts";
-import { type ClusterFacts, readClusterFacts } from "../../resp/cluster-info.ts";
+import { readClusterFacts } from "../../resp/cluster-info.ts";
 import { infoNumber } from "../../resp/info-fields.ts";
 import type { NodePlace } from "../../supervisor/node.ts";
 import { SENTINEL_SETUP } from "./options.ts";
 
-export interface NodeReading {
-  readonly info: string;
-  readonly facts: NodeFacts;
-  readonly cluster: ClusterFacts;
+export interface NodeReading extends RosterReading {
   /** Since the previous reading. */
   readonly operationsPerSecond: number;
 }

@@ -2,12 +2,11 @@
 
 import { type Address, addressText } from "../../base/net/address.ts";
 import { ClientPool } from "../../remote/client-pool.ts";
-import { RespClient, type RespClientOptions } from "../../remote/resp-client.ts";
+import type { Access } from "../../remote/login.ts";
+import { RespClient } from "../../remote/resp-client.ts";
 import { type NodeLine, parseClusterNodes } from "../../resp/node-lines.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { writeText } from "../../terminal/visible.ts";
-
-export type Login = Pick<RespClientOptions, "user" | "password" | "tls">;
 
 /** The outcomes of a check, from the best to the worst. */
 export const outcomes = ["good", "incomplete", "bad"] as const;
@@ -31,12 +30,13 @@ export function say(line: string): void {
 }
 
 export class Nodes {
-  private readonly pool = new ClientPool((node) => RespClient.connect({ ...node, ...this.login }));
+  private readonly pool = new ClientPool((node) => this.connect({ ...node, ...this.access }));
 
   /** `entries` are the nodes that may be asked for all others. */
   constructor(
     private readonly entries: readonly Address[],
-    private readonly login: Login,
+    private readonly access: Access,
+    private readonly connect = RespClient.connect,
   ) {}
 
   async shards(): Promise<Shard[]> {

@@ -2,6 +2,7 @@
 import { messageOf } from "../../base/attempt.ts";
 import { readBoxFile } from "../../box/folder.ts";
 import { leftNodes } from "../../box/nodes.ts";
+import type { Access } from "../../remote/login.ts";
 import { TlsOptions } from "../../remote/tls-options.ts";
 import { suggest } from "../../supervisor/texts.ts";
 import { parseAddress } from "../cluster/manager/addresses.ts";
@@ -13,7 +14,7 @@ import { findLayout, placesOf } from "../up/layout.ts";
 import { compareShard } from "./compare.ts";
 import { checkFiles } from "./files.ts";
 import { keepVersion } from "./keep.ts";
-import { type Login, Nodes, nameOf, type Outcome, outcomes, type Shard, say } from "./nodes.ts";
+import { Nodes, nameOf, type Outcome, outcomes, type Shard, say } from "./nodes.ts";
 
 export const verifyTable = {
   name: "verify",
@@ -91,13 +92,13 @@ async function checkShard(
   }
 }
 
-function nodesAt(words: readonly string[], login: Login): Nodes {
+function nodesAt(words: readonly string[], login: Access): Nodes {
   const address = words.length === 1 ? parseAddress(words[0]!) : undefined;
   if (address === undefined) throw new Error("the only argument is the HOST:PORT of a node");
   return new Nodes([address], login);
 }
 
-function nodesIn(directory: string, login: Login): Nodes {
+function nodesIn(directory: string, login: Access): Nodes {
   const layout = findLayout(directory);
   if (layout !== undefined) return new Nodes(placesOf(directory, layout), login);
   const file = readBoxFile(directory);

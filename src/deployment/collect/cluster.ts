@@ -89,8 +89,14 @@ async function askView(source: Source, address: string): Promise<ClusterView | P
     primaryId: own.primaryId,
     slots: rangesOf(own),
     openSlots: own.openSlots.map((text) => Number.parseInt(text.slice(1), 10)),
+    reachedIds: lines.filter((line) => line !== own && isReached(line)).map(({ id }) => id),
     signature: slotSignature(lines),
   };
+}
+
+/** A node without an address is never pinged, so it may never be suspected. */
+function isReached(line: NodeLine): boolean {
+  return standingOf(line) === "up" && !line.flags.includes("noaddr");
 }
 
 function rangesOf({ slots }: NodeLine): SlotRanges {

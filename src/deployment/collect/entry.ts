@@ -21,6 +21,8 @@ const HELLO_CHANNEL = "__sentinel__:hello";
 export interface ListeningSource extends Source {
   /** Anyone who may publish can forge a sentinel's announcement. This is false if following one could give a password away. */
   readonly followsAnnouncements: boolean;
+  /** False if trying the sentinels' login on an unknown server could give a second password away. */
+  readonly triesSentinelLogin: boolean;
   /** Returns the next message on a channel of a server. */
   listen(address: string, channel: string): Promise<string | Problem>;
 }
@@ -53,9 +55,25 @@ export async function collectFrom(
   };
 }
 
-async function readWithEitherLogin(source: Source, address: string): Promise<Reading> {
+/** Begins at the first of these addresses that can be asked. If none can, returns the problem of the first. */
+export async function collectFromAny(
+  source: ListeningSource,
+  addresses: readonly string[],
+): Promise<Fleet | Problem> {
+  let problem: Problem | undefined;
+  for (const address of addresses) {
+    const state = await collectFrom(source, address);
+    if (!isProblem(state)) return state;
+    problem ??= state;
+  }
+  return problem ?? silence("no node is running");
+}
+
+async function readWithEitherLogin(source: ListeningSource, address: string): Promise<Reading> {
   const reading = await source.read(address, "server");
   if (isAnswer(reading) || reading.code !== "denied") return reading;
+  if (!source.triesSentinelLogin)
+    return { ...reading, text: `${reading.text}; if it is a sentinel, give --sentinel-password` };
   const second = await source.read(address, "sentinel");
   return isAnswer(second) && roleIn(second) === "sentinel" ? second : reading;
 }

@@ -103,6 +103,7 @@ function damageOf(answer: Answer): string | undefined {
 function replicationOf(answer: Answer): ReplicationFacts {
   const { info } = answer;
   const host = infoText(info, "master_host");
+  const shortfall = infoText(info, "replica_lacks_data");
   return {
     id: infoText(info, "master_replid") ?? "",
     formerId: infoText(info, "master_replid2") ?? "",
@@ -111,6 +112,7 @@ function replicationOf(answer: Answer): ReplicationFacts {
     replicaCount: numberIn(info, "connected_slaves"),
     goodReplicaCount: infoNumber(info, "min_slaves_good_slaves") ?? null,
     source: host === undefined ? null : addressText(host, numberIn(info, "master_port")),
+    ...(shortfall && { shortfall: shown(shortfall) }),
     priority: infoNumber(info, "slave_priority") ?? 100,
     linkDownMs: 1000 * numberIn(info, "master_link_down_since_seconds"),
   };

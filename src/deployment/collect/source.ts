@@ -48,13 +48,17 @@ export function silence(text: string): Problem {
 /** Explains an error reply. A server that is busy with a script serves nobody, so it counts as silent. */
 export function refusalOf(command: string, { text }: Reply): Problem {
   if (text.startsWith("BUSY"))
-    return silence("It is busy with a script. SCRIPT KILL or FUNCTION KILL ends it.");
+    return {
+      ...silence("It is busy with a script. SCRIPT KILL or FUNCTION KILL ends it."),
+      obstacle: "script",
+    };
   const isUnknown = text.startsWith("ERR unknown");
   const isDenied = isUnknown || /^(NOPERM|NOAUTH|WRONGPASS|DENIED)/.test(text);
   const reason = isUnknown
     ? "is disabled or renamed"
     : `is refused (${fromByteText(text.slice(0, 200))})`;
-  return { code: isDenied ? "denied" : "silent", text: `${command} ${reason}` };
+  if (isDenied) return { code: "denied", text: `${command} ${reason}` };
+  return { ...silence(`${command} ${reason}`), obstacle: "error" };
 }
 
 /** Returns the first reply, unless it is an error. `command` names the command in the problem's text. */

@@ -49,6 +49,7 @@ export const findingCodes = [
   // A site
   "site-down",
   "site-at-risk",
+  "no-verdict",
   "lost-nodes",
   "keeper-absent",
   "keeper-paused",

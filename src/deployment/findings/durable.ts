@@ -1,8 +1,8 @@
 /** Whether a shard in the durable mode confirms writes, and would after one more failure. */
 import { majorityOf } from "../../base/redis/votes.ts";
 import type { DurableFacts } from "../../resp/durable-info.ts";
-import type { Fleet } from "../fleet.ts";
-import { about, type Finding } from "./finding.ts";
+import { type Fleet, type FleetNode, viewOf } from "../fleet.ts";
+import { about, type Finding, isDown, isGivenUp } from "./finding.ts";
 
 export function isDurable({ nodes }: Fleet): boolean {
   return nodes.some(({ facts }) => facts?.durable !== undefined);
@@ -11,6 +11,30 @@ export function isDurable({ nodes }: Fleet): boolean {
 /** Returns the facts of the primary, if it confirms writes. */
 export function confirmingOf({ nodes }: Fleet): DurableFacts | undefined {
   return nodes.map(({ facts }) => facts?.durable).find((it) => it?.state === "confirming");
+}
+
+/** Returns true if a primary claims to confirm writes, although the members that pass this test are no majority. */
+export function lacksMajority(
+  { state, memberIds }: Pick<DurableFacts, "state" | "memberIds">,
+  answers: (id: string) => boolean,
+): boolean {
+  return state === "confirming" && memberIds.filter(answers).length < majorityOf(memberIds.length);
+}
+
+/** Returns a primary that has lost most of its copies. While it is idle, it reports no trouble until its links time out. */
+export function isolatedPrimary({ nodes, isThorough }: Fleet): FleetNode | undefined {
+  const isLost = (node: FleetNode): boolean => {
+    if (!isThorough) return isGivenUp(node);
+    // An empty node may answer at the address of a lost one.
+    if (node.facts !== null) return (viewOf(node) ?? node).id !== node.id;
+    return isDown(node) && node.problem?.obstacle !== "error";
+  };
+  const answers = (id: string): boolean => nodes.some((node) => node.id === id && !isLost(node));
+  return nodes.find(({ facts }) => facts?.durable && lacksMajority(facts.durable, answers));
+}
+
+export function isolationText({ label }: FleetNode): string {
+  return `${label} cannot confirm writes, because too few of its replicas answer`;
 }
 
 export function durability(fleet: Fleet): Finding[] {
@@ -23,7 +47,12 @@ export function durability(fleet: Fleet): Finding[] {
   const tight = isTight ? nodes.filter(({ facts }) => facts?.durable === leader) : [];
   const lacking = nodes.filter(({ facts }) => facts !== null && facts.durable === undefined);
   const cramped = nodes.filter(({ facts }) => facts?.durable?.missingDiskBytes);
+  const isolated = isolatedPrimary(fleet);
   return [
+    ...about(isolated ? [isolated] : [], "bad", "durable-stalled", ({ first }) => [
+      `${isolationText(first)}.`,
+      "Start the replicas again, or repair the network.",
+    ]),
     ...about(troubled, "bad", "durable-stalled", ({ first }) => [
       "No write is confirmed.",
       `${first.label} reports: ${first.facts?.durable?.trouble}.`,

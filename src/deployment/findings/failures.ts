@@ -15,6 +15,7 @@ import {
   slotSumOf,
   stakeOf,
 } from "./finding.ts";
+import { nodesReaching } from "./views.ts";
 import { canReplace } from "./votes.ts";
 
 /** `has failed` is said only of nodes that the cluster or the sentinel has declared so. */
@@ -34,7 +35,10 @@ function reasonOf(nodes: readonly FleetNode[]): string {
 
 export function lostPrimaries(fleet: Fleet): Finding[] {
   const down = ownersOf(fleet).filter(isDown);
-  const lost = down.filter((node) => fleet.kind === "servers" || isGivenUp(node));
+  const lost = down.filter(
+    (node) =>
+      fleet.kind === "servers" || (isGivenUp(node) && nodesReaching(fleet, node).length === 0),
+  );
   const silent = down.filter((node) => !lost.includes(node));
   const alone = lost.filter((node) => livingReplicasOf(fleet, node).length === 0);
   const waiting = lost.filter((node) => !alone.includes(node) && canReplace(fleet, node));
@@ -45,7 +49,10 @@ export function lostPrimaries(fleet: Fleet): Finding[] {
     nodes.length === 1 && livingReplicasOf(fleet, nodes[0]!).length === 1
       ? namesOf(livingReplicasOf(fleet, nodes[0]!))
       : "a replica";
-  const byHand = fleet.kind === "servers" ? "run `REPLICAOF NO ONE` on" : "force a failover to";
+  const byHand =
+    fleet.kind === "servers"
+      ? `run \`REPLICAOF NO ONE\` on ${heirs(stuck)}, which gives up the writes that it lacks`
+      : `\`atoll recover\` lets ${heirs(stuck)} take over`;
   return [
     ...about(alone, "bad", "lost-alone", ({ pick }) => [
       `${fateOf(alone)}, and no replica can take over: ${stop(alone)}.`,
@@ -53,11 +60,11 @@ export function lostPrimaries(fleet: Fleet): Finding[] {
     ]),
     ...about(stuck, "bad", "lost-stuck", ({ pick }) => [
       `${fateOf(stuck)}, and no replica takes over by itself: ${stop(stuck)}.`,
-      `Start ${pick("it", "them")} again. If that is not possible, ${byHand} ${heirs(stuck)}.`,
+      `Start ${pick("it", "them")} again. If that is not possible, ${byHand}.`,
     ]),
     ...about(waiting, "bad", "lost-waiting", () => [
       `${fateOf(waiting)}: ${stop(waiting)} until ${heirs(waiting)} takes over.`,
-      "That usually takes seconds. If it does not happen, force the failover.",
+      "That usually takes seconds. If it does not happen, run `atoll recover`.",
     ]),
     ...about(silent, fleet.isThorough ? "bad" : "warning", "silent-primary", ({ pick }) => [
       `${fateOf(silent)}: that may stop ${stakeOf(fleet, silent)}.`,

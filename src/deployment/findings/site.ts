@@ -3,6 +3,7 @@
 import type { Health } from "../../resp/keeper-info.ts";
 import type { Fleet } from "../fleet.ts";
 import { keepingOf } from "../keeper.ts";
+import { isolatedPrimary, isolationText } from "./durable.ts";
 import { about, type Finding, isDown, isGivenUp, ownersOf } from "./finding.ts";
 import { returnOrLeave } from "./keeper.ts";
 
@@ -17,6 +18,16 @@ export function siteHealthOf(fleet: Fleet): Health | undefined {
   if (keeping?.state !== "absent" || keeping.health?.level !== "at-risk") return keeping?.health;
   if (!fleet.cluster?.isDown && !ownersOf(fleet).some(isGivenUp)) return keeping.health;
   return { level: "down", reason: "no box process answers, and not all slots are served" };
+}
+
+/** The keeper believes a durable primary that reports no trouble. Asking its replicas can show that the site is down. */
+export function correctedHealth(fleet: Fleet, health: Health): Health {
+  const isolated = health.level === "down" ? undefined : isolatedPrimary(fleet);
+  if (isolated === undefined) return health;
+  return {
+    level: "down",
+    reason: `${isolationText(isolated)}; start their boxes, or repair the network. If that is not possible, run atoll recover`,
+  };
 }
 
 /** Returns no finding for a healthy site. */

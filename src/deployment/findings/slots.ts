@@ -18,6 +18,15 @@ import { lostMajority } from "./votes.ts";
 /** How many times the slots of the smallest primary the largest may have. */
 const imbalanceMax = 1.25;
 
+/** Takes the slots that each node claims. `atoll cluster check` asks again after each repair. */
+export function judgeCoverage(claims: readonly Iterable<number>[]): {
+  covered: Set<number>;
+  isComplete: boolean;
+} {
+  const covered = new Set(claims.flatMap((slots) => [...slots]));
+  return { covered, isComplete: covered.size === allSlotCount };
+}
+
 export function uncovered(fleet: Fleet): Finding[] {
   // A node that is loading may not have listed the others.
   const isLoading = fleet.nodes.some(({ isSelf, facts }) => isSelf && facts?.isLoading);

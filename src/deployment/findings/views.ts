@@ -15,6 +15,11 @@ export function servingNodes({ nodes }: Fleet): FleetNode[] {
   return nodes.filter((node) => viewOf(node)?.state === "ok");
 }
 
+/** Returns the nodes that still hear from this one. While there are any, it must not be replaced by force. */
+export function nodesReaching({ nodes }: Fleet, { id }: FleetNode): FleetNode[] {
+  return nodes.filter((node) => viewOf(node)?.reachedIds.includes(id));
+}
+
 /** A node that is cut off stops the clients that ask it. If it has no slots, they can use the others. */
 export function partitions(fleet: Fleet): Finding[] {
   const serving = servingNodes(fleet);

@@ -41,12 +41,10 @@ export function lostMajority(fleet: Fleet): Finding[] {
   const lost = voters.filter(isGivenUp);
   const left = voters.length - lost.length;
   if (voters.length < 2 || left >= majorityOf(voters.length)) return [];
-  const remedy = isDurable(fleet)
-    ? "`CLUSTER FAILOVER LOSE-DATA` with two new replicas, which may lose confirmed writes"
-    : "`CLUSTER FAILOVER TAKEOVER` on a replica, or `CLUSTER FORGET`";
+  const loss = isDurable(fleet) ? "even confirmed writes" : "data";
   return about(lost, "bad", "no-majority", ({ names, pick }) => [
     `The cluster is down: it reaches ${left} of its ${voters.length} voters, which is no majority.`,
-    `Start ${names} again, or repair the network. Only if ${pick("it is", "they are")} lost for good, use ${remedy}.`,
+    `Start ${names} again, or repair the network. Only if ${pick("it is", "they are")} lost for good, run \`atoll recover\`, which may have to give up ${loss}, and asks first.`,
   ]);
 }
 

@@ -1,5 +1,5 @@
 /** Outages of real boxes, which an operator ends with only `atoll status`, `atoll recover` and their instructions. */
-import { expect, test } from "bun:test";
+import { describe, expect, test } from "bun:test";
 import { renameSync } from "node:fs";
 import { testWithNetwork } from "../../support/faults/network.ts";
 import { elapse } from "../../support/run/time.ts";
@@ -52,162 +52,173 @@ function replace(box) {
   box.start();
 }
 
-test(
-  "two boxes are gone for good, and one of them returns after it was given up",
-  async () => {
-    await using site = await TestSite.create();
-    await foundWithKeys(site);
-    const [survivor, ...lost] = site.boxes;
-    await Promise.all(lost.map((box) => box.losePower()));
-    await untilStatus(survivor, /^down: .*atoll recover/m);
-    const preview = await recover(
-      survivor,
-      ["--yes"],
-      1,
-      "changed nothing",
-      /What to do: .*start an empty box/,
-    );
-    const [announced, first, last] = /All keys in .*\((\d+)–(\d+)\)/.exec(preview);
+// These tests mostly wait for timeouts.
+describe.concurrent("a site", () => {
+  test(
+    "two boxes are gone for good, and one of them returns after it was given up",
+    async () => {
+      await using site = await TestSite.create();
+      await foundWithKeys(site);
+      const [survivor, ...lost] = site.boxes;
+      await Promise.all(lost.map((box) => box.losePower()));
+      await untilStatus(survivor, /^down: .*atoll recover/m);
+      const preview = await recover(
+        survivor,
+        ["--yes"],
+        1,
+        "changed nothing",
+        /What to do: .*start an empty box/,
+      );
+      const [announced, first, last] = /All keys in .*\((\d+)–(\d+)\)/.exec(preview);
 
-    for (const box of lost) replace(box);
-    await untilStatus(lost[0], /^down: .*(?:was not elected|has a copy)/m);
-    await recover(lost[0], ["--yes"], 0, announced, "cannot reach", /atoll restore.*\nhealthy\n$/);
-    const promised = allKeys.filter(
-      (key) => slotsByKey[key] < Number(first) || slotsByKey[key] > Number(last),
-    );
-    expect(promised).toHaveLength(2);
-    expect(await keptKeys(site)).toEqual(promised);
+      for (const box of lost) replace(box);
+      await untilStatus(lost[0], /^down: .*(?:was not elected|has a copy)/m);
+      await recover(
+        lost[0],
+        ["--yes"],
+        0,
+        announced,
+        "cannot reach",
+        /atoll restore.*\nhealthy\n$/s,
+      );
+      const promised = allKeys.filter(
+        (key) => slotsByKey[key] < Number(first) || slotsByKey[key] > Number(last),
+      );
+      expect(promised).toHaveLength(2);
+      expect(await keptKeys(site)).toEqual(promised);
 
-    const [returned] = lost;
-    await returned.must("down");
-    await until(() => !returned.isRunning, 30_000);
-    returned.emptyDisk();
-    renameSync(`${returned.directory}.old`, returned.directory);
-    returned.start();
-    await until(
-      () => !returned.isRunning,
-      60_000,
-      () => site.history,
-    );
-    await recover(returned, [], 1, "no longer a member");
-    expect(await keptKeys(site)).toEqual(promised);
-  },
-  SITE_TIMEOUT_MS,
-);
+      const [returned] = lost;
+      await returned.must("down");
+      await until(() => !returned.isRunning, 30_000);
+      returned.emptyDisk();
+      renameSync(`${returned.directory}.old`, returned.directory);
+      returned.start();
+      await until(
+        () => !returned.isRunning,
+        60_000,
+        () => site.history,
+      );
+      await recover(returned, [], 1, "no longer a member");
+      expect(await keptKeys(site)).toEqual(promised);
+    },
+    SITE_TIMEOUT_MS,
+  );
 
-test(
-  "the primary is gone, and the replica beside the witness is behind",
-  async () => {
-    await using site = await TestSite.create({ args: ["--shards", "1"] });
-    const witness = site.box(2);
-    witness.args = [...witness.args, "--witness"];
-    await foundWithKeys(site);
-    const primary = await ownerOf(site, "a");
-    const behind = site.boxes.find((box) => box !== primary.box);
-    await behind.losePower();
-    await primary.must("SET", "a", "newer".repeat(2000));
-    // A replica counts as current until it is two seconds behind.
-    await elapse(4000);
-    await primary.box.losePower();
-    await recover(behind, [], 1, "Start it", "--join");
-    behind.start();
-    await untilStatus(behind, /^down: .*was not elected.*atoll recover/m);
-    await recover(
-      witness,
-      ["--dry-run"],
-      1,
-      `Start ${primary.box.name}`,
-      /with 3 keys.*lacks at least [\d.]+ KiB/,
-    );
-    await recover(
-      behind,
-      ["--yes"],
-      2,
-      "cannot reach the old primary",
-      `What to do: Bring back ${primary.box.name}`,
-    );
-    primary.box.start();
-    await untilStatus(behind, /replica of/);
-    await recover(behind, [], 0, "changed nothing");
-    expect(await keptKeys(site)).toEqual(allKeys);
+  test(
+    "the primary is gone, and the replica beside the witness is behind",
+    async () => {
+      await using site = await TestSite.create({ args: ["--shards", "1"] });
+      const witness = site.box(2);
+      witness.args = [...witness.args, "--witness"];
+      await foundWithKeys(site);
+      const primary = await ownerOf(site, "a");
+      const behind = site.boxes.find((box) => box !== primary.box);
+      await behind.losePower();
+      await primary.must("SET", "a", "newer".repeat(2000));
+      // A replica counts as current until it is two seconds behind.
+      await elapse(4000);
+      await primary.box.losePower();
+      await recover(behind, [], 1, "Start it", "--join");
+      behind.start();
+      await untilStatus(behind, /^down: .*was not elected.*atoll recover/m);
+      await recover(
+        witness,
+        ["--dry-run"],
+        1,
+        `Start ${primary.box.name}`,
+        /with 3 keys.*lacks at least [\d.]+ KiB/,
+      );
+      await recover(
+        behind,
+        ["--yes"],
+        2,
+        "cannot reach the old primary",
+        `What to do: Bring back ${primary.box.name}`,
+      );
+      primary.box.start();
+      await untilStatus(behind, /replica of/);
+      await recover(behind, [], 0, "changed nothing");
+      expect(await keptKeys(site)).toEqual(allKeys);
 
-    // With two copies, no majority can settle a difference.
-    const owner = await ownerOf(site, "a");
-    await owner.must(
-      "EVAL",
-      "redis.set_repl(redis.REPL_NONE) redis.call('SET', KEYS[1], 1)",
-      1,
-      "a",
-    );
-    await behind.run("verify");
-    await untilStatus(behind, /same data/);
-    const versions = await recover(
-      behind,
-      ["--yes"],
-      2,
-      '"a" in database 0',
-      /What to do: .*--keep/,
-    );
-    await recover(behind, ["--yes", "--keep", /(\S+) \(replica/.exec(versions)[1]], 0);
-    expect(await keptKeys(site)).toEqual(allKeys);
-  },
-  SITE_TIMEOUT_MS,
-);
+      // With two copies, no majority can settle a difference.
+      const owner = await ownerOf(site, "a");
+      await owner.must(
+        "EVAL",
+        "redis.set_repl(redis.REPL_NONE) redis.call('SET', KEYS[1], 1)",
+        1,
+        "a",
+      );
+      await behind.run("verify");
+      await untilStatus(behind, /same data/);
+      const versions = await recover(
+        behind,
+        ["--yes"],
+        2,
+        '"a" in database 0',
+        /What to do: .*--keep/,
+      );
+      await recover(behind, ["--yes", "--keep", /(\S+) \(replica/.exec(versions)[1]], 0);
+      expect(await keptKeys(site)).toEqual(allKeys);
+    },
+    SITE_TIMEOUT_MS,
+  );
 
-test.each(["replica", "primary"])(
-  "a durable site has lost all but a %s",
-  async (role) => {
-    await using site = await TestSite.create({ args: ["--durable"] });
-    await foundWithKeys(site, 2);
-    const primary = await ownerOf(site, "a");
-    const survivor = site.boxes.find((box) => (box === primary.box) === (role === "primary"));
-    const lost = site.boxes.filter((box) => box !== survivor);
-    await Promise.all(lost.map((box) => box.losePower()));
-    await untilStatus(survivor, /^down: .*atoll recover/m);
-    await recover(
-      survivor,
-      ["--yes"],
-      1,
-      "even confirmed ones",
-      /What to do: .*start an empty box/,
-    );
-    for (const box of lost) replace(box);
-    await untilStatus(survivor, /(?:is now another box.*){2}|(?:replica of.*){2}/s);
-    await recover(survivor, ["--yes"], 0, /even confirmed ones.*with 3 keys/);
-    expect(await keptKeys(site)).toEqual(allKeys);
-  },
-  SITE_TIMEOUT_MS,
-);
+  test.each(["replica", "primary"])(
+    "a durable site has lost all but a %s",
+    async (role) => {
+      await using site = await TestSite.create({ args: ["--durable"] });
+      await foundWithKeys(site, 2);
+      const primary = await ownerOf(site, "a");
+      const survivor = site.boxes.find((box) => (box === primary.box) === (role === "primary"));
+      const lost = site.boxes.filter((box) => box !== survivor);
+      await Promise.all(lost.map((box) => box.losePower()));
+      await untilStatus(survivor, /^down: .*atoll recover/m);
+      expect(JSON.parse((await survivor.run("status", "--json")).text).recoverable).toBe(true);
+      await recover(
+        survivor,
+        ["--yes"],
+        1,
+        "even confirmed ones",
+        /What to do: .*start an empty box/,
+      );
+      for (const box of lost) replace(box);
+      await untilStatus(survivor, /(?:is now another box.*){2}|(?:replica of.*){2}/s);
+      await recover(survivor, ["--yes"], 0, /even confirmed ones.*with 3 keys/);
+      expect(await keptKeys(site)).toEqual(allKeys);
+    },
+    SITE_TIMEOUT_MS,
+  );
 
-testWithNetwork(
-  "all boxes have new addresses",
-  async () => {
-    await using site = await TestSite.create();
-    const listAddresses = () => {
-      for (const box of site.boxes)
-        box.args = box.args.with(1, site.boxes.map(({ host }) => host).join());
-    };
-    listAddresses();
-    await foundWithKeys(site);
-    await Promise.all(site.boxes.map((box) => box.losePower()));
-    site.move(new Map(site.boxes.map((box, index) => [box, index + 5])));
-    for (const box of site.boxes) box.start();
-    await untilStatus(site.box(0), /^down: .*atoll recover/m);
-    await recover(
-      site.box(0),
-      ["--yes"],
-      1,
-      "changed nothing",
-      /What to do: .*new addresses in --join/,
-    );
+  testWithNetwork(
+    "all boxes have new addresses",
+    async () => {
+      await using site = await TestSite.create();
+      const listAddresses = () => {
+        for (const box of site.boxes)
+          box.args = box.args.with(1, site.boxes.map(({ host }) => host).join());
+      };
+      listAddresses();
+      await foundWithKeys(site);
+      await Promise.all(site.boxes.map((box) => box.losePower()));
+      site.move(new Map(site.boxes.map((box, index) => [box, index + 5])));
+      for (const box of site.boxes) box.start();
+      await untilStatus(site.box(0), /^down: .*atoll recover/m);
+      await recover(
+        site.box(0),
+        ["--yes"],
+        1,
+        "changed nothing",
+        /What to do: .*new addresses in --join/,
+      );
 
-    await Promise.all(site.boxes.map((box) => box.must("down")));
-    await until(() => site.running.length === 0, 30_000);
-    listAddresses();
-    for (const box of site.boxes) box.start();
-    await untilStatus(site.box(0), /(?:Atoll \d.*){3}/s);
-    await recover(site.box(0), ["--yes"], 0, "changed nothing");
-    expect(await keptKeys(site)).toEqual(allKeys);
-  },
-  SITE_TIMEOUT_MS,
-);
+      await Promise.all(site.boxes.map((box) => box.must("down")));
+      await until(() => site.running.length === 0, 30_000);
+      listAddresses();
+      for (const box of site.boxes) box.start();
+      await untilStatus(site.box(0), /(?:Atoll \d.*){3}/s);
+      await recover(site.box(0), ["--yes"], 0, "changed nothing");
+      expect(await keptKeys(site)).toEqual(allKeys);
+    },
+    SITE_TIMEOUT_MS,
+  );
+});

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test } from "bun:test";
 import { remoteProblem } from "../../../src/deployment/collect/round.ts";
-import { RemoteSource } from "../../../src/remote/deployment.ts";
+import { collectDeployment, RemoteSource } from "../../../src/remote/deployment.ts";
 
 let listener: Bun.TCPSocketListener;
 let received: string;
@@ -44,3 +44,14 @@ test("a server without room for a client says so", async () => {
   reply = "-ERR max number of clients reached\r\n";
   expect((await read()).text).toContain("the connection is refused (ERR max number");
 });
+
+test.each([false, true])(
+  "an unknown address gets the sentinels' password only if it was typed: %p",
+  async (expectsSentinels) => {
+    reply = "-NOAUTH\r\n";
+    const access = { sentinels: { password: "watch" }, expectsSentinels, timeoutMs: 60_000 };
+    await collectDeployment({ host: "127.0.0.1", port: listener.port }, access);
+    expect(received.includes("watch")).toBe(expectsSentinels);
+    expect(new RemoteSource(access).followsAnnouncements).toBe(expectsSentinels);
+  },
+);

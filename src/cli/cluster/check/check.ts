@@ -1,6 +1,7 @@
 /** Checks a cluster: all nodes agree, no slot is in migration, each slot has one owner. `fix` also repairs it. */
 
 import { SLOT_COUNT } from "../../../base/redis/hash-slot.ts";
+import { judgeCoverage } from "../../../deployment/findings/slots.ts";
 import { describeNode, type ManagedNode } from "../../../remote/managed-node.ts";
 import { doAgree, failoverOf, type Views, viewsOf } from "../manager/join.ts";
 import type { ClusterManager } from "../manager/manager.ts";
@@ -47,8 +48,8 @@ export function checkAgreement(
 /** Prints whether all slots have one of `nodes` as their owner. Returns the slots that have. */
 export function checkCoverage(tool: ClusterTool, nodes: readonly ManagedNode[]): Set<number> {
   tool.log("info", ">>> Check slots coverage...\n");
-  const covered = new Set(nodes.flatMap(({ slots }) => [...slots]));
-  if (covered.size === SLOT_COUNT) tool.log("success", `[OK] All ${SLOT_COUNT} slots covered.\n`);
+  const { covered, isComplete } = judgeCoverage(nodes.map(({ slots }) => slots));
+  if (isComplete) tool.log("success", `[OK] All ${SLOT_COUNT} slots covered.\n`);
   else tool.report(`[ERR] Not all ${SLOT_COUNT} slots are covered by nodes.\n`);
   return covered;
 }

@@ -1,12 +1,18 @@
 /** `atoll recover HOST:PORT` with clusters by hand. Sites are in test/servers/site. */
-import { afterEach, expect, test } from "bun:test";
+import { afterAll, describe, expect, test } from "bun:test";
 import { TestCluster } from "../../../support/cluster/cluster.ts";
 import { durable, untilWhole } from "../../../support/cluster/durable.ts";
 import { laterServers, testWithLater } from "../../../support/servers/later-servers.ts";
 import { atollCommand, until } from "../../../support/servers/server.ts";
 
-let cluster: TestCluster;
-afterEach(() => cluster?.stop());
+const clusters: TestCluster[] = [];
+afterAll(() => Promise.all(clusters.map((cluster) => cluster.stop())));
+
+async function start(options) {
+  const cluster = await TestCluster.start(options);
+  clusters.push(cluster);
+  return cluster;
+}
 
 async function recover(words, code, ...parts) {
   const child = Bun.spawn([...atollCommand(), "recover", ...words], { stderr: "pipe" });
@@ -17,16 +23,17 @@ async function recover(words, code, ...parts) {
 
 /** The first member gets the key "b". */
 async function form(count, primaries, options = {}, kind = "atoll") {
-  cluster = await TestCluster.start({ kinds: Array(count).fill(kind), ...options });
+  const cluster = await start({ kinds: Array(count).fill(kind), ...options });
   await cluster.form(primaries);
   if (options.args === durable) await untilWhole(cluster);
   await cluster.member(0).must("SET", "b", "kept");
   await cluster.untilInSync();
-  return cluster.members;
+  return cluster;
 }
 
 async function losesTwoPrimaries(kind) {
-  const [copied, uncopied, survivor, replica] = await form(4, 3, {}, kind);
+  const cluster = await form(4, 3, {}, kind);
+  const [copied, uncopied, survivor, replica] = cluster.members;
   await Promise.all([copied.kill(), uncopied.kill()]);
   await recover(
     [survivor.address],
@@ -50,61 +57,65 @@ async function losesTwoPrimaries(kind) {
   expect(await survivor.must("GET", "c")).toBe("new");
 }
 
-test("two of three primaries are lost, and yield when they return", () =>
-  losesTwoPrimaries("atoll"));
-for (const kind of laterServers)
-  testWithLater([kind], `the same with ${kind}`, () => losesTwoPrimaries(kind));
+describe.concurrent("a cluster by hand", () => {
+  test("two of three primaries are lost, and yield when they return", () =>
+    losesTwoPrimaries("atoll"));
+  for (const kind of laterServers)
+    testWithLater([kind], `the same with ${kind}`, () => losesTwoPrimaries(kind));
 
-test("a primary that has lost its voting replicas continues after a yes in the terminal", async () => {
-  const [primary, ...replicas] = await form(3, 1, { args: ["--cluster-replicas-vote", "yes"] });
-  await until(() => primary.log.includes("Replicas vote"));
-  await Promise.all(replicas.map((replica) => replica.kill()));
-  let screen = "";
-  const data = (_, bytes) => {
-    screen += Buffer.from(bytes);
-  };
-  await using child = Bun.spawn([...atollCommand(), "recover", primary.address], {
-    terminal: { data },
+  test("a primary that has lost its voting replicas continues after a yes in the terminal", async () => {
+    const [primary, ...replicas] = (await form(3, 1, { args: ["--cluster-replicas-vote", "yes"] }))
+      .members;
+    await until(() => primary.log.includes("Replicas vote"));
+    await Promise.all(replicas.map((replica) => replica.kill()));
+    let screen = "";
+    const data = (_, bytes) => {
+      screen += Buffer.from(bytes);
+    };
+    await using child = Bun.spawn([...atollCommand(), "recover", primary.address], {
+      terminal: { data },
+    });
+    await until(
+      () => screen.includes("type 'yes'"),
+      30_000,
+      () => screen,
+    );
+    child.terminal.write("yes\n");
+    expect(await child.exited, screen).toBe(2);
+    child.terminal.close();
+    expect(await primary.must("GETSET", "b", "new")).toBe("kept");
   });
-  await until(
-    () => screen.includes("type 'yes'"),
-    30_000,
-    () => screen,
-  );
-  child.terminal.write("yes\n");
-  expect(await child.exited, screen).toBe(2);
-  child.terminal.close();
-  expect(await primary.must("GETSET", "b", "new")).toBe("kept");
-});
 
-test("a replica continues without its primary and the witness", async () => {
-  cluster = await TestCluster.start({
-    kinds: ["atoll", "atoll", "atoll"],
-    ownArgs: { 2: ["--cluster-witness", "yes"] },
+  test("a replica continues without its primary and the witness", async () => {
+    const cluster = await start({
+      kinds: ["atoll", "atoll", "atoll"],
+      ownArgs: { 2: ["--cluster-witness", "yes"] },
+    });
+    await cluster.form(1, (index) => (index === 1 ? 0 : null));
+    const [primary, replica, witness] = cluster.members;
+    await Promise.all([primary.kill(), witness.kill()]);
+    // The nodes have no password, so the steps must not send one either.
+    await recover([replica.address, "--yes", "-a", "unneeded"], 2, `Remove ${witness.address}`);
+    await replica.must("SET", "b", "new");
   });
-  await cluster.form(1, (index) => (index === 1 ? 0 : null));
-  const [primary, replica, witness] = cluster.members;
-  await Promise.all([primary.kill(), witness.kill()]);
-  await recover([replica.address, "--yes"], 2, `Remove ${witness.address}`);
-  await replica.must("SET", "b", "new");
-});
 
-test("a durable shard continues from its last copy, and asks for two replicas", async () => {
-  const [primary, other, survivor] = await form(3, 1, { args: durable });
-  await Promise.all([primary.kill(), other.kill()]);
-  await recover(
-    [survivor.address, "--yes"],
-    1,
-    "even confirmed ones",
-    "What to do: Start two empty nodes",
-  );
-  await recover(
-    [survivor.address, "--yes"],
-    1,
-    "changed nothing",
-    "What to do: Start two empty nodes",
-  );
-  await recover([primary.address], 1, `Cannot ask ${primary.address}`);
+  test("a durable shard continues from its last copy, and asks for two replicas", async () => {
+    const [primary, other, survivor] = (await form(3, 1, { args: durable })).members;
+    await Promise.all([primary.kill(), other.kill()]);
+    await recover(
+      [survivor.address, "--yes"],
+      1,
+      "even confirmed ones",
+      "What to do: Start two empty nodes",
+    );
+    await recover(
+      [survivor.address, "--yes"],
+      1,
+      "changed nothing",
+      "What to do: Start two empty nodes",
+    );
+    await recover([primary.address], 1, `Cannot ask ${primary.address}`);
+  });
 });
 
 test.each([

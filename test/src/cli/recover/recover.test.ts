@@ -1,9 +1,15 @@
 /** The planner and the session of `atoll recover`, with invented situations. */
 import { describe, expect, test } from "bun:test";
+import { judgedState } from "../../../../src/cli/recover/observer.ts";
 import { planOf } from "../../../../src/cli/recover/plan.ts";
 import { RecoverySession } from "../../../../src/cli/recover/session.ts";
+import { refusalOf } from "../../../../src/deployment/collect/source.ts";
+import { changed, failedNode, sampleFleet } from "../../../support/dashboard/sample-fleets.ts";
 
-function running(id, { of, slots = [], offset = 10, keys = 1, facts, ...rest } = {}) {
+function running(
+  id,
+  { of, slots = [], offset = 10, keys = 1, shortfall, reachedIds = [], facts, ...rest } = {},
+) {
   return {
     id,
     host: id,
@@ -13,8 +19,13 @@ function running(id, { of, slots = [], offset = 10, keys = 1, facts, ...rest } =
     slots,
     standing: "up",
     problem: null,
-    view: { id, slots, primaryId: of },
-    facts: { runId: id, keys: [[0, keys]], replication: { offset, linkDownMs: 9000 }, ...facts },
+    view: { id, slots, primaryId: of, reachedIds },
+    facts: {
+      runId: id,
+      keys: [[0, keys]],
+      replication: { offset, shortfall, linkDownMs: 9000 },
+      ...facts,
+    },
     ...rest,
   };
 }
@@ -81,7 +92,8 @@ describe("the plan", () => {
       running(id, { of: "a", offset, facts: { durable: { memberIds: ["c", "d"], trouble } } });
     return outage({ c: copy("c", 10), d: copy("d", 20) });
   };
-  const servers = (kind) => outage({}, { fleet: { ...outage().fleet, kind } });
+  const servers = (kind) =>
+    outage({}, judgedState(changed(sampleFleet({ kind }), { 0: failedNode })));
 
   test.each([
     ["takes the replica that is ahead", outage(), "takeOver d; claim d"],
@@ -90,7 +102,27 @@ describe("the plan", () => {
       withD({ facts: { replication: { offset: 1, fileOffset: 20 } } }),
       "takeOver d",
     ],
-    ["passes over an emptied replica", withD({ keys: 0 }), "takeOver c"],
+    ["passes over an emptied replica", withD({ keys: 0, shortfall: "cut" }), "takeOver c"],
+    ["passes over an incomplete replica", withD({ shortfall: "cut" }), "takeOver c"],
+    ["does not bring deleted keys back", withD({ keys: 0 }), "takeOver d"],
+    [
+      "prefers an incomplete replica to a new one",
+      outage({
+        c: running("c", { of: "a", shortfall: "cut" }),
+        d: running("d", { of: "a", keys: 0, offset: 1 }),
+      }),
+      "takeOver c",
+    ],
+    [
+      "spares a primary that one other node reaches",
+      withD({ reachedIds: ["a"] }),
+      "still counts as running for d:7000",
+    ],
+    [
+      "spares one without room for a client",
+      withA({ problem: refusalOf("INFO", { text: "ERR max number" }) }),
+      "cannot be asked",
+    ],
     ["gives lost slots to an empty primary", outage({ e: running("e") }), "claim e"],
     ["gives none to a witness", outage({ e: running("e", { isWitness: true }) }), "claim d"],
     ["leaves time for an election", outage({}, { steadyMs: 4000 }), "wait: the nodes may still"],
@@ -111,13 +143,13 @@ describe("the plan", () => {
     ],
     [
       "spares one in a script",
-      withA({ problem: { code: "silent", text: "SCRIPT KILL" } }),
+      withA({ problem: refusalOf("INFO", { text: "BUSY" }) }),
       "stuck in a script",
     ],
     ["notices a partition", withD({ standing: "suspected" }), "do not agree about d"],
     [
       "notices an election that is not known yet",
-      withD({ view: { id: "d", slots: low } }),
+      withD({ view: { id: "d", slots: low, reachedIds: [] } }),
       "do not agree about d",
     ],
     [
@@ -128,7 +160,7 @@ describe("the plan", () => {
     ["never forces a durable election", durable("the copies are choosing"), "instruct"],
     ["needs a box for a site", withD({ facts: { keeper: {} } }), "on one of its boxes"],
     ["only advises servers", servers("servers"), "REPLICAOF NO ONE"],
-    ["only advises sentinels", servers("sentinel"), "SENTINEL FAILOVER"],
+    ["only advises sentinels", servers("sentinel"), "instruct: "],
     ["removes each silent box", inSite("c d a a? b?"), "takeOver d; abandon a:7000,b:7000"],
     ["needs the majority of the boxes", inSite("c a? b?"), "Bring back a:7000, b:7000"],
     ["needs three boxes to remain", inSite("c a a? b?"), "Bring back b:7000."],
@@ -151,6 +183,23 @@ describe("the plan", () => {
       "with: check-aof",
     ],
   ])("%s", (_, situation, expected) => expect(summary(situation)).toContain(expected));
+
+  test("leaves time for an election that an earlier step has made possible", () => {
+    const kindWith = (changes) => {
+      const situation = outage(
+        {
+          a: lost("a", { slots: low, standing: "suspected" }),
+          e: running("e", { slots: [[100, 100]] }),
+          ...changes,
+        },
+        { steadyMs: 2000 },
+      );
+      return planOf(situation, { consent: { situation, steps: [] } }).kind;
+    };
+    const slots = [[101, 16_383]];
+    expect(kindWith({ b: lost("b", { slots, standing: "suspected" }) })).toBe("act");
+    expect(kindWith({ b: running("b", { slots }) })).toBe("wait");
+  });
 });
 
 describe("a session", () => {
@@ -158,12 +207,18 @@ describe("a session", () => {
   const promoted = { a: lost("a"), c: running("c", { of: "d" }), d: running("d", { slots: low }) };
 
   /** Each collection returns the next situation, and the last one repeats. */
-  async function run(situations, { answers, refusal, ...options } = { isConfirmed: true }) {
+  async function run(
+    situations,
+    { answers, refusal, lines = [], ...options } = { isConfirmed: true },
+  ) {
     const steps = [];
-    const lines = [];
     let nowMs = 0;
     const session = new RecoverySession(options, {
-      look: async () => (situations.length > 1 ? situations.shift() : situations[0]),
+      look: async () => {
+        const next = situations.length > 1 ? situations.shift() : situations[0];
+        if (next instanceof Error) throw next;
+        return next;
+      },
       perform: async ({ kind, heir }) => {
         if (refusal) throw new Error(refusal);
         steps.push(`${kind} ${heir.id}`);
@@ -223,6 +278,31 @@ describe("a session", () => {
   test("admits that a replica without an offset may be newer", async () => {
     const { text } = await run([outage({ c: running("c", { of: "a", offset: 1 }) })], {});
     expect(text).toContain("perhaps not the newest copy");
+  });
+
+  test("announces a shortfall, and the copies that it passes over", async () => {
+    const c = running("c", { of: "a", shortfall: "of a gap" });
+    const d = running("d", { of: "a", offset: 20, shortfall: "of an error" });
+    expect((await run([outage({ c, d })], {})).text).toMatch(
+      /older data, because of an error.*only c:7000 has.*10 B behind.*because of a gap/s,
+    );
+  });
+
+  test("does not repeat a box's verdict of healthy while a node cannot be asked", async () => {
+    const full = { facts: null, problem: refusalOf("INFO", { text: "ERR max number" }) };
+    const fleet = { ...changed(sampleFleet(), { 0: full }), isThorough: true };
+    const site = inSite("a b c", {}, { outlook: { state: "idle" } });
+    const { code, text } = await run([{ ...site, ...judgedState(fleet, { level: "healthy" }) }]);
+    expect(text).toMatch(/^at risk: .*What to do: .*max number/s);
+    expect(code).toBe(2);
+  });
+
+  test("outlasts a stalled node, and has given its warning if the node stays silent", async () => {
+    const begun = [outage(), outage(), new Error("no reply")];
+    expect((await run([...begun, outage(promoted), healthy])).code).toBe(0);
+    const lines = [];
+    await expect(run(begun, { isConfirmed: true, lines })).rejects.toThrow("no reply");
+    expect(lines.join()).toContain("copy its folder first");
   });
 
   test("continues an interrupted run", async () => {

@@ -17,3 +17,8 @@ test("servers and sentinels have separate logins", async () => {
     sentinels: { user: undefined, password: "c" },
   });
 });
+
+test("only a typed password announces that there are sentinels", async () => {
+  expect((await accessOf("-a b")).expectsSentinels).toBe(false);
+  expect((await accessOf("--sentinel-password c")).expectsSentinels).toBe(true);
+});

@@ -3,7 +3,7 @@ import { afterEach, beforeAll, expect, test } from "bun:test";
 import { TestCluster, useExecutable } from "../../../support/cluster/cluster.ts";
 import { scaled } from "../../../support/run/machine-speed.ts";
 import { freePort, freePorts } from "../../../support/run/ports.ts";
-import { startServer, type TestServer } from "../../../support/servers/server.ts";
+import { startServer, type TestServer, until } from "../../../support/servers/server.ts";
 import { TestSite } from "../../../support/site/site.ts";
 import { SECRET_FILE } from "../../../support/site/site-box.ts";
 import { askStatus, untilStatus } from "../../../support/tools/status.ts";
@@ -91,7 +91,7 @@ test("a cluster by hand", async () => {
   first.resume();
   await untilSays(first, /^0 healthy$/);
   await Promise.all([second.kill(), third.kill()]);
-  expect((await untilSays(heir, /^1 down no-majority/)).recoverable).toBe(true);
+  await until(async () => (await untilSays(heir, /^1 down no-majority/)).recoverable, 30_000);
   expect(String(await heir.call("SET", "b", "1"))).toContain("CLUSTERDOWN");
 });
 
@@ -121,5 +121,8 @@ test("a site, by each of its ports and by its directory", async () => {
   for (const words of [at(site.port), directory]) await untilStatus(/^1 down site-down$/, words);
   for (const port of [plainPort, sentinelPort]) await untilStatus(/^1 down/, at(port));
   await box.kill();
-  expect((await askStatus(...directory)).outline).toBe("1 down site-down");
+  expect(await askStatus(...directory)).toMatchObject({
+    outline: "1 down no-verdict",
+    recoverable: false,
+  });
 });

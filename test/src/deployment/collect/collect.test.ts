@@ -99,3 +99,16 @@ test("the loopback address of another machine is not tried on this one", async (
     asked: ["a:1"],
   });
 });
+
+test.each([
+  ["master", /^down silent-primary(?!.*recover)/],
+  ["master,fail?", /^down lost-alone.*\(recover\)$/],
+])("a suspected primary that another node lists as %s", async (flags, outline) => {
+  const node = (a, b, c) =>
+    member("master", "ok", line("a", a, "0"), line("b", b, "1"), line("c", c, "2-16383"));
+  const nodes = {
+    "a:1": node("myself,master", "master", "master,fail?"),
+    "b:1": node("master", "myself,master", flags),
+  };
+  expect((await run(nodes)).outline).toMatch(outline);
+});

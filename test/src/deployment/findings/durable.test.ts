@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { obstacleTo } from "../../../../src/dashboard/action-plans.ts";
 import { forecastOf } from "../../../../src/dashboard/page/actions/texts.ts";
-import { judge } from "../../../../src/deployment/judge.ts";
+import { isRecoverable, judge } from "../../../../src/deployment/judge.ts";
 import { changed, failedNode, sampleFleet } from "../../../support/dashboard/sample-fleets.ts";
 
 const base = sampleFleet({ primaries: 1, replicas: 2 });
@@ -32,7 +32,7 @@ test.each([
 test("advice and actions fit the mode", () => {
   const { address } = base.nodes[2];
   const alone = shard({ 0: failedNode, 1: failedNode });
-  expect(judge(alone).findings[0].advice).toContain("LOSE-DATA");
+  expect(judge(alone).findings[0].advice).toMatch(/atoll recover.*even confirmed writes/);
   expect(obstacleTo({ kind: "failover", replica: address, mode: "takeover" }, alone)).toContain(
     "majority",
   );
@@ -41,3 +41,16 @@ test("advice and actions fit the mode", () => {
     "can be lost",
   );
 });
+
+test.each([[undefined], [{ level: "healthy" }], [{ level: "at-risk" }]])(
+  "an idle primary without its replicas is down, although the keeper says %j",
+  (health) => {
+    const fleetWith = (changes) => ({ ...shard(changes), isThorough: true });
+    const silent = { facts: null, problem: { code: "silent", text: "no reply" } };
+    const denied = { facts: null, problem: { code: "denied", text: "wrong password" } };
+    const alone = fleetWith({ 1: silent, 2: silent });
+    expect(judge(alone, health).verdict).toBe("down");
+    expect(isRecoverable(alone, "down")).toBe(true);
+    expect(judge(fleetWith({ 1: silent, 2: denied }), health).verdict).toBe("at-risk");
+  },
+);
