@@ -1,4 +1,7 @@
 /** The instructions with which `atoll recover` ends when only the operator can continue. */
+
+import { isDown, ownersOf, restartCaution } from "../../deployment/findings/finding.ts";
+import type { FleetNode } from "../../deployment/fleet.ts";
 import {
   absentNodes,
   awaitedBoxes,
@@ -19,11 +22,13 @@ export const RUN_AGAIN = "Run atoll recover again. It continues from the present
 export const USE_A_BOX =
   "This node belongs to a site. Run atoll recover on one of its boxes, without an address.";
 export const CHECK_NETWORK = `Check that all running nodes reach each other on their client ports and their bus ports (client port + 10000). ${AGAIN}`;
-export const NEW_ADDRESSES = `This machine does not have the address by which the site knows it. Stop each box with atoll down, and start it with its old folder and the new addresses in --join. That loses nothing. ${AGAIN}`;
+export const NEW_ADDRESSES = `This box does not listen at the address by which the site knows it. Stop each box with atoll down, and start it with its old folder and the new addresses in --join. That loses nothing. ${AGAIN}`;
 const COPY_FIRST =
   "A replaced node drops its own data when it returns. If you need that data, copy its folder first.";
 const RESTORE =
-  "If you have a backup, atoll restore can bring the keys of these slots back afterwards.";
+  "To get these keys back, give atoll restore the --number of a backup from before the outage. Without --keys, it also resets all other keys to that backup.";
+export const SAVE_BACKUPS =
+  "If you have backups, copy them to another place first. New backups will lack these keys, and will replace the old ones over time.";
 
 export function notesFor({ kind }: Step): string[] {
   if (kind === "claim") return [COPY_FIRST, RESTORE];
@@ -39,7 +44,7 @@ export function losslessWays(situation: Situation): string[] {
     if (names === "")
       return ["Start the other copies with their original files, if those still exist."];
     return [
-      `Start ${names} with the old files, or repair the network.`,
+      `Start ${names} with the old files, or repair the network.${restartCaution(fleet)}`,
       "If a node runs at a new address, introduce it to the others with CLUSTER MEET.",
     ];
   }
@@ -95,6 +100,13 @@ export function forUnasked(name: string, problem: string): string {
 
 export function forUnreached(name: string): string {
   return `${name} seems to be running. Repair the network, or run atoll recover on a machine that reaches that node.`;
+}
+
+/** The judge leaves a lost primary to the sentinels at first, so its advice lacks the way to force a failover. */
+export function forServers({ fleet, advice }: Situation): string {
+  const isLost = (node: FleetNode): boolean => isDown(node) && node.problem?.obstacle === undefined;
+  if (fleet.kind !== "sentinel" || !ownersOf(fleet).some(isLost)) return advice || TRY_LATER;
+  return `Start the primary and the missing sentinels.${restartCaution(fleet)} SENTINEL FAILOVER with the group's name promotes a replica, and gives up the writes that it lacks.`;
 }
 
 export function forRemainder(situation: Situation): string {

@@ -1,7 +1,7 @@
 /** Builds the situation for `atoll recover` from the deployment's collector and, on a box, from its control socket. */
 import { type Address, addressText, isIpAddress, splitAddress } from "../../base/net/address.ts";
-import { isLoopback } from "../../base/net/ip.ts";
-import { askBox, type BoxState } from "../../box/control-socket.ts";
+import { isLoopback, normalIp } from "../../base/net/ip.ts";
+import { askBox } from "../../box/control-socket.ts";
 import { endedText, readBoxFile, startCommand } from "../../box/folder.ts";
 import { isOwnAddress } from "../../box/peers/addresses.ts";
 import { quote } from "../../config/quoting.ts";
@@ -97,13 +97,16 @@ async function firstFleet(source: RemoteSource, entries: readonly string[]): Pro
 }
 
 async function siteState(source: RemoteSource, directory: string, ownHost: string): Promise<State> {
-  const { site, health } = await readBox(directory);
+  const { site, health } = await readBox(directory, ownHost);
   const entries = siteEntries(site.boxes, ownHost);
   const fleet = entries.length === 0 ? noNodes : await firstFleet(source, entries);
   return { ...judgedState(fleet, health), site };
 }
 
-async function readBox(directory: string): Promise<{ site: SiteState; health: Health }> {
+async function readBox(
+  directory: string,
+  ownHost: string,
+): Promise<{ site: SiteState; health: Health }> {
   const reply = await askBox(directory);
   const file = readBoxFile(directory);
   if (typeof file !== "object") throw new Error(file ?? `there is no box in ${directory}`);
@@ -123,15 +126,24 @@ async function readBox(directory: string): Promise<{ site: SiteState; health: He
   const { shape } = file.record.site;
   return {
     health,
-    site: { boxes, outlook, shape, isSettling: settlesInMs > 0, hasMoved: hasMoved(reply.state) },
+    site: {
+      boxes,
+      outlook,
+      shape,
+      isSettling: settlesInMs > 0,
+      hasMoved: boxes.some(
+        ({ isOwn, name }) => isOwn && hasMoved(splitAddress(name).host, ownHost),
+      ),
+    },
   };
 }
 
-function hasMoved({ boxes }: BoxState): boolean {
-  return boxes.some(({ isOwn, name }) => {
-    const { host } = splitAddress(name);
-    return isOwn && isIpAddress(host) && !isLoopback(host) && !isOwnAddress(host);
-  });
+/** `ownHost` is the address of --bind, or 127.0.0.1 without that option. */
+export function hasMoved(listedHost: string, ownHost: string): boolean {
+  if (!isIpAddress(listedHost)) return false;
+  const isBound = isIpAddress(ownHost) && !["127.0.0.1", "0.0.0.0", "::1", "::"].includes(ownHost);
+  if (isBound && normalIp(ownHost) !== normalIp(listedHost)) return true;
+  return !isLoopback(listedHost) && !isOwnAddress(listedHost);
 }
 
 /** Each message on the cluster bus carries its sender's offset, and CLUSTER SHARDS shows the last one. */

@@ -8,7 +8,6 @@ import { canReplace } from "../../deployment/findings/votes.ts";
 import {
   type Fleet,
   type FleetNode,
-  keyCountOf,
   nodeAt,
   replicasOf,
   slotCountOf,
@@ -32,7 +31,7 @@ import {
   type SiteState,
   type Situation,
 } from "./situation.ts";
-import { type Step, stakesOf, stepsOf } from "./steps.ts";
+import { leavesNoKeys, type Step, stakesOf, stepsOf } from "./steps.ts";
 
 export type Plan =
   | { readonly kind: "healthy" }
@@ -64,7 +63,7 @@ const STEADY_MS_MIN = 3_000;
 export function planOf(situation: Situation, choices: Choices = {}): Plan {
   const { fleet, health, site } = situation;
   if (health.level === "healthy" && missingNodes(fleet).length === 0) return { kind: "healthy" };
-  if (fleet.kind !== "cluster") return instruct(situation.advice || advice.TRY_LATER);
+  if (fleet.kind !== "cluster") return instruct(advice.forServers(situation));
   if (site === undefined && fleet.nodes.some(({ facts }) => facts?.keeper))
     return instruct(advice.USE_A_BOX);
   const plan =
@@ -87,9 +86,12 @@ function planOutage(situation: Situation, { consent }: Choices): Plan | undefine
   if (starting !== undefined) return wait(`${starting} is starting or loading its data`);
   if (site !== undefined && needsMoreBoxes(site, steps)) {
     if (!isSteady(situation)) return wait("the silent boxes may only be restarting");
-    return site.hasMoved
-      ? instruct(advice.NEW_ADDRESSES)
-      : instruct(advice.forLostBoxes(site), steps);
+    if (site.hasMoved) return instruct(advice.NEW_ADDRESSES);
+    // A loss cannot be computed while a node that its box reports is missing at the address that the cluster knows.
+    const reportedIds = site.boxes.flatMap(({ nodes }) => nodes.map(({ id }) => id));
+    if (missingNodes(situation.fleet).some(({ id }) => reportedIds.includes(id)))
+      return instruct(advice.losslessWays(situation).join(" "));
+    return instruct(advice.forLostBoxes(site), steps);
   }
   if (steps.length === 0) return undefined;
   for (const check of [runningNode, disagreement]) {
@@ -101,10 +103,6 @@ function planOutage(situation: Situation, { consent }: Choices): Plan | undefine
   const damaged = absentNodes(site).some(({ damage }) => damage !== undefined);
   if (damaged && steps.some(leavesNoKeys)) return instruct(advice.forLastCopy(situation));
   return { kind: "act", steps };
-}
-
-function leavesNoKeys(step: Step): boolean {
-  return step.kind === "abandon" || ("heir" in step && keyCountOf(step.heir) === 0);
 }
 
 function startingNode(situation: Situation): string | undefined {

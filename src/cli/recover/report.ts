@@ -8,9 +8,9 @@ import {
   replicasOf,
   slotCountOf,
 } from "../../deployment/fleet.ts";
-import { losslessWays } from "./advice.ts";
+import { losslessWays, SAVE_BACKUPS } from "./advice.ts";
 import { type Difference, missingNodes, nodeName, nodeNames, type Situation } from "./situation.ts";
-import { hasOffset, offsetOf, type Step, shortfallOf } from "./steps.ts";
+import { hasOffset, leavesNoKeys, offsetOf, type Step, shortfallOf } from "./steps.ts";
 
 const RANGES_SHOWN_MAX = 8;
 
@@ -30,7 +30,8 @@ export function lossLines(situation: Situation, steps: readonly Step[]): string[
   return [
     ...section("The way that loses nothing:", losslessWays(situation)),
     ...section("Otherwise, this is given up:", losses),
-    ...warningLines(situation),
+    ...(steps.some(leavesNoKeys) ? ["", SAVE_BACKUPS] : []),
+    ...warningLines(situation, steps),
   ];
 }
 
@@ -41,15 +42,22 @@ export function stepLines(situation: Situation, steps: readonly Step[]): string[
   );
 }
 
-function warningLines(situation: Situation): string[] {
+function warningLines(situation: Situation, steps: readonly Step[]): string[] {
   const missing = missingNodes(situation.fleet);
-  if (missing.length === 0) return [];
+  // The cluster may have forgotten the lost members of a durable shard, but together they are still a majority.
+  const isDurable = steps.some(({ kind }) => kind === "loseData");
+  if (missing.length === 0 && !isDurable) return [];
   const names = missing.map(
     (node) => `${node.slots.length > 0 ? "the old primary " : ""}${nodeName(situation, node)}`,
   );
-  return section(`This command cannot reach ${names.join(", ")}.`, [
+  return section(`This command cannot reach ${names.join(", ") || "the lost copies"}.`, [
     "If such a node still runs behind a broken network, two primaries may accept writes for the same slots.",
     "The writes of one side are then lost. Make sure that these nodes are off before you continue.",
+    ...(isDurable
+      ? [
+          "Never start the lost copies with their old files again. Together they could confirm writes that are dropped later.",
+        ]
+      : []),
   ]);
 }
 

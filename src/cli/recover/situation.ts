@@ -26,7 +26,7 @@ export interface SiteState {
   readonly shape: Shape;
   /** True while the keeper still expects an election. */
   readonly isSettling: boolean;
-  /** True if the box is named by an IP address that its machine does not have. */
+  /** True if the box is named by an IP address at which it does not listen. */
   readonly hasMoved: boolean;
 }
 

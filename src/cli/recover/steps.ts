@@ -153,3 +153,11 @@ export function stakesOf(step: Step): string[] {
       return unreachable(step);
   }
 }
+
+export function leavesNoKeys(step: Step): boolean {
+  return (
+    step.kind === "abandon" ||
+    step.kind === "claim" ||
+    ("heir" in step && keyCountOf(step.heir) === 0)
+  );
+}

@@ -21,6 +21,7 @@ export const findingCodes = [
   "unsaved",
   "too-few-replicas",
   "damaged-copy",
+  "missing-keys",
   "hidden-samples",
   "link-down",
   "synchronizing",

@@ -33,7 +33,9 @@ function worstOf(fleet: Fleet, least: number, measure: (facts: NodeFacts) => num
 }
 
 function isFull({ role, facts }: FleetNode): boolean {
-  if (role !== "primary" || !facts?.ceilingBytes || facts.evicts) return false;
+  if (role !== "primary" || !facts?.ceilingBytes) return false;
+  // Eviction makes room only while there are keys.
+  if (facts.evicts && keyCountOf({ facts }) > 0) return false;
   return (facts.memoryBytes - facts.uncountedBytes) / facts.ceilingBytes >= memoryPartFull;
 }
 
@@ -57,9 +59,11 @@ export function refusals(fleet: Fleet): Finding[] {
   );
   const hurts = loading.some(({ role }) => role === "primary");
   return [
-    ...about(owners.filter(isFull), "bad", "memory-full", ({ names, pick }) => [
+    ...about(owners.filter(isFull), "bad", "memory-full", ({ names, first, pick }) => [
       `${names} ${pick("is at its", "are at their")} memory ceiling: writes that need more are refused.`,
-      roomAdvice(fleet),
+      first.facts?.evicts
+        ? "Raise `maxmemory`, because no key is left to evict."
+        : roomAdvice(fleet),
     ]),
     ...about(failed, stopsWrites ? "bad" : "warning", "failed-save", ({ names, pick }) => [
       `${names} could not save: ${pick("it", "they")} may refuse writes, and a restart loses data.`,
@@ -76,13 +80,28 @@ export function refusals(fleet: Fleet): Finding[] {
   ];
 }
 
+/** The numbers of keys are comparable only at the same point of the same replication stream. */
+function lacksKeys(replica: FleetNode, primary: FleetNode | undefined): boolean {
+  if (replica.facts?.link?.state !== "up" || !primary?.facts) return false;
+  const own = replica.facts.replication;
+  const { id, offset } = primary.facts.replication;
+  return own.id === id && own.offset === offset && keyCountOf(replica) < keyCountOf(primary) / 2;
+}
+
 /** In a site, the keeper's verdict includes this. */
 export function damages(fleet: Fleet): Finding[] {
   const damaged = fleet.nodes.filter(({ facts }) => facts?.damage);
-  return about(damaged, "warning", "damaged-copy", ({ first }) => [
-    `${first.label} ${first.facts?.damage}.`,
-    "`atoll verify` compares the copies and checks the files.",
-  ]);
+  const emptied = fleet.nodes.filter((node) => lacksKeys(node, nodeAt(fleet, node.primary)));
+  return [
+    ...about(damaged, "warning", "damaged-copy", ({ first }) => [
+      `${first.label} ${first.facts?.damage}.`,
+      "`atoll verify` compares the copies and checks the files.",
+    ]),
+    ...about(emptied, "warning", "missing-keys", ({ names, pick }) => [
+      `${names} ${pick("has fewer than half of its primary's", "have fewer than half of their primaries'")} keys, although replication is up to date.`,
+      "A client may have deleted keys there. Set `replica-read-only yes`, and restart the replica without its data files, so that it copies all data.",
+    ]),
+  ];
 }
 
 export function storage(fleet: Fleet): Finding[] {

@@ -12,6 +12,7 @@ import {
   machinesOf,
   namesOf,
   ownersOf,
+  restartCaution,
   slotSumOf,
   stakeOf,
 } from "./finding.ts";
@@ -33,12 +34,15 @@ function reasonOf(nodes: readonly FleetNode[]): string {
   return `${nodes.length > 1 ? `${node.label}: ` : ""}${node.problem.text.replace(/\.$/, "")}. `;
 }
 
+/** A primary that replies with an error, or that another node still reaches, is running. */
+function isLost(fleet: Fleet, node: FleetNode): boolean {
+  if (fleet.kind === "servers") return node.problem?.obstacle === undefined;
+  return isGivenUp(node) && nodesReaching(fleet, node).length === 0;
+}
+
 export function lostPrimaries(fleet: Fleet): Finding[] {
   const down = ownersOf(fleet).filter(isDown);
-  const lost = down.filter(
-    (node) =>
-      fleet.kind === "servers" || (isGivenUp(node) && nodesReaching(fleet, node).length === 0),
-  );
+  const lost = down.filter((node) => isLost(fleet, node));
   const silent = down.filter((node) => !lost.includes(node));
   const alone = lost.filter((node) => livingReplicasOf(fleet, node).length === 0);
   const waiting = lost.filter((node) => !alone.includes(node) && canReplace(fleet, node));
@@ -49,6 +53,7 @@ export function lostPrimaries(fleet: Fleet): Finding[] {
     nodes.length === 1 && livingReplicasOf(fleet, nodes[0]!).length === 1
       ? namesOf(livingReplicasOf(fleet, nodes[0]!))
       : "a replica";
+  const isCertain = fleet.isThorough || fleet.kind === "servers";
   const byHand =
     fleet.kind === "servers"
       ? `run \`REPLICAOF NO ONE\` on ${heirs(stuck)}, which gives up the writes that it lacks`
@@ -60,13 +65,13 @@ export function lostPrimaries(fleet: Fleet): Finding[] {
     ]),
     ...about(stuck, "bad", "lost-stuck", ({ pick }) => [
       `${fateOf(stuck)}, and no replica takes over by itself: ${stop(stuck)}.`,
-      `Start ${pick("it", "them")} again. If that is not possible, ${byHand}.`,
+      `Start ${pick("it", "them")} again. If that is not possible, ${byHand}.${restartCaution(fleet)}`,
     ]),
     ...about(waiting, "bad", "lost-waiting", () => [
       `${fateOf(waiting)}: ${stop(waiting)} until ${heirs(waiting)} takes over.`,
       "That usually takes seconds. If it does not happen, run `atoll recover`.",
     ]),
-    ...about(silent, fleet.isThorough ? "bad" : "warning", "silent-primary", ({ pick }) => [
+    ...about(silent, isCertain ? "bad" : "warning", "silent-primary", ({ pick }) => [
       `${fateOf(silent)}: that may stop ${stakeOf(fleet, silent)}.`,
       `${reasonOf(silent)}Check the ${pick("process and its machine", "processes and their machines")}, and the network.`,
     ]),

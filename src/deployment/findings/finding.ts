@@ -1,7 +1,7 @@
 /** What the rules of `judge.ts` return, and the words and tests that they share. */
 
 import { percentText } from "../../base/text/format.ts";
-import { type Fleet, type FleetNode, replicasOf, slotCountOf } from "../fleet.ts";
+import { type Fleet, type FleetNode, keyCountOf, replicasOf, slotCountOf } from "../fleet.ts";
 import type { FindingCode } from "./codes.ts";
 
 export interface Finding {
@@ -100,6 +100,20 @@ export function ownersOf({ kind, nodes }: Fleet): FleetNode[] {
 
 export function livingReplicasOf(fleet: Fleet, primary: FleetNode): FleetNode[] {
   return replicasOf(fleet, primary).filter((replica) => !isDown(replica));
+}
+
+/**
+ * Returns what must follow any advice to start lost primaries, with a leading space, or "". Nobody can ask such a primary how it
+ * saves its data. Only a site and the durable mode are known to protect the replicas.
+ */
+export function restartCaution(fleet: Fleet): string {
+  const isExposed = ownersOf(fleet)
+    .filter(isDown)
+    .flatMap((primary) => replicasOf(fleet, primary))
+    .some((node) => keyCountOf(node) > 0 && !node.facts?.keeper && !node.facts?.durable);
+  return isExposed
+    ? " But do not start a primary that has crashed without an append-only file: it may overwrite its replicas with old data, or empty them. Promote a replica first."
+    : "";
 }
 
 export function linkStateOf(node: FleetNode): "up" | "down" | "synchronizing" | undefined {

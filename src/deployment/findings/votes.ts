@@ -9,7 +9,15 @@ import {
 } from "../../base/redis/votes.ts";
 import { type Fleet, type FleetNode, roleOf } from "../fleet.ts";
 import { isDurable } from "./durable.ts";
-import { about, type Finding, isGivenUp, listed, machinesOf, ownersOf } from "./finding.ts";
+import {
+  about,
+  type Finding,
+  isGivenUp,
+  listed,
+  machinesOf,
+  ownersOf,
+  restartCaution,
+} from "./finding.ts";
 
 /** Returns the voters of a cluster: the primaries, then the replicas, then the witnesses. Not for a site whose boxes vote. */
 export function votersOf(fleet: Fleet): FleetNode[] {
@@ -44,7 +52,7 @@ export function lostMajority(fleet: Fleet): Finding[] {
   const loss = isDurable(fleet) ? "even confirmed writes" : "data";
   return about(lost, "bad", "no-majority", ({ names, pick }) => [
     `The cluster is down: it reaches ${left} of its ${voters.length} voters, which is no majority.`,
-    `Start ${names} again, or repair the network. Only if ${pick("it is", "they are")} lost for good, run \`atoll recover\`, which may have to give up ${loss}, and asks first.`,
+    `Start ${names} again, or repair the network. Only if ${pick("it is", "they are")} lost for good, run \`atoll recover\`, which may have to give up ${loss}, and asks first.${restartCaution(fleet)}`,
   ]);
 }
 

@@ -39,3 +39,16 @@ test.each([
 ])("why all is well with %j", (shape, text) => {
   expect(reassuranceOf(sampleFleet(shape))).toBe(text);
 });
+
+test.each([
+  [{ 0: failedNode }, /^down lost-stuck: .*do not start a primary/],
+  [
+    { 0: { facts: null, problem: { code: "silent", text: "Busy", obstacle: "script" } } },
+    /^down silent-primary: Busy/,
+  ],
+  [{ 0: { facts: { evicts: true, ceilingBytes: 1, keys: [] } } }, /^down memory-full: Raise/],
+  [{ 1: { facts: { keys: [] } } }, /^at-risk missing-keys/],
+])("a primary with a replica: %j", (changes, outline) => {
+  const { verdict, findings } = judge(changed(sampleFleet({ kind: "servers" }), changes));
+  expect(`${verdict} ${findings[0]?.code}: ${findings[0]?.advice}`).toMatch(outline);
+});

@@ -1,6 +1,6 @@
 /** The planner and the session of `atoll recover`, with invented situations. */
 import { describe, expect, test } from "bun:test";
-import { judgedState } from "../../../../src/cli/recover/observer.ts";
+import { hasMoved, judgedState } from "../../../../src/cli/recover/observer.ts";
 import { planOf } from "../../../../src/cli/recover/plan.ts";
 import { RecoverySession } from "../../../../src/cli/recover/session.ts";
 import { refusalOf } from "../../../../src/deployment/collect/source.ts";
@@ -160,7 +160,7 @@ describe("the plan", () => {
     ["never forces a durable election", durable("the copies are choosing"), "instruct"],
     ["needs a box for a site", withD({ facts: { keeper: {} } }), "on one of its boxes"],
     ["only advises servers", servers("servers"), "REPLICAOF NO ONE"],
-    ["only advises sentinels", servers("sentinel"), "instruct: "],
+    ["only advises sentinels", servers("sentinel"), "SENTINEL FAILOVER"],
     ["removes each silent box", inSite("c d a a? b?"), "takeOver d; abandon a:7000,b:7000"],
     ["needs the majority of the boxes", inSite("c a? b?"), "Bring back a:7000, b:7000"],
     ["needs three boxes to remain", inSite("c a a? b?"), "Bring back b:7000."],
@@ -183,6 +183,17 @@ describe("the plan", () => {
       "with: check-aof",
     ],
   ])("%s", (_, situation, expected) => expect(summary(situation)).toContain(expected));
+
+  test("announces no loss while a box reports a node that is missing at its old address", () => {
+    const plan = planOf(inSite("c a? b?", { nodes: [{ id: "b", slots: [] }] }));
+    expect(plan).toMatchObject({ later: [], instruction: expect.stringContaining("--join") });
+  });
+
+  test("counts another --bind as a new address", () => {
+    expect(
+      ["127.0.0.1", "127.0.0.2", "127.0.0.3"].map((bind) => hasMoved("127.0.0.2", bind)),
+    ).toEqual([false, false, true]);
+  });
 
   test("leaves time for an election that an earlier step has made possible", () => {
     const kindWith = (changes) => {
@@ -303,6 +314,18 @@ describe("a session", () => {
     const lines = [];
     await expect(run(begun, { isConfirmed: true, lines })).rejects.toThrow("no reply");
     expect(lines.join()).toContain("copy its folder first");
+  });
+
+  test("warns of a restart that would empty the replicas, and of the rotation of backups", async () => {
+    expect((await run([outage()], {})).text).toMatch(/do not start a primary.*backups, copy them/s);
+  });
+
+  test("warns of durable copies that the cluster has already forgotten", async () => {
+    const durable = { memberIds: ["a", "b", "c"], trouble: "" };
+    const fleet = { kind: "cluster", nodes: [running("a", { slots: low, facts: { durable } })] };
+    expect((await run([outage({}, { fleet })], {})).text).toMatch(
+      /cannot reach the lost copies.*Never start/s,
+    );
   });
 
   test("continues an interrupted run", async () => {

@@ -31,6 +31,7 @@ async function strikeServer(real) {
   };
   await expectWith("save,3600 1", "healthy");
   await expectWith("maxmemory,1", "down memory-full");
+  await expectWith("maxmemory-policy,allkeys-lru", "down memory-full");
   await expectWith("maxmemory,0,min-replicas-to-write,1", "down too-few-replicas");
   await expectWith("min-replicas-to-write,0", "healthy");
   mkdirSync(`${server.directory}/dump.rdb`);

@@ -312,6 +312,12 @@ describe("atoll up", () => {
           verdict: "at-risk",
           deployment: "cluster",
         });
+        await ask(first, "CONFIG", "SET", "maxmemory", "1");
+        expect(run("status", "--dir", home, "--json")).toMatchObject({
+          code: 1,
+          text: expect.stringContaining('"verdict":"down"'),
+        });
+        await ask(first, "CONFIG", "SET", "maxmemory", "0");
 
         // If the file cannot be written, the node keeps running and reports it at once.
         expect(await ask(first + 2, "SET", "k1", "v1")).toBe("OK");

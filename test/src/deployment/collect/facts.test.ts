@@ -11,6 +11,7 @@ test.each([
   ["redis_version:7.4.0 atoll_version:0.1.0", { product: "Atoll", version: "0.1.0" }],
   ["redis_version:7.2.4 valkey_version:9.1.0", { product: "Valkey", version: "9.1.0" }],
   ["redis_version:6.2.1", { product: "Redis", version: "6.2.1", link: null }],
+  ["replica_lacks_data:why", { replication: { shortfall: "why" } }],
   ["maxmemory:5 total_system_memory:9", { ceilingBytes: 5, evicts: false }],
   [
     "maxmemory:0 total_system_memory:9 maxmemory_policy:allkeys-lru",
