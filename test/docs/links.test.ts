@@ -42,6 +42,7 @@ test("the guides stay short", () => {
   const guides = readPages("docs/{start,run,use}/*.md");
   expect(guides.filter((page) => words(page) > 1800).map(({ path }) => path)).toEqual([]);
   expect(guides.reduce((sum, page) => sum + words(page), 0)).toBeWithin(1, 25_001);
+  expect(words(readPages("docs/run/uplink.md")[0])).toBeLessThan(900);
   expect(words(readPages("README.md")[0])).toBeLessThanOrEqual(1200);
 });
 

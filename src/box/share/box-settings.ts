@@ -41,6 +41,7 @@ const laterUplinkOptions: readonly UplinkOption[] = [
   ["uplink-retention", "centre-retention", retentionProblem],
   ["uplink-outbox", "outbox", switchProblem],
   ["uplink-outbox-groups", "outbox-groups", groupsProblem],
+  ["uplink-send-health", "send-health", switchProblem],
 ];
 
 /** The settings that become options of `atoll uplink`. */

@@ -4,6 +4,7 @@ import { expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Cluster } from "ioredis";
+import { atollVersion } from "../../../src/base/version.ts";
 import { splitArguments } from "../../../src/config/quoting.ts";
 import { readUplinkInfo } from "../../../src/resp/uplink-info.ts";
 import { orSoak } from "../../support/run/effort.ts";
@@ -12,6 +13,7 @@ import { outputOf } from "../../support/run/programs.ts";
 import { pace } from "../../support/run/time.ts";
 import { startServer, until } from "../../support/servers/server.ts";
 import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site/site.ts";
+import { untilSite } from "../../support/tools/site-records.ts";
 
 const PASSWORD = "the-word-of-plant-7";
 const names = [..."abcdef"];
@@ -97,6 +99,7 @@ for (const isDurable of [true, false]) {
         "uplink-keys events:* readings:*",
         "uplink-prefix plant7:",
         "uplink-interval 200ms",
+        `uplink-send-health ${isDurable ? "yes" : "no"}`,
         `uplink-password-file ${passwordFile}`,
       );
       await untilStatus(site, /^Uplink .*; stopped for .*password file/m);
@@ -122,6 +125,7 @@ for (const isDurable of [true, false]) {
         await until(hasGrown, 90_000, () => `more entries\n${site.history}`);
       };
       await untilMoreArrives();
+      await untilSite(centre.port, { release: isDurable ? atollVersion : null });
 
       await setUser("off");
       await atCentre.must("CLIENT", "KILL", "USER", "plant7");
@@ -149,6 +153,14 @@ for (const isDurable of [true, false]) {
       const runner = site.boxes.find(({ name }) => name === runnerName)!;
       await runner.kill();
       await untilMoreArrives();
+      if (isDurable) {
+        const hasCause = async () =>
+          (await untilSite(centre.port, {})).causes.includes("box-missing") ||
+          pace(300).then(() => false);
+        await until(hasCause, 90_000);
+        const report = await atCentre.must("HGET", "plant7:atoll-uplink:status", "report");
+        expect(report).not.toContain(runner.host);
+      }
       runner.start();
       if (!isDurable) await moveSlots(site);
       await site.untilHealthy();

@@ -108,7 +108,9 @@ test("it sends what matches, over TLS, as a user who has only the prefix, and fi
   await untilArrived("r:2");
   await until(async () => (await samplesOf(centre, `${PREFIX}s:1`)).get(1000) === "21.5");
   await uplink.untilReported({ state: "current", keys: 3, lost: 0 });
-  expect(await centre("DBSIZE")).toBe(6);
+  await until(async () => (await centre("EXISTS", `${PREFIX}atoll-uplink:status`)) === 1);
+  // Three keys with their hashes, and the status record with its clock.
+  expect(await centre("DBSIZE")).toBe(8);
   expect(await centre("ACL", "LOG")).toEqual([]);
   expect(await uplink.kill("SIGTERM")).toBe(0);
   expect(uplink.log).not.toContain("hunter2");
