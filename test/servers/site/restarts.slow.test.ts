@@ -167,9 +167,7 @@ testRestart(
       box.start();
     }
     const isAdvised = ({ verdict }) => /^down .*was not elected.*atoll recover/.test(verdict);
-    await site.until((states) =>
-      states.filter(isAdvised).length >= 3 ? undefined : "no advice",
-    );
+    await site.until((states) => (states.filter(isAdvised).length >= 3 ? undefined : "no advice"));
     expect(await site.box(0).must("recover", "--yes")).toContain("examine its damaged files");
     const states = await site.untilHealthy();
     for (const key of keys) expect(await ask(states, "GET", key)).toBe(key);
