@@ -434,6 +434,24 @@ groups:
           description: >-
             "atoll sites" gives the cause, and the log of the uplink has the details.
 
+      - alert: AtollCentreSiteWarns
+        expr: max without (instance, condition) (atoll_centre_site_condition{condition="warning"})
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "The uplink of the site {{ $labels.prefix }} has a warning"
+          description: >-
+            A new limit may be deleting history, or a pattern may match no key. "atoll sites" gives the cause.
+
+      - alert: AtollCentreSiteNoRecord
+        expr: max without (instance, condition) (atoll_centre_site_condition{condition="no-record"})
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "The site {{ $labels.prefix }} has no status record, so its state is unknown"
+          description: >-
+            Upgrade the site if it runs release 0.3.0. Otherwise check that its uplink runs, and that the centre evicts no keys.
+
       - alert: AtollCentreSiteUnreadable
         expr: max without (instance, condition) (atoll_centre_site_condition{condition="unreadable"})
         for: 10m

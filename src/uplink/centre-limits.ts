@@ -36,25 +36,32 @@ local function add(call, id, at)
   return call('XADD', key, 'MAXLEN', lengthMax, id, unpack(words, at + 2, last))
 end`;
 
+/** Defines `mayAlter`, which tells whether the user has the rights to change the retention of `key`. */
+export const mayAlterFunction = `local function may(...) return has(...) and redis.acl_check_cmd(...) end
+local function mayAlter() return may('TS.INFO', key) and may('TS.ALTER', key) and may('TS.RANGE', key, '-', '+') end`;
+
 /**
  * Sets the retention of an existing series. Without a limit, it takes back only a retention that it has set itself.
  *
  * Retention counts back from the newest sample, so one sample from a clock that is years ahead would empty the series.
- * `isAhead` finds such a sample by the centre's clock, unless the series was already ahead of that clock.
+ * `isAhead` finds such a sample by the centre's clock, unless the series was already ahead of that clock. If a change is
+ * denied, it guards the retention that stays in force.
  */
 export const retentionLimit = `${helpers}
 local oldest, newest = get('span'):match('(%d+) (%d+)')
 oldest, newest = not isMissing and tonumber(oldest), not isMissing and tonumber(newest)
-local nowMs
+local guarded, nowMs = limit
 local function isAhead(time)
-  local margin = limit ~= '' and newest and limit / 2
+  local margin = guarded ~= '' and newest and guarded / 2
   if not margin or time <= newest + margin then return false end
   nowMs = nowMs or (info('server', 'server_time_usec:(%d+)') or math.huge) / 1000
   return newest <= nowMs + margin and time > nowMs + margin
 end
-local function may(command) return has(command, key) and redis.acl_check_cmd(command, key) end
+${mayAlterFunction}
 if isMissing or get('limit') == limit then noteLimit(limit, '')
-elseif not (may('TS.INFO') and may('TS.ALTER')) then noteLimit(get('limit'), 'denied')
+elseif not mayAlter() then
+  guarded = get('limit')
+  noteLimit(guarded, 'denied')
 else
   local series, retention = describe('TS.INFO', key), tonumber(limit) or 0
   local present, from, to = series.retentionTime, series.firstTimestamp, series.lastTimestamp
@@ -62,11 +69,12 @@ else
   if limit == '' then
     if whole(present) ~= get('limit') then retention = present end
   elseif series.totalSamples > 1 and (present == 0 or present > retention) then
-    local top, step = to, (to - from) / (series.totalSamples - 1)
+    local top, removable = to, 0
     for at = first, #ARGV, 2 do
-      if not isAhead(ARGV[at] + 0) then top, from = math.max(top, ARGV[at] + 0), from + 2 * step end
+      if not isAhead(ARGV[at] + 0) then top, removable = math.max(top, ARGV[at] + 0), removable + 2 end
     end
-    retention = math.max(retention, math.ceil(top - from))
+    local firstKept = redis.call('TS.RANGE', key, '-', '+', 'COUNT', removable + 1)[removable + 1]
+    if firstKept then retention = math.max(retention, top - firstKept[1]) end
   end
   if retention ~= present then redis.call('TS.ALTER', key, 'RETENTION', whole(retention)) end
   local inForce = limit == '' and '' or whole(retention)

@@ -19,7 +19,7 @@
  * without waiting for replies: after one that was refused, all later ones fail, too. So does a batch that arrives late on an
  * old connection, or from a second uplink.
  */
-import { lengthLimit, retentionLimit } from "./centre-limits.ts";
+import { lengthLimit, mayAlterFunction, retentionLimit } from "./centre-limits.ts";
 import type { Source } from "./source.ts";
 
 /** The first argument of a request. The second is the expected head, and the others are listed here. */
@@ -142,21 +142,20 @@ end`;
 /**
  * The arguments for a stream are 1 if the centre's entries are of an earlier stream, and the entries. An entry is its ID, the
  * number of its words, and these.
- * With a limit, the first argument also has that limit and the site's last ID, after spaces.
+ * A limit follows the first argument, after a space.
  *
  * The first entry is simply tried, because XINFO STREAM copies two whole entries, which may be large.
  * An entry whose ID is not above the centre's last may have been sent before. These rules decide:
  *
  * 1. It is skipped if the centre has the same ID and content, outside of the foreign ranges.
  * 2. It is skipped if the centre may have deleted it, and has a later entry of the batch whose ID is a time after 2001.
- *    With a limit, an entry with such an ID is also skipped if the centre's first entry lies between it and the site's last.
  * 3. Otherwise it gets the next free ID, which becomes foreign.
  * 4. If it shows that the site has used its IDs again, all higher IDs become foreign: equal content there is chance.
  */
 const streamScript = `${before}
 ${parts}
 ${isAboveFunction}
-local isNewStream, limit, siteLast = ARGV[6]:match('(%d) ?(%d*) ?(.*)')
+local isNewStream, limit = ARGV[6]:match('(%d) ?(%d*)')
 ${lengthLimit}
 local stream, ranges, moved, isChanged = {}, {}, get('moved'), false
 local hasPassed = isNewStream == '0' and words[first] and type(add(redis.pcall, words[first], first)) == 'string'
@@ -186,7 +185,6 @@ local function compare(at)
   if isForeign(id) then return 'absent' end
   local entry = redis.call('XRANGE', key, id, id)[1]
   if not entry then
-    if limit ~= '' and oldest and isTime(id) and isAbove(oldest[1], id) and not isAbove(oldest[1], siteLast) then return 'trimmed' end
     local mayBeDeleted = not oldest or isAbove(oldest[1], id) or not isAbove(id, stream['max-deleted-entry-id'])
     return mayBeDeleted and 'deleted' or 'absent'
   end
@@ -207,7 +205,7 @@ while at <= #words do
   local found = not hasPassed and compare(at)
   if hasPassed then
     add(redis.call, id, at)
-  elseif found ~= 'same' and found ~= 'trimmed' and not (found == 'deleted' and at < lastSame) then
+  elseif found ~= 'same' and not (found == 'deleted' and at < lastSame) then
     local from = (found == 'other' or found == 'absent' and not isTime(id)) and id or top
     top = add(redis.call, top:match('%d+') .. '-*', at)
     makeForeignAbove(from)
@@ -291,8 +289,8 @@ if redis.acl_check_cmd('HSET', state, '', '') and redis.acl_check_cmd('HDEL', st
   redis.call('HDEL', state, 'check')
 end
 local series = not has('TS.ADD', key, 1, 1) and 'absent' or redis.acl_check_cmd('TS.ADD', key, 1, 1) and 'allowed' or 'denied'
-local mayAlter = series == 'allowed' and redis.acl_check_cmd('TS.INFO', key) and redis.acl_check_cmd('TS.ALTER', key)
-return {denied, series, policy() or '', mayAlter and 1 or 0}`;
+${mayAlterFunction}
+return {denied, series, policy() or '', mayAlter() and 1 or 0}`;
 
 /** Deletes a hash without the right to run DEL. */
 export const deleteHashScript = `local fields = redis.call('HGETALL', KEYS[1])

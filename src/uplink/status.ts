@@ -4,12 +4,13 @@
  *   report     what the uplink says about itself, as JSON: see `src/deployment/sites/record.ts`
  *   heard_at   when the report arrived. All times are milliseconds by the centre's clock
  *   data_at    when entries or samples last arrived
- *   lost       how many were lost, and `lost_at`, when that number last grew
+ *   lost       how many were lost, and `lost_at`, when that number last changed. A restart forgets the losses of
+ *              deleted keys, so even a lower number may include a new loss
  *   writer     a random name of the process that wrote the report
  *   clock      the number of the clock stream that is in use
  *   retired    set by the user to take the site off the list, until it reports again
  *
- * A user without the right to run TIME learns the centre's time from the ID of `XADD *` in a clock stream of one entry. If the
+ * A user who may run neither TIME nor INFO learns the centre's time from the ID of `XADD *` in a clock stream of one entry. If the
  * clock is set back, that stream's IDs stay in the future, and the user may not delete it. The script then takes the next stream.
  */
 import { namePart } from "./names.ts";
@@ -57,10 +58,14 @@ local function get(field) return tonumber(redis.call('HGET', KEYS[1], field) or 
 local function set(field, number) redis.call('HSET', KEYS[1], field, string.format('%.0f', number)) end
 if ARGV[5] == 'last' and redis.call('HGET', KEYS[1], 'writer') ~= ARGV[2] then return 0 end
 local now, sequence
-if redis.acl_check_cmd('TIME') then
+local function may(command) return select(2, pcall(redis.acl_check_cmd, command)) == true end
+if may('TIME') then
   local time = redis.call('TIME')
   now = time[1] * 1000 + math.floor(time[2] / 1000)
-else
+elseif may('INFO') then
+  now = tonumber(redis.call('INFO', 'server'):match('server_time_usec:(%d+)%d%d%d') or '')
+end
+if not now then
   for _ = 1, 2 do
     local clock = get('clock') or 0
     now, sequence = redis.call('XADD', KEYS[2]:sub(1, -2) .. clock, 'MAXLEN', 1, '*', 'clock', ''):match('(%d+)-(%d+)')
@@ -69,10 +74,10 @@ else
   end
   now = tonumber(now)
 end
-local lost = tonumber(ARGV[4])
-local hasGrown = lost > (get('lost') or 0)
-if hasGrown or ARGV[5] == 'usual' then set('lost', lost) end
-if hasGrown or (get('lost_at') or 0) > now then set('lost_at', now) end
+local lost, known = tonumber(ARGV[4]), get('lost') or 0
+local counts = lost > known or ARGV[5] == 'usual'
+if counts then set('lost', lost) end
+if counts and lost > 0 and lost ~= known or (get('lost_at') or 0) > now then set('lost_at', now) end
 if ARGV[3] ~= '' then set('data_at', math.max(0, now - ARGV[3])) end
 set('heard_at', now)
 redis.call('HSET', KEYS[1], 'report', ARGV[1], 'writer', ARGV[2])

@@ -329,7 +329,7 @@ export class Track {
     return this.continueUpload(this.upload);
   }
 
-  private argumentsOfType({ stamps, page, last }: Look, start: Mark, mark: Mark): string[] {
+  private argumentsOfType({ stamps, page }: Look, start: Mark, mark: Mark): string[] {
     const { cursors = new Map(), needsLabels } = this.copy;
     const { length, retentionMs } = this.options.limits ?? {};
     if (this.source.type === "series") {
@@ -341,7 +341,7 @@ export class Track {
     // same time and content is the same in both cases. But a counter or a clock at 1970 gives equal IDs to different ones.
     const isStranger = cursors.size > 0 && !stamps.some(({ branch }) => cursors.has(branch));
     const flag = isStranger && parsePosition(page.words[0] ?? "0-0") < firstRealTime ? "1" : "0";
-    return [length ? `${flag} ${length} ${this.source.textOf(last)}` : flag];
+    return [length ? `${flag} ${length}` : flag];
   }
 
   private continueUpload({ entry, finish }: NonNullable<Track["upload"]>): Outcome {

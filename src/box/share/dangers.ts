@@ -76,6 +76,7 @@ function uplinkDangers(before: Settings, after: Settings): (string | false)[] {
     );
   };
   const hadOutbox = before.get("uplink-outbox") === "yes";
+  const hasOutbox = after.get("uplink-outbox") === "yes";
   const groupsIn = (settings: Settings): number =>
     settings.get("uplink-outbox") === "yes"
       ? Number(settings.get("uplink-outbox-groups") ?? 1)
@@ -86,7 +87,7 @@ function uplinkDangers(before: Settings, after: Settings): (string | false)[] {
   return [
     limitDanger("uplink-maxlen", Number),
     limitDanger("uplink-retention", parseRetention),
-    groupsIn(after) < groupsIn(before) &&
+    (groupsIn(after) < groupsIn(before) || (hasOutbox && hasOtherStreams)) &&
       "uplink-outbox deletes all entries at the site that are sent and acknowledged, also old ones",
     hadOutbox &&
       hasOtherStreams &&

@@ -24,7 +24,7 @@ export const reasons = {
   shrinking:
     "the centre has more than the limit allows, so each new item now deletes about two old ones there. If the limit is a mistake, correct it",
   retentionDenied:
-    "the retention of an existing series cannot be changed at the centre. Give the user there +ts.info +ts.alter",
+    "the retention of an existing series cannot be changed at the centre. Give the user there +ts.info +ts.alter +ts.range",
   lacksGroups:
     "the outbox deletes nothing until the workers have created their consumer groups. If there are no workers, set --outbox-groups or uplink-outbox-groups to 0",
   labels: (words: readonly string[]): string =>

@@ -12,6 +12,7 @@ export const siteConditions = [
   "failing",
   "at-risk",
   "behind",
+  "warning",
   "unreadable",
   "no-record",
 ] as const;
@@ -28,7 +29,7 @@ export interface SiteRow {
   /** The worst of `conditions`. */
   readonly status: SiteCondition | "ok";
   readonly conditions: readonly SiteCondition[];
-  /** Explains the conditions and any warning in one line, which may be empty. */
+  /** Explains the conditions in one line, which may be empty. */
   readonly text: string;
   readonly heardAgeSeconds: number | null;
   readonly silentAfterSeconds: number | null;
@@ -66,8 +67,6 @@ export function judgeSite(prefix: string, record: SiteRecord, nowMs: number): Si
     found.losing = `a loss was reported ${durationText(lossAgeSeconds)} ago`;
   const conditions = siteConditions.filter((each) => each in found);
   const texts = conditions.map((each) => found[each]);
-  if (!isSilent && found.failing === undefined && report.reason !== "")
-    texts.push(`warning: ${reasonText(report.reason)}`);
   const backupAge = report.health?.backupAgeSeconds;
   return {
     prefix,
@@ -110,6 +109,7 @@ function explainReport(report: SiteReport, health: SiteHealth | undefined): Expl
   if (report.state === "stopped") found.stopped = "its uplink was stopped";
   if (report.state === "failing" || report.state === "offline")
     found.failing = reasonText(report.reason || "other");
+  else if (report.reason !== "") found.warning = `warning: ${reasonText(report.reason)}`;
   if (isBehind(report)) found.behind = `${durationText(report.lagSeconds)} behind`;
   if (health !== undefined && health.verdict !== "healthy") {
     const causes = health.causes.map(reasonText).join(", ") || "run atoll status there";

@@ -58,15 +58,13 @@ function streamTests() {
       expect(await valuesAt("long")).toEqual(counting(126, 130));
     }));
 
-  test("what the limit has trimmed is neither repeated nor lost when the site loses its marks", async () => {
+  test("a limited stream ends with its newest entries after the site has lost its marks", async () => {
     await write("again", 1, 40);
     const restore = await siteCopy("again");
     await sendStream("again", 5);
     await restore();
     expect(await sendStream("again", 5)).toMatchObject({ sent: 40, lost: 0 });
-    expect(await centre("XRANGE", `${PREFIX}again`, "-", "+")).toEqual(
-      (await site("XRANGE", "again", "-", "+")).slice(-5),
-    );
+    expect(await valuesAt("again")).toEqual(counting(36, 40));
   });
 
   test("new entries are not taken for trimmed ones after a clock was ahead", async () => {
@@ -76,6 +74,16 @@ function streamTests() {
     await write("clock", 1, 2);
     await sendStream("clock", 3);
     expect(await valuesAt("clock")).toEqual(["910", "1", "2"]);
+  });
+
+  test("entries from a stale clock arrive, although the clock was corrected before they were sent", async () => {
+    await write("stale", 901, 910);
+    await sendStream("stale", 500);
+    await site("DEL", "stale");
+    await write("stale", 1, 2);
+    await write("stale", 911, 911);
+    await sendStream("stale", 500);
+    expect(await valuesAt("stale")).toEqual([...counting(901, 910), "1", "2", "911"]);
   });
 }
 
@@ -110,6 +118,31 @@ describe("limits at Atoll", () => {
     await sendSeries("old");
     expect((await hoursAt("old")).slice(-15)).toEqual(counting(266, 280));
   });
+
+  test("a series with a long gap also loses only two samples for each new one", async () => {
+    await record("gap", 1, 60);
+    await record("gap", 9000, 9000);
+    await sendSeries("gap");
+    for (const added of [1, 2, 3]) {
+      await record("gap", 9000 + added, 9000 + added);
+      await sendSeries("gap", 4);
+      expect((await hoursAt("gap"))[0]).toBe(`${1 + 2 * added}`);
+    }
+  });
+
+  test.each([[9_000_000], [undefined]])(
+    "a wrong clock empties no series after a denied change to %p hours",
+    (hours) =>
+      withRightsOfGuide(async () => {
+        const key = `raised:${hours}`;
+        await record(key, 2, 3);
+        await sendSeries(key, 1);
+        // Atoll itself would refuse a sample that is more than an hour ahead.
+        await site("TS.ADD", key, Date.now() + 0.9 * hourMs, 0);
+        expect((await sendSeries(key, hours)).lost).toBe(1);
+        expect(await hoursAt(key)).toEqual(counting(2, 3));
+      }, "+ts.add"),
+  );
 
   test("the guide's rights give a new series its retention, and a change is reported as denied", () =>
     withRightsOfGuide(async () => {

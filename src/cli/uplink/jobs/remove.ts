@@ -22,6 +22,8 @@ interface SiteTraces {
 interface CentreTraces {
   readonly hashes: readonly string[];
   readonly clocks: readonly string[];
+  /** Hashes may stay unseen, and would keep the site on the list of sites unless its record says `retired`. */
+  readonly mustRetire: boolean;
 }
 
 export class Removal {
@@ -42,7 +44,7 @@ export class Removal {
     // The centre may be gone for good, and an outbox that stays would fill the site.
     const centre = await this.findAtCentre(site.names).catch((error): CentreTraces => {
       this.session.problems.push(`${messageOf(error)}. Nothing is removed there`);
-      return { hashes: [], clocks: [] };
+      return { hashes: [], clocks: [], mustRetire: false };
     });
     const centreCount = centre.hashes.length + centre.clocks.length;
     if (site.marked.length + site.hashes.length + centreCount === 0)
@@ -113,16 +115,21 @@ export class Removal {
       session.each([...new Set(keys)], String, async (key) =>
         (await session.call("centre", key, ["EXISTS", key])).text === "1" ? key : undefined,
       );
+    const record = statusKeyOf(prefix);
     const pattern = `${prefix}${namePart}*`;
     const scanned = await session.scan("centre", pattern, "hash").catch(() => {
       this.notes.add(
-        `The centre could not be searched, which needs +scan. If the site has deleted keys, their hashes stay there; they match ${pattern}`,
+        `The centre could not be searched, which needs +scan. If the site has deleted keys, their hashes stay there; they match ${pattern}. The hash ${record} stays too, and keeps the site off the list of sites.`,
       );
-      return [];
+      return undefined;
     });
     const derived = names.map((name) => stateKeyOf(prefix, name));
+    const report = await session.call("centre", record, ["HGET", record, "report"]);
+    const others = scanned ?? (report.type === "string" ? [record] : []);
+    const hashes = await existing([...derived, ...others]);
     return {
-      hashes: await existing([statusKeyOf(prefix), ...derived, ...scanned]),
+      hashes,
+      mustRetire: scanned === undefined && hashes.length > 0,
       clocks: await existing(clockKeysOf(prefix)),
     };
   }
@@ -136,6 +143,8 @@ export class Removal {
         session.call(end, name, ["EVAL", deleteHashScript, "1", name]),
       );
     const hashes = await deleteHashes("centre", centre.hashes);
+    const record = statusKeyOf(this.prefix);
+    if (centre.mustRetire) await session.call("centre", record, ["HSET", record, "retired", "1"]);
     const denied: string[] = [];
     const clocks = await session.each(centre.clocks, String, (name) =>
       session.call("centre", name, ["DEL", name]).catch((error) => {

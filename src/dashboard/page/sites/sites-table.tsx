@@ -16,6 +16,7 @@ export const statusLooks: Readonly<Record<SiteRow["status"], readonly [Tone, str
   failing: ["warning", "Failing"],
   "at-risk": ["warning", "At risk"],
   behind: ["warning", "Behind"],
+  warning: ["warning", "Warning"],
   unreadable: ["warning", "Unreadable"],
   "no-record": ["neutral", "No record"],
   ok: ["good", "OK"],

@@ -226,6 +226,9 @@ test("limits and the outbox need a confirmation when they delete more, and boxes
   ]);
   expect((await apply(file.replace("30d", "40h"))).refusal).toContain("40h deletes");
   expect((await apply("# none")).refusal).toContain("the outbox's group stays");
+  expect((await apply("# none")).refusal).not.toContain("deletes all entries");
+  const widened = file.replace("uplink-keys", "uplink-keys jobs");
+  expect((await apply(widened)).refusal).toContain("deletes all entries");
   expect((await apply(file.replace("30d", "40d").replace("yes", "no"))).refusal).toBeUndefined();
   expect(uplinkWords(parseText(text).settings)).not.toContain("--outbox");
 });

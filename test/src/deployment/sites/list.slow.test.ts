@@ -43,6 +43,9 @@ function testCentre(real, kind) {
     expect(restarted).toMatchObject({ status: "ok", lost: 5 });
     expect(Math.floor(restarted.dataAgeSeconds / 3600)).toBe(2);
     expect((await rowAfter({ phase: "last", writer: "former", report: "" })).status).toBe("ok");
+    // A restart forgets the losses of deleted keys, so a lower total may be a new loss.
+    expect(await rowAfter({ lost: 3 })).toMatchObject({ status: "losing", lost: 3 });
+    await call("HINCRBY", statusKeyOf("a:"), "lost_at", -86_400_000);
 
     await call("XADD", clockKeysOf("a:")[0], futureMs, "clock", "");
     await call("HSET", statusKeyOf("a:"), "heard_at", futureMs);
@@ -53,6 +56,11 @@ function testCentre(real, kind) {
     expect((await listAt(port)).sites).toEqual([]);
     await call("CONFIG", "SET", "maxmemory", 1);
     expect((await rowAfter({ lost: 1 })).status).toBe("losing");
+
+    await call("DEL", ...clockKeysOf("a:"), statusKeyOf("a:"));
+    await call("ACL", "SETUSER", "site", "+info");
+    expect((await rowAfter()).status).toBe("ok");
+    expect(await call("KEYS", "*")).toEqual([statusKeyOf("a:")]);
     expect(await call("ACL", "LOG")).toEqual([]);
   });
 
@@ -89,7 +97,7 @@ function testCentre(real, kind) {
     await cluster.form(2);
     const prefixes = ["a:", "b:", "c:", "eu:{b}:", "{a}:"];
     for (const member of cluster.members) {
-      await member.must("ACL", "SETUSER", "default", "-time");
+      await member.must("ACL", "SETUSER", "default", "-time", "-info");
       await member.must("ACL", "SETUSER", "reader", ...readerRules);
     }
     for (const prefix of prefixes) {

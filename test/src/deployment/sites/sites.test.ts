@@ -36,6 +36,7 @@ test.each([
   ["ok", { state: "behind", lagSeconds: 600 }, {}],
   ["behind", { state: "behind", lagSeconds: 601 }, {}],
   ["failing", { state: "failing" }, {}],
+  ["warning", { reason: "shrinking" }, {}],
   ["stopped", { state: "stopped", health: { ...health, verdict: "down" } }, {}],
 ])("a site is %s with %j and %j", (status, report, fields) => {
   expect(rowOf(report, fields).status).toBe(status);

@@ -3,6 +3,7 @@ import { statusKeyOf } from "../../../../../src/uplink/status.ts";
 import { runProgram } from "../../../../support/run/programs.ts";
 import { describeWithLater } from "../../../../support/servers/later-servers.ts";
 import { atollCommand, until } from "../../../../support/servers/server.ts";
+import { listAt } from "../../../../support/tools/site-records.ts";
 import { entriesOf, PREFIX, samplesOf } from "../../../../support/tools/uplink.ts";
 import { endAll, startPair, startUplink, untilLength } from "../tool-rig.ts";
 
@@ -121,6 +122,8 @@ test("skip frees a blocked key while the uplink runs, counts the entry, and skip
 
 async function removes(siteOptions) {
   const { site, centre, job, start } = await setUp(siteOptions);
+  // Without this right, the uplink leaves a clock stream.
+  await centre.call("ACL", "SETUSER", "plant7", "-info");
   const streams = ["former", "r:a", "r:gone"];
   for (const key of streams) await site.call("XADD", key, 1, "v", 1);
   const dump = await site.call("DUMP", "r:a");
@@ -136,7 +139,8 @@ async function removes(siteOptions) {
   expect(await job("remove", "--yes")).toMatch(
     /needs \+scan.*run this there: DEL plant7:.*exit 0$/s,
   );
-  expect(await centre.call("EXISTS", statusKeyOf(PREFIX))).toBe(0);
+  expect(await listAt(centre.port)).toEqual({ sites: [], gaps: [] });
+  expect(await centre.call("HKEYS", statusKeyOf(PREFIX))).toEqual(["retired"]);
   expect([
     await site.call("DBSIZE"),
     await site.call("DUMP", "r:a"),
@@ -159,10 +163,14 @@ test("the options for limits reach the centre, and remove cleans the site when t
   for (const id of [1, 2, 3]) await site.call("XADD", "r:a", id, "v", 1);
   await site.call("TS.ADD", "r:s", 1, 1);
   await centre.call("TS.CREATE", `${PREFIX}r:s`);
-  expect(await job("--check", "--centre-retention", "30d")).toContain("+ts.info +ts.alter");
+  expect(await job("--check", "--centre-retention", "30d")).toContain(
+    "+ts.info +ts.alter +ts.range",
+  );
   const uplink = start("--centre-maxlen", "2", "--centre-retention", "30d");
   await untilLength(centre, "r:a", 2, uplink);
-  expect((await uplink.untilReported({ warnings: 1 })).reason).toContain("+ts.info +ts.alter");
+  expect((await uplink.untilReported({ warnings: 1 })).reason).toContain(
+    "+ts.info +ts.alter +ts.range",
+  );
   await uplink.kill();
   await centre.kill();
   expect(await job("remove", "--yes")).toMatch(
