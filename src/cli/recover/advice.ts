@@ -86,6 +86,10 @@ export function forLastCopy({ site }: Situation): string {
   ].join("\n");
 }
 
+export function forNewerCopy(name: string): string {
+  return `${name} has newer writes than the complete replica, but is incomplete. To keep its data, send it CLUSTER FAILOVER TAKEOVER. To accept the loss above instead, send that command to the complete replica. ${AGAIN}`;
+}
+
 export function forScript(name: string): string {
   return `${name} is stuck in a script. Send it SCRIPT KILL or FUNCTION KILL, or SHUTDOWN NOSAVE if the script has written. ${AGAIN}`;
 }

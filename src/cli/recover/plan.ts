@@ -31,7 +31,7 @@ import {
   type SiteState,
   type Situation,
 } from "./situation.ts";
-import { leavesNoKeys, type Step, stakesOf, stepsOf } from "./steps.ts";
+import { leavesNoKeys, newerCopy, type Step, stakesOf, stepsOf } from "./steps.ts";
 
 export type Plan =
   | { readonly kind: "healthy" }
@@ -102,6 +102,8 @@ function planOutage(situation: Situation, { consent }: Choices): Plan | undefine
     return wait("the nodes may still recover by themselves");
   const damaged = absentNodes(site).some(({ damage }) => damage !== undefined);
   if (damaged && steps.some(leavesNoKeys)) return instruct(advice.forLastCopy(situation));
+  const [newer] = steps.flatMap((step) => newerCopy(situation.fleet, step) ?? []);
+  if (newer !== undefined) return instruct(advice.forNewerCopy(nodeName(situation, newer)), steps);
   return { kind: "act", steps };
 }
 

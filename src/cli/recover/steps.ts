@@ -94,6 +94,17 @@ function bestCopy(copies: readonly FleetNode[]): FleetNode | undefined {
   )[0];
 }
 
+/**
+ * Returns a replica that is ahead of the step's heir, but was passed over because it is incomplete. The heir may be hours
+ * behind, so only the operator can tell which loss is smaller.
+ */
+export function newerCopy(fleet: Fleet, step: Step): FleetNode | undefined {
+  if (step.kind !== "takeOver") return undefined;
+  return replicasOf(fleet, step.lost).find(
+    (node) => isPresent(node) && keyCountOf(node) > 0 && offsetOf(node) > offsetOf(step.heir),
+  );
+}
+
 /** Only the members know whether a loss is needed, and whose files are the best. They say both in their trouble text. */
 function durableSteps(fleet: Fleet, members: readonly FleetNode[]): Step[] {
   const primary = members.find(({ slots }) => slots.length > 0);

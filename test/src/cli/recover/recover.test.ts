@@ -103,7 +103,16 @@ describe("the plan", () => {
       "takeOver d",
     ],
     ["passes over an emptied replica", withD({ keys: 0, shortfall: "cut" }), "takeOver c"],
-    ["passes over an incomplete replica", withD({ shortfall: "cut" }), "takeOver c"],
+    [
+      "passes over an incomplete replica",
+      withD({ offset: 10, keys: 2, shortfall: "cut" }),
+      "takeOver c",
+    ],
+    [
+      "leaves the choice to the operator if that replica is ahead",
+      withD({ shortfall: "cut" }),
+      "d:7000 has newer writes",
+    ],
     ["does not bring deleted keys back", withD({ keys: 0 }), "takeOver d"],
     [
       "prefers an incomplete replica to a new one",
