@@ -8,13 +8,13 @@ import { reportError } from "../../shared/report-error.ts";
 import type { JobOptions, UplinkOptions } from "../options.ts";
 import { Jumps } from "./jumps.ts";
 import { Removal } from "./remove.ts";
-import { type Plan, Session } from "./session.ts";
+import { JobSession, type Plan } from "./session.ts";
 
 const linesMax = 100;
 
 /** Returns the exit code, which is 1 if any part has failed. */
 export async function runJob(job: JobOptions, options: UplinkOptions): Promise<number> {
-  const session = new Session(options);
+  const session = new JobSession(options);
   const tool = `uplink ${job.name}`;
   let code = 0;
   const reportProblems = (): void => {
@@ -39,7 +39,7 @@ export async function runJob(job: JobOptions, options: UplinkOptions): Promise<n
   return code;
 }
 
-function planOf({ name, only, id, isDryRun }: JobOptions, session: Session): Promise<Plan> {
+function planOf({ name, only, id, isDryRun }: JobOptions, session: JobSession): Promise<Plan> {
   if (name === "remove") return new Removal(session).plan(isDryRun);
   const jumps = new Jumps(session, only && toByteText(only));
   return name === "skip" ? jumps.skip(id) : jumps.startNow();

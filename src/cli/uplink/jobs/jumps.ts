@@ -15,7 +15,7 @@ import type { Source } from "../../../uplink/source.ts";
 import { shownKey } from "../findings.ts";
 import { randomName } from "../forwarder.ts";
 import { Line } from "../line.ts";
-import { itemsText, type Plan, type Session, type SiteKey } from "./session.ts";
+import { itemsText, type JobSession, type Plan, type SiteKey } from "./session.ts";
 
 interface KeyJump extends SiteKey {
   readonly copy: CentreCopy;
@@ -27,7 +27,7 @@ export class Jumps {
 
   /** `only` is the name of a single key to act on. */
   constructor(
-    private readonly session: Session,
+    private readonly session: JobSession,
     private readonly only: string | undefined,
   ) {
     this.line = new Line(session.options.rate, () => undefined);

@@ -7,7 +7,7 @@ import { namePart, stateKeyOf, streamOfStampsKey } from "../../../uplink/names.t
 import { clockKeysOf, statusKeyOf } from "../../../uplink/status.ts";
 import { shownKey } from "../findings.ts";
 import { clientName } from "../options.ts";
-import { itemsText, type Plan, type Session, type SiteKey } from "./session.ts";
+import { itemsText, type JobSession, type Plan, type SiteKey } from "./session.ts";
 
 const stillRunning = "the uplink is running, and would write its marks again. Stop it first";
 
@@ -31,7 +31,7 @@ export class Removal {
   private readonly notes = new Set<string>();
   private readonly prefix: string;
 
-  constructor(private readonly session: Session) {
+  constructor(private readonly session: JobSession) {
     this.prefix = session.options.prefix;
   }
 

@@ -37,7 +37,7 @@ export interface SiteKey {
   run<Result>(steps: SiteSteps<Result>): Promise<Result>;
 }
 
-export class Session {
+export class JobSession {
   readonly site: Servers;
   readonly centre: Servers;
   /** What has failed while the job went on with other keys. */
