@@ -2,12 +2,13 @@
  * The parts of the centre's scripts (`centre.ts`) that limit the size of a key there. They keep these fields in its hash:
  *
  *   limit      the length or the retention that is in force
- *   unmet      why that is not the limit that the site asks for: `shrinking` or `denied`
+ *   unmet      why that is not the limit that the site asks for: `shrinking`, `unread` or `denied`
  *   span       of a series with a limit: the oldest and the newest time that it has had since
  *
  * A limit may be a typing error. So a key that exceeds it is never cut at once: each new item removes about two old ones,
  * and the uplink warns until the key fits. That needs no clock, and an idle key loses nothing.
  */
+import { namePart } from "./names.ts";
 
 export interface CentreLimits {
   /** The most entries of a stream. */
@@ -21,15 +22,28 @@ const helpers = `local function noteLimit(inForce, unmet)
 end
 local function whole(number) return string.format('%.0f', number) end`;
 
-/** Defines `add`, which appends the entry at an index of `words`. The last entry of a batch trims, so XTRIM is not needed. */
+/**
+ * Defines `add`, which appends the entry at an index of `words`. The last entry of a batch trims, so XTRIM is not needed.
+ * The trim spares what a consumer group at the centre has not read, because the site may have deleted its own copy.
+ */
 export const lengthLimit = `${helpers}
-local lengthMax = limit
-if limit ~= '' and not isMissing and get('limit') ~= limit then
-  local length, at = describe('XINFO', 'STREAM', key).length, first
-  while at <= #words do length, at = length - 1, at + 2 + words[at + 1] end
-  lengthMax = whole(math.max(length, limit + 0))
+local lengthMax, unmet, slowest = limit, '', nil
+local mayTrim = limit ~= '' and not isMissing
+for _, fields in ipairs(mayTrim and redis.call('XINFO', 'GROUPS', key) or {}) do
+  local name, id = fields[2], fields[8]
+  if name:find('${namePart}', 1, true) ~= 1 and (not slowest or isAbove(slowest, id)) then slowest = id end
 end
-noteLimit(lengthMax, lengthMax == limit and '' or 'shrinking')
+if mayTrim and (slowest or get('limit') ~= limit) then
+  local length, added, at = describe('XINFO', 'STREAM', key).length, 0, first
+  while at <= #words do added, at = added + 1, at + 2 + words[at + 1] end
+  local kept = math.max(length - added, limit + 0)
+  if kept > limit + 0 then unmet = 'shrinking' end
+  local excess = length + added - kept
+  local read = slowest and excess > 0 and #redis.call('XRANGE', key, '-', slowest, 'COUNT', excess)
+  if read and read < excess then kept, unmet = length + added - read, 'unread' end
+  lengthMax = whole(kept)
+end
+noteLimit(lengthMax, unmet)
 local function add(call, id, at)
   local last = at + 1 + words[at + 1]
   if limit == '' or last < #words then return call('XADD', key, id, unpack(words, at + 2, last)) end

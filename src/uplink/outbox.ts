@@ -14,6 +14,9 @@ export interface OutboxOptions {
   readonly groupsMin: number;
 }
 
+/** A second uplink is often a little behind, so its group is reported only after standing still for this many polls. */
+const stalledPollsMin = 12;
+
 export class Outbox {
   /** Entries are kept because the stream has too few groups. */
   lacksGroups = false;
@@ -22,6 +25,7 @@ export class Outbox {
   /** One failure is usual after a slot has moved. */
   private failures = 0;
   private lastError = "";
+  private other: { readonly group: string; readonly id: string; polls: number } | undefined;
 
   /** Without `options`, the outbox is switched off, and a group from earlier is removed. */
   constructor(
@@ -31,6 +35,11 @@ export class Outbox {
 
   get problem(): string | undefined {
     return this.failures > 1 ? this.lastError : undefined;
+  }
+
+  /** The group of another prefix's outbox that keeps sent entries at the site. */
+  get heldBy(): string | undefined {
+    return this.other && this.other.polls >= stalledPollsMin ? this.other.group : undefined;
   }
 
   /** `confirmed` is undefined until the centre has answered. The group is created even then. */
@@ -50,5 +59,9 @@ export class Outbox {
     if (hasFailed) this.lastError = reply!.text.replace(/^ERR /, "");
     this.lacksGroups = reply!.text === "lacksGroups" && look.length > 0;
     this.isSettled = !hasFailed && look.length === 0;
+    const [group, id] = reply!.items.map(({ text }) => text);
+    if (group === undefined || id === undefined || look.length === 0) this.other = undefined;
+    else if (this.other?.group === group && this.other.id === id) this.other.polls++;
+    else this.other = { group, id, polls: 1 };
   }
 }

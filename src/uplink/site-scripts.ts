@@ -190,6 +190,7 @@ const trimmedMax = 20_000;
  *
  * If the group or the stamp is missing, the stream may have been replaced since it was read, so nothing is deleted. The trim
  * ends at the slowest group, because Redis would otherwise walk through that group's whole backlog each time.
+ * If the outbox of another prefix is behind this one, the reply is that group's name and position.
  */
 export const outboxScript = `#!lua flags=allow-oom
 ${stamps}
@@ -198,9 +199,11 @@ if not pcall(redis.acl_check_cmd, 'XACKDEL', key, outbox, 'IDS', 1, '0-1') then
   return redis.error_reply('ERR it needs Atoll, or Redis 8.2 or later, because this server lacks ACKED')
 end
 local confirmed, proof, slowest, workers, position = ARGV[5], ARGV[7], ARGV[5], 0, nil
+local otherOutbox
 for _, fields in ipairs(redis.call('XINFO', 'GROUPS', key)) do
   local name, id = fields[2], fields[8]
   if name == outbox then position = id elseif slowest and isAbove(slowest, id) then slowest = id end
+  if name ~= outbox and name:find('${outboxPart}', 1, true) == 1 and confirmed and isAbove(confirmed, id) then otherOutbox = {name, id} end
   if name:find('${outboxPart}', 1, true) ~= 1 and name:find('${namePart}', 1, true) ~= 1 then workers = workers + 1 end
 end
 if not position then return redis.call('XGROUP', 'CREATE', key, outbox, '0-0') end
@@ -217,4 +220,4 @@ local kept = #sequence < 14 and time .. '-' .. sequence + 1 or slowest
 if redis.call('XTRIM', key, 'MINID', '~', kept, 'LIMIT', ${trimmedMax}, 'ACKED') < ${trimmedMax / 2} then
   redis.call('XTRIM', key, 'MINID', kept, 'ACKED')
 end
-return 0`;
+return otherOutbox or 0`;

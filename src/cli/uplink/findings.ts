@@ -36,6 +36,7 @@ export function findingsOf(forwarder: Forwarder, options: UplinkOptions, nowMs: 
   ];
   const warnings = [
     ...about(({ track }) => track.isShrinking && reasons.shrinking),
+    ...about(({ track }) => track.copy.unmetLimit === "unread" && reasons.unread),
     ...about(({ track }) => track.copy.unmetLimit === "denied" && reasons.retentionDenied),
     ...about(({ track }) => track.hasVanished && reasons.vanished(track.copy)),
     ...about(({ rival }) => rival && !rival.isLive && nowMs < rival.untilMs && reasons.formerRival),
@@ -51,6 +52,7 @@ export function findingsOf(forwarder: Forwarder, options: UplinkOptions, nowMs: 
     ...(looped === undefined ? [] : [aboutKeys(looped, discovery.looped.size, reasons.loop)]),
     ...about(({ track }) => track.source.place === "denied" && reasons.visibleGroup),
     ...about(({ track }) => track.outbox?.lacksGroups && reasons.lacksGroups),
+    ...about(({ track: { outbox } }) => outbox?.heldBy && reasons.heldBack(outbox.heldBy)),
     ...unmatched.filter((pattern) => !isList(pattern)).map(reasons.unmatched),
   ];
   const failingKeys = troubles.length && keys.filter((key) => troubleOf(key, centre, nowMs)).length;

@@ -21,6 +21,7 @@ const uplinkReasons: readonly Reason[] = [
   ["centre-refuses", /at the centre: /, "the centre refuses some keys"],
   ["outbox", /the outbox (?:does not work|deletes nothing)/, "the outbox deletes nothing"],
   ["shrinking", /more than the limit allows/, "a new limit is deleting history at the centre"],
+  ["unread", /exceeds its limit at the centre/, "unread entries exceed the limit at the centre"],
   ["retention-denied", /\+ts\.alter/, "the site's user needs +ts.info +ts.alter +ts.range"],
   ["key-unreadable", /at the site: /, "some keys cannot be read at the site"],
   ["site-read-only", /the site refuses writes/, "the site refuses writes"],

@@ -18,7 +18,7 @@ export const siteConditions = [
 ] as const;
 export type SiteCondition = (typeof siteConditions)[number];
 
-const periodsUntilSilent = 3;
+export const periodsUntilSilent = 3;
 const periodsUntilBehind = 2;
 /** After a failover, the centre's clock may be a little behind the clock that has dated a record. */
 const futureMsMax = 60_000;

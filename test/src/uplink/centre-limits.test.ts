@@ -67,6 +67,22 @@ function streamTests() {
     expect(await valuesAt("again")).toEqual(counting(36, 40));
   });
 
+  test("a limit spares what a group at the centre has not read", () =>
+    withRightsOfGuide(async () => {
+      const key = `${PREFIX}unread`;
+      await centre("XGROUP", "CREATE", key, "workers", 0, "MKSTREAM");
+      await write("unread", 1, 12);
+      expect((await sendStream("unread", 10)).track.copy.unmetLimit).toBe("unread");
+      await centre("XREADGROUP", "GROUP", "workers", "w", "COUNT", 1, "STREAMS", key, ">");
+      await write("unread", 13, 13);
+      await sendStream("unread", 10);
+      expect(await valuesAt("unread")).toEqual(counting(2, 13));
+      await centre("XREADGROUP", "GROUP", "workers", "w", "STREAMS", key, ">");
+      await write("unread", 14, 16);
+      expect((await sendStream("unread", 10)).track.copy.unmetLimit).toBe("");
+      expect(await valuesAt("unread")).toEqual(counting(7, 16));
+    }));
+
   test("new entries are not taken for trimmed ones after a clock was ahead", async () => {
     await write("clock", 901, 910);
     await sendStream("clock", 3);

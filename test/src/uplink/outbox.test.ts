@@ -71,6 +71,16 @@ function outboxTests(siteOptions) {
     ]);
   });
 
+  test("names the outbox of a former prefix while that holds entries back", async () => {
+    await createGroup("held", "atoll-outbox:former:");
+    await add("held", 1, 3);
+    const sender = await outboxOf("held", 0).settle();
+    expect(sender.track.outbox.heldBy).toBe("atoll-outbox:former:");
+    await site("XGROUP", "SETID", "held", "atoll-outbox:former:", "1-0");
+    await sender.visit();
+    expect([sender.track.outbox.heldBy, await site("XLEN", "held")]).toEqual([undefined, 2]);
+  });
+
   test("protects a new stream only if the application has created the group, and otherwise counts the loss", async () => {
     await createGroup("prepared", group);
     const losses = [];

@@ -86,7 +86,7 @@ export class Jumps {
   private fateOf(keys: readonly KeyJump[]): string {
     return this.session.options.outbox || keys.some(({ look }) => look.hasOutbox)
       ? "The outbox will delete the entries at the site, as if they had been sent."
-      : "They stay at the site.";
+      : "They stay at the site, but an outbox that is switched on later deletes the entries.";
   }
 
   /** The key is read before the centre is asked. Otherwise what an outbox deletes in between would look lost. */

@@ -2,6 +2,8 @@
 
 import { messageOf } from "../../../base/attempt.ts";
 import { counted } from "../../../base/text/format.ts";
+import { parseRecord, type RecordFields } from "../../../deployment/sites/record.ts";
+import { periodsUntilSilent } from "../../../deployment/sites/row.ts";
 import { deleteHashScript } from "../../../uplink/centre.ts";
 import { namePart, stateKeyOf, streamOfStampsKey } from "../../../uplink/names.ts";
 import { clockKeysOf, statusKeyOf } from "../../../uplink/status.ts";
@@ -30,13 +32,15 @@ export class Removal {
   /** Sentences about what a user's rights do not allow. */
   private readonly notes = new Set<string>();
   private readonly prefix: string;
+  private runsHere = false;
 
   constructor(private readonly session: JobSession) {
     this.prefix = session.options.prefix;
   }
 
   async plan(isDryRun: boolean): Promise<Plan> {
-    if (await this.isRunning()) {
+    this.runsHere = await this.isRunning();
+    if (this.runsHere) {
       if (!isDryRun) throw new Error(stillRunning);
       this.notes.add("The uplink is running, and must be stopped first.");
     }
@@ -116,6 +120,11 @@ export class Removal {
         (await session.call("centre", key, ["EXISTS", key])).text === "1" ? key : undefined,
       );
     const record = statusKeyOf(prefix);
+    const fields = await this.readRecord();
+    if (!this.runsHere && (await this.isReporting(fields)))
+      throw new Error(
+        `an uplink with this prefix has recently reported to the centre, and may be running at another site. If it was killed instead, wait until atoll sites calls it silent, or run HSET ${record} retired 1 at the centre, and repeat this command`,
+      );
     const pattern = `${prefix}${namePart}*`;
     const scanned = await session.scan("centre", pattern, "hash").catch(() => {
       this.notes.add(
@@ -124,14 +133,34 @@ export class Removal {
       return undefined;
     });
     const derived = names.map((name) => stateKeyOf(prefix, name));
-    const report = await session.call("centre", record, ["HGET", record, "report"]);
-    const others = scanned ?? (report.type === "string" ? [record] : []);
+    const others = scanned ?? (fields.report !== undefined ? [record] : []);
     const hashes = await existing([...derived, ...others]);
     return {
       hashes,
       mustRetire: scanned === undefined && hashes.length > 0,
       clocks: await existing(clockKeysOf(prefix)),
     };
+  }
+
+  private async readRecord(): Promise<RecordFields> {
+    const key = statusKeyOf(this.prefix);
+    const fields: RecordFields = {};
+    for (const name of ["report", "heard_at", "retired"] as const) {
+      const reply = await this.session.call("centre", key, ["HGET", key, name]);
+      if (reply.type === "string") fields[name] = reply.text;
+    }
+    return fields;
+  }
+
+  /** If the user may not ask for the centre's time, the age of the record is judged by this machine's clock. */
+  private async isReporting(fields: RecordFields): Promise<boolean> {
+    const record = fields.retired === undefined ? parseRecord(fields) : undefined;
+    if (record === undefined || record.report.state === "stopped") return false;
+    const nowMs = await this.session.call("centre", statusKeyOf(this.prefix), ["TIME"]).then(
+      ({ items }) => Number(items[0]?.text) * 1000,
+      () => Date.now(),
+    );
+    return nowMs - record.heardAtMs <= periodsUntilSilent * record.report.periodMs;
   }
 
   /** The centre comes first, because the site's marks tell a repeated command which keys were sent. */

@@ -3,7 +3,7 @@ import { statusKeyOf } from "../../../../../src/uplink/status.ts";
 import { runProgram } from "../../../../support/run/programs.ts";
 import { describeWithLater } from "../../../../support/servers/later-servers.ts";
 import { atollCommand, until } from "../../../../support/servers/server.ts";
-import { listAt } from "../../../../support/tools/site-records.ts";
+import { listAt, recordCommand } from "../../../../support/tools/site-records.ts";
 import { entriesOf, PREFIX, samplesOf } from "../../../../support/tools/uplink.ts";
 import { endAll, startPair, startUplink, untilLength } from "../tool-rig.ts";
 
@@ -59,7 +59,7 @@ test("start-now before the first start gives up the history only when confirmed,
   const changes = async () => /rdb_changes.*/.exec(await site.call("INFO"))[0];
   const before = await changes();
   expect(await job("start-now", "--dry-run")).toMatch(
-    /^r:door: 3 entries, up to 3-0\nr:hall: 3 samples, up to 3\n.*\nNothing was changed.\nexit 0$/,
+    /^r:door: 3 entries, up to 3-0\nr:hall: 3 samples, up to 3\n.*switched on later.*\nNothing was changed.\nexit 0$/,
   );
   expect(await job("start-now")).toEndWith("add --yes\nexit 1");
   expect([await changes(), await centre.call("DBSIZE")]).toEqual([before, 0]);
@@ -134,7 +134,7 @@ async function removes(siteOptions) {
   expect(await job("remove", "--dry-run")).toMatch(
     /^former: marks and the outbox's group\n.*Nothing was changed.\nexit 0$/s,
   );
-  await uplink.kill();
+  await uplink.kill("SIGTERM");
   await site.call("DEL", "r:gone");
   expect(await job("remove", "--yes")).toMatch(
     /needs \+scan.*run this there: DEL plant7:.*exit 0$/s,
@@ -153,6 +153,19 @@ async function removes(siteOptions) {
 }
 
 test("remove leaves only the data, and names what the rights do not allow", () => removes({}));
+
+test("remove leaves the centre alone while another site reports under the prefix", async () => {
+  const { centre, job } = await setUp();
+  const record = statusKeyOf(PREFIX);
+  for (const field of ["heard_at", "retired"]) {
+    await centre.call(...recordCommand(PREFIX));
+    expect(await job("remove", "--yes")).toMatch(/running at another site.*exit 1$/s);
+    expect(await centre.call("HEXISTS", record, "report")).toBe(1);
+    await centre.call("HSET", record, field, 1);
+    expect(await job("remove", "--yes")).toEndWith("1 key at the centre.\nexit 0");
+  }
+  expect(await job("remove", "--yes")).toStartWith("Nothing of the uplink");
+});
 
 describeWithLater(["redis8"], "a site on Redis", () => {
   test("remove also deletes the hashes beside the streams", () => removes({ real: "redis8" }));
