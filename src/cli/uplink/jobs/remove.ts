@@ -46,7 +46,7 @@ export class Removal {
     }
     const site = await this.findAtSite();
     // The centre may be gone for good, and an outbox that stays would fill the site.
-    const centre = await this.findAtCentre(site.names).catch((error): CentreTraces => {
+    const centre = await this.findAtCentre(site).catch((error): CentreTraces => {
       this.session.problems.push(`${messageOf(error)}. Nothing is removed there`);
       return { hashes: [], clocks: [], mustRetire: false };
     });
@@ -112,7 +112,7 @@ export class Removal {
     return { marked: keys.filter(isMarked), hashes, names };
   }
 
-  private async findAtCentre(names: readonly string[]): Promise<CentreTraces> {
+  private async findAtCentre({ names, marked }: SiteTraces): Promise<CentreTraces> {
     const { session, prefix } = this;
     await session.reach("centre");
     const existing = (keys: readonly string[]): Promise<string[]> =>
@@ -121,10 +121,6 @@ export class Removal {
       );
     const record = statusKeyOf(prefix);
     const fields = await this.readRecord();
-    if (!this.runsHere && (await this.isReporting(fields)))
-      throw new Error(
-        `an uplink with this prefix has recently reported to the centre, and may be running at another site. If it was killed instead, wait until atoll sites calls it silent, or run HSET ${record} retired 1 at the centre, and repeat this command`,
-      );
     const pattern = `${prefix}${namePart}*`;
     const scanned = await session.scan("centre", pattern, "hash").catch(() => {
       this.notes.add(
@@ -135,11 +131,26 @@ export class Removal {
     const derived = names.map((name) => stateKeyOf(prefix, name));
     const others = scanned ?? (fields.report !== undefined ? [record] : []);
     const hashes = await existing([...derived, ...others]);
+    const progress = hashes.filter((name) => name !== record);
+    if (!this.runsHere && (await this.isReporting(fields)) && !(await this.isOwn(progress, marked)))
+      throw new Error(
+        `an uplink with this prefix has recently reported to the centre, and may be running at another site. If it was killed instead, wait until atoll sites calls it silent, or run HSET ${record} retired 1 at the centre, and repeat this command`,
+      );
     return {
       hashes,
       mustRetire: scanned === undefined && hashes.length > 0,
       clocks: await existing(clockKeysOf(prefix)),
     };
+  }
+
+  /** Whether this site was the last to write each hash. An uplink that was killed has not reported its end. */
+  private async isOwn(hashes: readonly string[], marked: readonly SiteKey[]): Promise<boolean> {
+    const branches = new Set(marked.flatMap(({ look }) => look.stamps.map(({ branch }) => branch)));
+    const own = await this.session.each(hashes, String, async (name) => {
+      const head = await this.session.call("centre", name, ["HGET", name, "head"]);
+      return branches.has(head.text.replace(/\/.*/, "")) ? name : undefined;
+    });
+    return own.length > 0 && own.length === hashes.length;
   }
 
   private async readRecord(): Promise<RecordFields> {

@@ -1,4 +1,5 @@
 import { afterEach, expect, test } from "bun:test";
+import { stateKeyOf } from "../../../../../src/uplink/names.ts";
 import { statusKeyOf } from "../../../../../src/uplink/status.ts";
 import { runProgram } from "../../../../support/run/programs.ts";
 import { describeWithLater } from "../../../../support/servers/later-servers.ts";
@@ -155,14 +156,16 @@ async function removes(siteOptions) {
 test("remove leaves only the data, and names what the rights do not allow", () => removes({}));
 
 test("remove leaves the centre alone while another site reports under the prefix", async () => {
-  const { centre, job } = await setUp();
+  const { site, centre, job } = await setUp();
+  await site.call("XADD", "r:a", 1, "v", 1);
   const record = statusKeyOf(PREFIX);
   for (const field of ["heard_at", "retired"]) {
     await centre.call(...recordCommand(PREFIX));
+    await centre.call("HSET", stateKeyOf(PREFIX, "r:a"), "head", "other/1");
     expect(await job("remove", "--yes")).toMatch(/running at another site.*exit 1$/s);
     expect(await centre.call("HEXISTS", record, "report")).toBe(1);
     await centre.call("HSET", record, field, 1);
-    expect(await job("remove", "--yes")).toEndWith("1 key at the centre.\nexit 0");
+    expect(await job("remove", "--yes")).toEndWith("2 keys at the centre.\nexit 0");
   }
   expect(await job("remove", "--yes")).toStartWith("Nothing of the uplink");
 });
