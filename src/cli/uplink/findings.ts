@@ -50,10 +50,11 @@ export function findingsOf(forwarder: Forwarder, options: UplinkOptions, nowMs: 
     ...(verifier.isSweepDelayed ? [reasons.unchecked] : []),
     ...(isSameServer ? [reasons.sameServer] : []),
     ...(looped === undefined ? [] : [aboutKeys(looped, discovery.looped.size, reasons.loop)]),
-    ...about(({ track }) => track.source.place === "denied" && reasons.visibleGroup),
     ...about(({ track }) => track.outbox?.lacksGroups && reasons.lacksGroups),
     ...about(({ track: { outbox } }) => outbox?.heldBy && reasons.heldBack(outbox.heldBy)),
     ...unmatched.filter((pattern) => !isList(pattern)).map(reasons.unmatched),
+    // The centre learns only the first warning, so this one, which costs no data and may last for years, comes last.
+    ...about(({ track }) => track.source.place === "denied" && reasons.visibleGroup),
   ];
   const failingKeys = troubles.length && keys.filter((key) => troubleOf(key, centre, nowMs)).length;
   return { troubles, warnings, failingKeys };
