@@ -142,7 +142,10 @@ export class Shutdown {
   cron(nowMs: number): void {
     const { waiting, signalled } = this;
     if (waiting === undefined) {
-      if (signalled !== undefined && this.begin(signalled).kind === "failed") this.release();
+      // SHUTDOWN is refused meanwhile. But the sender of a signal gets no error, and would wait for the exit in vain.
+      if (signalled === undefined || (!signalled.force && this.node.appendOnly.isWritingFirstBase))
+        return;
+      if (this.begin(signalled).kind === "failed") this.release();
       return;
     }
     if (nowMs < waiting.untilMs && !this.isInSync(waiting.offset)) return;

@@ -202,6 +202,11 @@ export class AppendOnly implements StartedLog {
     this.marks.reset(this.directory.manifest, this.baseSequence, this.olderBytes);
   }
 
+  /** True while the files are written anew after the log was switched on, or after a full synchronization. */
+  get isWritingFirstBase(): boolean {
+    return this.isOutdated && !this.isLost && this.rewriter.isRunning;
+  }
+
   get slackMs(): number {
     const isUrgent =
       this.rewriter.scheduled || (this.positions !== undefined && this.writer?.isDirty === true);

@@ -244,6 +244,27 @@ bothServers("SHUTDOWN waits for the first append-only file", async (start) => {
   expect(server.process.exitCode).toBe(0);
 });
 
+test("SIGTERM during the first rewrite takes effect when that has finished", async () => {
+  const peers = new Peers();
+  try {
+    const { client, server } = await peers.start("atoll", [
+      "--save",
+      "",
+      "--rdb-key-save-delay",
+      "1000000",
+    ]);
+    await client.must("MSET", "a", 1, "b", 2);
+    await client.must("CONFIG", "SET", "appendonly", "yes");
+    await server.untilLogged("rewriting started");
+    server.process.kill("SIGTERM");
+    await until(() => server.process.exitCode !== null);
+    expect(server.process.exitCode).toBe(0);
+    await server.untilLogged("rewrite terminated with success");
+  } finally {
+    await peers.stop();
+  }
+});
+
 describeWithRedis("with a primary of Redis", () => {
   bothServers("masteruser and masterauth", async (start) => {
     const peers = new Peers();
