@@ -1,4 +1,5 @@
 /** The output of `atoll sites`, for people and for programs. */
+import { alignColumns } from "../../base/text/columns.ts";
 import { durationText } from "../../base/text/duration.ts";
 import { counted, countText } from "../../base/text/format.ts";
 import type { SiteList } from "../../deployment/sites/list.ts";
@@ -37,17 +38,10 @@ export function listLines(list: SiteList): string[] {
 function tableLines(sites: readonly SiteRow[]): string[] {
   const headings = columns.map(([heading]) => heading);
   const rows = sites.map((site) => columns.map(([, cellOf]) => cellOf(site) ?? "-"));
-  const widths = headings.map((heading, at) =>
-    rows.reduce((width, row) => Math.max(width, row[at]!.length), heading.length),
-  );
-  const lineOf = (cells: readonly string[]): string =>
-    cells
-      .map((cell, at) => cell.padEnd(widths[at]!))
-      .join("  ")
-      .trimEnd();
+  const [headingLine = "", ...rowLines] = alignColumns([headings, ...rows]);
   return [
-    lineOf(headings),
-    ...sites.flatMap(({ text }, at) => [lineOf(rows[at]!), ...(text === "" ? [] : [`  ${text}`])]),
+    headingLine,
+    ...sites.flatMap(({ text }, at) => [rowLines[at]!, ...(text === "" ? [] : [`  ${text}`])]),
   ];
 }
 
