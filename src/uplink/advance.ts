@@ -1,6 +1,7 @@
 /**
- * How a mark moves, and what it counts. Each item that the key was given is sent, is lost, or still waits. So those beyond
- * the mark's count are lost as soon as the key cannot have them any more.
+ * Advances a `Mark`, the uplink's progress in one key, and counts lost items. Every item ever added to a key has been
+ * sent, is lost, or is still waiting. An item that the mark has not counted is therefore lost as soon as the key can no
+ * longer contain it.
  */
 import { assert } from "../base/assert.ts";
 import type { Mark } from "./marks.ts";
@@ -10,13 +11,16 @@ export function hasUnsent(mark: Mark, look: Look): boolean {
   return look.last > mark.through || mark.hole !== undefined;
 }
 
-/** Returns the mark with the losses that the look proves. `hasLate`: late samples wait outside of the mark's hole. */
+/**
+ * Returns the mark, updated with the losses that the key's state in `look` proves. `hasLate` means that out-of-order
+ * samples are waiting outside the mark's range to resend (`hole`).
+ */
 export function markAt(mark: Mark, look: Look, hasLate: boolean): Mark {
   const mayWait = hasUnsent(mark, look) || hasLate;
   return withLosses(mark, look.added - (mayWait ? look.length : 0));
 }
 
-/** Returns the mark after the look's page. */
+/** Returns the progress mark that applies once the items in `look.page` have been sent. */
 export function markAfter(start: Mark, look: Look): Mark {
   const { count: taken, next } = look.page;
   const known = markAt(start, look, true);
@@ -26,8 +30,9 @@ export function markAfter(start: Mark, look: Look): Mark {
     const count = Math.min(known.count + taken, look.added);
     return { through: last, count, lost: known.lost };
   }
-  // Only a second queue could tell the late samples of a hole from those that were sent before. So all count as late ones,
-  // as far as there are any. That can hide some that have expired, but not the earliest: a stamp has its time.
+  // In a range that is resent, late samples cannot be told apart from samples sent earlier without keeping a second
+  // queue. So every sample counts as a late one, up to the number outstanding. This can hide the expiry of some late
+  // samples, but not of the earliest, because a checkpoint records its timestamp.
   assert(look.ahead !== undefined, "a hole is read with its surroundings");
   const { from, to } = start.hole;
   const most = look.added - look.ahead;
@@ -38,7 +43,10 @@ export function markAfter(start: Mark, look: Look): Mark {
   return { ...start, count: count + sent, lost, hole };
 }
 
-/** `count` items were sent or are gone. Those beyond the mark's count were never sent. */
+/**
+ * Raises the mark's count to `count`, the number of items known to be either sent or deleted. The increase is counted
+ * as lost, because those items were never sent.
+ */
 function withLosses(mark: Mark, count: number): Mark {
   return count <= mark.count ? mark : { ...mark, count, lost: mark.lost + count - mark.count };
 }

@@ -1,17 +1,18 @@
 /**
- * The parts of the centre's scripts (`centre.ts`) that limit the size of a key there. They keep these fields in its hash:
+ * The parts of the centre's Lua scripts (`centre.ts`) that limit the size of a key there. They keep these fields in the
+ * key's state hash:
  *
- *   limit      the length or the retention that is in force
- *   unmet      why that is not the limit that the site asks for: `shrinking`, `unread` or `denied`
- *   span       of a series with a limit: the oldest and the newest time that it has had since
+ *   limit      the maximum length or the retention that currently applies
+ *   unmet      why that differs from the requested limit: `shrinking`, `unread` or `denied`
+ *   span       for a series, the oldest and newest timestamps since it was given a limit
  *
- * A limit may be a typing error. So a key that exceeds it is never cut at once: each new item removes about two old ones,
- * and the uplink warns until the key fits. That needs no clock, and an idle key loses nothing.
+ * A limit may be a typing error, so a key that exceeds it is never trimmed all at once. Each new item removes about two
+ * old ones, and the uplink warns until the key fits. This needs no clock, and an idle key loses nothing.
  */
 import { namePart } from "./names.ts";
 
 export interface CentreLimits {
-  /** The most entries of a stream. */
+  /** The maximum number of entries to keep in each stream at the centre. */
   readonly length?: number | undefined;
   readonly retentionMs?: number | undefined;
 }
@@ -23,8 +24,9 @@ end
 local function whole(number) return string.format('%.0f', number) end`;
 
 /**
- * Defines `add`, which appends the entry at an index of `words`. The last entry of a batch trims, so XTRIM is not needed.
- * The trim spares what a consumer group at the centre has not read, because the site may have deleted its own copy.
+ * Lua code that defines `add`, which appends the entry found at a given index of `words`. The last XADD of a batch uses
+ * MAXLEN, so XTRIM is not needed. Entries that a consumer group at the centre has not read are never trimmed, because
+ * the site may have deleted its own copy.
  */
 export const lengthLimit = `${helpers}
 local lengthMax, unmet, slowest = limit, '', nil
@@ -55,11 +57,12 @@ export const mayAlterFunction = `local function may(...) return has(...) and red
 local function mayAlter() return may('TS.INFO', key) and may('TS.ALTER', key) and may('TS.RANGE', key, '-', '+') end`;
 
 /**
- * Sets the retention of an existing series. Without a limit, it takes back only a retention that it has set itself.
+ * Lua code that sets the retention of an existing series. If no limit is configured, it removes a retention only if the
+ * uplink had set it.
  *
- * Retention counts back from the newest sample, so one sample from a clock that is years ahead would empty the series.
- * `isAhead` finds such a sample by the centre's clock, unless the series was already ahead of that clock. If a change is
- * denied, it guards the retention that stays in force.
+ * Retention is measured back from the newest sample, so one sample from a clock that is years ahead would empty the
+ * series. `isAhead` detects such a sample by comparing it with the centre's clock, unless the series was already ahead
+ * of that clock. If the user may not change the retention, this check uses the retention that still applies.
  */
 export const retentionLimit = `${helpers}
 local oldest, newest = get('span'):match('(%d+) (%d+)')

@@ -1,51 +1,80 @@
 /**
- * What an uplink keeps and runs at the centre. Beside each key is a hash in the same slot:
+ * The Lua scripts that an uplink runs at the centre. Each forwarded key has a state hash there, in the same slot, with
+ * these fields:
  *
  *   <branch>   the cursor of that branch: see `marks.ts`
- *   head       names the last write, as `branch/number`. The numbers grow
- *   rival      a branch of another site that uses the same prefix, and must stop
- *   dropped    how many samples the centre could not store
+ *   head       the ID of the last write, as `branch/number`, with increasing numbers
+ *   rival      a branch of another site that uses the same prefix and must stop sending
+ *   dropped    the number of samples that the centre could not store
  *   evicted    the cursor at which the key was found missing, on a centre that evicts keys
- *   vanished   the same on a centre that does not tell whether it evicts
- *   accepted   set by the user, who deletes the key on purpose or accepts its loss. Both fields are then ignored
- *   foreign    of a stream: ranges of IDs under which the centre has other entries than the site
- *   moved      the end of the last range. Release 0.3.0 knows only this field, and distrusts all IDs up to it
- *   parts      names a large entry, and says how many of its parts have arrived. They are in `part:1` and so on
- *   unsent     a jump has written a cursor before the key existed, so the missing key is no loss
+ *   vanished   like `evicted`, on a centre that does not reveal whether it evicts keys
+ *   accepted   set by a user who deletes the key on purpose or accepts its loss.
+ *              `evicted` and `vanished` are then ignored
+ *   foreign    for a stream, the ID ranges in which the centre's entries differ from the site's
+ *   moved      the end of the last foreign range. Release 0.3.0 does not know `foreign`,
+ *              and distrusts all IDs up to this one
+ *   parts      the name of a large entry, and the number of its parts that have arrived.
+ *              The parts are stored in `part:1`, `part:2` and so on
+ *   unsent     set if a jump (`jump.ts`) wrote a cursor before the key existed,
+ *              so that the missing key does not count as a loss
  *
- * `centre-limits.ts` has further fields.
+ * `centre-limits.ts` describes further fields.
  *
- * A request is one script, which writes nothing unless `head` is what the sender expects. So batches can follow each other
- * without waiting for replies: after one that was refused, all later ones fail, too. So does a batch that arrives late on an
- * old connection, or from a second uplink.
+ * Each request is one script call, which writes nothing unless `head` has the value that the sender expects. Batches
+ * can therefore be pipelined: once one is refused, all later ones fail too. A batch also fails if it arrives late on an
+ * old connection, or comes from a second uplink.
  */
 import { lengthLimit, mayAlterFunction, retentionLimit } from "./centre-limits.ts";
 import type { Source } from "./source.ts";
 
-/** The first argument of a request. The second is the expected head, and the others are listed here. */
+/**
+ * The action codes, which are the first argument of the centre's scripts. The second argument is the expected value of
+ * `head`. Further arguments are described with each action.
+ */
 export const actions = {
-  /** Replies 0 if all is as expected, and otherwise the fields of the hash. */
+  /**
+   * Checks the key without writing. Replies 0 if its state is as expected, and otherwise with the fields of its state
+   * hash.
+   */
   check: "c",
-  /** The new head, and the value for `rival`. */
+  /** A write without data. Its arguments are the new values of the fields `head` and `rival`. */
   touch: "t",
-  /** The name of a large entry, the number of the part, and its bytes. Number 0 deletes all parts. */
+  /**
+   * Stores one part of a large entry. Its arguments are the entry's name, the part number and the part's bytes. Part
+   * number 0 deletes all stored parts.
+   */
   part: "p",
-  /** The new head, the cursor, a branch to forget, and the arguments for the key's type. */
+  /**
+   * Appends a batch of items. Its arguments are the new `head`, the new cursor, a branch whose cursor should be
+   * deleted, and then the arguments specific to streams or series.
+   */
   batch: "b",
-  /** As `batch`, but with the expected value of `parts` in place of the entries. */
+  /**
+   * Assembles a large entry from its stored parts and appends it. The arguments are those of `batch`, with the expected
+   * value of the field `parts` in place of the entries.
+   */
   join: "j",
-  /** A branch and its cursor: see `jump.ts`. The expected head may be `anyHead`. */
+  /**
+   * Sets a cursor without sending data (see `jump.ts`). Its arguments are a branch and its cursor. The expected head
+   * may be `anyHead`.
+   */
   jump: "m",
 } as const;
 
 export const anyHead = "*";
 
-/** A write replies 0, or a list of the fields that the sender should know about, or one of these. */
+/**
+ * The failure codes of the centre's scripts. A successful write instead replies 0, or with a list of fields that the
+ * sender should know about.
+ */
 export const otherHead = "-1";
 export const lacksLabels = "-2";
 export const lacksSeries = "-3";
 
-/** `policy` returns nothing if the site's user may not ask. */
+/**
+ * Lua helpers shared by the scripts. `policy` returns the eviction policy, or a false value if the site's user may not
+ * run INFO.
+ */
 const helpers = `local function has(...) return (pcall(redis.acl_check_cmd, ...)) end
 local function info(section, pattern)
   local text = has('INFO') and redis.acl_check_cmd('INFO') and redis.pcall('INFO', section)
@@ -53,13 +82,14 @@ local function info(section, pattern)
 end
 local function policy() return info('memory', 'maxmemory_policy:(%S+)') end`;
 
-/** Replies the centre's `maxmemory-policy`, or nil. */
+/** Replies with the centre's `maxmemory-policy`, or with nil if it cannot be read. */
 export const policyScript = `${helpers}
 return policy()`;
 
 /**
- * The HSET before the items changes nothing. It makes a full centre or a missing right fail while nothing is written yet.
- * The parts of an entry that does not fit are then deleted, or they would keep the centre full for everyone.
+ * The common start of the stream and series scripts. It rewrites `head` with its current value, so that a full centre
+ * or a missing permission causes an error before any item is written. If the centre is full, the stored parts of a
+ * large entry are deleted, because they would keep it full for all sites.
  */
 const before = `${helpers}
 local key, state, action, news = KEYS[1], KEYS[2], ARGV[1], {}
@@ -119,7 +149,10 @@ export const isAboveFunction = `local function isAbove(one, other)
   return #a > #c or (#a == #c and a > c)
 end`;
 
-/** The parts together are the words of an entry, each as `length:bytes`. */
+/**
+ * Lua code that stores and reassembles the parts of a large entry. Concatenated, the parts contain the entry's
+ * arguments, each encoded as `length:bytes`.
+ */
 const parts = `if action == '${actions.part}' then
   if ARGV[4] == '0' then deleteParts() return 0 end
   if ARGV[4] == '1' then deleteParts() elseif parts ~= ARGV[3] .. ' ' .. ARGV[4] - 1 then return ${otherHead} end
@@ -140,17 +173,20 @@ if action == '${actions.join}' then
 end`;
 
 /**
- * The arguments for a stream are 1 if the centre's entries are of an earlier stream, and the entries. An entry is its ID, the
- * number of its words, and these.
- * A limit follows the first argument, after a space.
+ * The script that appends to a stream at the centre. Its first type-specific argument is 1 if the centre's entries came
+ * from an earlier stream of the same name, optionally followed by a space and the length limit. The entries come next,
+ * each as its ID, the number of its field names and values, and those names and values.
  *
- * The first entry is simply tried, because XINFO STREAM copies two whole entries, which may be large.
- * An entry whose ID is not above the centre's last may have been sent before. These rules decide:
+ * The script tries to add the first entry without inspecting the stream, because XINFO STREAM copies two whole entries,
+ * which may be large. An entry whose ID is not above the centre's last ID may have been sent before. These rules apply
+ * to it:
  *
- * 1. It is skipped if the centre has the same ID and content, outside of the foreign ranges.
- * 2. It is skipped if the centre may have deleted it, and has a later entry of the batch whose ID is a time after 2001.
- * 3. Otherwise it gets the next free ID, which becomes foreign.
- * 4. If it shows that the site has used its IDs again, all higher IDs become foreign: equal content there is chance.
+ * 1. It is skipped if the centre has the same ID and content, outside the `foreign` ranges.
+ * 2. It is skipped if the centre may have deleted it, and already has a later entry of the batch whose ID is a
+ *    timestamp after 2001.
+ * 3. Otherwise it is added under the next free ID, which is marked as foreign.
+ * 4. If it shows that the site has reused IDs, all higher IDs are marked as foreign, because equal content there would
+ *    be a coincidence.
  */
 const streamScript = `${before}
 ${parts}
@@ -220,13 +256,17 @@ deleteParts()
 ${after}`;
 
 /**
- * The arguments for a series are the number of samples that are sent for the first time, the number of words of the labels,
- * these words, and the samples. The last label names the site. A sample is its time and its value. One that is outside of the
- * centre's retention, or has a value that it cannot store, would be refused for ever. So it is dropped.
- * A limit follows the first argument, after a space. A sample from a time that this limit has trimmed is not counted as dropped.
+ * The script that adds samples to a time series at the centre. Its first type-specific argument is the number of
+ * samples sent for the first time, optionally followed by a space and the retention limit. Then come the number of
+ * label names and values, those names and values, and the samples as pairs of timestamp and value. The last label
+ * identifies the site.
  *
- * Redis takes a word such as `retention` for an option wherever it stands, and Atoll does so with a label's name in capitals.
- * Such a word gets an underscore. So does a name that is taken, such as the user's own label `uplink`.
+ * A sample that is outside the centre's retention, or whose value the centre cannot store, would be refused forever, so
+ * it is dropped. It is not counted as dropped if it falls in a period that the uplink's own limit has trimmed.
+ *
+ * Redis parses a word such as `retention` as an option wherever it appears, and Atoll does so if it is a label name in
+ * capitals. An underscore is appended to such a word, and also to a label name that is already in use, such as a user's
+ * own label `uplink`.
  */
 const seriesScript = `${before}
 local first, dropped, creation = 8 + ARGV[7], 0, {'DUPLICATE_POLICY', 'LAST', 'LABELS'}
@@ -272,9 +312,9 @@ export const scripts: Readonly<Record<Source["type"], string>> = {
 };
 
 /**
- * For `--check`. Replies the commands that the user may not run with these two keys, whether time series can be sent, the
- * eviction policy, and whether a retention can be changed.
- * The write fails on a replica, and on a centre that is full or has a broken disk. It leaves nothing behind.
+ * The script for `--check`. Its reply lists the commands that the user may not run on the two keys, whether time series
+ * can be sent, the eviction policy, and whether a retention can be changed. It also makes a test write and undoes it.
+ * That write fails on a replica, and on a centre that is full or has a broken disk.
  */
 export const rightsScript = `${helpers}
 local key, state, denied = KEYS[1], KEYS[2], {}
@@ -292,7 +332,7 @@ local series = not has('TS.ADD', key, 1, 1) and 'absent' or redis.acl_check_cmd(
 ${mayAlterFunction}
 return {denied, series, policy() or '', mayAlter() and 1 or 0}`;
 
-/** Deletes a hash without the right to run DEL. */
+/** Deletes a hash field by field, so that the user needs no permission to run DEL. */
 export const deleteHashScript = `local fields = redis.call('HGETALL', KEYS[1])
 for at = 1, #fields, 2 do redis.call('HDEL', KEYS[1], fields[at]) end
 return 0`;

@@ -1,4 +1,7 @@
-/** What an uplink knows about the centre's copy of one key. It makes the requests for the scripts of `centre.ts`, and reads their replies. */
+/**
+ * Tracks what an uplink knows about the centre's copy of one key. `Track` and the jobs use it to build the requests for
+ * the scripts in `centre.ts`, and to interpret their replies.
+ */
 import { assert } from "../base/assert.ts";
 import { fieldsOf, type Reply } from "../resp/reply.ts";
 import { actions, anyHead, lacksLabels, lacksSeries, otherHead } from "./centre.ts";
@@ -8,46 +11,63 @@ import { stateKeyOf } from "./names.ts";
 export interface Request {
   /** The keys and arguments of the script. */
   readonly words: readonly string[];
-  /** The centre's head after the request, if all goes well. */
+  /** The value of the centre's `head` field (the ID of the last write) after this request succeeds. */
   readonly head: string;
   readonly epoch: number;
-  /** A part belongs to a large entry. A control request carries no data. */
+  /** A `batch` adds items, a `part` uploads a piece of a large entry, and a `control` request carries no data. */
   readonly kind: "batch" | "part" | "control";
-  /** The cursor that a batch writes for the branch of its head. */
+  /** For a batch, the cursor that it stores at the centre for the branch named in `head`. */
   readonly cursor?: Mark | undefined;
 }
 
 export type Verdict =
-  /** `labels`: the words of a new series' labels that had to be changed. */
+  /**
+   * The centre accepted the request. `labels` lists any label names and values that had to be changed to create a
+   * series.
+   */
   | { readonly kind: "taken"; readonly labels?: readonly string[] }
-  /** The centre must be asked again. */
+  /** The request was based on outdated state, so the centre must be queried again. */
   | { readonly kind: "stale" }
-  /** The centre has lost writes that it had confirmed: the last ones, the whole hash, or the parts of a large entry. */
+  /**
+   * The centre has lost writes that it had confirmed: the most recent ones (`rolledBack`), the whole state hash
+   * (`erased`), or the parts of a large entry (`partsLost`).
+   */
   | { readonly kind: "rolledBack" | "erased" | "partsLost" }
   | { readonly kind: "refused"; readonly reason: string };
 
-/** No write has this name. */
+/** A value of `head` that matches no write. A check that expects it always gets the full state in reply. */
 const unknownHead = "?";
 
 export class CentreCopy {
   readonly key: string;
   readonly stateKey: string;
-  /** The centre has told its cursors, and has done nothing unexpected since. Only then is anything written. */
+  /**
+   * True if the cursors have been read from the centre and nothing unexpected has happened since. Writes are sent only
+   * while this is true.
+   */
   isVerified = false;
-  /** What the centre has once it has taken all requests. Undefined until it has answered. */
+  /**
+   * The cursors that the centre will have once it has accepted all requests in flight. Undefined until its first reply.
+   */
   cursors: Map<string, Mark> | undefined;
-  /** The last write, by the same rule. */
+  /** The ID of the centre's last write, assuming that it accepts all requests in flight. */
   head = "";
-  /** The cursors without the batches that have no reply yet. */
+  /** The cursors that the centre has confirmed, which exclude the batches still in flight. */
   confirmed: Map<string, Mark> | undefined;
-  /** Changes whenever the cursors are doubted or replaced. Older requests and readings then mean nothing. */
+  /**
+   * Incremented whenever the cursors are invalidated or replaced. Replies and reads that were started in an earlier
+   * epoch are ignored.
+   */
   epoch = 0;
   needsLabels = false;
-  /** The branch of another process that has written last. `isLive`: it has done so while we ran. */
+  /**
+   * Set if the last write at the centre came from another process, whose branch it names. `isLive` is true if that
+   * write happened while this process was running.
+   */
   otherWriter: { readonly branch: string; readonly isLive: boolean } | undefined;
   /** The centre has confirmed parts of a large entry, but not the entry itself. */
   hasParts = false;
-  /** The fields of the hash that are no cursors. */
+  /** The fields of the centre's state hash other than the cursors. */
   private readonly facts = new Map<string, string>();
   private confirmedHead = "";
   private highestNumber = 0;
@@ -65,17 +85,25 @@ export class CentreCopy {
     return Number(this.facts.get("dropped")) || 0;
   }
 
-  /** Why the key does not have the limit that the site asks for: see `centre-limits.ts`. */
+  /**
+   * The reason why the requested size limit does not yet apply to the key at the centre, or "". See `centre-limits.ts`.
+   */
   get unmetLimit(): string {
     return this.facts.get("unmet") ?? "";
   }
 
-  /** Returns the cursor at which the key was found missing. */
+  /**
+   * Returns the cursor at which the key was found missing at the centre. Returns undefined if it was not, or if the
+   * user has accepted the loss.
+   */
   lostAt(field: "evicted" | "vanished"): Mark | undefined {
     return this.facts.get("accepted") ? undefined : parseMark(this.facts.get(field) ?? "");
   }
 
-  /** The centre's last ID, while entries get other IDs because it is above the site's. */
+  /**
+   * The stream's last ID at the centre, if it is ahead of the site's IDs so that forwarded entries are given new IDs.
+   * Otherwise undefined.
+   */
   get renumberedTo(): string | undefined {
     const moved = this.facts.get("moved");
     if (moved === undefined || !/^\d+-\d+$/.test(moved)) return undefined;
@@ -89,18 +117,27 @@ export class CentreCopy {
     return stored === name ? Number(count) || 0 : 0;
   }
 
-  /** A request has got no reply, or the centre may have changed. */
+  /**
+   * Invalidates what we know about the centre, so that it is queried again before the next write. Called when a request
+   * got no reply, or when the centre's state may have changed.
+   */
   doubt(): void {
     this.isVerified = false;
     this.epoch++;
   }
 
-  /** Asks for the cursors, or if they are known, whether they are unchanged. */
+  /**
+   * Builds a query that fetches the cursors from the centre or, if they are already known, checks that they are
+   * unchanged.
+   */
   question(): Request {
     return this.request(actions.check, this.isVerified ? this.head : unknownHead, []);
   }
 
-  /** Changes the head, but no cursor. The random `suffix` keeps the head apart from those of the branch's owner. */
+  /**
+   * Builds a write that changes `head` but moves no cursor. The random `suffix` keeps the new value distinct from those
+   * written by the process that owns the branch.
+   */
   touch(suffix: string, rival: string): Request {
     const expected = this.advance(branchOf(this.head), `.${suffix}`);
     this.facts.set("rival", rival);
@@ -116,7 +153,7 @@ export class CentreCopy {
     return this.request(actions.part, this.head, ["", "0"]);
   }
 
-  /** `words` are those that follow the new head. */
+  /** Builds a request that adds items. `words` are the script arguments that come after the new value of `head`. */
   batch(action: "batch" | "join", branch: string, words: readonly string[]): Request {
     const expected = this.advance(branch, "");
     this.facts.delete("parts");
@@ -124,12 +161,18 @@ export class CentreCopy {
     return { ...request, kind: "batch", cursor: this.cursors?.get(branch) };
   }
 
-  /** With `mayHaveMoved`, the centre takes the cursor even if an uplink has written since it was asked. */
+  /**
+   * Builds a request that sets a cursor without sending data. With `mayHaveMoved`, the centre accepts it even if an
+   * uplink has written since we queried the centre.
+   */
   jump(branch: string, cursor: string, mayHaveMoved: boolean): Request {
     return this.request(actions.jump, mayHaveMoved ? anyHead : this.head, [branch, cursor]);
   }
 
-  /** Sets a cursor for the next batch. To bound the hash, it returns the oldest branch without a stamp, or "" while there is room. */
+  /**
+   * Sets the branch's cursor for the next batch. If the state hash then has too many cursors, it returns a branch to
+   * delete: the oldest one without a checkpoint at the site. Otherwise it returns "".
+   */
   moveCursor(branch: string, mark: Mark, stamps: readonly Stamp[]): string {
     const { cursors } = this;
     assert(cursors !== undefined, "a verified copy has cursors");
@@ -150,7 +193,8 @@ export class CentreCopy {
     const fields = fieldsOf(reply);
     const head = fields.get("head")?.text ?? "";
     if (!this.isVerified) return this.adopt(head, fields);
-    // Later batches may be under way, so these cursors cannot be used.
+    // The centre's last write is not the expected one. The cursors in this reply cannot be adopted, because later
+    // batches may still be in flight.
     if (head !== question.head) return this.onFailure(reply);
     for (const name of ["evicted", "vanished", "accepted"])
       this.facts.set(name, fields.get(name)?.text ?? "");
@@ -211,7 +255,7 @@ export class CentreCopy {
     return { kind: head === "" ? "erased" : "rolledBack" };
   }
 
-  /** Returns the head before. */
+  /** Advances `head` to the ID of a new write, and returns its previous value. */
   private advance(branch: string, suffix: string): string {
     assert(this.isVerified, "only a verified copy is written");
     const before = this.head;

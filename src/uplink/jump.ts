@@ -1,8 +1,9 @@
 /**
- * Moves an uplink past items without sending them, for `atoll uplink start-now` and `atoll uplink skip`.
+ * A jump moves an uplink past items without sending them. `atoll uplink start-now` and `atoll uplink skip` use it.
  *
- * A jump is a branch of its own (see `marks.ts`): a stamp at the site, and then a cursor at the centre. To a running uplink
- * it looks like a second uplink that has sent these items. A jump that ends before it has written the cursor has no effect.
+ * A jump creates its own branch (see `marks.ts`): it writes a checkpoint at the site, and then a cursor at the centre.
+ * To a running uplink, it looks as if a second uplink had sent the items. A jump that is interrupted before it writes
+ * the cursor has no effect.
  */
 import { hasUnsent, markAfter, markAt } from "./advance.ts";
 import { entryProblem } from "./large-entry.ts";
@@ -24,13 +25,13 @@ import type { Look, Reading, SiteSteps, Source, Wanted } from "./source.ts";
 import { validStamps } from "./stamps.ts";
 
 export interface Jump {
-  /** The key as it was before the centre told its cursors. */
+  /** The key's state at the site, read before the cursors were fetched from the centre. */
   readonly look: Look;
   readonly start: Start;
   readonly target: Mark;
-  /** How many items it gives up. */
+  /** The number of items that the jump leaves unsent. */
   readonly items: number;
-  /** Set if it skips one item. `problem` says why no centre can accept that item, if that is so. */
+  /** Set if the jump skips a single item. If no centre could accept that item, `problem` gives the reason. */
   readonly skipped?: { readonly id: string; readonly problem: string | undefined };
 }
 
@@ -46,7 +47,7 @@ export function readKey(source: Source, wanted?: Wanted): SiteSteps<Reading> {
   return source.read(wanted, (stored) => stored);
 }
 
-/** Plans to give up all that waits. These items do not count as lost. */
+/** Plans to skip the key's whole backlog. The skipped items do not count as lost. */
 export function planStartNow(source: Source, look: Look, cursors: Cursors): JumpPlan {
   const start = startIn(source, look, cursors);
   if (look.length === 0 || !hasUnsent(start.mark, look)) return { kind: "none" };
@@ -56,7 +57,7 @@ export function planStartNow(source: Source, look: Look, cursors: Cursors): Jump
   return { kind: "jump", jump: { look, start, target, items: Math.max(1, look.added - count) } };
 }
 
-/** Plans to give up the next item, which counts as lost. The content of an entry is not read. */
+/** Plans to skip the next item, which counts as lost. The content of a stream entry is not fetched. */
 export function* planSkip(
   source: Source,
   look: Look,
@@ -77,7 +78,7 @@ export function* planSkip(
   return { kind: "jump", jump: { look, start, target, items: 1, skipped } };
 }
 
-/** Writes the jump's stamp. This must use the connection on which the jump was planned. */
+/** Writes the jump's checkpoint at the site. This must use the connection on which the jump was planned. */
 export function* stampJump(source: Source, jump: Jump, randomName: string): SiteSteps<JumpStamp> {
   const before = yield* readKey(source);
   if (before.kind !== "look") return refusalOf(before);
@@ -108,7 +109,10 @@ function startIn(source: Source, look: Look, cursors: Cursors): Start {
   return { mark: { through: nowhere, count, lost: 0 }, branch: undefined };
 }
 
-/** The user may take long to confirm. The key must still be the same, and a skip must not pass over new late samples. */
+/**
+ * Whether the planned jump is still valid, since the user may take a long time to confirm it. The key must not have
+ * been replaced or rolled back, and a skip must not pass over out-of-order samples added in the meantime.
+ */
 function stillHolds(source: Source, { look, start, skipped }: Jump, now: Look): boolean {
   const origin = oldestOf(validStamps(source, look).map(({ branch }) => branch));
   const isSameKey = validStamps(source, now).some(({ branch }) => !origin || branch === origin);

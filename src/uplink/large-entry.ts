@@ -1,21 +1,27 @@
 /**
- * A large entry of a stream travels in parts, which the centre keeps until it has all of them. Each part gets a reply, so a
- * silent line is noticed, and other keys get their turns. After a cut or a refusal, only the missing parts are sent.
+ * Splits a large stream entry into parts, which the centre stores until it has all of them. Each part gets its own
+ * reply, so a dead link is noticed and other keys can send in between. After a disconnection or an error, only the
+ * missing parts are sent.
  */
 import type { CentreCopy, Request } from "./copy.ts";
 import { checksumOf } from "./names.ts";
 import type { Page } from "./source.ts";
 
-/** Takes 14 s at 9600 bit/s, so even such a line makes progress between its failures. */
+/**
+ * The size of one part. It takes 14 s to send at 9600 bit/s, so even a link that slow makes progress between outages.
+ */
 export const partBytes = 16 * 1024;
 const entryMegabytesMax = 32;
-/** Lua cannot pass many more to XADD. */
+/** The maximum number of fields in an entry. A Lua script cannot pass many more arguments to XADD. */
 export const fieldsMax = 3950;
 
 export const entryRemedy =
   "Delete it with XDEL to let the stream continue, or run atoll uplink skip";
 
-/** Returns why the page's first entry can never be sent. Such an entry is large, so it is always the first of a page. */
+/**
+ * Returns the reason why the page's first entry can never be sent, if there is one. Other entries need no check,
+ * because an oversized entry always starts a page.
+ */
 export function entryProblem({ largeBytes = 0, words: [id, wordCount] }: Page): string | undefined {
   if (largeBytes > entryMegabytesMax * 2 ** 20)
     return `the entry ${id} is larger than ${entryMegabytesMax} MB`;
@@ -41,7 +47,7 @@ export class LargeEntry {
     return this.text.length;
   }
 
-  /** The centre's field `parts` once it has all. */
+  /** The value that the `parts` field at the centre will have once all parts have arrived. */
   get whenComplete(): string {
     return `${this.name} ${Math.ceil(this.bytes / partBytes)}`;
   }

@@ -1,51 +1,70 @@
 /**
- * Estimates how many items will never arrive. The estimate is 0 when nothing was lost, and above 0 when something was.
- * The marks count the losses within a key (`advance.ts`). This file adds them up, and decides about keys that are gone.
+ * Estimates how many items will never reach the centre. The estimate is 0 if nothing was lost, and above 0 if anything
+ * was. `advance.ts` counts the losses within each key. This file adds them up, and decides whether a key that
+ * disappeared was renamed or lost its backlog.
  */
 import { oldestOf, type Position } from "./marks.ts";
 import type { Look } from "./source.ts";
 
-/** The figures of one key's data. */
+/** The counters that the ledger keeps for the data in one key. */
 export interface Account {
-  /** The oldest branch of the data, whose stamp is never deleted. */
+  /** Identifies the data by the name of its oldest branch (see `marks.ts`), whose checkpoint is never deleted. */
   readonly name: string;
   readonly key: string;
   added: number;
   last: Position;
-  /** Items that are in no batch, and those in batches that the centre has not confirmed. */
+  /**
+   * `unsent` counts the items not yet put in a batch, and `unconfirmed` those in batches that the centre has not
+   * confirmed.
+   */
   unsent: number;
   unconfirmed: number;
 }
 
-/** Data that is sent from its start, and may be what another key had before RENAME. */
+/** A key that is being sent from its beginning, and that may be an already known key after a RENAME. */
 interface Arrival extends Pick<Look, "added" | "length" | "first" | "last"> {
   readonly key: string;
-  /** The name of its former account. Unknown on Redis and Valkey, where the stamps do not follow a renamed stream. */
+  /**
+   * The name of the `Account` that the data had before the rename. It is unknown on Redis and Valkey, where checkpoints
+   * do not move with a renamed stream.
+   */
   readonly origin: string | undefined;
 }
 
-/** A renamed key is found by the next search for keys, but a quiet stream is read in full only in one of 12 rounds. */
+/**
+ * The number of keyspace scans to wait for the two sides of a rename to be matched. The next scan finds the new name,
+ * but an idle stream is read in full only once in 12 rounds, so noticing that the old name is gone takes longer.
+ */
 export const searchesToWait = 15;
-/** Of the keys that are gone, and of the arrivals. */
+/**
+ * The maximum number of disappeared keys, and also of newly appeared keys, that are remembered in order to detect
+ * renames.
+ */
 export const goneMax = 1000;
 const totalsMax = 200_000;
 
 export class Ledger {
   lost = 0;
-  /** The key of the last loss. */
+  /** The name of the key that most recently lost items. */
   lossyKey = "";
   private readonly totals = new Map<string, number>();
   private searches = 0;
-  /** Both have the number of the search at which they were added. */
+  /**
+   * The keys that have disappeared and appeared. Each is mapped to the number of the keyspace scan at which it was
+   * recorded.
+   */
   private readonly gone = new Map<Account, number>();
   private readonly arrivals = new Map<Arrival, number>();
 
-  /** The backlogs of keys that were there a moment ago. */
+  /** The total backlog of recently disappeared keys, which does not count as lost yet. */
   get waiting(): number {
     return this.gone.keys().reduce((sum, account) => sum + backlogOf(account), 0);
   }
 
-  /** Takes a running total of losses. Only its growth counts, so a total that goes back and returns is not counted twice. */
+  /**
+   * Records a running total of losses. Only growth beyond its previous maximum is counted, so a total that falls and
+   * rises again is not counted twice.
+   */
   noteTotal(name: string, key: string, total: number): void {
     const growth = total - (this.totals.get(name) ?? 0);
     if (growth <= 0) return;
@@ -60,7 +79,10 @@ export class Ledger {
     return { name, key, added: look.added, last: look.last, unsent: 0, unconfirmed: 0 };
   }
 
-  /** The key no longer has this data. Its backlog is lost, unless the data turns up again soon. */
+  /**
+   * Records that the account's key was deleted or replaced. Its backlog will count as lost unless the data reappears
+   * soon, for example under a new name.
+   */
   close(account: Account): void {
     this.gone.set(account, this.searches);
     if (this.gone.size > goneMax) this.settle();
@@ -71,7 +93,7 @@ export class Ledger {
     if (this.arrivals.size > goneMax) this.settle();
   }
 
-  /** The whole site was searched for keys once more. */
+  /** Called after each complete scan of the site's keys. */
   onSearch(): void {
     this.searches++;
     this.settle();
@@ -84,7 +106,8 @@ export class Ledger {
     for (const [account, since] of gone) {
       const heir = arrivals.keys().find((arrival) => isHeirOf(arrival, account));
       if (heir === undefined && !isOverdue(since, gone.size)) continue;
-      // The heir sends what it has of the former items.
+      // If the key was renamed, the old items that are still in the new key (`heir`) will be sent from there, and are
+      // not lost.
       const saved = heir ? Math.max(0, heir.length - (heir.added - account.added)) : 0;
       this.lose(account.key, backlogOf(account) - saved);
       gone.delete(account);
@@ -92,7 +115,8 @@ export class Ledger {
     }
     for (const [arrival, since] of arrivals) {
       if (!isOverdue(since, arrivals.size)) continue;
-      // It was a new key after all, and has lost what was trimmed before it was found.
+      // No disappeared key matches, so this was a new key and not a rename. Items trimmed from it before the uplink
+      // found it are lost.
       if (arrival.origin === undefined) this.lose(arrival.key, arrival.added - arrival.length);
       arrivals.delete(arrival);
     }

@@ -1,63 +1,78 @@
 /**
- * Where an uplink continues with a key. Either end may lose its last writes or return to an older copy, so neither is
- * believed alone:
+ * Decides where an uplink resumes sending a key. Both the site and the centre may lose their latest writes or be
+ * restored from an older copy, so progress is recorded at both and compared. The uplink's code uses these terms:
  *
- *   branch    one process's run over one unbroken history of the key, with a random name
- *   stamp     at the site, with the key: "this copy is the one that the branch has read, up to this position"
- *   cursor    at the centre, for each branch: "all that the branch has read up to this position is here"
+ *   branch      one process's run over one unbroken history of the key. It has a random name
+ *   checkpoint  (`Stamp`) stored with the key at the site, one per branch. It says:
+ *               "the branch has read this copy of the key up to this position"
+ *   cursor      stored at the centre, one per branch. It says:
+ *               "everything that the branch read up to this position has arrived"
  *
- * 1. A stamp is written before its items are sent, and a cursor in one step with them.
- * 2. A stamp is replicated and saved with the items, so a copy that has lost items has lost their stamp, too. A key that
- *    was created again has none. Where the stamps are beside a stream, `stream.ts` checks that they still describe it.
- * 3. So the centre has this copy up to the lower of a branch's two positions. The branch with the highest one decides.
- * 4. A process extends only its own branch, and only while the stamp is as it has left it. So no name covers two histories.
- * 5. By rule 1, a branch that writes to the centre now, and has no stamp here, reads another site's key. The site that
- *    notices this first names the branch at the centre, and the site that has its stamp stops. A branch that wrote before our start
- *    is named, too. If it was our own, before a restore, nobody has its stamp, and nobody stops.
+ * 1. A checkpoint is written before its items are sent. A cursor is written atomically with them.
+ * 2. A checkpoint is replicated and saved with the items, so a copy that has lost items has also lost their checkpoint.
+ *    A recreated key has none. Where checkpoints are stored in a separate hash, `stream.ts` checks that they still
+ *    describe the stream.
+ * 3. The centre therefore has this copy's items up to the lower of a branch's checkpoint and cursor. Sending resumes
+ *    from the branch for which that position is highest.
+ * 4. A process extends only its own branch, and only while the checkpoint is exactly as the process left it. One branch
+ *    name therefore never covers two histories.
+ * 5. By rule 1, a branch that is writing to the centre but has no checkpoint here must be reading another site's key.
+ *    The first site to notice records that branch as `rival` at the centre, and the site that has its checkpoint stops
+ *    sending. A branch that wrote before this process started is recorded too. If it was our own branch from before a
+ *    restore, no site has its checkpoint, so no site stops.
  *
- * In a time series, a stamp also has the span of the samples that were written late. Until they are sent, it is a hole.
+ * In a time series, a checkpoint also records the time range of late samples, meaning those written out of order. Until
+ * they are sent, that range is a gap (`hole`) in the centre's copy.
  */
 
-/** The time of a sample, or the ID of an entry as one number. */
+/** A position in a key: the timestamp of a sample, or the ID of a stream entry packed into one number. */
 export type Position = bigint;
-/** Before the first item. */
+/** The position before the first item of any key. */
 export const nowhere: Position = -1n;
 
-/** Both ends are included. */
+/** A range of positions that includes both `from` and `to`. */
 export interface Span {
   readonly from: Position;
   readonly to: Position;
 }
 
+/** Progress in one key: the items up to the position `through` have been handled. */
 export interface Mark {
   readonly through: Position;
-  /** How many items the key had been given up to there, and how many of them were gone before they were sent. */
+  /**
+   * `count` is the number of items ever added to the key up to `through`. `lost` is how many of them were deleted
+   * before they could be sent.
+   */
   readonly count: number;
   readonly lost: number;
-  /** The items in this span before `through` must be sent again. */
+  /**
+   * A gap in the centre's copy: a range up to `through` that must be sent again, because samples were written into it
+   * out of order.
+   */
   readonly hole?: Span | undefined;
 }
 
+/** A checkpoint at the site, which records how far one branch has read the key. */
 export interface Stamp {
   readonly branch: string;
-  /** The mark as it is stored. */
+  /** The checkpoint in the serialized form in which the site stores it. */
   readonly note: string;
   readonly mark: Mark;
-  /** How many items were gone before an uplink first saw the key. They do not count as lost. */
+  /** The number of items that had already been deleted when an uplink first saw the key. They do not count as lost. */
   readonly base: number;
-  /** How many items the key had been given when the stamp was written. */
+  /** The number of items ever added to the key at the time this checkpoint was written. */
   readonly added: number;
-  /** Has the samples that were written late since the branch was opened. */
+  /** The time range that covers all samples written out of order since the branch was created. */
   readonly late: Span | undefined;
 }
 
-/** By branch. */
+/** The centre's progress marks for one key, indexed by branch name. */
 export type Cursors = ReadonlyMap<string, Mark>;
 
-/** Of one key. Each reading of the key lists them all, so they are few. */
+/** The maximum number of checkpoints per key. It is small because every read of the key returns all of them. */
 export const stampsMax = 12;
 
-/** Takes a time, an entry's ID or "none". */
+/** Parses a sample's timestamp, a stream entry's ID, or "none". */
 export function parsePosition(text: string): Position {
   if (text === "none") return nowhere;
   const dash = text.indexOf("-");
@@ -65,7 +80,7 @@ export function parsePosition(text: string): Position {
   return (BigInt(text.slice(0, dash)) << 64n) | BigInt(text.slice(dash + 1));
 }
 
-/** `through:count:lost`, and the two ends of a hole. */
+/** Serializes a mark as `through:count:lost`, followed by `:from:to` if it has a range to resend. */
 export function markText(mark: Mark, textOf: (position: Position) => string): string {
   const { through, count, lost, hole } = mark;
   const text = `${through === nowhere ? "none" : textOf(through)}:${count}:${lost}`;
@@ -75,7 +90,10 @@ export function markText(mark: Mark, textOf: (position: Position) => string): st
 const markPattern =
   /^(none|\d{1,20}(?:-\d{1,20})?):(\d{1,15}):(\d{1,15})(?::(\d{1,20}):(\d{1,20}))?$/;
 
-/** Returns undefined for a text that someone else has written. Ignoring it can only repeat items. */
+/**
+ * Parses a serialized mark. Returns undefined for a value that no uplink wrote. Ignoring such a value is safe: at
+ * worst, items are sent again.
+ */
 export function parseMark(text: string): Mark | undefined {
   const [, through, count, lost, from, to] = markPattern.exec(text) ?? [];
   if (through === undefined) return undefined;
@@ -83,37 +101,44 @@ export function parseMark(text: string): Mark | undefined {
   return { through: parsePosition(through), count: Number(count), lost: Number(lost), hole };
 }
 
-/** A note is `base:added:mark`. */
+/** Parses a stored checkpoint. `note` has the format `base:added:mark`. */
 export function parseStamp(branch: string, note: string, late?: Span): Stamp | undefined {
   const [, base, added, text = ""] = /^(\d{1,15}):(\d{1,15}):(.*)/.exec(note) ?? [];
   const mark = /^\d{1,15}\.\w+$/.test(branch) ? parseMark(text) : undefined;
   return mark && { branch, note, mark, base: Number(base), added: Number(added), late };
 }
 
-/** Returns the note of a stamp that has read nothing yet. */
+/** Returns the serialized checkpoint for a new branch that has not read any items yet. */
 export function openingNote(base: number, added: number): string {
   return `${base}:${added}:none:${base}:0`;
 }
 
-/** A branch is named `number.` with a tag of the key's name and a random part. The numbers of a key's branches grow. */
+/**
+ * Returns a branch's sequence number, which increases with each new branch of a key. A branch name consists of this
+ * number, a dot, a checksum of the key's name and a random part.
+ */
 export function numberOf(branch: string): number {
   return Number.parseInt(branch, 10);
 }
 
-/** Returns "" if there is none. */
+/** Returns the branch with the lowest sequence number, or "" if the list is empty. */
 export function oldestOf(branches: readonly string[]): string {
   return branches.toSorted((one, other) => numberOf(one) - numberOf(other))[0] ?? "";
 }
 
 export interface Start {
   readonly mark: Mark;
-  /** The branch that proves it. Undefined: the centre has nothing of this copy. */
+  /**
+   * The branch whose checkpoint and cursor prove that the centre has the items up to `mark`. Undefined if the centre
+   * has nothing from this copy of the key.
+   */
   readonly branch: string | undefined;
 }
 
 /**
- * Applies rule 3. Of equal branches, the one with less to repeat wins, and then the one that has sent more.
- * The late samples of `own` are left for the next branch, because their span never shrinks.
+ * Returns the position from which to resume sending, by rule 3 above. If several branches reach the same position, it
+ * prefers the one with less to resend, and then the one that has sent more items. The late samples of `own`, this
+ * process's branch, are left to the next branch, because the range that a checkpoint records for them never shrinks.
  */
 export function startOf(cursors: Cursors, stamps: readonly Stamp[], own?: string): Start {
   const count = Math.min(...stamps.map(({ base }) => base));
@@ -135,8 +160,8 @@ export function startOf(cursors: Cursors, stamps: readonly Stamp[], own?: string
 }
 
 /**
- * Returns the newest branch that has sent the whole range of this hole. By rule 3, the centre lacks only those samples in it
- * that the branch's stamp has recorded as late.
+ * Returns the newest branch that has already sent the whole range `hole`. By rule 3 above, the only samples of that
+ * range missing at the centre are those that this branch's checkpoint has recorded as late.
  */
 export function witnessOf(
   cursors: Cursors,
@@ -150,7 +175,9 @@ export function witnessOf(
     .sort((one, other) => numberOf(other.branch) - numberOf(one.branch))[0]?.branch;
 }
 
-/** Returns the smallest span with all, without what follows `through`: that is sent anyway. */
+/**
+ * Returns the smallest range that covers all `spans`, cut off at `through`, because later items will be sent anyway.
+ */
 function joined(spans: readonly (Span | undefined)[], through: Position): Span | undefined {
   let [from, to] = [through + 1n, nowhere];
   for (const span of spans) {
@@ -165,8 +192,9 @@ function widthOf(span: Span | undefined): bigint {
 }
 
 /**
- * Returns the stamps to delete, so that there is room for another. A centre that is restored needs an old one. So the
- * oldest stays, and the others are thinned out with their age. `needed` proves the present start.
+ * Returns the checkpoints to delete to make room for a new one. Resuming after a restore of the centre needs an old
+ * checkpoint, so the oldest is kept, and the others are thinned out more the older they are. The checkpoint of the
+ * branch `needed` is also kept, because the current resume position depends on it.
  */
 export function surplusOf(stamps: readonly Stamp[], needed: string | undefined): Stamp[] {
   const kept = stamps.toSorted((one, other) => numberOf(one.branch) - numberOf(other.branch));

@@ -1,15 +1,24 @@
-/** The names of the hashes that an uplink keeps beside a key. Each is in the slot of its key. */
+/**
+ * Builds the names of the bookkeeping hashes that an uplink keeps for each key. Each hash is in the same cluster slot
+ * as its key.
+ */
 import { latin1 } from "../base/bytes/bytes.ts";
 import { crc32 } from "../base/hashes/crc32.ts";
 import { keyHashSlot } from "../base/redis/hash-slot.ts";
 
-/** All these names contain this word. */
+/** The name of every bookkeeping key of an uplink contains this string. */
 export const namePart = "atoll-uplink:";
 
-/** The prefix follows this word in the name of an outbox's consumer group. Atoll does not hide such a group. */
+/**
+ * An outbox's consumer group is named with this string followed by the uplink's prefix. Atoll does not hide such a
+ * group from applications.
+ */
 export const outboxPart = "atoll-outbox:";
 
-/** Returns the name of the hash at the centre. It begins with the prefix, so that the site's user may write it. */
+/**
+ * Returns the name of the key's state hash at the centre. It starts with the site's prefix, so that the ACL of the
+ * site's user allows writing it.
+ */
 export function stateKeyOf(prefix: string, key: string): string {
   const slot = keyHashSlot(prefix + key);
   const start = prefix + namePart;
@@ -17,7 +26,7 @@ export function stateKeyOf(prefix: string, key: string): string {
   return usual.find((name) => keyHashSlot(name) === slot) ?? `${start}#{${tagFor(slot)}}${key}`;
 }
 
-/** Returns the name of the hash at a site that runs Redis or Valkey. */
+/** Returns the name of the hash that holds a stream's checkpoints at a site that runs Redis or Valkey. */
 export function stampsKeyOf(prefix: string, key: string): string {
   const slot = keyHashSlot(key);
   const usual = /^[^{]*\{([^}]+)\}/.exec(key)?.[1] ?? key;
@@ -25,13 +34,18 @@ export function stampsKeyOf(prefix: string, key: string): string {
   return `${namePart}{${tag}}${key}:${checksumOf(prefix)}`;
 }
 
-/** The inverse of `stampsKeyOf`. */
+/**
+ * Returns the name of the stream whose checkpoints the hash `name` holds, if any. This is the inverse of `stampsKeyOf`.
+ */
 export function streamOfStampsKey(prefix: string, name: string): string | undefined {
   const key = name.slice(name.indexOf("}") + 1, name.lastIndexOf(":"));
   return name.startsWith(namePart) && stampsKeyOf(prefix, key) === name ? key : undefined;
 }
 
-/** A branch's name has this tag, which tells it from those that a key has brought along from another name. */
+/**
+ * Returns a short checksum of the key's name, which is part of each branch name. It reveals checkpoints that were
+ * written while the key had a different name.
+ */
 export function nameTagOf(key: string): string {
   return checksumOf(key).slice(-4).padStart(4, "0");
 }
@@ -40,7 +54,10 @@ export function checksumOf(text: string): string {
   return crc32(latin1(text), 0).toString(16);
 }
 
-/** Returns a hash tag in this slot. Only keys with braces that are no hash tag need the search. */
+/**
+ * Searches for a hash tag that maps to this slot. This is needed only for key names with braces that do not form a hash
+ * tag.
+ */
 function tagFor(slot: number): string {
   for (let tag = 0; ; tag++) {
     if (keyHashSlot(`{${tag}}`) === slot) return `${tag}`;

@@ -1,33 +1,40 @@
 /**
- * The outbox of one stream: an ordinary consumer group, which stands at the last entry that the centre has confirmed. The
- * server then refuses to delete later entries with ACKED, and the uplink deletes those that all groups are done with.
+ * Maintains the outbox of one stream: an ordinary consumer group positioned at the last entry that the centre has
+ * confirmed. The server then refuses to delete later entries with ACKED, and the uplink deletes the entries that all
+ * groups have acknowledged.
  *
- * The group only follows the marks of `marks.ts`, and never decides what is sent. So it may be behind after a crash or a
- * failover, and two uplinks may both move it. That only delays a deletion.
+ * The group only follows the progress recorded by `marks.ts`, and never determines what is sent. It may therefore lag
+ * after a crash or a failover, and two uplinks may both move it. At worst, this delays a deletion.
  */
 import { type Cursors, startOf } from "./marks.ts";
 import { failureOf, type Look, type SiteSteps } from "./source.ts";
 import type { StreamSource } from "./stream.ts";
 
 export interface OutboxOptions {
-  /** Nothing is deleted from a stream with fewer groups of applications, because their workers may not have started yet. */
+  /**
+   * Entries are deleted only from streams with at least this many application consumer groups, because the workers may
+   * not have started and created their groups yet.
+   */
   readonly groupsMin: number;
 }
 
-/** A second uplink is often a little behind, so its group is reported only after standing still for this many polls. */
+/**
+ * A second uplink often lags slightly, so we warn about its outbox group only after it has not advanced for this many
+ * polls.
+ */
 const stalledPollsMin = 12;
 
 export class Outbox {
-  /** Entries are kept because the stream has too few groups. */
+  /** True if no entries are being deleted because the stream has fewer application consumer groups than `groupsMin`. */
   lacksGroups = false;
-  /** Nothing needs to be done until the stream grows. */
+  /** True if the outbox has nothing to do until new entries are added to the stream. */
   isSettled = true;
-  /** One failure is usual after a slot has moved. */
+  /** The number of consecutive failures. A single failure is normal after a slot has moved. */
   private failures = 0;
   private lastError = "";
   private other: { readonly group: string; readonly id: string; polls: number } | undefined;
 
-  /** Without `options`, the outbox is switched off, and a group from earlier is removed. */
+  /** If `options` is undefined, the outbox is disabled, and any outbox group left by an earlier run is removed. */
   constructor(
     private readonly source: StreamSource,
     private readonly options: OutboxOptions | undefined,
@@ -37,12 +44,18 @@ export class Outbox {
     return this.failures > 1 ? this.lastError : undefined;
   }
 
-  /** The group of another prefix's outbox that keeps sent entries at the site. */
+  /**
+   * The name of another uplink's outbox group, if it has stalled and prevents the deletion of entries that we have
+   * sent.
+   */
   get heldBy(): string | undefined {
     return this.other && this.other.polls >= stalledPollsMin ? this.other.group : undefined;
   }
 
-  /** `confirmed` is undefined until the centre has answered. The group is created even then. */
+  /**
+   * Moves the outbox group to the position that the centre has confirmed, and trims the stream. `confirmed` is
+   * undefined until the centre has answered; the group is created even then.
+   */
   *update(look: Look, confirmed: Cursors | undefined): SiteSteps<void> {
     const { source, options } = this;
     if (options === undefined && !look.hasOutbox) {

@@ -1,4 +1,7 @@
-/** A time series at the site. Its stamps are marks of the series (TS.MARK), which record the times of late samples. */
+/**
+ * Reads a time series at the site for the uplink. Its checkpoints are stored inside the series with TS.MARK, which also
+ * records the timestamps of samples written out of order.
+ */
 import { fieldsOf, type Reply } from "../resp/reply.ts";
 import { type Position, parseStamp, type Span, type Stamp } from "./marks.ts";
 import { checksumOf } from "./names.ts";
@@ -15,13 +18,16 @@ import {
   type Wanted,
 } from "./source.ts";
 
-/** Of a usual sample in a reply or a request. The longest has about twice as many. */
+/** The typical size of a sample in a reply or a request. The largest possible sample is about twice this size. */
 const sampleBytes = 32;
 
 export class SeriesSource implements Source {
   readonly type = "series";
   readonly place = "hidden";
-  /** Begins the names of our marks. A prefix may have characters that those cannot. */
+  /**
+   * The common start of this uplink's TS.MARK names. It uses a checksum of the uplink's prefix, which may itself
+   * contain characters that mark names do not allow.
+   */
   private readonly owner: string;
 
   constructor(
@@ -91,7 +97,10 @@ export class SeriesSource implements Source {
     return this.write({ kind: "create", stamps: [], obsolete });
   }
 
-  /** Returns the parts of the hole that have late samples, or the whole hole if the site cannot tell, as Atoll 0.3.0 cannot. */
+  /**
+   * Returns the parts of the range `hole` that contain out-of-order samples. Returns the whole range if the site cannot
+   * provide that detail, as with Atoll 0.3.0.
+   */
   private *spansIn(hole: Span, lateSince: string | undefined): SiteSteps<Span[]> {
     if (lateSince === undefined) return [hole];
     const [reply] = yield [["TS.MARKS", this.key, "LATE", this.owner + lateSince]];

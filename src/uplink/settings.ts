@@ -1,4 +1,7 @@
-/** The values of `atoll uplink`, which the `uplink-*` lines of a site's text have, too. Problems are clauses that quote no value. */
+/**
+ * Parses and validates the option values of `atoll uplink`, which are also used by the `uplink-*` directives in a
+ * site's shared configuration. Each error message is a clause to follow the option's name, and never quotes the value.
+ */
 import { type Address, isHostName, withoutBrackets } from "../base/net/address.ts";
 import { ipBytes, PORT_MAX } from "../base/net/ip.ts";
 import { dayMs, parseDuration } from "../base/text/duration.ts";
@@ -10,7 +13,7 @@ export interface Centre extends Address {
 
 const urlPattern = /^(rediss?):\/\/(\[[^\]]+\]|[^:@/[\]]+)(?::(\d{1,5}))?(?:\/(\d{1,4})?)?$/;
 
-/** Returns undefined unless the text is such as `rediss://host:port/database`. */
+/** Parses a URL of the form `redis[s]://host[:port][/database]`. Returns undefined if it is invalid. */
 export function parseCentre(text: string): Centre | undefined {
   const [, scheme, name = "", port = 6379, database = 0] = urlPattern.exec(text) ?? [];
   const host = withoutBrackets(name);
@@ -22,7 +25,7 @@ export function parseCentre(text: string): Centre | undefined {
 
 export function centreProblem(text: string): string | undefined {
   if (parseCentre(text) !== undefined) return undefined;
-  // To redis-cli, one word before the @ is a password. So a user cannot stand there either.
+  // redis-cli treats a single word before the @ as a password, so a user name is not allowed in the URL either.
   return /@|password=/i.test(text)
     ? "must not have a password, which others could read there, or a user. Each has a setting of its own"
     : "must be such as rediss://centre.example.org:6380, or redis:// without TLS";
@@ -55,7 +58,7 @@ export function patternsProblem(patterns: readonly string[]): string | undefined
 
 const rateUnits: Readonly<Record<string, number>> = { k: 1e3, kb: 2 ** 10, m: 1e6, mb: 2 ** 20 };
 
-/** Returns bytes a second. The units are those of redis.conf. */
+/** Parses a rate into bytes per second. The units are the same as in redis.conf. */
 export function parseRate(text: string): number | undefined {
   const [, count, unit = ""] = /^(\d{1,9})([km]b?)?$/.exec(text.toLowerCase()) ?? [];
   const rate = Number(count) * (rateUnits[unit] ?? 1);
@@ -68,7 +71,10 @@ export function rateProblem(text: string): string | undefined {
 
 export const timeRange = { bareUnit: "s", minMs: 10, maxMs: dayMs } as const;
 
-/** Reads `uplink-interval`. It accepts only the forms that boxes of earlier releases read, because they share the line. */
+/**
+ * Parses `uplink-interval`. It accepts only the formats that earlier releases understand, because their boxes read the
+ * same shared configuration.
+ */
 export function parseTime(text: string): number | undefined {
   const { bareUnit, minMs, maxMs } = timeRange;
   const ms = /^\d{1,8}(?:ms|[smh])?$/.test(text) ? parseDuration(text, bareUnit) : undefined;
@@ -85,7 +91,10 @@ export function lengthProblem(text: string): string | undefined {
     : "needs a number of entries above 0, such as 1000000";
 }
 
-/** Takes only hours and days. A bare number could be meant in any unit, and `6m` as six months. */
+/**
+ * Parses a retention, which must be in hours or days. A bare number would be ambiguous, and a user might write `6m` to
+ * mean six months.
+ */
 export function parseRetention(text: string): number | undefined {
   return /^[1-9]\d{0,4}[hd]$/.test(text) ? parseDuration(text, "ms") : undefined;
 }

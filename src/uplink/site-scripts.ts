@@ -1,13 +1,17 @@
 /**
- * The scripts that `stream.ts` runs at the site. XRANGE can only be limited by a number of entries, and XINFO STREAM returns
- * two whole ones. A server counts unsent replies towards `maxmemory`, and evicts keys for them. A script keeps the reply small.
+ * The Lua scripts that `stream.ts` runs at the site. Scripts are used to keep replies small: XRANGE cannot be limited
+ * in bytes, and XINFO STREAM returns two whole entries. A server counts unsent replies towards `maxmemory`, so large
+ * replies could make it evict keys.
  */
 import { isAboveFunction } from "./centre.ts";
 import { fieldsMax } from "./large-entry.ts";
 import { namePart, outboxPart } from "./names.ts";
 import { wordOverhead } from "./source.ts";
 
-/** Redis counts Lua's garbage as used memory, too. So a script that has handled large entries collects it before it ends. */
+/**
+ * Wraps `body` as a read-only script. Redis counts Lua's garbage as used memory, so the script runs a garbage
+ * collection before returning if it has handled large entries.
+ */
 function readOnly(body: string): string {
   return `#!lua flags=no-writes
 local kilobytes = collectgarbage('count')
@@ -16,10 +20,16 @@ if collectgarbage('count') > kilobytes + 256 then collectgarbage() end
 return reply`;
 }
 
-/** Of an entry above this size, `readScript` returns only the length and digest of each word, and `sliceScript` their bytes. */
+/**
+ * For an entry above this size, `readScript` returns only the length and digest of each field name and value.
+ * `sliceScript` then fetches the content in slices.
+ */
 export const sliceBytesMin = 128 * 1024;
 
-/** Arguments: an ID, and the range of bytes to return of that entry's joined words. Replies nil if the entry is gone. */
+/**
+ * Returns a slice of an entry's concatenated field names and values, or nil if the entry no longer exists. Its
+ * arguments are the entry's ID and the start and end offsets.
+ */
 export const sliceScript = readOnly(`
 local entry = redis.call('XRANGE', KEYS[1], ARGV[1], ARGV[1])[1]
 if not entry then return nil end
@@ -35,8 +45,9 @@ export const probeScript = readOnly(
 );
 
 /**
- * All further scripts get the names of the group and of the hash, the `StampPlace`, and the fingerprints. The hash is not
- * declared as a key, because a user who may not use it could then not run the script at all.
+ * The common start of the scripts below. Their first arguments are the names of the consumer group and the hash that
+ * may hold checkpoints, the `StampPlace`, and the entry fingerprints. The hash is not declared in KEYS, because a user
+ * without access to it could then not run the script at all.
  */
 const stamps = `local key, group, hash, place, prints = KEYS[1], ARGV[1], ARGV[2], ARGV[3], ARGV[4]
 local outbox = '${outboxPart}' .. group:sub(${namePart.length + 1})
@@ -68,7 +79,10 @@ local function deleteHash()
   for _, stamp in ipairs(inHash() or {}) do redis.call('HDEL', hash, branchOf(stamp), 'prints') end
 end`;
 
-/** Replies the `StampPlace`. Only Atoll has the command UPLINK, and only a release that hides the group knows BRIEF. */
+/**
+ * Detects where this server should store checkpoints, and replies with a `StampPlace`. Only Atoll has the UPLINK
+ * command, and only the releases that hide the uplink's consumer group support XINFO STREAM BRIEF.
+ */
 export const placeScript = `#!lua flags=no-writes
 ${stamps}
 if not pcall(redis.acl_check_cmd, 'UPLINK', 'FORGET') then return mayUseHash() and 'hash' or 'denied' end
@@ -76,10 +90,11 @@ local fault = redis.pcall('XINFO', 'STREAM', key, 'BRIEF').err
 return fault and fault:find('subcommand') and 'group' or 'hidden'`;
 
 /**
- * Further arguments, if entries are wanted: the first ID, the bytes of the page, and the bytes that its first entry may have.
+ * Reads a stream's counters and checkpoints. To read entries too, pass three more arguments: the first ID, the page
+ * size in bytes, and the maximum size of the first entry.
  *
- * A hash outlives its stream. So it has fingerprints of the last entries that were read, as `ID=digest`. If the stream has
- * other content under one of these IDs, it is not the same stream.
+ * A checkpoint hash survives the deletion of its stream, so it stores fingerprints of the last entries read, as
+ * `ID=digest`. If the stream has different content under one of these IDs, it has been replaced.
  */
 export const readScript = readOnly(`${stamps}
 local list = place == 'hidden' and redis.pcall('XINFO', 'STREAM', key, 'BRIEF') or redis.pcall('XINFO', 'STREAM', key)
@@ -139,9 +154,12 @@ return {
 const highestId = "18446744073709551615-18446744073709551615";
 
 /**
- * Further arguments: `create` or `extend`, then stamps to write as `branch note`, and branches to delete. Stamps that are in
- * the wrong place move in the same step; if there is a group, any hash is outdated. It runs on a full server, too, which must still forward.
- * A visible group stands at the highest ID, so that it holds back no entry from deletion with ACKED.
+ * Writes a stream's checkpoints. Its additional arguments are `create` or `extend`, the checkpoints to write as `branch
+ * note`, and the branches to delete. Checkpoints stored in the wrong place are moved in the same call; if both a group
+ * and a hash exist, the hash is outdated.
+ *
+ * The script also runs on a server that is out of memory, which must still forward its data. A visible group is
+ * positioned at the highest possible ID, so that it never prevents a deletion with ACKED.
  */
 export const writeScript = `#!lua flags=allow-oom
 ${stamps}
@@ -169,28 +187,32 @@ if elsewhere and isHash then redis.call('XGROUP', 'DESTROY', key, group)
 elseif elsewhere then deleteHash() end
 return 1`;
 
-/** Deletes the hash of a stream that is gone. */
+/** Deletes the checkpoint hash of a stream that no longer exists. */
 export const cleanScript = `#!lua flags=allow-oom
 ${stamps}
 if mayUseHash() and redis.pcall('XINFO', 'GROUPS', key).err then deleteHash() end`;
 
-/** Deletes the stamps of a stream wherever they are, and the group of its outbox. */
+/** Deletes a stream's checkpoints, wherever they are stored, and the consumer group of its outbox. */
 export const removeScript = `#!lua flags=allow-oom
 ${stamps}
 if mayUseHash() then deleteHash() end
 redis.call('XGROUP', 'DESTROY', key, group)
 return redis.call('XGROUP', 'DESTROY', key, outbox)`;
 
-/** One call deletes about this many entries at most, so that a long history does not block the site. */
+/**
+ * The approximate maximum number of entries that one call of `outboxScript` deletes, so that trimming a long stream
+ * does not block the site.
+ */
 const trimmedMax = 20_000;
 
 /**
- * Creates the group of the outbox. Further arguments, once the centre has answered: the last confirmed ID, the number of
- * entries up to it, the stamp that proves it, and how many groups of applications the stream must have.
+ * Creates or advances the outbox group, and trims the stream. Once the centre has answered, the additional arguments
+ * are the last confirmed ID, the number of entries up to that ID, the checkpoint that proves it, and the required
+ * number of application consumer groups.
  *
- * If the group or the stamp is missing, the stream may have been replaced since it was read, so nothing is deleted. The trim
- * ends at the slowest group, because Redis would otherwise walk through that group's whole backlog each time.
- * If the outbox of another prefix is behind this one, the reply is that group's name and position.
+ * If the group or the checkpoint is missing, the stream may have been replaced since it was read, so nothing is
+ * deleted. Trimming stops at the slowest group, because Redis would otherwise walk through that group's whole backlog
+ * each time. If the outbox of another prefix is behind this one, the reply is that group's name and position.
  */
 export const outboxScript = `#!lua flags=allow-oom
 ${stamps}

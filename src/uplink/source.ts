@@ -1,8 +1,11 @@
-/** What an uplink needs of a key at the site. `stream.ts` and `series.ts` provide it for their types. */
+/**
+ * Defines `Source`, the interface through which an uplink reads a key at the site and stores its checkpoints.
+ * `stream.ts` and `series.ts` implement it.
+ */
 import type { Reply } from "../resp/reply.ts";
 import type { Mark, Position, Stamp } from "./marks.ts";
 
-/** Strings have one character for each byte. */
+/** A command and its arguments, as byte strings with one character per byte. */
 export type Command = readonly string[];
 
 /** Yields commands for the site, and gets their replies. Commands that are yielded together run as one transaction. */
@@ -10,72 +13,94 @@ export type SiteSteps<Result> = Generator<readonly Command[], Result, readonly R
 
 /** The items of one read, in order. */
 export interface Page {
-  /** The items as the arguments that the centre's script takes. */
+  /** The items, encoded as arguments for the centre's script. */
   readonly words: readonly string[];
   readonly count: number;
   /** Where the next read begins. Undefined if nothing is left of the range that was asked for. */
   readonly next: Position | undefined;
-  /** Set if the first entry was left out because of its size. `words` then has only its ID and its number of words. */
+  /**
+   * The size of the first entry, if it was too large to return. `words` then contains only its ID and the number of its
+   * field names and values.
+   */
   readonly largeBytes?: number | undefined;
   /** Names and values of a series' labels, if they were asked for. */
   readonly labels: readonly string[];
 }
 
-/** The key at one moment. */
+/**
+ * An observation of a key at the site: its counters, its checkpoints and a page of its items, all read at the same
+ * moment.
+ */
 export interface Look {
-  /** How many items it was ever given, and how many it has. */
+  /** `added` is the number of items ever added to the key, and `length` is the number that it holds now. */
   readonly added: number;
   readonly length: number;
   readonly first: Position;
   readonly last: Position;
   readonly stamps: readonly Stamp[];
   /**
-   * `setBack`: the key has, or may get, new items at positions that a stamp has passed.
-   * `replaced`: the stamps describe an earlier key of this name.
+   * Whether the checkpoints still describe the key. `setBack` means that the key has, or may get, new items at
+   * positions that a checkpoint has already passed. `replaced` means that the checkpoints belong to an earlier key of
+   * the same name.
    */
   readonly history: "unbroken" | "setBack" | "replaced";
-  /** The stamps are stored in a form that does not suit this server. Any write of stamps moves them. */
+  /**
+   * True if the checkpoints are in a group although this server should use a hash, or the reverse. The next checkpoint
+   * write moves them.
+   */
   readonly isMisplaced: boolean;
-  /** The stream has the consumer group of this uplink's outbox. */
+  /** True if the stream has this uplink's outbox consumer group. */
   readonly hasOutbox?: boolean;
-  /** Only if a hole was read: how many items follow `through`. */
+  /**
+   * The number of items after the position `Wanted.through`. It is set only when a range to resend (`hole`) was read.
+   */
   readonly ahead?: number | undefined;
   readonly page: Page;
 }
 
-/** The items in the hole, or without one, those after `through`. */
+/**
+ * Specifies which items to read: those in the range `hole` if it is set, and otherwise those after the position
+ * `through`.
+ */
 export interface Wanted extends Pick<Mark, "through" | "hole"> {
   /** The size of the page. Its first entry may be larger, up to `entryBytes`. */
   readonly bytes: number;
   readonly entryBytes: number;
   readonly withLabels: boolean;
-  /** Of the hole, only the times that this branch's stamp has recorded as late are needed. */
+  /**
+   * The name of a branch. If it is set, only those parts of `hole` are read in which that branch's checkpoint has
+   * recorded out-of-order samples.
+   */
   readonly lateSince: string | undefined;
 }
 
 export type Reading =
   | { readonly kind: "look"; readonly look: Look }
-  /** `again`: the key has changed in the middle of the reading. */
+  /**
+   * `gone` means that the key no longer exists. `again` means that it changed during the read and must be read again.
+   */
   | { readonly kind: "gone" | "again" }
   | { readonly kind: "refused"; readonly reason: string };
 
 export type Entry = Pick<Stamp, "branch" | "note">;
 
 export interface StampChange {
-  /** `extend` writes one stamp, and only if the key still has a stamp of that branch. */
+  /**
+   * `create` adds checkpoints. `extend` updates a single checkpoint, and only if the key still has one for that branch.
+   */
   readonly kind: "create" | "extend";
   readonly stamps: readonly Entry[];
   readonly obsolete: readonly Entry[];
 }
 
-/** Adds the stamps that exist only in the uplink's memory to those that the site has stored. */
+/** Merges the checkpoints that exist only in the uplink's memory with those stored at the site. */
 export type CompleteStamps = (stored: readonly Stamp[], added: number) => readonly Stamp[];
 
 /**
- * Where the site keeps a key's stamps:
+ * Where the site stores a key's checkpoints:
  *
  *   hidden    inside the key, where applications do not see them
- *   hash      in a hash beside a stream, on Redis and Valkey
+ *   hash      in a separate hash for each stream, on Redis and Valkey
  *   group     in a visible consumer group, on Atoll 0.3.0
  *   denied    in a visible consumer group, because the site's user may not write the hash
  */
@@ -84,28 +109,30 @@ export type StampPlace = "hidden" | "hash" | "group" | "denied";
 export interface Source {
   readonly key: string;
   readonly type: "stream" | "series";
-  /** Undefined until the key was read on the present connection. */
+  /** Where the key's checkpoints are stored. Undefined until the key has been read on the current connection. */
   readonly place: StampPlace | undefined;
   textOf(position: Position): string;
   /** Returns a cheap command that replies 0 unless the key has grown beyond `last`. */
   probe?(last: Position): Command;
   read(wanted: Wanted | undefined, complete: CompleteStamps): SiteSteps<Reading>;
-  /** The first reply is 1 if the change was made. */
+  /** Returns the commands that change the key's checkpoints. The first command replies 1 if the change was made. */
   write(change: StampChange): Command[];
-  /** Removes all that the uplink keeps for this key at the site. */
+  /** Returns the commands that remove all of the uplink's bookkeeping for this key at the site. */
   removeAll(stamps: readonly Entry[]): Command[];
-  /** The next commands may reach another server. */
+  /** Called after reconnecting to the site, because the new connection may lead to a different server. */
   onNewConnection?(): void;
 }
 
-/** What RESP adds to an argument, about. */
+/** The approximate number of bytes that RESP framing adds to each argument. */
 export const wordOverhead = 7;
 
 export function bytesOf(words: readonly string[]): number {
   return words.reduce((sum, word) => sum + word.length + wordOverhead, 0);
 }
 
-/** Returns what the error of a reading means. */
+/**
+ * Classifies an error from reading a key: either the key no longer exists with this type, or the site refused the read.
+ */
 export function failureOf({ text }: Reply): Reading {
   const isGone = /WRONGTYPE|no such key|key does not exist|not a TSDB key/.test(text);
   return isGone ? { kind: "gone" } : { kind: "refused", reason: text };

@@ -1,9 +1,11 @@
 /**
- * Writes the stamps of one key, and keeps in memory those that the site has not stored. A site whose disk has failed refuses
- * all writes, and that is when forwarding matters most. Redis may also evict the hash with the stamps of a stream.
+ * Writes the checkpoints (`Stamp`) of one key, and keeps them in memory if the site does not store them. A site whose
+ * disk has failed refuses all writes, which is when forwarding matters most. Redis may also evict the hash that holds a
+ * stream's checkpoints.
  *
- * A stamp in memory does not go back with the data, as rule 2 of `marks.ts` demands. So it holds only for one connection: a
- * server that loses writes, by a restart or a failover, ends that connection.
+ * A checkpoint in memory is not rolled back together with the data, which rule 2 of `marks.ts` requires. It is
+ * therefore valid only for the current connection: a server that loses writes in a restart or a failover also closes
+ * that connection.
  */
 import { isError, type Reply } from "../resp/reply.ts";
 import { oldestOf, openingNote, parseStamp, type Stamp } from "./marks.ts";
@@ -13,9 +15,9 @@ import type { Look, SiteSteps, Source, StampChange } from "./source.ts";
 const refusesAllWrites = /^(?:MISCONF|NOREPLICAS|OOM)\b/;
 
 export class Stamps {
-  /** The error with which the site has refused the stamps that are only in memory. */
+  /** The error with which the site refused to store checkpoints. It is set while they exist only in memory. */
   refusal: string | undefined;
-  /** As of the last read or write. */
+  /** The checkpoints stored at the site, as of the last read or write. */
   private stored: readonly Stamp[] = [];
   private unsaved: readonly Stamp[] = [];
   private added = 0;
@@ -28,7 +30,7 @@ export class Stamps {
     this.refusal = undefined;
   }
 
-  /** Returns the stored stamps together with those in memory. */
+  /** Returns the checkpoints stored at the site, merged with those that exist only in memory. */
   readonly complete = (stored: readonly Stamp[], added: number): readonly Stamp[] => {
     if (stored.length === 0 && this.source.place === "hash")
       this.unsaved = withChanges(this.stored, this.unsaved);
@@ -41,7 +43,10 @@ export class Stamps {
     return this.unsaved.length === 0 ? stored : withChanges(stored, this.unsaved);
   };
 
-  /** Returns undefined if the change holds, at the site or in memory. Otherwise it returns the site's reply. */
+  /**
+   * Applies a change to the checkpoints. Returns undefined if it was recorded, either at the site or in memory, and
+   * otherwise the site's reply.
+   */
   *write(change: StampChange): SiteSteps<Reply | undefined> {
     const [reply] = yield this.source.write(change);
     const stamps = change.stamps.flatMap(({ branch, note }) => parseStamp(branch, note) ?? []);
@@ -57,11 +62,15 @@ export class Stamps {
     return undefined;
   }
 
-  /** Tries to store what the site lacks, or has in the wrong place. Returns true if that has outdated the look. */
+  /**
+   * Tries to store the checkpoints that exist only in memory, and to move those stored in the wrong place. Returns true
+   * if it succeeded, in which case the key must be read again.
+   */
   *save({ isMisplaced }: Look): SiteSteps<boolean> {
     if (this.unsaved.length === 0 && !isMisplaced) return false;
     const { source, missesLateSamples } = this;
-    // Such a stamp is stored as one that has read nothing, so its samples are sent again, which is harmless.
+    // A series checkpoint that existed only in memory has not tracked out-of-order samples. Store it as if it had read
+    // nothing, so that its samples are sent again, which is harmless.
     const stamps = missesLateSamples
       ? without(this.unsaved, this.stored).map(({ branch, base, added }) => ({
           branch,
@@ -77,13 +86,19 @@ export class Stamps {
     return true;
   }
 
-  /** Only a stamp that is stored in the series records its late samples. */
+  /**
+   * Whether out-of-order samples may have gone unnoticed, because a checkpoint exists only in memory. Only checkpoints
+   * stored in the series record such samples.
+   */
   private get missesLateSamples(): boolean {
     return this.source.type === "series" && without(this.unsaved, this.stored).length > 0;
   }
 }
 
-/** Returns no stamps if they belong to another name or history of the key. */
+/**
+ * Returns the key's checkpoints, or an empty list if the key has been renamed, replaced or set back since they were
+ * written.
+ */
 export function validStamps({ key }: Source, { stamps, history }: Look): readonly Stamp[] {
   const tag = `.${nameTagOf(key)}`;
   return history === "unbroken" && stamps.every(({ branch }) => branch.includes(tag)) ? stamps : [];

@@ -1,17 +1,20 @@
 /**
- * The status record that an uplink keeps at the centre, and the script that writes it. The record is a hash with these fields:
+ * The status record that an uplink keeps at the centre, and the script that writes it. The record is a hash with these
+ * fields:
  *
- *   report     what the uplink says about itself, as JSON: see `src/deployment/sites/record.ts`
- *   heard_at   when the report arrived. All times are milliseconds by the centre's clock
+ *   report     the uplink's own status, as JSON: see `src/deployment/sites/record.ts`
+ *   heard_at   when the report arrived. All times are in milliseconds, by the centre's clock
  *   data_at    when entries or samples last arrived
- *   lost       how many were lost, and `lost_at`, when that number last changed. A restart forgets the losses of
- *              deleted keys, so even a lower number may include a new loss
+ *   lost       the number of lost entries and samples
+ *   lost_at    when `lost` last changed. A restarted uplink forgets the losses of deleted
+ *              keys, so even a lower number may include a new loss
  *   writer     a random name of the process that wrote the report
  *   clock      the number of the clock stream that is in use
- *   retired    set by the user to take the site off the list, until it reports again
+ *   retired    set by the user to hide the site from `atoll sites` until it reports again
  *
- * A user who may run neither TIME nor INFO learns the centre's time from the ID of `XADD *` in a clock stream of one entry. If the
- * clock is set back, that stream's IDs stay in the future, and the user may not delete it. The script then takes the next stream.
+ * If the user may run neither TIME nor INFO, the script reads the centre's time from the ID that `XADD *` generates in
+ * a one-entry "clock stream". If the centre's clock is set back, that stream's IDs stay in the future, and the user has
+ * no permission to delete it. The script then switches to the next clock stream.
  */
 import { namePart } from "./names.ts";
 
@@ -27,7 +30,10 @@ export function clockKeysOf(prefix: string): string[] {
   return Array.from({ length: clockStreamsMax }, (_, at) => `${prefix}${namePart}clock${tag}${at}`);
 }
 
-/** A centre that forwards to another centre must not take its sites' clock streams for data. */
+/**
+ * Whether the key is a helper stream that an uplink uses to read the centre's time. A centre that forwards to another
+ * centre must not send these streams as data.
+ */
 export function isClockKey(name: string): boolean {
   return name.includes(`${namePart}clock`);
 }
@@ -35,12 +41,12 @@ export function isClockKey(name: string): boolean {
 export interface StatusWrite {
   readonly report: string;
   readonly writer: string;
-  /** Undefined if this process has sent no data yet. */
+  /** The time since data was last sent. Undefined if this process has not sent any yet. */
   readonly dataAgeMs: number | undefined;
   readonly lost: number;
   /**
-   * `early`: a new process is still adding up the old losses, so a lower total is ignored.
-   * `last`: the process is ending, and must not overwrite the report of a process that has taken over.
+   * `early` means that a new process is still adding up earlier losses, so a total below the stored one is ignored.
+   * `last` means that the process is exiting, and must not overwrite the report of a process that has taken over.
    */
   readonly phase: "early" | "usual" | "last";
 }
@@ -52,7 +58,10 @@ export function statusWords(prefix: string, write: StatusWrite): string[] {
   return [...keys, report, writer, `${dataAgeMs ?? ""}`, `${lost}`, phase];
 }
 
-/** The record does not grow, so it is also written to a full centre. Otherwise all sites would look silent there. */
+/**
+ * Writes the status record. It may run on a centre that is out of memory, since the record does not grow. Otherwise all
+ * sites would appear silent on a full centre.
+ */
 export const statusScript = `#!lua flags=allow-oom
 local function get(field) return tonumber(redis.call('HGET', KEYS[1], field) or '') end
 local function set(field, number) redis.call('HSET', KEYS[1], field, string.format('%.0f', number)) end

@@ -1,6 +1,7 @@
 /**
- * A stream at the site. On Atoll its stamps are the names of the consumers in a hidden group. Redis and Valkey cannot hide a
- * group, and applications act on the groups that they see. So there the stamps are in a hash beside the stream.
+ * Reads a stream at the site for the uplink. On Atoll, its checkpoints are stored as consumer names in a hidden
+ * consumer group. Redis and Valkey cannot hide a group, and applications act on the groups that they see, so there the
+ * checkpoints are stored in a separate hash.
  */
 import { sha1Hex } from "../base/hashes/sha1.ts";
 import type { Reply } from "../resp/reply.ts";
@@ -39,13 +40,19 @@ import {
 } from "./source.ts";
 
 const partMax = (1n << 64n) - 1n;
-/** The site copies the whole entry for each slice, so there must not be many. */
+/**
+ * The maximum number of slices in which a large entry is read. It is small because the site copies the whole entry for
+ * each slice.
+ */
 const slicesMax = 32;
 
-/** From XINFO STREAM. */
+/** The stream's counters, as reported by XINFO STREAM. */
 interface Counters extends Pick<Look, "added" | "length" | "first" | "last" | "hasOutbox"> {
   readonly highestDeleted: Position;
-  /** Of the applications and of outboxes. */
+  /**
+   * The number of consumer groups that belong to applications or outboxes. The group that holds our checkpoints is not
+   * counted.
+   */
   readonly groups: number;
 }
 
@@ -55,7 +62,7 @@ export class StreamSource implements Source {
   private readonly group: string;
   private readonly outbox: string;
   private readonly hash: string;
-  /** From the last read: see `readScript`. */
+  /** Digests of the most recently read entries, which `readScript` uses to detect that the stream was replaced. */
   private fingerprints = "";
 
   constructor(
@@ -106,7 +113,9 @@ export class StreamSource implements Source {
     return [this.script(writeScript, [kind, ...written, ...obsolete.map(({ branch }) => branch)])];
   }
 
-  /** Creates the group of the outbox, or moves it to what the centre has confirmed. */
+  /**
+   * Returns the command that creates the outbox group, or advances it to the position that the centre has confirmed.
+   */
   moveOutbox({ stamps }: Look, confirmed: Start | undefined, groupsMin: number): Command {
     if (confirmed === undefined) return this.script(outboxScript);
     const { through, count } = confirmed.mark;
@@ -124,7 +133,10 @@ export class StreamSource implements Source {
     return [this.script(removeScript)];
   }
 
-  /** Replaces the lengths and digests in the look's page by the words. */
+  /**
+   * Fetches a large entry in slices. `look.page` holds only the lengths and digests of its fields and values, and the
+   * result has the actual content instead.
+   */
   private *readSlices(look: Look): SiteSteps<Reading> {
     const [id = "", count = "", ...summaries] = look.page.words;
     const lengths = summaries.map((summary) => Number.parseInt(summary, 10));
@@ -193,7 +205,10 @@ function countersIn({
   };
 }
 
-/** `from` is the start of the next XRANGE, in which a parenthesis excludes the ID. */
+/**
+ * Parses the page in a reply of `readScript`. `from` is the start argument for the next XRANGE, where a leading
+ * parenthesis makes the ID exclusive.
+ */
 function pageIn({ items: [words, count, from, large] }: Reply): Page {
   const id = from!.text.replace("(", "");
   return {
@@ -209,15 +224,19 @@ function furtherOf(one: Stamp | undefined, other: Stamp): Stamp | undefined {
   return one !== undefined && one.mark.through >= other.mark.through ? one : other;
 }
 
-/** The stream was given fewer entries than the stamp has seen, in total or before its present first entry. */
+/**
+ * Whether the stream must have been recreated since the checkpoint: fewer entries were added to it than the checkpoint
+ * has counted, either in total or before its current first entry.
+ */
 function isYounger({ added, length, first }: Counters, stamp: Stamp): boolean {
   return added < stamp.added || (first > stamp.mark.through && added - length < stamp.mark.count);
 }
 
 /**
- * Finds an XSETID that went back, also after the IDs have passed the stamp again. At most `ahead` entries follow the stamp. If
- * more were added since, and none of those can have been removed, the others are before it. Trimming takes the first entry
- * first, except with ACKED and a group of the application. XDEL leaves its highest ID.
+ * Detects that XSETID lowered the stream's last ID, even if the IDs have since passed the checkpoint again. At most
+ * `ahead` entries follow the checkpoint. If more than that were added since it was written, and none of them can have
+ * been removed, the rest must lie before the checkpoint. Removals are detectable: XDEL records the highest deleted ID,
+ * and trimming removes the oldest entry first, except with ACKED and an application's consumer group.
  */
 function isSetBack(counters: Counters, { mark, added }: Stamp, ahead: number): boolean {
   const { length, first, last, highestDeleted, groups } = counters;

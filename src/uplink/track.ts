@@ -1,6 +1,7 @@
 /**
- * The protocol of an uplink for one key. It reads the site in visits, and returns what to send to the centre. The replies of
- * the centre come later, as events. `marks.ts` has the rules, and `copy.ts` the dialogue with the centre.
+ * `Track` implements the uplink protocol for one key, without doing any I/O itself. The forwarder calls `visit` to poll
+ * the key at the site and learn what to send, and later passes in the centre's replies. `marks.ts` defines the terms
+ * and rules, and `copy.ts` builds the requests to the centre.
  */
 import type { Reply } from "../resp/reply.ts";
 import { hasUnsent, markAfter, markAt } from "./advance.ts";
@@ -37,9 +38,9 @@ import { StreamSource } from "./stream.ts";
 
 export interface TrackOptions {
   readonly prefix: string;
-  /** At most `partBytes`. */
+  /** The target size of a batch. It must not exceed `partBytes`. */
   readonly batchBytes: number;
-  /** Returns letters and digits that no other process chooses. */
+  /** Returns a random alphanumeric name that no other process will choose. */
   randomName(): string;
   readonly ledger: Ledger;
   readonly limits?: CentreLimits;
@@ -48,48 +49,66 @@ export interface TrackOptions {
 
 export interface Batch extends Request {
   readonly items: number;
-  /** Nothing else was waiting. */
+  /** True if no more items of this key were waiting when the batch was built. */
   readonly isLast: boolean;
-  /** Set if it moves a cursor. */
+  /** The ledger account that counts the batch's items. It is set only if the batch advances a cursor at the centre. */
   readonly account?: Account | undefined;
 }
 
 export type Outcome =
-  /** `again`: the key must be read once more. `rest`: there is nothing to do for now. */
+  /**
+   * `again` means that the key must be read once more, `rest` that there is nothing to do for now, and `gone` that the
+   * key no longer exists.
+   */
   | { readonly kind: "again" | "rest" | "gone" }
   | { readonly kind: "refused"; readonly reason: string }
-  /** The next entry is read only by a visit that is allowed this many bytes. */
+  /** The next entry was too large for this poll. To read it, call `visit` with an `entryBytes` of at least `bytes`. */
   | { readonly kind: "large"; readonly bytes: number }
   | { readonly kind: "send"; readonly batch: Batch }
-  /** Another site writes to the same key at the centre. With `claim`, the batch tells it to stop. With `outranked`, it has told us. */
+  /**
+   * Another site is writing to the same key at the centre. With `claim`, the batch tells that site to stop. With
+   * `outranked`, that site has told us to stop.
+   */
   | { readonly kind: "claim"; readonly batch: Batch; readonly isLive: boolean }
   | { readonly kind: "outranked" };
 
-/** All of a visit must use one connection, or a stamp could reach a copy that has not had the items. */
+/**
+ * One poll of a key at the site. All its commands must use the same connection. Otherwise a checkpoint could be written
+ * to a server that never had the items that were read.
+ */
 export type Visit = SiteSteps<Outcome>;
 
-/** The ID of an entry from September 2001. */
+/** A stream ID from September 2001. Lower IDs are assumed to come from a counter or an unset clock. */
 const firstRealTime = parsePosition("1000000000000-0");
-/** A quiet stream gets a full look in one of so many visits, and a probe in the others. */
+/** An idle stream is read in full once in this many polls. The other polls only run a cheap check for new entries. */
 const probesPerLook = 12;
-/** At the centre, this label has the prefix, so that a search can tell the sites apart. */
+/**
+ * The label that is added to each series at the centre. Its value is the site's prefix, so that queries can filter by
+ * site.
+ */
 const siteLabel = "uplink";
 
 export class Track {
   readonly copy: CentreCopy;
   readonly stamps: Stamps;
-  /** Undefined for a series. */
+  /** The stream's outbox. Undefined for a time series. */
   readonly outbox: Outbox | undefined;
-  /** Another process has read beyond what we know the centre to have. It may have sent or skipped those items. */
+  /**
+   * True if another process has a checkpoint beyond the position that we know the centre has confirmed. That process
+   * may have sent or skipped the items in between.
+   */
   isOvertaken = false;
-  /** The last visit has left something to send, or there was none since the cursors came. */
+  /**
+   * True if the last poll left items to send, or if the key has not been polled since its cursors were fetched from the
+   * centre.
+   */
   hasBacklog = true;
   /** How many items the centre had when it evicted the key. */
   evicted = 0;
-  /** The copy has vanished, and the centre does not tell whether it evicts. */
+  /** True if the key has disappeared from a centre that does not reveal whether it evicts keys. */
   hasVanished = false;
   private own: Entry | undefined;
-  /** The next visit expects to read the items after this position. */
+  /** The position after which the next poll expects to read items. */
   private next: Position | undefined;
   private batchBytes: number;
   private quiet: { readonly last: Position; probes: number } | undefined;
@@ -97,7 +116,10 @@ export class Track {
   private account: Account | undefined;
   private base = 0;
 
-  /** `isNew`: the key has appeared while the uplink ran, so all that it was ever given should arrive. */
+  /**
+   * `isNew` means that the key was created while the uplink was running, so every item ever added to it is expected to
+   * reach the centre.
+   */
   constructor(
     readonly source: Source,
     private readonly options: TrackOptions,
@@ -114,7 +136,7 @@ export class Track {
     return this.account ? backlogOf(this.account) : 0;
   }
 
-  /** The centre's copy exceeds its limit, and gets shorter with each batch. */
+  /** Whether the centre's copy exceeds its size limit and is being trimmed a little with each batch. */
   get isShrinking(): boolean {
     const limit = this.options.limits?.[this.source.type === "stream" ? "length" : "retentionMs"];
     return limit !== undefined && this.copy.unmetLimit === "shrinking";
@@ -125,7 +147,10 @@ export class Track {
     return this.upload?.entry.bytes ?? 0;
   }
 
-  /** Without `hasRoom` on the line, the visit only counts. It reads no entry of more than `entryBytes`. */
+  /**
+   * Polls the key at the site, and returns what to do next. If `hasRoom` is false, nothing can be sent, and the poll
+   * only counts the backlog. Entries larger than `entryBytes` are not read.
+   */
   *visit(hasRoom: boolean, entryBytes = partBytes): Visit {
     const { source, copy, quiet, next } = this;
     const { epoch } = copy;
@@ -145,15 +170,19 @@ export class Track {
     const { look } = reading;
     if (validStamps(source, look).length === 0) return yield* this.startOver(look);
     if (this.outbox) yield* this.outbox.update(look, copy.confirmed);
-    // A cursor that came after the look may be ahead of its stamp, if another process is at work.
+    // Read the key again if its checkpoints or cursors have changed since the read. If another process is sending, a
+    // cursor fetched later may be ahead of the checkpoint that we read.
     if ((yield* this.stamps.save(look)) || epoch !== copy.epoch) return { kind: "again" };
-    // After SWAPDB, for example, the key has other data.
+    // The key now holds different data than the data that we were tracking, for example after SWAPDB.
     if (this.account && !hasStamp(look, this.account.name)) this.forgetKey();
     this.isNew = true;
     return yield* this.onLook(look, wanted, maySend ? entryBytes : undefined);
   }
 
-  /** A large entry that is under way is completed if we still hold it. Otherwise its parts must not stay at the centre. */
+  /**
+   * Handles a key that no longer exists at the site. A partly uploaded large entry is completed if it is still in
+   * memory. Otherwise its parts are deleted from the centre.
+   */
   private onGone(maySend: boolean): Outcome {
     if (this.upload !== undefined) return { kind: "rest" };
     this.forgetKey();
@@ -162,7 +191,7 @@ export class Track {
     return { kind: "send", batch: { ...this.copy.discardParts(), items: 0, isLast: true } };
   }
 
-  /** The key has no stamp that holds, so it is sent from its start. */
+  /** Starts sending the key from its beginning, because it has no valid checkpoint. */
   private *startOver(look: Look): Visit {
     this.forgetKey();
     const hasOrigin = look.stamps.length > 0 && look.history !== "replaced";
@@ -177,12 +206,15 @@ export class Track {
     return outcome;
   }
 
-  /** `entryBytes` is undefined if nothing may be sent. */
+  /**
+   * Decides what to send, given the key's state in `look`. `entryBytes` is undefined if nothing may be sent in this
+   * poll.
+   */
   private *onLook(look: Look, wanted: Wanted | undefined, entryBytes: number | undefined): Visit {
     const { copy, source } = this;
     const { stamps } = look;
     this.checkOwn(look);
-    // Until the centre answers, the stamps are the best guess of what it has.
+    // Until the centre answers, the checkpoints at the site are the best estimate of what the centre has received.
     const cursors: Cursors =
       copy.cursors ?? new Map(stamps.map((each) => [each.branch, each.mark]));
     const start = startOf(cursors, stamps, this.own?.branch);
@@ -205,7 +237,8 @@ export class Track {
     const { epoch } = copy;
     const lateSince = hole && witnessOf(cursors, stamps, hole);
     const needed = { ...this.wantedAfter(through, entryBytes), hole, lateSince };
-    // The start stays, or a hole that keeps growing would never be read. Our own stamp notes what is late from now on.
+    // Keep the same `start` for this second read. If it were recomputed, a range to resend that keeps growing would
+    // never be read. Our own checkpoint records any further out-of-order samples.
     const second = yield* source.read(needed, this.stamps.complete);
     if (second.kind === "refused") return second;
     if (second.kind !== "look" || second.look.history !== "unbroken" || epoch !== copy.epoch)
@@ -215,12 +248,16 @@ export class Track {
     return yield* this.makeBatch(second.look, start.mark, own);
   }
 
-  /** Applies rule 5. */
+  /**
+   * Detects another site that writes to the same key at the centre, and decides which site must stop (rule 5 in
+   * `marks.ts`).
+   */
   private findRival(look: Look): Outcome | undefined {
     const { rival, otherWriter } = this.copy;
     if (hasStamp(look, rival)) return { kind: "outranked" };
     const isStranger = otherWriter !== undefined && !hasStamp(look, otherWriter.branch);
-    // A restored copy that has nothing to send, as in a drill, must not stop the real site.
+    // A site restored from a backup that has nothing to send, as in a recovery drill, must not tell the real site to
+    // stop.
     if (isStranger && !this.hasBacklog && this.own === undefined) return undefined;
     this.copy.otherWriter = undefined;
     if (!isStranger) return undefined;
@@ -234,7 +271,10 @@ export class Track {
     return { through, bytes: this.batchBytes, entryBytes, withLabels, lateSince: undefined };
   }
 
-  /** Gives up the branch by rule 4. Late samples need a new branch, too, but wait until the others are sent. */
+  /**
+   * Abandons this process's branch if its checkpoint is missing or has changed (rule 4 in `marks.ts`). Sending
+   * out-of-order samples also requires a new branch, but that waits until the rest of the backlog is sent.
+   */
   private checkOwn({ stamps }: Look): void {
     const stamp = stamps.find(({ branch }) => branch === this.own?.branch);
     const isIntact = stamp !== undefined && stamp.note === this.own?.note;
@@ -251,7 +291,8 @@ export class Track {
     this.account ??= ledger.open(this.source.key, look);
     this.account.added = look.added;
     this.account.last = look.last;
-    // A changed value waits, although it is no new item.
+    // Count at least one unsent item if anything is left to send: an overwritten sample must be sent although it does
+    // not increase `added`.
     this.account.unsent = Math.max(look.added - count, hasMore ? 1 : 0);
     const confirmed = this.copy.confirmed && startOf(this.copy.confirmed, look.stamps).mark;
     this.isOvertaken =
@@ -259,13 +300,17 @@ export class Track {
       look.stamps.some(
         (each) => each.branch !== this.own?.branch && each.mark.through > confirmed.through,
       );
-    // The outbox of another process deletes what that process has sent. Only the centre can tell this from a loss.
+    // Another process's outbox deletes the entries that it has sent, which looks like a loss from here. In that case,
+    // trust only the loss count that the centre has confirmed.
     const total = confirmed && this.isOvertaken && look.hasOutbox ? confirmed.lost : lost;
     ledger.noteTotal(this.account.name, this.source.key, total);
     return this.account;
   }
 
-  /** The late samples of our own branch are in no hole yet. */
+  /**
+   * Whether our own checkpoint has recorded out-of-order samples. They are not yet part of any range to resend
+   * (`hole`).
+   */
   private hasLate({ stamps }: Look): boolean {
     return stamps.some(({ branch, late }) => late && branch === this.own?.branch);
   }
@@ -278,7 +323,10 @@ export class Track {
     this.stamps.forget();
   }
 
-  /** The key is then read again: a late sample that came after the look is noted only in the older stamps. */
+  /**
+   * Creates a new branch with its first checkpoint. The key must then be read again, because an out-of-order sample
+   * written since the last read is recorded only in the older checkpoints.
+   */
   private *openBranch(number: number, note: string, obsolete: readonly Stamp[]): Visit {
     const own = {
       branch: `${number}.${nameTagOf(this.source.key)}${this.options.randomName()}`,
@@ -337,8 +385,10 @@ export class Track {
       const fresh = start.hole ? mark.count - mark.lost - (start.count - start.lost) : page.count;
       return [retentionMs ? `${fresh} ${retentionMs}` : `${fresh}`, `${labels.length}`, ...labels];
     }
-    // Without a common branch, the stream was created again, or is a copy from before its first batch. An entry with the
-    // same time and content is the same in both cases. But a counter or a clock at 1970 gives equal IDs to different ones.
+    // If the site and the centre have no branch in common, the stream was either recreated or restored from before its
+    // first batch. In both cases, entries with the same timestamp ID and content are the same entry. But IDs from a
+    // counter or a clock at 1970 can repeat for different entries, so the flag tells the centre not to treat those as
+    // duplicates.
     const isStranger = cursors.size > 0 && !stamps.some(({ branch }) => cursors.has(branch));
     const flag = isStranger && parsePosition(page.words[0] ?? "0-0") < firstRealTime ? "1" : "0";
     return [length ? `${flag} ${length}` : flag];
@@ -351,12 +401,18 @@ export class Track {
     return { kind: "send", batch: finish() };
   }
 
-  /** Returns a write without items. `rival` is a branch that must stop, or "". */
+  /**
+   * Returns a write for the centre that carries no items. `rival` names another site's branch that must stop sending,
+   * or is "".
+   */
   touch(rival = this.copy.rival): Batch {
     return { ...this.copy.touch(this.options.randomName(), rival), items: 0, isLast: false };
   }
 
-  /** After a refusal, a batch has one item until the centre takes one. That keeps retries cheap. */
+  /**
+   * Called after the centre has refused a request. Limits batches to one item until the centre accepts one, which keeps
+   * retries cheap.
+   */
   slowDown(): void {
     this.batchBytes = 1;
     this.next = undefined;
@@ -368,7 +424,10 @@ export class Track {
     this.quiet = undefined;
   }
 
-  /** A request has got no reply, or the centre may have changed. */
+  /**
+   * Invalidates what we know about the centre, and abandons any upload of a large entry. Called when a request got no
+   * reply, or when the centre's state may have changed.
+   */
   doubt(): void {
     this.copy.doubt();
     this.upload = undefined;
@@ -380,7 +439,7 @@ export class Track {
     const verdict = copy.onAnswer(question, reply);
     if (copy.isVerified && !wasVerified) {
       this.hasBacklog = true;
-      // Until the next look, the batches without a reply count as unsent.
+      // Until the key is read again, count the items of unanswered batches as unsent.
       if (account) Object.assign(account, { unsent: backlogOf(account), unconfirmed: 0 });
     }
     this.afterReply();
@@ -412,7 +471,10 @@ function hasStamp({ stamps }: Look, name: string): boolean {
   return stamps.some(({ branch }) => branch === name);
 }
 
-/** A stamp that cannot be written because its key was deleted or replaced is no failure. */
+/**
+ * Converts a failed checkpoint write into an outcome. If the key was deleted or replaced, this is not an error, and the
+ * key is simply read again.
+ */
 function refusalOf(reply: Reply): Outcome {
   const isRefused = reply.type === "error" && failureOf(reply).kind === "refused";
   return isRefused ? { kind: "refused", reason: reply.text } : { kind: "again" };

@@ -1,4 +1,7 @@
-/** The servers of the centre. Each node must prove that it belongs to the centre, and retries are spaced out to save traffic. */
+/**
+ * Manages the uplink's connections to the centre. Each announced node must prove that it belongs to the centre's
+ * cluster, and retries are spaced out to save traffic.
+ */
 
 import { Backoff } from "../../remote/backoff.ts";
 import { parseClusterSlots } from "../../remote/slot-map.ts";
@@ -10,14 +13,23 @@ import { leadsToSite } from "./same-server.ts";
 import { isForbidden, isTemporary, Servers, searchMs } from "./servers.ts";
 import type { SiteServers } from "./site-servers.ts";
 
-/** Bounds the time to find a large cluster again if the node of the URL never returns. */
+/**
+ * Caps `pauseFactorOf`. This limits how long it takes to find a large cluster again if the node named in the centre's
+ * URL never comes back.
+ */
 const pauseFactorMax = 12;
 
 export class CentreServers extends Servers {
-  /** From the last reply of the URL's node, or of a node that has proved itself. */
+  /**
+   * The node IDs in the last CLUSTER SLOTS reply, which came from the node named in the URL or from a node that passed
+   * `checkServer`.
+   */
   private nodeIds = new Set<string>();
   private lastSlots: Reply | undefined;
-  /** Grows while errors keep making us ask for slots that have not changed. */
+  /**
+   * The pause between CLUSTER SLOTS requests. It grows while errors keep triggering requests whose replies show no
+   * change.
+   */
   private readonly surveyPause = new Backoff();
 
   constructor(
@@ -43,10 +55,12 @@ export class CentreServers extends Servers {
     const reply = await connection.call(["CLUSTER", "SLOTS"]);
     if (reply === undefined || nodeIdsIn(reply).some((id) => this.nodeIds.has(id)))
       return undefined;
-    // If the user may not see the IDs, the only evidence is that this node accepts the same login with the same restriction.
+    // If the user may not run CLUSTER SLOTS, the node IDs cannot be compared. The only evidence of membership is then
+    // that this node accepts the same login and applies the same restriction.
     if (isForbidden(reply) && this.slotsRefusal !== undefined) return undefined;
     if (isForbidden(reply) || isTemporary(reply)) return reply.text;
-    // The centre may have been rebuilt with new IDs, which only the node of the URL can confirm.
+    // The centre may have been rebuilt with new node IDs. Only the node named in the URL can confirm that, so connect
+    // to it.
     void this.seed.open();
     return "this server does not belong to the centre's cluster";
   }
@@ -56,7 +70,10 @@ export class CentreServers extends Servers {
     return "The centre announces this address; if it is wrong, set cluster-announce-ip there, or cluster-announce-hostname and cluster-preferred-endpoint-type";
   }
 
-  /** Together, the announced nodes that fail are tried about as often as a single server. */
+  /**
+   * Lengthens a node's retry pause by the number of failing nodes, so that all of them together are retried about as
+   * often as a single server would be.
+   */
   pauseFactorOf(peer: Peer): number {
     if (peer === this.seed) return 1;
     const tried = this.openPeers.length > 0 ? this.primaries : this.peers;
@@ -65,7 +82,7 @@ export class CentreServers extends Servers {
   }
 
   override onEvent(peer: Peer, event: PeerEvent): void {
-    // The line is back, so the other nodes need not wait for the end of their pauses.
+    // The network link works again, so the other nodes can be retried without waiting for their pauses to end.
     if (event === "recovered" && this.openPeers.length === 1) this.skipPauses();
     super.onEvent(peer, event);
   }
@@ -97,7 +114,10 @@ export class CentreServers extends Servers {
   }
 }
 
-/** Some proxies answer CLUSTER SLOTS without IDs. The addresses then stand in for them. */
+/**
+ * Returns the node IDs in a CLUSTER SLOTS reply. Some proxies omit the IDs, in which case the addresses are used
+ * instead.
+ */
 function nodeIdsIn(slots: Reply): string[] {
   return parseClusterSlots(slots)
     .flatMap(({ nodes }) => nodes)

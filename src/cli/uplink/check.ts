@@ -1,4 +1,4 @@
-/** `atoll uplink --check`: tests whether the centre would take the site's data. */
+/** Implements `atoll uplink --check`, which tests whether the centre would accept the site's login and data. */
 
 import { addressText } from "../../base/net/address.ts";
 import { keyHashSlot } from "../../base/redis/hash-slot.ts";
@@ -13,7 +13,10 @@ import type { UplinkOptions } from "./options.ts";
 import type { Peer } from "./peer.ts";
 import type { Servers } from "./servers.ts";
 
-/** Made-up names for each pattern. They reach every node that has a share of the slots worth mentioning. */
+/**
+ * The number of example key names to generate per pattern. It is enough to hit every node that owns a significant share
+ * of the slots.
+ */
 const namesPerPattern = 1000;
 
 const seriesWarnings: Readonly<Record<string, string>> = {
@@ -36,7 +39,9 @@ export async function check(options: UplinkOptions): Promise<number> {
   return 0;
 }
 
-/** Returns a key that matches the pattern for each node that such keys go to. */
+/**
+ * Generates key names that match the pattern, and returns one for each node of the centre that would receive such keys.
+ */
 function examplesOf(pattern: string, prefix: string, centre: Servers): Iterable<string> {
   const examples = new Map<Peer | undefined, string>();
   for (let number = namesPerPattern; number > 0; number--) {
@@ -50,7 +55,10 @@ function examplesOf(pattern: string, prefix: string, centre: Servers): Iterable<
   return examples.values();
 }
 
-/** Returns a problem. */
+/**
+ * Tests whether the site's user could write this key at the centre. Returns an error message if not, and adds lesser
+ * problems to `warnings`.
+ */
 async function tryKey(
   centre: Servers,
   { prefix, limits }: UplinkOptions,

@@ -1,10 +1,13 @@
-/** A connection to a server at either end of an uplink. It batches requests, and records what `Peer` needs to choose its pauses. */
+/**
+ * A connection from the uplink to a server of the site or the centre. It batches requests, and records the activity
+ * from which `Peer` decides how long to wait before reconnecting.
+ */
 import type { RespClient } from "../../remote/resp-client.ts";
 import type { Loss } from "../../resp/link.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { Command } from "../../uplink/source.ts";
 
-/** A connection counts as idle after this share of the timeout without traffic. */
+/** A connection counts as idle once it has had no traffic for this fraction of the timeout. */
 export const idleShareOfTimeout = 0.1;
 
 interface Request {
@@ -33,7 +36,7 @@ export class Connection {
     return this.client.link.loss;
   }
 
-  /** The time from the opening to the last received byte. */
+  /** The time between opening the connection and receiving its most recent byte. */
   get workedMs(): number {
     return this.client.link.receivedMs - this.openedMs;
   }
@@ -47,7 +50,10 @@ export class Connection {
     return this.unanswered === 0 || quietMs >= idleShareOfTimeout * this.timeoutMs;
   }
 
-  /** Resolves with undefined if the connection ends first. The requests of one turn leave in one write. */
+  /**
+   * Sends a command, and resolves with undefined if the connection closes before the reply arrives. All commands from
+   * one turn of the event loop are sent in a single write.
+   */
   call(command: Command): Promise<Reply | undefined> {
     if (this.unanswered++ === 0) this.askedMs = performance.now();
     return new Promise((done) => {

@@ -1,4 +1,7 @@
-/** Finds the streams and time series of a site that match, again and again. */
+/**
+ * Periodically scans the site for streams and time series that match the uplink's patterns, and reports them to the
+ * forwarder.
+ */
 import { globMatch } from "../../base/text/glob.ts";
 import { namePart, streamOfStampsKey } from "../../uplink/names.ts";
 import type { Source } from "../../uplink/source.ts";
@@ -11,9 +14,15 @@ export const typeNames = [
   ["series", "TSDB-TYPE"],
 ] as const;
 const keysPerStep = "1000";
-/** The pause after a pass grows with its steps, so that a large keyspace costs the site no larger share of its time. */
+/**
+ * The pause after a scan grows by this much per SCAN call, so that scanning a large keyspace does not take a larger
+ * share of the site's time.
+ */
 const pauseMsPerStep = 100;
-/** A search remembers at most this many keys that may be in a loop, and this many prefixes of other sites. */
+/**
+ * A scan remembers at most this many keys that may be part of a forwarding loop, and at most this many prefixes of
+ * other sites.
+ */
 const namesMax = 100_000;
 
 export interface DiscoveryOptions {
@@ -22,14 +31,14 @@ export interface DiscoveryOptions {
   readonly intervalMs: number;
   has(key: string, type: Source["type"]): boolean;
   onKey(key: string, type: Source["type"]): void;
-  /** After each pass that has missed nothing. */
+  /** Called after each scan that covered the whole site without an error. */
   onSearch(): void;
 }
 
 export class Discovery {
-  /** All primaries were searched once. */
+  /** True once a scan has covered all primaries. */
   hasPassed = false;
-  /** Why the last pass has missed a part of the site. */
+  /** The reason why the last scan missed part of the site, or undefined if it was complete. */
   problem: string | undefined;
   /** The patterns that have never matched. */
   readonly unmatched: Set<string>;
@@ -55,10 +64,12 @@ export class Discovery {
     }
   }
 
-  /** Returns a problem. */
+  /** Scans the site once and reports new keys. Returns an error message if the scan was incomplete. */
   private async search(): Promise<string | undefined> {
     const { patterns, prefix, has, onKey } = this.options;
-    /** New keys with our prefix in their names. */
+    /**
+     * New keys whose names contain our own prefix. They may be copies of our data that another uplink has sent back.
+     */
     const suspects = new Map<string, Source["type"]>();
     let problem: string | undefined;
     for (const [type, name] of typeNames) {
@@ -84,16 +95,22 @@ export class Discovery {
     return problem;
   }
 
-  /** The hashes of uplinks show which prefixes send to this server, and which streams were deleted while we did not run. */
+  /**
+   * Handles a bookkeeping hash of an uplink that the scan has found. The names of these hashes reveal which prefixes
+   * send to this server, and which streams were deleted while this uplink was not running.
+   */
   private onHash(name: string, senders: Set<string>): void {
     const sender = name.slice(0, name.indexOf(namePart));
     if (sender !== "" && senders.size < namesMax) senders.add(sender);
     const stream = streamOfStampsKey(this.options.prefix, name);
-    // A visit deletes the hash if it finds no stream.
+    // Report the stream even though it may no longer exist. If it does not, polling it deletes the leftover hash.
     if (stream !== undefined && this.matches(stream)) this.options.onKey(stream, "stream");
   }
 
-  /** Such a key begins with the prefix of a sender, and ends with our prefix and the name of one of our keys. */
+  /**
+   * Whether the key is a copy of our own data that was sent back to us. Its name then starts with the prefix of an
+   * uplink that sends here, and ends with our prefix followed by the name of one of our keys.
+   */
   private isOwnCopy(
     key: string,
     type: Source["type"],
@@ -127,7 +144,7 @@ export class Discovery {
   }
 }
 
-/** Scans all primaries of one end, and returns a problem. */
+/** Runs SCAN on all primaries of the site or the centre. Returns an error message if any of the scans failed. */
 export async function scanPrimaries(
   end: Servers,
   pattern: string,

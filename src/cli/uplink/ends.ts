@@ -1,10 +1,13 @@
-/** Creates the two ends of an uplink, for the forwarder and for `--check`. */
+/**
+ * Creates the objects that connect an uplink to its two ends, the site and the centre. The forwarder, the jobs and
+ * `--check` use them.
+ */
 import { CentreServers } from "./centre-servers.ts";
 import type { UplinkOptions } from "./options.ts";
 import type { Servers } from "./servers.ts";
 import { SiteServers } from "./site-servers.ts";
 
-/** Neither end connects before its `refresh` is called. */
+/** No connection to the site or the centre is opened until `refresh` is called on the returned object. */
 export function openEnds(
   options: UplinkOptions,
   onCentreNews: () => void,

@@ -1,4 +1,7 @@
-/** Collects what is wrong with an uplink. A trouble makes its state `failing`. A warning is shown beside any state. */
+/**
+ * Collects an uplink's current problems for the reporter. Any entry in `troubles` puts the uplink in the state
+ * `failing`, whereas `warnings` can accompany any state.
+ */
 import { addressText } from "../../base/net/address.ts";
 import { type Forwarder, keysMax } from "./forwarder.ts";
 import type { Key } from "./key.ts";
@@ -6,12 +9,15 @@ import { evictsAnyKey, isList, reasons } from "./messages.ts";
 import type { UplinkOptions } from "./options.ts";
 import type { Servers } from "./servers.ts";
 
-/** A key is failing from this many failures in a row. */
+/** A key is reported as failing after this many consecutive failures. */
 const failuresMin = 2;
 const shownKeyLengthMax = 80;
 
 export interface Findings {
-  /** The most important comes first. All keys share one message. */
+  /**
+   * Problems that put the uplink in the state `failing`, most important first. All failing keys are summarized in one
+   * message.
+   */
   readonly troubles: readonly string[];
   readonly warnings: readonly string[];
   readonly failingKeys: number;
@@ -53,7 +59,8 @@ export function findingsOf(forwarder: Forwarder, options: UplinkOptions, nowMs: 
     ...about(({ track }) => track.outbox?.lacksGroups && reasons.lacksGroups),
     ...about(({ track: { outbox } }) => outbox?.heldBy && reasons.heldBack(outbox.heldBy)),
     ...unmatched.filter((pattern) => !isList(pattern)).map(reasons.unmatched),
-    // The centre learns only the first warning, so this one, which costs no data and may last for years, comes last.
+    // Only the first warning is reported to the centre. This warning comes last because it involves no data loss and
+    // may persist for years.
     ...about(({ track }) => track.source.place === "denied" && reasons.visibleGroup),
   ];
   const failingKeys = troubles.length && keys.filter((key) => troubleOf(key, centre, nowMs)).length;

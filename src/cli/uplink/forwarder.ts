@@ -1,4 +1,7 @@
-/** Performs what the tracks of all keys ask for: visits each key once in a round, and again while it has a backlog. */
+/**
+ * The main loop of an uplink, which performs the I/O for the `Track` of each key. It polls every key once per round,
+ * and keeps polling and sending while a key has a backlog.
+ */
 
 import { unreachable } from "../../base/assert.ts";
 import { addressText } from "../../base/net/address.ts";
@@ -24,19 +27,34 @@ import { questionBytes, Verifier } from "./verifier.ts";
 import { performVisit } from "./visit.ts";
 
 export const keysMax = 100_000;
-/** Each may read one batch, so this bounds the replies that the site holds. */
+/**
+ * The maximum number of keys that are polled at once. Each poll may read one batch, so this limits the reply data that
+ * the site has to buffer.
+ */
 const visitsMax = 16;
-/** A visit needs a few readings after a change. Many in a row mean that something undoes our writes. */
+/**
+ * The maximum number of consecutive re-reads of a key. A few are normal after a change, but many mean that something
+ * keeps undoing our writes at the site.
+ */
 const readingsMax = 20;
 /** Backlogs are counted at least this often, however long the interval between batches is. */
 const roundMsMax = 5000;
-/** An hour by default. A site that has told us to stop counts as gone when it has not written for this long. */
+/**
+ * When another site with the same prefix has told us to stop, we consider it gone once it has not written for this many
+ * rounds (an hour by default).
+ */
 const rivalRounds = 720;
-/** Estimated garbage per visit and per item. Half of it survives a collection. The runtime alone collects too late. */
+/**
+ * Estimated garbage per poll of a key and per item, in bytes. Half of it survives a collection. We trigger collections
+ * from this estimate, because the runtime would start them too late.
+ */
 const visitGarbageBytes = 16_000;
 const itemGarbageBytes = 2000;
 
-/** The cause of failures that any successful visit ends. */
+/**
+ * The `Failure.cause` for a key that could not be read at the site. Any successful poll of the key clears such a
+ * failure.
+ */
 const unreadable = "unreadable";
 
 export class Forwarder {
@@ -45,16 +63,22 @@ export class Forwarder {
   readonly line: Line;
   readonly discovery: Discovery;
   readonly verifier: Verifier;
-  /** By type and name. */
+  /** All keys that are being forwarded, indexed by their type and name. */
   readonly keys = new Map<string, Key>();
   readonly ledger = new Ledger();
   sent = 0;
-  /** Gets events that belong in the log, but change no state. */
+  /** Called for events that should be logged but do not change the uplink's state. */
   onNotice: (key: Key, text: string) => void = () => undefined;
-  /** Keys that may send, and keys whose backlog only has to be counted, because the line is full or it is not time to send. */
+  /**
+   * The queues of keys to poll. Keys in `due` may send data. Keys in `toCount` only have their backlog counted, because
+   * the send window is full or it is not yet time to send.
+   */
   private readonly due = new Set<Key>();
   private readonly toCount = new Set<Key>();
-  /** Keys with a backlog that have just got a connection or their cursors. Their first batches go before all routine work. */
+  /**
+   * Keys with a backlog that have just become able to send, because the centre has connected or has returned their
+   * cursors. Their first batches take priority over all routine work.
+   */
   private readonly urgent = new Set<Key>();
   private readonly retries: Retries;
   private readonly largeReads = new LargeReads();
@@ -147,7 +171,8 @@ export class Forwarder {
   private onCentreNews(): void {
     const waiting: Key[] = [];
     for (const key of this.keys.values()) {
-      // A key that has no node yet is read first, because only that tells whether its question is urgent.
+      // Assign a centre node only after the key has been read at the site, because only that read shows whether
+      // querying the centre about the key is urgent.
       if (key.siteConnection !== undefined) this.assignPeer(key);
       if (
         key.peer?.connection !== undefined &&
@@ -177,7 +202,10 @@ export class Forwarder {
     this.pump();
   }
 
-  /** A key with a backlog goes to the end of the queue, so that each gets its share of the line. */
+  /**
+   * Starts polling queued keys, as far as the limits allow. A key that still has a backlog afterwards rejoins the end
+   * of the queue, so that all keys share the bandwidth.
+   */
   private pump(): void {
     const reader = this.largeReads.next;
     if (reader !== undefined) this.due.add(reader);
@@ -215,7 +243,8 @@ export class Forwarder {
     else if (!track.hasBacklog) key.behindMs = undefined;
     if (isDue && outcome.kind !== "again") this.urgent.delete(key);
     this.afterVisit(key, outcome, couldSend);
-    // A key that is stuck at an entry sends nothing, so only a question can show that the entry was skipped.
+    // A key that is blocked by an entry sends nothing. It can therefore only learn that another process skipped the
+    // entry by querying the centre again.
     const isStuck = outcome.kind === "refused" || outcome.kind === "large";
     if (isStuck && key.failure?.isPaused && track.isOvertaken) track.doubt();
     if (maySend && (track.hasBacklog || !track.copy.isVerified)) key.peer?.wake();
@@ -223,7 +252,7 @@ export class Forwarder {
     this.pump();
   }
 
-  /** `couldSend`: the visit was allowed to send. */
+  /** Acts on the outcome of polling a key. `couldSend` tells whether that poll was allowed to send data. */
   private afterVisit(key: Key, outcome: Outcome, couldSend: boolean): void {
     const { track } = key;
     switch (outcome.kind) {
@@ -242,7 +271,8 @@ export class Forwarder {
         void this.send(key, outcome.batch);
         break;
       case "large":
-        // The key keeps being read, so that it continues as soon as someone deletes the entry.
+        // While a large entry waits to be resent, the key is still polled, so that it resumes as soon as someone
+        // deletes the entry.
         if (
           key.erasures &&
           outcome.bytes >= key.erasures.entryBytes &&
@@ -276,7 +306,10 @@ export class Forwarder {
     }
   }
 
-  /** Waits while the other site writes. It may have been a box that was replaced, so the wait ends when it falls silent. */
+  /**
+   * Holds the key back while another site with the same prefix writes to it at the centre. That writer may have been a
+   * box that has since been replaced, so sending resumes once it has been silent for `rivalMs`.
+   */
   private standBack(key: Key): void {
     const { track } = key;
     const { head } = track.copy;
@@ -310,7 +343,8 @@ export class Forwarder {
     this.onVerdict(key, verdict, 0);
     this.sent += batch.items;
     if (batch.isLast) key.behindMs = track.waiting > 0 ? performance.now() : undefined;
-    // The parts of a large entry leave the head as it is.
+    // Sending a part of a large entry does not count as a write, because it does not change the `head` field at the
+    // centre.
     if (batch.kind !== "part") key.writtenMs = performance.now();
     if (batch.account !== undefined && key.failure?.end === "centre") this.retries.succeed(key);
     if (!isAlone) return;
@@ -333,7 +367,10 @@ export class Forwarder {
     key.track.slowDown();
   }
 
-  /** A visit that only counts cannot show that a failure to send is over, but it can for a failure to read. */
+  /**
+   * Records a failure at the site. `isOfSending` means that it occurred while preparing to send. A later poll that only
+   * counts the backlog cannot clear such a failure, but it does clear a plain read failure.
+   */
   private failAtSite(key: Key, reason: string, isOfSending: boolean): void {
     key.readings = 0;
     this.urgent.delete(key);

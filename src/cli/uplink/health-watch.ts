@@ -1,4 +1,7 @@
-/** For `--send-health`: judges the uplink's own site as `atoll status HOST:PORT` does, and keeps that verdict fresh. */
+/**
+ * Implements `--send-health`: periodically checks the health of the uplink's own site, as `atoll status HOST:PORT`
+ * does, and caches the verdict for the status record.
+ */
 import { atollVersion } from "../../base/version.ts";
 import { keepingOf } from "../../deployment/keeper.ts";
 import { isProblem } from "../../deployment/problem.ts";
@@ -8,14 +11,14 @@ import type { DeploymentAccess } from "../../remote/deployment.ts";
 import type { Servers } from "./servers.ts";
 
 const everyMsMax = 60_000;
-/** An older verdict is not sent. */
+/** A verdict older than this is not sent. The site is reported as unchecked instead. */
 const ageMsMax = 2 * everyMsMax;
 
 const unchecked: SiteHealth = { verdict: "at-risk", causes: ["unchecked"], release: atollVersion };
 
 export class HealthWatch {
   private latest = { health: unchecked, atMs: -Infinity };
-  /** When the check that is running has begun. */
+  /** The start time of the running check, or undefined if none is running. */
   private begunMs: number | undefined;
 
   constructor(
@@ -23,7 +26,7 @@ export class HealthWatch {
     private readonly everyMs: number,
   ) {}
 
-  /** Checks the site if that is due. */
+  /** Checks the site's health if the next check is due. */
   async refresh(nowMs: number): Promise<void> {
     const dueMs = this.latest.atMs + Math.min(this.everyMs, everyMsMax);
     if (this.begunMs !== undefined || nowMs < dueMs) return;
@@ -32,7 +35,10 @@ export class HealthWatch {
     this.begunMs = undefined;
   }
 
-  /** There is no fresh verdict, as at the start or after an outage, but one is worth waiting for. */
+  /**
+   * Whether the caller should wait for a running check because there is no recent verdict, as at startup or after an
+   * outage.
+   */
   isPending(nowMs: number): boolean {
     return this.isStale(nowMs) && this.begunMs !== undefined && nowMs < this.begunMs + everyMsMax;
   }
@@ -46,12 +52,15 @@ export class HealthWatch {
   }
 }
 
-/** Returns only codes, because the texts of findings have the addresses of nodes and the names of boxes. */
+/**
+ * Checks the site's health. Causes are returned only as codes, because the full messages would reveal node addresses
+ * and box names to the centre.
+ */
 export async function judgeOwnSite(
   site: Servers,
   accessOf: () => DeploymentAccess,
 ): Promise<SiteHealth> {
-  // Uplinks without the option do not spend memory on these modules.
+  // Imported lazily, so that uplinks without `--send-health` do not spend memory on these modules.
   const { collectDeployment } = await import("../../remote/deployment.ts");
   const { judge, judgeUnasked } = await import("../../deployment/judge.ts");
   const { address } = site.openPeers[0] ?? site.primaries[0]!;

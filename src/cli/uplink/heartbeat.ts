@@ -1,8 +1,10 @@
 /**
- * Chooses the keys that show whether a node of the centre still has what it has confirmed.
+ * Chooses the keys that the verifier checks in each heartbeat, to detect whether a node of the centre has lost writes
+ * that it had confirmed.
  *
- * A server that loses writes loses the last ones before that moment. The very last one went to a key that was written since
- * the previous heartbeat, or to the last key written before it. So it is enough to ask for these keys, however many are idle.
+ * A server that loses writes always loses its most recent ones. The latest lost write went either to a key written
+ * since the previous heartbeat, or to the last key written before that heartbeat. Checking these keys is therefore
+ * enough, no matter how many other keys are idle.
  */
 
 import { dayMs } from "../../base/text/duration.ts";
@@ -18,7 +20,10 @@ export function keysToAsk(keys: readonly Key[], lastBeatMs: number): Key[] {
   return lastBefore === undefined ? asked : [...asked, lastBefore];
 }
 
-/** Eviction can take any key. So each heartbeat also checks those whose last check is oldest, enough to reach all in a day. */
+/**
+ * The centre can evict any key, so each heartbeat also checks the keys that have gone unchecked the longest. Returns
+ * enough of them to cover all keys in a day.
+ */
 export function keysInTurn(keys: readonly Key[], heartbeatMs: number): Key[] {
   return keys
     .filter(({ check }) => check !== "full")

@@ -1,4 +1,7 @@
-/** What the tool keeps for each key, beside its track. */
+/**
+ * The scheduling and retry state that the forwarder keeps for each key, in addition to the protocol state in the key's
+ * `Track`.
+ */
 import type { Track } from "../../uplink/track.ts";
 import type { Connection } from "./connection.ts";
 import type { Peer } from "./peer.ts";
@@ -6,24 +9,30 @@ import type { Peer } from "./peer.ts";
 export interface Failure {
   readonly end: "site" | "centre";
   readonly reason: string;
-  /** Keys with the same cause take turns in trying again. Undefined if the cause is the key's own. */
+  /**
+   * Identifies a cause that several keys may share. Such keys take turns to retry. Undefined if the cause is specific
+   * to this key.
+   */
   readonly cause: string | undefined;
-  /** In a row. One is usual after a slot has moved. */
+  /** The number of consecutive failures. A single failure is normal after a slot has moved. */
   readonly count: number;
   readonly pauseMs: number;
   readonly untilMs: number;
-  /** Nothing is sent or asked for the key, but its backlog is still counted. */
+  /** While this is true, no data or query is sent to the centre for the key, but its backlog is still counted. */
   isPaused: boolean;
 }
 
-/** The centre has lost the key with its hash, or the parts of a large entry. */
+/**
+ * Records that the centre has lost either a key together with its state hash, or the uploaded parts of a large entry.
+ * It is used to delay repeated resending.
+ */
 export interface Erasures {
   readonly reason: string;
-  /** Smaller entries need not wait. */
+  /** Large entries of at least this size are held back until `resendMs`. Smaller entries need not wait. */
   readonly entryBytes: number;
-  /** In a row. */
+  /** The number of consecutive times that the centre has lost the data. */
   readonly count: number;
-  /** When the data may be sent again, and when all this is forgotten. */
+  /** `resendMs` is the earliest time to send the data again, and `untilMs` is the time when this record expires. */
   readonly resendMs: number;
   readonly untilMs: number;
 }
@@ -33,33 +42,51 @@ export interface Key {
   readonly siteSlot: number;
   readonly centreSlot: number;
   siteConnection?: Connection | undefined;
-  /** The node of the centre that has told the cursors. */
+  /** The node of the centre that serves this key, and from which its cursors were read. */
   peer?: Peer | undefined;
-  /** What the centre must be asked although the key is verified: only for its head, or also whether the key exists. */
+  /**
+   * A pending check at the centre, due even if the key is already verified. `head` only compares the ID of the last
+   * write, and `full` also checks that the key still exists.
+   */
   check?: "head" | "full" | undefined;
   isAsking: boolean;
   isVisited: boolean;
   isGone: boolean;
-  /** Visits in a row that had to be repeated. */
+  /** The number of consecutive polls that ended with the need to read the key again. */
   readings: number;
   failure?: Failure | undefined;
-  /** After a refusal, only one request is sent until the centre takes it. */
+  /**
+   * Set after the centre has refused a request. Only one trial request at a time is then sent, until the centre accepts
+   * one.
+   */
   trial?: "due" | "sent" | undefined;
-  /** When the centre last took a write, and when it last passed a full check. 0: never. */
+  /**
+   * `writtenMs` is when the centre last accepted a write for this key, and `checkedMs` is when the key was last fully
+   * checked there. 0 means never.
+   */
   writtenMs: number;
   checkedMs: number;
-  /** Since when the centre has lacked something. */
+  /** The time since which this key has had data that the centre has not confirmed. */
   behindMs?: number | undefined;
   erasures?: Erasures;
   /** The size of the last large entry that was read. */
   largeBytes?: number;
-  /** While another site has told us to stop: its last write, and when we first saw that. */
+  /**
+   * Set when another site with the same prefix has told us to stop. It holds the ID of that site's last write, and the
+   * time when we first saw that ID.
+   */
   outranked?: { readonly head: string; readonly sinceMs: number } | undefined;
-  /** We have told another site to stop, which is reported until this time. Unless it `isLive`, it may have been our own past. */
+  /**
+   * Set when we have told another site with the same prefix to stop. The conflict is reported until `untilMs`. If
+   * `isLive` is false, the other writer may have been this site itself before a restore.
+   */
   rival?: { readonly untilMs: number; readonly isLive: boolean };
 }
 
-/** Orders waiting keys so that those which the last connection has not reached come first. */
+/**
+ * Sorts keys by the time of their last write, oldest first, so that keys which got no turn on the previous connection
+ * are served first.
+ */
 export function longestWaitingFirst(keys: readonly Key[]): Key[] {
   return keys.toSorted((one, other) => one.writtenMs - other.writtenMs);
 }

@@ -1,11 +1,17 @@
-/** Lets one key at a time read a large entry from the site, and bounds the entries that the tool holds while it sends them. */
+/**
+ * Limits the memory that the forwarder uses for large stream entries. Only one key at a time may read such an entry
+ * from the site, and the total size of those being sent is capped.
+ */
 import type { Key } from "./key.ts";
 
-/** No further entry is read while those in memory, apart from the largest, take this much. */
+/**
+ * The limit on the total size of the large entries in memory, not counting the largest one. An entry that would exceed
+ * it is not read yet.
+ */
 const heldBytesMax = 4 * 1024 * 1024;
 
 export class LargeReads {
-  /** With the size of the key's next entry, in the order of arrival. */
+  /** The keys that are waiting to read a large entry, in order of arrival, each with the size of that entry. */
   private readonly waiting = new Map<Key, number>();
   private readonly holders = new Set<Key>();
   private reader: Key | undefined;
@@ -14,7 +20,7 @@ export class LargeReads {
     return this.waiting.has(key);
   }
 
-  /** Returns the key whose turn it is, if any. */
+  /** Returns the key that may read its large entry now, if any. */
   get next(): Key | undefined {
     if (this.reader !== undefined || this.waiting.size === 0) return undefined;
     for (const key of this.holders)
@@ -33,7 +39,10 @@ export class LargeReads {
     this.waiting.set(key, bytes);
   }
 
-  /** Returns how many bytes the key may read, if it is its turn. */
+  /**
+   * Starts the key's read and returns the number of bytes that it may read. Returns undefined if it is not this key's
+   * turn.
+   */
   begin(key: Key): number | undefined {
     const bytes = this.waiting.get(key);
     if (bytes === undefined || this.next !== key) return undefined;

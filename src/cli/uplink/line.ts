@@ -1,4 +1,7 @@
-/** What an uplink sends to the centre leaves in order, within the rate, and with a bounded amount under way. */
+/**
+ * `Line` represents the network link to the centre. It sends the uplink's requests in order, enforces the rate limit,
+ * and limits the number of bytes in flight.
+ */
 import { sha1Hex } from "../../base/hashes/sha1.ts";
 import { isError, type Reply } from "../../resp/reply.ts";
 import { partBytes } from "../../uplink/large-entry.ts";
@@ -6,11 +9,13 @@ import { bytesOf, type Command } from "../../uplink/source.ts";
 import type { Connection } from "./connection.ts";
 import type { Peer } from "./peer.ts";
 
-/** Fills a line of 1 Mbit/s with a round trip of two seconds. */
+/** The maximum number of bytes in flight. It is enough to saturate a 1 Mbit/s link with a round trip of two seconds. */
 const windowBytesMax = 256 * 1024;
-/** With a rate, the window has what leaves in so many seconds. */
+/** With a rate limit, the data in flight is limited to what can be sent in this many seconds. */
 const windowSeconds = 4;
-/** A request that has got NOSCRIPT this often sends the script's text, even if another request has just done so. */
+/**
+ * After this many NOSCRIPT replies, a request sends the script's full source, even if another request has just sent it.
+ */
 const missesMax = 4;
 
 export class Line {
@@ -18,13 +23,13 @@ export class Line {
   readonly batchBytes: number;
   private readonly windowBytes: number;
   private busyBytes = 0;
-  /** When the rate allows the next request. */
+  /** The earliest time at which the rate limit allows the next request. */
   private freeMs = 0;
   private lastTurn: Promise<void> = Promise.resolve();
-  /** By a script's text: its digest, and how often the text was sent. */
+  /** Maps each script's source to its SHA-1 digest and the number of times that the source was sent with EVAL. */
   private readonly scripts = new Map<string, { readonly digest: string; loads: number }>();
 
-  /** `rate` is in bytes a second. */
+  /** `rate` is in bytes per second. */
   constructor(
     private readonly rate: number,
     private readonly onRoom: () => void,
@@ -33,12 +38,14 @@ export class Line {
     this.windowBytes = Math.min(windowSeconds * rate, windowBytesMax);
   }
 
-  /** No more should be read from the site. */
+  /** Whether the send window is full, in which case no more data should be read from the site. */
   get isFull(): boolean {
     return this.busyBytes >= this.windowBytes;
   }
 
-  /** Resolves with undefined if the connection ends first. */
+  /**
+   * Sends a command within the rate limit. Resolves with undefined if the connection closes before the reply arrives.
+   */
   async send(connection: Connection, command: Command): Promise<Reply | undefined> {
     const bytes = bytesOf(command);
     this.busyBytes += bytes;
@@ -54,8 +61,9 @@ export class Line {
   }
 
   /**
-   * Runs a script with two keys. Behind one connection, a proxy may have several servers. So the script's text is sent by a
-   * request that has got NOSCRIPT, because only that one is sure to reach the server that lacks it.
+   * Runs a script that takes two keys. A proxy may route one connection to several servers. The request that received
+   * NOSCRIPT is therefore repeated with the script's source, because only that request is sure to reach the server that
+   * is missing the script.
    */
   async run({ connection }: Peer, text: string, words: Command): Promise<Reply | undefined> {
     if (connection === undefined) return undefined;

@@ -1,4 +1,7 @@
-/** What an uplink tells its user about a key or its settings. Each message is a clause without a full stop. */
+/**
+ * The warnings and failure reasons that an uplink shows about a key or a setting. They are embedded in log lines and
+ * status output, so they have no final full stop.
+ */
 import type { CentreCopy } from "../../uplink/copy.ts";
 
 const sharedPrefix =
@@ -47,7 +50,10 @@ export const reasons = {
     `no stream or time series matches '${pattern}'${isList(pattern) ? ". For several patterns, give --keys once for each" : ""}`,
 };
 
-/** Such a pattern is taken as it is, because a key may have spaces, and splitting `room *` would send every key. */
+/**
+ * Whether the pattern looks like several patterns separated by spaces. It is still treated as one pattern, because key
+ * names may contain spaces, and splitting `room *` would send every key.
+ */
 export function isList(pattern: string): boolean {
   return /\S\s+\S/.test(pattern);
 }
@@ -56,7 +62,7 @@ export function evictsAnyKey(policy: string): boolean {
   return policy.startsWith("allkeys");
 }
 
-/** An error in a script ends with its place, which tells a user nothing. */
+/** Removes the script digest and line number from the end of a Lua error, because they mean nothing to the user. */
 export function withoutScriptPlace(error: string): string {
   return error.replace(/\.? script: \w+, on @.*/, "").replace(/\.$/, "");
 }

@@ -39,10 +39,13 @@ import {
 } from "../shared/option-rows.ts";
 import type { Access, PeerOptions } from "./peer.ts";
 
-/** At the site, the prefix follows this name, so that `remove` can tell whether its uplink is running. */
+/**
+ * The uplink's name for CLIENT SETNAME. At the site, the prefix is appended, so that `atoll uplink remove` can tell
+ * whether the uplink with that prefix is running.
+ */
 export const clientName = "atoll-uplink";
 const passwordVariable = "ATOLL_UPLINK_PASSWORD";
-/** A frozen node of the site must not hold up the keys of the others for long. */
+/** Caps the timeout for the site's nodes, so that one frozen node cannot delay the keys on other nodes for long. */
 const siteTimeoutMsMax = 10_000;
 const reconnectMsMax = 30_000;
 const reconnectRoundsMax = 6;
@@ -54,17 +57,17 @@ export interface End extends PeerOptions {
 export interface UplinkOptions {
   readonly site: End;
   readonly centre: End;
-  /** These two have one character for each byte. */
+  /** `patterns` and `prefix` are byte strings, with one character per byte. */
   readonly patterns: readonly string[];
   readonly prefix: string;
-  /** Bytes a second. */
+  /** The rate limit, in bytes per second. */
   readonly rate: number;
   readonly intervalMs: number;
   readonly limits: CentreLimits;
   readonly outbox: OutboxOptions | undefined;
   readonly hasProgress: boolean;
   readonly isCheck: boolean;
-  /** Returns the login with which the site is judged. Undefined unless the site has chosen to send its verdict. */
+  /** Returns the login to use for checking the site's health. Undefined without `--send-health`. */
   readonly healthAccess: (() => DeploymentAccess) | undefined;
 }
 
@@ -148,13 +151,17 @@ Three jobs take the arguments of the uplink. On a box of a site, they need none.
     ...loginOptions,
   },
   notes: "The options for login and TLS apply to the site, not to the centre.",
-  // An error must not quote a surplus argument, which may be a URL with a password.
+  // Accept any number of arguments here. The parser's error would quote a surplus argument, which may be a URL that
+  // contains a password.
   wordsMax: Infinity,
 } satisfies CommandTable;
 
 type UplinkValues = ValuesOf<typeof uplinkTable.options>;
 
-/** Returns undefined unless the first word names a job. Throws what is wrong. */
+/**
+ * Returns the options of a job, or undefined if the first argument is not the name of a job. Throws if the options are
+ * invalid.
+ */
 export function jobOptionsOf(
   values: UplinkValues,
   words: readonly string[],
@@ -181,7 +188,7 @@ export function isJobOption(name: string): boolean {
   return Object.hasOwn(jobOptions, name);
 }
 
-/** Throws what is wrong. */
+/** Builds the uplink's options from the parsed arguments. Throws an error for the user if they are invalid. */
 export function uplinkOptionsOf(
   values: UplinkValues,
   words: readonly string[],
@@ -210,7 +217,7 @@ export function uplinkOptionsOf(
   const siteAccess = (): Access => {
     const { user, password } = loginOf(values, tls);
     const login = loginCommands(user, password && toByteText(password), Number(db));
-    // Our readings must not make a key look used, which would change what the site evicts.
+    // NO-TOUCH keeps our reads from marking a key as recently used, which would change which keys the site evicts.
     return {
       tls,
       login,
@@ -276,7 +283,10 @@ function loginCommands(
   return database === 0 ? auth : [...auth, ["SELECT", `${database}`]];
 }
 
-/** A node's certificate must have the name in the URL, or the one by which the centre has named that node. */
+/**
+ * Returns the TLS settings and login for a node of the centre. The node's certificate must match either the host in the
+ * centre's URL or the host that the centre announces for that node.
+ */
 function centreAccess(centre: Centre, node: Address, values: UplinkValues): Access {
   const given = (["cacert", "cert", "key"] as const).flatMap((name) => {
     const path = values[`centre-${name}`];
@@ -297,7 +307,10 @@ function centreAccess(centre: Centre, node: Address, values: UplinkValues): Acce
   };
 }
 
-/** No message has the path, because a user may have put the password in its place. */
+/**
+ * Reads the centre's password from a file. The errors never include the path, because the user may have passed the
+ * password itself by mistake.
+ */
 function passwordIn(path: string): string {
   const read = readSmallFile(path, "It should have only the password");
   if (typeof read !== "string") throw new Error(`the centre's password file ${read.problem}`);

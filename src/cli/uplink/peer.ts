@@ -1,4 +1,7 @@
-/** One server at either end of an uplink. A peer connects and logs in, and decides when to do so again after a failure. */
+/**
+ * A `Peer` represents one server of the site or the centre. It connects, logs in, and decides when to reconnect after a
+ * failure.
+ */
 
 import { messageOf } from "../../base/attempt.ts";
 import { toByteText } from "../../base/bytes/bytes.ts";
@@ -12,41 +15,52 @@ import { Connection, idleShareOfTimeout } from "./connection.ts";
 
 export interface Access {
   readonly tls: TlsOptions;
-  /** Each must succeed. */
+  /** Commands to run after connecting, all of which must succeed. */
   readonly login: readonly Command[];
-  /** These may fail. */
+  /** Optional commands to run after the login. The connection is used even if they fail. */
   readonly wishes: readonly Command[];
-  /** Frees what was loaded for this one connection. */
+  /** Frees the TLS resources that were loaded for this connection. */
   release?(): void;
 }
 
 export interface PeerOptions {
-  /** Reads the files for each connection, so that a new password or certificate needs no restart. Throws if they are bad. */
+  /**
+   * Returns the TLS settings and login for a server. The files are read again for each connection, so that a new
+   * password or certificate needs no restart. Throws if a file is invalid.
+   */
   accessTo(address: Address): Access;
-  /** For connecting, and of silence while a reply is due. */
+  /** The timeout for connecting, and also the longest silence allowed while waiting for a reply. */
   readonly timeoutMs: number;
   readonly pauseMsMax: number;
   /** True for the centre, where each connection may cost money. */
   readonly isMetered: boolean;
 }
 
-/** `recovered` is a login after failed attempts. `lost` is the end of an open connection, and `failed` that of an attempt. */
+/**
+ * `opened` is a successful login, and `recovered` is one that follows failed attempts. `lost` means that an open
+ * connection closed, and `failed` that a connection attempt failed.
+ */
 export type PeerEvent = "opened" | "recovered" | "lost" | "failed";
 
-/** What a peer needs from the end that it belongs to. Each check returns the reason why the server must not be used. */
+/**
+ * The callbacks from a peer to its owner, the `Servers` of the site or the centre. Each check returns the reason why
+ * the server must not be used, or undefined if it may be used.
+ */
 export interface PeerOwner {
   onEvent(peer: Peer, event: PeerEvent): void;
-  /** Runs before anything is sent. */
+  /** Checks the peer's address before a connection is opened. */
   checkAddress?(peer: Peer): Promise<string | undefined>;
-  /** Also runs after a refused login, which it may be able to explain. */
+  /**
+   * Checks the server after the login. It also runs if the login was refused, because it may be able to explain why.
+   */
   checkServer?(
     peer: Peer,
     connection: Connection,
     isLoggedIn: boolean,
   ): Promise<string | undefined>;
-  /** Returns advice for a peer that has never been usable. */
+  /** Returns advice to append to the error message of a peer that has never connected successfully. */
   adviceFor?(peer: Peer): string | undefined;
-  /** Returns the factor by which the peer's longest pause is extended. */
+  /** Returns the factor by which to multiply the peer's maximum pause between connection attempts. */
   pauseFactorOf?(peer: Peer): number;
 }
 
@@ -55,20 +69,26 @@ interface Failure {
   readonly isCostly: boolean;
 }
 
-/** After an attempt that costs many bytes, the pause may grow to this multiple of the usual maximum. */
+/**
+ * After a failed attempt that used a lot of traffic, the retry pause may grow to this multiple of the usual maximum.
+ */
 export const longPauseFactor = 10;
 const idleLossesBeforeRest = 2;
 const restTimeoutsMin = 2;
 const restTimeoutsMax = 30;
 
 export class Peer {
-  /** Why the last connection or attempt has failed, until the next one succeeds. One character for each byte. */
+  /**
+   * The reason why the last connection or connection attempt failed, as a byte string. It is cleared when an attempt
+   * succeeds.
+   */
   trouble: string | undefined;
-  /** Undefined unless it is open and logged in. */
+  /** The current connection. Undefined unless it is open and logged in. */
   connection: Connection | undefined;
   /**
-   * The peer stays disconnected on purpose, because something keeps ending its idle connections. This remains true until
-   * the next attempt has ended, so that the server does not seem unreachable during the handshake.
+   * True while the peer is resting: it stays disconnected on purpose, because something keeps closing its idle
+   * connections. This remains true until the next attempt has finished, so that the server does not seem unreachable
+   * during the handshake.
    */
   isResting = false;
   private opening: Promise<void> | undefined;
@@ -100,7 +120,10 @@ export class Peer {
     return this.opening !== undefined;
   }
 
-  /** Resolves when the attempt has ended. No attempt is made during a rest, or during the pause after a failure. */
+  /**
+   * Connects if necessary, and resolves when the attempt has finished. No attempt is made during a deliberate
+   * disconnection (`isResting`), or during the pause after a failure.
+   */
   open(): Promise<void> | undefined {
     if (this.connection === undefined && this.pause.leftMs <= 0 && this.rest.leftMs <= 0) {
       this.opening ??= this.connect()
@@ -110,7 +133,10 @@ export class Peer {
     return this.opening;
   }
 
-  /** Ends a rest and connects, because data is waiting. It does not shorten the pause after a failure. */
+  /**
+   * Reconnects a peer that is disconnected on purpose (`isResting`), because data is waiting. It does not shorten the
+   * pause after a failure.
+   */
   wake(): void {
     if (!this.isResting) return;
     this.rest.skip();
@@ -198,17 +224,22 @@ export class Peer {
   }
 
   private countIdleLoss({ workedMs, wasIdle, hasCarriedData }: Connection): void {
-    // A connection that has outlasted the longest rest shows that the heartbeat keeps connections alive here.
+    // If the connection worked for longer than the longest deliberate disconnection, the heartbeat evidently keeps
+    // connections alive on this network. Forget the earlier idle drops.
     if (workedMs > restTimeoutsMax * this.options.timeoutMs) {
       this.idleLosses = 0;
       this.rest.reset();
     }
-    // Once the pattern is known, each rare reading costs one handshake, and not three.
+    // Once idle connections are known to be dropped, count the drop even if the connection carried data. An occasional
+    // item then costs one handshake instead of three.
     const counts = !hasCarriedData || this.idleLosses >= idleLossesBeforeRest;
     this.idleLosses = wasIdle && counts ? this.idleLosses + 1 : 0;
   }
 
-  /** Connections that keep ending before they are of any use must not be opened as fast as possible. */
+  /**
+   * Whether a closed connection was useful or long-lived enough to reset the backoff. Connections that keep closing
+   * before they are of any use must not be reopened in a tight loop.
+   */
   private wasSound({ hasDelivered, workedMs, wasIdle, openedMs }: Connection): boolean {
     const { timeoutMs, isMetered } = this.options;
     const hasLasted = performance.now() - openedMs >= idleShareOfTimeout * timeoutMs;
@@ -231,7 +262,7 @@ export class Peer {
   }
 }
 
-/** Returns the server's refusal, if there is one. */
+/** Logs in, and returns the server's error message if it refuses the login. */
 async function logIn(
   connection: Connection,
   { login, wishes }: Access,

@@ -1,4 +1,7 @@
-/** Sums up how an uplink is doing, and tells its log, the centre, and the site's nodes or its box. */
+/**
+ * Computes the status of an uplink, and reports it to the log, to the centre, and to either the site's nodes or the box
+ * that runs the uplink.
+ */
 import { toByteText } from "../../base/bytes/bytes.ts";
 import { printableUnicode } from "../../base/text/printable.ts";
 import {
@@ -15,12 +18,15 @@ import { withoutScriptPlace } from "./messages.ts";
 import type { UplinkOptions } from "./options.ts";
 import { StatusWriter } from "./status-writer.ts";
 
-/** An item that was read less long ago is on its usual way. */
+/** Data may wait this long for the centre's confirmation before the uplink counts as behind. */
 const graceMs = 10_000;
 const reasonLengthMax = 400;
-/** Of the different notices that wait for the log. */
+/** The maximum number of distinct notices that can be waiting to be logged. */
 const noticesMax = 16;
-/** Between lines about losses, and about a new reason for the same state. */
+/**
+ * The minimum time between log lines about losses, between warnings, and between lines that give a new reason for an
+ * unchanged state.
+ */
 const logPauseMs = 60_000;
 
 type Verdict = Pick<UplinkStanding, "state" | "reason">;
@@ -33,7 +39,10 @@ export class Reporter {
   private told: UplinkStanding | undefined;
   private toldMs = performance.now();
   private logged = { trouble: "", atMs: -Infinity, lost: 0, lostAtMs: -Infinity };
-  /** By text: the first key, and how often it has happened. */
+  /**
+   * The notices waiting to be logged. Maps each message to the first key that it concerned and the number of
+   * occurrences.
+   */
   private readonly notices = new Map<string, { readonly key: string; readonly count: number }>();
   private loggedWarnings: readonly string[] = [];
   private noticedMs = -Infinity;
@@ -51,7 +60,10 @@ export class Reporter {
     };
   }
 
-  /** Must be called regularly. It is silent in the first moments, until there is something to say. */
+  /**
+   * Updates and reports the status, and must be called regularly. Just after startup, it reports nothing until the
+   * states of the site and the centre are known or a report is due.
+   */
   check(): void {
     if (this.hasEnded) return;
     const { centre, site, discovery } = this.forwarder;
@@ -63,7 +75,8 @@ export class Reporter {
     const findings = this.findingsAt(nowMs);
     const verdict = this.verdict(findings, nowMs);
     const before = this.state;
-    // A proxy may close an idle connection, which is back at once. So it takes two checks to be offline.
+    // A proxy may close an idle connection, which is then reopened at once. So report `offline` only if two consecutive
+    // checks find it.
     const wasCut = this.isCut;
     this.isCut = verdict.state === "offline";
     if (this.isCut && !wasCut && before !== undefined) return;
@@ -90,7 +103,10 @@ export class Reporter {
     return { ...findings, warnings: [...findings.warnings, ...this.status.warnings] };
   }
 
-  /** The figures of an uplink that is current change all the time, and can wait for the next report. */
+  /**
+   * Whether the status has changed enough to be reported at once. In the state `current`, the size of the backlog
+   * changes constantly, so it can wait for the next regular report.
+   */
   private isNews({ state, reason, keys, waiting, lost }: UplinkStanding): boolean {
     const { told } = this;
     if (told === undefined || reason !== told.reason || keys !== told.keys || lost !== told.lost)
@@ -101,7 +117,7 @@ export class Reporter {
   private async tell(standing: UplinkStanding): Promise<unknown> {
     this.told = standing;
     if (this.options.hasProgress) return writeText(1, `${JSON.stringify(standing)}\n`);
-    // A server without this command is no trouble.
+    // The replies are ignored, so it does no harm if a server does not know this command.
     const command = [
       "UPLINK",
       "REPORT",
@@ -156,7 +172,10 @@ export class Reporter {
     };
   }
 
-  /** The state has room for one reason. The log also gets the other warnings, once each. */
+  /**
+   * Logs the pending notices and new warnings. The status shows only one reason, so each of the other warnings is
+   * written to the log once.
+   */
   private logNotices(warnings: readonly string[], reason: string, nowMs: number): void {
     if (nowMs < this.noticedMs + logPauseMs) return;
     const lines = warnings.filter((each) => each !== reason && !this.loggedWarnings.includes(each));
@@ -171,7 +190,8 @@ export class Reporter {
   private log(standing: UplinkStanding, before: Verdict["state"] | undefined, nowMs: number): void {
     const { state, reason, lost } = standing;
     const { logged } = this;
-    // Each burst puts an uplink behind, so that is logged only on the way from trouble.
+    // Every burst of data briefly puts the uplink in the state `behind`, so a change from `current` to `behind` is not
+    // logged.
     const isBurst = state === "behind" && logged.trouble.startsWith("current");
     const trouble = (isBurst ? "current" : state) + reason;
     const isNew =

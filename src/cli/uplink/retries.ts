@@ -1,20 +1,32 @@
-/** Decides when a key that has failed tries again, so that a lasting failure costs a metered line little. */
+/**
+ * Decides when the forwarder retries a key that has failed, so that a persistent failure causes little traffic on a
+ * metered link.
+ */
 import { backOff } from "../../base/backoff.ts";
 import { dayMs } from "../../base/text/duration.ts";
 import type { Erasures, Failure, Key } from "./key.ts";
 
-/** A pause doubles up to this many rounds, or to this long for each byte that a retry wastes, which is 1.4 MB a day. */
+/**
+ * The retry pause doubles up to the larger of two limits: `pauseRoundsMax` polling rounds, or `pauseMsPerByte` for each
+ * byte that a retry wastes. The latter keeps the waste to 1.4 MB a day.
+ */
 const pauseRoundsMax = 12;
 const pauseMsPerByte = 60;
-/** After this many failures, a key shares its retries with the others that have the same cause. */
+/**
+ * After this many failures, a key no longer retries independently, but takes turns with the other keys that fail for
+ * the same cause.
+ */
 const ownRetries = 2;
-/** The pause before a whole key is sent once more grows by this factor. */
+/** Each time the centre loses a key again, the pause before resending the whole key grows by this factor. */
 const resendFactor = 8;
 
 export class Retries {
-  /** By cause: when the next key may try. */
+  /** For each cause of failure, the time when the next key with that cause may retry. */
   private readonly turns = new Map<string, number>();
-  /** The causes of keys that have succeeded since the last round. */
+  /**
+   * The causes of failure from which some key has recovered since the last round. Other keys with these causes may
+   * retry at once.
+   */
   private readonly mended = new Set<string>();
 
   constructor(private readonly roundMs: number) {}
@@ -26,14 +38,20 @@ export class Retries {
     this.pause(key, why, count, pauseMs);
   }
 
-  /** The centre has lost the key with its hash. The first time, it gets the key again at once. */
+  /**
+   * Called when the centre has lost both the key and its state hash. The key is resent at once the first time, and
+   * after a growing pause on later occasions.
+   */
   onErased(key: Key, reason: string): void {
     const { count, resendMs } = this.noteErasure(key, reason);
     const why = { end: "centre", reason, cause: undefined } as const;
     if (count > 1) this.pause(key, why, count, resendMs - performance.now());
   }
 
-  /** Sets the time before which the key's large entries are not sent. */
+  /**
+   * Records that the centre has lost the key's data, and sets the earliest time at which its large entries may be sent
+   * again.
+   */
   noteErasure(key: Key, reason: string): Erasures {
     const nowMs = performance.now();
     const count = key.erasures && nowMs < key.erasures.untilMs ? key.erasures.count + 1 : 1;
@@ -54,7 +72,7 @@ export class Retries {
     key.failure = undefined;
   }
 
-  /** Ends the pauses that are over, and returns their keys. */
+  /** Unpauses the keys that may retry now, and returns them. */
   release(keys: Iterable<Key>, nowMs: number): Key[] {
     const { turns, mended } = this;
     for (const [cause, atMs] of turns) if (atMs <= nowMs) turns.delete(cause);
@@ -82,7 +100,7 @@ export class Retries {
     count: number,
     pauseMs: number,
   ): void {
-    // Half a round less, or the pause would end just after the round that should find it ended.
+    // Subtract half a round. Otherwise the pause would expire just after the round in which the key should be retried.
     const untilMs = performance.now() + pauseMs - this.roundMs / 2;
     key.failure = { ...why, count, pauseMs, untilMs, isPaused: true };
   }

@@ -24,7 +24,10 @@ export async function askRole(connection: Connection): Promise<Role | undefined>
   return info === undefined || isTemporary(info) ? undefined : roleInInfo(info.text);
 }
 
-/** Returns a field of the reply to HELLO, which needs no rights but names no other server. */
+/**
+ * Returns a field of the reply to HELLO. Unlike ROLE, HELLO needs no ACL permission, but it does not give the addresses
+ * of other servers.
+ */
 export async function askHello(
   connection: Connection,
   field: "mode" | "role",

@@ -1,11 +1,17 @@
-/** Tells, without connecting, where an address that a server announces leads from this machine. */
+/**
+ * Works out, without connecting, which server an announced address would reach from this machine. This keeps the uplink
+ * from mistaking a node of its own site for a node of the centre.
+ */
 import { networkInterfaces } from "node:os";
 import { attempt } from "../../base/attempt.ts";
 import type { Address } from "../../base/net/address.ts";
 import { isLoopback, normalIp } from "../../base/net/ip.ts";
 import { addressesOf } from "../../io/net/addresses.ts";
 
-/** `centre` is the address in the URL. A user who gives a node of the site there wants the copies in the site. */
+/**
+ * Whether an address that the centre announces would reach a node of the site. `centre` is the address in the centre's
+ * URL. If that is itself a node of the site, the user wants the copies there, and the result is false.
+ */
 export async function leadsToSite(
   announced: Address,
   site: readonly Address[],
@@ -17,11 +23,15 @@ export async function leadsToSite(
   if (overlap(centreIps, await ipsWithPort(site, centre.port))) return false;
   const ips = await ipsOf(announced.host);
   if (overlap(ips, siteIps)) return true;
-  // A server usually listens on all addresses of its machine. Only a centre on the same machine could share the port.
+  // A server usually listens on all addresses of its machine, so two local addresses with the same port reach the same
+  // server. The exception is a centre that also runs on this machine.
   return ips.some(isLocal) && siteIps.some(isLocal) && !centreIps.some(isLocal);
 }
 
-/** A loopback address means the machine of the server that names it, which need not be ours. */
+/**
+ * Translates an address that the server `namedBy` has reported into one that works from this machine. A loopback
+ * address refers to that server's machine, which may not be ours.
+ */
 export function asSeenFromHere(named: Address, namedBy: Address): Address {
   const isRelative = isLoopback(named.host) || named.host === "localhost";
   return isRelative && !isLocal(namedBy.host) ? { host: namedBy.host, port: named.port } : named;

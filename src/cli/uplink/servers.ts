@@ -1,6 +1,7 @@
 /**
- * One end of an uplink: a server, or the nodes of a cluster and their slots. It finds them again after each failure.
- * `SiteServers` and `CentreServers` add what only one of the two ends needs.
+ * Tracks the servers at one end of an uplink, either a single server or the nodes and slots of a cluster, and
+ * rediscovers them after each failure. The subclasses `SiteServers` and `CentreServers` add what is specific to each
+ * end.
  */
 
 import { type Address, addressText } from "../../base/net/address.ts";
@@ -18,7 +19,7 @@ import type { End } from "./options.ts";
 import { Peer, type PeerEvent, type PeerOwner } from "./peer.ts";
 
 const peersMax = 2000;
-/** While nothing answers, the next known node is tried after this time. */
+/** While no node answers, the next known node is tried after this delay. */
 export const searchMs = 250;
 const pollEveryMs = 20;
 
@@ -26,7 +27,10 @@ const pollEveryMs = 20;
 export type KeyRequest = Command | ((peer: Peer) => Promise<Reply | undefined>);
 
 export abstract class Servers implements PeerOwner {
-  /** Set if the user may not ask for the slots. Only redirections then tell of other nodes. */
+  /**
+   * The server's error if the user may not run CLUSTER SLOTS. Other nodes are then discovered only through
+   * redirections.
+   */
   slotsRefusal: string | undefined;
   /** The primaries of a cluster, or the one server that is in use. */
   primaries: readonly Peer[];
@@ -34,12 +38,12 @@ export abstract class Servers implements PeerOwner {
   protected readonly seed: Peer;
   protected isKnown = false;
   protected search: Promise<void> | undefined;
-  /** Empty for a single server. */
+  /** The owner of each slot. It is empty if the server is not a cluster. */
   protected readonly slots = new SlotMap<Peer>();
   private readonly byAddress = new Map<string, Peer>();
   private isClosed = false;
 
-  /** `onNews` is called when a node can be used, or no longer. */
+  /** `onNews` is called whenever a node becomes usable or unusable. */
   constructor(
     protected readonly options: End,
     private readonly onNews: () => void,
@@ -48,7 +52,10 @@ export abstract class Servers implements PeerOwner {
     this.primaries = [this.seed];
   }
 
-  /** Why no primary can be used. Undefined if one can, and until the first attempts have ended. */
+  /**
+   * The reason why no primary is usable. Undefined if one is usable, or if the first connection attempts are still in
+   * progress.
+   */
   get problem(): string | undefined {
     const { usable } = this;
     if (usable.some((peer) => peer.isReached || (peer.isOpening && !peer.trouble)))
@@ -56,7 +63,9 @@ export abstract class Servers implements PeerOwner {
     return usable.find(({ trouble }) => trouble)?.trouble;
   }
 
-  /** The slots are known, and a primary is open or resting. */
+  /**
+   * Whether the slots are known and at least one primary is either connected or disconnected on purpose (`isResting`).
+   */
   get isReached(): boolean {
     return this.isKnown && this.usable.some((peer) => peer.isReached);
   }
@@ -74,7 +83,9 @@ export abstract class Servers implements PeerOwner {
     return peer;
   }
 
-  /** Learns from an error of `peer`. */
+  /**
+   * Inspects a reply from `peer`, and updates the topology if it is an error such as MOVED, READONLY or CLUSTERDOWN.
+   */
   note(peer: Peer, reply: Reply): void {
     const { type, text } = reply;
     if (type !== "error") return;
@@ -86,7 +97,10 @@ export abstract class Servers implements PeerOwner {
     if (hasMoved && this.slotsRefusal === undefined) void this.refresh();
   }
 
-  /** Asks for the slots. Resolves when a node has answered, or at once if all primaries are resting. */
+  /**
+   * Reloads the slot map. Resolves when a node has answered, or at once if all primaries are disconnected on purpose
+   * (`isResting`).
+   */
   refresh(): Promise<void> {
     this.search ??= this.findSlots().then(() => {
       this.search = undefined;
@@ -95,7 +109,10 @@ export abstract class Servers implements PeerOwner {
     return this.search;
   }
 
-  /** Waits for the first attempt to connect and learn the slots, which has its own timeout. Returns its problem. */
+  /**
+   * Waits for the first attempt to connect and load the slot map, which has its own timeout. Returns an error message
+   * if the attempt failed.
+   */
   async reach(): Promise<string | undefined> {
     let hasSlots = false;
     void this.refresh().then(() => {
@@ -123,7 +140,7 @@ export abstract class Servers implements PeerOwner {
     }
   }
 
-  /** Ends all connections, and the search for nodes. */
+  /** Closes all connections and stops searching for nodes. */
   close(): void {
     this.isClosed = true;
     for (const peer of this.peers) this.forget(peer);
@@ -137,20 +154,26 @@ export abstract class Servers implements PeerOwner {
     this.onNews();
   }
 
-  /** The seed comes first. */
+  /** All known nodes, starting with `seed`, the node whose address the user gave. */
   protected get peers(): Peer[] {
     return [...this.byAddress.values()];
   }
 
-  /** Asks an open peer which servers there are. Returns false if the question must be asked again. */
+  /** Asks a connected peer for the current topology. Returns false if the request has to be repeated. */
   protected abstract survey(peer: Peer): Promise<boolean>;
 
-  /** After a failover behind a name or a proxy, only a new connection leads to the primary. */
+  /**
+   * Disconnects from a server that has turned out to be a replica. After a failover behind a DNS name or a proxy, only
+   * a new connection reaches the new primary.
+   */
   protected leaveReplica(peer: Peer, error: string): void {
     peer.drop(error);
   }
 
-  /** Takes a reply to CLUSTER SLOTS. Without any slots in it, the seed counts as a single server. */
+  /**
+   * Updates the nodes and the slot map from a CLUSTER SLOTS reply. If the reply lists no slots, the seed node is
+   * treated as a standalone server.
+   */
   protected learnSlots(asked: Peer, reply: Reply): void {
     this.slotsRefusal = isForbidden(reply) ? reply.text : undefined;
     this.isKnown = true;
@@ -185,7 +208,10 @@ export abstract class Servers implements PeerOwner {
     this.byAddress.delete(addressText(peer.address));
   }
 
-  /** The seed alone is not enough: it may answer although the addresses that it names cannot be reached. */
+  /**
+   * The nodes that decide whether this end counts as reachable. Reaching the seed node is not enough, because the
+   * primaries that it announces may still be unreachable.
+   */
   private get usable(): readonly Peer[] {
     return this.slotsRefusal === undefined ? this.primaries : this.peers;
   }
@@ -195,14 +221,17 @@ export abstract class Servers implements PeerOwner {
       if (this.isKnown && this.usable.every((peer) => peer.isResting)) return;
       const { peers } = this;
       const peer = this.openPeers[0] ?? peers[turn % peers.length]!;
-      // A node that is slow to fail does not hold up the others.
+      // Wait only briefly, so that a node whose connection attempt hangs does not delay trying the others.
       if (peer.connection === undefined)
         await Promise.race([peer.open() ?? Bun.sleep(searchMs), Bun.sleep(searchMs)]);
       if (peer.connection !== undefined && (await this.survey(peer))) return;
     }
   }
 
-  /** Nodes without slots stay connected while a primary is missing. Otherwise each search would cost a handshake. */
+  /**
+   * Closes the connections to nodes without slots. They stay open while any primary is unreachable, because each reload
+   * of the slot map would otherwise cost a new handshake.
+   */
   private closeSpares(): void {
     const { owners } = this.slots;
     if (owners.size === 0 || this.slotsRefusal !== undefined) return;
@@ -216,7 +245,7 @@ export function isForbidden({ type, text }: Reply): boolean {
   return type === "error" && text.startsWith("NOPERM");
 }
 
-/** Such an error passes by itself, and says nothing about the kind of server. */
+/** Whether the reply is a transient error, which says nothing about what kind of server sent it. */
 export function isTemporary({ type, text }: Reply): boolean {
   return type === "error" && /^(?:LOADING|BUSY)/.test(text);
 }

@@ -1,4 +1,7 @@
-/** The servers of the site. If the site is a primary with replicas, as under Sentinel, this follows its failovers. */
+/**
+ * Manages the uplink's connections to the site. If the site is a primary with replicas, as under Sentinel, the uplink
+ * follows the primary across failovers.
+ */
 import { type Address, addressText } from "../../base/net/address.ts";
 import { poll } from "../../remote/poll.ts";
 import type { Connection } from "./connection.ts";
@@ -10,15 +13,24 @@ import { isForbidden, isTemporary, Servers, searchMs } from "./servers.ts";
 
 /** The longest chain of replicas that is followed to its primary. */
 const hopsMax = 8;
-/** A replica leaves its primary's list when it is promoted, so it is remembered for this long afterwards. */
+/**
+ * How long a node is remembered after it was last listed. A replica disappears from its primary's list when it is
+ * promoted, and must still be found then.
+ */
 const rememberMs = 600_000;
 
 export class SiteServers extends Servers {
-  /** When each node was last named as a primary or a replica. */
+  /** The time when each node was last reported as a primary or a replica. */
   private readonly namedMs = new WeakMap<Peer, number>();
-  /** These are not asked for their role again, because each refusal counts as a security event at the server. */
+  /**
+   * The connections on which the server refused to tell its role. They are not asked again, because the server records
+   * each refusal as a security event.
+   */
   private readonly refusing = new WeakSet<Connection>();
-  /** Set while the server is a replica whose primary we may not ask for. */
+  /**
+   * An error message that is set while the server is a replica and our user lacks the permission to ask for its
+   * primary.
+   */
   private missingRight: string | undefined;
 
   constructor(options: End) {
@@ -70,7 +82,8 @@ export class SiteServers extends Servers {
     this.slotsRefusal = undefined;
     this.isKnown = true;
     const { connection } = primary;
-    // If the seed is a proxy or a moving name, a new connection may reach a primary that we cannot reach directly.
+    // The primary is not directly reachable. If the seed address is a proxy or a DNS name that follows the primary,
+    // reconnecting to it may reach the primary.
     if (connection === undefined && primary !== this.seed) this.seed.close();
     if (connection === undefined) return;
     for (const peer of this.peers) {
@@ -84,7 +97,10 @@ export class SiteServers extends Servers {
     if (role !== "replica" && connection.loss === undefined) this.missingRight = undefined;
   }
 
-  /** The seed's answer decides. Without one, the present primary is asked, and then the other remembered nodes. */
+  /**
+   * Finds the current primary, trusting the seed node's answer first. If the seed does not answer, the last known
+   * primary is asked, and then the other remembered nodes.
+   */
   private async findPrimary(): Promise<Peer> {
     const fromSeed = await this.climb(this.seed);
     if (fromSeed.peer !== this.seed || fromSeed.role !== undefined) return fromSeed.peer;
@@ -96,7 +112,7 @@ export class SiteServers extends Servers {
     return this.primaries[0]!;
   }
 
-  /** Goes from replica to primary, and returns the last node on that way. */
+  /** Follows the replication chain from `peer` towards its primary, and returns the last node reached and its role. */
   private async climb(peer: Peer, hops = 0): Promise<{ peer: Peer; role: Role | undefined }> {
     const role = await this.roleOf(peer);
     if (role?.kind === "replica" && hops < hopsMax)

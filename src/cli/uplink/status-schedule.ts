@@ -1,12 +1,20 @@
-/** Decides when an uplink writes its status record. All times follow from its timeout, which is one minute by default. */
+/**
+ * Decides when an uplink writes its status record to the centre. The periods are derived from the uplink's timeout,
+ * which is one minute by default.
+ */
 import { periodMsMax } from "../../deployment/sites/record.ts";
 
 const timeoutsPerPeriod = 5;
-/** This exceeds the longest rest of a `Peer`, so the record can use the connections that are made anyway. */
+/**
+ * The reporting period, in timeouts, while the uplink disconnects on purpose when idle. It is longer than a `Peer` ever
+ * stays disconnected, so reports can use connections that are opened anyway.
+ */
 const timeoutsPerRestingPeriod = 40;
-/** This many changes may be written at once. After that, it is one for each timeout. */
+/**
+ * This many status changes may be written in quick succession. After that, the limit is one write per timeout period.
+ */
 const burstMax = 5;
-/** One refusal is usual after a slot has moved. */
+/** The record counts as refused after this many consecutive errors. A single error is normal after a slot has moved. */
 const refusalsMin = 2;
 
 export class StatusSchedule {
@@ -24,18 +32,24 @@ export class StatusSchedule {
     return this.refusals >= refusalsMin;
   }
 
-  /** The time within which a record that is written now promises the next one. */
+  /**
+   * Returns the reporting period to announce in a record written now. The centre can expect the next record within that
+   * time.
+   */
   periodAt(nowMs: number): number {
     const restingMs = this.periodOf(timeoutsPerRestingPeriod);
     return nowMs < this.restedMs + restingMs ? restingMs : this.periodOf(timeoutsPerPeriod);
   }
 
-  /** The uplink is disconnected on purpose. */
+  /** Records that the uplink is currently disconnected on purpose, which lengthens the reporting period. */
   noteRest(nowMs: number): void {
     this.restedMs = nowMs;
   }
 
-  /** `summary` contains everything whose change should not wait for the end of the period. */
+  /**
+   * Whether the record should be written now. `summary` encodes the values whose changes are reported at once, without
+   * waiting for the end of the period.
+   */
   isDue(summary: string, isConnected: boolean, nowMs: number): boolean {
     const { written } = this;
     if (nowMs < this.allowedMs || (this.isRefused && !isConnected)) return false;

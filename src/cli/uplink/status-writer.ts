@@ -1,4 +1,7 @@
-/** Keeps the uplink's status record at the centre up to date. The data never waits for it, and a failure is only a warning. */
+/**
+ * Keeps the uplink's status record at the centre up to date. Forwarding never waits for this record, and a failure to
+ * write it only causes a warning.
+ */
 import { keyHashSlot } from "../../base/redis/hash-slot.ts";
 import { uplinkReasonCode } from "../../deployment/sites/reasons.ts";
 import type { SiteReport } from "../../deployment/sites/record.ts";
@@ -42,7 +45,7 @@ export class StatusWriter {
     return this.schedule.isRefused ? [`${warningStart}: ${this.refusal}`] : [];
   }
 
-  /** Must be called regularly. */
+  /** Writes the status record if it is due. Must be called regularly. */
   async update(standing: UplinkStanding, nowMs: number): Promise<void> {
     const { schedule, health } = this;
     this.noteProgress(standing, nowMs);
@@ -84,7 +87,7 @@ export class StatusWriter {
     return {
       periodMs: this.schedule.periodAt(nowMs),
       state: standing.state,
-      // If this report arrives, the warning about refused reports no longer holds.
+      // Omit the warning that the centre refuses status records: if this record arrives, the warning is no longer true.
       reason: standing.reason.startsWith(warningStart) ? "" : uplinkReasonCode(standing),
       waiting: standing.waiting,
       lagSeconds: standing.lag_seconds,
@@ -92,7 +95,10 @@ export class StatusWriter {
     };
   }
 
-  /** Leaves out what changes with every batch, such as the turns between `current` and `behind`. */
+  /**
+   * Returns a string whose change triggers an early report. It omits values that change with every batch, such as the
+   * alternation between `current` and `behind`.
+   */
   private summaryOf(standing: UplinkStanding, report: SiteReport): string {
     return [
       isSending(standing),

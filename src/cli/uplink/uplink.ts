@@ -1,4 +1,7 @@
-/** `atoll uplink`: sends streams and time series to a centre, until it is stopped. `src/uplink/` has the protocol. */
+/**
+ * The entry point of `atoll uplink`, which sends streams and time series to a centre until it is stopped. The protocol
+ * is in `src/uplink/`.
+ */
 import { messageOf } from "../../base/attempt.ts";
 import { compileHostCode } from "../../io/process/compiler-policy.ts";
 import { unstartedUplink, uplinkReportMs } from "../../resp/uplink-info.ts";
@@ -21,7 +24,7 @@ import { Reporter } from "./reporter.ts";
 
 const endWithinMs = 1000;
 
-/** Returns an exit code, or undefined while it runs. */
+/** Returns an exit code, or undefined if the uplink has started and keeps running. */
 export async function uplink(argv: readonly string[]): Promise<number | undefined> {
   const parsed = parseArguments(uplinkTable, argv);
   if (parsed.kind === "help") {
@@ -38,7 +41,8 @@ export async function uplink(argv: readonly string[]): Promise<number | undefine
     else if (words.length === 1 && given.values().every(isJobOption))
       options = await (await import("./jobs/box-options.ts")).optionsOfBox(job, values.dir);
     else options = uplinkOptionsOf(await withAskedPassword(values), words.slice(1), true);
-    // Later, a bad file is only a reason to try again.
+    // Load the password and TLS files now, so that an invalid file is fatal at startup. Once the uplink runs, it only
+    // causes a retry.
     for (const end of [options.site, options.centre]) end.accessTo(end.address).tls.load();
   } catch (error) {
     if (argv.includes("--progress"))
@@ -53,12 +57,12 @@ export async function uplink(argv: readonly string[]): Promise<number | undefine
 
 function run(options: UplinkOptions): void {
   compileHostCode();
-  // Data is worth more than its log, whose reader may have ended.
+  // Keep forwarding data even if the log cannot be written, for example because the process that reads it has exited.
   process.stderr.on("error", () => undefined);
   const forwarder = new Forwarder(options);
   const reporter = new Reporter(forwarder, options);
   const everyMs = Math.min(options.intervalMs, uplinkReportMs / 3);
-  // Between two rounds, the last one has mostly ended.
+  // Offset the status checks so that they fall between polling rounds, when the previous round has usually finished.
   setTimeout(
     () => {
       reporter.check();

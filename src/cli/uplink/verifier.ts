@@ -1,6 +1,7 @@
 /**
- * Asks the centre about keys: for their cursors before they are sent, and now and then whether it still has them. Only a few
- * questions are under way at a time, and keys with a backlog come first, so that even a short connection carries data.
+ * Queries the centre for the forwarder: it fetches each key's cursors before the key is sent, and periodically checks
+ * that the centre still has the data. Only a few queries are in flight at a time, and keys with a backlog come first,
+ * so that even a short-lived connection carries some data.
  */
 import { backOff } from "../../base/backoff.ts";
 import { dayMs } from "../../base/text/duration.ts";
@@ -13,7 +14,7 @@ import type { Line } from "./line.ts";
 import type { Peer } from "./peer.ts";
 import type { Servers } from "./servers.ts";
 
-/** The size of a usual question. All unanswered questions together may take as many bytes as one batch. */
+/** The typical size of a query to the centre. The queries in flight may together be as large as one batch. */
 export const questionBytes = 256;
 const beatsPerPolicy = 30;
 
@@ -21,10 +22,10 @@ export interface VerifierModules {
   readonly keys: ReadonlyMap<string, Key>;
   readonly centre: Servers;
   readonly line: Line;
-  /** `isNews`: the key has just been verified, or is no longer. */
+  /** Receives the result of a query. `isNews` is true if the key has just become verified or unverified. */
   onVerdict(key: Key, verdict: Verdict, isNews: boolean): void;
   hasUrgentKeys(): boolean;
-  /** Sends a write without items. */
+  /** Sends the centre a write that carries no data, and only changes the key's `head` field. */
   touch(key: Key): void;
 }
 
@@ -32,7 +33,10 @@ export interface VerifierModules {
 interface NodeState {
   connection: Connection | undefined;
   beatMs: number;
-  /** A heartbeat needs a write of this process, because the order of earlier ones is unknown. */
+  /**
+   * True until this process has written to the node. A heartbeat checks the most recent write, and the order of writes
+   * made by earlier processes is unknown.
+   */
   needsWrite: boolean;
   policy: string;
   policyDueMs: number;
@@ -43,7 +47,10 @@ export class Verifier {
   private readonly routine = new Set<Key>();
   private questions = 0;
   private readonly nodes = new WeakMap<Peer, NodeState>();
-  /** The centre has lost writes, so all keys must be checked. If it keeps evicting keys, the pause between such sweeps doubles. */
+  /**
+   * True if the centre has lost writes, so that a sweep (a check of all keys) is needed. If the centre keeps evicting
+   * keys, the pause between sweeps doubles.
+   */
   private isSuspect = false;
   private sweptMs = 0;
   private sweepPauseMs = 0;
@@ -53,7 +60,7 @@ export class Verifier {
     private readonly modules: VerifierModules,
   ) {}
 
-  /** The `maxmemory-policy` of each node that has told it. */
+  /** The `maxmemory-policy` of each primary of the centre, or "" where it is unknown. */
   get policies(): string[] {
     return this.modules.centre.primaries.map((peer) => this.stateOf(peer).policy);
   }
@@ -62,12 +69,12 @@ export class Verifier {
     return this.isSuspect && performance.now() < this.sweptMs + this.sweepPauseMs;
   }
 
-  /** The centre has lost writes, and this key has not been checked since. */
+  /** Whether the centre has lost writes and this key has not been checked since. */
   isInDoubt({ checkedMs }: Key): boolean {
     return (this.isSuspect && !this.isSweepDelayed) || (checkedMs > 0 && checkedMs < this.sweptMs);
   }
 
-  /** Queues a question for the key, if it needs one. */
+  /** Queues a query to the centre for this key, if it needs one. */
   consider(key: Key): void {
     const { track } = key;
     if (needsQuestion(key))
@@ -75,14 +82,17 @@ export class Verifier {
     this.pump();
   }
 
-  /** The questions also keep an idle connection open in routers, and find a dead one. */
+  /**
+   * Runs one heartbeat, which checks a few keys on each connected node. This traffic also keeps routers from dropping
+   * an idle connection, and detects a dead connection.
+   */
   beat(): void {
     const { centre, keys } = this.modules;
     for (const key of keysInTurn([...keys.values()], this.heartbeatMs)) key.check = "full";
     for (const peer of centre.openPeers) this.beatAt(peer, false);
   }
 
-  /** A new connection may lead to a server that has lost writes. A heartbeat finds that, too. */
+  /** Runs a heartbeat on each new connection, because it may lead to a server that has lost writes. */
   onCentreNews(): void {
     for (const peer of this.modules.centre.openPeers) {
       if (this.stateOf(peer).connection !== peer.connection) this.beatAt(peer, true);
@@ -115,7 +125,8 @@ export class Verifier {
   }
 
   private async askPolicy(state: NodeState, connection: Connection): Promise<void> {
-    // A proxy may end the connection for a script without keys, so this is not repeated on the next one.
+    // Set the next due time before sending. A proxy may close the connection when it gets a script without keys, so the
+    // request must not be repeated on the next connection.
     state.policyDueMs = performance.now() + beatsPerPolicy * this.heartbeatMs;
     const reply = await this.modules.line.send(connection, ["EVAL", policyScript, "0"]);
     if (reply !== undefined) state.policy = reply.type === "string" ? reply.text : "";
@@ -147,7 +158,8 @@ export class Verifier {
     if (verdict === undefined) key.check ??= check;
     else this.modules.onVerdict(key, verdict, epoch !== copy.epoch);
     const state = this.stateOf(peer);
-    // In a disputed key, our write would look like a sign of life from the other site.
+    // Avoid a key that two sites compete for. Our write there would be mistaken for a sign that the other site is still
+    // active.
     const isSuitable = copy.isVerified && copy.head !== "" && copy.rival === "";
     if (verdict !== undefined && state.needsWrite && isSuitable) {
       state.needsWrite = false;
@@ -156,7 +168,10 @@ export class Verifier {
     this.pump();
   }
 
-  /** The question follows the key's batches, so the answer must name the last of them. */
+  /**
+   * Checks the centre's `head` field, the ID of the key's last write. The query is pipelined after the key's batches,
+   * so the reply must be the ID of the last batch sent.
+   */
   private async askHead({ track }: Key, peer: Peer): Promise<Verdict | undefined> {
     const { head, stateKey, epoch } = track.copy;
     const reply = await this.modules.line.send(peer.connection!, ["HGET", stateKey, "head"]);
@@ -179,7 +194,7 @@ export class Verifier {
       verdict.kind === "erased" ||
       verdict.kind === "partsLost" ||
       (isMissing(key) && !wasMissing && key.checkedMs > 0);
-    // A loss that the present sweep has found needs no further sweep.
+    // A loss triggers a check of all keys, unless it was found by such a check that is already in progress.
     this.isSuspect ||= hasLost && key.checkedMs >= this.sweptMs;
     if (verdict.kind === "rolledBack") this.sweepPauseMs = 0;
     if (verdict.kind !== "stale") key.checkedMs = performance.now();

@@ -1,4 +1,7 @@
-/** Runs the commands of a visit at the site, all on one connection. */
+/**
+ * Executes the commands that the protocol code in `src/uplink/` yields for the site. All commands of one `Visit` (one
+ * poll of a key) run on the same connection.
+ */
 
 import type { SiteSteps } from "../../uplink/source.ts";
 import type { Outcome, Visit } from "../../uplink/track.ts";
@@ -17,7 +20,10 @@ export async function performVisit(key: Key, site: Servers, visit: Visit): Promi
   return (await performSteps(site, peer, connection, visit)) ?? broken();
 }
 
-/** Returns undefined if the connection ends first. */
+/**
+ * Runs the commands that `steps` yields, and returns its result. Returns undefined if the connection closes before it
+ * finishes.
+ */
 export async function performSteps<Result>(
   site: Servers,
   peer: Peer,
@@ -33,7 +39,7 @@ export async function performSteps<Result>(
     const error = replies.find(({ type }) => type === "error");
     if (error !== undefined) {
       site.note(peer, error);
-      // A transaction with such an error has not run.
+      // A top-level error means that the transaction was not executed, so pass on only that error.
       step = steps.next([error]);
     } else if (replies.length < commands.length) return undefined;
     else step = steps.next(isAlone ? replies : replies.at(-1)!.items);

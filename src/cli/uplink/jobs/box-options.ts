@@ -1,4 +1,7 @@
-/** On a box of a site, a job takes the addresses and options of the uplink from the shared configuration. */
+/**
+ * Reads the uplink's addresses and options from the site's shared configuration, so that `start-now`, `skip` and
+ * `remove` need no arguments when they run on a box.
+ */
 import { resolve } from "node:path";
 import { assert } from "../../../base/assert.ts";
 import { addressText } from "../../../base/net/address.ts";
@@ -11,7 +14,10 @@ import { parseArguments } from "../../shared/option-table.ts";
 import { defaultDirectory } from "../../up/command.ts";
 import { type JobOptions, type UplinkOptions, uplinkOptionsOf, uplinkTable } from "../options.ts";
 
-/** Throws what is wrong. */
+/**
+ * Returns the uplink options of the box in the directory `given`. Throws an error for the user if the job cannot run
+ * with them.
+ */
 export async function optionsOfBox(
   job: JobOptions,
   given: string | undefined,

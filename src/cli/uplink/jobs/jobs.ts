@@ -1,4 +1,7 @@
-/** Runs one job of `atoll uplink`: it shows what the job gives up, asks for confirmation, and then does it. */
+/**
+ * Runs one of the jobs `atoll uplink start-now`, `skip` and `remove`. It shows what would be skipped or deleted, asks
+ * for confirmation, and then makes the change.
+ */
 import { messageOf } from "../../../base/attempt.ts";
 import { toByteText } from "../../../base/bytes/bytes.ts";
 import { printableUnicode } from "../../../base/text/printable.ts";
@@ -12,7 +15,7 @@ import { JobSession, type Plan } from "./session.ts";
 
 const linesMax = 100;
 
-/** Returns the exit code, which is 1 if any part has failed. */
+/** Returns the exit code, which is 1 if any part of the job failed. */
 export async function runJob(job: JobOptions, options: UplinkOptions): Promise<number> {
   const session = new JobSession(options);
   const tool = `uplink ${job.name}`;

@@ -1,4 +1,7 @@
-/** `atoll uplink start-now` and `atoll uplink skip`. Both work beside a running uplink: see `src/uplink/jump.ts`. */
+/**
+ * Implements `atoll uplink start-now` and `atoll uplink skip`. Both are safe to use while the uplink is running;
+ * `src/uplink/jump.ts` explains why.
+ */
 import { counted } from "../../../base/text/format.ts";
 import type { Reply } from "../../../resp/reply.ts";
 import { scripts } from "../../../uplink/centre.ts";
@@ -51,7 +54,10 @@ export class Jumps {
     };
   }
 
-  /** Without `id`, it skips only entries that no centre can accept. So a repeated command never skips a good entry. */
+  /**
+   * Plans a skip. Without `id`, only entries that no centre can accept are skipped, so repeating the command never
+   * skips a valid entry.
+   */
   async skip(id: string | undefined): Promise<Plan> {
     const waiting = await this.plan(async ({ source, look, run }, cursors) => {
       const plan = await run(planSkip(source, look, cursors));
@@ -89,7 +95,10 @@ export class Jumps {
       : "They stay at the site, but an outbox that is switched on later deletes the entries.";
   }
 
-  /** The key is read before the centre is asked. Otherwise what an outbox deletes in between would look lost. */
+  /**
+   * Plans a jump for each matching key. Each key is read at the site before the centre is queried. In the opposite
+   * order, entries that an outbox deletes between the two steps would appear to be lost.
+   */
   private async plan(
     jumpOf: (key: SiteKey, cursors: Cursors) => Promise<Jump | undefined>,
   ): Promise<KeyJump[]> {
@@ -118,7 +127,7 @@ export class Jumps {
     );
   }
 
-  /** Returns how many keys have moved. */
+  /** Performs the planned jumps, and returns the number of keys for which they succeeded. */
   private async perform(keys: readonly KeyJump[]): Promise<number> {
     const moved = await this.session.each(
       keys,

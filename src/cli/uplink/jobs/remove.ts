@@ -1,4 +1,7 @@
-/** `atoll uplink remove`: deletes what a stopped uplink has left at both ends, but no data. */
+/**
+ * Implements `atoll uplink remove`, which deletes the bookkeeping that a stopped uplink has left at the site and the
+ * centre. It deletes no user data.
+ */
 
 import { messageOf } from "../../../base/attempt.ts";
 import { counted } from "../../../base/text/format.ts";
@@ -14,22 +17,25 @@ import { itemsText, type JobSession, type Plan, type SiteKey } from "./session.t
 const stillRunning = "the uplink is running, and would write its marks again. Stop it first";
 
 interface SiteTraces {
-  /** The keys with marks or an outbox. */
+  /** The keys that have checkpoints or an outbox group of this uplink. */
   readonly marked: readonly SiteKey[];
   readonly hashes: readonly string[];
-  /** The keys that may have been sent. */
+  /** The names of all keys that the uplink may have sent to the centre. */
   readonly names: readonly string[];
 }
 
 interface CentreTraces {
   readonly hashes: readonly string[];
   readonly clocks: readonly string[];
-  /** Hashes may stay unseen, and would keep the site on the list of sites unless its record says `retired`. */
+  /**
+   * True if the centre could not be scanned, so that some of the uplink's hashes may remain. They would keep the site
+   * listed in `atoll sites` unless its status record is marked `retired`.
+   */
   readonly mustRetire: boolean;
 }
 
 export class Removal {
-  /** Sentences about what a user's rights do not allow. */
+  /** Notes to print with the plan, mostly about steps that the user's ACL permissions do not allow. */
   private readonly notes = new Set<string>();
   private readonly prefix: string;
   private runsHere = false;
@@ -45,7 +51,8 @@ export class Removal {
       this.notes.add("The uplink is running, and must be stopped first.");
     }
     const site = await this.findAtSite();
-    // The centre may be gone for good, and an outbox that stays would fill the site.
+    // Clean up the site even if the centre is unreachable. The centre may be gone for good, and a leftover outbox group
+    // would make the site's streams grow without limit.
     const centre = await this.findAtCentre(site).catch((error): CentreTraces => {
       this.session.problems.push(`${messageOf(error)}. Nothing is removed there`);
       return { hashes: [], clocks: [], mustRetire: false };
@@ -68,7 +75,10 @@ export class Removal {
     };
   }
 
-  /** The uplink of release 0.3.0 has no prefix in its client's name, so it may be this one. */
+  /**
+   * Searches the site's client lists for this uplink. Release 0.3.0 does not put the prefix in its client name, so any
+   * uplink of that release counts as a match.
+   */
   private async isRunning(): Promise<boolean> {
     const fields = [` name=${clientName} `, ` name=${clientName}:${this.prefix} `];
     for (const peer of this.session.site.primaries) {
@@ -83,7 +93,10 @@ export class Removal {
     return false;
   }
 
-  /** Looks at all keys, because the patterns may have been different earlier. */
+  /**
+   * Finds the uplink's bookkeeping at the site. It examines all streams and series, because the uplink may have run
+   * with other patterns in the past.
+   */
   private async findAtSite(): Promise<SiteTraces> {
     const { session, prefix } = this;
     const keys = await session.each(
@@ -143,7 +156,10 @@ export class Removal {
     };
   }
 
-  /** Whether this site was the last to write each hash. An uplink that was killed has not reported its end. */
+  /**
+   * Whether this site was the last writer of every hash. If so, a recent status report came from our own uplink, which
+   * was killed before it could report that it had stopped.
+   */
   private async isOwn(hashes: readonly string[], marked: readonly SiteKey[]): Promise<boolean> {
     const branches = new Set(marked.flatMap(({ look }) => look.stamps.map(({ branch }) => branch)));
     const own = await this.session.each(hashes, String, async (name) => {
@@ -163,7 +179,10 @@ export class Removal {
     return fields;
   }
 
-  /** If the user may not ask for the centre's time, the age of the record is judged by this machine's clock. */
+  /**
+   * Whether the status record at the centre is recent enough to suggest a running uplink. If the user may not run TIME
+   * there, the record's age is measured with this machine's clock.
+   */
   private async isReporting(fields: RecordFields): Promise<boolean> {
     const record = fields.retired === undefined ? parseRecord(fields) : undefined;
     if (record === undefined || record.report.state === "stopped") return false;
@@ -174,7 +193,10 @@ export class Removal {
     return nowMs - record.heardAtMs <= periodsUntilSilent * record.report.periodMs;
   }
 
-  /** The centre comes first, because the site's marks tell a repeated command which keys were sent. */
+  /**
+   * Deletes the bookkeeping, at the centre first. If the command has to be repeated, it needs the checkpoints at the
+   * site to tell which keys were sent.
+   */
   private async perform(site: SiteTraces, centre: CentreTraces): Promise<string> {
     const { session } = this;
     if (await this.isRunning()) throw new Error(stillRunning);
@@ -203,7 +225,8 @@ export class Removal {
       },
     );
     await deleteHashes("site", site.hashes);
-    // Only Atoll has this command. Other uplinks of the site appear again with their next report.
+    // Clear the uplink status that the site's nodes show. Only Atoll has this command. The site's other uplinks
+    // reappear with their next report.
     for (const peer of session.site.primaries) await peer.connection?.call(["UPLINK", "FORGET"]);
     const done = `Removed the marks from ${counted(cleaned.length, "key")} at the site, and ${counted(hashes.length + clocks.length, "key")} at the centre.`;
     if (denied.length === 0) return done;

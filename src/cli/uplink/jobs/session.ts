@@ -1,4 +1,7 @@
-/** What a job needs of the two ends. Unlike the uplink, it does not retry: each failure is thrown as a message for the user. */
+/**
+ * Gives the jobs `start-now`, `skip` and `remove` access to the site and the centre. Unlike the running uplink, it does
+ * not retry: each failure is thrown as an error for the user.
+ */
 import { messageOf } from "../../../base/attempt.ts";
 import { keyHashSlot } from "../../../base/redis/hash-slot.ts";
 import { counted } from "../../../base/text/format.ts";
@@ -18,29 +21,32 @@ import type { KeyRequest, Servers } from "../servers.ts";
 import { performSteps } from "../visit.ts";
 
 const namesMax = 1_000_000;
-/** This many keys are handled at a time, because the line may have a long round trip. */
+/** The number of keys that are handled concurrently, because the round trip to the centre may be slow. */
 const parallelMax = 16;
 
-/** What a job would do. All texts have one character for each byte. */
+/**
+ * Describes what a job would do, so that the user can confirm it. All strings are byte strings, with one character per
+ * byte.
+ */
 export interface Plan {
-  /** One line for each key that gives something up. */
+  /** One line of output for each affected key. */
   readonly lines: readonly string[];
   readonly summary: string;
-  /** Does it, and returns the closing sentences. It is missing if there is nothing to do. */
+  /** Carries out the plan and returns the final message for the user. It is absent if there is nothing to do. */
   perform?(): Promise<string>;
 }
 
 export interface SiteKey {
   readonly source: Source;
   readonly look: Look;
-  /** Runs further steps on the connection that has read the look. */
+  /** Runs further commands on the same site connection from which `look` was read. */
   run<Result>(steps: SiteSteps<Result>): Promise<Result>;
 }
 
 export class JobSession {
   readonly site: Servers;
   readonly centre: Servers;
-  /** What has failed while the job went on with other keys. */
+  /** Error messages for failures that did not stop the job from continuing with other keys. */
   readonly problems: string[] = [];
 
   constructor(readonly options: UplinkOptions) {
@@ -68,7 +74,7 @@ export class JobSession {
     return [...names].sort();
   }
 
-  /** Returns all streams and series of the site, also those that no pattern matches. */
+  /** Returns all streams and time series of the site, including those that match no pattern. */
   async sources(): Promise<Source[]> {
     const sources: Source[] = [];
     for (const [type, name] of typeNames) {
@@ -100,7 +106,10 @@ export class JobSession {
     throw new Error(`at the ${end}: ${reply?.text ?? peer.problem}`);
   }
 
-  /** Returns the defined results in order. A failure is added to `problems`, and does not stop the other items. */
+  /**
+   * Runs `handle` on every item, and returns the results in order, omitting undefined ones. A failure is added to
+   * `problems` and does not stop the other items.
+   */
   async each<Item, Result>(
     items: readonly Item[],
     nameOf: (item: Item) => string,
