@@ -1,4 +1,7 @@
-/** The limits of the host that no directive sets, with their units. A few folders have a `limits.ts` of their own. */
+/**
+ * Fixed limits and intervals of the host (the TypeScript side of Atoll), which no directive changes. A few folders have a
+ * `limits.ts` of their own.
+ */
 import { Logged } from "../../assembly/abi.ts";
 
 /** Arguments that a slow log entry keeps. */

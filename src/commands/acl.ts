@@ -1,4 +1,4 @@
-/** The ACL command. */
+/** The command table's entry for ACL and its subcommands. */
 import { family, helpRow, type RowSource } from "./row.ts";
 
 const forAnyone = { flags: "noscript loading stale", complexity: "O(1)" };

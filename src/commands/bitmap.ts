@@ -1,4 +1,4 @@
-/** Commands on strings as arrays of bits. */
+/** The command table's entries for commands on strings as arrays of bits. */
 import { latin1Text } from "../base/bytes/bytes.ts";
 import { key, keysFrom } from "./key-specs.ts";
 import { family } from "./row.ts";

@@ -1,4 +1,4 @@
-/** Commands on Bloom filters. */
+/** The command table's entries for commands on Bloom filters. */
 import { key } from "./key-specs.ts";
 import { family, type RowSource } from "./row.ts";
 

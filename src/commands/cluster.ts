@@ -1,4 +1,4 @@
-/** Commands for cluster membership, slots and redirection. */
+/** The command table's entries for commands that deal with cluster membership, slots and redirection. */
 import { key } from "./key-specs.ts";
 import { family, helpRow } from "./row.ts";
 

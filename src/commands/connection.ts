@@ -1,4 +1,4 @@
-/** Commands for a connection's identity, protocol and database. */
+/** The command table's entries for commands that deal with a connection's identity, protocol and database. */
 import { family, helpRow } from "./row.ts";
 
 const defaults = { group: "connection", categories: "connection", host: true };

@@ -1,4 +1,4 @@
-/** Commands on keys of any type. */
+/** The command table's entries for commands on keys of any type. */
 import { key, keysFrom } from "./key-specs.ts";
 import { family, helpRow } from "./row.ts";
 

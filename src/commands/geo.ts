@@ -1,4 +1,4 @@
-/** Commands on geographic positions, which are stored in sorted sets. */
+/** The command table's entries for commands on geographic positions, which are stored in sorted sets. */
 import { key, keyAfter } from "./key-specs.ts";
 import { family } from "./row.ts";
 

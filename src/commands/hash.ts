@@ -1,4 +1,4 @@
-/** Commands on hashes. Those for the expiry of fields come from Redis 7.4. */
+/** The command table's entries for commands on hashes. Those for the expiry of fields come from Redis 7.4. */
 import { key } from "./key-specs.ts";
 import { family, type RowSource } from "./row.ts";
 import { expiryTimes } from "./syntax.ts";

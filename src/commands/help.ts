@@ -1,4 +1,4 @@
-/** What COMMAND DOCS says about commands, for the help, completion and hints of `atoll cli` and of the dashboard's console. */
+/** Turns the reply of COMMAND DOCS into help, completions and hints, for `atoll cli` and the dashboard's console. */
 import { splitArguments } from "../config/quoting.ts";
 import type { Reply } from "../resp/reply.ts";
 

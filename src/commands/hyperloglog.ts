@@ -1,4 +1,4 @@
-/** Commands on HyperLogLogs, which estimate the number of distinct elements. */
+/** The command table's entries for commands on HyperLogLogs, which estimate the number of distinct elements. */
 import { key, keysFrom } from "./key-specs.ts";
 import { family } from "./row.ts";
 

@@ -1,4 +1,4 @@
-/** Commands on JSON documents. */
+/** The command table's entries for commands on JSON documents. */
 import { key, keysFrom, range } from "./key-specs.ts";
 import { family, helpRow, type RowSource } from "./row.ts";
 

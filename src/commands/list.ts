@@ -1,4 +1,4 @@
-/** Commands on lists. */
+/** The command table's entries for commands on lists. */
 import { countedKeys, key, range } from "./key-specs.ts";
 import { family } from "./row.ts";
 

@@ -1,4 +1,4 @@
-/** Commands that show what loads the server and delays its clients. */
+/** The command table's entries for diagnostic commands, such as SLOWLOG, LATENCY and HOTKEYS. */
 import { family, helpRow, type RowSource } from "./row.ts";
 
 function historyRow(name: string, summary: string): RowSource {

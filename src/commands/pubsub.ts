@@ -1,4 +1,4 @@
-/** Commands to publish messages and to subscribe to channels. */
+/** The command table's entries for the commands to publish messages and to subscribe to channels. */
 import { key as keyAt, keysFrom } from "./key-specs.ts";
 import { family, helpRow } from "./row.ts";
 

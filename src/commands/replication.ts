@@ -1,4 +1,4 @@
-/** Commands for replication between servers. */
+/** The command table's entries for commands that deal with replication between servers. */
 import { family } from "./row.ts";
 
 export const replicationCommands = family({ group: "server", categories: "", host: true }, [

@@ -1,4 +1,4 @@
-/** Commands for Lua scripts and functions. */
+/** The command table's entries for commands that deal with Lua scripts and functions. */
 import { countedKeys } from "./key-specs.ts";
 import { family, helpRow, type RowSource } from "./row.ts";
 

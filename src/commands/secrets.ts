@@ -1,4 +1,7 @@
-/** Which commands the history of `atoll cli` and of the dashboard's console must not keep. */
+/**
+ * Recognizes commands that contain a password or another secret, so that `atoll cli` and the dashboard's console keep them
+ * out of their history.
+ */
 import { containsSecret } from "../base/text/secret-text.ts";
 
 const secretSettings = /^(?:(?:master|primary)(?:auth|user)|requirepass|tls-.*-pass|http-.*token)$/;

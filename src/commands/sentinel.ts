@@ -1,4 +1,7 @@
-/** The command that only a sentinel has. `src/sentinel/commands/` runs it. */
+/**
+ * The command table's entry for SENTINEL, and the list of ordinary commands that a sentinel also accepts. The
+ * implementation is in `src/sentinel/commands/`.
+ */
 import { family, helpRow, type RowSource } from "./row.ts";
 
 /** The commands of a data server that a sentinel has, too. */

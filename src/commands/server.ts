@@ -1,4 +1,7 @@
-/** Commands for databases, configuration, persistence and information about the server. */
+/**
+ * The command table's entries for commands that deal with databases, configuration, persistence and information about the
+ * server.
+ */
 import { key } from "./key-specs.ts";
 import { family, helpRow } from "./row.ts";
 

@@ -1,4 +1,4 @@
-/** Commands on sets. */
+/** The command table's entries for commands on sets. */
 import { countedKeys, key, keysFrom } from "./key-specs.ts";
 import { family } from "./row.ts";
 

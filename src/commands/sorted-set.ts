@@ -1,4 +1,7 @@
-/** Commands on sorted sets. Members are ordered by score, and by their bytes when scores are equal. */
+/**
+ * The command table's entries for commands on sorted sets. Members are ordered by score, and by their bytes when scores
+ * are equal.
+ */
 import { countedKeys, key, range } from "./key-specs.ts";
 import { family } from "./row.ts";
 

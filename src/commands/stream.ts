@@ -1,4 +1,4 @@
-/** Commands on streams. */
+/** The command table's entries for commands on streams. */
 import { type KeySpec, key } from "./key-specs.ts";
 import { family, helpRow } from "./row.ts";
 

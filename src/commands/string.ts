@@ -1,4 +1,4 @@
-/** Commands on strings, and on numbers stored as strings. */
+/** The command table's entries for commands on strings, and on numbers stored as strings. */
 import { latin1Text } from "../base/bytes/bytes.ts";
 import { countedKeys, key, keysFrom, range } from "./key-specs.ts";
 import { family } from "./row.ts";

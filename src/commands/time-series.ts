@@ -1,4 +1,4 @@
-/** Commands on time series. */
+/** The command table's entries for commands on time series. */
 import { type KeySpec, key, keysFrom } from "./key-specs.ts";
 import { family, type RowSource } from "./row.ts";
 

@@ -1,4 +1,4 @@
-/** Commands for transactions. */
+/** The command table's entries for commands that deal with transactions. */
 import { keysFrom } from "./key-specs.ts";
 import { family } from "./row.ts";
 

@@ -1,4 +1,7 @@
-/** The text of `ts-compaction-policy`, such as `avg:1M:30d;max:1h:0`: aggregator, bucket, retention, and optionally an alignment. */
+/**
+ * Parses the value of `ts-compaction-policy`, such as `avg:1M:30d;max:1h:0`. Each rule has an aggregator, a bucket
+ * duration, a retention, and optionally an alignment.
+ */
 import { defaultRulesMax } from "../../assembly/abi.ts";
 
 /** In the order of `DefaultRule`. */

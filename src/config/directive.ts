@@ -1,4 +1,7 @@
-/** The types and helpers with which the rows of the directives' table are written. */
+/**
+ * The interface that every configuration directive implements (parsing, formatting and rewriting its value), and helpers
+ * for implementing it.
+ */
 import { type core, safeParse } from "zod/mini";
 import { type ConfigError, isPlainCode } from "./errors.ts";
 

@@ -1,4 +1,4 @@
-/** The table of all directives, and the search by name. */
+/** Combines the files in `directives/` into one table of all directives, and finds a directive by its name or alias. */
 import type { AnyDirective, Directive } from "./directive.ts";
 import { clusterDirectives } from "./directives/cluster.ts";
 import { generalDirectives, observationDirectives } from "./directives/general.ts";

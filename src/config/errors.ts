@@ -1,4 +1,7 @@
-/** Configuration errors as data, and their texts, which are those of Redis 7.0.15. */
+/**
+ * The errors of configuration files and of CONFIG SET, and their messages. An error that Redis 7.0.15 also has uses
+ * Redis's wording.
+ */
 
 import { untilZero } from "../base/bytes/bytes.ts";
 import { hideSecrets } from "../base/text/secret-text.ts";

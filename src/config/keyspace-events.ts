@@ -1,4 +1,4 @@
-/** The classes of keyspace notifications, one letter each. */
+/** Parses and formats the value of `notify-keyspace-events`, in which each letter selects a class of notifications. */
 
 /** In the order in which CONFIG GET shows them. */
 const knownLetters = "g$lshzxetdanocKEmSTIV";

@@ -1,5 +1,6 @@
 /**
- * The kinds of directives: numbers, sizes, choices and texts. Each function returns one row of the directives' table.
+ * Constructors for the common kinds of directives: numbers, sizes, choices and strings. The files in `directives/` use
+ * them to define each directive.
  */
 
 import { bigint, boolean, enum as choice, gte, lte, refine, safeParse, string } from "zod/mini";

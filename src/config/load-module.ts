@@ -1,6 +1,6 @@
 /**
- * A `loadmodule` line. For a module that is built in, its arguments set the directives that have replaced them in Redis 8.
- * An argument may decide which data is kept, so an unknown one stops the start.
+ * Handles a `loadmodule` line. If the module is built in, the line's arguments set the directives that replaced them in
+ * Redis 8. An unknown argument stops the start, because it might decide which data is kept.
  */
 import { moduleOfLibrary } from "../base/redis/built-in-modules.ts";
 import type { Configuration } from "./configuration.ts";

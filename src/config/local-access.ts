@@ -1,4 +1,7 @@
-/** Rules for the directives of the plain socket and of local logins. Both the server and the options of a box follow them. */
+/**
+ * Validates the directives for the plain port's Unix socket and for logging local clients in without a password. The
+ * server and the options of `atoll up` share these rules.
+ */
 import { isLoopback, normalIp } from "../base/net/ip.ts";
 import { nodesUser } from "../secret/derived.ts";
 import type { Configuration } from "./configuration.ts";

@@ -1,3 +1,4 @@
+/** Tells commands which Redis version the server reports, and which built-in modules it announces for that version. */
 import { Redis } from "../../assembly/settings.ts";
 import { type BuiltInModule, builtInModules } from "../base/redis/built-in-modules.ts";
 import { redisVersion, versionNumber } from "../base/version.ts";

@@ -1,4 +1,4 @@
-/** Directives whose value is neither one word nor one number. */
+/** Constructors for directives with a syntax of their own, such as `save`, `bind` and `client-output-buffer-limit`. */
 import { array, bigint, enum as choice, number, object, optional, string, tuple } from "zod/mini";
 import {
   checked,

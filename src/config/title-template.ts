@@ -1,4 +1,4 @@
-/** The template of the process title (`proc-title-template`). */
+/** Validates and expands `proc-title-template`, which sets the process title that `ps` shows. */
 
 const titleVariables = [
   "title",

@@ -1,6 +1,6 @@
 /**
- * Settings that Atoll cannot follow. Those that protect data or access stop the start, and CONFIG SET refuses them. All
- * others cause a warning. docs/reference/configuration.md lists both.
+ * Detects settings that Atoll cannot honour. If such a setting protects data or access, it stops the start and CONFIG SET
+ * refuses it. Any other causes a warning. See docs/reference/configuration.md.
  */
 
 import type { Logger } from "../base/log.ts";

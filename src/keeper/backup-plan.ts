@@ -48,17 +48,29 @@ export function pathProblem(text: string): string | undefined {
 
 /** Each returns what is wrong with a value, as a clause. */
 export const backupSettings: ReadonlyMap<string, (text: string) => string | undefined> = new Map([
+  /**
+   * Turns automatic backups on, and names their destination: `s3://bucket/name`, or the absolute path of a folder that all
+   * boxes share.
+   */
   [
     "backup-target",
     (text) => targetProblem(text) ?? (text.startsWith("s3:") ? undefined : pathProblem(text)),
   ],
+  /** The time between two backups, such as `30m` or `6h`. */
   [
     "backup-interval",
     (text) => (durationMs(text) ? undefined : "needs a time such as 30m, 6h or 1d"),
   ],
+  /** The number of backups that are kept in the target. */
   ["backup-keep", (text) => (countOf(text) ? undefined : "needs a whole number from 1 on")],
+  /**
+   * Whether backups include the shared settings and users, with their password hashes; a site created by release 0.3.0 or
+   * earlier defaults to `no`.
+   */
   [BACKS_UP_CONFIGURATION, (text) => (/^(?:yes|no)$/.test(text) ? undefined : "needs yes or no")],
+  /** The absolute path of the file with the key that encrypts the backups. */
   ["backup-key-file", pathProblem],
+  /** The absolute path of the file with the credentials for S3. */
   ["backup-credentials-file", pathProblem],
 ]);
 

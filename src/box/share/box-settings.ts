@@ -37,30 +37,46 @@ type UplinkOption = readonly [name: string, option: string, check: Check];
 
 /** A box of release 0.3.0 stores these settings, but does not pass them to its uplink. */
 const laterUplinkOptions: readonly UplinkOption[] = [
+  /** The number of entries of each stream that the centre keeps, instead of all. */
   ["uplink-maxlen", "centre-maxlen", lengthProblem],
+  /** How long the centre keeps samples, such as `48h` or `365d`. */
   ["uplink-retention", "centre-retention", retentionProblem],
+  /** With `yes`, deletes stream entries at the site once they are sent and all consumer groups have acknowledged them. */
   ["uplink-outbox", "outbox", switchProblem],
+  /** The number of consumer groups that a stream must have before `uplink-outbox` deletes from it. */
   ["uplink-outbox-groups", "outbox-groups", groupsProblem],
+  /** With `yes`, also reports the site's health, its release and the age of its last backup to the centre. */
   ["uplink-send-health", "send-health", switchProblem],
 ];
 
 /** The settings that become options of `atoll uplink`. */
 const uplinkOptions: readonly UplinkOption[] = [
+  /** The patterns of the streams and time series to send, all on one line and separated by spaces. */
   [KEYS, "keys", keysProblem],
+  /** The prefix that the site's keys get at the centre, such as `plant7:`. */
   ["uplink-prefix", "prefix", prefixProblem],
+  /** The ACL user as which the uplink logs in to the centre. */
   ["uplink-user", "centre-user", userProblem],
+  /** The absolute path of the file with the password for the centre. */
   ["uplink-password-file", "centre-password-file", pathProblem],
+  /** The absolute path of the certificate of the centre's authority, in place of the system's authorities. */
   ["uplink-cacert-file", "centre-cacert", pathProblem],
+  /** The absolute path of the certificate that the site presents to the centre. */
   ["uplink-cert-file", "centre-cert", pathProblem],
+  /** The absolute path of the private key for `uplink-cert-file`. */
   ["uplink-key-file", "centre-key", pathProblem],
+  /** The maximum number of bytes that the uplink sends per second, such as `20kb`. */
   ["uplink-rate", "rate", rateProblem],
+  /** How often the uplink sends new data. */
   ["uplink-interval", "interval", timeProblem],
+  /** The database of the site from which the uplink reads. */
   ["uplink-db", "db", databaseProblem],
   ...laterUplinkOptions,
 ];
 
 const checks: ReadonlyMap<string, Check> = new Map([
   ...backupSettings,
+  /** Turns the uplink on, and names any node of the centre as a `rediss://` URL, or `redis://` without TLS. */
   ["uplink-target", centreProblem],
   ...uplinkOptions.map(([name, , check]) => [name, check] as const),
 ]);

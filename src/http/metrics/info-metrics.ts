@@ -1,4 +1,4 @@
-/** Metrics from the fields of INFO, so that both always show the same numbers. */
+/** Derives Prometheus metrics from the fields of INFO, so that `/metrics` and INFO always show the same numbers. */
 
 import { printable } from "../../base/text/printable.ts";
 import { linesOf } from "../../node/info/fields.ts";

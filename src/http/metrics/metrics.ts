@@ -1,4 +1,7 @@
-/** The page `/metrics`: those of redis_exporter (`redis_...`), and our own (`atoll_...`). */
+/**
+ * Builds the `/metrics` page of a data server, with the metrics that redis_exporter would give (`redis_...`) and Atoll's
+ * own (`atoll_...`).
+ */
 import { atollVersion } from "../../base/version.ts";
 import { commandRows } from "../../node/info/commands.ts";
 import type { AnyNode, Node } from "../../node/node.ts";

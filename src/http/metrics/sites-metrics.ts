@@ -1,4 +1,7 @@
-/** The metrics of a centre about its sites. The prefix is the only label that a site chooses; its record gives only numbers. */
+/**
+ * Builds the metrics that a centre shows about the sites that send data to it. A site's key prefix is the only label value
+ * that the site controls; no text from its status record becomes a label.
+ */
 import { type SiteRow, siteConditions } from "../../deployment/sites/row.ts";
 import { Exposition, labelsOf } from "./exposition.ts";
 

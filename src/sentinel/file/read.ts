@@ -76,13 +76,21 @@ function ofGroup(
 }
 
 const directives = new Map<string, Directive>([
+  /** The ID of this sentinel, which it records itself. */
   ["myid", own(readId)],
+  /** The latest election epoch that this sentinel knows, which it records itself. */
   ["current-epoch", own((context, text) => readEpoch(context, text))],
+  /** Watches the primary at `<host> <port>`, followed by the quorum: the number of sentinels that must agree that it is down. */
   ["monitor", { round: 1, counts: [4], read: readMonitor }],
+  /** The epoch of the primary's last failover, which the sentinel records itself. */
   ["config-epoch", ofGroup([2], readConfigEpoch)],
+  /** The epoch of this sentinel's last vote, which it records itself. */
   ["leader-epoch", ofGroup([2], readLeaderEpoch)],
+  /** The address of a discovered replica, which the sentinel records itself. */
   ["known-replica", ofGroup([3], readReplica)],
+  /** The address and ID of another sentinel, which this sentinel records itself. */
   ["known-sentinel", ofGroup([3, 4], readPeer)],
+  /** Takes the usual and the new name of a command that is renamed on the watched servers. */
   ["rename-command", ofGroup([3], readRename)],
   ...[...ownSettings].map(([name, { set }]): [string, Directive] => [
     name,

@@ -92,17 +92,24 @@ function script(field: FieldOf<GroupSettings, string>, what: string): Setting<Gr
 
 /** In the order of SENTINEL CONFIG GET. */
 export const ownSettings = new Map<string, Setting<Settings>>([
+  /** Keeps `SENTINEL SET` from changing the paths of scripts, and can be turned off only in the file. */
   ["deny-scripts-reconfig", yesOrNo("denyScriptsReconfig", "yes", "deny-scripts-reconfig options")],
+  /** Accepts host names in place of addresses; a name that does not resolve yet does not stop the start. */
   ["resolve-hostnames", yesOrNo("resolveHostnames", "no", "resolve-hostnames option")],
+  /** Gives clients host names in place of addresses. */
   ["announce-hostnames", yesOrNo("announceHostnames", "no", "announce-hostnames option")],
+  /** The address at which other sentinels reach this one, for use behind NAT. */
   [
     "announce-ip",
     textual("announceIp", (host) =>
       /^[\w.:%-]{1,255}$/.test(host) ? undefined : "Invalid IP address or hostname specified.",
     ),
   ],
+  /** The port at which other sentinels reach this one, or 0 for the port on which it listens. */
   ["announce-port", numeric("announcePort", 0, [0, PORT_MAX], "Invalid port number.")],
+  /** The ACL user as which this sentinel logs in to other sentinels. */
   ["sentinel-user", textual("user")],
+  /** The password with which this sentinel logs in to other sentinels, in place of its own `requirepass`. */
   ["sentinel-pass", textual("password")],
 ]);
 
@@ -122,13 +129,27 @@ const notPositive = "negative or zero time parameter.";
 
 /** In the order of the file. */
 export const groupSettings = new Map<string, Setting<GroupSettings>>([
+  /** How long a server may go without a valid reply before the sentinel considers it down. */
   ["down-after-milliseconds", numeric("downAfterMs", defaultDownAfter, [1], notPositive)],
+  /**
+   * The time limit in milliseconds for each step of a failover; after an attempt or a vote, a sentinel waits twice as long
+   * before it tries again.
+   */
   ["failover-timeout", numeric("failoverTimeoutMs", defaultFailoverTimeout, [1], notPositive)],
+  /** The number of replicas that are switched to the new primary at the same time. */
   ["parallel-syncs", numeric("parallelSyncs", 1, [0, countMax], "Invalid number of replicas.")],
+  /** A program that is run for each warning, with the event and its text as arguments. */
   ["notification-script", script("notificationScript", "Notification")],
+  /**
+   * A program that is run for each failover, with these arguments: the name, `leader` or `observer`, `start`, the old
+   * address and port, and the new address and port.
+   */
   ["client-reconfig-script", script("reconfigScript", "Client reconfiguration")],
+  /** The password with which the sentinel logs in to the primary and its replicas. */
   ["auth-pass", textual("authPass")],
+  /** The ACL user as which the sentinel logs in to the primary and its replicas. */
   ["auth-user", textual("authUser")],
+  /** Considers a restarted primary down if it is still loading after this many milliseconds; 0 disables the check. */
   [
     "master-reboot-down-after-period",
     numeric("rebootDownAfterMs", 0, [0], "negative time parameter."),
