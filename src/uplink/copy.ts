@@ -269,7 +269,7 @@ export class CentreCopy {
   }
 }
 
-const noSeries = "it has no time series, which need Redis 8 or Atoll";
+const noSeries = "the server does not support time series, which need Redis 8 or Atoll";
 
 function branchOf(head: string): string {
   return head.split("/")[0]!;

@@ -27,8 +27,8 @@ export function centreProblem(text: string): string | undefined {
   if (parseCentre(text) !== undefined) return undefined;
   // redis-cli treats a single word before the @ as a password, so a user name is not allowed in the URL either.
   return /@|password=/i.test(text)
-    ? "must not have a password, which others could read there, or a user. Each has a setting of its own"
-    : "must be such as rediss://centre.example.org:6380, or redis:// without TLS";
+    ? "must not have a password or a user name in it, because others could read them. Use the separate settings for the user and the password file"
+    : "must look like rediss://centre.example.org:6380, or redis:// without TLS";
 }
 
 export function userProblem(text: string): string | undefined {
@@ -66,7 +66,9 @@ export function parseRate(text: string): number | undefined {
 }
 
 export function rateProblem(text: string): string | undefined {
-  return parseRate(text) ? undefined : "needs bytes a second from 100 on, such as 20kb";
+  return parseRate(text)
+    ? undefined
+    : "needs a rate of at least 100 bytes per second, such as 20kb";
 }
 
 export const timeRange = { bareUnit: "s", minMs: 10, maxMs: dayMs } as const;

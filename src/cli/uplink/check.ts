@@ -20,7 +20,7 @@ import type { Servers } from "./servers.ts";
 const namesPerPattern = 1000;
 
 const seriesWarnings: Readonly<Record<string, string>> = {
-  absent: "the centre has no time series, so only streams can be sent",
+  absent: "the centre does not support time series, so only streams can be sent",
   denied: "the user may not run TS.ADD, so only streams can be sent",
 };
 

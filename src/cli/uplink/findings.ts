@@ -37,7 +37,9 @@ export function findingsOf(forwarder: Forwarder, options: UplinkOptions, nowMs: 
   const isSameServer = addressText(options.site.address) === addressText(options.centre.address);
   const troubles = [
     ...about((key) => troubleOf(key, centre, nowMs)),
-    ...(keys.length > keysMax ? [`more than ${keysMax} keys match`] : []),
+    ...(keys.length > keysMax
+      ? [`more than ${keysMax} keys match the patterns, and further keys are not sent`]
+      : []),
     ...unmatched.filter(isList).map(reasons.unmatched),
   ];
   const warnings = [

@@ -10,20 +10,22 @@ const ownPrefix = "Give each site its own prefix";
 const noEviction = "Set maxmemory-policy noeviction at the centre";
 
 export const reasons = {
-  restless: "the uplink's marks in it keep changing",
+  restless:
+    "the key cannot be sent, because something keeps changing the uplink's checkpoints for it",
   outranked: `${sharedPrefix}. This site holds its data back. ${ownPrefix}`,
-  rival: `${sharedPrefix}. The centre has data of both. ${ownPrefix}`,
-  formerRival: `the centre has data from another copy of this key. That is usual after a restore; otherwise two sites have the same prefix. ${ownPrefix}`,
+  rival: `${sharedPrefix}. The centre now has data from both sites. ${ownPrefix}`,
+  formerRival: `the centre has data from another copy of this key. That is normal after a restore; otherwise two sites have the same prefix. ${ownPrefix}`,
   noRoom:
-    "the centre has had no room for a large entry, which is sent again less and less often. Delete the entry, skip it with atoll uplink skip, or raise maxmemory there and restart the uplink",
+    "the centre has had no room for a large entry, so it is retried at growing intervals. Delete the entry, skip it with atoll uplink skip, or raise maxmemory there and restart the uplink",
   unchecked:
-    "the centre keeps losing keys, and may lack idle ones that have not been checked since. Restart the uplink to check them now",
-  resent: "the centre has lost data that it had confirmed, and gets again what the site still has",
-  erased: `the key keeps vanishing, so it is sent again less and less often. Check whether the centre evicts keys, is flushed, or restarts without its data`,
+    "the centre keeps losing keys, and idle keys that have not been checked recently may be missing too. Restart the uplink to check them now",
+  resent:
+    "the centre has lost data that it had confirmed, so the uplink is resending what the site still has",
+  erased: `the key keeps vanishing, so it is resent at growing intervals. Check whether the centre evicts keys, is flushed, or restarts without its data`,
   visibleGroup:
-    "applications can see the uplink's consumer group. To replace it by a hash, give the site's user ~atoll-uplink:* +hgetall +hset +hdel +touch",
-  loop: "it is a copy of this site's own data that has come back, and is not sent again. Choose patterns that leave out the keys of other sites",
-  sameServer: "the centre has the address of the site, so the copies do not leave it",
+    "applications can see the uplink's consumer group. To let the uplink store its progress in a hash instead, give the site's user ~atoll-uplink:* +hgetall +hset +hdel +touch",
+  loop: "it is a copy of this site's own data that an uplink has sent back, so it is not forwarded again. Choose patterns that leave out the keys of other sites",
+  sameServer: "the centre's URL points to the site itself, so the copies do not leave the site",
   shrinking:
     "the centre has more than the limit allows, so each new item now deletes about two old ones there. If the limit is a mistake, correct it",
   unread:
@@ -35,13 +37,13 @@ export const reasons = {
   lacksGroups:
     "the outbox deletes nothing until the workers have created their consumer groups. If there are no workers, set --outbox-groups or uplink-outbox-groups to 0",
   labels: (words: readonly string[]): string =>
-    `at the centre, its labels have an underscore after a word that is reserved there: ${words.join(" ")}`,
+    `some of its label names or values are reserved at the centre, so an underscore was appended to them: ${words.join(" ")}`,
   evicted: ({ stateKey }: CentreCopy): string =>
     `the key was evicted or deleted. ${noEviction}. To send it again, delete it there together with the hash ${stateKey}. To accept the loss, set that hash's field accepted to 1`,
   vanished: ({ stateKey }: CentreCopy): string =>
-    `the key was evicted or deleted at the centre; with the right +info, the uplink could tell which. If it was on purpose, run HSET ${stateKey} accepted 1`,
+    `the key was evicted or deleted at the centre; the uplink needs the permission +info there to tell which. If it was deleted on purpose, run HSET ${stateKey} accepted 1`,
   renumbered: ({ renumberedTo = "", stateKey }: CentreCopy): string =>
-    `its entries get other IDs at the centre, which is already at the time ${renumberedTo.split("-")[0]}. If a clock was wrong, rename the stream there, and delete ${stateKey}`,
+    `its entries get other IDs at the centre, because the stream there has already reached the later timestamp ${renumberedTo.split("-")[0]}. If a clock was wrong, rename the stream there, and delete ${stateKey}`,
   unsaved: (refusal: string): string =>
     `the site refuses writes, so the uplink keeps its progress only in memory: ${refusal}`,
   policy: (policy: string): string =>

@@ -82,7 +82,7 @@ export interface JobOptions {
 }
 
 const jobOptions = grouped("Jobs", {
-  "dry-run": flag("only show what the job would give up"),
+  "dry-run": flag("only show what the job would skip or delete"),
   yes: flag("do not ask for confirmation"),
   only: text("KEY", "for start-now and skip: act on this key alone"),
   id: text(
@@ -98,28 +98,29 @@ export const uplinkTable = {
     "HOST:PORT rediss://CENTRE[:PORT][/DB] --keys PATTERN --prefix PREFIX [options]",
     "start-now|skip|remove [the same arguments] [--dry-run] [--yes]",
   ],
-  about: `Sends the streams and time series of a server or a cluster to a centre: each entry once, in order,
-also after the line or either end has failed. It runs until it is stopped. The centre is Redis,
-Valkey or Atoll, single or a cluster. With redis:// there is no TLS.
+  about: `Sends the streams and time series of a server or a cluster to a centre. Each entry
+arrives once and in order, even after the network or either end has failed. The
+uplink runs until it is stopped. The centre can be Redis, Valkey or Atoll,
+standalone or a cluster. A redis:// URL connects without TLS.
 
 Three jobs take the arguments of the uplink. On a box of a site, they need none.
-  start-now   gives up all that waits, so that only new data is sent
-  skip        gives up an entry that blocks its key, and counts it as lost
+  start-now   skips the whole backlog, so that only new data is sent
+  skip        skips an entry that blocks its key, and counts it as lost
   remove      deletes what a stopped uplink has left at both ends, except the data`,
   options: {
     keys: repeated(
       "PATTERN",
       "the keys to send, such as 'readings:*'; repeat it for up to 16 patterns",
     ),
-    prefix: text("PREFIX", "begins their names at the centre, such as plant7:"),
+    prefix: text("PREFIX", "the prefix for the keys' names at the centre, such as plant7:"),
     "centre-user": text("NAME", "the site's user at the centre (default: default)"),
     "centre-password-file": text(
       "FILE",
       `the file with that user's password (default: ${passwordVariable} in the environment)`,
     ),
-    "centre-cacert": text("FILE", "the centre's authority (default: those of the system)"),
+    "centre-cacert": text("FILE", "the centre's CA certificate (default: the system's CAs)"),
     "centre-cert": text("FILE", "the site's certificate, if the centre asks for one"),
-    "centre-key": text("FILE", "the key of that certificate"),
+    "centre-key": text("FILE", "the private key of that certificate"),
     "centre-maxlen": text(
       "COUNT",
       "keep this many entries of each stream at the centre (default: all)",
@@ -133,9 +134,12 @@ Three jobs take the arguments of the uplink. On a box of a site, they need none.
     ),
     "outbox-groups": text(
       "N",
-      "the outbox deletes only from streams with at least this many groups of workers (default 1)",
+      "the outbox deletes only from streams with at least this many consumer groups of your own (default 1)",
     ),
-    rate: text("BYTES", "send at most this much in a second, such as 20kb (default: no limit)"),
+    rate: text(
+      "BYTES",
+      "send at most this many bytes per second, such as 20kb (default: no limit)",
+    ),
     interval: withDefault("5s", duration("send new data this often", timeRange)),
     timeout: withDefault(
       "60s",
@@ -143,10 +147,10 @@ Three jobs take the arguments of the uplink. On a box of a site, they need none.
     ),
     db: withDefault("0", text("N", "the site's database")),
     "send-health": flag(
-      "also tell the centre the site's verdict, the release and the age of the last backup",
+      "also report the site's health, its Atoll version and the age of its last backup to the centre",
     ),
     check: flag("only test the login at the centre, and that the user can write"),
-    progress: flag("print the state as lines of JSON, instead of telling the site's nodes"),
+    progress: flag("print the state as lines of JSON, instead of reporting it to the site's nodes"),
     ...jobOptions,
     ...loginOptions,
   },
@@ -197,7 +201,9 @@ export function uplinkOptionsOf(
   const [from = "", url = ""] = words;
   const { keys, prefix = "", rate, interval: intervalMs, timeout: timeoutMs, db } = values;
   if (words.length !== 2)
-    throw new Error("it takes HOST:PORT and the centre's URL; see atoll uplink --help");
+    throw new Error(
+      "expected two arguments, the site's HOST:PORT and the centre's URL; see atoll uplink --help",
+    );
   const address = /[@/]/.test(from) ? undefined : parseAddress(from);
   refuse("the first argument", address === undefined && "must be the site's HOST:PORT");
   refuse("the centre's URL", centreProblem(url));
@@ -295,7 +301,7 @@ function centreAccess(centre: Centre, node: Address, values: UplinkValues): Acce
   const name = isIpAddress(centre.host) ? [] : ["--sni", centre.host];
   const words = ["--tls", "--peer-name", `${centre.host} ${node.host}`, ...name, ...given];
   const { tls } = TlsOptions.extract(centre.hasTls ? words : []);
-  tls.wrongNameFault = "the peer's certificate has another name";
+  tls.wrongNameFault = "the peer's certificate does not match the centre's host name";
   const path = values["centre-password-file"];
   const password =
     path === undefined ? toByteText(process.env[passwordVariable] ?? "") : passwordIn(path);
@@ -312,7 +318,7 @@ function centreAccess(centre: Centre, node: Address, values: UplinkValues): Acce
  * password itself by mistake.
  */
 function passwordIn(path: string): string {
-  const read = readSmallFile(path, "It should have only the password");
+  const read = readSmallFile(path, "It should contain only the password");
   if (typeof read !== "string") throw new Error(`the centre's password file ${read.problem}`);
   const lines = cleanText(read, { hasQuotes: false })
     .split("\n")
@@ -320,6 +326,6 @@ function passwordIn(path: string): string {
     .filter((line) => line !== "");
   if (lines.length === 1) return lines[0]!;
   throw new Error(
-    `the centre's password file must have one line with the password, and has ${lines.length}`,
+    `the centre's password file must have one line with the password, but has ${lines.length} lines`,
   );
 }

@@ -203,7 +203,10 @@ export class Reporter {
     if (lost > logged.lost && nowMs > logged.lostAtMs + logPauseMs) {
       Object.assign(logged, { lost, lostAtMs: nowMs });
       const key = printableUnicode(shownKey(this.forwarder.ledger.lossyKey));
-      writeText(2, `So far, ${lost} entries and samples were lost unsent, the last of ${key}.\n`);
+      writeText(
+        2,
+        `So far, ${lost} entries and samples were lost without being stored at the centre, most recently from the key ${key}.\n`,
+      );
     }
   }
 }

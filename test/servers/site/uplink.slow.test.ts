@@ -203,7 +203,7 @@ for (const isDurable of [true, false]) {
       await untilNodesSay(site, undefined);
       await until(async () => !(await atCentre.must("CLIENT", "LIST")).includes("user=plant7"));
       expect((await site.box(0).run("status")).text).not.toContain("Uplink");
-      expect(await box.must(...remove, "--yes")).toContain("Removed the marks from 12 keys");
+      expect(await box.must(...remove, "--yes")).toContain("Removed the checkpoints from 12 keys");
       expect(await atCentre.must("KEYS", "*atoll-uplink*")).toEqual([]);
       expect(await client.xinfo("GROUPS", "events:a")).toEqual([]);
     },

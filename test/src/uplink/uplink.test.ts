@@ -106,7 +106,7 @@ test("a centre's URL has a port and a database, but never a password", () => {
   ])
     expect(centreProblem(url)).toStartWith("must not have a password");
   for (const url of ["c:6379", "http://c", "redis://c:0", "redis://c:65536", "redis://a b"])
-    expect(centreProblem(url)).toStartWith("must be such as");
+    expect(centreProblem(url)).toStartWith("must look like");
 });
 
 test("prefixes, rates and times", () => {

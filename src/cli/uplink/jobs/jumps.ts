@@ -42,7 +42,7 @@ export class Jumps {
       return plan.kind === "jump" ? plan.jump : undefined;
     });
     if (keys.length === 0)
-      return { lines: [], summary: "Nothing was found that waits to be sent." };
+      return { lines: [], summary: "No unsent entries or samples were found." };
     return {
       lines: keys.map(
         ({ source, jump: { items, target } }) =>
@@ -50,7 +50,7 @@ export class Jumps {
       ),
       summary: `These will not be sent, and will not count as lost. ${this.fateOf(keys)}`,
       perform: async () =>
-        `The uplink starts from now in ${counted(await this.perform(keys), "key")}.`,
+        `The uplink will send only new data for ${counted(await this.perform(keys), "key")}.`,
     };
   }
 
@@ -72,7 +72,7 @@ export class Jumps {
         lines: keys.map(nextItemLine),
         summary: `These will not be sent, and will count as lost. ${this.fateOf(keys)}`,
         perform: async () =>
-          `Skipped one item in ${counted(await this.perform(keys), "key")}. A running uplink continues at its next attempts.`,
+          `Skipped one item in ${counted(await this.perform(keys), "key")}. A running uplink resumes when it next retries.`,
       };
     if (id === undefined)
       return {
@@ -86,7 +86,7 @@ export class Jumps {
       (next.includes("-") !== id.includes("-") || parsePosition(next) < parsePosition(id))
     )
       throw new Error(`only the next item can be skipped, which is ${next}`);
-    return { lines: [], summary: `${id} was not found among the items that wait to be sent.` };
+    return { lines: [], summary: `${id} was not found among the unsent entries and samples.` };
   }
 
   private fateOf(keys: readonly KeyJump[]): string {
@@ -120,7 +120,8 @@ export class Jumps {
         const copy = new CentreCopy(session.options.prefix, source.key);
         const question = copy.question();
         copy.onAnswer(question, await this.send(source, question));
-        if (copy.cursors === undefined) throw new Error("the centre has not told what it has");
+        if (copy.cursors === undefined)
+          throw new Error("the centre did not report how much of this key it has received");
         const jump = await jumpOf(key, copy.cursors);
         return jump && { ...key, copy, jump };
       },

@@ -14,7 +14,7 @@ import { shownKey } from "../findings.ts";
 import { clientName } from "../options.ts";
 import { itemsText, type JobSession, type Plan, type SiteKey } from "./session.ts";
 
-const stillRunning = "the uplink is running, and would write its marks again. Stop it first";
+const stillRunning = "the uplink is running, and would write its checkpoints again. Stop it first";
 
 interface SiteTraces {
   /** The keys that have checkpoints or an outbox group of this uplink. */
@@ -54,17 +54,20 @@ export class Removal {
     // Clean up the site even if the centre is unreachable. The centre may be gone for good, and a leftover outbox group
     // would make the site's streams grow without limit.
     const centre = await this.findAtCentre(site).catch((error): CentreTraces => {
-      this.session.problems.push(`${messageOf(error)}. Nothing is removed there`);
+      this.session.problems.push(`${messageOf(error)}. Nothing will be removed at the centre`);
       return { hashes: [], clocks: [], mustRetire: false };
     });
     const centreCount = centre.hashes.length + centre.clocks.length;
     if (site.marked.length + site.hashes.length + centreCount === 0)
       return {
         lines: [],
-        summary: [`Nothing of the uplink ${this.prefix} was found.`, ...this.notes].join("\n"),
+        summary: [
+          `Nothing to remove was found for the uplink with the prefix ${this.prefix}`,
+          ...this.notes,
+        ].join("\n"),
       };
     const summary = [
-      `This removes the marks of the uplink ${this.prefix} from ${counted(site.marked.length, "key")} at the site, and ${counted(centreCount, "key")} with its progress and status at the centre.`,
+      `This removes the checkpoints of the uplink ${this.prefix} from ${counted(site.marked.length, "key")} at the site, and ${counted(centreCount, "key")} with its progress and status at the centre.`,
       "The data stays. An uplink that starts later sends everything again, and may repeat entries.",
       ...this.notes,
     ].join("\n");
@@ -86,7 +89,7 @@ export class Removal {
       const reply = await peer.connection?.call(["CLIENT", "LIST"]);
       if (reply === undefined || reply.type === "error")
         this.notes.add(
-          "The uplink must be stopped first. That could not be checked, which needs +client|list at the site.",
+          "The uplink must be stopped first. Whether it is running could not be checked; the site's user needs +client|list for that.",
         );
       else if (fields.some((field) => reply.text.includes(field))) return true;
     }
@@ -137,7 +140,7 @@ export class Removal {
     const pattern = `${prefix}${namePart}*`;
     const scanned = await session.scan("centre", pattern, "hash").catch(() => {
       this.notes.add(
-        `The centre could not be searched, which needs +scan. If the site has deleted keys, their hashes stay there; they match ${pattern}. The hash ${record} stays too, and keeps the site off the list of sites.`,
+        `The centre could not be searched; its user needs +scan for that. The uplink's hashes for keys that the site has deleted stay at the centre; they match ${pattern}. The hash ${record} stays too, and keeps the site off the list of sites.`,
       );
       return undefined;
     });
@@ -228,15 +231,15 @@ export class Removal {
     // Clear the uplink status that the site's nodes show. Only Atoll has this command. The site's other uplinks
     // reappear with their next report.
     for (const peer of session.site.primaries) await peer.connection?.call(["UPLINK", "FORGET"]);
-    const done = `Removed the marks from ${counted(cleaned.length, "key")} at the site, and ${counted(hashes.length + clocks.length, "key")} at the centre.`;
+    const done = `Removed the checkpoints from ${counted(cleaned.length, "key")} at the site, and ${counted(hashes.length + clocks.length, "key")} at the centre.`;
     if (denied.length === 0) return done;
-    return `${done}\nThe user may not run DEL, so the uplink's clock stays at the centre. To remove it, run this there: DEL ${denied.join(" ")}`;
+    return `${done}\nThe user may not run DEL, so the streams that the uplink used to read the centre's clock remain. To remove them, run this at the centre: DEL ${denied.join(" ")}`;
   }
 }
 
 function tracesLine({ source, look }: SiteKey): string {
   const read = Math.max(0, ...look.stamps.map(({ mark }) => mark.count));
   const unsent = Math.min(look.length, look.added - read);
-  const traces = look.hasOutbox ? "marks and the outbox's group" : "marks";
+  const traces = look.hasOutbox ? "checkpoints and the outbox's group" : "checkpoints";
   return `${shownKey(source.key)}: ${traces}${unsent > 0 ? `; at least ${itemsText(source, unsent)} unsent` : ""}`;
 }

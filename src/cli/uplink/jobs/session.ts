@@ -70,7 +70,10 @@ export class JobSession {
       for (const key of keys) if (names.size <= namesMax) names.add(key);
     });
     if (problem !== undefined) throw new Error(`the ${end} cannot be searched: ${problem}`);
-    if (names.size > namesMax) throw new Error(`the ${end} has more than ${namesMax} such keys`);
+    if (names.size > namesMax)
+      throw new Error(
+        `the ${end} has more than ${namesMax} keys of type ${type}, which is too many for this command`,
+      );
     return [...names].sort();
   }
 

@@ -136,7 +136,9 @@ test("it refuses a certificate of another authority or for another name, and a w
   const trust = ["--centre-cacert", authority.path("ca.crt")];
   expect(await check("127.0.0.1", "hunter2", ...trust)).toBe("0 The centre accepts the login.\n");
   expect(await check("127.0.0.1", "hunter2")).toMatch(/^1 .*certificate verify failed/);
-  expect(await check("localhost", "hunter2", ...trust)).toMatch(/^1 .*has another name/);
+  expect(await check("localhost", "hunter2", ...trust)).toMatch(
+    /^1 .*does not match the centre's host name/,
+  );
   expect(await check("127.0.0.1", "wrong", ...trust)).toMatch(/^1 .*WRONGPASS/);
 });
 
@@ -174,7 +176,9 @@ test("while the line is down it reports why, what waits and what is lost, and th
   await uplink.untilReported({ state: "current", waiting: 0, lost: 20, sent: 15 });
   expect(await centre("XLEN", `${PREFIX}r:1`)).toBe(15);
   await until(() =>
-    /is offline: .*were lost unsent, the last of r:1.*is current/s.test(uplink.log),
+    /is offline: .*were lost without being stored at the centre, most recently from the key r:1.*is current/s.test(
+      uplink.log,
+    ),
   );
 });
 

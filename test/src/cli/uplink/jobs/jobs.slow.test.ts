@@ -64,7 +64,7 @@ test("start-now before the first start gives up the history only when confirmed,
   );
   expect(await job("start-now")).toEndWith("add --yes\nexit 1");
   expect([await changes(), await centre.call("DBSIZE")]).toEqual([before, 0]);
-  expect(await job("start-now", "--yes")).toEndWith("from now in 2 keys.\nexit 0");
+  expect(await job("start-now", "--yes")).toEndWith("only new data for 2 keys.\nexit 0");
   expect(await job("start-now", "--yes")).toEndWith("Nothing was changed.\nexit 0");
   await write(4);
   await start().untilReported({ state: "current", sent: 2, lost: 0, waiting: 0 });
@@ -86,7 +86,7 @@ test("start-now stops a running uplink in the middle of the history", async () =
   );
   const uplink = start("--rate", "40kb");
   await until(async () => (await centre.call("XLEN", `${PREFIX}r:a`)) > 0);
-  expect(await job("start-now", "--only", "r:a", "--yes")).toEndWith("in 1 key.\nexit 0");
+  expect(await job("start-now", "--only", "r:a", "--yes")).toEndWith("for 1 key.\nexit 0");
   await site.call("XADD", "r:a", 9001, "v", "new");
   await uplink.untilReported({ state: "current", lost: 0, waiting: 0, warnings: 0 });
   const ids = await idsAt("r:a");
@@ -133,12 +133,12 @@ async function removes(siteOptions) {
   await until(async () => (await centre.call("EXISTS", statusKeyOf(PREFIX))) === 1);
   expect(await job("remove", "--yes")).toEndWith("Stop it first\nexit 1");
   expect(await job("remove", "--dry-run")).toMatch(
-    /^former: marks and the outbox's group\n.*Nothing was changed.\nexit 0$/s,
+    /^former: checkpoints and the outbox's group\n.*Nothing was changed.\nexit 0$/s,
   );
   await uplink.kill("SIGTERM");
   await site.call("DEL", "r:gone");
   expect(await job("remove", "--yes")).toMatch(
-    /needs \+scan.*run this there: DEL plant7:.*exit 0$/s,
+    /needs \+scan.*run this at the centre: DEL plant7:.*exit 0$/s,
   );
   expect(await listAt(centre.port)).toEqual({ sites: [], gaps: [] });
   expect(await centre.call("HKEYS", statusKeyOf(PREFIX))).toEqual(["retired"]);
@@ -150,7 +150,7 @@ async function removes(siteOptions) {
   await centre.call("ACL", "SETUSER", "plant7", "+scan", "+del");
   expect(await job("remove", "--yes")).toEndWith("at the centre.\nexit 0");
   expect((await centre.call("KEYS", "*")).sort()).toEqual(streams.map((key) => PREFIX + key));
-  expect(await job("remove", "--yes")).toStartWith("Nothing of the uplink");
+  expect(await job("remove", "--yes")).toStartWith("Nothing to remove was found");
 }
 
 test("remove leaves only the data, and names what the rights do not allow", () => removes({}));
@@ -167,7 +167,7 @@ test("remove leaves the centre alone while another site reports under the prefix
     await centre.call("HSET", record, field, 1);
     expect(await job("remove", "--yes")).toEndWith("2 keys at the centre.\nexit 0");
   }
-  expect(await job("remove", "--yes")).toStartWith("Nothing of the uplink");
+  expect(await job("remove", "--yes")).toStartWith("Nothing to remove was found");
 });
 
 describeWithLater(["redis8"], "a site on Redis", () => {
@@ -190,7 +190,7 @@ test("the options for limits reach the centre, and remove cleans the site when t
   await uplink.kill();
   await centre.kill();
   expect(await job("remove", "--yes")).toMatch(
-    /from 2 keys at the site.*Nothing is removed there\nexit 1$/s,
+    /from 2 keys at the site.*Nothing will be removed at the centre\nexit 1$/s,
   );
   expect((await site.call("TS.MARKS", "r:s")).at(-1)).toEqual([]);
 });
