@@ -1,4 +1,7 @@
-/** Fetches the data of each shard, checks it, and puts it into the spool. */
+/**
+ * The first step of making a backup: fetches a snapshot of each shard, validates it, and writes it to the local staging
+ * folder (`Spool`).
+ */
 
 import type { Address } from "../base/net/address.ts";
 import { SLOT_COUNT } from "../base/redis/hash-slot.ts";

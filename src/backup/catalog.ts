@@ -1,4 +1,7 @@
-/** What a store holds, which backup a restore means, and which ones may go. Numbers decide, never clocks. */
+/**
+ * Lists the backups in a store, selects the one to restore, and decides which old ones may be deleted. Backups are
+ * ordered by their sequence numbers, never by timestamps.
+ */
 import {
   decodeManifest,
   filePattern,

@@ -1,4 +1,7 @@
-/** A folder as a store. Its calls run in other threads, because a network's file system may never answer. */
+/**
+ * Implements the backup `Store` on a folder. File operations run in other threads, because a call to a network file
+ * system may hang forever.
+ */
 import {
   chmod,
   mkdir,

@@ -1,4 +1,7 @@
-/** The names, pieces and manifest of a backup. docs/reference/backup-format.md describes them; all later releases must read them. */
+/**
+ * Defines the stored format of a backup: its file names, the pieces into which its data is split, and its manifest.
+ * docs/reference/backup-format.md describes the format, which all later releases must be able to read.
+ */
 import { createCipheriv, createDecipheriv, createHmac } from "node:crypto";
 import { zstdDecompressSync } from "node:zlib";
 import * as z from "zod/mini";

@@ -1,4 +1,7 @@
-/** Makes a backup: finishes a cut upload, saves the present data, and only then deletes old backups. */
+/**
+ * Makes a backup for `atoll backup`. It finishes any interrupted upload, saves the current data, and only then deletes
+ * old backups.
+ */
 import { getPriority, setPriority } from "node:os";
 import { attempt } from "../base/attempt.ts";
 import type { Address } from "../base/net/address.ts";

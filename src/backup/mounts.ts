@@ -1,4 +1,7 @@
-/** Notices a folder that should be on another disk, and is not. A backup there would be lost together with its source. */
+/**
+ * Detects a backup folder whose disk is not mounted. A backup written there would land on the machine's own disk, and
+ * be lost together with the original data.
+ */
 
 /** Where disks and shares are mounted by convention. */
 const usualPlaces = /^\/(?:mnt|media)\/./;

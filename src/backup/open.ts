@@ -1,4 +1,4 @@
-/** Finds a backup in a target, and offers it as RDB files. */
+/** Finds a backup in a folder or an S3 bucket, and presents it as RDB files to the code that restores or unpacks it. */
 
 import type { Secrets } from "../secret/secret.ts";
 import { choose, dwarfs, isWhole, readCatalog } from "./catalog.ts";

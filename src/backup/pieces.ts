@@ -1,4 +1,7 @@
-/** The pieces of one backup in a local folder: RDB files become pieces, and pieces become RDB files. */
+/**
+ * Splits RDB files into the pieces in which a backup is stored, and reads such pieces back as RDB data. The pieces are
+ * files in a local folder.
+ */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../base/attempt.ts";

@@ -1,4 +1,7 @@
-/** Backups that are plain files: the folder that `cluster backup` writes, or one RDB file. Paths have one character per byte. */
+/**
+ * Opens backups that consist of plain files: a folder written by `atoll cluster backup`, or a single RDB file. Paths
+ * are byte strings, with one character per byte.
+ */
 
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { array, number, object, optional, record, safeParse, string } from "zod/mini";

@@ -1,4 +1,7 @@
-/** The engine decodes the RDB files of a backup piece by piece, so only their largest slot must fit into memory. */
+/**
+ * Reads the keys in a backup's RDB files. The engine decodes the files incrementally, so only the data of the largest
+ * slot must fit in memory.
+ */
 
 import { LoadStatus, MoveStatus } from "../../assembly/abi.ts";
 import { Setting } from "../../assembly/settings.ts";

@@ -1,4 +1,4 @@
-/** Waits until what a restore has written to a primary is on its replicas and on its disk. */
+/** Waits until the data restored to a primary has reached its replicas and its disk. */
 import { infoNumber, infoText } from "../resp/info-fields.ts";
 import type { Reply } from "../resp/reply.ts";
 import { ask, isForbidden, refusalOf, type Shard, settingOf } from "./shards.ts";

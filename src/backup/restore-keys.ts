@@ -1,4 +1,4 @@
-/** Finds the primary for each key of a backup, and sends it there. */
+/** Sends each key of a backup to the primary that owns its slot, as part of a restore. */
 
 import { globMatch } from "../base/text/glob.ts";
 import { SlotMap } from "../remote/slot-map.ts";

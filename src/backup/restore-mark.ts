@@ -1,4 +1,7 @@
-/** The key that says that a restore is unfinished. It appears together with the first deletion, in memory and in each file. */
+/**
+ * Manages the marker key that shows that a restore is unfinished. The key is set atomically with the restore's first
+ * deletion, so neither memory nor any data file contains the deletion without the marker.
+ */
 import { keyHashSlot } from "../base/redis/hash-slot.ts";
 import type { ManagedNode } from "../remote/managed-node.ts";
 import { encodeCommand } from "../resp/command.ts";

@@ -1,6 +1,7 @@
 /**
- * Finds the rules of time series that a restore would stop. A rule runs while its two keys are on one shard and name each
- * other. This keeps the keys of each rule in memory, and with a pattern also those of the matching series.
+ * Finds the time series compaction rules that a restore would break. A rule works only while its source and destination
+ * keys are on the same shard and refer to each other. The check keeps the key names of every rule in memory and, when
+ * restoring by pattern, also the names of the matching series.
  */
 import { keyHashSlot } from "../base/redis/hash-slot.ts";
 import { infoVersion } from "../resp/info-fields.ts";

@@ -1,6 +1,6 @@
 /**
- * Replaces the keys and function libraries of a running server or cluster by those of a backup. Each key goes to the
- * primary that has its slot today. Nothing is deleted before all files have been read once.
+ * Replaces the keys and function libraries of a running server or cluster with those of a backup. Each key goes to the
+ * primary that currently owns its slot. Nothing is deleted until all backup files have been read once.
  */
 
 import type { Address } from "../base/net/address.ts";

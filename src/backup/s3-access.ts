@@ -1,4 +1,7 @@
-/** Finds the keys and the server for S3, where the tools of AWS look for them. No message quotes a value. */
+/**
+ * Finds the S3 credentials and endpoint in the places where the AWS tools look for them. Error messages never include
+ * their values.
+ */
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { fromByteText } from "../base/bytes/bytes.ts";

@@ -1,4 +1,7 @@
-/** A place in a bucket as a store. The runtime's own client has no deadlines, and always signs with this machine's time. */
+/**
+ * Implements the backup `Store` on a prefix in an S3 bucket. Bun's own S3 client is not used, because it has no
+ * timeouts and always signs requests with this machine's time, which may be wrong.
+ */
 
 import { AwsV4Signer } from "aws4fetch";
 import * as z from "zod/mini";

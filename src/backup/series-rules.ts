@@ -1,4 +1,4 @@
-/** Reads and reports the compaction rules of time series, for the tools that bring keys to other servers. */
+/** Reads and reports the compaction rules of time series, for the tools that restore or copy keys to other servers. */
 import { quote } from "../config/quoting.ts";
 import type { ManagedNode } from "../remote/managed-node.ts";
 import { fieldsOf } from "../resp/reply.ts";

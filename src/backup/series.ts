@@ -1,4 +1,7 @@
-/** The backups of one source in one target. */
+/**
+ * Manages the numbered sequence of backups that one server or cluster has in one folder or bucket: adds a new backup
+ * and deletes old ones. It is unrelated to time series.
+ */
 import { attempt } from "../base/attempt.ts";
 import { megabytes } from "../base/text/megabytes.ts";
 import type { Secrets } from "../secret/secret.ts";

@@ -1,4 +1,7 @@
-/** The servers that hold all keys: the primaries of a cluster, or one server, which then counts as the owner of all slots. */
+/**
+ * Finds and queries the servers that a backup or restore works on: the primaries of a cluster, or a standalone server,
+ * which is treated as the owner of all slots.
+ */
 
 import { messageOf } from "../base/attempt.ts";
 import { fromByteText } from "../base/bytes/bytes.ts";

@@ -1,4 +1,7 @@
-/** A deadline that counts silence, so that a slow link does not end a request. */
+/**
+ * An inactivity timeout for requests to a backup store. It measures the time without progress, so that a request on a
+ * slow link is not aborted.
+ */
 import { readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { attempt } from "../base/attempt.ts";
 

@@ -1,4 +1,6 @@
-/** Finds the name under which a source keeps its backups in a target. */
+/**
+ * Determines the name under which the backups of a server, cluster or site are stored in the backup folder or bucket.
+ */
 import { hostname } from "node:os";
 import type { Address } from "../base/net/address.ts";
 import { isLoopback } from "../base/net/ip.ts";

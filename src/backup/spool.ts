@@ -1,6 +1,7 @@
 /**
- * The local folder in which a backup waits for its upload, or for its restore. So the server is done before a slow link
- * begins, and a cut transfer continues. Nothing here is synced: the manifest's digests tell what a power failure has left.
+ * The spool is the local staging folder that holds a backup before it is uploaded or restored. Staging frees the server
+ * before a slow transfer begins, and lets an interrupted transfer resume. The files are not fsynced, because the
+ * manifest's digests show which ones survived a power failure.
  */
 import {
   appendFileSync,

@@ -1,4 +1,7 @@
-/** Where backups are kept: a folder, or a place in a bucket. Names are relative to it, and texts are Unicode. */
+/**
+ * Defines `Store`, the interface to the place where backups are kept: a folder, or a prefix in an S3 bucket. File names
+ * are relative to that place, and strings are Unicode, not byte strings.
+ */
 
 /** Its message is a sentence for the user, without a full stop. It never has a key. */
 export class BackupFault extends Error {

@@ -1,4 +1,7 @@
-/** What a backup and a restore need from the tool that runs them. Texts are Unicode. */
+/**
+ * The interface that the backup and restore code needs from the command-line tool that runs it. Strings are Unicode,
+ * not byte strings.
+ */
 import type { Address } from "../base/net/address.ts";
 import type { ManagedNode } from "../remote/managed-node.ts";
 import type { Reply } from "../resp/reply.ts";

@@ -1,4 +1,7 @@
-/** Moves a backup between the spool and a store. What has arrived before is not sent again. */
+/**
+ * Uploads and downloads a backup between the local staging folder (`Spool`) and a store. Pieces that an earlier attempt
+ * has transferred are skipped.
+ */
 
 import {
   type Backup,

@@ -1,6 +1,6 @@
 /**
- * The state of a deployment: a server, a primary with replicas, what sentinels monitor, a cluster or a site. `collect/` builds
- * it, `judge.ts` judges it, and the dashboard and the tools show it.
+ * Defines `Fleet`, the observed state of a deployment: a single server, a primary with replicas, a Sentinel setup, a
+ * cluster or a site. `collect/` builds it, `judge.ts` assesses its health, and the dashboard and the tools display it.
  */
 import type { ClusterFacts } from "../resp/cluster-info.ts";
 import type { DurableFacts } from "../resp/durable-info.ts";

@@ -1,4 +1,7 @@
-/** The part of a deployment's state that only Sentinel has: what each sentinel sees, and how the servers are set up for a failover. */
+/**
+ * The types for the Sentinel-specific part of a deployment's state: what each sentinel sees, and how the servers are
+ * configured for a failover.
+ */
 
 import type { Address } from "../base/net/address.ts";
 import type { Problem } from "./problem.ts";

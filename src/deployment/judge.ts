@@ -1,4 +1,7 @@
-/** The judge: a pure function from the state of a deployment to its findings and its verdict. */
+/**
+ * Assesses the health of a deployment for `atoll status` and the dashboard. `judge` is a pure function from the
+ * collected state to a list of findings and an overall verdict.
+ */
 
 import { counted, countText } from "../base/text/format.ts";
 import type { Health } from "../resp/keeper-info.ts";

@@ -1,4 +1,6 @@
-/** What the nodes say of the keeper, in a cluster that `atoll up --join` runs. */
+/**
+ * Summarizes the keeper's status from what the nodes of a site report. A site is a cluster run by `atoll up --join`.
+ */
 import {
   type BackupStanding,
   type Health,

@@ -1,4 +1,4 @@
-/** Why something could not be asked. */
+/** Defines `Problem`, which describes why a query to a server failed while a deployment's state was being collected. */
 export interface Problem {
   /** `silent`: no reply. `denied`: the server refuses this user or this question. `remote`: a loopback address of another machine. */
   readonly code: "silent" | "denied" | "remote";

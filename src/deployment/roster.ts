@@ -1,6 +1,7 @@
 /**
- * Judges a fixed list of nodes by one reading of each, for the status line of `atoll up` and `atoll status --dir`. Scripts match
- * these states, and `atoll up` needs them before the nodes know each other, so they are not the verdicts of `judge.ts`.
+ * Derives the state shown in the status line of `atoll up` and `atoll status --dir` from one poll of each node in a
+ * fixed list. These states are separate from the verdicts of `judge.ts`, because scripts match them, and `atoll up`
+ * needs them before the nodes know each other.
  */
 import type { ClusterFacts } from "../resp/cluster-info.ts";
 import { infoNumber, infoParts, infoText } from "../resp/info-fields.ts";

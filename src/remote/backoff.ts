@@ -1,4 +1,4 @@
-/** A pause that doubles each time, for the attempts that a tool repeats. */
+/** Exponential backoff for the tools: the pause between retries doubles with each attempt. */
 import { backOff } from "../base/backoff.ts";
 
 export class Backoff {

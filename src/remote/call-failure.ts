@@ -1,4 +1,6 @@
-/** What `RespClient` throws. The message is for people; callers decide by `code` and `refusal`. */
+/**
+ * The error that `RespClient` throws. Its message is meant for display; callers should branch on `code` and `refusal`.
+ */
 import { messageOf } from "../base/attempt.ts";
 
 /** `refused`: an error reply. `unexpected`: a reply of the wrong type. `lost`: the connection has ended, or any other error. */

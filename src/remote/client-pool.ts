@@ -1,4 +1,4 @@
-/** Keeps one client for each server that a tool asks repeatedly, and connects again when a connection has ended. */
+/** Keeps one client for each server that a tool queries repeatedly, and reconnects when a connection has closed. */
 import { type Address, addressText } from "../base/net/address.ts";
 import type { RespClient } from "./resp-client.ts";
 

@@ -1,6 +1,7 @@
 /**
- * Sends each command to the node that has its key, and follows redirects. It connects to any address that a node names, so
- * a tool that must check a node before it logs in there, as the uplink must, uses `SlotMap` directly.
+ * A cluster client for the tools, which sends each command to the node that owns its key and follows redirects. It
+ * connects to any address that a node announces. A tool that must verify a node before logging in, such as the uplink,
+ * uses `SlotMap` directly instead.
  */
 import { fromByteText, toByteText } from "../base/bytes/bytes.ts";
 import { type Address, addressText, splitAddress } from "../base/net/address.ts";

@@ -1,6 +1,7 @@
 /**
- * Reads the input of a `RespClient` as a stream, as redis-cli does: replies, pushes and RDB files in the order of their arrival.
- * Texts are bytes, and failures have the words of redis-cli. `atoll cli`, `atoll cluster` and backups use it.
+ * Reads the input of a `RespClient` sequentially, as redis-cli does: replies, push messages and RDB files in order of
+ * arrival. Strings hold one byte per character, and errors are worded as in redis-cli. `atoll cli`, `atoll cluster` and
+ * backups use it.
  */
 
 import { encodeCommand } from "../resp/command.ts";

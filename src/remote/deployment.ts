@@ -1,4 +1,7 @@
-/** Lets the collector of `src/deployment/` ask servers and sentinels with the tools' client. */
+/**
+ * Connects the collector in `src/deployment/` to servers and sentinels through `RespClient`, so that command-line tools
+ * can gather a deployment's state.
+ */
 
 import { lookup } from "node:dns/promises";
 import { networkInterfaces } from "node:os";

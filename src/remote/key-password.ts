@@ -1,4 +1,4 @@
-/** Asks for the password of an encrypted private key, as programs with OpenSSL do. */
+/** Prompts for the passphrase of an encrypted TLS private key, as programs that use OpenSSL do. */
 import { closeSync, openSync, readFileSync, readSync, statSync, writeSync } from "node:fs";
 import { ReadStream } from "node:tty";
 import { attempt } from "../base/attempt.ts";

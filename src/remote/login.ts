@@ -1,4 +1,7 @@
-/** The words with which a tool logs in. No tool builds them on its own. */
+/**
+ * Builds the AUTH command and the login arguments of MIGRATE. All tools use these functions instead of building their
+ * own.
+ */
 import type { TlsOptions } from "./tls-options.ts";
 
 export interface Login {

@@ -1,4 +1,7 @@
-/** A node as the cluster manager knows it: its connection, and its own line of CLUSTER NODES. */
+/**
+ * Represents a node for the cluster manager (`atoll cluster`): the connection to the node, and the line of CLUSTER
+ * NODES in which it describes itself.
+ */
 
 import type { BuiltInModule } from "../base/redis/built-in-modules.ts";
 import type { DurableFacts } from "../resp/durable-info.ts";

@@ -1,4 +1,4 @@
-/** Gives the tools a `Link` over a socket of the runtime. */
+/** Opens a Bun socket to a server, with optional TLS, and wraps it in a RESP `Link` for the tools. */
 
 import { SendQueue } from "../base/bytes/send-queue.ts";
 import type { Address } from "../base/net/address.ts";

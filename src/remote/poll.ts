@@ -1,4 +1,4 @@
-/** Asks until the answer is yes. Returns false if it is still no after `withinMs`. */
+/** Polls a condition until it is true. Returns false if it is still not true after `withinMs`. */
 export async function poll(
   isDone: () => Promise<boolean>,
   withinMs: number,

@@ -1,4 +1,7 @@
-/** Receives an RDB file from a server, as a replica does: SYNC, then the file, with its length or with a mark after it. */
+/**
+ * Downloads an RDB file from a server with SYNC, as a replica does. The file is either preceded by its length or
+ * followed by an end marker.
+ */
 import { latin1 } from "../base/bytes/bytes.ts";
 import { shortReplyLimits } from "../base/limits.ts";
 import { LineReader } from "../replication/line-reader.ts";

@@ -1,6 +1,7 @@
 /**
- * The client of every tool and of a box. It connects, logs in and keeps the deadlines. Its texts are Unicode, and it throws a
- * `CallFailure`, which names the server. Tools that pass on bytes, and have their own words for failures, use `dial` and `request`.
+ * The RESP client that all tools and the box process use. It connects, logs in and enforces timeouts. Its strings are
+ * Unicode, and it throws a `CallFailure` that names the server. Tools that handle raw bytes and word their own errors
+ * use the lower-level `dial` and `request`.
  */
 
 import { fromByteText, utf8 } from "../base/bytes/bytes.ts";

@@ -1,6 +1,6 @@
 /**
- * The deadline for transfers of any size: a server may take as long as it needs, provided that bytes keep arriving. The idle
- * timeout of `Link` does not fit, because each write restarts it, even on a dead line.
+ * A receive timeout for transfers of any size: a server may take as long as it needs, provided that bytes keep
+ * arriving. The idle timeout of `Link` is unsuitable, because each write restarts it, even on a dead connection.
  */
 import type { Link } from "../resp/link.ts";
 

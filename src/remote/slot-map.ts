@@ -1,4 +1,7 @@
-/** Which node has which slot, and the two replies from which a tool learns that: a redirect, and CLUSTER SLOTS. */
+/**
+ * Maps cluster slots to nodes for the tools, and parses the replies that supply this information: redirects and CLUSTER
+ * SLOTS.
+ */
 import { type Address, withoutBrackets } from "../base/net/address.ts";
 import { keyHashSlot, SLOT_COUNT } from "../base/redis/hash-slot.ts";
 import type { SlotRange } from "../resp/node-lines.ts";

@@ -1,4 +1,4 @@
-/** The texts of the C library, which redis-cli prints. */
+/** Maps system error codes to the C library's messages, so that the tools print the same errors as redis-cli. */
 const systemTexts: Readonly<Record<string, string>> = {
   ECONNREFUSED: "Connection refused",
   ECONNRESET: "Connection reset by peer",

@@ -1,6 +1,7 @@
 /**
- * The authority that follows from a secret. Each process derives it, and issues its own certificate in memory. Signatures
- * differ between processes, but name and key do not, so their copies of the authority are interchangeable.
+ * Derives a certificate authority (CA) from the shared secret. Each process derives the CA itself, and issues its own
+ * certificate in memory. The CA's signature differs between processes, but its name and key do not, so the copies are
+ * interchangeable.
  */
 import { type CertificateRequest, createIdentity, type Identity } from "../tls/certificates.ts";
 import type { TlsSettings } from "../tls/session.ts";

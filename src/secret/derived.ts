@@ -1,4 +1,7 @@
-/** The passwords that follow from a secret. None of them leads back to the secret, or opens a sealed link. */
+/**
+ * Derives the passwords for clients, nodes and tools from the shared secret. None of them can be used to recover the
+ * secret, or to authenticate a sealed link (`sealed.ts`).
+ */
 import { latin1 } from "../base/bytes/bytes.ts";
 import { secretsMax } from "./limits.ts";
 import { hex, type Secret, type Secrets } from "./secret.ts";

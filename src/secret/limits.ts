@@ -1,4 +1,4 @@
-/** The limits for the file of secrets, and for the links of the closed bus. */
+/** Size and time limits for the secret file, and for connections on a cluster bus that requires the secret. */
 
 /** The old and the new one. The handshake of `sealed.ts` has room for exactly so many. */
 export const secretsMax = 2;

@@ -1,7 +1,8 @@
 /**
- * A sealed link over any byte stream: both ends prove a secret, and then each record has a tag. In version 1 nothing
- * is encrypted. In version 2 the connecting side starts TLS after the answer, and the records pass inside of it.
- * The owner has the socket, and ends links that take longer than `sealHandshakeMsMax` for the handshake.
+ * A sealed link is an authenticated connection over any byte stream: both ends prove that they know a shared secret,
+ * and each later record carries an authentication tag. Version 1 encrypts nothing. In version 2, the connecting side
+ * starts TLS after the answer, and the records travel inside it. The caller owns the socket, and must close links whose
+ * handshake takes longer than `sealHandshakeMsMax`. Sizes below are in bytes.
  *
  *     connecting side                                      listening side
  *     hello: "ATsl", version (1), random (32)        →
@@ -10,11 +11,12 @@
  *                                                    ←     answer: verdict (1), proof (32)
  *     record: length (4), bytes, tag (32)            ↔
  *
- * A hello has this size in all versions. The first names the highest version of its sender, the second the one to use.
- * A proof is an HMAC of all bytes before it, with a key that follows from a secret, the purpose and the role. The offer
- * has one for each secret, so any common secret opens the link. A tag is an HMAC of the number of earlier records in
- * that direction (8), the length and the bytes. Its key follows from the secret, the whole handshake and the sender's
- * role. Numbers are big-endian.
+ * A hello has the same size in all versions. The first hello gives the highest version that its sender supports, and
+ * the second gives the version to use. A proof is an HMAC of all preceding bytes, with a key derived from a secret, the
+ * purpose and the role. The offer contains one proof per secret, so any secret that both ends know is enough.
+ *
+ * A tag is an HMAC of the number of earlier records in that direction (8), the length and the bytes. Its key is derived
+ * from the secret, the whole handshake and the sender's role. Numbers are big-endian.
  */
 import { ByteSink } from "../base/bytes/byte-sink.ts";
 import { concat, latin1, uint32At, writeUint32 } from "../base/bytes/bytes.ts";

@@ -1,4 +1,4 @@
-/** Reads the file of secrets, and notices when it changes. No message quotes what is in the file. */
+/** Reads the secret file and watches it for changes. Error messages never include the file's content. */
 import { readFileSync, statSync } from "node:fs";
 import { messageOf } from "../base/attempt.ts";
 import { cleanText } from "../base/text/saved-text.ts";

@@ -1,4 +1,4 @@
-/** TLS with the certificates that follow from the secrets, for nodes, boxes and tools. */
+/** Sets up TLS for nodes, boxes and tools, using certificates derived from the shared secrets. */
 import { createTlsContext } from "../tls/context.ts";
 import type { OpenSession, TlsContext, TlsRole, TlsSettings } from "../tls/session.ts";
 import type { Secrets } from "./secret.ts";

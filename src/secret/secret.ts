@@ -1,6 +1,7 @@
 /**
- * One secret, as the source of keys. Its text is not kept. What follows from a secret must stay the same in all
- * releases: nodes of different ones share a cluster, and clients store the password.
+ * Represents one shared secret, from which cryptographic keys are derived. The secret's original text is not kept. The
+ * derived values must stay the same in all releases, because nodes of different releases share a cluster, and clients
+ * store the derived password.
  */
 import { latin1 } from "../base/bytes/bytes.ts";
 import { secretPrefix } from "../base/text/secret-text.ts";

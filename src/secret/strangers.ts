@@ -1,4 +1,6 @@
-/** What bounds the harm of callers that do not know the secret, on the bus and on the box port. */
+/**
+ * Limits the connections and log lines that peers without the secret can cause on the cluster bus and on the box port.
+ */
 import { refusalQuietMs, refusedAddressesMax, unprovenLinksMax } from "./limits.ts";
 
 /**

@@ -23,7 +23,10 @@ import { gathering, remoteWays } from "../proxy/remote-ways.ts";
 import { releaseSilentForwarders } from "../proxy/silent-forwarders.ts";
 import type { DataServices } from "./data-services.ts";
 
-/** Puts the proxy in front of a node with data, and gives the node the functions of all host commands. */
+/**
+ * Wires up a data node at startup: puts the proxy in front of it, and registers the handlers of all commands that the
+ * TypeScript host implements.
+ */
 export function assembleNode(
   data: DataServices,
   cluster: ClusterRuntime | undefined,

@@ -5,7 +5,7 @@ import { builtInModuleNotices, missingFeatureWarnings } from "../config/unsuppor
 import type { NodeModules } from "../node/modules.ts";
 import type { StartConfiguration } from "./start-configuration.ts";
 
-/** Logs the first lines. `name` is that of the program. */
+/** Logs the server's first lines at startup. `name` is the name of the program. */
 export function logStart(
   log: Logger,
   { given, configuration }: StartConfiguration,

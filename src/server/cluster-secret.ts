@@ -1,4 +1,7 @@
-/** Reads `cluster-bus-secret-file`, and passes its secrets to the bus and the users whenever file or directives change. */
+/**
+ * Reads `cluster-bus-secret-file`, and applies its secrets to the cluster bus and the ACL users whenever the file or
+ * the related directives change.
+ */
 
 import { fromByteText, toByteText } from "../base/bytes/bytes.ts";
 import { absolutePath } from "../io/files/path.ts";

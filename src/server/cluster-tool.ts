@@ -1,4 +1,7 @@
-/** Starts `atoll cluster` for the dashboard, with this node's settings for TLS. A shutdown stops it first. */
+/**
+ * Runs `atoll cluster` as a child process for the dashboard, with this node's TLS settings. When the node shuts down,
+ * it stops that process first.
+ */
 import { fromByteText } from "../base/bytes/bytes.ts";
 import { jobShutdownMsMax } from "../base/limits.ts";
 import type { Configuration } from "../config/configuration.ts";

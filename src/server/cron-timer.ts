@@ -1,6 +1,7 @@
 /**
- * Decides when the cron runs. With cold caches a round costs as much as ten requests, so a node with a light load makes
- * as few as an idle one: a round may use `Cron.slackMs`. It comes on time after `hurry`, and under load.
+ * Schedules the server's periodic tasks (the cron). With cold CPU caches, one run costs as much as ten requests, so a
+ * lightly loaded node runs the cron as rarely as an idle one, delaying it by up to `Cron.slackMs`. There is no delay
+ * under load or after a call to `hurry`.
  */
 import { Stat } from "../../assembly/abi.ts";
 import type { EventLoop } from "../io/event-loop.ts";

@@ -1,4 +1,4 @@
-/** Reports why a start fails: in the log, and to the box of a node if its files are the cause. */
+/** Logs why the server failed to start. If damaged files are the cause, it also informs the box that runs the node. */
 import { fromByteText } from "../base/bytes/bytes.ts";
 import { leaveDamageNote } from "../io/files/damage-note.ts";
 import type { NodeModules } from "../node/modules.ts";

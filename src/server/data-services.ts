@@ -21,7 +21,10 @@ import type { PrimarySocket } from "../node/replication/primary-stream.ts";
 import { NodeReplication } from "../node/replication/replication.ts";
 import type { Connect } from "../resp/link.ts";
 
-/** A node with replication and persistence, and what its cluster and its start need of them. */
+/**
+ * Creates a data node together with its replication and persistence, and exposes the parts that the cluster and startup
+ * code need.
+ */
 export interface DataServices {
   readonly node: DataNode;
   readonly snapshots: Snapshots;

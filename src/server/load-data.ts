@@ -7,8 +7,8 @@ import { reportFault } from "./damage.ts";
 import type { DataServices } from "./data-services.ts";
 
 /**
- * Loads the data set, and then starts what has waited for it. Clients may already connect and get -LOADING errors
- * meanwhile. If the file cannot be loaded, the process ends.
+ * Loads the data set from disk, and then starts the services that depend on it. Clients can connect during the load,
+ * and get -LOADING errors. If the file cannot be loaded, the process exits.
  */
 export function loadData(node: Node, data: DataServices, onReady: () => void): void {
   warnOfEarlyClock(node, data);

@@ -1,4 +1,4 @@
-/** How other programs find this process: its pid file, and its title in `ps`. */
+/** Writes the server's pid file and sets its process title in `ps`, so that other programs can find the process. */
 
 import { expandTitleTemplate } from "../config/title-template.ts";
 import { lastingPath } from "../io/files/path.ts";

@@ -1,4 +1,7 @@
-/** Connects the sockets of `cluster-plain-port`, `cluster-plain-tls-port` and `cluster-plain-socket` to the node's front. */
+/**
+ * Listens on `cluster-plain-port`, `cluster-plain-tls-port` and `cluster-plain-socket`, and passes their connections to
+ * the node's proxy, which makes the cluster look like one server.
+ */
 import type { Configuration } from "../config/configuration.ts";
 import { localUserDirectives, takesPlainClients } from "../config/local-access.ts";
 import type { ClientHost } from "../io/net/client-host.ts";

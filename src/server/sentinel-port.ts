@@ -1,4 +1,7 @@
-/** `cluster-sentinel-port`: tells the clients of a site where to connect, in the protocol of Redis Sentinel. No sentinel runs. */
+/**
+ * Serves `cluster-sentinel-port`, on which a node uses the Redis Sentinel protocol to tell a site's clients where to
+ * connect. No actual sentinel is involved.
+ */
 import type { Origin } from "../cluster/commands/queries.ts";
 import { reportedVersion } from "../config/reported-version.ts";
 import type { ClientHost } from "../io/net/client-host.ts";

@@ -1,4 +1,7 @@
-/** What the process of a data server and that of a sentinel share: log, engine, event loop, ports and cron. */
+/**
+ * The process setup that data servers and sentinels share: the log, the engine, the event loop, the listening ports and
+ * the cron.
+ */
 
 import { Stat } from "../../assembly/abi.ts";
 import { assert } from "../base/assert.ts";

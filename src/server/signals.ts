@@ -1,7 +1,7 @@
 import type { Node } from "../node/node.ts";
 import type { ShutdownRequest } from "../node/shutdown.ts";
 
-/** Begins the shutdown that the configuration sets for this signal. */
+/** Starts a shutdown in response to a signal, with the shutdown options configured for that signal. */
 export function onSignal(node: Node, signal: "SIGTERM" | "SIGINT"): void {
   const { log, configuration } = node;
   if (signal === "SIGINT" && node.shutdown.isSignalled) {

@@ -1,4 +1,7 @@
-/** Reads and writes the configuration file of a node. Lines have one character per byte. */
+/**
+ * Reads and writes a node's configuration file for `atoll up` and boxes. Lines are byte strings, with one character per
+ * byte.
+ */
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";

@@ -1,8 +1,9 @@
 /**
- * The files of a node that has left a note of damage, and how they are set aside.
+ * Moves a node's files aside after the node has written a marker file (the "note") to report that they are damaged.
  *
- * Several files cannot be moved at once, and half of them must not start: an old nodes.conf without data would claim
- * slots. So the note is renamed first. While it has that name, each start completes the move before it runs the node.
+ * Several files cannot be moved atomically, and the node must not start with only some of them: with its old nodes.conf
+ * but no data, it would still claim its slots. The marker file is therefore renamed to `MOVING_NOTE` first. While that
+ * file exists, each start completes the move before running the node.
  */
 import {
   fsyncSync,

@@ -1,6 +1,7 @@
 /**
- * The dashboard of `atoll up` and of a box. Each node serves it on a port of its own on 127.0.0.1, so that it outlives
- * any node. The port is no directive: the user's `http-port` stays as it is, and CONFIG REWRITE stores nothing.
+ * Sets up the dashboard for `atoll up` and boxes. Each node serves it on its own port on 127.0.0.1, so that it stays
+ * available if any node fails. That port is not set by a directive, so the user's `http-port` is unaffected and CONFIG
+ * REWRITE does not store it.
  */
 import { readFileSync } from "node:fs";
 import { attempt } from "../base/attempt.ts";

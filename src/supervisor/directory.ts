@@ -1,4 +1,4 @@
-/** What the directory of `atoll up` and that of a box have in common. */
+/** Names, limits and a write test for the data directory, shared by `atoll up` and boxes. */
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 

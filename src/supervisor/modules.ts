@@ -1,4 +1,4 @@
-/** What `atoll up` and a box get from the process that runs them. */
+/** Defines `UpModules`, the dependencies that the hosting process passes to `atoll up` and to a box. */
 
 /** Access to the process and the terminal, which tests replace. */
 export interface UpModules {

@@ -1,4 +1,7 @@
-/** One server process of `atoll up` or a box. This program has started it, or found it running in the node's directory. */
+/**
+ * Manages one server process for `atoll up` or a box. The supervisor either started that process, or found it already
+ * running in the node's directory.
+ */
 
 import {
   closeSync,

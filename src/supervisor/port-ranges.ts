@@ -1,4 +1,4 @@
-/** The ranges of ports that the nodes of one machine use, and which of them are possible together. */
+/** Checks that the port ranges for the nodes of one machine neither overlap nor exceed the highest port number. */
 import { PORT_MAX } from "../base/net/ip.ts";
 import { busPortIncrement } from "../cluster/limits.ts";
 

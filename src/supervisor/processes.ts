@@ -1,6 +1,7 @@
 /**
- * What /proc tells about other processes. A process ID in a file proves nothing: after a reboot, or seen from outside a
- * container, the number is that of any process. So a process gets a signal only after one of these checks.
+ * Identifies other processes through /proc. A process ID stored in a file is not reliable: after a reboot, or outside
+ * the container that wrote it, it may belong to an unrelated process. The supervisor therefore signals a process only
+ * after one of these checks.
  */
 import { readdirSync, readFileSync, readlinkSync, statSync } from "node:fs";
 import { basename } from "node:path";

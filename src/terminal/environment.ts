@@ -1,4 +1,7 @@
-/** How the tools were started: their environment variables, their directory and their terminal. */
+/**
+ * Gives the command-line tools access to their environment variables and current directory, and detects whether they
+ * run on a terminal.
+ */
 import { attempt } from "../base/attempt.ts";
 
 /** Returns the value of `REDISCLI_<name>` or `VALKEYCLI_<name>`. If both are set, the program's own name decides. */

@@ -1,6 +1,7 @@
 /**
- * Keys, values and error texts come from other users. A terminal would obey their control characters: hide lines, set its
- * title, fill the clipboard. So the tools show these as escapes there. Files and pipes get the bytes as they are.
+ * Escapes control characters when the tools write to a terminal. Keys, values and error messages come from other users,
+ * and their control characters could hide lines, set the window title or overwrite the clipboard. Output to files and
+ * pipes is left unchanged.
  */
 
 import { fromByteText, latin1, toByteText } from "../base/bytes/bytes.ts";

@@ -1,4 +1,7 @@
-/** Whether clients accept an operator's certificate, as far as its file tells. */
+/**
+ * Checks a certificate that the operator has supplied for problems that would make clients reject it, such as expiry.
+ * Only the certificate file is examined.
+ */
 
 export type CertificateState =
   | "ok"

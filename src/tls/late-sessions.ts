@@ -1,4 +1,7 @@
-/** Sessions that learn from the peer's first bytes what they are. */
+/**
+ * TLS session wrappers that wait for the peer's first bytes before choosing a certificate (by the requested server
+ * name), or before deciding whether to use TLS at all.
+ */
 import { latin1 } from "../base/bytes/bytes.ts";
 import type { OpenSession, TlsSession, TlsSessionEvents } from "./session.ts";
 

@@ -1,4 +1,7 @@
-/** The names in a peer's certificate, which the library has already found to be signed by a trusted authority. */
+/**
+ * Reads the names in a peer's certificate and compares them with the expected names. The TLS library has already
+ * verified that a trusted CA signed the certificate.
+ */
 import type { X509Certificate } from "node:crypto";
 import { attempt } from "../base/attempt.ts";
 import { toByteText } from "../base/bytes/bytes.ts";

@@ -1,4 +1,7 @@
-/** Optional TLS for sockets of the runtime's loop: the cluster bus, links to other servers, and the tools. */
+/**
+ * Adds optional TLS to sockets on Bun's event loop, which the cluster bus, the links to other servers and the tools
+ * use.
+ */
 import type { Socket, SocketHandler } from "bun";
 import { tlsHandshakeSecondsMax } from "../base/limits.ts";
 import type { OpenSession } from "./session.ts";

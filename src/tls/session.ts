@@ -1,6 +1,6 @@
 /**
- * The interface of a TLS library. A session only converts bytes and knows no socket, so the same code serves the sockets
- * of both event loops.
+ * The interface that each TLS library implements. A session only encrypts and decrypts bytes and never touches a
+ * socket, so the same code works on both Atoll's own event loop and Bun's.
  */
 
 export const tlsVersions = ["TLSv1", "TLSv1.1", "TLSv1.2", "TLSv1.3"] as const;

@@ -1,4 +1,7 @@
-/** TLS over one socket: passes bytes between the socket and the session, and keeps what the socket does not accept. */
+/**
+ * Runs TLS over one socket: passes bytes between the socket and the TLS session, and buffers output that the socket
+ * cannot accept yet.
+ */
 
 import { type ByteWriter, SendQueue } from "../base/bytes/send-queue.ts";
 import { tlsUnsentBytesMax, tlsWriteBytesMax } from "../base/limits.ts";

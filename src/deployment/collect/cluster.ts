@@ -1,4 +1,6 @@
-/** The nodes of a cluster as the first node sees them, and what each of them says itself. */
+/**
+ * Collects the state of a cluster: takes the list of nodes from the first node, and then asks each node about itself.
+ */
 import { readClusterFacts } from "../../resp/cluster-info.ts";
 import { type NodeLine, parseClusterNodes, slotSignature } from "../../resp/node-lines.ts";
 import type { Reply } from "../../resp/reply.ts";

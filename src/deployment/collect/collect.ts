@@ -1,4 +1,7 @@
-/** The collector: builds the state of a deployment, beginning at one of its nodes. */
+/**
+ * The entry point of the collector, which starts from one node and gathers the state of its whole deployment (a
+ * `Fleet`) for the dashboard and the tools.
+ */
 import { splitAddress } from "../../base/net/address.ts";
 import type { Fleet, FleetNode } from "../fleet.ts";
 import { isProblem, type Problem } from "../problem.ts";

@@ -1,4 +1,4 @@
-/** Evaluates INFO of Atoll, Redis and Valkey. */
+/** Extracts the facts that the collector needs about a node from the INFO reply of Atoll, Redis or Valkey. */
 
 import { keeperTextBytesMax } from "../../base/limits.ts";
 import { addressText } from "../../base/net/address.ts";

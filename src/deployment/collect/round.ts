@@ -1,4 +1,7 @@
-/** One collection: what the three kinds of fleets work with, and what they return. */
+/**
+ * The types and helpers for one pass of collecting a deployment's state. The collectors for clusters, sentinels and
+ * standalone servers share them.
+ */
 import { addressText, splitAddress } from "../../base/net/address.ts";
 import { isLoopback } from "../../base/net/ip.ts";
 import type { Fleet, FleetNode } from "../fleet.ts";

@@ -1,4 +1,7 @@
-/** What a sentinel monitors: its groups with their servers, and the other sentinels with their views. */
+/**
+ * Collects the state of a Sentinel deployment: the monitored primaries with their replicas, the other sentinels, and
+ * what each sentinel reports about them.
+ */
 import { fromByteText } from "../../base/bytes/bytes.ts";
 import { sentinelMembersMax } from "../../base/limits.ts";
 import { memoize } from "../../base/memoize.ts";

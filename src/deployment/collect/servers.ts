@@ -1,4 +1,7 @@
-/** Servers without a cluster: follows replication from this node up to the primary, and down to all replicas. */
+/**
+ * Collects the state of servers that are not in a cluster, by following replication from the first node up to the
+ * primary and then down to all replicas.
+ */
 
 import { censusServersMax } from "../../base/limits.ts";
 import { infoReplicas, infoText } from "../../resp/info-fields.ts";

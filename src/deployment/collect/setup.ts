@@ -1,4 +1,7 @@
-/** Asks servers for what INFO does not tell: whether they accept writes, and what a failover by sentinels needs. No command here changes anything. */
+/**
+ * Queries servers for settings that INFO does not show: those that decide whether they accept writes, and those that a
+ * Sentinel failover depends on. None of its commands changes anything.
+ */
 
 import { fromByteText, toByteText } from "../../base/bytes/bytes.ts";
 import { passwordHash } from "../../base/hashes/password-hash.ts";

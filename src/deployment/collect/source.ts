@@ -1,4 +1,7 @@
-/** How the collector asks servers. The dashboard implements it with its visitor's connections, and the tools with their client. */
+/**
+ * Defines `Source`, the interface through which the collector queries servers. The dashboard implements it with the
+ * connections of the logged-in user, and the command-line tools with their own client.
+ */
 import { fromByteText } from "../../base/bytes/bytes.ts";
 import type { Address } from "../../base/net/address.ts";
 import type { Reply } from "../../resp/reply.ts";

@@ -1,4 +1,7 @@
-/** What the nodes that answer say of themselves: memory, saves, replication and versions. */
+/**
+ * Health rules for `judge.ts`, based on what each reachable node reports about its own memory, persistence, replication
+ * and version.
+ */
 
 import { durationText } from "../../base/text/duration.ts";
 import { bytesText, percentText } from "../../base/text/format.ts";

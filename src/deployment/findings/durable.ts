@@ -1,4 +1,7 @@
-/** Whether a shard in the durable mode confirms writes, and would after one more failure. */
+/**
+ * Health rules that check whether a shard in durable mode can confirm writes, and whether it still could after one more
+ * failure.
+ */
 import { majorityOf } from "../../base/redis/votes.ts";
 import type { DurableFacts } from "../../resp/durable-info.ts";
 import { type Fleet, type FleetNode, viewOf } from "../fleet.ts";

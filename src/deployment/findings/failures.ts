@@ -1,4 +1,7 @@
-/** Nodes that are down, and primaries that one more failure would take away. With Sentinel, the rules of `sentinel/` judge both. */
+/**
+ * Health rules that report nodes that are down, and primaries whose data one more failure would make unavailable. For
+ * Sentinel deployments, the rules in `sentinel/` cover both cases instead.
+ */
 
 import { counted } from "../../base/text/format.ts";
 import { type Fleet, type FleetNode, replicasOf } from "../fleet.ts";

@@ -1,4 +1,7 @@
-/** What the rules of `judge.ts` return, and the words and tests that they share. */
+/**
+ * Defines `Finding`, the result of a health rule in `judge.ts`, and the wording helpers and predicates that the rules
+ * share.
+ */
 
 import { percentText } from "../../base/text/format.ts";
 import { type Fleet, type FleetNode, keyCountOf, replicasOf, slotCountOf } from "../fleet.ts";

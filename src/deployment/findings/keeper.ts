@@ -1,4 +1,7 @@
-/** A keeper that does not work, and what a keeper changes about the other findings. */
+/**
+ * Health rules that report a site's keeper as silent, paused or waiting. This file also adapts the advice of other
+ * findings for clusters that a keeper manages.
+ */
 
 import type { Fleet } from "../fleet.ts";
 import { isUnkept, keepingOf, pausesKeeper } from "../keeper.ts";

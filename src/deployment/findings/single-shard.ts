@@ -1,4 +1,7 @@
-/** Judges whether a cluster of one shard replaces its primary without help. `check`, `up` and `status` say it. */
+/**
+ * Determines whether a cluster with a single shard can fail over automatically. The commands `check`, `up` and `status`
+ * print the result.
+ */
 import type { ClusterFacts } from "../../resp/cluster-info.ts";
 
 export interface FailoverVerdict {

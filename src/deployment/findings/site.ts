@@ -1,4 +1,4 @@
-/** The verdict on a site. The boxes compute it, and these rules only pass it on. */
+/** Turns a site's health verdict into findings. The site's boxes compute that verdict, and these rules pass it on. */
 
 import type { Health } from "../../resp/keeper-info.ts";
 import type { Fleet } from "../fleet.ts";

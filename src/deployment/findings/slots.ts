@@ -1,4 +1,4 @@
-/** Whether a cluster's slots are all served, at rest, and evenly spread. */
+/** Health rules that report cluster slots that have no owner, are being migrated, or are unevenly distributed. */
 
 import { counted, countText } from "../../base/text/format.ts";
 import { type Fleet, slotCountOf, viewOf } from "../fleet.ts";

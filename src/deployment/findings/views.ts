@@ -1,4 +1,7 @@
-/** Compares what the nodes of a cluster say themselves. Only a thorough fleet has these views. */
+/**
+ * Health rules that compare each node's own view of the cluster, to find partitions and disagreements. These views are
+ * available only if the state was collected in thorough mode.
+ */
 import { type Fleet, type FleetNode, viewOf } from "../fleet.ts";
 import { about, allSlotCount, type Finding, namesOf, ownersOf } from "./finding.ts";
 import { judgeFailover } from "./single-shard.ts";

@@ -1,4 +1,4 @@
-/** Whether a failed primary can be replaced by the voters of a cluster. */
+/** Health rules that check whether a cluster has enough voting nodes to elect a replacement for a failed primary. */
 
 import {
   doReplicasVote,

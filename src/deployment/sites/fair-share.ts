@@ -1,4 +1,7 @@
-/** Bounds the number of sites in a way that keeps one site from crowding out the others. */
+/**
+ * Truncates a centre's list of sites fairly, so that one site that creates many prefixes cannot push the other sites
+ * off the list.
+ */
 
 /**
  * Returns at most `countMax` of these distinct names. A site can invent any number of names, but they all begin with its prefix.

@@ -1,6 +1,7 @@
 /**
- * Finds the sites of a centre, and reads their records. `findSites` scans all keys, so a caller that asks often keeps its result
- * and repeats only `readSites`. Both use read-only scripts, which keep a huge name or value from ever leaving the server.
+ * Finds the sites that send to a centre, and reads their status records. `findSites` scans all keys, so a caller that
+ * polls should cache its result and repeat only `readSites`. Both use read-only Lua scripts, so that the server never
+ * returns an oversized key name or value.
  */
 import { keyHashSlot } from "../../base/redis/hash-slot.ts";
 import { countText } from "../../base/text/format.ts";

@@ -1,6 +1,6 @@
 /**
- * The reasons that a site shows locally name its addresses, boxes and keys. These tables reduce them to codes for the centre, and
- * turn the codes into words there.
+ * Converts a site's status messages to short codes for the centre, and converts the codes back to text for display
+ * there. The full messages are not sent, because they contain the site's addresses, box names and key names.
  */
 import { isSending, type UplinkStanding } from "../../resp/uplink-info.ts";
 

@@ -1,6 +1,7 @@
 /**
- * The format of a site's status record, and its parser. A record has only numbers, codes and a release number. So an honest site
- * cannot leak an address or a value through it, and a hostile site cannot put its own sentences before the reader.
+ * Defines and parses the status record that a site's uplink writes at the centre. A record contains only numbers, codes
+ * and a version, so an honest site cannot leak an address or a value through it, and a hostile site cannot show its own
+ * text to the operator.
  */
 import { attempt } from "../../base/attempt.ts";
 import { dayMs } from "../../base/text/duration.ts";

@@ -1,4 +1,7 @@
-/** Judges a site by its own record and the centre's time. Nothing else goes into its row, so no other site can change it. */
+/**
+ * Computes one site's row in the centre's list of sites. It uses only that site's status record and the centre's time,
+ * so no other site can influence the row.
+ */
 import { dayMs, durationText } from "../../base/text/duration.ts";
 import { reasonText } from "./reasons.ts";
 import type { SiteHealth, SiteRecord, SiteReport } from "./record.ts";

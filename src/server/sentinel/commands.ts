@@ -1,4 +1,4 @@
-/** The handlers of a sentinel's commands. Most are those of a data server. */
+/** The command handlers of a sentinel. Most of them are shared with the data server. */
 import { Command } from "../../../assembly/command-ids.ts";
 import { latin1, latin1Text } from "../../base/bytes/bytes.ts";
 import { isIpAddress } from "../../base/net/address.ts";

@@ -1,9 +1,10 @@
 /**
- * The configuration file of a sentinel, which is also its state. Only `sentinel`, `user` and `loglevel` are rewritten:
- * a sentinel has no CONFIG SET, and a file without Atoll's directives stays one that Redis can read.
+ * Reads and rewrites a sentinel's configuration file, which also stores its state. Only the `sentinel`, `user` and
+ * `loglevel` lines are rewritten, because a sentinel has no CONFIG SET. A file without Atoll's own directives thus
+ * remains readable by Redis.
  *
- * Included files are never written. A line that one of them has is not repeated in the main file. A line that differs
- * from theirs goes to its end, where it wins.
+ * Included files are never written, and their lines are not repeated in the main file. A setting that differs from an
+ * included file is written at the end of the main file, where it takes precedence.
  */
 
 import { accessSync, constants, statSync } from "node:fs";

@@ -1,4 +1,7 @@
-/** The sockets, names, file and scripts of a sentinel that is a real process. */
+/**
+ * Provides the sentinel logic with real I/O when it runs as a process: sockets, host name resolution, its configuration
+ * file, and the execution of scripts.
+ */
 import { latin1 } from "../../base/bytes/bytes.ts";
 import type { LogLevel } from "../../base/log.ts";
 import { addressOf } from "../../io/net/addresses.ts";

@@ -1,4 +1,7 @@
-/** The start and the end of a sentinel. A `BareNode` serves its clients; it has no data, no replicas and no cluster. */
+/**
+ * Starts and shuts down a sentinel process. Its clients are served by a `BareNode`, a node without data, replication or
+ * clustering.
+ */
 
 import { isOpen } from "../../acl/user.ts";
 import { isLoopback } from "../../base/net/ip.ts";

@@ -1,4 +1,4 @@
-/** Loads certificates and settings into OpenSSL. The texts of errors are those of Redis. */
+/** Loads certificates and TLS settings into an OpenSSL context. The error messages match those of Redis. */
 import type { Pointer } from "bun:ffi";
 import { latin1 } from "../../base/bytes/bytes.ts";
 import {

@@ -1,4 +1,7 @@
-/** One connection in OpenSSL. All events are reported during the call that causes them. */
+/**
+ * Implements `TlsSession` for one connection with OpenSSL. All events are reported synchronously, during the call that
+ * causes them.
+ */
 import { type Pointer, ptr } from "bun:ffi";
 import type { TlsRole, TlsSession, TlsSessionEvents } from "../session.ts";
 import { cText, NativeBuffer, type OpenSsl, recordBytesMax } from "./library.ts";

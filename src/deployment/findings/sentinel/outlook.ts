@@ -1,4 +1,7 @@
-/** Whether the sentinels would replace a primary now. `atoll sentinel check` prints this, and the judge includes its findings. */
+/**
+ * Predicts whether the sentinels could replace a primary if it failed now. `atoll sentinel check` prints the result,
+ * and `judge.ts` includes its findings.
+ */
 import { VOTERS_MIN } from "../../../base/redis/votes.ts";
 import type { Fleet } from "../../fleet.ts";
 import type { Group, Place } from "../../groups.ts";

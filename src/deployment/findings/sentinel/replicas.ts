@@ -1,4 +1,7 @@
-/** Decides which replica the sentinels would promote, by the rules that those of Redis, Valkey and Atoll share. */
+/**
+ * Predicts which replica the sentinels would promote, using the selection rules common to the sentinels of Redis,
+ * Valkey and Atoll.
+ */
 import { addressText } from "../../../base/net/address.ts";
 import { at, distinct, type Place, type Seen, type SentinelView } from "../../groups.ts";
 import type { Finding } from "../finding.ts";

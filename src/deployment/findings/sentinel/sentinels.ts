@@ -1,4 +1,7 @@
-/** Decides which sentinels could win an election, and finds what is wrong between them. */
+/**
+ * Determines which sentinels could win a leader election, and reports disagreements and connection problems among the
+ * sentinels.
+ */
 
 import { addressText } from "../../../base/net/address.ts";
 import { isLoopback } from "../../../base/net/ip.ts";

@@ -1,4 +1,7 @@
-/** Finds what keeps a server from being watched, from being promoted, or from following a new primary. */
+/**
+ * Finds problems that would prevent a server from being monitored by sentinels, from being promoted, or from
+ * replicating a new primary.
+ */
 import { addressText } from "../../../base/net/address.ts";
 import {
   at,

@@ -1,4 +1,7 @@
-/** Selects the part of a fleet that concerns one monitored primary, and has the words that the rules for Sentinel share. */
+/**
+ * Selects the servers and sentinels that belong to one monitored primary, and provides the wording helpers that the
+ * Sentinel health rules share.
+ */
 import { addressText } from "../../../base/net/address.ts";
 import type { Fleet, NodeFacts } from "../../fleet.ts";
 import {
