@@ -194,7 +194,7 @@ test.each([
   ['uplink-keys "a\\xff"', "printable"],
   ["uplink-keys b:*", "on one line"],
   ["uplink-prefix *", "ASCII characters"],
-  ["uplink-rate fast", "bytes a second"],
+  ["uplink-rate fast", "bytes per second"],
   ["uplink-interval 0", "needs a time"],
   ["uplink-retention 365", "with their unit"],
   ["uplink-maxlen 0", "above 0"],
