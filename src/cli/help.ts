@@ -1,4 +1,7 @@
-/** `atoll help`, the help of the server, and errors for a first argument that is wrong. */
+/**
+ * The texts of `atoll help` and of the server's and sentinel's `--help`, and the errors for an unknown subcommand or a
+ * misplaced client option.
+ */
 import { closestName } from "../base/text/spelling.ts";
 import { writeText } from "../terminal/visible.ts";
 

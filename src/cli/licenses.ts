@@ -1,4 +1,4 @@
-/** `atoll licenses`: prints Atoll's license and the notices of all that is inside the executable. */
+/** `atoll licenses`: prints Atoll's license, and the notices of the third-party software in the executable. */
 import { readFileSync } from "node:fs";
 import noticesPath from "../../build/out/notices.txt" with { type: "file" };
 import type { CommandTable } from "./shared/option-rows.ts";

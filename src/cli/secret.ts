@@ -1,4 +1,7 @@
-/** `atoll secret`: prints a new secret, or the clients' password or authority that follows from one. */
+/**
+ * `atoll secret`: prints a new site secret, or the client password or CA certificate that is derived from an existing
+ * secret.
+ */
 
 import { createPrivateKey } from "node:crypto";
 import { fchmodSync, fstatSync, writeSync } from "node:fs";

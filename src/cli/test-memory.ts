@@ -1,3 +1,5 @@
+/** The server's `--test-memory` option, a quick check of the machine's RAM. */
+
 /** Megabytes tested in one block. */
 const blockMegabytes = 64;
 

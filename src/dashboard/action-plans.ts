@@ -1,4 +1,7 @@
-/** What an action would do to a fleet, and what forbids it. The page says both in its question; the node checks again. */
+/**
+ * Predicts the effects of a dashboard action, such as a failover or a rebalance, and finds reasons why it cannot run.
+ * The page shows both in its confirmation dialog, and the node repeats the check.
+ */
 
 import { sharesOf } from "../base/redis/slot-shares.ts";
 import { majorityOf } from "../base/redis/votes.ts";

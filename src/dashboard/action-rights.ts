@@ -1,4 +1,7 @@
-/** The commands that each action sends. The page hides a button, and the node refuses a job, if the user lacks one. */
+/**
+ * Lists the commands that each dashboard action sends. If the user's ACL rules forbid any of them, the page hides the
+ * button and the node refuses the job.
+ */
 
 import type { Fleet } from "../deployment/fleet.ts";
 import type { Action, Words } from "./protocol.ts";

@@ -1,6 +1,7 @@
 /**
- * What the page and its node say to each other. Each call is a POST to `/dashboard/api/<name>`, with MessagePack both
- * ways. Words of commands, names of users and passwords have one character for each byte; all other text is Unicode.
+ * The API between the dashboard page and the node that serves it. Each call is a POST to `/dashboard/api/<name>`, with
+ * MessagePack in both directions. Command arguments, user names and passwords are strings with one character per byte;
+ * all other strings are Unicode.
  */
 
 import type { Fleet } from "../deployment/fleet.ts";

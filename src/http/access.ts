@@ -1,4 +1,7 @@
-/** Who may use the HTTP port: `http-token` and `http-auth`, and the rules that REST and the dashboard share. */
+/**
+ * Access control for the HTTP port: the checks for `http-token` and `http-auth`, and the rules that the REST API and
+ * the dashboard share.
+ */
 import type { Context, MiddlewareHandler } from "hono";
 import { Region } from "../../assembly/abi.ts";
 import type { Denied } from "../acl/log.ts";

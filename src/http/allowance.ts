@@ -1,4 +1,7 @@
-/** How REST and the dashboard keep the replies that they collect within the memory of the HTTP port. */
+/**
+ * Accounts for the replies that the REST API and the dashboard buffer, so that they stay within the memory budget of
+ * the HTTP port.
+ */
 import { modestClientBytes } from "../base/limits.ts";
 import type { BareNode } from "../node/bare-node.ts";
 import { HttpMemory, httpMemoryOf } from "../node/clients/http-memory.ts";

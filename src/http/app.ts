@@ -1,6 +1,7 @@
 /**
- * All routes of the HTTP port. Each feature has its own file or folder, and is added here together with the right that it
- * needs. This folder knows no sockets; it is loaded when `src/io/net/http-port.ts` opens the port.
+ * Assembles all routes of the HTTP port. Each feature has its own file or folder, and is registered here with the
+ * permission that it requires. This folder does not handle sockets; it is loaded when `src/io/net/http-port.ts` opens
+ * the port.
  */
 import type { Context, ErrorHandler } from "hono";
 import { Hono } from "hono/tiny";

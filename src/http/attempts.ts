@@ -1,3 +1,4 @@
+/** Slows down password guessing on the HTTP port, both per network and overall. */
 import {
   dashboardAttemptsOfAll,
   dashboardAttemptsOfOne,
@@ -12,8 +13,8 @@ interface Rate {
 }
 
 /**
- * Limits wrong passwords. Each one is forgiven an interval after the one before it, and only so many may be unforgiven.
- * The limit for all addresses together also bounds how many are remembered.
+ * Limits the rate of failed logins with a leaky bucket: one failure expires per interval, and only a fixed number may
+ * be outstanding. The overall limit for all addresses also bounds how many addresses are remembered.
  */
 class Attempts {
   /** When all failures are forgiven: those of each network, and those of all. */

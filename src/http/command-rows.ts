@@ -1,4 +1,7 @@
-/** What REST and the dashboard must know about a command before they send it. */
+/**
+ * Looks up a command in the command table, so that the REST API and the dashboard can check it before sending it, for
+ * example whether it may block.
+ */
 import { CommandFlag } from "../../assembly/command-ids.ts";
 import type { CommandRow } from "../commands/row.ts";
 import type { CommandTable } from "../commands/table.ts";

@@ -1,4 +1,4 @@
-/** What the routes of the HTTP port work with. */
+/** The types of the modules and of the per-request context that the HTTP routes receive. */
 import type { HttpPeer } from "../base/net/http-peer.ts";
 import type { RunningTool, ToolStart } from "../io/process/own-tool.ts";
 import type { BareNode } from "../node/bare-node.ts";

@@ -1,3 +1,4 @@
+/** Lets HTTP requests run commands on this node through an internal client that has no socket. */
 import type { HttpPeer } from "../base/net/http-peer.ts";
 import type { PlainClient } from "../node/clients/plain-client.ts";
 import { SocketlessLink } from "../node/clients/socketless-link.ts";
@@ -7,8 +8,8 @@ import { FrontClient } from "../proxy/front-client.ts";
 import { turningAway } from "../proxy/turning-away.ts";
 
 /**
- * The link of a client whose replies go to a request or an event stream. `peer` is that of the current request. All input
- * of a request is in memory already, and nothing follows before it is answered.
+ * The link of an internal client whose replies go to an HTTP response or an event stream. `peer` is the sender of the
+ * current request. A request's input is already completely in memory, and no more input arrives until it is answered.
  */
 export abstract class HttpLink<Parts extends AnyNode> extends SocketlessLink<HttpPeer> {
   isClosed = false;

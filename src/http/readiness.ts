@@ -1,3 +1,4 @@
+/** The readiness check behind a server's `/readyz`. */
 import { Gate } from "../../assembly/settings.ts";
 import { infoText } from "../resp/info-fields.ts";
 import type { HttpModules } from "./context.ts";

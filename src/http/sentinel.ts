@@ -1,4 +1,4 @@
-/** The HTTP port of a sentinel. */
+/** Assembles the routes of a sentinel's HTTP port. */
 import type { Group } from "../sentinel/state.ts";
 import { createRoutes, type Routes, withDashboard } from "./app.ts";
 import type { SentinelHttpModules } from "./context.ts";

@@ -1,4 +1,7 @@
-/** What `atoll backup` and `atoll restore` share: their options, their target, and how they report. */
+/**
+ * The code that `atoll backup` and `atoll restore` share: their common options, opening the folder or S3 bucket that
+ * holds the backups, and reporting progress and errors.
+ */
 import { homedir } from "node:os";
 import { join } from "node:path";
 import { FolderStore } from "../../backup/folder-store.ts";

@@ -1,4 +1,7 @@
-/** `atoll restore`: finds the backup, and restores its data, and its configuration if that is asked for. */
+/**
+ * `atoll restore`: finds a backup and restores its data. With `--with-configuration`, it also restores the site's
+ * shared configuration.
+ */
 
 import type { SavedConfiguration } from "../../backup/configuration.ts";
 import { withBackup } from "../../backup/open.ts";

@@ -1,6 +1,6 @@
 /**
- * The latencies of a test in microseconds, in the buckets of redis-benchmark: three significant digits from 10 us on. So
- * the reports of both programs can be compared line by line.
+ * The latency histogram of one benchmark test, in microseconds. It uses the same buckets as redis-benchmark (three
+ * significant digits, starting at 10 us), so the reports of the two programs can be compared line by line.
  */
 import { Histogram } from "../../base/histogram.ts";
 

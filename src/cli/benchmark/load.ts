@@ -1,3 +1,4 @@
+/** The load generator of `atoll benchmark`: sends a command over many connections, and records the latencies. */
 import { concat, latin1 } from "../../base/bytes/bytes.ts";
 import { authCommand } from "../../remote/login.ts";
 import { systemText } from "../../remote/system-text.ts";
@@ -9,7 +10,7 @@ import { LatencyHistogram } from "./histogram.ts";
 import type { BenchmarkOptions } from "./options.ts";
 import { ReplyCounter } from "./reply-counter.ts";
 
-/** A server, and for a cluster a hash tag for each of its slots. */
+/** A server that receives the load. For a cluster node, `tags` holds one hash tag for each slot that it owns. */
 export interface LoadTarget {
   readonly host: string;
   readonly port: number;

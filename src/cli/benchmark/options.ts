@@ -1,4 +1,4 @@
-/** The command line of redis-benchmark 7.0. */
+/** Parses the options of `atoll benchmark`, which accepts the command line of redis-benchmark 7.0. */
 
 import { messageOf } from "../../base/attempt.ts";
 import { toByteText } from "../../base/bytes/bytes.ts";

@@ -1,4 +1,4 @@
-/** The texts that redis-benchmark 7.0 prints for a test. */
+/** Formats the progress and the results of a benchmark test as redis-benchmark 7.0 prints them. */
 
 import type { Row } from "./histogram.ts";
 import type { Load, Progress } from "./load.ts";

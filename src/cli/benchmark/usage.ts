@@ -1,4 +1,4 @@
-/** The text of `--help`. */
+/** The text that `atoll benchmark --help` prints. */
 import { tlsOptions } from "../shared/login-options.ts";
 import { optionsHelp } from "../shared/option-help.ts";
 

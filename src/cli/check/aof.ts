@@ -1,6 +1,6 @@
 /**
- * `atoll check-aof`, also called through a link named `redis-check-aof`: checks append-only files, and cuts off an
- * incomplete end or everything after a moment. Texts and exit codes are those of redis-check-aof.
+ * `atoll check-aof`, also called through a link named `redis-check-aof`: checks append-only files, and can truncate
+ * them to remove an incomplete tail or everything after a timestamp. Its messages and exit codes match redis-check-aof.
  */
 
 import { readSync, utimesSync } from "node:fs";

@@ -1,4 +1,4 @@
-/** The program's arguments as bytes. */
+/** Gives `atoll cli` its command-line arguments as raw bytes. */
 import { readFileSync } from "node:fs";
 import { latin1Text, toByteText } from "../../base/bytes/bytes.ts";
 

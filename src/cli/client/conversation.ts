@@ -1,6 +1,6 @@
 /**
- * The connection of the client with what belongs to it: the address, the database, the transaction. Sends commands,
- * prints the replies, and connects again when necessary.
+ * The connection of `atoll cli` and its state: the server's address, the selected database and any open transaction. It
+ * sends commands, prints the replies, and reconnects when necessary.
  */
 
 import { messageOf } from "../../base/attempt.ts";

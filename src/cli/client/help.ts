@@ -1,4 +1,4 @@
-/** `help`: the syntax of commands, from the server's COMMAND DOCS. */
+/** The `help` command of `atoll cli`: prints the syntax of commands, taken from the server's COMMAND DOCS. */
 
 import { didYouMean } from "../../base/text/spelling.ts";
 import { redisVersion } from "../../base/version.ts";

@@ -1,6 +1,6 @@
 /**
- * Standard input. It is read with system calls from the current position on: the runtime's own stream begins at the start
- * of a file, also when another program has read a part of it.
+ * Reads standard input with direct system calls, starting at the current file position. The runtime's own stream would
+ * start at the beginning of a file, even if another program has already consumed part of it.
  */
 import { read } from "node:fs";
 import { latin1Text } from "../../base/bytes/bytes.ts";

@@ -1,4 +1,4 @@
-/** Runs the command of the command line, or the script of --eval. */
+/** Runs the single command that was given as arguments to `atoll cli`, or the Lua script given with `--eval`. */
 import { readFileSync } from "node:fs";
 import { latin1Text } from "../../base/bytes/bytes.ts";
 import { systemText } from "../../remote/system-text.ts";

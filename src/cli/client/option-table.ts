@@ -1,4 +1,7 @@
-/** What each option of the command line does. Their names and meaning are those of redis-cli and valkey-cli. */
+/**
+ * The handlers for the command-line options of `atoll cli`. The options have the same names and meanings as in
+ * redis-cli and valkey-cli.
+ */
 import { splitArguments } from "../../config/quoting.ts";
 import type { OutputFormat } from "./format.ts";
 import { integerOf, type Mode, msWithUnit, type Options } from "./options.ts";

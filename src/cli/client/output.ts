@@ -1,6 +1,6 @@
 /**
- * Standard output and standard error. All text in this folder is Latin-1, one character per byte, because keys and
- * values can be any bytes.
+ * Writes the client's standard output and standard error. All strings in this folder are Latin-1, one character per
+ * byte, because keys and values can contain any bytes.
  */
 import { writeSync } from "node:fs";
 import { latin1 } from "../../base/bytes/bytes.ts";

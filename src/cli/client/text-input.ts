@@ -1,4 +1,7 @@
-/** Standard input as editors and shells save it: the counterpart of `cleanText` for input that is still arriving. */
+/**
+ * Converts standard input that an editor or a shell has saved into plain text. It is the streaming counterpart of
+ * `cleanText`.
+ */
 import { latin1, latin1Text } from "../../base/bytes/bytes.ts";
 import { inputHeadBytesMax } from "../../base/limits.ts";
 import { returnsEndLines, utf16Decoder, withoutMark } from "../../base/text/saved-text.ts";

@@ -1,4 +1,4 @@
-/** The text of `--help`. */
+/** The text that `atoll cli --help` prints. */
 import { redisVersion } from "../../base/version.ts";
 import { tlsOptions } from "../shared/login-options.ts";
 import { optionsHelp } from "../shared/option-help.ts";

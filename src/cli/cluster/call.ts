@@ -1,4 +1,4 @@
-/** `call` and `set-timeout`: commands for all nodes. */
+/** `atoll cluster call` and `set-timeout`: send a command, or a new node timeout, to every node of a cluster. */
 import { formatRaw } from "../client/format.ts";
 import { integerOf, msWithUnit } from "../client/options.ts";
 import { addressIn } from "./manager/addresses.ts";

@@ -1,4 +1,7 @@
-/** `atoll cluster`, also called `redis-trib.rb`: help and typing errors. The client runs the commands. */
+/**
+ * The entry point of `atoll cluster`, also called as `redis-trib.rb`. It prints help and reports mistyped commands, and
+ * passes valid commands on to `atoll cli`.
+ */
 
 import { didYouMean } from "../../base/text/spelling.ts";
 import { writeText } from "../../terminal/visible.ts";

@@ -1,4 +1,7 @@
-/** The help of `atoll cluster`. That of `--cluster help` is the list of redis-cli, in `commands.ts`. */
+/**
+ * The help texts of `atoll cluster`. `atoll cli --cluster help` prints redis-cli's command list instead, which is in
+ * `commands.ts`.
+ */
 
 import { clusterRows } from "../client/cluster-options.ts";
 import type { ClusterOptions } from "../client/options.ts";

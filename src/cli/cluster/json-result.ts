@@ -1,4 +1,7 @@
-/** `--json` for cluster commands: one object on standard output. What people read goes to standard error. */
+/**
+ * `--json` for cluster commands: prints the result as one JSON object on standard output. The human-readable messages
+ * go to standard error.
+ */
 import { fromByteText, toByteText } from "../../base/bytes/bytes.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { describeAsJson } from "./backup/backup.ts";

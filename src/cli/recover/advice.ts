@@ -1,4 +1,4 @@
-/** The instructions with which `atoll recover` ends when only the operator can continue. */
+/** The instructions that `atoll recover` prints when it cannot continue until the operator has done something. */
 
 import { isDown, ownersOf, restartCaution } from "../../deployment/findings/finding.ts";
 import type { FleetNode } from "../../deployment/fleet.ts";

@@ -1,4 +1,7 @@
-/** Builds the situation for `atoll recover` from the deployment's collector and, on a box, from its control socket. */
+/**
+ * Collects the current state (`Situation`) for `atoll recover`. It queries the nodes and, when run on a box, also that
+ * box's control socket.
+ */
 import { type Address, addressText, isIpAddress, splitAddress } from "../../base/net/address.ts";
 import { isLoopback, normalIp } from "../../base/net/ip.ts";
 import { askBox } from "../../box/control-socket.ts";

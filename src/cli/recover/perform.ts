@@ -1,4 +1,7 @@
-/** Performs a step of `atoll recover`, with the commands and wishes that an operator could also send by hand. */
+/**
+ * Performs one step of `atoll recover`. It uses only node commands and box requests (`Wish`) that an operator could
+ * also send by hand.
+ */
 import { assert, unreachable } from "../../base/assert.ts";
 import { splitAddress } from "../../base/net/address.ts";
 import { askBox } from "../../box/control-socket.ts";

@@ -1,6 +1,6 @@
 /**
- * The planner of `atoll recover`: a pure function from the situation to what should happen next. It proposes a loss only
- * after it has ruled out that the data is still within reach, and that the nodes will recover by themselves.
+ * The planner of `atoll recover`: a pure function that decides the next action from the observed state. It proposes
+ * giving up data only if that data is out of reach and the nodes will not recover by themselves.
  */
 import { isGivenUp } from "../../deployment/findings/finding.ts";
 import { nodesReaching } from "../../deployment/findings/views.ts";

@@ -1,6 +1,7 @@
 /**
- * One run of `atoll recover`. It collects the state, asks the planner, and does one thing, until the plan is a verdict or
- * an instruction. It stores nothing, so a run that was interrupted can simply be repeated.
+ * The main loop of `atoll recover`. It collects the state, asks the planner and performs one action, until the planner
+ * returns a final health verdict or an instruction for the operator. It stores nothing, so an interrupted run can
+ * simply be repeated.
  */
 import { unreachable } from "../../base/assert.ts";
 import { messageOf } from "../../base/attempt.ts";

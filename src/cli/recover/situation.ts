@@ -1,4 +1,7 @@
-/** What `atoll recover` knows at one moment, and the questions that its planner asks about that. */
+/**
+ * `Situation`, the state of the deployment as `atoll recover` has observed it at one moment, and the functions with
+ * which the planner queries it.
+ */
 import { addressText, splitAddress } from "../../base/net/address.ts";
 import { type Fleet, type FleetNode, viewOf } from "../../deployment/fleet.ts";
 import type { BoxLine, Outlook } from "../../keeper/effects.ts";

@@ -1,4 +1,7 @@
-/** The steps that give up data, and which of them a cluster needs if its missing nodes never return. */
+/**
+ * Defines the steps of `atoll recover` that give up data, and works out which of them a cluster needs if its missing
+ * nodes never return.
+ */
 import { unreachable } from "../../base/assert.ts";
 import { majorityOf } from "../../base/redis/votes.ts";
 import { votersOf } from "../../deployment/findings/votes.ts";

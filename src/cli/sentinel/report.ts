@@ -1,4 +1,4 @@
-/** The text of `atoll sentinel check`. */
+/** Formats the report that `atoll sentinel check` prints. */
 
 import { addressText } from "../../base/net/address.ts";
 import { counted } from "../../base/text/format.ts";

@@ -1,4 +1,4 @@
-/** The options for the login and for TLS, which every subcommand that connects to a server has in its table. */
+/** The login and TLS options that are shared by all subcommands that connect to a server. */
 import type { Login } from "../../remote/login.ts";
 import { TlsOptions } from "../../remote/tls-options.ts";
 import { clientVariable } from "../../terminal/environment.ts";

@@ -1,4 +1,7 @@
-/** The shape of a subcommand's table of options, and one function for each kind of row in it. */
+/**
+ * The types of a subcommand's option table, and a constructor for each kind of option, such as a flag, a count or a
+ * duration.
+ */
 import { type BareUnit, parseDuration, shortDuration } from "../../base/text/duration.ts";
 
 export interface CommandTable<Rows extends OptionRows = OptionRows> {

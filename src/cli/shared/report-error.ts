@@ -1,4 +1,4 @@
-/** The form in which Atoll's own subcommands print an error. */
+/** Prints an error in the format that all of Atoll's own subcommands use. */
 import { writeText } from "../../terminal/visible.ts";
 
 /** Prints an error of a tool. Returns the exit code. */

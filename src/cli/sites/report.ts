@@ -1,4 +1,4 @@
-/** The output of `atoll sites`, for people and for programs. */
+/** Formats the output of `atoll sites`, as a table or as JSON. */
 import { alignColumns } from "../../base/text/columns.ts";
 import { durationText } from "../../base/text/duration.ts";
 import { counted, countText } from "../../base/text/format.ts";

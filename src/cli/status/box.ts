@@ -1,4 +1,4 @@
-/** `atoll status` for a box. */
+/** `atoll status` on a box (one machine of a site): lists all boxes with their nodes, and reports the site's health. */
 
 import { attempt } from "../../base/attempt.ts";
 import { addressText, splitAddress } from "../../base/net/address.ts";

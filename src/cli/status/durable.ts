@@ -1,4 +1,4 @@
-/** What `atoll status` says about the durable mode. */
+/** Formats the line of `atoll status` that says whether durable writes are being confirmed. */
 import type { DurableReport } from "../../keeper/report.ts";
 
 /** Takes the facts of all nodes. Returns undefined if none has the mode. `isDown`: the site's verdict says so. */

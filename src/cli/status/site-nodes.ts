@@ -1,4 +1,7 @@
-/** How `atoll status` and `atoll recover` on a box reach the nodes of the whole site. */
+/**
+ * Provides the addresses and the login with which `atoll status` and `atoll recover`, when run on a box, connect to all
+ * nodes of the site.
+ */
 import { addressText, splitAddress } from "../../base/net/address.ts";
 import { readBoxFile } from "../../box/folder.ts";
 import { leftNodes } from "../../box/nodes.ts";

@@ -1,4 +1,7 @@
-/** The cluster of `atoll up`: creates it, and lets a replica take over before a dead primary returns. */
+/**
+ * The cluster variant of `Topology` for `atoll up`. It creates the cluster, and lets a replica take over before a dead
+ * primary is restarted.
+ */
 import { addressText } from "../../base/net/address.ts";
 import { majorityOf, VOTERS_MIN, votesByRole } from "../../base/redis/votes.ts";
 import { ManagedNode } from "../../remote/managed-node.ts";

@@ -1,4 +1,4 @@
-/** Makes a cluster of the running nodes of `atoll up`, and checks it, with the steps of `atoll cluster`. */
+/** Joins the running nodes of `atoll up` into a cluster and checks the result, reusing the code of `atoll cluster`. */
 import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";
 import { ManagedNode } from "../../remote/managed-node.ts";
 import { poll } from "../../remote/poll.ts";

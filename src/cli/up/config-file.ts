@@ -1,4 +1,4 @@
-/** What `atoll up` writes into the configuration files of its nodes. Lines have one character per byte. */
+/** Generates the configuration files for the nodes of `atoll up`. The strings hold one character per byte. */
 
 import { plainDatabases } from "../../base/limits.ts";
 import { isLoopback } from "../../base/net/ip.ts";

@@ -1,4 +1,7 @@
-/** `atoll config get`: asks every node of the site for a value, and lists it box by box with its origin. */
+/**
+ * `atoll config get`: asks every node of the site for a setting, and lists for each box its value and where that value
+ * comes from.
+ */
 import { messageOf } from "../../base/attempt.ts";
 import { toByteText } from "../../base/bytes/bytes.ts";
 import { splitAddress } from "../../base/net/address.ts";

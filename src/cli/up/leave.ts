@@ -1,4 +1,7 @@
-/** `atoll leave`: takes this box out of its site, or gives up another one that is silent. */
+/**
+ * `atoll leave`: removes this box from its site. With `--box`, it permanently removes another box that no longer
+ * responds.
+ */
 
 import { askBox } from "../../box/control-socket.ts";
 import { readBoxFile } from "../../box/folder.ts";

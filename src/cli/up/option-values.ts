@@ -1,4 +1,4 @@
-/** The table of options of `atoll up`, and the values that mean the same with and without --join. */
+/** The option table of `atoll up`, and the parsing of those options that work the same with and without `--join`. */
 
 import { isIP } from "node:net";
 import { PORT_MAX } from "../../base/net/ip.ts";

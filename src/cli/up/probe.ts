@@ -1,4 +1,6 @@
-/** Polls one node of `atoll up` over a lasting connection, and measures its clients' commands per second. */
+/**
+ * Polls one node of `atoll up` over a persistent connection, and measures how many client commands it runs per second.
+ */
 
 import { toByteText } from "../../base/bytes/bytes.ts";
 import { factsOf } from "../../deployment/collect/facts.ts";

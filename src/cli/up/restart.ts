@@ -1,4 +1,7 @@
-/** `atoll restart`: restarts a box when the site can do without it, and waits until the next box may follow. */
+/**
+ * `atoll restart`: restarts a box as soon as the site can run without it, and waits until it is safe to restart the
+ * next box.
+ */
 import { readFileSync } from "node:fs";
 import { attempt } from "../../base/attempt.ts";
 import { askBox, type BoxState } from "../../box/control-socket.ts";

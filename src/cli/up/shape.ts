@@ -1,4 +1,7 @@
-/** The numbers that describe what `atoll up` starts, and which of them are possible together. */
+/**
+ * The size of the deployment that `atoll up` starts (its numbers of nodes, shards and replicas), and the check that
+ * these numbers fit together.
+ */
 import { busPortsProblem, type PortRanges } from "../../supervisor/port-ranges.ts";
 import { countPrimaries, PRIMARIES_MIN, replicasOfShard } from "../cluster/members/formation.ts";
 

@@ -1,4 +1,7 @@
-/** What both topologies of `atoll up` need to replace a dead primary. */
+/**
+ * Helpers that promote a replica in place of a dead primary. `atoll up` uses them for both clusters and Sentinel
+ * setups.
+ */
 
 import { RespClient } from "../../remote/resp-client.ts";
 import { infoNumber } from "../../resp/info-fields.ts";

@@ -1,4 +1,7 @@
-/** The folder `tls` of a cluster of `atoll up --tls`: an authority, one certificate for all nodes, and one for clients. */
+/**
+ * Creates the `tls` folder for `atoll up --tls`, and the settings that refer to it. The folder holds a CA certificate,
+ * one certificate for all nodes, and one for clients.
+ */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { TlsOptions } from "../../remote/tls-options.ts";

@@ -1,4 +1,7 @@
-/** What differs between the two things that `atoll up` starts: a cluster, and a primary with replicas and sentinels. */
+/**
+ * `Topology`, the interface that hides the differences between the two deployments that `atoll up` can start: a
+ * cluster, or a primary with replicas and sentinels.
+ */
 
 import type { NodePlace, NodeProcess } from "../../supervisor/node.ts";
 import type { Layout } from "./layout.ts";

@@ -1,4 +1,7 @@
-/** What `atoll leave`, `restart` and `durable` share: they hand a wish to the box, and follow it until it is fulfilled. */
+/**
+ * The code that `atoll leave`, `restart` and `durable` share. Each sends a request (a `Wish`) to the running box
+ * process, and shows the progress until the request is carried out.
+ */
 
 import {
   askBox,

@@ -1,4 +1,4 @@
-/** Lets the nodes of a shard compare their data, and explains the result. */
+/** The part of `atoll verify` that tells the nodes of a shard to compare their data, and prints the result. */
 import { messageOf } from "../../base/attempt.ts";
 import { quote } from "../../config/quoting.ts";
 import { poll } from "../../remote/poll.ts";

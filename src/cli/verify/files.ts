@@ -1,4 +1,4 @@
-/** Lets a node check and repair its files, and explains the result. */
+/** The part of `atoll verify` that tells a node to check and repair its data files, and prints the result. */
 
 import { messageOf } from "../../base/attempt.ts";
 import type { Address } from "../../base/net/address.ts";

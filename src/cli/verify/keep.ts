@@ -1,4 +1,7 @@
-/** `atoll verify --keep`: gives all nodes of a shard the version of one of them. */
+/**
+ * `atoll verify --keep`: when the nodes of a shard hold different data, overwrites the differing nodes with the data of
+ * the chosen one.
+ */
 import { poll } from "../../remote/poll.ts";
 import { readComparison } from "../../resp/comparison-info.ts";
 import { infoText } from "../../resp/info-fields.ts";

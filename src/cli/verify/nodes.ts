@@ -1,4 +1,4 @@
-/** The nodes that `atoll verify` talks to. */
+/** Finds the shards that `atoll verify` checks, and sends commands to their nodes. */
 
 import { type Address, addressText } from "../../base/net/address.ts";
 import { ClientPool } from "../../remote/client-pool.ts";

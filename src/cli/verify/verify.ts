@@ -1,4 +1,7 @@
-/** `atoll verify`: runs the checks now that the nodes of a site or a durable cluster otherwise make by themselves. */
+/**
+ * `atoll verify`: runs on demand the data comparison and the file check that the nodes of a site or a durable cluster
+ * otherwise run in the background.
+ */
 import { messageOf } from "../../base/attempt.ts";
 import { readBoxFile } from "../../box/folder.ts";
 import { leftNodes } from "../../box/nodes.ts";

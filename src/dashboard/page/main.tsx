@@ -1,4 +1,4 @@
-/** The start of the dashboard's page. */
+/** The entry point of the dashboard's browser code. */
 import "./base.css";
 import { render } from "preact";
 import { App } from "./shell/app.tsx";

@@ -1,4 +1,4 @@
-/** The calls that need a session. */
+/** The handlers for those calls of the dashboard's API that require a session. */
 import type { CallName, InputOf, OutputOf } from "../../dashboard/protocol.ts";
 import type { DashboardModules } from "../context.ts";
 import { Census } from "./census/census.ts";

@@ -1,4 +1,7 @@
-/** One connection of the dashboard to a node. It passes replies on as they are, and only finds their ends. */
+/**
+ * One connection from the dashboard to a node. It forwards replies unchanged, and parses them only to find where each
+ * one ends.
+ */
 
 import { concat, latin1Text } from "../../base/bytes/bytes.ts";
 import { dashboardBatchBytesMax } from "../../base/limits.ts";

@@ -1,4 +1,4 @@
-/** Opens the connections of the dashboard, and logs them in as the visitor. */
+/** Opens the dashboard's connections to nodes, and authenticates them as the user who is logged in to the dashboard. */
 
 import { dashboardLoginMsMax } from "../../base/limits.ts";
 import { splitAddress } from "../../base/net/address.ts";

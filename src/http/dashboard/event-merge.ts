@@ -1,4 +1,4 @@
-/** Makes one list of the events that several nodes remember. */
+/** Merges the event histories of several nodes into one list for the dashboard. */
 
 import { catchUpMs, historyEventsMax, sameEventMs } from "../../base/limits.ts";
 import { splitAddress } from "../../base/net/address.ts";

@@ -1,4 +1,7 @@
-/** The call `events`: what this node remembers, and what only the other nodes know. */
+/**
+ * The dashboard's API call `events`: returns this node's event history, plus the events that only other nodes have
+ * recorded.
+ */
 import { catchUpMs, eventNodesPerCall, eventsRetryMs, eventsWaitMs } from "../../base/limits.ts";
 import type { Words } from "../../dashboard/protocol.ts";
 import type { Fleet, FleetNode } from "../../deployment/fleet.ts";

@@ -1,6 +1,7 @@
 /**
- * Sentinels learn of each other, and of a new primary, by messages that anyone who may publish on a server can send. So
- * such an address gets no password of a visitor, unless the sentinel sends it the same one anyway.
+ * Keeps a dashboard user's password from being sent to a forged address. Sentinels learn of each other, and of a new
+ * primary, through Pub/Sub messages that anyone who may publish on a server can forge. An address learnt in this way
+ * ("hearsay") gets the password only if the sentinel already sends it the same password.
  */
 import type { Failure } from "../../dashboard/protocol.ts";
 import type { Context } from "../../sentinel/context.ts";

@@ -1,4 +1,4 @@
-/** The bodies of calls, and what they must contain. */
+/** Reads, decodes and validates the request bodies of the dashboard's API calls. */
 import { decode } from "@msgpack/msgpack";
 import * as z from "zod/mini";
 import { checkMessagePack } from "../../base/bytes/message-pack.ts";

@@ -1,4 +1,7 @@
-/** Keeps the connections of all sessions within their bounds. */
+/**
+ * The pool of the dashboard's connections to nodes, each held by a `Lane`. It enforces the connection limits for all
+ * sessions.
+ */
 import {
   dashboardIdleMsMax,
   dashboardLineIdleMsMax,

@@ -1,3 +1,4 @@
+/** Finds the address by which the dashboard identifies the node that serves it. */
 import { addressText } from "../../base/net/address.ts";
 import { normalIp } from "../../base/net/ip.ts";
 import type { DashboardModules } from "../context.ts";

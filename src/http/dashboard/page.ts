@@ -1,4 +1,7 @@
-/** The page and its files, which are inside the executable. They hold no secret, so they need no login. */
+/**
+ * The dashboard's HTML page and static files, which are embedded in the executable. They hold no secrets, so they are
+ * served without a login.
+ */
 import { readFileSync } from "node:fs";
 import stylePath from "../../../build/out/dashboard.css.gz" with { type: "file" };
 import scriptPath from "../../../build/out/dashboard.js.gz" with { type: "file" };

@@ -1,4 +1,7 @@
-/** Which batches the dashboard sends. The user's ACL rules apply in addition, where the commands run. */
+/**
+ * Decides whether the dashboard may send a batch of commands. The node that runs the commands also applies the user's
+ * ACL rules.
+ */
 import { CommandTable } from "../../commands/table.ts";
 import { findDirective } from "../../config/directives.ts";
 import type { Failure, Words } from "../../dashboard/protocol.ts";

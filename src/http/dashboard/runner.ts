@@ -1,4 +1,4 @@
-/** Runs batches on the nodes, and remembers for a moment which nodes have failed. */
+/** Runs the dashboard's batches of commands on the nodes, and briefly remembers which nodes have failed. */
 
 import { concat } from "../../base/bytes/bytes.ts";
 import {

@@ -1,4 +1,7 @@
-/** Who is logged in. A visitor without a password needs no login, but must be local. */
+/**
+ * The dashboard's login sessions. A user without a password needs no login, but must connect from the node's own
+ * machine.
+ */
 import { acceptsPassword, isOpen } from "../../acl/user.ts";
 import {
   dashboardSessionIdleMs,

@@ -1,4 +1,7 @@
-/** The call `sites`: finds and reads the sites of a centre as the visitor. */
+/**
+ * The dashboard's API call `sites`: finds the sites that send to this centre and reads their status, with the logged-in
+ * user's permissions.
+ */
 import { sitesUsersMax } from "../../base/limits.ts";
 import type { VisibleSites, Words } from "../../dashboard/protocol.ts";
 import { silence } from "../../deployment/collect/source.ts";

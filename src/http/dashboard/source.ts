@@ -1,4 +1,7 @@
-/** Where a call comes from. Only the dashboard's own page, under a name of this node, may make calls. */
+/**
+ * Checks the origin of a dashboard API call. Calls are accepted only from the dashboard's own page, loaded under a host
+ * name or address of this node.
+ */
 import { hostname } from "node:os";
 import type { HttpPeer } from "../../base/net/http-peer.ts";
 import { isIpv4, isLoopback } from "../../base/net/ip.ts";

@@ -1,4 +1,7 @@
-/** A session, as it is used from one address. The calls may keep what they have learnt by this object. */
+/**
+ * `Visit` implements `Visitor` for one dashboard session used from one client address. API handlers may use the object
+ * as a key for caching their results.
+ */
 import { latin1 } from "../../base/bytes/bytes.ts";
 import { dashboardDecodedBytesMax } from "../../base/limits.ts";
 import { memoize } from "../../base/memoize.ts";

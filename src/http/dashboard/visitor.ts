@@ -1,4 +1,7 @@
-/** What the calls of the dashboard work with: a user, and that user's connections to the nodes. */
+/**
+ * `Visitor`, the interface through which the dashboard's API handlers access the logged-in user and that user's
+ * connections to the nodes.
+ */
 import type { Failure, Words } from "../../dashboard/protocol.ts";
 import type { Reply } from "../../resp/reply.ts";
 

@@ -1,4 +1,4 @@
-/** Who sends a REST request, and whether it may run commands at all. */
+/** Authenticates the sender of a REST request, and decides whether that sender may run commands at all. */
 
 import { nameInRestToken, passwordInRestToken } from "../../acl/rest-token.ts";
 import { latin1Text } from "../../base/bytes/bytes.ts";

@@ -1,9 +1,10 @@
+/** Limits the memory used by events that the clients of REST event streams have not read yet. */
 import { utf8 } from "../../base/bytes/bytes.ts";
 import { modestClientBytes } from "../../base/limits.ts";
 import type { HttpMemory } from "../../node/clients/http-memory.ts";
 
 interface Stream {
-  /** Must end the stream, and give back all that it has taken. */
+  /** Must close the stream, and release all memory that the stream has reserved. */
   onOverflow(reason: string): void;
 }
 

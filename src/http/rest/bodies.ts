@@ -1,4 +1,4 @@
-/** Commands in the body of a request, as JSON or MessagePack. */
+/** Parses and validates the commands in the JSON or MessagePack body of a REST request. */
 import { decode } from "@msgpack/msgpack";
 import { checkMessagePack } from "../../base/bytes/message-pack.ts";
 import { restArgumentsMax } from "../../base/limits.ts";

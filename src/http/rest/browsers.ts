@@ -1,6 +1,6 @@
 /**
- * What web pages may do. A page can make the browser send requests to any address, and the browser adds the Basic
- * credentials that it has cached. So only a secret token proves that the sender has the rights.
+ * Restricts REST requests from web pages. Any page can make a browser send requests to any address, and the browser
+ * adds its cached Basic credentials. So only a secret token proves that such a request is authorized.
  */
 import { corsHeaders } from "../../base/net/http-messages.ts";
 import type { Configuration } from "../../config/configuration.ts";

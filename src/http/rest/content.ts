@@ -1,4 +1,7 @@
-/** Writes replies as the body of a response. That can be six times as long, so it is written in parts, up to a limit. */
+/**
+ * Encodes command replies as the body of a REST response. The body can be six times as long as the replies, so it is
+ * written in chunks, up to a size limit.
+ */
 
 import { encode } from "@msgpack/msgpack";
 import { latin1Text } from "../../base/bytes/bytes.ts";

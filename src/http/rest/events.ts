@@ -1,4 +1,4 @@
-/** Subscriptions and MONITOR as server-sent events. */
+/** Streams Pub/Sub messages and MONITOR output to REST clients as server-sent events. */
 import { concat } from "../../base/bytes/bytes.ts";
 import { SendQueue } from "../../base/bytes/send-queue.ts";
 import {

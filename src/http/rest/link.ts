@@ -6,7 +6,7 @@ import type { Caller } from "./admission.ts";
 import { Refusal } from "./refusal.ts";
 import type { Words } from "./words.ts";
 
-/** The connection of a plain client that serves REST. */
+/** The internal connection on which REST commands run. The node treats it like a client of the plain port. */
 export abstract class RestLink extends HttpLink<Node> {
   open({ login }: Caller): Refusal | undefined {
     const error = this.admit(() => this.node.plain.open(this, login));

@@ -1,4 +1,6 @@
-/** Which commands a request may contain. The user's ACL rules apply in addition, where the command runs. */
+/**
+ * Decides which commands a REST request may contain. The node that runs a command also applies the user's ACL rules.
+ */
 import { CommandFlag } from "../../../assembly/command-ids.ts";
 import type { CommandTable } from "../../commands/table.ts";
 import { looksLikeHttp, mayBlock, rowOf } from "../command-rows.ts";

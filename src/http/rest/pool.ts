@@ -7,8 +7,8 @@ import type { Refusal } from "./refusal.ts";
 import { RequestLink } from "./request-link.ts";
 
 /**
- * Keeps the clients of finished requests for the next ones. A client serves only the same caller on the same host again,
- * because another node learns both only when the client is opened.
+ * Keeps the internal clients of finished REST requests for reuse. A client is reused only for the same caller from the
+ * same host, because other nodes are told the caller and the host only when the client is opened.
  */
 export class LinkPool {
   private readonly idle = new Map<Caller, Map<string, RequestLink[]>>();

@@ -1,4 +1,7 @@
-/** Replies stay in RESP2 until the response is written. As objects, short elements would take twenty times the memory. */
+/**
+ * Holds and reads the replies for a REST response as raw RESP2. Decoded into objects, short elements would take twenty
+ * times as much memory.
+ */
 import { ReplyMark } from "../../resp/reply-ends.ts";
 
 /** One whole reply, with one character for each byte. */

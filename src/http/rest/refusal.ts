@@ -1,6 +1,9 @@
 import type { ContentfulStatusCode } from "hono/utils/http-status";
 
-/** Why a request as a whole has no result. The text is an error as in RESP: a code and a sentence, a character for each byte. */
+/**
+ * The failure of a whole REST request. Its text has the form of a RESP error (a code followed by a sentence), with one
+ * character per byte.
+ */
 export class Refusal {
   constructor(
     readonly status: ContentfulStatusCode,

@@ -1,3 +1,4 @@
+/** Sends the commands of a REST request through an internal client, and collects their replies. */
 import { latin1Part } from "../../base/bytes/bytes.ts";
 import { restReplyBytesMax, restWaitSecondsMax } from "../../base/limits.ts";
 import { ReplyEnds } from "../../resp/reply-ends.ts";
@@ -10,7 +11,10 @@ import type { Words } from "./words.ts";
 
 export type Answer = RawReply[] | Refusal;
 
-/** The SDK repeats a request only if it gets no response, whatever the status. Proxies often repeat after 502 to 504. */
+/**
+ * Returns the error for commands that may or may not have run. It uses status 500 to avoid a retry: proxies often retry
+ * after 502 to 504, and Upstash's SDK retries only if it gets no response at all.
+ */
 function unknownFate(cause: string): Refusal {
   return new Refusal(500, `ERR ${cause}. It is unknown whether the commands have run.`);
 }

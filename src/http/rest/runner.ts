@@ -1,3 +1,4 @@
+/** Runs the commands of REST requests, either independently or as a transaction. */
 import { restResendMs, restResendsMax } from "../../base/limits.ts";
 import type { HttpPeer } from "../../base/net/http-peer.ts";
 import type { Node } from "../../node/node.ts";
@@ -12,7 +13,7 @@ import { type Answer, afterRefusal, lost, type RequestLink } from "./request-lin
 import { isTypedScan, runWithTypedScans } from "./typed-scan.ts";
 import type { Words } from "./words.ts";
 
-/** How the commands of one request run. */
+/** The options for running the commands of one REST request. */
 export interface RunOptions {
   readonly caller: Caller;
   readonly peer: HttpPeer;

@@ -1,4 +1,7 @@
-/** Upstash's `SCAN ... WITHTYPE`, whose reply has the type after each key. It runs as SCAN and TYPE, which every owner knows. */
+/**
+ * Implements Upstash's `SCAN ... WITHTYPE`, whose reply gives the type after each key. It runs as SCAN followed by
+ * TYPE, because every node that may own the keys supports those commands.
+ */
 import { errorIn, type RawReply, ReplyCursor } from "./raw-reply.ts";
 import { Refusal } from "./refusal.ts";
 import { type Answer, afterRefusal } from "./request-link.ts";

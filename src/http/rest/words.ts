@@ -1,4 +1,7 @@
-/** Commands in a URL, and the form that all commands have here. */
+/**
+ * Parses a command from the URL of a REST request, and defines `Words`, the argument list that represents a command in
+ * this folder.
+ */
 import { latin1Text, toByteText } from "../../base/bytes/bytes.ts";
 import { badRequest, type Refusal } from "./refusal.ts";
 

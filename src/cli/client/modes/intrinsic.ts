@@ -1,4 +1,7 @@
-/** `--intrinsic-latency`: measures for how long the system stops a process that only computes. Needs no server. */
+/**
+ * `--intrinsic-latency`: measures how long the operating system pauses a process that runs a busy loop. It needs no
+ * server.
+ */
 import type { Conversation } from "../conversation.ts";
 import { integerOf, msWithUnit } from "../options.ts";
 import { fixed } from "./numbers.ts";

@@ -1,4 +1,7 @@
-/** `--lru-test`: uses the server as a cache whose keys are used unequally, and prints how many reads hit. */
+/**
+ * `--lru-test`: simulates a cache workload in which some keys are much more popular than others, and prints the hit
+ * rate.
+ */
 import type { Conversation } from "../conversation.ts";
 import { callAll } from "./big-keys.ts";
 import { fixed } from "./numbers.ts";

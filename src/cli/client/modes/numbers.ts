@@ -1,4 +1,4 @@
-/** Numbers as the C library prints them. */
+/** Formats numbers as the C library does, so that the reports of `atoll cli` match those of redis-cli. */
 
 /** Like `%.2f`: a number exactly between two results is rounded to the even one. `toFixed` rounds it up. */
 export function fixed(value: number, digits = 2): string {

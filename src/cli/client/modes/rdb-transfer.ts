@@ -1,4 +1,7 @@
-/** What the modes that act as a replica print. */
+/**
+ * Helpers for the client modes that connect as a replica, such as `--rdb` and `--replica`. They send REPLCONF and
+ * report a failed transfer.
+ */
 import type { ServerConnection } from "../../../remote/connection.ts";
 import { Exit } from "../exit.ts";
 import type { Output } from "../output.ts";

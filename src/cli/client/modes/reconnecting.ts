@@ -1,4 +1,7 @@
-/** Calls of the modes that run until the user ends them: they survive a restart of the server. */
+/**
+ * Sends a command, and reconnects if the connection is lost. The client modes that run until the user stops them use it
+ * to survive a server restart.
+ */
 
 import type { Reply } from "../../../resp/reply.ts";
 import type { Conversation } from "../conversation.ts";

@@ -1,4 +1,4 @@
-/** Starts what an option such as --scan asks for. */
+/** Starts the special mode of `atoll cli` that an option such as `--scan` selects. */
 
 import type { Conversation } from "../conversation.ts";
 import type { Mode } from "../options.ts";

@@ -1,4 +1,4 @@
-/** `--stat`: a line of statistics per interval. */
+/** `--stat`: prints one line of server statistics per interval. */
 
 import { infoDatabases, infoNumber } from "../../../resp/info-fields.ts";
 import type { Conversation } from "../conversation.ts";

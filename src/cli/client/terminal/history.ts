@@ -1,4 +1,4 @@
-/** The lines entered before, kept in ~/.rediscli_history as redis-cli does. */
+/** The command history of the interactive prompt. It is stored in ~/.rediscli_history, as in redis-cli. */
 import { chmodSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../../../base/attempt.ts";

@@ -1,4 +1,4 @@
-/** Decodes what a terminal in raw mode sends. */
+/** Decodes the bytes from a terminal in raw mode into key presses, for the line editor. */
 import { StringDecoder } from "node:string_decoder";
 import { readSome } from "../input.ts";
 

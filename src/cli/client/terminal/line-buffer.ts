@@ -1,4 +1,7 @@
-/** A line that is being edited. Positions count characters as a reader sees them, so an accent is not one of its own. */
+/**
+ * The text and the cursor of the line that is being edited. Positions count visible characters (graphemes), so a
+ * combining accent has no position of its own.
+ */
 
 const segmenter = new Intl.Segmenter();
 

@@ -1,4 +1,4 @@
-/** Names the rules of time series that `import` would stop. */
+/** Warns of the compaction rules of time series that would stop working after `atoll cluster import`. */
 
 import {
   listRules,

@@ -1,4 +1,4 @@
-/** `atoll cluster restore`. */
+/** `atoll cluster restore`: replaces the keys and functions of a cluster with the contents of a backup. */
 import { openFolder } from "../../../backup/plain-files.ts";
 import { restoreParts, unchanged } from "../../../backup/restore.ts";
 import { BackupFault } from "../../../backup/store.ts";

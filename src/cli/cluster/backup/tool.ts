@@ -1,4 +1,7 @@
-/** The cluster manager as the tool of a backup or a restore. */
+/**
+ * Adapts the cluster manager to the `BackupTool` interface, through which backups and restores connect to nodes, print
+ * messages and ask for confirmation.
+ */
 import type { BackupTool } from "../../../backup/tool.ts";
 import { toByteText } from "../../../base/bytes/bytes.ts";
 import { checkCluster } from "../check/check.ts";

@@ -1,4 +1,4 @@
-/** Checks the cluster from a client's side: can the addresses that it is sent to be reached from this machine? */
+/** Checks that the addresses to which the cluster redirects clients can be reached from this machine. */
 
 import { ManagedNode } from "../../../remote/managed-node.ts";
 import { parseClusterSlots } from "../../../remote/slot-map.ts";

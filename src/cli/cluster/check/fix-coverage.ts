@@ -1,4 +1,4 @@
-/** Gives an owner to slots that have none. */
+/** The part of `atoll cluster fix` that assigns an owner to slots that have none. */
 
 import { SLOT_COUNT } from "../../../base/redis/hash-slot.ts";
 import { type ManagedNode, slotsText } from "../../../remote/managed-node.ts";

@@ -1,4 +1,7 @@
-/** Finds slots that several nodes own or have keys of. `fix` moves all their keys to one node. */
+/**
+ * Finds slots that have several owners, or keys on several nodes. `atoll cluster fix` moves all keys of such a slot to
+ * one node.
+ */
 
 import { SLOT_COUNT } from "../../../base/redis/hash-slot.ts";
 import type { ManagedNode } from "../../../remote/managed-node.ts";

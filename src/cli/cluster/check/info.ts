@@ -1,4 +1,4 @@
-/** `info`, `check` and `fix`. */
+/** The entry points of `atoll cluster info`, `atoll cluster check` and `atoll cluster fix`. */
 
 import { SLOT_COUNT } from "../../../base/redis/hash-slot.ts";
 import { fixed } from "../../client/modes/numbers.ts";

@@ -1,4 +1,7 @@
-/** Addresses in the arguments of the cluster manager, and the IP addresses that CLUSTER MEET needs. */
+/**
+ * Parses node addresses in the cluster manager's arguments, and resolves them to the IP addresses that CLUSTER MEET
+ * needs.
+ */
 
 import { lookup } from "node:dns/promises";
 import { isIP } from "node:net";

@@ -1,10 +1,11 @@
+/** Lets the commands of the cluster manager work through all databases of a node. */
 import type { ManagedNode } from "../../../remote/managed-node.ts";
 import { isError } from "../../../resp/reply.ts";
 import type { ClusterManager } from "./manager.ts";
 
 /**
- * Calls `action` for each database of the node, which is selected then. Returns the results, or undefined after a failure.
- * Nodes of Redis have one; those of Valkey 9 and Atoll have `cluster-databases`.
+ * Selects each database of the node in turn, and calls `action` for it. Returns the results, or undefined after a
+ * failure. A Redis cluster node has one database; in Valkey 9 and Atoll, `cluster-databases` sets the number.
  */
 export async function forEachDatabase<T>(
   manager: ClusterManager,

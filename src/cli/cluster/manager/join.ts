@@ -1,4 +1,7 @@
-/** Waits for the nodes of a cluster. Each wait has an end. */
+/**
+ * Lets the cluster manager wait until nodes have joined, agree with each other, or serve their slots. Every wait has a
+ * time limit.
+ */
 
 import { type FailoverVerdict, judgeFailover } from "../../../deployment/findings/single-shard.ts";
 import { doSignaturesAgree } from "../../../deployment/findings/views.ts";

@@ -1,4 +1,7 @@
-/** In a site of `atoll up --join`, the keeper may undo what the tool does. */
+/**
+ * Warns the user of `atoll cluster` that the cluster is a site (`atoll up --join`), whose keeper may undo manual
+ * changes.
+ */
 import { readKeeperInfo, takesSteps } from "../../../resp/keeper-info.ts";
 import type { ClusterManager } from "./manager.ts";
 

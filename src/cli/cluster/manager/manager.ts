@@ -1,4 +1,7 @@
-/** What all commands of the cluster manager use: the nodes of the cluster, calls to them, messages and questions. */
+/**
+ * `ClusterManager`, which all `atoll cluster` commands use to load the list of nodes, send them commands, print
+ * messages and ask for confirmation.
+ */
 
 import { messageOf } from "../../../base/attempt.ts";
 import type { Address } from "../../../base/net/address.ts";

@@ -1,4 +1,4 @@
-/** A bar that shows how far long work is, with the time that is left. Only for terminals. */
+/** A progress bar for long operations, with the estimated time remaining. It is shown only on terminals. */
 import { toByteText } from "../../../base/bytes/bytes.ts";
 import { StatusLine } from "../../../terminal/status-line.ts";
 import type { Output } from "../../client/output.ts";

@@ -1,6 +1,7 @@
 /**
- * `--progress`: lines of JSON for a program that follows a command. That program ends the command by SIGINT or SIGTERM,
- * or by its own end; the slot that is moving is then completed first. A second SIGINT ends it at once.
+ * `--progress`: prints a command's progress as JSON lines for a supervising program. That program can stop the command
+ * with SIGINT or SIGTERM, or by exiting; the command then finishes moving the current slot first. A second SIGINT stops
+ * it immediately.
  */
 import { toolStopMsMax } from "../../../base/limits.ts";
 import { writeAll } from "../../client/output.ts";

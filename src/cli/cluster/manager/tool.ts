@@ -1,4 +1,7 @@
-/** What creating and checking a cluster needs from the tool that does it: `atoll cluster` or `atoll up`. */
+/**
+ * The interface that `atoll cluster` and `atoll up` each implement, so that both can use the same code to create and
+ * check a cluster.
+ */
 import type { ManagedNode } from "../../../remote/managed-node.ts";
 
 export type Level = "info" | "warning" | "error" | "success";

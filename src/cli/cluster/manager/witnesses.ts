@@ -1,3 +1,4 @@
+/** Lets the cluster manager leave out witnesses, which are nodes that vote but hold no data. */
 import type { ManagedNode } from "../../../remote/managed-node.ts";
 import { infoText } from "../../../resp/info-fields.ts";
 import type { ClusterManager } from "./manager.ts";

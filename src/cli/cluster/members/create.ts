@@ -1,4 +1,4 @@
-/** `create`: makes a cluster of empty nodes. */
+/** `atoll cluster create`: forms a new cluster from empty nodes. */
 
 import { VOTERS_MIN } from "../../../base/redis/votes.ts";
 import { ManagedNode } from "../../../remote/managed-node.ts";

@@ -1,4 +1,4 @@
-/** `failover`: a replica takes the place of its primary. */
+/** `atoll cluster failover`: promotes a replica in place of its primary. */
 import { manualFailoverTimeoutMs } from "../../../cluster/limits.ts";
 import type { ManagedNode } from "../../../remote/managed-node.ts";
 import { poll } from "../../../remote/poll.ts";

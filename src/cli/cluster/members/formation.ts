@@ -1,4 +1,7 @@
-/** The steps from empty nodes to a cluster, with the texts of redis-cli. `atoll cluster create` and `atoll up` take them. */
+/**
+ * The steps that turn empty nodes into a cluster, printing the same messages as redis-cli. Both `atoll cluster create`
+ * and `atoll up` use them.
+ */
 import { SLOT_COUNT } from "../../../base/redis/hash-slot.ts";
 import { describeNode, type ManagedNode, numbersOf } from "../../../remote/managed-node.ts";
 import { waitForJoin } from "../manager/join.ts";

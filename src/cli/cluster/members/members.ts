@@ -1,4 +1,4 @@
-/** `add-node` and `del-node`. */
+/** `atoll cluster add-node` and `del-node`: add a node to a cluster, or remove one. */
 
 import { VOTERS_MIN } from "../../../base/redis/votes.ts";
 import { deletedNodeUnaware } from "../../../base/tools/tool-warnings.ts";

@@ -1,4 +1,7 @@
-/** Moves many slots in one step. Valkey 9 has commands for this, Redis 8.4 has others, Atoll has both. */
+/**
+ * Moves many slots with one atomic slot migration. Valkey 9 and Redis 8.4 have different commands for this, and Atoll
+ * supports both sets.
+ */
 
 import { type ManagedNode, slotRanges } from "../../../remote/managed-node.ts";
 import { poll } from "../../../remote/poll.ts";

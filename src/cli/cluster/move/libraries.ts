@@ -1,4 +1,7 @@
-/** Compares the function libraries of nodes. No command of the cluster manager may cost a node one of its libraries. */
+/**
+ * Compares and copies function libraries between nodes, so that no command of the cluster manager makes a node lose one
+ * of its libraries.
+ */
 
 import type { ManagedNode } from "../../../remote/managed-node.ts";
 import type { ClusterManager } from "../manager/manager.ts";

@@ -1,4 +1,4 @@
-/** Keeps slots with values of modules away from servers that cannot hold them. */
+/** Prevents moving slots that contain values of module types to a server that does not support those types. */
 import { type BuiltInModule, builtInModules } from "../../../base/redis/built-in-modules.ts";
 import { keyHashSlot } from "../../../base/redis/hash-slot.ts";
 import type { ManagedNode } from "../../../remote/managed-node.ts";

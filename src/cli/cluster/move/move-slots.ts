@@ -1,6 +1,6 @@
 /**
- * Moves many slots to one node: all slots of a source at once if both nodes can do that, else one after the other as
- * redis-cli does.
+ * Moves many slots to one node. It migrates all slots of a source atomically if both nodes support that, and otherwise
+ * moves them one by one, as redis-cli does.
  */
 
 import { type ManagedNode, slotsText } from "../../../remote/managed-node.ts";

@@ -1,4 +1,7 @@
-/** The warning before a second primary gets slots, which takes much from the clients of plain ports. */
+/**
+ * Warns before a cluster with one shard gets a second one. From then on, clients of the plain ports can no longer use
+ * keys of different slots in a transaction or script.
+ */
 
 import type { ManagedNode } from "../../../remote/managed-node.ts";
 import { infoNumber } from "../../../resp/info-fields.ts";

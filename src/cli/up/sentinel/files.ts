@@ -1,6 +1,6 @@
 /**
- * Reads and corrects the files of `atoll up --sentinel`. Servers and sentinels rewrite them, and a node that was down has
- * missed changes: so its role and its password are set before each start.
+ * Reads and corrects the configuration files of `atoll up --sentinel`. Running servers and sentinels rewrite their
+ * files, but a node that was down has missed those changes, so its role and password are updated before each start.
  */
 
 import { attempt } from "../../../base/attempt.ts";

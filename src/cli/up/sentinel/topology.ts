@@ -1,4 +1,4 @@
-/** The primary, replicas and sentinels of `atoll up --sentinel`. */
+/** The `Topology` for `atoll up --sentinel`, which runs a primary with its replicas and sentinels. */
 import { messageOf } from "../../../base/attempt.ts";
 import { poll } from "../../../remote/poll.ts";
 import { RespClient } from "../../../remote/resp-client.ts";

@@ -1,4 +1,4 @@
-/** The question before an action: what will happen, or why it cannot be done. */
+/** The confirmation dialog for an action such as a failover. It says what will happen, or why the action cannot run. */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { counted, countText } from "../../../base/text/format.ts";

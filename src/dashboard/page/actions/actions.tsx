@@ -1,6 +1,6 @@
 /**
- * Holds what all buttons of actions share: the user's rights, the open question, and the job. A question is not part of
- * its button, because that may vanish while it is open.
+ * Holds the state that all action buttons share: the user's permissions, the open confirmation dialog, and the current
+ * job. The dialog lives here because its button may disappear while the dialog is open.
  */
 import type { ComponentChildren, JSX } from "preact";
 import { useMemo, useState } from "preact/hooks";

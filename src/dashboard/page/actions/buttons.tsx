@@ -1,4 +1,7 @@
-/** The buttons of actions. Each is shown only where it makes sense, and only to a user who may press it. */
+/**
+ * The buttons that start actions such as a failover or a save. Each appears only where the action applies, and only if
+ * the user is allowed to run it.
+ */
 import type { JSX } from "preact";
 import { useContext } from "preact/hooks";
 import type { Fleet, FleetNode } from "../../../deployment/fleet.ts";

@@ -1,4 +1,4 @@
-/** The running or last action, above every view. */
+/** The bar above every view that shows the progress of the running action, or the result of the last one. */
 import type { JSX } from "preact";
 import { useContext, useState } from "preact/hooks";
 import type { Job } from "../../protocol.ts";

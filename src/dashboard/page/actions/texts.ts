@@ -1,4 +1,7 @@
-/** What the question before an action says. It follows the fleet, which may change while the question is open. */
+/**
+ * The texts of the confirmation dialogs for actions. They are computed from the current state of the nodes (`Fleet`),
+ * which may change while a dialog is open.
+ */
 
 import { VOTERS_MIN } from "../../../base/redis/votes.ts";
 import { durationText } from "../../../base/text/duration.ts";

@@ -1,4 +1,4 @@
-/** Follows the job of the node that serves the page, whoever has started it. */
+/** A hook that tracks the action running on the node that serves the page, even if another user started it. */
 import { useEffect, useState } from "preact/hooks";
 import type { Action, Job } from "../../protocol.ts";
 import { call, pollMsMax } from "../data/api.ts";

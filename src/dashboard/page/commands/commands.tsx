@@ -1,4 +1,4 @@
-/** The view of hot keys, and of slow and large commands. Its address has `node`, `kind` and `sort`. */
+/** The view that shows hot keys, and slow and large commands. Its URL parameters are `node`, `kind` and `sort`. */
 
 import type { JSX } from "preact";
 import { useMemo } from "preact/hooks";

@@ -1,4 +1,4 @@
-/** The most used keys of many nodes as one list. */
+/** Reads the most frequently used keys from several nodes, and merges them into one list. */
 
 import type { FleetNode } from "../../../deployment/fleet.ts";
 import { fieldsOf } from "../../../resp/reply.ts";

@@ -1,4 +1,4 @@
-/** The card with the hot keys. */
+/** The card in the commands view that lists the most frequently used keys. */
 
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";

@@ -1,4 +1,4 @@
-/** The card with the slow and large commands. */
+/** The card in the commands view that lists slow commands, large requests and large replies. */
 
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";

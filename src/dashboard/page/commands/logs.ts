@@ -1,4 +1,4 @@
-/** The slow and large commands of many nodes as one list. */
+/** Reads the logs of slow and large commands from several nodes, and merges them into one list. */
 
 import { bytesText, microsecondsText } from "../../../base/text/format.ts";
 import type { FleetNode } from "../../../deployment/fleet.ts";

@@ -1,4 +1,4 @@
-/** The console: commands for the whole cluster, for one node, or for each node. */
+/** The console view, which sends typed commands to the cluster as a whole, to one node, or to every node. */
 
 import type { JSX } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";

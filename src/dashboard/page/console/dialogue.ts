@@ -1,4 +1,4 @@
-/** What the console remembers: the commands with their replies, and the state of its connections. */
+/** The console's state: the commands sent so far with their replies, and the state of its connections. */
 import { messageOf } from "../../../base/attempt.ts";
 import { hasSecret } from "../../../commands/secrets.ts";
 import type { Reply } from "../../../resp/reply.ts";

@@ -1,4 +1,7 @@
-/** Turns a reply into the lines that `redis-cli` would show, but with readable UTF-8 and a bound. */
+/**
+ * Formats a reply for the console as `redis-cli` would, except that UTF-8 stays readable and long replies are
+ * truncated.
+ */
 
 import { counted } from "../../../base/text/format.ts";
 import { isPlainText } from "../../../commands/plain-text.ts";

@@ -1,4 +1,4 @@
-/** The console's input, with completion, the syntax of the command, and the earlier lines. */
+/** The console's input field, with command completion, syntax hints and history. */
 import type { JSX } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { type CommandHelp, completionsOf, findCommand } from "../../../commands/help.ts";

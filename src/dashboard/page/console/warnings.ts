@@ -1,4 +1,4 @@
-/** The commands that the console sends only after a question. */
+/** The dangerous commands for which the console asks for confirmation, and the warning for each. */
 import type { Words } from "../../protocol.ts";
 
 const warnings: readonly (readonly [start: RegExp, text: string])[] = [

@@ -1,4 +1,4 @@
-/** The page's calls to its node. */
+/** The API client with which the dashboard page calls the node that serves it. */
 import { decode, encode } from "@msgpack/msgpack";
 import { apiPath } from "../../../base/net/http-messages.ts";
 import type { Reply } from "../../../resp/reply.ts";

@@ -1,4 +1,4 @@
-/** How components get data: the session, the fleet, and anything that is loaded again and again. */
+/** The hooks that give components the session, the state of all nodes (`Fleet`), and other data that is polled. */
 
 import { createContext } from "preact";
 import { useContext, useLayoutEffect, useRef, useState } from "preact/hooks";

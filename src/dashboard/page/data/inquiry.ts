@@ -1,4 +1,7 @@
-/** Sends commands to many nodes again and again, but not to those that are silent, or that have refused them before. */
+/**
+ * Sends commands to many nodes for the views that poll. It skips nodes that do not respond, or that have already
+ * refused the command.
+ */
 
 import { namesOf } from "../../../deployment/findings/finding.ts";
 import type { FleetNode, NodeFacts } from "../../../deployment/fleet.ts";

@@ -1,4 +1,7 @@
-/** Decodes the replies that the node passes on. It has checked their form, and they are complete. */
+/**
+ * Decodes the RESP replies that the serving node forwards to the page. That node has already checked that they are
+ * well-formed and complete.
+ */
 import type { Reply } from "../../../resp/reply.ts";
 import { byteText } from "./text.ts";
 

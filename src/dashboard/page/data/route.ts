@@ -1,4 +1,7 @@
-/** The address of a view, such as `#/node?address=10.0.0.1:7000`. It is in the fragment, so the node never sees it. */
+/**
+ * Parses and builds the URL of a view, such as `#/node?address=10.0.0.1:7000`. The route is in the URL fragment, so it
+ * is never sent to the node.
+ */
 import { useLayoutEffect, useState } from "preact/hooks";
 
 export type ViewName = "overview" | "node" | "slots" | "commands" | "keys" | "sites" | "console";

@@ -1,4 +1,4 @@
-/** Reads and changes a directive at all nodes that have it. */
+/** Reads and changes a configuration directive on all nodes that support it. */
 
 import type { FleetNode } from "../../../deployment/fleet.ts";
 import { fieldsOf } from "../../../resp/reply.ts";

@@ -1,4 +1,4 @@
-/** How all views order, name and colour nodes. */
+/** Groups nodes into shards, and gives them the order, labels and colours that all views use. */
 import { lagBytesHigh } from "../../../deployment/findings/conditions.ts";
 import { isDown, linkStateOf } from "../../../deployment/findings/finding.ts";
 import { type Fleet, type FleetNode, replicasOf } from "../../../deployment/fleet.ts";

@@ -1,4 +1,7 @@
-/** Keys, values and names are bytes, held as one character for each. These functions lead to Unicode and back. */
+/**
+ * Converts between Unicode and byte strings. The page holds keys, values and names as strings with one character per
+ * byte.
+ */
 import { escapeByte } from "../../../base/text/characters.ts";
 
 /** Of the arguments of one call. */

@@ -1,4 +1,4 @@
-/** What the address of the view says: the search, and the open key. */
+/** Parses and builds the URL of the key browser, which holds the current search and the selected key. */
 import { hrefOf } from "../data/route.ts";
 import { escapedText, unescaped } from "./escapes.ts";
 

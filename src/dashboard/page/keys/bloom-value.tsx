@@ -1,4 +1,4 @@
-/** The numbers of an open Bloom filter. It cannot list its items. */
+/** Shows the statistics of the selected Bloom filter. A Bloom filter cannot list its items. */
 import type { JSX } from "preact";
 import { bytesText, countText } from "../../../base/text/format.ts";
 import { fieldsOf } from "../../../resp/reply.ts";

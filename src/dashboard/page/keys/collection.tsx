@@ -1,4 +1,4 @@
-/** The elements of a hash, list, set, sorted set or stream, as the table of types describes them. */
+/** Shows the elements of a hash, list, set, sorted set or stream, using the description of its type in `kinds.ts`. */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { countText } from "../../../base/text/format.ts";

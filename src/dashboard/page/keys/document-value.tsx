@@ -1,4 +1,4 @@
-/** The value of an open JSON document. */
+/** Shows the selected JSON document in the key browser. */
 import type { JSX } from "preact";
 import { Empty, WhenLoaded } from "../parts/parts.tsx";
 import { isEditable } from "./draft.ts";

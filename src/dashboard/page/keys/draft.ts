@@ -1,4 +1,4 @@
-/** What a field of a form holds while it is edited. */
+/** The unsaved content of a form field in the key editor, and its conversion from and to bytes. */
 import { escapedValueBytesMax, wholeValueBytesMax } from "../../../base/limits.ts";
 import { fromTyped } from "../data/text.ts";
 import { escapedText, plainText, unescaped } from "./escapes.ts";

@@ -1,4 +1,4 @@
-/** The form for every change that needs input. */
+/** The form that the key browser opens for every change that needs input from the user. */
 
 import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useId, useRef, useState } from "preact/hooks";

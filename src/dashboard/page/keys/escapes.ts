@@ -1,4 +1,4 @@
-/** Bytes as text that a person can edit, and that leads back to exactly these bytes. */
+/** Converts bytes to editable text with backslash escapes, and back to exactly the same bytes. */
 import { fromTyped, shown, unicodeOf } from "../data/text.ts";
 
 const letters: Readonly<Record<string, string>> = { n: "\n", r: "\r", t: "\t", "\\": "\\" };

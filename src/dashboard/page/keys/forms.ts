@@ -1,4 +1,7 @@
-/** The forms in which a value is shown. None of them is ever saved. */
+/**
+ * The display formats of a value: text, hexadecimal and indented JSON. The formatted text is never written back to the
+ * key.
+ */
 import { wholeValueBytesMax } from "../../../base/limits.ts";
 import { shown, unicodeOf } from "../data/text.ts";
 

@@ -1,4 +1,4 @@
-/** The keys that a search has found, in pages, and how far it has come. */
+/** The paged list of the keys that a search has found, with the progress of the search. */
 
 import type { JSX } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";

@@ -1,4 +1,4 @@
-/** The open key. */
+/** The panel of the key browser that shows the selected key, with its value, expiry and memory use. */
 
 import type { JSX } from "preact";
 import { bytesText, counted } from "../../../base/text/format.ts";

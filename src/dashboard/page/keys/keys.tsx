@@ -1,4 +1,4 @@
-/** The view of keys: the search at the left, and the open key at the right. */
+/** The key browser view, with the search on the left and the selected key on the right. */
 
 import type { JSX } from "preact";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";

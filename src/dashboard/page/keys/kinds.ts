@@ -1,4 +1,7 @@
-/** The table of types: what the parts of an element are called, how elements are read, and the commands that change them. */
+/**
+ * Describes each data type for the key browser: the labels for the parts of an element, how to read the elements, and
+ * the commands that change them.
+ */
 import { wholeValueBytesMax } from "../../../base/limits.ts";
 import { bytesText, counted } from "../../../base/text/format.ts";
 import { isError } from "../../../resp/reply.ts";

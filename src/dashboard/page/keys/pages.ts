@@ -1,4 +1,4 @@
-/** Reads the elements of a collection in pages whose size suits the elements. */
+/** Reads the elements of a collection page by page, and adapts the page size to the size of the elements. */
 import { elementScanCountMax, elementScansMax, wholeValueBytesMax } from "../../../base/limits.ts";
 import type { Reply } from "../../../resp/reply.ts";
 import type { Words } from "../../protocol.ts";

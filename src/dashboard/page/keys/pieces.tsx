@@ -1,4 +1,4 @@
-/** What the parts of the view share. */
+/** Small components and hooks that the parts of the key browser share. */
 
 import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";

@@ -1,4 +1,4 @@
-/** Decides by the fleet where the commands for keys go. */
+/** Decides, from the state of the deployment (`Fleet`), to which nodes the key browser sends its commands. */
 
 import { type Fleet, type FleetNode, nodeAt } from "../../../deployment/fleet.ts";
 import { wholeFleet } from "../../protocol.ts";

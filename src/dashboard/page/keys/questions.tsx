@@ -1,4 +1,4 @@
-/** The forms for whole keys. */
+/** The dialogs for creating, renaming and deleting a key, and for setting an expiry. */
 import { type Address, hrefToKey } from "./address.ts";
 import type { Form } from "./editor.tsx";
 import { type Input, kinds } from "./kinds.ts";

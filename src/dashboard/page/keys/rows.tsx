@@ -1,4 +1,4 @@
-/** One page of elements as a table, with the buttons of each. */
+/** Shows one page of a collection's elements as a table, with buttons to edit or delete each element. */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { bytesText, counted } from "../../../base/text/format.ts";

@@ -1,4 +1,6 @@
-/** One step of SCAN, HSCAN, SSCAN or ZSCAN that gets past names which are too long for a reply. */
+/**
+ * Runs one step of SCAN, HSCAN, SSCAN or ZSCAN, and skips names that would exceed the dashboard's limit on reply size.
+ */
 import type { Reply } from "../../../resp/reply.ts";
 import type { Words } from "../../protocol.ts";
 import { isTooLong } from "./store.ts";

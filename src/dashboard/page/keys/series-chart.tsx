@@ -1,4 +1,4 @@
-/** The curves of time series, with the choice of the span and a legend. */
+/** The chart of one or more time series, with a selector for the time range and a legend. */
 import type { JSX } from "preact";
 import { useMemo, useState } from "preact/hooks";
 import { useKept, useSurroundings } from "../data/hooks.ts";

@@ -1,4 +1,4 @@
-/** Turns the curves of time series into what a chart draws: gaps, shared times, and the axes. */
+/** Prepares time series for the chart: marks gaps, aligns the series on common timestamps, and computes the axes. */
 import { countText } from "../../../base/text/format.ts";
 import type { Drawing } from "../parts/drawing.ts";
 import { byTime, type Curve, type Curves, dayMs, type Point } from "./series.ts";

@@ -1,4 +1,4 @@
-/** An open time series, and the panel that draws several series by their labels. */
+/** Shows the selected time series. Also contains the panel that charts all series matching a label filter. */
 import type { JSX } from "preact";
 import { seriesCurvesMax } from "../../../base/limits.ts";
 import { countText } from "../../../base/text/format.ts";

@@ -1,4 +1,7 @@
-/** One database as the user may read and change it. No command is sent that the user's rules forbid, so ACL LOG stays clean. */
+/**
+ * The key browser's access to one database, as the logged-in user. It sends no command that the user's ACL rules
+ * forbid, so it causes no entries in ACL LOG.
+ */
 import { editAttemptsMax } from "../../../base/limits.ts";
 import type { Reply } from "../../../resp/reply.ts";
 import type { Batch, Failure, Words } from "../../protocol.ts";

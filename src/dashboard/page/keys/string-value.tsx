@@ -1,4 +1,4 @@
-/** The value of an open string. */
+/** Shows the value of the selected string key in the key browser. */
 import type { JSX } from "preact";
 import { WhenLoaded } from "../parts/parts.tsx";
 import { isEditable } from "./draft.ts";

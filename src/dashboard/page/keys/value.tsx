@@ -1,4 +1,4 @@
-/** Shows a value of any size, one window at a time. */
+/** Shows a value of any size in the key browser, one range of bytes at a time. */
 import type { ComponentChildren, JSX } from "preact";
 import { useMemo, useState } from "preact/hooks";
 import { wholeValueBytesMax } from "../../../base/limits.ts";

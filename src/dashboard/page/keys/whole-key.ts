@@ -1,4 +1,7 @@
-/** What is the same for keys of all types: their summary, and creating, renaming, expiring and deleting them. */
+/**
+ * The key browser's operations that apply to keys of every type: reading a summary, creating, renaming, deleting, and
+ * setting an expiry.
+ */
 import { keyListedNameBytesMax, wholeValueBytesMax } from "../../../base/limits.ts";
 import { parseDuration, unitMs } from "../../../base/text/duration.ts";
 import { fieldsOf, isError, type Reply } from "../../../resp/reply.ts";

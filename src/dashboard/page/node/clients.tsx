@@ -1,4 +1,4 @@
-/** The connections of a node. */
+/** The card in the node view that lists the node's client connections. */
 
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";

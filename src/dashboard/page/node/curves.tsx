@@ -1,4 +1,7 @@
-/** The card of curves: from the node's history, or else from what the page has seen. */
+/**
+ * The card with the charts of the node view. It draws the history that the node keeps or, if that is unavailable, the
+ * values that the page has polled since the view was opened.
+ */
 import { decode } from "@msgpack/msgpack";
 import type { JSX } from "preact";
 import { useMemo, useState } from "preact/hooks";

@@ -1,4 +1,4 @@
-/** The node's numbers at this moment. */
+/** Shows a node's current statistics, such as its hit rate and network traffic, in the node view. */
 
 import type { JSX } from "preact";
 import { durationText } from "../../../base/text/duration.ts";

@@ -1,4 +1,4 @@
-/** The view of one node. */
+/** The view that shows the details of one node: its statistics, charts, connections and INFO fields. */
 
 import type { JSX } from "preact";
 import { useRef } from "preact/hooks";

@@ -1,4 +1,4 @@
-/** Which curves there are, and their units and axes. */
+/** Defines the charts of the node view, with their units and axes. */
 
 import { bytesText, percentText, roughText } from "../../../base/text/format.ts";
 import type { Curves } from "../../../resp/history.ts";

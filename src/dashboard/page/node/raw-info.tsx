@@ -1,4 +1,4 @@
-/** All fields of INFO, folded away. */
+/** The collapsible card in the node view that lists all INFO fields. */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { fromTyped, shown } from "../data/text.ts";

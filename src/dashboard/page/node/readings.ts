@@ -1,4 +1,4 @@
-/** Replies to INFO, and the curves that follow from them for a node that keeps no history. */
+/** Parses a node's INFO replies, and derives chart points from them for nodes that keep no history of their own. */
 
 import type { RateName, SeriesName } from "../../../resp/history.ts";
 import { infoParts, infoSections } from "../../../resp/info-fields.ts";

@@ -1,4 +1,4 @@
-/** Which node this is, its place in the fleet, and the way to the other nodes. */
+/** The heading of the node view: the node's name and role, and a selector for switching to another node. */
 
 import { Fragment, type JSX } from "preact";
 import { durationText } from "../../../base/text/duration.ts";

@@ -1,4 +1,4 @@
-/** What has happened lately, as sentences. */
+/** The card in the overview that describes recent events, such as failovers, in plain sentences. */
 
 import type { JSX } from "preact";
 import { counted } from "../../../base/text/format.ts";

@@ -1,4 +1,4 @@
-/** The keeper's next step, or what it waits for, and the button that pauses it. */
+/** Shows what the site's keeper will do next or is waiting for, with a button to pause or resume it. */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { isDown, namesOf } from "../../../deployment/findings/finding.ts";

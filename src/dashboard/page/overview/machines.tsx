@@ -1,4 +1,4 @@
-/** Which nodes share a machine. Nodes of one shard have one colour, so that a bad placement can be seen. */
+/** Shows the nodes grouped by machine. The nodes of a shard share a colour, so that a bad placement is easy to see. */
 
 import type { JSX } from "preact";
 import { splitAddress } from "../../../base/net/address.ts";

@@ -1,4 +1,4 @@
-/** The primaries, each with its replicas beneath it. */
+/** The overview's table of nodes, which lists each primary with its replicas beneath it. */
 
 import type { JSX } from "preact";
 import { bytesText, counted, countText } from "../../../base/text/format.ts";

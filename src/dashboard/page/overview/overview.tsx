@@ -1,4 +1,4 @@
-/** The first view: is all well, the fleet in figures, its machines and nodes, and what has happened lately. */
+/** The dashboard's start view: the deployment's health, its totals, its machines and nodes, and recent events. */
 import type { JSX } from "preact";
 import { machinesOf } from "../../../deployment/findings/finding.ts";
 import type { Fleet } from "../../../deployment/fleet.ts";

@@ -1,4 +1,4 @@
-/** The lines about a site's backups and about the uplink. */
+/** The lines in the overview that show the status of a site's backups and of the uplink. */
 import type { JSX } from "preact";
 import { type BackupStanding, backupText } from "../../../resp/keeper-info.ts";
 import { isSending, type UplinkStanding, uplinkText } from "../../../resp/uplink-info.ts";

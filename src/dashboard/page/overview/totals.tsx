@@ -1,4 +1,7 @@
-/** The fleet in figures. Replicas repeat what their primaries hold and do, so only their clients count. */
+/**
+ * The overview's totals across all nodes. Replicas duplicate the data and the writes of their primaries, so they count
+ * only towards the number of clients.
+ */
 
 import type { JSX } from "preact";
 import {

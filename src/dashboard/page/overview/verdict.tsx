@@ -1,4 +1,4 @@
-/** The one sentence, and below it the keeper's work and the further findings. */
+/** The overview's health card: a one-sentence verdict, followed by the keeper's activity and any further findings. */
 
 import type { JSX } from "preact";
 import { useMemo } from "preact/hooks";

@@ -1,4 +1,7 @@
-/** For the views that ask many nodes: the user's rights, polling, and the notice of missing nodes. */
+/**
+ * Helpers for the views that query many nodes: permission checks, polling, and a notice that names the nodes missing
+ * from the result.
+ */
 import type { JSX } from "preact";
 import { useMemo } from "preact/hooks";
 import type { Fleet, FleetNode } from "../../../deployment/fleet.ts";

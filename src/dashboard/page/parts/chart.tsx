@@ -1,4 +1,4 @@
-/** Curves on a canvas, drawn by uPlot. The views of nodes and of keys use it. */
+/** A line chart that uPlot draws on a canvas. The node view and the key browser use it. */
 import "./language.ts";
 import type { JSX } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";

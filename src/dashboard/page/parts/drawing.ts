@@ -1,4 +1,4 @@
-/** What a chart draws. */
+/** The type of the data that the `Chart` component draws. */
 
 /** Null is a gap. The line passes over undefined. */
 type Column = readonly (number | null | undefined)[];

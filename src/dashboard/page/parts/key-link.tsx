@@ -4,7 +4,7 @@ import { useSurroundings } from "../data/hooks.ts";
 import { shown } from "../data/text.ts";
 import { hrefTo } from "../keys/address.ts";
 
-/** Leads to a key of this node in the view of keys. */
+/** A link that opens a key of the given node in the key browser. */
 export function KeyLink(props: { name: string; database: number; node: string }): JSX.Element {
   const { name, database } = props;
   const group = nodeAt(useSurroundings().fleet, props.node)?.group ?? undefined;

@@ -1,4 +1,7 @@
-/** uPlot throws as it loads if the browser's language is no valid tag, such as `en-US@posix`. Import this before it. */
+/**
+ * Works around uPlot throwing an error on load if the browser reports an invalid language tag, such as `en-US@posix`.
+ * Import this file before uPlot.
+ */
 try {
   Intl.getCanonicalLocales(navigator.language);
 } catch {

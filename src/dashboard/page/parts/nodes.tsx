@@ -1,4 +1,7 @@
-/** A node looks the same in every view: its name, its mark, its state, and its place in a list to choose from. */
+/**
+ * The components that show a node the same way in every view: a link with its name, its colour mark, its state badge,
+ * and a node selector.
+ */
 import type { JSX } from "preact";
 import { type FleetNode, nodeAt, roleOf } from "../../../deployment/fleet.ts";
 import { useSurroundings } from "../data/hooks.ts";

@@ -1,4 +1,4 @@
-/** The small pieces that all views are made of. */
+/** The basic components that all views use, such as cards, badges, notices and tables. */
 
 import type { ComponentChildren, JSX } from "preact";
 import { useId } from "preact/hooks";

@@ -1,4 +1,7 @@
-/** The question before each change: it says what will happen, and stays open with the error if that fails. */
+/**
+ * The confirmation dialog that precedes each change. It says what will happen, and stays open to show the error if the
+ * change fails.
+ */
 
 import type { ComponentChildren, JSX } from "preact";
 import { useId, useLayoutEffect, useRef, useState } from "preact/hooks";

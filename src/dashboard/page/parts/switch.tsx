@@ -1,4 +1,6 @@
-/** A button that turns a measurement on or off at all nodes, after a question. */
+/**
+ * A button that turns a measurement, such as hot key tracking, on or off on all nodes, after asking for confirmation.
+ */
 
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";

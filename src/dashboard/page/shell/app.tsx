@@ -1,4 +1,4 @@
-/** Shows the login or the dashboard, by what the node says about the session. */
+/** The root component. It asks the node whether the user is logged in, and shows the dashboard or the login form. */
 import type { JSX } from "preact";
 import { useEffect } from "preact/hooks";
 import { call, loggedOutEvent, pollMsMax } from "../data/api.ts";

@@ -1,6 +1,6 @@
 import type { JSX } from "preact";
 
-/** The name, beside a ring of three islands. */
+/** Atoll's name and its logo, a ring of three islands. */
 export function Brand(): JSX.Element {
   return (
     <span class="brand">

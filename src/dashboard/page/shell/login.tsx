@@ -1,3 +1,4 @@
+/** The dashboard's login form, which takes the name and password of an ACL user. */
 import type { JSX } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { messageOf } from "../../../base/attempt.ts";

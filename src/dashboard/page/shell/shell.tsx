@@ -1,4 +1,7 @@
-/** What is around every view: the navigation, the user, and the fleet, which it keeps up to date. */
+/**
+ * The frame around every view, with the navigation and the logged-in user. It also keeps the state of all nodes
+ * (`Fleet`) up to date for the views.
+ */
 
 import type { ComponentChildren, ComponentType, JSX } from "preact";
 import { useEffect, useErrorBoundary, useRef } from "preact/hooks";

@@ -1,4 +1,4 @@
-/** The table of the view of sites. On a narrow screen, each row becomes a block whose figures have their own labels. */
+/** The table in the sites view. On a narrow screen, each row becomes a block in which every value has its own label. */
 
 import type { JSX } from "preact";
 import { durationText } from "../../../base/text/duration.ts";

@@ -1,4 +1,4 @@
-/** The sites whose uplinks send to this centre, the worst first. */
+/** The view that lists the sites whose uplinks send data to this centre. Sites with the worst status come first. */
 
 import type { JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";

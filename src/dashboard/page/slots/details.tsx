@@ -1,4 +1,4 @@
-/** The panel beside the map: the search for a key's slot, and all about the selected slot. */
+/** The panel beside the slot map. It finds the slot of a key, and shows the details of the selected slot. */
 
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";

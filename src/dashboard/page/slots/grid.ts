@@ -1,4 +1,7 @@
-/** Where each slot lies on the map. Lengths are whole pixels of the device, so that all cells are equal and sharp. */
+/**
+ * Computes the position of each slot on the slot map. Lengths are whole device pixels, so that all cells are sharp and
+ * of equal size.
+ */
 import { allSlotCount } from "../../../deployment/findings/finding.ts";
 import type { Owner } from "./owners.ts";
 

@@ -1,4 +1,4 @@
-/** What explains the map: its marks and colours, the table of owners, and the table of the top slots. */
+/** The legend of the slot map, the table of slot owners, and the table of the fullest or busiest slots. */
 
 import type { JSX } from "preact";
 import { counted, countText, percentText } from "../../../base/text/format.ts";

@@ -1,4 +1,4 @@
-/** The map of all slots, on which pointer, finger and keyboard select one. */
+/** The map of all hash slots. The user can select a slot by mouse, touch or keyboard. */
 
 import type { JSX } from "preact";
 import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";

@@ -1,4 +1,6 @@
-/** Who owns each slot, from the fleet alone. */
+/**
+ * Works out the owner of each slot from the node list that the page already has (`Fleet`), without further requests.
+ */
 
 import { allSlotCount } from "../../../deployment/findings/finding.ts";
 import type { Fleet } from "../../../deployment/fleet.ts";

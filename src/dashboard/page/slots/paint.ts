@@ -1,4 +1,4 @@
-/** Draws the map. */
+/** Draws the slot map on a canvas. */
 import { allSlotCount } from "../../../deployment/findings/finding.ts";
 import { isSilent } from "../data/inquiry.ts";
 import { centreOf, type Grid } from "./grid.ts";

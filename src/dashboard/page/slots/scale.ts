@@ -1,6 +1,7 @@
 /**
- * The colours of keys and traffic. The steps are multiples of a slot's even share, not parts of the maximum: an even
- * cluster looks calm, and a slot with many times its share stands out, however large the largest is.
+ * The slot map's colour scale for key counts and traffic. Its steps are multiples of the average per slot, not
+ * fractions of the maximum. A balanced cluster therefore looks uniform, and a slot far above the average stands out
+ * even if another is much larger still.
  */
 import { bytesText, countText } from "../../../base/text/format.ts";
 import { amountOf, type Measure, type Usage } from "./usage.ts";

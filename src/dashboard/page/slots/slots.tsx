@@ -1,4 +1,4 @@
-/** The view of a cluster's slots. Its address has `by` (keys or traffic), `slot` and `owner`. */
+/** The view of a cluster's slots. Its URL parameters are `by` (colour by keys or by traffic), `slot` and `owner`. */
 
 import type { JSX } from "preact";
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";

@@ -1,4 +1,7 @@
-/** Says which nodes do not measure the traffic of slots, and offers to change that. */
+/**
+ * The notice that names the nodes that do not measure traffic per slot, with a button to turn the measurement on or
+ * off.
+ */
 
 import type { JSX } from "preact";
 import { namesOf } from "../../../deployment/findings/finding.ts";

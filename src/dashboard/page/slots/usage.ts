@@ -1,4 +1,4 @@
-/** Reads the keys and the traffic of all slots from their owners. */
+/** Reads the key count and the traffic of each slot from the node that owns it, for the slots view. */
 
 import { allSlotCount } from "../../../deployment/findings/finding.ts";
 import { type FleetNode, slotCountOf } from "../../../deployment/fleet.ts";

@@ -1,4 +1,7 @@
-/** Builds the `Fleet` that a user may see, by asking the nodes as that user. */
+/**
+ * Builds the dashboard's description of all nodes (`Fleet`). It queries the nodes as the logged-in user, so the result
+ * holds only what that user may see.
+ */
 import {
   censusEagerNodesMax,
   censusKnownMs,

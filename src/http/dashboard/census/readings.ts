@@ -1,4 +1,7 @@
-/** Asks nodes for INFO as one user, so that a frozen node costs neither time nor a growing queue of requests. */
+/**
+ * Polls nodes for INFO on behalf of one dashboard user. A frozen node neither delays the result nor builds up a queue
+ * of requests.
+ */
 import { censusDenialMs, censusReplyMsMax } from "../../../base/limits.ts";
 import {
   firstReply,

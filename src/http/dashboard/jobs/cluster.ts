@@ -1,4 +1,7 @@
-/** The actions on a cluster. Each returns the sentence that says what has happened. */
+/**
+ * The dashboard's actions on a cluster: failing over, adding or removing a node, and rebalancing. Each returns a
+ * sentence that tells the user the result.
+ */
 
 import { counted } from "../../../base/text/format.ts";
 import { deletedNodeUnaware } from "../../../base/tools/tool-warnings.ts";

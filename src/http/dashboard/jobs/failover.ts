@@ -1,4 +1,7 @@
-/** Failovers outside of a cluster. Each returns the sentence that says what has happened. */
+/**
+ * The dashboard's failovers for a standalone primary with replicas, and for a Sentinel group. Each returns a sentence
+ * that tells the user the result.
+ */
 import { toByteText } from "../../../base/bytes/bytes.ts";
 import { jobCatchUpMsMax, jobSentinelMsMax } from "../../../base/limits.ts";
 import { isAnswering } from "../../../dashboard/action-plans.ts";

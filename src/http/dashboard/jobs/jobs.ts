@@ -1,4 +1,7 @@
-/** The calls `start-job`, `job` and `stop-job`. A node runs one job at a time, and remembers the last one. */
+/**
+ * The dashboard's API calls `start-job`, `job` and `stop-job`. A job is one run of an action, such as a rebalance. A
+ * node runs one job at a time, and remembers the last one.
+ */
 
 import { messageOf } from "../../../base/attempt.ts";
 import { toByteText } from "../../../base/bytes/bytes.ts";

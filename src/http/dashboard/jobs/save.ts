@@ -1,4 +1,4 @@
-/** Saves nodes with BGSAVE, and waits for the results. */
+/** The dashboard's save action: sends BGSAVE to nodes, and waits for the results. */
 
 import { counted } from "../../../base/text/format.ts";
 import { isAnswering } from "../../../dashboard/action-plans.ts";

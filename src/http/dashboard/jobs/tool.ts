@@ -1,4 +1,7 @@
-/** Runs `atoll cluster` as the user, and follows its output. */
+/**
+ * Runs `atoll cluster` as a child process with the dashboard user's login, and reads its progress and result from its
+ * output.
+ */
 
 import { fromByteText, toByteText } from "../../../base/bytes/bytes.ts";
 import { jobLineLengthMax, jobResultBytesMax } from "../../../base/limits.ts";

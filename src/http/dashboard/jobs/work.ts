@@ -1,4 +1,7 @@
-/** What an action works with while it runs, and where it reports how far it is. */
+/**
+ * `Work`, the context of a running dashboard action. The action uses it to send commands to nodes and to report its
+ * progress.
+ */
 import { jobLineLengthMax, jobLinesMax, jobPollMs, jobStallMsMax } from "../../../base/limits.ts";
 import { printableUnicode } from "../../../base/text/printable.ts";
 import type { Job, Words } from "../../../dashboard/protocol.ts";
