@@ -3,7 +3,7 @@
 set -eu
 chmod 755 /usr/local/lib/atoll/start.sh
 
-# The images of Redis and Valkey have 999, so `user: redis` fits their volumes.
+# The images of Redis and Valkey use the user ID 999, so `user: redis` fits their volumes.
 for user in nonroot:65532 redis:999 valkey:999; do
   name=${user%:*} id=${user#*:}
   groupadd --non-unique --gid "$id" "$name"
@@ -13,7 +13,8 @@ done
 # Root without capabilities can write here only as a member of the group.
 install -d -o nonroot -g root -m 775 /data
 
-# Root without capabilities cannot change its user, but can run a program of that user. Nobody else can reach this one.
+# Root without capabilities cannot change its user, but can run a setuid program of another user.
+# Only root can access this copy of setpriv.
 install -d -m 700 /usr/local/lib/atoll/root-only
 install -o nonroot -g nonroot -m 6755 "$(command -v setpriv)" /usr/local/lib/atoll/root-only/setpriv
 

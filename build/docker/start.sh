@@ -40,7 +40,7 @@ if [ "$*" = "$programs/atoll ping" ] && listens_on 26379 && ! listens_on 6379; t
   export ATOLL_PORT="${ATOLL_PORT-26379}"
 fi
 
-# That of a box. A socket that nobody listens on may be left from a box that was killed.
+# The health check of a box. A socket that nobody listens on may be left from a box that was killed.
 if [ "$*" = "$programs/atoll ping" ] && grep -qs /atoll-box.sock /proc/net/unix; then
   for directory in /data /data/*; do
     [ ! -S "$directory/atoll-box.sock" ] || set -- "$programs/atoll" ping --dir "$directory"
@@ -55,14 +55,14 @@ data_files() {
   find /data/ -mindepth 1 -maxdepth 2 \( -type f -o -type d \) \
     \( -name '*.rdb' -o -name '*.aof' -o -name '*.manifest' -o -name 'nodes*.conf' \
     -o -name appendonlydir \) "$@" 2>/dev/null || true
-  # All in a box's directory is its own, except for settings that are mounted.
+  # Everything in a box's directory belongs to the box, except for a mounted site.conf.
   if [ -f /data/atoll-data/atoll-box.json ]; then
     mounted=$(grep -o ' /data/atoll-data/site\.conf ' /proc/self/mountinfo | head -n 1 | tr -d ' ')
     find /data/atoll-data \( -type f -o -type d \) ! -path "$mounted" "$@" 2>/dev/null || true
   fi
 }
 
-# Groups from `--group-add` stay; that of root does not.
+# Keep the groups from `--group-add`, but drop the root group.
 groups=$(id -G | tr ' ' '\n' | grep -vx 0 | paste -sd, -)
 if [ -n "$groups" ]; then groups=--groups=$groups; else groups=--clear-groups; fi
 
@@ -76,7 +76,8 @@ default_user_fits() {
     data_files ! -user $default_id -print0 | as_default_user xargs -0 -r -I{} test -r {} -a -w {}
 }
 
-# With `--cap-drop ALL`. The second way is for `no-new-privileges`, which turns off the first.
+# With `--cap-drop ALL`, root cannot change its user, so try the setuid copy of setpriv. If that
+# fails, as with `no-new-privileges`, continue as root without capabilities.
 if ! as_default_user true 2>/dev/null; then
   setpriv=$programs/root-only/setpriv groups=--keep-groups
   if default_user_fits 2>/dev/null; then
@@ -193,7 +194,7 @@ elif [ -f "$origin" ]; then
   fi
 fi
 
-# It only prints, and must be able to read such a file.
+# `atoll secret` stays root: it only prints, and must be able to read a mounted secret.
 if [ "$1 ${2-}" = "$programs/atoll secret" ]; then exec "$@"; fi
 
 [ "${HOME-}" != ~root ] || HOME=$(getent passwd "$uid" | cut -d: -f6)

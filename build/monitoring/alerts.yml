@@ -1,10 +1,10 @@
 # Alert rules for /metrics of Atoll's servers and sentinels. Name this file under `rule_files` in prometheus.yml.
 #
-# Only Atoll has `atoll_build_info`. It keeps these rules away from servers that redis_exporter watches.
+# Only Atoll has `atoll_build_info`. The rules use it to exclude servers that redis_exporter watches.
 groups:
   - name: atoll-nodes
     rules:
-      # A job with "atoll" in its name counts at once. In other jobs, a target counts for a day after its last answer.
+      # Covers all targets of jobs with "atoll" in their name, and other targets that answered as Atoll in the last day.
       - alert: AtollDown
         expr: |
           up{job=~"(?i).*atoll.*"} == 0
@@ -14,8 +14,8 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not answer"
           description: >-
-            Start it again, and read the end of its log. If it runs, check the network, http-bind and the password of
-            the scrape. The page Targets of Prometheus has the error.
+            Restart the node, and read the end of its log. If it runs, check the network, http-bind and the password of
+            the scrape. The Targets page of Prometheus shows the error.
 
       - alert: AtollNotReady
         expr: atoll_ready == 0
@@ -23,14 +23,14 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} is not ready for clients"
-          description: Its page /readyz gives the reason.
+          description: Request /readyz on the node's HTTP port to see the reason.
 
       - alert: AtollRestartsOften
         expr: changes(redis_start_time_seconds[30m]) >= 3 and on (job, instance) atoll_build_info
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} has started {{ $value }} times in 30 minutes"
-          description: Look for a crash report in its log, and for "Out of memory" in the log of the kernel.
+          description: Look for a crash report in its log, and for "Out of memory" in the kernel log.
 
       - alert: AtollConnectionsNearLimit
         expr: redis_connected_clients / redis_config_maxclients > 0.9 and on (job, instance) atoll_build_info
@@ -38,7 +38,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its connections"
-          description: Find the program that opens them with CLIENT LIST, or raise maxclients and the limit of open files.
+          description: Use CLIENT LIST to find what opens the connections, or raise maxclients and the open file limit.
 
       - alert: AtollRejectsConnections
         expr: increase(redis_rejected_connections_total[5m]) > 0 and on (job, instance) atoll_build_info
@@ -47,7 +47,7 @@ groups:
           summary: "{{ $labels.instance }} rejects connections"
           description: >-
             If it has reached maxclients, close idle connections or raise that limit. Otherwise protected mode refuses
-            clients of other machines: set a password.
+            clients on other machines: set a password.
 
       - alert: AtollProcessorBusy
         expr: |
@@ -56,7 +56,7 @@ groups:
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its core"
+          summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of one CPU core"
           description: One thread runs all commands. Look for slow ones with SLOWLOG GET, or add a shard.
 
       - alert: AtollCertificateExpiresSoon
@@ -64,14 +64,14 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The {{ $labels.use }} certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
-          description: Replace its files, and set tls-cert-file again with CONFIG SET.
+          description: Replace the certificate files, and reload them by setting tls-cert-file again with CONFIG SET.
 
       - alert: AtollCertificateExpires
         expr: atoll_tls_certificate_expiry_timestamp_seconds - time() < 2 * 86400
         labels: { severity: critical }
         annotations:
           summary: "The {{ $labels.use }} certificate of {{ $labels.instance }} expires within two days, or has expired"
-          description: Renew it now. Clients and other nodes refuse an expired certificate.
+          description: Renew the certificate now. Clients and other nodes refuse an expired certificate.
 
   - name: atoll-memory
     rules:
@@ -84,19 +84,19 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its memory ceiling"
+          summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its memory limit"
           description: >-
-            At the ceiling it refuses writes. Delete keys, raise maxmemory, add a shard, or choose a maxmemory-policy
+            At the limit, the node refuses writes. Delete keys, raise maxmemory, add a shard, or choose a maxmemory-policy
             that evicts.
 
       - alert: AtollSamplesHidden
         expr: atoll_hidden_series > 0
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} hides samples of {{ $value }} time series, and frees them within a day"
+          summary: "{{ $labels.instance }} hides samples of {{ $value }} time series, and will delete them within a day"
           description: >-
             A clock has jumped, or a retention was shortened. INFO hidden-series shows the commands that bring the
-            samples back, or free them now.
+            samples back, or delete them now.
 
       # The series begins with the first error, which `increase` does not see.
       - alert: AtollOutOfMemory
@@ -122,7 +122,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot save its data"
           description: >-
-            It may refuse writes until a save succeeds. Its log has the reason, mostly a full disk. Repair that, then
+            The node may refuse writes until a save succeeds. Its log gives the reason, usually a full disk. Repair that, then
             send BGSAVE.
 
       - alert: AtollSaveOld
@@ -133,7 +133,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} has unsaved changes, and its last save was {{ $value | humanizeDuration }} ago"
-          description: A crash would lose them. Send BGSAVE, and add a save point for few changes, such as "3600 1".
+          description: A crash would lose these changes. Send BGSAVE, and add a low-threshold save point, such as "3600 1".
 
       - alert: AtollAppendOnlyWriteFailed
         expr: redis_aof_last_write_status == 0 and on (job, instance) atoll_build_info
@@ -141,7 +141,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} cannot write its append-only file"
-          description: It refuses writes until it can. Its log has the reason, mostly a full disk.
+          description: The node refuses writes until the file is writable. Its log gives the reason, usually a full disk.
 
       - alert: AtollAppendOnlyRewriteFailed
         expr: |
@@ -157,7 +157,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The disk of {{ $labels.instance }} is too slow for its append-only file"
-          description: Writes wait for it. Find what else uses the disk, or move the data to a faster one.
+          description: Writes are waiting for the disk. Find what else uses the disk, or move the data to a faster one.
 
       # Damage that the node repairs at once raises no alert, unless it keeps happening.
       - alert: AtollFileCheckFails
@@ -170,7 +170,7 @@ groups:
 
   - name: atoll-replication
     rules:
-      # A server that never had replicas is left alone, and so is a cluster without any.
+      # A server that never had replicas raises no alert, and neither does a cluster without replicas.
       - alert: AtollPrimaryWithoutReplica
         expr: |
           redis_connected_slaves == 0
@@ -185,7 +185,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The primary {{ $labels.instance }} has no replica"
-          description: No node can take over if it fails. Start its replica again, or add one.
+          description: No node can take over if this primary fails. Start its replica again, or add one.
 
       - alert: AtollReplicaLinkDown
         expr: redis_master_link_up == 0 and on (job, instance) atoll_build_info
@@ -194,7 +194,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is not in sync with its primary {{ $labels.master_host }}:{{ $labels.master_port }}"
           description: >-
-            Its data is getting old. Check that the primary runs. The replica's log has the reason, such as a wrong
+            The replica's data is becoming stale. Check that the primary is running. The replica's log gives the reason, such as a wrong
             masterauth.
 
       - alert: AtollReplicaLags
@@ -205,7 +205,7 @@ groups:
           summary: "The replica {{ $labels.slave_ip }}:{{ $labels.slave_port }} has not answered {{ $labels.instance }} for {{ $value }} s"
           description: A failover would lose the latest writes. Check the replica's processor, disk and network.
 
-      # A replica that answers may still be behind: here, behind what its primary had a minute ago.
+      # A replica that answers may still be behind. This compares its offset with the primary's offset a minute ago.
       - alert: AtollReplicaBehind
         expr: |
           redis_connected_slave_offset_bytes{slave_state="online"}
@@ -215,7 +215,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The replica {{ $labels.slave_ip }}:{{ $labels.slave_port }} is more than a minute behind {{ $labels.instance }}"
-          description: Writes arrive faster than it applies them. Give it a faster machine or network, or add a shard.
+          description: Writes arrive faster than the replica applies them. Give it a faster machine or network, or add a shard.
 
       - alert: AtollFullSynchronizationsRepeat
         expr: |
@@ -224,8 +224,8 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} sends all its data to replicas again and again"
-          description: Its log says why they lose their link. Raise repl-backlog-size, or client-output-buffer-limit for replicas.
+          summary: "{{ $labels.instance }} keeps repeating full synchronizations with its replicas"
+          description: The primary's log says why replicas disconnect. Raise repl-backlog-size, or client-output-buffer-limit for replicas.
 
       - alert: AtollComparisonFails
         expr: atoll_compare_differing_nodes + atoll_compare_overdue > 0
@@ -242,9 +242,9 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "The cluster is down for {{ $labels.instance }}"
+          summary: "{{ $labels.instance }} reports that the cluster is down"
           description: >-
-            It refuses commands, because slots have no working primary or it cannot reach most primaries. Start the
+            The node refuses commands, because slots have no working primary or it cannot reach most primaries. Start the
             nodes that are down. "atoll cluster check" shows what is missing.
 
       # With cluster-require-full-coverage no, the cluster stays up without these slots.
@@ -255,7 +255,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} sees {{ $value }} slots without a working primary"
           description: >-
-            Their keys are not available. Start their primary, or send CLUSTER FAILOVER FORCE to its replica.
+            The keys in these slots are unavailable. Start their primary, or send CLUSTER FAILOVER FORCE to its replica.
             "atoll cluster fix" assigns slots that have no owner.
 
       # A node with a wrong secret tries again and again. A single port scan does not last so long.
@@ -266,7 +266,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} keeps refusing links on its cluster bus"
           description: >-
-            Its log names the address. If that is one of your nodes, compare cluster_bus_secret_fingerprints in
+            The node's log names the refused address. If that is one of your nodes, compare cluster_bus_secret_fingerprints in
             CLUSTER INFO of both. Otherwise close the bus port to that address.
 
       # A failover takes seconds.
@@ -275,10 +275,10 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "The site is down for {{ $labels.instance }}"
-          description: Some or all slots take no writes. "atoll status" on that box gives the reason, and the command if one helps.
+          summary: "{{ $labels.instance }} reports that the site is down"
+          description: Some or all slots refuse writes. Run "atoll status" on that box for the reason and any command that helps.
 
-      # A reboot or a repair by the keeper takes minutes. A moment of "down" does not start the wait again.
+      # A reboot or a repair by the keeper takes minutes. A brief "down" does not reset the alert's timer.
       - alert: AtollSiteAtRisk
         expr: |
           atoll_site_health{level="healthy"} == 0
@@ -288,7 +288,7 @@ groups:
         annotations:
           summary: "The site has been at risk for 10 minutes, says {{ $labels.instance }}"
           description: >-
-            The loss of one more box may stop it, or lose data. "atoll status" on that box gives the reason, and says what
+            The loss of one more box may stop the site, or lose data. "atoll status" on that box gives the reason, and says what
             the keeper is doing.
 
       - alert: AtollBackupOverdue
@@ -297,17 +297,17 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "The site's backup is overdue, says {{ $labels.instance }}"
-          description: '"atoll status" shows the age of the last good one, and why there is no later one.'
+          description: '"atoll status" shows the age of the last successful backup, and why there is no newer one.'
 
       - alert: AtollBackupFails
         expr: atoll_backup_failure == 1
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "The site's backup fails, says {{ $labels.instance }}"
+          summary: "The site's backups are failing, says {{ $labels.instance }}"
           description: "{{ $labels.reason }}."
 
-      # Lines fail often, so only a long outage counts. With nothing to send, an uplink that is offline has no lag.
+      # Network links fail often, so only a long outage counts. With nothing to send, an uplink that is offline has no lag.
       - alert: AtollUplinkBehind
         expr: |
           atoll_uplink_lag_seconds > 3600
@@ -317,15 +317,15 @@ groups:
         annotations:
           summary: "The uplink has been behind or offline for {{ $value | humanizeDuration }}, says {{ $labels.instance }}"
           description: >-
-            The field uplink_reason of INFO says why it is offline. If it is only behind, the line or the limit on its rate
-            is too slow for the data. What the site trims before it is sent is lost.
+            The field uplink_reason of INFO says why it is offline. If it is only behind, the network or the rate limit
+            is too slow for the data. Data that the site trims before it is sent is lost.
 
       - alert: AtollUplinkFails
         expr: sum without (state) (atoll_uplink_state{state=~"failing|stopped"}) > 0
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "The uplink fails or has stopped, says {{ $labels.instance }}"
+          summary: "The uplink is failing or has stopped, says {{ $labels.instance }}"
           description: >-
             The field uplink_reason of INFO says why. If you have stopped "atoll uplink" for good, send UPLINK FORGET to
             this node.
@@ -340,7 +340,7 @@ groups:
             The data at the centre may differ from what you expect. While the uplink is current or behind, the field
             uplink_reason of INFO shows the first warning.
 
-      # A tool that starts again counts the old losses again. So the figure is compared with the highest of an hour ago.
+      # A restarted uplink counts its old losses again, so the count is compared with its maximum an hour ago.
       - alert: AtollUplinkLostData
         expr: |
           atoll_uplink_lost
@@ -348,7 +348,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $value }} entries or samples were removed before they were sent, says {{ $labels.instance }}"
-          description: Raise MAXLEN or RETENTION, so that the site keeps its data for as long as the line may be down.
+          description: Raise MAXLEN or RETENTION, so that the site keeps its data for as long as a network outage may last.
 
       - alert: AtollDurableWritesStopped
         expr: sum without (state) (atoll_durable_state{state=~"waiting|refusing"}) > 0
@@ -356,9 +356,10 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} confirms no writes"
-          description: The majority of the copies is missing or behind. cluster_durable_trouble in its INFO says what helps.
+          description: The majority of the copies is missing or behind. cluster_durable_trouble in the node's INFO says what to do.
 
-      # A box that is switched off, or a pause for maintenance, is no trouble at first. The state may change meanwhile.
+      # A box that is switched off, or a pause for maintenance, is harmless at first. The sum keeps the timer running
+      # when the keeper changes between these states.
       - alert: AtollKeeperStalled
         expr: sum without (state) (atoll_keeper_state{state=~"forming|waiting|paused"}) > 0
         for: 30m
@@ -374,8 +375,8 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "The box process of {{ $labels.instance }} is silent"
-          description: If the node ends, nothing starts it again. Read the box's log, and start "atoll up --join" again.
+          summary: "The box process of {{ $labels.instance }} has stopped reporting"
+          description: If the node exits, nothing will restart it. Read the box's log, and start "atoll up --join" again.
 
   # These need `http-sites-metrics yes` at the centre. An alert about a site has no label `instance`, so it is the same
   # alert after a failover of the centre.
@@ -388,7 +389,7 @@ groups:
         annotations:
           summary: "The centre no longer hears from the site {{ $labels.prefix }}"
           description: >-
-            Check the line and the power of the site, and its login at the centre. "atoll sites" says when it last reported.
+            Check the site's network and power, and its login at the centre. "atoll sites" says when it last reported.
 
       - alert: AtollCentreSiteDown
         expr: max without (instance, condition) (atoll_centre_site_condition{condition="down"})
@@ -415,7 +416,7 @@ groups:
         annotations:
           summary: "The site {{ $labels.prefix }} has been behind for more than an hour"
           description: >-
-            Its line or the limit on its rate may be too slow for the data. What the site trims before it is sent is lost.
+            The network or the rate limit may be too slow for the data. Data that the site trims before it is sent is lost.
 
       - alert: AtollCentreSiteLostData
         expr: max without (instance, condition) (atoll_centre_site_condition{condition="losing"})
@@ -430,7 +431,7 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "The uplink of the site {{ $labels.prefix }} fails or has stopped"
+          summary: "The uplink of the site {{ $labels.prefix }} is failing or has stopped"
           description: >-
             "atoll sites" gives the cause, and the log of the uplink has the details.
 
@@ -473,7 +474,7 @@ groups:
 
   - name: atoll-sentinel
     rules:
-      # The labels that are left out change with the state, which would start the wait again.
+      # The labels that are left out change with the state, which would reset the alert's timer.
       - alert: AtollSentinelPrimaryDown
         expr: |
           min without (master_status, master_address) (redis_sentinel_master_status) == 0
@@ -481,7 +482,7 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "The primary of {{ $labels.master_name }} is down for {{ $labels.instance }}, and was not replaced"
+          summary: "The primary of {{ $labels.master_name }} is down and has not been replaced, says {{ $labels.instance }}"
           description: Start the primary. The sentinel's log says why no failover has happened.
 
       - alert: AtollSentinelNoQuorum
@@ -500,7 +501,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} cannot reach {{ $value }} of the sentinels of {{ $labels.master_name }}"
-          description: SENTINEL SENTINELS shows which. Start them, or send SENTINEL RESET if they are gone for good.
+          description: SENTINEL SENTINELS shows which are unreachable. Start them, or send SENTINEL RESET if they are gone for good.
 
       - alert: AtollSentinelNoReplica
         expr: redis_sentinel_master_ok_slaves == 0 and on (job, instance) atoll_build_info
@@ -516,4 +517,4 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} is in TILT mode, and starts no failover"
-          description: Its process stalls again and again. Check the load, the disk and the clock of its machine.
+          description: The sentinel process keeps stalling. Check the load, the disk and the clock of its machine.

@@ -40,7 +40,7 @@ export async function consistencyTest(words: readonly string[]): Promise<number>
   if (address === undefined)
     return reportError(
       "consistency-test",
-      "it needs the HOST:PORT of a node; see atoll consistency-test --help",
+      "expected the HOST:PORT of a node; see atoll consistency-test --help",
     );
   const { tls, ...login } = await readLogin(command.values);
   await new ConsistencyTest(address.host, address.port, login, tls).run();

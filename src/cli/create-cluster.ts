@@ -48,7 +48,7 @@ type Run = (settings: Settings, args: readonly string[], isConfirmed: boolean) =
 
 const commands: Readonly<Record<string, readonly [run: Run, text: string]>> = {
   start: [start, "start the nodes"],
-  create: [create, "make them a cluster"],
+  create: [create, "join the running nodes into a cluster"],
   stop: [stop, "stop the nodes"],
   restart: [restart, "stop and start the nodes"],
   watch: [watch, "show CLUSTER NODES of the first node continuously"],

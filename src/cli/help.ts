@@ -24,7 +24,7 @@ A cluster on several machines (boxes), with the same command on each:
   leave             move this box's data to the others, and take it out
 
 Servers and clusters anywhere:
-  server            run one server, as redis-server does; also what runs without a subcommand
+  server            run one server, as redis-server does; this is the default subcommand
   sentinel          watch primaries and replace those that fail, as redis-sentinel does
   sentinel check    say whether a failover would succeed
   cli               send commands, as redis-cli does
@@ -32,24 +32,24 @@ Servers and clusters anywhere:
   recover           bring back a site or a cluster that is down
   verify            check that the copies of a site or a durable cluster are equal and undamaged
   backup            save all data to a folder or to S3; list and unpack backups
-  restore           replace all data by that of a backup or an RDB file
-  uplink            send streams and time series to a centre, over a line that may fail
+  restore           replace all data with the contents of a backup or an RDB file
+  uplink            send streams and time series to a centre, even over an unreliable network
   sites             list the sites that send to a centre, the worst first
   ping              check whether a server replies
-  secret            print a new secret for a cluster, or its password or authority
+  secret            print a new secret for a cluster, or its password or CA certificate
 
 Files:
   check-rdb         check an RDB file
   check-aof         check or repair append-only files
-  licenses          print the licenses of all that is in this executable
+  licenses          print the licenses of all software in this executable
 
 Experiments:
   benchmark         measure a server, as redis-benchmark does
   consistency-test  write to a cluster and count what it loses
-  create-cluster    start many nodes in this directory, as the script of Redis does
+  create-cluster    start many nodes in this directory, like Redis's create-cluster script
 
 'atoll help <subcommand>' shows its options, and 'atoll --version' the version.
-Through a link with the name of a program of Redis or Valkey, such as redis-cli, Atoll is that program.
+Run through a link named after a Redis or Valkey program, such as redis-cli, Atoll acts as that program.
 `;
 
 export function serverUsage(server: string): string {
@@ -59,7 +59,7 @@ export function serverUsage(server: string): string {
        ${server} -h or --help
        ${server} --test-memory <megabytes>
 
-Each directive of redis.conf is also an option. Options win over the file.
+Each directive of redis.conf is also an option. Options override the file.
 
 Examples:
        ${server} (run with the default configuration)
@@ -81,7 +81,7 @@ It keeps its state in its file, so it must be able to write the file and its dir
 
        sentinel monitor mymaster 192.168.1.10 6379 2
 
-Each directive is also an option. Options win over the file. The default port is 26379.
+Each directive is also an option. Options override the file. The default port is 26379.
 
 Examples:
        ${sentinel} /etc/redis/sentinel.conf

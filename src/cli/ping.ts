@@ -23,7 +23,7 @@ With --dir it asks the box of atoll up --join in PATH, and needs no password. Th
 when the box and its own nodes answer, whatever the other boxes do.`,
   options: {
     host: withDefault("127.0.0.1", text("HOST", "the server's name or address", { short: "h" })),
-    port: text("PORT", "its port (default: ATOLL_PORT in the environment, or 6379)", {
+    port: text("PORT", "the server's port (default: ATOLL_PORT in the environment, or 6379)", {
       short: "p",
     }),
     dir: text("PATH", "ask the box in this directory instead of a server"),

@@ -23,11 +23,11 @@ only its owner can read it afterwards. Copy the file to each machine.`,
   options: {
     password: text(
       "FILE",
-      "print the clients' password, which follows from the last secret in FILE",
+      "print the clients' password, which is derived from the last secret in FILE",
     ),
     ca: text(
       "FILE",
-      "print the authority that clients with TLS must trust, for each secret in FILE, the last one first",
+      "print the CA certificate that TLS clients must trust, for each secret in FILE, the last one first",
     ),
   },
   notes: `To change the secret, add a new one as a second line on each machine. Give the clients the new

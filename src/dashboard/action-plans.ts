@@ -100,7 +100,7 @@ export function nodesIn(action: Action): readonly string[] {
 /** Returns why the action cannot be done now, or undefined. */
 export function obstacleTo(action: Action, fleet: Fleet): string | undefined {
   const nodes = nodesIn(action).map((address) => nodeAt(fleet, address));
-  if (nodes.includes(undefined)) return "This node is not known, or no longer.";
+  if (nodes.includes(undefined)) return "This node is unknown. It may have been removed.";
   const [node] = nodes;
   const refusing = fleet.nodes.find(({ problem }) => problem?.code === "denied");
   // The tool would fail there, when it has changed other nodes already.
@@ -143,7 +143,7 @@ function failoverObstacle(
   const absence = absenceOf(replica) ?? (mode === "safe" ? absenceOf(primary) : undefined);
   if (absence !== undefined) return absence;
   if (mode === "takeover" && isDurable(fleet))
-    return "In the durable mode, no node serves without the majority. The overview says what helps.";
+    return "In the durable mode, no node can serve clients without a majority. See the overview for what to do.";
   if (mode !== "safe")
     return isLost(primary) ? undefined : `${primary.label} answers, so no force is needed.`;
   return replica.facts?.link?.state === "up"

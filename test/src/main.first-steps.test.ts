@@ -90,7 +90,7 @@ test.each([
   ["cli --cluster crate", "Did you mean 'create'?"],
   ["cli --cluster create a:1 b:1 --replicas 1", "Did you mean '--cluster-replicas'?"],
   ["cli --bigkyes", "Did you mean '--bigkeys'?"],
-  ["cli --user=ann ping", "Put a blank before the value"],
+  ["cli --user=ann ping", "Put a space before the value"],
   ["cli -p x ping", "-p needs a number"],
   ["cli -p 1 help hgetal", "Did you mean 'HGETALL'?"],
   ["cli --vset-recall key", "no vector sets"],

@@ -23,18 +23,20 @@ export const backupTable = {
     "--check TARGET",
     "--unpack TARGET FOLDER [--number N]",
   ],
-  about: `Saves all data of a server or a cluster, also of Redis or Valkey. TARGET is a folder, or
+  about: `Backs up all data of an Atoll, Redis or Valkey server or cluster. TARGET is a folder, or
 s3://bucket/name. After an interruption, the same command continues the upload.`,
   options: {
     keep: wholeNumber(
-      "then delete all but the newest N backups of this source (default: keep all)",
+      "after the backup, delete all but the newest N backups of this source (default: keep all)",
     ),
     "if-older": duration(
-      "for timers: save only if the data has changed, and the newest backup is this old",
+      "for timers: save only if the data has changed, and the newest backup is at least this old",
       { bareUnit: "s" },
     ),
     list: flag("show the backups"),
-    check: flag("test that the newest backup opens with this key and these rights"),
+    check: flag(
+      "test that the newest backup can be opened with the given encryption key and credentials",
+    ),
     unpack: flag("write a backup as plain RDB files"),
     "with-configuration": flag(
       "on a box of a site: also save its shared settings and users, with their password hashes; with --unpack: also write them to shared.conf",

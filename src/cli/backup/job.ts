@@ -44,7 +44,7 @@ function filledText(placeholder: string, about: string): OptionRow<string | unde
 }
 
 export function wholeNumber(about: string): OptionRow<number | undefined> {
-  return checked("N", about, countOf, "a whole number from 1 on");
+  return checked("N", about, countOf, "a whole number of at least 1");
 }
 
 function checked<Value>(
@@ -63,26 +63,35 @@ function checked<Value>(
 
 export const commonOptions = {
   ...directoryOption,
-  number: wholeNumber("which backup (default: the newest)"),
+  number: wholeNumber("the number of the backup to use (default: the newest)"),
   name: checked(
     "NAME",
-    "the source's folder in the target (default: the site's ID, or host and port)",
+    "the folder within the target that holds this server's backups (default: the site's ID, or host and port)",
     (typed) => sourcePattern.exec(typed)?.[0],
     "letters, digits, dots and dashes",
   ),
-  "key-file": filledText("FILE", "the key of encrypted backups; atoll secret prints a new one"),
-  "credentials-file": filledText("FILE", "the keys for S3, instead of the AWS_* variables"),
+  "key-file": filledText(
+    "FILE",
+    "the file with the encryption key for backups; atoll secret prints a new one",
+  ),
+  "credentials-file": filledText(
+    "FILE",
+    "read the S3 credentials from this file instead of the AWS_* variables",
+  ),
   "work-dir": filledText(
     "FOLDER",
-    "holds one compressed backup on its way (default ~/.cache/atoll-backup)",
+    "temporary storage for one compressed backup during its transfer (default ~/.cache/atoll-backup)",
   ),
   timeout: withDefault(
     `${requestMs / 1000}s`,
-    duration("how long a request to the target may be silent, plus some time for each 256 KB", {
-      bareUnit: "s",
-    }),
+    duration(
+      "how long to wait for the target to respond to a request; extra time is added for each 256 KB",
+      {
+        bareUnit: "s",
+      },
+    ),
   ),
-  progress: flag("print lines of JSON that say how far it is, and the result"),
+  progress: flag("print the progress and the result as lines of JSON"),
   ...loginOptions,
 };
 
@@ -127,9 +136,9 @@ export class Job<Rows extends CommonRows> {
     const { given, words } = this.typed;
     const odd = barred.find((option) => given.has(option));
     const usage = `atoll ${this.command} ${form}`;
-    if (odd !== undefined) throw new BackupFault(`--${odd} does not go with ${usage}`);
+    if (odd !== undefined) throw new BackupFault(`--${odd} cannot be used with ${usage}`);
     if (words.length === form.match(/[A-Z:]+/g)?.length) return words;
-    throw new BackupFault(`It takes ${usage}; see --help`);
+    throw new BackupFault(`Wrong number of arguments. Expected ${usage}; see --help`);
   }
 
   address(text: string): Address {
@@ -206,7 +215,7 @@ export async function runJob<Rows extends CommonRows>(
       reportError(command, `${error}.`);
     } else if (reason instanceof Exit) {
       const last = manager.messages.findLast(({ level }) => level === "error");
-      error = fromByteText(last?.text.trim() ?? "It was interrupted");
+      error = fromByteText(last?.text.trim() ?? "The command was interrupted");
     } else throw reason;
   }
   lines?.end({ ok: error === undefined, error, ...job.result });

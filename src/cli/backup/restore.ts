@@ -27,12 +27,14 @@ SOURCE is a target of atoll backup or a folder in it, an RDB file, or a folder o
   options: {
     keys: repeated(
       "PATTERN",
-      "restore only the keys that match, as in KEYS; all others and the functions stay",
+      "restore only the keys that match, as in KEYS; all other keys and the functions stay unchanged",
     ),
-    yes: flag("do not ask"),
-    force: flag("restore even if the data seems not to fit, or the functions are refused"),
+    yes: flag("do not ask for confirmation"),
+    force: flag(
+      "restore even if the data does not seem to fit in memory, or the server refuses the functions",
+    ),
     "with-configuration": flag(
-      "on a box of a site: also replace its shared settings and users by those of the backup",
+      "on a box of a site: also replace its shared settings and users with those in the backup",
     ),
     "with-targets": flag(
       "also restore the settings for backups and the uplink; use it only if the saved site is gone",

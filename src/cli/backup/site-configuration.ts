@@ -103,17 +103,26 @@ export async function prepareConfiguration(
     if (reply.refusal !== undefined) throw new Unfinished(`${failure}: ${reasonOf(reply)}`);
     gaps = reply.warnings
       .filter((warning) => !trial.warnings.includes(warning))
-      .map((gap) => `Not in effect everywhere: ${gap}. atoll status says what to do.`);
+      .map(
+        (gap) =>
+          `The configuration is not yet in effect on every box: ${gap}. atoll status says what to do.`,
+      );
   };
   const isOverridden = (name: string): boolean =>
     overview.boxes.every(({ ownSettings }) => ownSettings?.some((own) => own.name === name));
   return {
     settings: new Map([...plan.text.settings].filter(([name]) => !isOverridden(name))),
-    apply: () => store(plan.text, overview.text, "No data was changed. The configuration failed"),
+    apply: () =>
+      store(
+        plan.text,
+        overview.text,
+        "No data was changed. The configuration could not be restored",
+      ),
     async finish() {
       // The targets come last, so that neither a backup nor the uplink sends half of the data.
       if (takesTargets) {
-        const failure = "The data and the users are restored, but not the backups and the uplink";
+        const failure =
+          "The data and the users are restored, but not the settings for backups and the uplink";
         const { text } = await overviewOf(directory).catch(({ message }: Error) => {
           throw new Unfinished(`${failure}. ${message}`);
         });
@@ -143,7 +152,7 @@ function targetNotes({ text, targets }: RestorePlan, takesTargets: boolean): str
   if (changed.length === 0) return [];
   if (!takesTargets)
     return [
-      `These settings are left out, so that this site cannot write to the store or the centre of the saved one: ${linesOf(changed).join("; ")}. If that site is gone, set them with atoll config, or restore with --with-targets.`,
+      `These settings are left out, so that this site cannot write to the backup target or the centre of the original site: ${linesOf(changed).join("; ")}. If that site is gone, set them with atoll config, or restore with --with-targets.`,
     ];
   const needs = changed.filter(([name]) => name.endsWith("-file")).map(([, path]) => path);
   if (targets.get("backup-target")?.startsWith("s3:") && !targets.has("backup-credentials-file"))
@@ -151,5 +160,7 @@ function targetNotes({ text, targets }: RestorePlan, takesTargets: boolean): str
   if (targets.has("uplink-target") && !targets.has("uplink-password-file"))
     needs.push("ATOLL_UPLINK_PASSWORD, if the centre has a password");
   if (needs.length === 0) return [];
-  return [`A backup holds no keys or passwords. Make sure that each box has ${needs.join(", ")}.`];
+  return [
+    `A backup does not include key files or credentials. Make sure that each box has ${needs.join(", ")}.`,
+  ];
 }

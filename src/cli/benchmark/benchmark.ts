@@ -39,7 +39,7 @@ export async function benchmark(words: readonly string[], program: string): Prom
     process.stderr.write(
       name === "-e"
         ? "WARNING: -e has no effect: the first error always ends the benchmark.\n"
-        : `WARNING: ${name} has no effect: one thread with a fixed precision measures.\n`,
+        : `WARNING: ${name} has no effect: the benchmark always uses one thread and a fixed precision.\n`,
     );
   }
   try {
@@ -60,7 +60,7 @@ function checkTests({ tests, command, idle }: BenchmarkOptions): boolean {
   for (const name of unknown)
     writeText(2, `There is no test '${name}'.${didYouMean(name, known)}\n`);
   if (unknown.length < tests.length) return true;
-  writeText(2, `The tests: ${[...known].join(", ")}\n`);
+  writeText(2, `Available tests: ${[...known].join(", ")}\n`);
   return false;
 }
 

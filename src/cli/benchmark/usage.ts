@@ -29,11 +29,11 @@ Load:
   -d <bytes>         Size of the values (default: 3)
   -r <number>        Random keys and members: replaces __rand_int__ by a number below this
   --seed <number>    Use the same random numbers in each run
-  -P <requests>      Send so many requests at once (default: 1)
+  -P <requests>      Pipeline this many requests (default: 1)
   -k 0               Open a new connection for each request
   -t <tests>         Only these tests, separated by commas: ping,set,get,incr,lpush ...
   -x                 Read the last argument of the command from standard input
-  -l                 Repeat for ever
+  -l                 Repeat the tests forever
   -I                 Only open idle connections
   --enable-tracking  Switch client-side caching on first
 

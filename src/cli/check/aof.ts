@@ -58,10 +58,10 @@ export const checkAofTable = {
   about: `Checks an append-only file, or all files that a manifest lists. Stop the server before a repair.
 The exit code is 0 if they are valid or were made valid, otherwise 1.`,
   options: {
-    fix: flag("cut the last file off where it is damaged; asks first"),
+    fix: flag("truncate the last file where the damage begins; asks for confirmation"),
     "truncate-to-timestamp": text(
       "SECONDS",
-      "cut off what was written after this Unix time; needs a file that was written with aof-timestamp-enabled yes",
+      "remove everything that was written after this Unix time; needs a file that was written with aof-timestamp-enabled yes",
     ),
   },
 } satisfies CommandTable;
@@ -128,7 +128,7 @@ function checkSums({ path }: Request, files: Omit<LogFolder, "open">): CheckResu
   let step = steps.next();
   while (!step.done) step = steps.next();
   const { kind, reason } = judgeFiles({ record: {}, log: step.value });
-  return kind === "changed" ? failed(`${reason}. That cannot be fixed here.`) : undefined;
+  return kind === "changed" ? failed(`${reason}. This tool cannot repair that damage.`) : undefined;
 }
 
 async function checkManifest(request: Request): Promise<CheckResult> {
@@ -212,7 +212,10 @@ If you insist, please delete all files after this file according to the manifest
   }
   // A node of a site then takes the shorter file for a restore, not for a fault of its disk (`recovery.ts`).
   const untouched = failureOf(() => utimesSync(pathBytes(dirname(path)), new Date(), new Date()));
-  if (untouched !== undefined) printLine(`In a site, also touch the file's folder: ${untouched}`);
+  if (untouched !== undefined)
+    printLine(
+      `Could not update the modification time of the file's folder: ${untouched}. In a site, run touch on that folder, so that the node treats the shorter file as a restore.`,
+    );
   return passed(`Successfully truncated AOF ${name} to timestamp ${secondsMax}`);
 }
 
@@ -253,7 +256,7 @@ function cut(file: CheckedFile, length: number, siblings: readonly string[]): st
   const isCopy = [file.path, ...siblings].some(hasPosition);
   if (!isCopy || isTorn(file, length)) return file.truncate(length);
   printLine(
-    "This is a durable copy. It counts again when its node has copied the data from another.",
+    "This is a durable copy. After truncation, its node does not count towards the majority until it has copied the data from another node.",
   );
   return file.truncate(length, positionLine(voidMark, length));
 }

@@ -72,7 +72,7 @@ function unknownOption(word: string, options: Options): string {
   let advice = isKnown ? "" : didYouMean(shown, names, gap);
   if (!isKnown && names.includes(prefixed)) advice = `${gap}Did you mean '${prefixed}'?`;
   if (!isKnown && names.includes(shown.split("=")[0]!))
-    advice = `${gap}Put a blank before the value, not '='.`;
+    advice = `${gap}Put a space before the value, not '='.`;
   if (!options.isOwnCommand) {
     return `Unrecognized option or bad number of args for: '${word}'${advice}`;
   }

@@ -59,7 +59,7 @@ async function runLine(conversation: Conversation, lines: LineSource, line: stri
   const elapsedMs = performance.now() - startedAt;
   if (lines.setHints !== undefined && isForShell(command)) {
     output.print(
-      "This is a line for the shell. Leave this prompt with 'quit' before you enter it.\n",
+      "This looks like a shell command. Leave this prompt with 'quit' before you enter it.\n",
     );
   }
   if (elapsedMs >= SLOW_MS && conversation.options.format === "standard") {

@@ -61,7 +61,7 @@ function readQuery(query: string, address: ServerAddress): string | undefined {
     } else ignored.push(name);
   }
   if (ignored.length > 0) {
-    address.warning = `Warning: parameters of the URI without effect: ${ignored.join(", ")}\n`;
+    address.warning = `Warning: these URI parameters are ignored: ${ignored.join(", ")}\n`;
   }
   return undefined;
 }

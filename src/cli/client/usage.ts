@@ -31,7 +31,7 @@ Connection:
 ${optionsHelp(tlsOptions)}
 
 Command:
-  -r <count>         Run the command so many times (-1: forever)
+  -r <count>         Run the command this many times (-1: forever)
   -i <seconds>       Wait between these runs; also between the cycles of --scan and
                      --stat, and after each 100 cycles of --bigkeys and the like
   -x                 Read the last argument from standard input
@@ -41,7 +41,7 @@ Command:
 
 Output:
   --raw, --no-raw    Only the values, or with types (default on a terminal)
-  --csv, --json      Other formats. --quoted-json escapes all that is not ASCII
+  --csv, --json      Other formats. --quoted-json escapes non-ASCII characters
   -d <text>          Text between the elements of a raw reply (default: \\n)
   -D <text>          Text after each raw reply (default: \\n)
   -e                 Exit with code 1 when the reply is an error
@@ -67,7 +67,7 @@ Measurements:
   --latency          Measure the time of a PING continuously
   --latency-history  The same, with a new line every 15 seconds (-i)
   --latency-dist     The same as a spectrum of colours; --mono: in shades of grey
-  --lru-test <keys>  Measure the hits of a cache whose keys are used unequally
+  --lru-test <keys>  Simulate a cache workload, and measure the hit rate
   --intrinsic-latency <s>  Measure the longest pause of this machine
 
 Cluster:

@@ -114,7 +114,7 @@ export const commands: Readonly<Record<string, ClusterCommand>> = {
     args: "replica_host:replica_port",
     options: [],
     moreOptions: ["force", "takeover"],
-    about: "Let this replica take the place of its primary.",
+    about: "Promote the given replica in place of its primary.",
   },
   call: {
     run: call,
@@ -159,7 +159,7 @@ export const commands: Readonly<Record<string, ClusterCommand>> = {
     args: "host:port backup_directory",
     options: [],
     moreOptions: ["yes", "force"],
-    about: "Replace the keys and functions of the cluster by those of a backup.",
+    about: "Replace the keys and functions of the cluster with those in a backup.",
   },
   help: {
     run: help,

@@ -23,8 +23,8 @@ export interface CommandFacts {
 
 /** Options that have another meaning for one command. */
 const specialRows: OptionRows = {
-  "restore force": flag("restore even if the data seems not to fit"),
-  "import from": text("HOST:PORT", "the single server"),
+  "restore force": flag("restore even if the data does not seem to fit in memory"),
+  "import from": text("HOST:PORT", "the standalone server to import from"),
 };
 
 const commonOptions = {

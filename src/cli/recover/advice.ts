@@ -95,7 +95,7 @@ export function forScript(name: string): string {
 }
 
 export function forStoppedNode(name: string): string {
-  return `Read the log of ${name} on its box, and remove what keeps the node from running. If that is impossible, stop that box. ${AGAIN}`;
+  return `Read the log of ${name} on its box, and fix whatever prevents the node from running. If that is impossible, stop that box. ${AGAIN}`;
 }
 
 export function forUnasked(name: string, problem: string): string {
@@ -120,7 +120,7 @@ export function forRemainder(situation: Situation): string {
     if (site.outlook.state === "paused")
       return `Set cluster-keeper-paused to no, because the keeper is ${site.outlook.text}.`;
     if (health.level === "down" && repairs(site).length > 0) return forLastCopy(situation);
-    if (site.outlook.state === "forming") return "Start all boxes of the list in --join.";
+    if (site.outlook.state === "forming") return "Start all boxes that are listed in --join.";
     if (site.outlook.state === "working") return TRY_LATER;
     const unasked = missingNodes(fleet).find(
       ({ standing, host }) => standing === "up" && host !== "",

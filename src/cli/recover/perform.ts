@@ -78,7 +78,7 @@ async function claim(nodes: Nodes, heir: FleetNode, lost: FleetNode): Promise<vo
     (line) => common(slots, line.slots).length > 0,
   );
   if (owners.some(({ id }) => id !== lost.id))
-    throw new Error(`${heir.address} knows another owner of these slots`);
+    throw new Error(`${heir.address} reports that another node owns these slots`);
   // A node that has joined after the loss knows no owner, and would refuse to delete the slots.
   const assigned = common(slots, owners[0]?.slots ?? []);
   const address = splitAddress(heir.address);

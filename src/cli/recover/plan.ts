@@ -149,12 +149,12 @@ function runningNode(situation: Situation): Plan | undefined {
     const reaching = nodesReaching(fleet, node);
     if (reaching.length > 0)
       return wait(
-        `${name} does not answer here, but still counts as running for ${nodeNames(situation, reaching)}`,
+        `${name} does not answer this command, but is still running according to ${nodeNames(situation, reaching)}`,
         advice.forUnreached(name),
       );
     if (!isGivenUp(node) && node.host !== "")
       return wait(
-        `${name} does not answer here, but the cluster does not count it as failed`,
+        `${name} does not answer this command, but the cluster has not marked it as failed`,
         advice.forUnreached(name),
       );
   }

@@ -28,7 +28,7 @@ you choose between copies that differ. An interrupted run can be repeated.
 For a site, run it on a box, without an address. For another cluster, name any node that runs.`,
   options: {
     "dry-run": flag("show the loss and the steps, but change nothing"),
-    yes: flag("accept the loss without a question; needed without a terminal"),
+    yes: flag("accept the loss without asking; required when not run in a terminal"),
     keep: text("HOST:PORT", "if copies differ: the node that has the right version"),
     ...directoryOption,
     ...loginOptions,
@@ -46,7 +46,7 @@ export async function recover(argv: readonly string[]): Promise<number> {
   const options = { isDryRun: values["dry-run"], isConfirmed: values.yes, keep: values.keep };
   try {
     if (options.isDryRun && options.isConfirmed)
-      throw new Error("--dry-run changes nothing, so it does not go with --yes");
+      throw new Error("--dry-run changes nothing, so it cannot be used with --yes");
     if (words[0] !== undefined) {
       if (given.has("dir")) throw new Error("give either --dir or HOST:PORT, not both");
       return await run(await nodeTarget(words[0], values), options);
@@ -70,7 +70,7 @@ async function nodeTarget(word: string, values: LoginValues): Promise<Target> {
 function boxTarget(directory: string): Target {
   if (findLayout(directory) !== undefined)
     throw new Error(
-      `${directory} is from atoll up without --join, which repairs its own nodes. If it is stopped, start it with ${suggest("up", directory)}. If it stays down, give atoll recover the HOST:PORT of a node`,
+      `${directory} was created by atoll up without --join, which repairs its own nodes. If it is stopped, start it with ${suggest("up", directory)}. If it stays down, give atoll recover the HOST:PORT of a node`,
     );
   if (!holdsBox(directory))
     throw new Error(`there is no box in ${directory}; give --dir or HOST:PORT`);

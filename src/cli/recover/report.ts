@@ -26,10 +26,11 @@ function section(heading: string, lines: readonly string[]): string[] {
 
 export function lossLines(situation: Situation, steps: readonly Step[]): string[] {
   const losses = steps.flatMap((step) => lossesOf(situation, step));
-  if (steps.every(({ kind }) => kind === "keep")) return section("This is given up:", losses);
+  if (steps.every(({ kind }) => kind === "keep"))
+    return section("The following will be lost:", losses);
   return [
-    ...section("The way that loses nothing:", losslessWays(situation)),
-    ...section("Otherwise, this is given up:", losses),
+    ...section("To recover without losing data:", losslessWays(situation)),
+    ...section("Otherwise, the following will be lost:", losses),
     ...(steps.some(leavesNoKeys) ? ["", SAVE_BACKUPS] : []),
     ...warningLines(situation, steps),
   ];
@@ -160,7 +161,7 @@ export function stepText(situation: Situation, step: Step): string {
     case "abandon": {
       const removal =
         step.boxes.length > 0 ? `Remove the old ${step.boxes.join(", ")} from the site. ` : "";
-      return `${removal}Let the keeper give out the lost slots, without keys.`;
+      return `${removal}Let the keeper reassign the lost slots, without keys.`;
     }
     case "forget":
       return `Remove ${nodeNames(situation, step.lost)} from the cluster.`;
@@ -183,7 +184,7 @@ export function differenceLines(
       versions.map((nodes) => nodes.map(holder).join(", ")),
     ),
     ...(examples.length > 0 ? section("These differ, and there may be more:", examples) : []),
-    ...section("The way that loses nothing:", [
+    ...section("To recover without losing data:", [
       "Read the keys on each node (on a replica, after READONLY), write the right values on the primary, and run atoll verify.",
     ]),
   ];

@@ -114,7 +114,7 @@ export class RecoverySession {
     if (this.keep === undefined) return;
     if (situation.health.level === "down")
       throw new Error(
-        "no version can be kept while the cluster is down; run atoll recover without --keep first",
+        "--keep cannot be used while the cluster is down; run atoll recover without --keep first",
       );
     if (keepStep(situation, this.keep) === undefined)
       throw new Error(
@@ -153,7 +153,10 @@ export class RecoverySession {
           "To accept this loss, run this command in a terminal, or add --yes.",
         );
       if ((await ask("Give up this data? (type 'yes' to accept): ")) !== "yes")
-        return this.end(situation, "Take the way that loses nothing, or run this command again.");
+        return this.end(
+          situation,
+          "Follow the advice above to recover without losing data, or run this command again.",
+        );
     }
     this.consent = { situation, steps };
     this.waiting = undefined;
@@ -190,7 +193,9 @@ export class RecoverySession {
       // Copying all data is too costly to repeat unasked.
       if (++this.failureCount >= FAILURES_MAX || step.kind === "keep")
         throw new Error(`a step has failed: ${messageOf(error)}\n${RUN_AGAIN}`);
-      this.modules.print(`That step has failed, and is planned again: ${messageOf(error)}`);
+      this.modules.print(
+        `That step has failed, so the recovery will be planned again: ${messageOf(error)}`,
+      );
       await this.modules.sleep(POLL_MS);
       return undefined;
     }

@@ -59,7 +59,7 @@ async function check(
   const cannotAsk = (reason: string): number => fail(oneLine(`cannot ask ${address}: ${reason}`));
   const reading = await source.read(address, "sentinel");
   if (isAnswer(reading) && roleIn(reading) !== "sentinel")
-    return cannotAsk("it is not a sentinel; those usually have the port 26379");
+    return cannotAsk("it is not a sentinel; sentinels usually listen on port 26379");
   const fleet = await collect(source, { address, kind: "sentinel", group: wanted });
   if (isProblem(fleet)) return cannotAsk(fleet.shortText ?? fleet.text);
   const groups = fleet.groups.toSorted((left, right) => (left.name < right.name ? -1 : 1));

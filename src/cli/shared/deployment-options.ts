@@ -15,7 +15,10 @@ import {
 export const deploymentOptions = {
   timeout: withDefault(
     "3s",
-    duration("for each connection and each reply", { bareUnit: "ms", maxMs: 600_000 }),
+    duration("how long to wait for each connection and each reply", {
+      bareUnit: "ms",
+      maxMs: 600_000,
+    }),
   ),
   ...grouped("Sentinel", {
     "sentinel-user": text("NAME", "log in to sentinels as this user"),
@@ -25,7 +28,10 @@ export const deploymentOptions = {
       { mayBeginWithDash: true },
     ),
     renamed: {
-      ...repeated("OLD=NEW", "repeats a 'sentinel rename-command', which sentinels do not show"),
+      ...repeated(
+        "OLD=NEW",
+        "a command that is renamed with 'sentinel rename-command'; sentinels do not report these",
+      ),
       read: (pairs: readonly string[]) => new Map(pairs.map(parseRenaming)),
     },
   }),

@@ -250,7 +250,7 @@ async function statusWithoutBox(
   const lines = [
     ...boxLines(boxes, isDown ? "not running" : "no reply"),
     `${problem.charAt(0).toUpperCase()}${problem.slice(1)}.`,
-    ...(isDown ? [`This starts it: ${startCommand(directory, file)}`] : []),
+    ...(isDown ? [`To start it, run: ${startCommand(directory, file)}`] : []),
   ];
   return { lines: json ? [boxJson(boxes, problem)] : lines, isGood: false };
 }

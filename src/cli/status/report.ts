@@ -101,7 +101,7 @@ function recoveryText(fleet: Fleet): string {
   const address = fleet.nodes.find(({ isSelf }) => isSelf)?.address;
   const command =
     kindOf(fleet) === "site" ? "`atoll recover` on a box" : `\`atoll recover ${address}\``;
-  return `If this lasts, run ${command}. It shows the ways out, and asks before it gives up data.`;
+  return `If this lasts, run ${command}. It shows the recovery options, and asks before it gives up data.`;
 }
 
 function nodeText(node: FleetNode): string {

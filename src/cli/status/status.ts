@@ -73,7 +73,8 @@ async function statusOfDirectory(argv: readonly string[]): Promise<number> {
   if (misplaced !== undefined) return fail(`--${misplaced} needs a HOST:PORT`);
   const found = findCluster("status", command.directory);
   if (typeof found === "number") return found;
-  if (strict && !("box" in found)) return fail("--strict is for a box of atoll up --join");
+  if (strict && !("box" in found))
+    return fail("--strict is for a box of atoll up --join, or for a HOST:PORT");
   if (json && !("box" in found)) return show(await localReport(found), command.values);
   const shown =
     "box" in found

@@ -18,7 +18,7 @@ import {
 const FIRST_PORT_MAX = PORT_MAX - busPortIncrement;
 
 const REFUSED = {
-  tls: "a site has TLS by itself, and --require-tls refuses clients without it",
+  tls: "a site sets up TLS automatically, and --require-tls refuses clients without it",
   sentinel:
     "boxes form a cluster; for a single primary, use --shards 1, and for Sentinel clients --sentinel-port",
   nodes: "each box runs as many nodes as --shards and --replicas need",
@@ -32,7 +32,7 @@ export function boxOptionsOf(
   serverArguments: readonly string[],
 ): BoxOptions {
   for (const [name, reason] of Object.entries(REFUSED)) {
-    if (given.has(name)) throw new BadArgument(`--${name} does not go with --join: ${reason}`);
+    if (given.has(name)) throw new BadArgument(`--${name} cannot be used with --join: ${reason}`);
   }
   const { shards, replicas, plainPort, ...shared } = parseShared(values);
   checkDurable(values, { shards, replicas });
@@ -78,7 +78,7 @@ function parseSentinel(
   const sentinelName = values["sentinel-name"] ?? "mymaster";
   if (!/^\w[\w.:/@-]{0,99}$/.test(sentinelName)) {
     throw new BadArgument(
-      `--sentinel-name must begin with a letter or a digit, and have at most 100 letters, digits and the signs _ . : / @ -, not "${sentinelName}"`,
+      `--sentinel-name must begin with a letter or a digit, and have at most 100 letters, digits and the characters _ . : / @ -, not "${sentinelName}"`,
     );
   }
   return { sentinelPort, sentinelName };

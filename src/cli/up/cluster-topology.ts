@@ -72,7 +72,7 @@ async function untilSynchronized(clients: readonly RespClient[]): Promise<void> 
 }
 
 const SEVERAL_SHARDS =
-  "With several shards, the keys of a transaction or script must have one slot. Job queues need --shards 1.";
+  "With several shards, the keys of a transaction or script must be in one slot. Job queues need --shards 1.";
 
 export class ClusterTopology implements Topology {
   readonly password: string | undefined;

@@ -120,7 +120,7 @@ export function actionOf(
   const [file, extra] = rest;
   if (kind !== "apply" || file === undefined || extra !== undefined)
     return refused(
-      "it takes show, or apply and a file, or get, set or unset and a name; see atoll config --help",
+      "expected show, get NAME, set NAME VALUE, unset NAME or apply FILE; see atoll config --help",
     );
   const source = read(file);
   return source.kind === "refused" ? source : { kind, text: source.text, isTrial, isConfirmed };
@@ -147,7 +147,7 @@ function readSource(file: string): { readonly kind: "read"; readonly text: strin
   try {
     const text = readStart(file, fileBytesMax + 1);
     if (text.length <= fileBytesMax) return { kind: "read", text };
-    return refused(`${file} has more than ${fileBytesMax / 1024} KB`);
+    return refused(`${file} is larger than ${fileBytesMax / 1024} KB`);
   } catch (error) {
     return refused(`cannot read ${file}: ${messageOf(error)}`);
   }
@@ -192,7 +192,7 @@ async function change(directory: string, request: Change, mayAsk: boolean): Prom
     for (const danger of reply.dangers ?? []) reportError("config", `warning: ${danger}`);
   const done = request.isTrial
     ? `The ${request.kind === "apply" ? "file" : "change"} is valid. It was not applied.`
-    : "The majority of the boxes has stored it.";
+    : "A majority of the boxes has stored the change.";
   return report(reply, [reply.lines.length === 0 ? "Nothing changes." : done]);
 }
 

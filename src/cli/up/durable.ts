@@ -28,7 +28,10 @@ export async function durable(argv: readonly string[]): Promise<number> {
   const { directory, values } = command;
   const first = await askBox(directory);
   if ("state" in first && first.state.isDurable === undefined)
-    return reportError("durable", "this box runs a release without the mode; upgrade it first");
+    return reportError(
+      "durable",
+      "this box runs a release that does not support durable writes; upgrade it first",
+    );
   const trial = await makeWish("durable", directory, { kind: "durable", isTrial: true });
   if (typeof trial === "number") return trial;
   if (!trial.isDurable && !values.yes) {
@@ -43,7 +46,7 @@ export async function durable(argv: readonly string[]): Promise<number> {
 async function follow(directory: string): Promise<number> {
   const isInterrupted = watchInterrupt();
   const progress = newProgress();
-  const goesOn = `The switch continues; ${suggest("status", directory)} shows how far it is.`;
+  const goesOn = `The switch continues; ${suggest("status", directory)} shows its progress.`;
   while (!isInterrupted()) {
     const reply = await askBox(directory);
     if ("state" in reply) {
@@ -51,7 +54,9 @@ async function follow(directory: string): Promise<number> {
         progress.print("Writes are durable now.");
         return 0;
       }
-      progress.show(`switching: ${reply.state.health?.reason || "the nodes begin"}`);
+      progress.show(
+        `switching: ${reply.state.health?.reason || "waiting for the nodes to enter durable mode"}`,
+      );
     } else if (reply.isDown) {
       progress.clear();
       return reportError("durable", `${reply.problem}. Start it, and run this command again`);

@@ -18,13 +18,13 @@ export const leaveTable = {
   about: `Takes this box out of its cluster. Its slots and replicas first move to the other boxes. The command
 returns when the box has left and stopped. After Ctrl-C the box continues to leave.`,
   options: {
-    cancel: flag("let the box stay after all"),
+    cancel: flag("cancel the removal, and keep this box in the site"),
     box: text(
       "NAME",
-      "instead give up another box, which is silent and will not return; atoll status shows the names",
+      "remove another box instead, which does not respond and will not return; atoll status shows the names",
     ),
     "lose-data": flag(
-      "with --box: also if no other box has a copy of its slots, which then start empty, or if a durable site confirms no writes without it",
+      "with --box: remove it even if no other box has a copy of its slots, which then start empty, or if a durable site confirms no writes without it",
     ),
     ...directoryOption,
   },
@@ -37,12 +37,15 @@ export async function leave(argv: readonly string[]): Promise<number> {
   const { directory } = command;
   const { cancel, box, "lose-data": losesData } = command.values;
   if (losesData && box === undefined) {
-    return reportError("leave", "--lose-data needs --box; a box that runs leaves without a loss");
+    return reportError(
+      "leave",
+      "--lose-data needs --box; a running box leaves without losing data",
+    );
   }
   if (cancel && box !== undefined) {
     return reportError(
       "leave",
-      "--cancel does not go with --box: a box that was given up cannot return with its data",
+      "--cancel cannot be used with --box: a box that was given up cannot return with its data",
     );
   }
   if (cancel) return stay(directory);
@@ -60,7 +63,7 @@ async function dismiss(directory: string, name: string, losesData: boolean): Pro
   const state = await makeWish("leave", directory, { kind: "dismiss", name, losesData });
   if (typeof state === "number") return state;
   newProgress().print(
-    `${name} is given up. The other boxes replace its nodes; ${suggest("status", directory)} shows how far they are.`,
+    `${name} has been removed from the site. The other boxes will replace its nodes; ${suggest("status", directory)} shows their progress.`,
   );
   if (losesData && state.isDurable)
     newProgress().print("If too few copies are left, run atoll recover.");
@@ -79,7 +82,7 @@ async function leaveSite(directory: string): Promise<number> {
     if ("state" in reply) {
       progress.show(outlookText(reply.state.outlook));
       if (ownState(directory) !== "member") continue;
-      progress.print("The box stays: its leaving was cancelled.");
+      progress.print("The box stays in the site: its removal was cancelled.");
       return 1;
     }
     if (!reply.isDown) continue;
@@ -87,7 +90,7 @@ async function leaveSite(directory: string): Promise<number> {
     progress.print(
       hasLeft
         ? `This box has left, and has stopped. ${directory} is not needed any more.`
-        : "The box has stopped before it had left. It continues to leave at its next start.",
+        : "The box stopped before it had finished leaving. It will continue at its next start.",
     );
     return hasLeft ? 0 : 1;
   }

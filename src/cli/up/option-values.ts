@@ -33,7 +33,7 @@ const commonOptions = {
   ),
   replicas: count(
     "N",
-    "the replicas of each primary (default 1; with --shards 1 it is 2)",
+    "the number of replicas for each primary (default 1; with --shards 1 it is 2)",
     0,
     REPLICAS_MAX,
   ),
@@ -46,7 +46,7 @@ const commonOptions = {
   ),
   "plain-port": count(
     "PORT",
-    "a second port for each node, from this one on, for clients without a cluster mode; can be changed at a later start; 0 removes these ports",
+    "a second port for each node, starting at this number, for clients without cluster support; can be changed at a later start; 0 removes these ports",
     0,
     PORT_MAX,
   ),
@@ -59,7 +59,7 @@ const commonOptions = {
   dir: text("PATH", `the directory for the files of the nodes (default ./${DIRECTORY})`),
   "node-timeout": withDefault(
     "5s",
-    duration("replace a node that is silent for this long", {
+    duration("treat a node as failed if it does not respond for this long", {
       bareUnit: "ms",
       maxMs: NODE_TIMEOUT_MS_MAX,
     }),
@@ -87,11 +87,11 @@ export const boxOptions = grouped("For a box of a site", {
   ),
   "secret-file": text("FILE", "the site's secret, the same on each box; atoll secret prints one"),
   bind: text("ADDRESS", "use only this address of the machine (default: all)"),
-  witness: flag("this box holds no data and only votes, as the third beside two others"),
-  "require-tls": flag("refuse clients of other machines that connect without TLS"),
+  witness: flag("this box holds no data and only votes, as a tie-breaker between two other boxes"),
+  "require-tls": flag("refuse clients on other machines that connect without TLS"),
   "probe-port": count(
     "PORT",
-    "answer /healthz and /readyz for this box, as Kubernetes asks them",
+    "serve /healthz and /readyz for this box on this port, for example for Kubernetes probes",
     1,
     PORT_MAX,
   ),
@@ -101,17 +101,23 @@ export const boxOptions = grouped("For a box of a site", {
     1,
     PORT_MAX,
   ),
-  "sentinel-name": text("NAME", "the name for which these clients ask (default mymaster)"),
+  "sentinel-name": text(
+    "NAME",
+    "the name of the primary that Sentinel clients ask for (default mymaster)",
+  ),
   "plain-socket": text(
     "PATH",
     "a unix socket that works like the plain port, for programs on this box",
   ),
-  "socket-permissions": text("MODE", "the permissions of that socket (default 660)"),
-  "socket-group": text("GROUP", "the group that owns that socket (default: that of the process)"),
-  "socket-user": text("NAME", "log the clients of that socket in as this user of the site"),
+  "socket-permissions": text("MODE", "the file permissions of --plain-socket (default 660)"),
+  "socket-group": text(
+    "GROUP",
+    "the group that owns --plain-socket (default: the group of the process)",
+  ),
+  "socket-user": text("NAME", "log the clients of --plain-socket in as this user of the site"),
   "loopback-user": text(
     "NAME",
-    "the same for clients of the plain port at 127.0.0.1 or ::1; beware that a proxy on this box makes remote clients look local",
+    "log clients of the plain port in as this user if they connect from 127.0.0.1 or ::1; beware that a proxy on this box makes remote clients look local",
   ),
 });
 
@@ -136,7 +142,7 @@ rewrites the files anyway. The password of --requirepass is then also that of th
 
 atoll status    shows the nodes of ./${DIRECTORY}, or of --dir PATH
 atoll down      saves their data and stops them
-atoll restart   restarts this box when that is safe, with the executable that is there now
+atoll restart   restarts this box when that is safe, with the currently installed executable
 atoll durable   switches a running site of one shard to durable writes
 atoll leave     moves this box's data to the others, and takes the box out of the cluster`,
 } satisfies CommandTable;

@@ -15,12 +15,12 @@ import { FOLLOW_EVERY_MS, INTERRUPTED, makeWish, newProgress, watchInterrupt } f
 export const restartTable = {
   name: "restart",
   usage: ["[--dir PATH]"],
-  about: `Restarts this box of a cluster on several machines, without a lost write. It waits until the other
+  about: `Restarts this box of a cluster on several machines, without losing a write. It waits until the other
 boxes can do without this one, and lets their replicas take over. Then the box runs the executable
 that is now at its path, with the same options and process ID, and its nodes read site.conf again.
 
 The command returns when the keeper has nothing left to do, so that the next box can follow. To upgrade,
-replace the executable and run it on one box after the other. Ctrl-C takes back a restart that has
+replace the executable and run it on one box after the other. Ctrl-C cancels a restart that has
 not begun.`,
   options: directoryOption,
 } satisfies CommandTable;
@@ -51,20 +51,20 @@ export async function restart(argv: readonly string[]): Promise<number> {
       const isGone = isVisible
         ? !isAlive(before.pid)
         : performance.now() > heardMs + SILENCE_MS_MAX;
-      if (isGone) return fail("the box has ended; its output says why");
+      if (isGone) return fail("the box process has exited; see its output for the reason");
       continue;
     }
     heardMs = performance.now();
     const { state } = reply;
     if (state.phase !== "running") progress.show(`this box is ${state.phase}`);
     else if (state.runId === before.runId) {
-      if (!state.wantsRestart) return fail(state.restartProblem ?? "the restart was taken back");
+      if (!state.wantsRestart) return fail(state.restartProblem ?? "the restart was cancelled");
       progress.show(outlookText(state.outlook));
     } else if (state.nodePids.some((pid) => before.nodePids.includes(pid))) {
       return fail("the box is back, but a node could not save its data and was not restarted");
     } else if (isSettled(state)) {
       const releases = state.boxes.map(({ name, release }) => `${name}  Atoll ${release}`);
-      const back = `This box is back with Atoll ${state.version}, and the cluster is ok. The next box may follow.`;
+      const back = `This box is back with Atoll ${state.version}, and the cluster is ok. You can restart the next box.`;
       progress.print([...releases, ...healthLines(state.health), back].join("\n"));
       return 0;
     } else progress.show(outlookText(state.outlook));
@@ -95,7 +95,7 @@ async function takeBack(directory: string, before: BoxState, progress: Progress)
   const reply = isWaiting ? await askBox(directory, { kind: "stay" }) : undefined;
   progress.print(
     reply !== undefined && "state" in reply && reply.refusal === undefined
-      ? "The restart is taken back."
-      : `The restart has begun, and continues; ${suggest("status", directory)} shows how far it is.`,
+      ? "The restart was cancelled."
+      : `The restart has begun, and continues; ${suggest("status", directory)} shows its progress.`,
   );
 }

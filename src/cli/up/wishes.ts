@@ -29,7 +29,7 @@ export async function makeWish(
 ): Promise<BoxState | number> {
   if (!holdsBox(directory)) {
     const reason = findLayout(directory)
-      ? `${directory} is from atoll up without --join, and this command is for a box of a cluster on several machines`
+      ? `${directory} was created by atoll up without --join, and this command is for a box of a cluster on several machines`
       : `there is no box in ${directory}; set its directory with --dir`;
     return reportError(tool, reason);
   }
@@ -38,7 +38,7 @@ export async function makeWish(
   const file = reply.isDown ? readBoxFile(directory) : undefined;
   if (typeof file !== "object") return reportError(tool, reply.problem);
   if (file.record.hasEnded) return reportError(tool, endedText(directory));
-  return reportError(tool, `${reply.problem}. This starts it:\n${startCommand(directory, file)}`);
+  return reportError(tool, `${reply.problem}. To start it, run:\n${startCommand(directory, file)}`);
 }
 
 /** The slots of a box that has just fallen silent need a moment to reach its replicas, and the news to reach this box. */

@@ -21,8 +21,9 @@ const PAUSE_STEP_MS = 500;
 /** How long a replica may take to connect, or to begin a transfer. */
 const LINK_MS_MAX = 30_000;
 
-const MAJORITY_TEXT = `The majority does not decide this time. Either an earlier comparison had no majority, or the other
-node has already got a new copy within the last day. In that case, test the memory of its box.`;
+const MAJORITY_TEXT = `The differing node is not repaired automatically this time. Either an earlier comparison had no
+majority, or that node already received a new copy of the data within the last day.
+If it did, test the memory of its box.`;
 
 /** `keepCommand` is the command that keeps the version of a node, without its address. */
 export async function compareShard(
@@ -62,14 +63,19 @@ export async function compareShard(
       for (const [name] of versions) say(`  ${keepCommand} ${name}`);
       return "bad";
     }
-    say(`${namesOf([standing.repairedId])[0]} is in the minority, and gets a new copy.`);
+    say(
+      `${namesOf([standing.repairedId])[0]} is in the minority, and will receive a new copy of the data.`,
+    );
   }
   return "bad";
 }
 
 async function hasOlderDifference(nodes: Nodes, primary: NodeLine): Promise<boolean> {
   const count = readComparison(await nodes.info(primary))?.differingCount ?? 0;
-  if (count > 0) say("A node that was left out had different data when it was last compared.");
+  if (count > 0)
+    say(
+      "A node that was left out of this comparison had different data when it was last compared.",
+    );
   return count > 0;
 }
 
@@ -84,7 +90,7 @@ async function sayDifferences(
     if (keys.length > 0) say("These keys differ, and there may be more:");
     for (const { items } of keys) say(`  ${quote(items[1]!.text)} in database ${items[0]!.text}`);
   } catch (error) {
-    say(`The keys cannot be named: ${messageOf(error)}.`);
+    say(`The keys that differ cannot be listed: ${messageOf(error)}.`);
   }
 }
 

@@ -26,27 +26,29 @@ export async function keepVersion(nodes: Nodes, name: string, isConfirmed: boole
   if (keptIds === undefined || versions.length < 2)
     throw new Error(`the last comparison found no difference with ${name}; run atoll verify first`);
   if (standing?.repairedId === kept.id)
-    throw new Error(`${name} has already got a new copy; its log says where its old files are`);
+    throw new Error(
+      `${name} has already been overwritten with a new copy; its log says where its old files are`,
+    );
   for (const holder of members.filter(({ id }) => keptIds.includes(id))) {
     if (readComparison(await nodes.info(holder))?.lastMs !== standing?.lastMs)
       throw new Error(
-        `${nameOf(holder)} has loaded its data anew since the last comparison; run atoll verify again`,
+        `${nameOf(holder)} has reloaded its data since the last comparison; run atoll verify again`,
       );
   }
   const losers = members.filter(({ id }) => versions.flat().includes(id) && !keptIds.includes(id));
   if (!isConfirmed) {
     const names = losers.map(nameOf).join(", ");
-    writeText(1, `Replace all data on ${names} by that of ${name}? (type 'yes' to accept): `);
+    writeText(1, `Replace all data on ${names} with the data of ${name}? (type 'yes' to accept): `);
     if ((await readLine()).trim() !== "yes")
-      throw new Error("that was not confirmed. Nothing was changed");
+      throw new Error("the replacement was not confirmed. Nothing was changed");
   }
   // One node at a time, so that the others can still confirm writes.
   for (const loser of losers) {
     const primaryId = await followedId(nodes, loser, kept, keptIds);
-    say(`${nameOf(loser)} gets a new copy.`);
+    say(`${nameOf(loser)} will receive a new copy of the data.`);
     await nodes.call(loser, "CLUSTER", "VERIFY", "COPY", primaryId);
     if (!(await untilLinked(nodes, loser)))
-      throw new Error(`${nameOf(loser)} has not got its copy; see its log`);
+      throw new Error(`${nameOf(loser)} has not received its new copy of the data; see its log`);
   }
 }
 
@@ -69,5 +71,7 @@ async function followedId(
   }
   if ((await poll(followsKept, FAILOVER_MS_MAX, POLL_MS)) && (await untilLinked(nodes, loser)))
     return primaryId;
-  throw new Error(`${nameOf(loser)} does not follow ${nameOf(kept)}; run this command again`);
+  throw new Error(
+    `${nameOf(loser)} has not become a connected replica of ${nameOf(kept)}; run this command again`,
+  );
 }

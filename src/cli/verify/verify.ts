@@ -32,7 +32,7 @@ remains or the command has failed, and 2 if some node could not be checked.`,
   options: {
     keep: text(
       "HOST:PORT",
-      "after a difference, give the other nodes of its shard the data of this node",
+      "if copies differ, overwrite the other nodes of the shard with the data of this node",
     ),
     yes: flag("do not ask for confirmation"),
     ...directoryOption,
@@ -42,7 +42,7 @@ remains or the command has failed, and 2 if some node could not be checked.`,
 } satisfies CommandTable;
 
 const endings: Readonly<Record<Outcome, { readonly code: number; readonly text: string }>> = {
-  good: { code: 0, text: "All nodes are in order." },
+  good: { code: 0, text: "All nodes passed the checks." },
   incomplete: { code: 2, text: "Not all nodes could be checked." },
   bad: { code: 1, text: "A fault remains; see above." },
 };

@@ -46,7 +46,7 @@ const tooLong: Failure = {
 
 const noRoom: Failure = {
   code: "too-long",
-  text: "The node has no memory for such long replies now.",
+  text: "The node currently has too little memory for replies of this size.",
 };
 
 export function silent(text: string): Failure {
@@ -57,7 +57,7 @@ export function answered(error: string): Failure {
   return silent(`The node has answered: ${error}`);
 }
 
-const noReply = silent("The node has sent something that is no reply. Does it need TLS?");
+const noReply = silent("The node has sent something that is not a valid reply. Does it need TLS?");
 export const timedOut = silent("The node does not answer.");
 
 export class Channel {

@@ -52,7 +52,9 @@ export async function logIn(channel: Channel, route: Route): Promise<Failure | u
     // Protected mode there would keep this visitor out, but sees a local client.
     const answer = isLoopback(channel.transport.localIp) ? await say(["PING"]) : "NOAUTH";
     if (answer === undefined)
-      return denied("The node has no password, so only a browser on its machine may look.");
+      return denied(
+        "The node has no password, so only a browser on its own machine may access it.",
+      );
     if (typeof answer !== "string") return answer;
     if (!answer.startsWith("NOAUTH")) return answered(answer);
   }
@@ -92,7 +94,8 @@ async function answerTo(
 function failureOfLogin(answer: Answer): Failure | undefined {
   if (typeof answer !== "string") return answer;
   // That error would quote the password.
-  if (isUnknown(answer)) return denied("The node has neither HELLO nor AUTH.");
+  if (isUnknown(answer))
+    return denied("Cannot log in, because the node accepts neither HELLO nor AUTH.");
   if (/^(?:WRONGPASS|NOAUTH)/.test(answer))
     return denied(
       "The node does not accept this user and password. Give all nodes the same users.",

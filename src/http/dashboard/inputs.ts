@@ -71,7 +71,10 @@ export async function bodyOf(request: HttpRequest, mayBeLong: boolean): Promise<
   const length =
     request.arrivedBody?.length ?? Number(request.headers.get("content-length") ?? NaN);
   if (!mayBeLong && !(length <= httpBodyBytesMax))
-    throw new CallRefusal(413, `This call needs a length of at most ${httpBodyBytesMax} bytes.`);
+    throw new CallRefusal(
+      413,
+      `This call needs a Content-Length of at most ${httpBodyBytesMax} bytes.`,
+    );
   return (
     request.arrivedBody ??
     request.bytes().catch(() => {
@@ -96,6 +99,10 @@ function decoded(body: Uint8Array): unknown {
   } catch {
     // The decoder's message can quote a password.
   }
-  if (fault !== "tooMany") throw new CallRefusal(400, "The body is not the MessagePack of a call.");
-  throw new CallRefusal(413, `A call can have ${dashboardElementsMax} words at most.`);
+  if (fault !== "tooMany")
+    throw new CallRefusal(400, "The request body is not valid MessagePack for a dashboard call.");
+  throw new CallRefusal(
+    413,
+    `A call can contain at most ${dashboardElementsMax} command arguments.`,
+  );
 }

@@ -70,7 +70,9 @@ export class Lanes {
     if (lanes[0] !== undefined && (lanes[0].isOpen || lanes[0].load > 0)) return lanes[0];
     const lines = this.of(route.session).filter((it) => it.isLine && (it.isOpen || it.load > 0));
     if (lines.length >= dashboardLinesMax && !closeQuietest(lines))
-      return refused(`This session has ${dashboardLinesMax} consoles that wait for replies.`);
+      return refused(
+        `This session already has ${dashboardLinesMax} consoles that are waiting for replies. Try again when one has finished.`,
+      );
     lanes[0] ??= new Lane(route, true);
     return lanes[0];
   }
@@ -83,7 +85,7 @@ export class Lanes {
       const same = [...this.open].filter((it) => it.isOpen && needsSocket(it.route) === hasSocket);
       if (same.length >= countMax && !closeQuietest(same.filter(({ isLine }) => !isLine)))
         return refused(
-          `The dashboard has ${countMax} connections in use: see http-max-connections.`,
+          `The dashboard has ${countMax} connections in use, which is its limit. Try again later, or raise http-max-connections.`,
         );
     }
     lane.channel = dial();

@@ -78,7 +78,7 @@ export class Policy {
       mayLeaveState ||= row === undefined;
     }
     if (!circumstances.hasLine && (isInTransaction || isAsking))
-      return refused("A batch must have the EXEC for its MULTI, and a command after ASKING.");
+      return refused("Within one batch, MULTI must be followed by EXEC, and ASKING by a command.");
     setsState ||= mayLeaveState || isInTransaction || isAsking;
     return { parts, readsReplica, mayLeaveState, setsState };
   }
@@ -97,7 +97,7 @@ function causeAnywhere(
     maySeemLocal &&
     (forLocalClients.test(name) || (name === "config|set" && words.some(isProtected)))
   )
-    return "the node might take you for a local client. Use that node's own dashboard, or a client";
+    return "the node might mistake you for a local client. Use that node's own dashboard, or atoll cli";
   return neverSent.get(name);
 }
 

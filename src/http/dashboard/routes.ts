@@ -67,7 +67,10 @@ class Api {
     if (session === undefined || isOutdated) throw mustLogIn();
     const handler = this.calls.get(name);
     if (handler === undefined)
-      throw new CallRefusal(404, "There is no such call. Reload the page.");
+      throw new CallRefusal(
+        404,
+        "The node does not know this dashboard API call. Reload the page.",
+      );
     const body = await bodyOf(request, true);
     // The upload may have taken long.
     if (session.hasEnded) throw mustLogIn();

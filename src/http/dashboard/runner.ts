@@ -49,7 +49,9 @@ const youngBytesPerBatch = 128 * 1024;
 const youngBytesPerCommand = 2000;
 const copiesOfReplies = 3;
 
-const lostLine = silent("The connection was lost, with its database and its transaction.");
+const lostLine = silent(
+  "The connection was lost. The selected database was reset, and any open transaction was discarded.",
+);
 const loggedOut: Failure = { code: "denied", text: "The session has ended." };
 
 export class Runner {

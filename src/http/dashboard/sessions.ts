@@ -161,7 +161,7 @@ export class TooManyAttempts extends CallRefusal {
 
 function onlyLocal(user: string): CallRefusal {
   const rule =
-    "Without a password, only a browser on the node's own machine may look, at localhost.";
+    "Without a password, only a browser on the node's own machine may open the dashboard, at localhost.";
   return new CallRefusal(403, `${rule} ${passwordAdvice(user)}, or use an SSH tunnel.`);
 }
 

@@ -32,7 +32,7 @@ export function sourceOf(headers: Headers, peer: HttpPeer, configuration: Config
     const advice = "Add it to http-dashboard-hosts, or use the node's IP address.";
     throw new CallRefusal(
       403,
-      `This node does not know the name '${host.slice(0, 255)}'. ${advice}`,
+      `This node does not accept the host name '${host.slice(0, 255)}'. ${advice}`,
     );
   }
   const [, scheme, origin = ""] = /^(https?):\/\/(.+)$/.exec(headers.get("origin") ?? "") ?? [];
@@ -44,7 +44,7 @@ export function sourceOf(headers: Headers, peer: HttpPeer, configuration: Config
   const isSamePort =
     site === null ? port === portOf(headers.get("host") ?? "") : site === "same-origin";
   if (origin.replace(/:\d+$/, "") !== host || !isSamePort) {
-    const advice = "A proxy must pass on the header Host unchanged, with its port.";
+    const advice = "A proxy must pass on the Host header unchanged, with its port.";
     throw new CallRefusal(403, `The headers Origin and Host do not name the same site. ${advice}`);
   }
   // A form cannot have this type, and a script of another site must ask first.

@@ -24,7 +24,7 @@ export class Backlogs {
     while (ownBytes > modestClientBytes && !fits()) {
       let [largest, largestBytes] = [stream, ownBytes];
       for (const entry of bytesOf) if (entry[1] > largestBytes) [largest, largestBytes] = entry;
-      largest.onOverflow("memory is short, and it has the most unread events");
+      largest.onOverflow("memory is short, and this stream has the most unread events");
       if (largest === stream) return false;
     }
     this.add(stream, bytes);

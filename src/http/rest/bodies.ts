@@ -36,7 +36,10 @@ export function refusalOfSize(
     return new Refusal(413, `ERR ${cause}`);
   }
   if (passingCopies * decodedBytes(body.length, elements) <= freeBytes) return undefined;
-  return new Refusal(503, "OOM the node has no memory for such a long request now");
+  return new Refusal(
+    503,
+    "OOM the node currently has too little memory for a request of this size",
+  );
 }
 
 /** Returns the one command of the body or, with `isBatch`, the commands of a pipeline. */

@@ -144,7 +144,9 @@ export class EventStream {
     else this.end(refusal);
   }
 
-  onOverflow(reason = `more than ${restEventBytesMax} bytes wait for it`): void {
+  onOverflow(
+    reason = `more than ${restEventBytesMax} bytes of events are waiting for the client to read them`,
+  ): void {
     this.node.log.warning(`Closing the event stream of ${this.peer.remoteAddress}: ${reason}`);
     this.node.diagnostics.stats.clientsClosedForOutput++;
     this.end();

@@ -15,7 +15,8 @@ export interface Permission {
   readonly mayWait?: boolean;
 }
 
-const needsConnection = "each request is on its own, and this command needs a connection";
+const needsConnection =
+  "requests share no state, and this command needs a connection that stays open";
 const blocks = "it blocks";
 
 const causes: ReadonlyMap<string, string> = new Map(

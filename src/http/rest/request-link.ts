@@ -31,7 +31,9 @@ function repliesLost(cause: string): Refusal {
 }
 
 const tooLong = repliesLost(`the replies are longer than ${restReplyBytesMax} bytes`);
-export const noRoom = repliesLost("the node has no memory for such long replies now");
+export const noRoom = repliesLost(
+  "the node currently has too little memory for replies of this size",
+);
 
 /** Returns the answer to `count` commands, of which the first are `done`. Its status must not say that nothing has run. */
 export function afterRefusal(done: readonly RawReply[], refusal: Refusal, count: number): Answer {

@@ -53,7 +53,7 @@ export function targetOf(url: string): Target {
 export function wordsInUrl({ path, parameters }: Target, body = ""): Words | Refusal {
   if ([path, ...parameters].some((part) => /%(?![\da-f]{2})/i.test(part)))
     return badRequest(
-      "a '%' in the URL needs two hexadecimal digits: write %25 for the sign itself",
+      "a '%' in the URL needs two hexadecimal digits: write %25 for a literal percent sign",
     );
   const words = path.split("/").map(decode);
   if (body !== "") words.push(body);

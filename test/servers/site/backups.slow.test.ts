@@ -216,7 +216,7 @@ testWithWeather(
     expect(text).toContain("backup-keep 1 deletes up to 2 backups");
     const command = `${atollCommand().join(" ")} config apply other.conf`;
     const asked = await Bun.$`echo yes | script -qec ${command} /dev/null`.cwd(setup.home).text();
-    expect(asked).toMatch(/backup-keep: \(not set\) -> 1.*Apply it\?.*has stored it/s);
+    expect(asked).toMatch(/backup-keep: \(not set\) -> 1.*Apply it\?.*has stored the change/s);
   },
   SITE_TIMEOUT_MS,
 );

@@ -270,7 +270,7 @@ testSite(
     expect(
       (await box.run("cluster", "import", "box1:7000", "--cluster-from", "box2:6379", ...secret))
         .text,
-    ).toContain("give one of your own");
+    ).toContain("Log in as another user");
     expect(await box.must("cluster", "check", "box1:7000", ...secret)).toContain(
       "All 16384 slots covered",
     );

@@ -102,7 +102,7 @@ test(
     expect(await shown()).toBe("");
 
     expect(await must(`${whole} --yes`)).toMatch(
-      /again: hz, http-token.*left out.*backup-target.*Not in effect/s,
+      /again: hz, http-token.*left out.*backup-target.*not yet in effect/s,
     );
     expect(await shown()).toBe(original.replace(/^backup-.*\n/gm, ""));
     expect(await must(`${whole} --with-targets --yes`)).toMatch(/each box has \S+backup.key/);

@@ -330,7 +330,7 @@ test.each([
   ["backup 127.0.0.1:1 s3://id:hidden@bucket", "must be a folder or s3://bucket/name"],
   ["backup --list s3://bucket", "S3 needs AWS_ACCESS_KEY_ID"],
   ["backup --list target --name ../other", "--name needs letters"],
-  ["backup --list target --keep 1", "--keep does not go with"],
+  ["backup --list target --keep 1", "--keep cannot be used with"],
   ["restore redis://:hidden@host:1 target", "must be the server's HOST:PORT"],
 ])("atoll %s is refused", async (line, cause) => {
   await using rig = new BackupRig();

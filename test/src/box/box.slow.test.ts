@@ -204,7 +204,7 @@ describe("the life of a site", () => {
       await kill(site.pid(1));
       rmSync(site.path("box1", site.port(1) + 1, "atoll.pid"));
       const { code, output } = await site.ask(1, "status");
-      expect([code, output]).toEqual([1, expect.stringMatching(/replica of.*This starts it: /s)]);
+      expect([code, output]).toEqual([1, expect.stringMatching(/replica of.*To start it, run: /s)]);
       renameSync(site.path("box1"), site.path("moved"));
       expect(await site.up(1, "--dir", "moved")).toMatchObject({ code: 0 });
       await site.healthy(0);
@@ -285,7 +285,10 @@ describe("the life of a site", () => {
       if (output === "") child.kill("SIGINT");
       output += Buffer.from(chunk).toString();
     }
-    expect([await child.exited, output]).toEqual([130, expect.stringContaining("is taken back")]);
+    expect([await child.exited, output]).toEqual([
+      130,
+      expect.stringContaining("The restart was cancelled"),
+    ]);
     const node = site.pid(0, 0);
     await site.up(2);
     await site.healthy(0);

@@ -51,7 +51,7 @@ const cases: [Action, Record<number, NodeChange>, string | undefined][] = [
     { 2: { facts: { memoryBytes: 900 * 2 ** 20 } } },
     "7002 would get about 200 MiB, but has room for 124 MiB.",
   ],
-  [{ kind: "remove-node", node: "10.9.9.9:1" }, {}, "This node is not known"],
+  [{ kind: "remove-node", node: "10.9.9.9:1" }, {}, "This node is unknown"],
   [rebalance, {}, "Each primary has its share"],
   [rebalance, { 5: witness }, "Each primary has its share"],
   [rebalance, { 5: empty }, undefined],

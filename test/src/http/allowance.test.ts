@@ -18,8 +18,8 @@ async function expectNothingHeld({ node }): Promise<void> {
 test("replies count with their escapes, and together", async () => {
   const rest = small(new RestNode());
   const base64 = { "upstash-encoding": "base64" };
-  expect(await rest.ask("/mget/k/k")).toMatch(/^413 .*no memory/);
-  expect(await rest.ask(`/mget${"/k".repeat(300)}`)).toMatch(/^413 .*no memory/);
+  expect(await rest.ask("/mget/k/k")).toMatch(/^413 .*too little memory/);
+  expect(await rest.ask(`/mget${"/k".repeat(300)}`)).toMatch(/^413 .*too little memory/);
   expect(await rest.status("/mget/k/k", base64)).toBe(200);
   await turns();
   const statuses = await Promise.all(
@@ -50,7 +50,7 @@ test("the dashboard refuses a reply that does not fit", async () => {
   const rig = small(new Rig());
   const { run } = rig.visitor();
   for (const count of [5, 300])
-    expect(await run(own, `MGET${" k".repeat(count)}`)).toContain("no memory");
+    expect(await run(own, `MGET${" k".repeat(count)}`)).toContain("too little memory");
   expect((await run(own, "GET k")).length).toBeGreaterThan(999_999);
   await expectNothingHeld(rig);
 });

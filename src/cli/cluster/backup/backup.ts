@@ -58,7 +58,7 @@ async function saveShards(manager: ClusterManager, folder: string): Promise<void
     shards.push(await shardOf(tool, node, (await manager.tryCall(node, "INFO"))?.text ?? "", true));
   if (shards.length === 0) return;
   const reader = await BackupReader.open(tool, shards, "backup").catch((error) =>
-    tool.say("warning", `The files are not checked: ${messageOf(error)}.`),
+    tool.say("warning", `The backup files could not be checked: ${messageOf(error)}.`),
   );
   for (const shard of shards) {
     const { address, host, port, id, slots } = shard.node;
@@ -71,7 +71,7 @@ async function saveShards(manager: ClusterManager, folder: string): Promise<void
       reader.check(part);
     } catch (error) {
       if (!(error instanceof BackupFault) || reader.isDamaged) throw error;
-      tool.say("warning", `This file is not checked: ${error.message}.`);
+      tool.say("warning", `This file could not be checked: ${error.message}.`);
     }
   }
 }

@@ -24,11 +24,13 @@ export async function failover(manager: ClusterManager, args: readonly string[])
   );
   if (primary === undefined) {
     return manager.refuse(
-      `[ERR] Node ${replica.address} is not a replica. Name the replica that shall take over.\n`,
+      `[ERR] Node ${replica.address} is not a replica. Name the replica that should take over.\n`,
     );
   }
   if (primary.slots.size === 0) {
-    return manager.refuse(`[ERR] Its primary ${primary.address} has no slots to take over.\n`);
+    return manager.refuse(
+      `[ERR] The replica's primary ${primary.address} has no slots to take over.\n`,
+    );
   }
   const mode = ["takeover", "force"].find((name) => manager.clusterOptions.has(name));
   const obstacle = mode === undefined ? await obstacleOf(manager, replica, primary) : undefined;
@@ -49,8 +51,8 @@ export async function failover(manager: ClusterManager, args: readonly string[])
   if (replica.isLost) return false;
   if (replica.isReplica) {
     const remedy = replica.durable
-      ? "CLUSTER FAILOVER LOSE-DATA goes on without it, and may lose confirmed writes"
-      : "--takeover needs none";
+      ? "CLUSTER FAILOVER LOSE-DATA continues without a majority, and may lose confirmed writes"
+      : "--takeover promotes the replica without an election";
     const cause =
       mode === undefined
         ? "it did not catch up with its primary in time, or got too few votes"
@@ -60,7 +62,7 @@ export async function failover(manager: ClusterManager, args: readonly string[])
   await untilKnown(manager);
   if (replica.durable && mode === "takeover")
     manager.warnOnce(
-      "It serves only with the majority of the durable copies; see cluster_durable_trouble in its INFO.",
+      "The new primary serves clients only while it reaches a majority of the durable copies; see cluster_durable_trouble in its INFO.",
     );
   manager.log("success", `[OK] ${replica.address} is the primary now.\n`);
   return true;

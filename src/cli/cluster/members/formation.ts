@@ -11,7 +11,7 @@ import type { ClusterTool } from "../manager/tool.ts";
 export const PRIMARIES_MIN = 3;
 
 export const TWO_SHARDS =
-  "Two shards do not fail over by themselves: one primary is no majority. Add a witness or a third shard.";
+  "Two shards do not fail over by themselves: the surviving primary alone is not a majority. Add a witness or a third shard.";
 
 /** The nodes that remain become additional replicas. */
 export function countPrimaries(nodeCount: number, replicasPerPrimary: number): number {

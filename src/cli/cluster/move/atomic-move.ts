@@ -185,7 +185,10 @@ function describe(
   if (state !== undefined && !["failed", "cancelled", "canceled"].includes(state)) {
     return { state: "running", reason: "" };
   }
-  return { state: "failed", reason: job?.get(reasonField) || state || "the migration is unknown" };
+  return {
+    state: "failed",
+    reason: job?.get(reasonField) || state || "the node has no record of the migration",
+  };
 }
 
 function rangeWords(slots: readonly number[]): string[] {

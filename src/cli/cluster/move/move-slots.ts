@@ -60,7 +60,7 @@ async function moveAll(
     if (!areLibrariesSame && (await replacesLibraries(manager, move))) {
       manager.log(
         isForced ? "error" : "warning",
-        `*** In one step, ${source.address} would replace function libraries of ${target.address}.\n`,
+        `*** An atomic migration from ${source.address} would replace function libraries of ${target.address}.\n`,
       );
     } else {
       if (hasLines) announce();

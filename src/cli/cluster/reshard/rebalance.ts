@@ -74,7 +74,9 @@ function readWeights(manager: ClusterManager): Map<ManagedNode, number> | undefi
     // A typing error must not count as 0, which takes all slots from the node.
     const value = weight === "" ? Number.NaN : Number(weight);
     if (name === "" || !Number.isFinite(value) || value < 0) {
-      manager.fail(`*** Invalid weight '${text}': give a node ID, '=' and a number from 0 on.\n`);
+      manager.fail(
+        `*** Invalid weight '${text}': give a node ID, '=' and a number of at least 0.\n`,
+      );
     }
     weights.set(node, value);
   }

@@ -103,10 +103,10 @@ export class SentinelTopology implements Topology {
     });
     if (isStopping()) throw new Error("stopped");
     if (!isOk && !layout.formed)
-      throw new Error(`not ok within ${OK_WITHIN_MS / 1000} s: ${health}`);
+      throw new Error(`the Sentinel setup was not ok within ${OK_WITHIN_MS / 1000} s: ${health}`);
     if (!isOk)
       print(
-        `[WARNING] It is not ok yet; ${suggest("status", options.directory)} shows the nodes.\n`,
+        `[WARNING] The Sentinel setup is not ok yet; ${suggest("status", options.directory)} shows the nodes.\n`,
       );
     if (options.serverArguments.length > 0) await this.storeArguments();
   }
@@ -138,7 +138,9 @@ export class SentinelTopology implements Topology {
       try {
         await RespClient.once(options, (client) => client.call("CONFIG", "REWRITE"));
       } catch (error) {
-        this.context.print(`[WARNING] The server options are not stored: ${messageOf(error)}\n`);
+        this.context.print(
+          `[WARNING] The server options could not be stored: ${messageOf(error)}\n`,
+        );
       }
     }
   }

@@ -144,8 +144,8 @@ function ofAddition(primary: FleetNode | undefined): Forecast {
   const size = primary?.facts ? ` (${bytesText(primary.facts.memoryBytes)})` : "";
   const sentence =
     primary === undefined
-      ? "It joins without slots. Rebalance afterwards to give it its share."
-      : `It copies the data of ${primary.label}${size}, and can then take its place.`;
+      ? "The node joins without slots. Rebalance afterwards to give it its share."
+      : `The node copies the data of ${primary.label}${size}, and can then take its place.`;
   return { sentences: [sentence], warnings: [] };
 }
 
@@ -187,7 +187,7 @@ function ofRemoval(fleet: Fleet, node: FleetNode): Forecast {
   if (primary !== undefined && primary.slots.length > 0 && spare === undefined)
     warnings.push(
       isAnswering(primary)
-        ? `${primary.label} is left without a replica. If it fails, its slots stop.`
+        ? `${primary.label} is left without a replica. If it fails, its slots become unavailable.`
         : `${primary.label} does not answer, and this may be the last copy of its data. Fail over first.`,
     );
   const count =
@@ -196,7 +196,7 @@ function ofRemoval(fleet: Fleet, node: FleetNode): Forecast {
   const doOthersVote = fleet.nodes.some(({ isWitness, facts }) => isWitness || facts?.boxVotes);
   if (move && count + gained === 2 && !doOthersVote)
     warnings.push(
-      "Two primaries are left. They do not fail over by themselves: one is no majority.",
+      "Two primaries are left. They do not fail over by themselves: the surviving primary alone is not a majority.",
     );
   const isMember = fleet.nodes.some(({ facts }) => facts?.durable?.memberIds.includes(node.id));
   const currentIds = confirmingOf(fleet)?.currentIds.filter((id) => id !== node.id) ?? [];
@@ -222,7 +222,13 @@ function ofSave(fleet: Fleet, nodes: readonly FleetNode[]): Forecast {
     sentences.push(`It has had ${counted(facts.save.changes, "change")} since then.`);
   sentences.push("Clients keep working meanwhile.");
   const absent = nodes.length === 1 ? [] : fleet.nodes.filter((node) => !isAnswering(node));
-  return { sentences, warnings: absent.length === 0 ? [] : [`Not reached: ${namesOf(absent)}.`] };
+  return {
+    sentences,
+    warnings:
+      absent.length === 0
+        ? []
+        : [`These nodes cannot be reached, and will not save: ${namesOf(absent)}.`],
+  };
 }
 
 /** `1,200 of 4,096 slots · about 12 s left`. The first seconds say too little about the speed. */

@@ -87,7 +87,7 @@ function Lists({ inquiry, nodes, query }: ListsProps): JSX.Element {
   if (answering.length === 0) {
     return (
       <Empty title={`${nodes.length === 1 ? "The node does not answer" : "No node answers"}.`}>
-        The lists appear when that changes.
+        The lists will appear as soon as a node answers.
       </Empty>
     );
   }

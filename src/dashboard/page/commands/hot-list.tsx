@@ -25,7 +25,7 @@ const texts = {
   on: `Each node then counts a sample of the keys that commands use, 1 % by default, and keeps the ${keysPerNode} most used. That costs some processor time for each command.`,
   off: "The nodes stop counting keys, also for other tools that read HOTKEYS.",
 };
-const needs = "That needs Atoll or Valkey 9.2; the HOTKEYS of Redis is another command.";
+const needs = "That needs Atoll or Valkey 9.2; HOTKEYS in Redis is a different command.";
 
 interface HotListProps {
   readonly inquiry: Inquiry;

@@ -105,7 +105,7 @@ function Remarks(props: { cutAt: number | undefined; onlySlow: readonly FleetNod
     <p class="foot">
       {cutAt !== undefined && `Only the newest ${cutAt} entries of each node's log are read. `}
       {onlySlow.length > 0 &&
-        `Only slow commands of ${namesOf(onlySlow)}: COMMANDLOG is missing there, or not allowed.`}
+        `Only slow commands are shown for ${namesOf(onlySlow)}: COMMANDLOG is missing there, or not allowed.`}
     </p>
   );
 }

@@ -119,7 +119,7 @@ function Terminal({ dialogue, place }: { dialogue: Dialogue; place: Place }): JS
       <div ref={log} class="console-log" role="log" aria-label="Replies" tabIndex={0}>
         {dialogue.exchanges.length === 0 && (
           <Empty title="Type a command, as in redis-cli.">
-            It runs with your rights. <code>clear</code> empties this window.
+            It runs with your permissions. <code>clear</code> empties this window.
           </Empty>
         )}
         {dialogue.exchanges.map((exchange) => (
@@ -149,7 +149,7 @@ function Terminal({ dialogue, place }: { dialogue: Dialogue; place: Place }): JS
 }
 
 const openQuote: Result = {
-  text: "Nothing was sent: a quote is not closed, or no blank follows it.",
+  text: "Nothing was sent: a quote is not closed, or a closing quote is not followed by a space.",
   isError: true,
 };
 

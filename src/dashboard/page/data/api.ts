@@ -41,7 +41,7 @@ export async function call<Name extends CallName>(
     const isText = response.headers.get("content-type")?.startsWith("text/plain");
     const start = new TextDecoder().decode(body.slice(0, 300)).trim();
     const text = isText ? start : /^\{"error":"ERR (.*)"\}$/.exec(start)?.[1];
-    throw new NoAnswer(text || `The node has answered with the status ${response.status}.`);
+    throw new NoAnswer(text || `The node answered with HTTP status ${response.status}.`);
   }
   const output = decode(body);
   if (!response.ok) throw new Error((output as CallError).error);

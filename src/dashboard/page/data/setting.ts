@@ -55,5 +55,6 @@ export async function changeSetting(
       return isGap(outcome);
     });
   }
-  if (gaps.size > 0) throw new Error(`Not changed at every node. ${gapsText([...gaps])}`);
+  if (gaps.size > 0)
+    throw new Error(`The setting could not be changed on every node. ${gapsText([...gaps])}`);
 }

@@ -75,7 +75,7 @@ export function Collection(props: CollectionProps): JSX.Element {
               <Empty
                 title={`No ${elements.noun} ${find ? "found" : "here"}${next ? " so far" : ""}.`}
               >
-                {next && "Next searches further."}
+                {next && "Choose “Next” to continue the search."}
               </Empty>
             ) : (
               <Rows {...props} items={page.items} hasTtls={page.hasTtls ?? false} deeds={deeds} />

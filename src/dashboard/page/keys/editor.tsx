@@ -60,11 +60,11 @@ export function Editor({ form, onClose }: { form: Form; onClose: () => void }): 
       {given.some(({ repeats }) => repeats) && (
         <div class="tools">
           <button type="button" onClick={() => setRoundCount(roundCount + 1)}>
-            One more field
+            Add another field
           </button>
           {roundCount > 0 && (
             <button type="button" onClick={() => setRoundCount(roundCount - 1)}>
-              One less
+              Remove last field
             </button>
           )}
         </div>

@@ -44,7 +44,7 @@ export function KeyList(props: { desk: Desk; keyCount: number | undefined }): JS
         <div class="keys-progress">
           <span class="muted">
             {state === "running" ? "Searching" : "Stopped"}: about {roughText(examinedCount)} keys
-            looked at
+            scanned
             {part !== undefined && ` (${percentText(part)})`}
           </span>
           <button

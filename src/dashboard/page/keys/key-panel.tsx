@@ -96,7 +96,7 @@ function Content(props: PanelProps & { summary: Summary }): JSX.Element {
       ? "Never expires"
       : leftMs > 0
         ? `Expires in ${ttlText(leftMs)}`
-        : "Its time has run out";
+        : "The key has expired";
   return (
     <>
       <div class="keys-facts">

@@ -112,7 +112,7 @@ function Browser({ address, place }: { address: Address; place: Place }): JSX.El
       />
       {isReadOnly && (
         <Notice tone="warning">
-          This is a replica whose primary cannot be asked. Its keys may be out of date, and cannot
+          This is a replica whose primary cannot be queried. Its keys may be out of date, and cannot
           be changed.
         </Notice>
       )}

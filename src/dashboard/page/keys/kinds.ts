@@ -57,7 +57,7 @@ export interface Elements {
 
 export const keyIsGone = "The key no longer exists. It has expired, or someone has deleted it.";
 const changed = (what: string): string =>
-  `Someone has changed ${what} since it was loaded. Nothing was saved. Close this to see how it is now.`;
+  `Someone has changed ${what} since it was loaded. Nothing was saved. Close this dialog to see the current value.`;
 
 function exists(key: string): Check {
   return checkThat(["TYPE", key], ({ text }) => text !== "none", keyIsGone);
@@ -251,7 +251,7 @@ const stream: Kind = {
   lengthCommand: ["XLEN"],
   lengthText: (length) => counted(length, "entry", "entries"),
   inputs: [
-    { label: "ID", form: "word", preset: "*", hint: "With * the server chooses it." },
+    { label: "ID", form: "word", preset: "*", hint: "Enter * to let the server choose the ID." },
     { ...field, repeats: true },
     { ...value, repeats: true },
   ],
@@ -274,7 +274,7 @@ const stream: Kind = {
 /** XADD would take a word such as MAXLEN for an option. */
 function validId(text: string): string {
   if (/^(\*|\d+(-(\d+|\*))?)$/.test(text.trim())) return text.trim();
-  throw new Error("An ID looks like 1700000000000-0. With * the server chooses it.");
+  throw new Error("An ID looks like 1700000000000-0. Enter * to let the server choose the ID.");
 }
 
 /** A document stays text, which the server checks: JavaScript would round long integers, and turn 3.0 into 3. */

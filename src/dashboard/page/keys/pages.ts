@@ -87,7 +87,7 @@ async function ranged(
 
 export async function listPage(query: PageQuery): Promise<Page> {
   const start = query.position.cursor || query.find || "0";
-  if (!/^\d{1,15}$/.test(start)) throw new Error("An index is a whole number from 0 on.");
+  if (!/^\d{1,15}$/.test(start)) throw new Error("The index must be a whole number of at least 0.");
   const first = Number(start);
   return ranged(query, first, ["LLEN", "LRANGE"], (words, length) =>
     words.map((value, at) => {

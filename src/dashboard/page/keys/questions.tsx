@@ -23,7 +23,7 @@ const name: Input = { label: "Name", form: "name" };
 const ttl: Input = {
   label: "Time to live",
   form: "word",
-  hint: "Such as 90 s, 15 min, 2 h or 7 d. Empty: it never expires.",
+  hint: "Such as 90 s, 15 min, 2 h or 7 d. Leave it empty for no expiry.",
 };
 
 export function createForm({ store, search, address }: Desk): Form {
@@ -48,7 +48,7 @@ export function renameForm({ store, search, address }: Desk, key: string): Form 
   return {
     title: "Rename the key",
     answer: "Rename",
-    text: "It keeps its value and its expiry. No other key is overwritten.",
+    text: "The key keeps its value and its expiry. No other key is overwritten.",
     inputs: [name],
     values: [key],
     save: async ([wanted]) => {

@@ -58,7 +58,7 @@ function captionOf({ curves, from, to }: Curves): string {
   if (!isTime) return `${span} These times do not look like milliseconds since 1970.`;
   const bucket = curves.find((curve) => curve.bucket > 0)?.bucket;
   if (bucket === undefined) return span;
-  return `${span} Each point shows the lowest and highest value of ${lengthText(Number(bucket))}.`;
+  return `${span} Each point shows the lowest and highest value within ${lengthText(Number(bucket))}.`;
 }
 
 function Drawn({ desk, all }: { desk: Desk; all: Curves }): JSX.Element {

@@ -59,7 +59,7 @@ function Traits(props: { address: Address; info: Map<string, Reply>; newest: Rep
         })}
       </dd>
       <dt>Retention</dt>
-      <dd>{retentionMs > 0 ? lengthText(retentionMs) : "For ever"}</dd>
+      <dd>{retentionMs > 0 ? lengthText(retentionMs) : "Forever"}</dd>
       <dt>Rules</dt>
       <dd>
         {rules.length === 0 && source?.type !== "string" && "None"}
@@ -87,7 +87,7 @@ export function LabelsPanel({ desk, labels }: { desk: Desk; labels: string }): J
   const count = loaded.value?.length ?? 0;
   const note =
     count > seriesCurvesMax &&
-    `The first ${seriesCurvesMax} of ${countText(count)}. Add a label to see others.`;
+    `The first ${seriesCurvesMax} of ${countText(count)}. Add a label to the filter to see other series.`;
   const reload = (
     <button type="button" onClick={desk.reload}>
       Reload

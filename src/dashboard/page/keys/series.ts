@@ -110,7 +110,7 @@ export async function findSeries(store: Store, typed: string): Promise<string[]>
   const filters = (typed.match(/\S+/g) ?? []).map((word) => unescaped(word) ?? "");
   if (!filters.every((word) => word.includes("=")) || !filters.some((word) => /[^!]=./s.test(word)))
     throw new Error(
-      "Filters look like room=hall, room=(hall,attic) or unit!=K. At least one must ask for a value.",
+      "Filters look like room=hall, room=(hall,attic) or unit!=K. At least one must have the form label=value.",
     );
   const { items } = await store.read(["TS.QUERYINDEX", ...filters]);
   return items.map(({ text }) => text).sort(inNaturalOrder);

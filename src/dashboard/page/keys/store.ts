@@ -59,9 +59,9 @@ export function commandsOf({ key, checks, writes }: Change): Words[] {
 
 const explanations: Readonly<Record<string, string>> = {
   CROSSSLOT:
-    "In a cluster, both names must be in the same slot. Names with the same hash tag are, such as {user1}:old and {user1}:new.",
+    "In a cluster, both names must be in the same slot. Give them the same hash tag, as in {user1}:old and {user1}:new.",
   WRONGTYPE: "The key has another type now. Reload it.",
-  CLUSTERDOWN: "The cluster does not serve this now; the overview says why.",
+  CLUSTERDOWN: "The cluster cannot serve this request now. See the overview for the reason.",
 };
 
 /** Throws for an error reply. */
@@ -160,7 +160,7 @@ export class Store {
       if (outcome.type !== "nil") return;
     }
     throw new Error(
-      "Others change this key so often that it cannot be edited safely. Nothing was saved. Try again, or use the console.",
+      "Other clients change this key so often that it cannot be edited safely. Nothing was saved. Try again, or use the console.",
     );
   }
 

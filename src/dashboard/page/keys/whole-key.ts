@@ -121,7 +121,7 @@ export function expire(key: string, field: string | undefined, ttlMs: number | u
     field === undefined ? [name!, key, ...time] : [`H${name}`, key, ...time, "FIELDS", "1", field];
   const ifNothing =
     ttlMs === undefined
-      ? "There is no expiry to remove. Perhaps the time has run out."
+      ? "There is no expiry to remove. The key or field may have expired already."
       : field === undefined
         ? keyIsGone
         : "The field no longer exists.";
@@ -135,7 +135,7 @@ export function ttlMsOf(typed: string): number | undefined {
   const ttlMs = parseDuration(text, "s");
   if (ttlMs !== undefined && ttlMs > 0) return ttlMs;
   throw new Error(
-    "A time to live is more than zero, and looks like 90 s, 15 min, 2 h or 1 d 12 h.",
+    "A time to live must be greater than zero, such as 90 s, 15 min, 2 h or 1 d 12 h.",
   );
 }
 

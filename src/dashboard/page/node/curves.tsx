@@ -126,7 +126,7 @@ function Plots(props: {
               <span class="node-no-values muted">
                 {points.length < 2
                   ? "The first value comes in a few seconds."
-                  : "No values in this time."}
+                  : "No values in this period."}
               </span>
             )}
           </div>

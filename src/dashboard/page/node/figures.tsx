@@ -98,7 +98,7 @@ function LastSave({ reading }: { reading: Reading }): JSX.Element {
   // Without a save, the node gives the time of its start.
   const hasSaved = fields.get("rdb_saves") !== "0";
   const problem =
-    (fields.get("aof_last_write_status") === "err" && "The append-only file fails") ||
+    (fields.get("aof_last_write_status") === "err" && "The append-only file cannot be written") ||
     (fields.get("rdb_last_bgsave_status") === "err" && "The last attempt failed");
   const remark =
     (fields.get("rdb_bgsave_in_progress") === "1" && "saving now") ||

@@ -88,14 +88,14 @@ function NodeContent(props: {
     return last.current;
   };
   const { value: watched, error } = useLoaded(address, read, readingEveryMs);
-  if (isDenied) return <Lack title={`${label} does not let this user in.`}>{problem.text}</Lack>;
+  if (isDenied) return <Lack title={`${label} does not accept this user.`}>{problem.text}</Lack>;
   if (watched === undefined) {
     const reason = problem?.text ?? error;
     if (reason === undefined) return <Loading />;
     return (
       <Lack
         title={`${label} does not answer.`}
-      >{`${reason} This view fills when it is back.`}</Lack>
+      >{`${reason} This view will update when the node answers again.`}</Lack>
     );
   }
   const { reading } = watched;
@@ -106,7 +106,7 @@ function NodeContent(props: {
     <>
       {isSilent && (
         <Notice>
-          {label} does not answer. This is what it last said
+          {label} does not answer. These are the last values that it reported
           {/* A screen reader would repeat the alert with each new age. */}
           <span aria-hidden="true">, {durationText(ageMs / 1000)} ago</span>.
         </Notice>

@@ -80,7 +80,7 @@ function describe(event: HistoryEvent): readonly [Tone, readonly (JSX.Element | 
     case "keeper": {
       const { state, text } = event.outlook!;
       const [tone, word] = keeperLooks[state];
-      if (state === "absent") return [tone, ["The box process of ", node, " fell silent."]];
+      if (state === "absent") return [tone, ["The box process of ", node, " stopped responding."]];
       return [tone, [`Keeper: ${text.replace(/^now: /, "") || word.toLowerCase()}.`]];
     }
   }

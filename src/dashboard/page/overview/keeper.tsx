@@ -78,8 +78,8 @@ function Pause({ keeping }: { keeping: Keeping }): JSX.Element | null {
           {asked === "Pause" ? (
             <>
               <p>
-                It begins no further step, so your own changes of the cluster stay. Failovers still
-                happen, but nothing restores replicas and primaries afterwards.
+                The keeper starts no further steps, so your manual changes to the cluster stay.
+                Failovers still happen, but nothing restores replicas and primaries afterwards.
               </p>
               <p>
                 This sets <code>{directive}</code> on the nodes that answer. It lasts until you
@@ -88,11 +88,11 @@ function Pause({ keeping }: { keeping: Keeping }): JSX.Element | null {
             </>
           ) : (
             <p>
-              It spreads primaries, replicas and slots over the boxes again. That may undo what was
-              changed by hand.
+              The keeper spreads primaries, replicas and slots over the boxes again. That may undo
+              what was changed by hand.
             </p>
           )}
-          {missed.length > 0 && <p>This leaves out {namesOf(missed)}.</p>}
+          {missed.length > 0 && <p>The setting will not be changed on {namesOf(missed)}.</p>}
         </Question>
       )}
     </>

@@ -56,7 +56,9 @@ export function Totals(): JSX.Element {
       )}
       {fleet.kind === "cluster" && (
         <Figure label="Slots served" value={countText(served)}>
-          {served === allSlotCount ? "all of them" : `${countText(allSlotCount - served)} are not`}
+          {served === allSlotCount
+            ? "all of them"
+            : `${countText(allSlotCount - served)} are not served`}
         </Figure>
       )}
       {isDurable(fleet) && (
@@ -66,7 +68,7 @@ export function Totals(): JSX.Element {
         >
           {leader
             ? `${leader.currentIds.length} of ${leader.memberIds.length} copies are current`
-            : "none is confirmed"}
+            : "no writes are being confirmed"}
         </Figure>
       )}
       {fleet.kind === "sentinel" && (

@@ -67,7 +67,9 @@ export function Switch(props: SwitchProps): JSX.Element {
             This lasts until a node restarts. To keep it, set <code>{directive}</code> in the
             configuration files.
           </p>
-          {silent.length > 0 && <p>This leaves out {namesOf(silent)}: no answer.</p>}
+          {silent.length > 0 && (
+            <p>The setting will not be changed on {namesOf(silent)}, which did not answer.</p>
+          )}
         </Question>
       )}
     </>

@@ -35,7 +35,7 @@ export function Login({ onLogin }: { onLogin: () => void }): JSX.Element {
         <h1>
           <Brand />
         </h1>
-        <p class="muted">Log in with a user and password of the client port.</p>
+        <p class="muted">Log in with the same user and password as in a Redis client.</p>
         <label class="field">
           User
           <input ref={user} defaultValue="default" autocomplete="username" autocapitalize="none" />

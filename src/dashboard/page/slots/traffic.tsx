@@ -47,7 +47,7 @@ export function TrafficState({ inquiry, owners, usage, onChanged }: TrafficProps
           </>
         )}
         {unable.length > 0 &&
-          `${namesOf(unable)} cannot measure it: that needs Atoll, Redis 8.2 or Valkey 8. `}
+          `${namesOf(unable)} cannot measure traffic per slot: that needs Atoll, Redis 8.2 or Valkey 8. `}
         {denied.length > 0 && (
           <>
             This user may not see the traffic of {namesOf(denied)}. That needs the right{" "}

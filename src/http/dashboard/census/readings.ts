@@ -15,7 +15,7 @@ import type { Clock } from "../../../node/clock.ts";
 import type { Reply } from "../../../resp/reply.ts";
 import type { Visitor } from "../visitor.ts";
 
-const noAnswer = silence("Its reply is overdue.");
+const noAnswer = silence("The node has not replied in time.");
 
 export class Readings {
   /** When the last answer came. */

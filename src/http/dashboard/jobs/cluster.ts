@@ -59,7 +59,7 @@ export async function removeNode(work: Work, node: FleetNode): Promise<string> {
   const warnings = await runTool(work, "del-node", from, node.id, "--cluster-yes");
   const left = `${node.label} has left the cluster.`;
   if (warnings.includes(deletedNodeUnaware))
-    return `${left} It does not know that: delete its nodes.conf before it starts again.`;
+    return `${left} It could not be told about its removal, so delete its nodes.conf before it starts again.`;
   return node.isSelf
     ? `${left} It serves this page, so open the dashboard of another node to see the cluster.`
     : `${left} It is empty, and can be shut down.`;

@@ -24,9 +24,12 @@ export async function failOverServers(
     if (other !== replica && !(await redirect(work, other, replica))) behind.push(other.label);
   }
   const former = isForced
-    ? `Make ${primary.label} its replica before clients reach that again.`
+    ? `Make ${primary.label} its replica before clients can reach the old primary again.`
     : `${primary.label} is its replica.`;
-  const rest = behind.length === 0 ? "" : ` Still with ${primary.label}: ${behind.join(", ")}.`;
+  const rest =
+    behind.length === 0
+      ? ""
+      : ` These replicas still follow ${primary.label}: ${behind.join(", ")}.`;
   return `${replica.label} is the primary now. ${former}${rest}`;
 }
 

@@ -52,7 +52,10 @@ export class Jobs {
     const lack = lackOf(visitor, fleet.kind, action);
     if (lack !== undefined) throw lack;
     if (action.kind === "failover" && fleet.kind === "servers" && (await isMonitored(visitor)))
-      throw new CallRefusal(409, "Sentinels manage these servers. Let a sentinel fail over.");
+      throw new CallRefusal(
+        409,
+        "Sentinels manage these servers. Start the failover from a sentinel.",
+      );
     // Only now, so that nothing is awaited between this check and the start.
     if (this.last?.work !== undefined)
       throw new CallRefusal(409, "Another action is running. Wait until it has ended.");
@@ -83,7 +86,9 @@ export class Jobs {
     if (entry?.work === undefined) throw new CallRefusal(409, "This action is not running.");
     entry.isStopped = true;
     this.log("notice", `${callerText(visitor, peer)} stops the action`);
-    entry.work.stop("The action was stopped. What it has done until then stays.");
+    entry.work.stop(
+      "The action was stopped. The changes that it had already made remain in effect.",
+    );
     return null;
   }
 
@@ -133,7 +138,8 @@ function callerText({ user }: Visitor, peer: string): string {
 
 function lackOf(visitor: Visitor, kind: Fleet["kind"], action: Action): CallRefusal | undefined {
   const commands = actionCommands[kind][action.kind];
-  if (commands === undefined) return new CallRefusal(400, "These nodes have no such action.");
+  if (commands === undefined)
+    return new CallRefusal(400, "This action is not available for this kind of deployment.");
   const missing = commands.filter((command) => !visitor.may(command)).map(rightName);
   if (missing.length === 0) return undefined;
   return new CallRefusal(403, `This user may not run ${missing.join(", ")}.`);

@@ -65,7 +65,7 @@ function loginOf({ user, password }: Visitor): Pick<ToolStart, "words" | "input"
 function asText(bytes: string): string {
   const text = fromByteText(bytes);
   if (toByteText(text) === bytes && !text.includes("\0")) return text;
-  throw new JobFailure("This action needs a user whose name is text in UTF-8.");
+  throw new JobFailure("This action needs a user whose name is valid UTF-8.");
 }
 
 /** These follow the error that names the cause. They are the words of redis-cli, which the tool must keep. */

@@ -148,7 +148,7 @@ describeWithTools(["redis-cli"], "a cluster of Atoll nodes", () => {
     const redirected = await runAtollClient(["-c", "-p", String(port1)], {
       input: `get ${key}\necho again\n`,
     });
-    expect(redirected.errors).toContain("The cluster has named this address.");
+    expect(redirected.errors).toContain("The cluster redirected the command to this address.");
     expect(redirected.output).toEndWith("again\n");
     await cluster.member(1).must("CONFIG", "SET", "cluster-preferred-endpoint-type", "ip");
     // The cluster itself has no problem.

@@ -119,7 +119,7 @@ describe.concurrent("a cluster by hand", () => {
 });
 
 test.each([
-  ["--dry-run --yes", "does not go with --yes"],
+  ["--dry-run --yes", "cannot be used with --yes"],
   ["nonsense", "is not the HOST:PORT"],
   ["nonsense --dir nowhere", "not both"],
   ["--dir nowhere --user me", "--user needs HOST:PORT"],

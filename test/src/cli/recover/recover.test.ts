@@ -125,7 +125,7 @@ describe("the plan", () => {
     [
       "spares a primary that one other node reaches",
       withD({ reachedIds: ["a"] }),
-      "still counts as running for d:7000",
+      "is still running according to d:7000",
     ],
     [
       "spares one without room for a client",
@@ -143,7 +143,7 @@ describe("the plan", () => {
     [
       "spares a primary that the others reach",
       withA({ standing: "up" }),
-      "wait: a:7000 does not answer here",
+      "wait: a:7000 does not answer this command",
     ],
     [
       "spares one that refuses the login",
@@ -258,7 +258,7 @@ describe("a session", () => {
     const result = await run([outage(), outage(), outage(promoted), healthy], { answers: ["yes"] });
     expect(result).toMatchObject({ code: 0, steps: ["takeOver d", "claim d"] });
     expect(result.text).toMatch(
-      /loses nothing.*Start a:7000.*9 seconds.*at least 100 B.*All keys in 16,284 slots.*cannot reach the old primary a:7000.*copy its folder first.*healthy$/s,
+      /without losing data.*Start a:7000.*9 seconds.*at least 100 B.*All keys in 16,284 slots.*cannot reach the old primary a:7000.*copy its folder first.*healthy$/s,
     );
   });
 

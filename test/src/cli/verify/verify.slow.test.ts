@@ -76,7 +76,7 @@ describe("a durable shard", () => {
     await expectVerify([], 1, "Nothing was overwritten");
     for (const member of cluster.members)
       await member.must(..."ACL SETUSER narrow on >secret ~a* +@all".split(" "));
-    await expectVerify(["--user", "narrow", "-a", "secret"], 1, "cannot be named");
+    await expectVerify(["--user", "narrow", "-a", "secret"], 1, "cannot be listed");
     expect(String(await replicas[0].call("CLUSTER", "VERIFY", "COPY", replicas[1].id))).toContain(
       "not a connected",
     );
@@ -86,7 +86,7 @@ describe("a durable shard", () => {
     // This makes one replica a clone of the damaged primary.
     await replicas[0].must("CLUSTER", "VERIFY", "COPY", primary.id);
     await cluster.untilInSync();
-    await expectVerify(["--keep", nameOf(replicas[0]), "--yes"], 1, "loaded its data anew");
+    await expectVerify(["--keep", nameOf(replicas[0]), "--yes"], 1, "reloaded its data");
     await expectVerify([], 1, "Nothing was overwritten");
     await expectVerify(["--keep", nameOf(replicas[1]), "--yes"], 0, "becomes the primary");
     for (const member of cluster.members) expect(await photoOf(member)).toBe(VALUE);

@@ -35,7 +35,7 @@ test.each(["+A\r\n+B\r\n", "HTTP/1.1 400\r\n"])(
     receive(text);
     expect(await exchange).toEqual({
       code: "silent",
-      text: expect.stringContaining("no reply"),
+      text: expect.stringContaining("not a valid reply"),
     });
   },
 );

@@ -8,15 +8,15 @@ const client = rig.client();
 const batch = { target: own, commands: [["PING"]] };
 
 test.each<[string, string, unknown, string]>([
-  ["no body", "run", new Uint8Array(0), "400 The body is not"],
-  ["a cut body", "run", Uint8Array.of(0x92, 1), "400 The body is not"],
-  ["a deep body", "run", new Uint8Array(100_000).fill(0x91), "400 The body is not"],
-  ["an extension", "run", [new Date(0)], "400 The body is not"],
+  ["no body", "run", new Uint8Array(0), "400 The request body is not"],
+  ["a cut body", "run", Uint8Array.of(0x92, 1), "400 The request body is not"],
+  ["a deep body", "run", new Uint8Array(100_000).fill(0x91), "400 The request body is not"],
+  ["an extension", "run", [new Date(0)], "400 The request body is not"],
   [
     "a long list",
     "run",
     Uint8Array.of(0xdd, 255, 255, 255, 255),
-    `413 A call can have ${dashboardElementsMax}`,
+    `413 A call can contain at most ${dashboardElementsMax}`,
   ],
   ["a long map", "run", Uint8Array.of(0xdf, 255, 255, 255, 255), "413"],
   ["many batches", "run", Array(dashboardBatchesMax + 1).fill(batch), "400 The input"],
@@ -30,7 +30,7 @@ test.each<[string, string, unknown, string]>([
   ["a word that is no bytes", "may", [["GET", "\u20ac"]], "400 The input"],
   ["half a database", "run", [{ ...batch, database: 0.5 }], "400 The input"],
   ["no password", "login", { user: "default" }, "400 The input"],
-  ["an unknown call", "constructor", null, "404 There is no such call"],
+  ["an unknown call", "constructor", null, "404 The node does not know this dashboard API call"],
   ["undefined fields", "run", [{ ...batch, line: undefined, database: undefined }], "200"],
 ])("%s", async (_, name, input, outcome) => {
   expect(await outcomeOf(client, name, input)).toStartWith(outcome);

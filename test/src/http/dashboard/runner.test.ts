@@ -67,7 +67,9 @@ test("a node without HELLO gets AUTH, and one without both does not show the pas
     return rig.visitor("default", "secret").run(other, "PING");
   };
   expect(await without("hello")).toBe("+PONG\r\n");
-  expect(await without("auth")).toBe("denied: The node has neither HELLO nor AUTH.");
+  expect(await without("auth")).toBe(
+    "denied: Cannot log in, because the node accepts neither HELLO nor AUTH.",
+  );
 });
 
 test("a remote visitor gains nothing from a connection over loopback", async () => {
@@ -199,7 +201,9 @@ test("a new line replaces an idle one, but none that waits", async () => {
   for (let at = 0; at < dashboardLinesMax; at++)
     void run({ target: own, line: `${at}` }, "BLPOP a 0");
   await turns();
-  expect(await run({ target: own, line: "more" }, "PING")).toStartWith("refused: This session has");
+  expect(await run({ target: own, line: "more" }, "PING")).toStartWith(
+    "refused: This session already has",
+  );
   expect(rig.clients).toHaveLength(dashboardLinesMax);
 });
 

@@ -62,7 +62,7 @@ describe("on a terminal", () => {
     await type("hstr", "hstr");
     await type("\t", "HSTRLEN");
     await type(" ", "key field");
-    await type("\x15cluster create x:1\r", "This is a line for the shell.");
+    await type("\x15cluster create x:1\r", "This looks like a shell command.");
     await type("select 2\r", `${prompt}[2]> `);
     await type("multi\r", `${prompt}[2](TX)> `);
     await type("discard\r", `OK\r\n\r\x1b[J${prompt}[2]> `);

@@ -86,6 +86,6 @@ test("a running keeper is named first, unless the action only saves", () => {
 
 test("two primaries are enough where the boxes vote", () => {
   const action: Action = { kind: "remove-node", node: at(2) };
-  expect(said(action, sampleFleet())).toContain("one is no majority");
+  expect(said(action, sampleFleet())).toContain("the surviving primary alone is not a majority");
   expect(said(action, judged(sampleFleet(), "healthy"))).not.toContain("majority");
 });

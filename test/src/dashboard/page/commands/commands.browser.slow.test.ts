@@ -87,7 +87,7 @@ function views(): void {
       .filter({ hasText: "KEYS session:*" })
       .filter({ hasText: label(3) })
       .waitFor();
-    await tab.untilText(`Only slow commands of ${label(3)}`);
+    await tab.untilText(`Only slow commands are shown for ${label(3)}`);
     await tab.press("Turn on everywhere");
     await tab.press("Turn on");
     await tab.page.getByText("Turned off at").waitFor({ state: "detached" });

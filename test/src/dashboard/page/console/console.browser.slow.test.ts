@@ -92,13 +92,13 @@ describeWithBrowser("the console", () => {
     const tab = await browser.open(fleet.httpPort(), { at: "#/console", viewport: phone });
     await send(tab, "set a kept");
     await type(tab, "FlushAll");
-    await tab.untilText("It deletes all keys of all databases.");
+    await tab.untilText("This command deletes all keys of all databases.");
     await tab.expectSound("console-question");
     await tab.press("Cancel");
     expect(await send(tab, "get a")).toEqual(['"kept"']);
     await tab.expectSound("console-phone");
     await type(tab, "flushall");
-    await tab.untilText("It deletes all keys of all databases.");
+    await tab.untilText("This command deletes all keys of all databases.");
     await tab.press("Send");
     await until(async () => (await fleet.member(2).must("EXISTS", "a")) === 0, 30_000);
     await tab.close();

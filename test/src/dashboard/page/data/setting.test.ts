@@ -10,7 +10,7 @@ test("a change tries its values in order, skips nodes without the directive, and
   const nodes = [1, 2, 3, 4, 5].map((port) => pretendedNode(port));
   const change = (_, old) => (old === "no" ? ["a", "b"] : []);
   await expect(changeSetting(inquiry, nodes, "x", change)).rejects.toThrow(
-    /^Not changed at every node. 4: ERR not so.$/,
+    /^The setting could not be changed on every node. 4: ERR not so.$/,
   );
   expect(sent.filter((line) => line.includes("SET")).map((line) => line[0] + line.at(-1))).toEqual([
     "1a",

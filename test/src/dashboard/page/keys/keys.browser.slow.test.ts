@@ -176,7 +176,7 @@ describeWithBrowser("the view of keys", () => {
     await call("TS.CREATE", hourly);
     await call("TS.CREATERULE", key, hourly, "AGGREGATION", "avg", 3_600_000);
     await tab.go(`#/keys?type=TSDB-TYPE&key=${key}`);
-    await tab.untilText("lowest and highest value of 5 min");
+    await tab.untilText("lowest and highest value within 5 min");
     await tab.untilText(`avg of each 1 h goes to ${hourly}`);
     await tab.page.getByRole("cell", { name: "1,800 samples" }).waitFor();
     expect(await legend()).toEqual([`${key} 20 35.5 22`]);
@@ -265,7 +265,7 @@ describeWithBrowser("the view of keys", () => {
 
     await open("app:orders");
     await tab.press("Add entry");
-    await tab.press("One more field");
+    await tab.press("Add another field");
     await answer("Add", { Field: "item", Value: "desk", "Field 2": "price", "Value 2": "249" });
     const [[, fields]] = await call("XREVRANGE", "app:orders", "+", "-", "COUNT", 1);
     expect(fields).toEqual(["item", "desk", "price", "249"]);

@@ -428,7 +428,7 @@ test("a time to live has units, and never deletes at once", () => {
   ]);
   expect([93_605_200, 3].map(exactTtlText)).toEqual(["1 d 2 h 5 s", "1 s"]);
   for (const text of ["0", "-1", "1 month", "1e30", "9".repeat(20)])
-    expect(() => ttlMsOf(text)).toThrow("more than zero");
+    expect(() => ttlMsOf(text)).toThrow("greater than zero");
 });
 
 test("a scan that ends with empty steps has no empty last page", async () => {

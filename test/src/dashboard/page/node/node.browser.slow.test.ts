@@ -129,7 +129,7 @@ describeWithBrowser("the view of a node", () => {
     await tab.untilText("This user may not run HISTORY.");
     await tab.untilText("ACL SETUSER watcher +client|list");
     await tab.go(at(1));
-    await tab.untilText("does not let this user in.");
+    await tab.untilText("does not accept this user.");
     await tab.expectSound("node-denied");
     await fleet.member(0).must("ACL", "SETUSER", "watcher", "-info");
     await tab.go("#/node");
@@ -142,11 +142,11 @@ describeWithBrowser("the view of a node", () => {
     const tab = await browser.open(fleet.httpPort(), { at: at(4) });
     await tab.untilText("resident");
     await fleet.member(4).kill();
-    await tab.untilText("This is what it last said");
+    await tab.untilText("These are the last values that it reported");
     await tab.untilText("resident");
     await tab.expectSound("node-silent");
     await tab.page.reload();
-    await tab.untilText("This view fills when it is back.");
+    await tab.untilText("This view will update when the node answers again.");
     await fleet.member(4).start();
     await tab.untilText("resident");
     await tab.expectSound("node-young");

@@ -22,7 +22,7 @@ describeWithBrowser("the shell", () => {
   afterEach(() => tab.close());
   afterAll(() => Promise.all([browser.stop(), node.server.stop()]));
 
-  const untilLogin = () => tab.untilText("Log in with a user");
+  const untilLogin = () => tab.untilText("Log in with the same user");
 
   async function admin() {
     const client = await node.server.connect();

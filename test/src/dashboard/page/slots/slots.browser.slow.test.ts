@@ -126,7 +126,7 @@ function views(): void {
   test("traffic is turned on at all nodes that can measure it, and off again", async () => {
     await open("#/slots");
     await tab.press("Traffic");
-    await tab.untilText(`${label(2)} cannot measure it`);
+    await tab.untilText(`${label(2)} cannot measure traffic per slot`);
     await tab.expectSound("slots-traffic-off");
     await tab.press("Turn on statistics");
     await tab.untilText("This lasts until a node restarts.");

@@ -158,7 +158,7 @@ describe("six nodes under load", () => {
     process.kill(dead.pid, "SIGSTOP");
     await until(async () => (await seen(dead.address))?.standing === "failed", 20_000);
     expect(await run({ kind: "remove-node", node: dead.address }, 1)).toContain(
-      "has left the cluster. It does not know that: delete its nodes.conf",
+      "has left the cluster. It could not be told about its removal, so delete its nodes.conf",
     );
     expect(await seen(dead.address)).toBeUndefined();
   });

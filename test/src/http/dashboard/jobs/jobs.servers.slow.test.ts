@@ -103,6 +103,6 @@ test("a save ends when the file is there, or says that it has failed", async () 
     `failed: ${server.port} could not write its snapshot.`,
   );
   await expect(outcomeOf(client, { kind: "save", nodes: ["127.0.0.1:1"] })).rejects.toThrow(
-    "409 This node is not known",
+    "409 This node is unknown",
   );
 });
