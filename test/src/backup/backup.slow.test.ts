@@ -325,7 +325,7 @@ test("there is no backup of a replica without its primary", async () => {
 });
 
 test.each([
-  ["backup 127.0.0.1:1", "It takes atoll backup HOST:PORT TARGET"],
+  ["backup 127.0.0.1:1", "Expected atoll backup HOST:PORT TARGET"],
   ["backup 127.0.0.1:1 target --keep 0", "--keep needs a whole number"],
   ["backup 127.0.0.1:1 s3://id:hidden@bucket", "must be a folder or s3://bucket/name"],
   ["backup --list s3://bucket", "S3 needs AWS_ACCESS_KEY_ID"],
