@@ -1,10 +1,11 @@
 /**
  * The data that every part of the cluster core uses: the state, the time and random numbers of the current event, and
- * the effects so far.
+ * the effects collected so far.
  *
- * This class defines the order of effects. The save of nodes.conf comes first, if anything durable has changed in this
- * event. Then come the effects on this node itself, then the ones that other nodes and clients see. So no message and
- * no reply is sent before the state that it reports is on disk. Only `saveBeforeEmptying` puts the save in between.
+ * This class defines the order of effects. The save of nodes.conf comes first, if the event has changed any persistent
+ * state. Then come the effects on this node itself, then the ones that other nodes and clients see. So no message or
+ * reply is sent before the state that it reports is on disk. Only `saveBeforeEmptying` moves the save between those two
+ * groups.
  */
 
 import type { Prng } from "../base/prng.ts";
@@ -36,11 +37,11 @@ export interface Election {
   /** When votes are requested. 0: no election was scheduled. */
   startMs: number;
   requested: boolean;
-  /** IDs of the primaries that have voted for us. */
+  /** IDs of the nodes that have voted for us. */
   readonly votes: Set<string>;
   /** IDs of other shards' replicas that ask for votes in our epoch or a later one. */
   readonly rivals: Set<string>;
-  /** How often we have asked again because of them. */
+  /** How many times we have requested votes again in a new epoch because too few arrived. */
   retries: number;
   rank: number;
   epoch: number;
@@ -64,11 +65,13 @@ export const noElection = (): Election => ({
 export interface ManualFailover {
   /** When the failover times out. 0: none is running. */
   endMs: number;
-  /** Replica: it has all data of the paused primary. */
+  /**
+   * On the replica: the election may start, because it has all data of the paused primary, or because FORCE was given.
+   */
   canStart: boolean;
   /** Primary: the replica that requested the failover. Writes are paused for it. */
   replica: ClusterNode | null;
-  /** Primary: when a tick first found that the time is up. 0: not yet. */
+  /** On the primary: when a tick first found that the manual failover had timed out; 0 until then. */
   overdueMs: number;
   /** Replica: the replication offset of the paused primary, in bytes. -1: not received yet. */
   primaryOffset: number;
@@ -85,7 +88,7 @@ export interface ClusterStats {
 /** Work requested while an event is handled, and done once at the event's end. */
 interface DueWork {
   save: boolean;
-  /** The save must be fsynced, whatever has changed. */
+  /** Forces the save of nodes.conf to be fsynced, regardless of what has changed. */
   durable: boolean;
   updateHealth: boolean;
   manualFailover: boolean;
@@ -120,16 +123,25 @@ export class ClusterContext {
   nextRandomPingMs = 0;
   /** When the configuration last changed. */
   changedMs = 0;
-  /** See `membership/settled.ts`. `unsettledMs` is the time of the last change or trouble of any kind. */
+  /**
+   * True if the cluster is healthy and nothing has changed for a node timeout (`membership/settled.ts`). `unsettledMs`
+   * is the time of the last change or problem of any kind.
+   */
   isSettled = false;
   unsettledMs = 0;
-  /** The next tick sends all nodes a PONG. Many changes in a row need only one. */
+  /** If true, the next tick broadcasts a PONG. Deferring it lets a single PONG announce many consecutive changes. */
   announcesSoon = false;
-  /** Until when gossip names all nodes of a small cluster, because one has just joined. */
+  /**
+   * Until this time, our gossip lists every known node, because a node has just joined. This applies only to small
+   * clusters.
+   */
   introducesUntilMs = 0;
   lastTickMs = 0;
   lastFullTickMs = 0;
-  /** The node was settled at its last tick, so the next one was allowed to be late. */
+  /**
+   * True if the node was settled (healthy, with no recent change) at its last tick, so that the next tick was allowed
+   * to come late.
+   */
   wasSettled = false;
   /** Until when this node counts as overloaded, because a tick came very late. */
   overloadedUntilMs = 0;
@@ -139,27 +151,41 @@ export class ClusterContext {
   droppedType = -1;
   /** The primary's address in the last `replicate` effect ("" and 0: unknown). Null: no such effect is in force. */
   replicatedAddress: { readonly ip: string; readonly port: number } | null = null;
-  /** Null: no box has spoken to this node. */
+  /**
+   * What the box that manages this node has told it; null if no box has sent orders. `isUnfit` means that the box has
+   * disk or clock trouble, so other replicas should be elected first.
+   */
   site: { readonly isUnfit: boolean } | null = null;
-  /** Writes wait for the majority (`lease.ts`). */
+  /** True while writes are paused because a majority of the voters has not answered our recent pings (`lease.ts`). */
   lacksLease = false;
-  /** When the lease ends unless it is renewed. Infinite if this node needs none, or already lacks it. */
+  /**
+   * When this primary's lease to accept writes expires unless it is renewed. Infinity if the node needs no lease, or
+   * the lease has already expired.
+   */
   leaseEndMs = Number.POSITIVE_INFINITY;
   election = noElection();
   /** The replica of ours that last asked for votes, until the result is known. */
   candidate: { readonly node: ClusterNode; readonly requestedMs: number } | null = null;
   /**
-   * When this replica's data was last known to be current without a link to the primary: it served clients until it became
-   * a replica, or its primary asked to be replaced. 0: never.
+   * The last time at which this replica's data was known to be current without a replication link; 0 means never. That
+   * is when it was demoted while serving clients, or when its primary asked to be replaced.
    */
   dataCurrentMs = 0;
-  /** When our primary last counted as failed, or all voters that we reach missed it. */
+  /**
+   * The last time at which our primary was marked as failed, or was reported unreachable by all voters that we can
+   * reach.
+   */
   primaryIdleMs = 0;
   /** The primary whose slots we took over, until it reports itself as a replica. */
   replacedPrimary: ClusterNode | null = null;
-  /** The replica that has taken over from the primary of our shard, until we follow it or another one. */
+  /**
+   * The former replica that has taken over our shard's slots. It is cleared when this node starts to replicate any
+   * primary.
+   */
   successor: ClusterNode | null = null;
-  /** Set when the current event reported that a replica became a primary; `replacedPrimary` was its primary. */
+  /**
+   * Set when the current event has shown that the replica `node` became a primary. `replaced` is its former primary.
+   */
   promotion: { readonly node: ClusterNode; readonly replaced: ClusterNode } | null = null;
   readonly manual: ManualFailover = {
     endMs: 0,
@@ -169,11 +195,14 @@ export class ClusterContext {
     primaryOffset: -1,
   };
   /**
-   * `isPossible`: we had slots before the start, and have served no client since. `startMs`: when we found that a
-   * replica has writes that we lost; 0: never. `nextReportMs`: when we report it to the other nodes again.
-   * `hasOldFile`: our nodes.conf was old (`old-file.ts`), so any replica may have writes that we lost.
-   * `hasLostData`: our data files have shrunk, or an earlier start has left them in doubt.
-   * `syncCount`: the replicas that we have let synchronize since the start; `countedAddresses`: their addresses.
+   * State of a restarted primary that may have to hand its slots over to a replica with more data (`hand-over.ts`).
+   * - `isPossible`: we owned slots before the restart, and have served no client since.
+   * - `startMs`: when we found that a replica has writes that we lost; 0 if we have not.
+   * - `nextReportMs`: when we next report ourselves as failed to the other nodes.
+   * - `hasOldFile`: our nodes.conf was outdated (`old-file.ts`), so any replica may have writes that we lost.
+   * - `hasLostData`: our data files have shrunk, or an earlier start flagged them as possibly incomplete.
+   * - `syncCount` and `countedAddresses`: the number and addresses of the replicas that we have let synchronize since
+   *   the restart.
    */
   readonly handOver = {
     isPossible: false,
@@ -200,11 +229,17 @@ export class ClusterContext {
   private nextLinkId: LinkId = 1;
   private savesLast = false;
   readonly myself: ClusterNode;
-  /** Set by `chooseElectorate`, for the first time by the core. */
+  /**
+   * The election rules that currently apply. `chooseElectorate` sets them, and the constructor of `ClusterCore` makes
+   * the first call.
+   */
   electorate!: Electorate;
   private localEffects: ClusterEffect[] = [];
   private outgoingEffects: ClusterEffect[] = [];
-  /** While our data is "older": an offset up to which it is known to equal the data of our primary. */
+  /**
+   * The offset up to which our data is known to match our new primary's. It applies until we have synchronized with
+   * that primary, while `heldData` is "older".
+   */
   commonOffset = 0;
 
   constructor(
@@ -217,7 +252,7 @@ export class ClusterContext {
     this.myself = state.myself;
   }
 
-  /** Converts one of our times to milliseconds since 1970. 0 means "never" in both. */
+  /** Converts a time of the core's monotonic clock to Unix milliseconds. 0 means "never" in both. */
   wallMs(timeMs: number): number {
     return timeMs === 0 ? 0 : Math.max(1, timeMs + this.wallOffsetMs);
   }
@@ -235,18 +270,25 @@ export class ClusterContext {
     return myself.primary?.isFailed === true ? Math.min(this.commonOffset, facts.offset) : 0;
   }
 
-  /** True if our primary has not gone on without this replica, however long ago their last contact was (`own-file.ts`). */
+  /**
+   * True if our primary has not kept serving without this replica, no matter how long ago their last contact was
+   * (`own-file.ts`).
+   */
   get hasMissedNothing(): boolean {
     const { state } = this;
-    // Nodes of Redis would not tell us that we have missed writes.
+    // All reachable voters must be Atoll nodes, because Redis nodes would not tell us that we have missed writes.
     return state.fileFollows && reachableVoters(this).every(({ stance }) => stance !== undefined);
   }
 
-  /** True if this replica has not synchronized since its start, and may be elected with the data of its file. */
+  /**
+   * True if this replica has not synchronized since it started, but may stand for election with the data from its
+   * append-only file.
+   */
   get standsWithFile(): boolean {
     const { lastContactMs, loadedOffset } = this.facts;
     if (lastContactMs !== 0 || loadedOffset === undefined) return false;
-    // The primary of a site has compared our file with its own before it asks to be replaced (`hand-over.ts`).
+    // In a site, a primary that asks to be replaced has already compared our append-only file with its own
+    // (`hand-over.ts`), so we may stand for election.
     const isAsked = this.site !== null && this.nowMs - this.dataCurrentMs < 4 * handOverRepeatMs;
     return isAsked || this.hasMissedNothing;
   }
@@ -271,8 +313,9 @@ export class ClusterContext {
   }
 
   /**
-   * For a replica that is about to become an empty primary. nodes.conf says so only when the data files are empty. Until
-   * then it has a replica that lacks its data, so that a crash leaves neither old keys on a primary nor an empty candidate.
+   * Orders the saves of nodes.conf for a replica that is about to become an empty primary. The node is first saved as a
+   * replica without valid data, and is saved as a primary only after its data files are emptied. So a crash in between
+   * leaves neither a primary with old keys nor an empty replica that could be elected.
    */
   saveBeforeEmptying(): void {
     const config = toConfig(this);
@@ -300,9 +343,12 @@ export class ClusterContext {
   }
 
   /**
-   * Epochs, votes, voters and the history of our replicas must never be forgotten once other nodes rely on them, so the save is
-   * vital when any of them has changed. It is durable when we have got slots: nobody would tell us again, and clients would be
-   * sent to and fro. So it is when a replica lacks data: the cause may be a full disk. Everything else can be learned again from the other nodes.
+   * Creates the effect that saves nodes.conf, and chooses its `SaveNeed`.
+   * - "vital" if epochs, votes, voters or the replication ID given to our replicas have changed. These must never be
+   *   forgotten once other nodes rely on them.
+   * - "durable" if we have gained slots: no node would tell us about them again, and clients would be redirected in a
+   *   loop. Recording that this replica lacks data is also only "durable", because the cause may be a full disk.
+   * - "written" for everything else, which can be learned again from the other nodes.
    */
   private saveEffect(): ClusterEffect {
     const config = toConfig(this);

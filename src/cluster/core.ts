@@ -43,7 +43,7 @@ export interface ClusterCoreOptions {
   readonly directives: ClusterOptions;
   /** The contents of nodes.conf. Null: there is no such file, and the node creates an ID. */
   readonly config: ClusterConfig | null;
-  /** The time of construction, by the clock of `handle`. */
+  /** The current time, on the same clock as the `nowMs` that is passed to `handle`. */
   readonly nowMs: number;
 }
 
@@ -78,7 +78,7 @@ export class ClusterCore {
     return tickSlackMs(this.context);
   }
 
-  /** False if the last tick has only sent pings. */
+  /** True if the last tick did all of its periodic work, false if it only sent pings. */
   get wasTickFull(): boolean {
     return this.context.lastFullTickMs === this.context.lastTickMs;
   }
@@ -87,7 +87,10 @@ export class ClusterCore {
     return this.context.isSettled;
   }
 
-  /** The shell must send `leaseEnded` before it runs a client's command at this time or later. */
+  /**
+   * When the lease to accept writes expires. From then on, the shell must send the `leaseEnded` event before it runs
+   * any client command.
+   */
   get leaseEndMs(): number {
     return this.context.leaseEndMs;
   }
@@ -96,12 +99,18 @@ export class ClusterCore {
     return this.context.myself.primary?.inboundLink?.id === linkId;
   }
 
-  /** The shell reports the progress of the data directly to its core. */
+  /**
+   * The durable-mode state, or null if the mode is off. The shell reports the progress of the data directly to the
+   * `DurableCore` in it, without events.
+   */
   get durable(): Durable | null {
     return this.context.state.durable;
   }
 
-  /** The wall clock time minus the time of `handle`, for the times that users and other nodes see. */
+  /**
+   * Sets the difference between the wall clock and the clock of `handle`. It is used to convert the times that users
+   * and other nodes see.
+   */
   set wallOffsetMs(offsetMs: number) {
     this.context.wallOffsetMs = offsetMs;
   }
@@ -121,11 +130,15 @@ export class ClusterCore {
     return effects;
   }
 
-  /** Called after the event. Returns false if it has changed only times and offsets. */
+  /**
+   * Called after an event was handled. Returns false if the event has changed only timestamps and offsets, so that
+   * follow-up work can be skipped.
+   */
   private mayChangeState(event: ClusterEvent, wasSettled: boolean): boolean {
     if (event.kind === "shortPing") return false;
     if (event.kind === "tick") return this.wasTickFull;
-    // The shell has sent no facts before these messages. If a header had news, the next tick acts on it.
+    // A settled node skips the follow-up work for published messages, because the shell sends no fresh replication
+    // facts before them. If one of their headers contained a change, the next tick acts on it.
     return !(wasSettled && isPublication(event));
   }
 
@@ -145,7 +158,10 @@ export class ClusterCore {
     noteOffset(context, context.myself, offset, context.state.state === "ok");
   }
 
-  /** DEBUG DROP-CLUSTER-PACKET-FILTER: the number of a message type; -1: none. */
+  /**
+   * Makes the node ignore received bus messages of this type number, for DEBUG DROP-CLUSTER-PACKET-FILTER. -1 turns the
+   * filter off.
+   */
   dropMessages(type: number): void {
     this.context.droppedType = type;
   }
@@ -163,7 +179,7 @@ export class ClusterCore {
         onStalled(context);
         return;
       case "leaseEnded":
-        // `keepLease` follows each event.
+        // Nothing to do here: `handle` calls `keepLease` after every event.
         return;
       case "linkOpened":
         onLinkOpened(context, event.linkId, event.localIp, event.remoteIp);
@@ -197,7 +213,8 @@ export class ClusterCore {
       case "site":
         context.site = { isUnfit: event.isUnfit };
         context.state.boxVoterIds = event.voterIds;
-        // The lease and an election need the new count, also while `updateHealth` waits after the start.
+        // Recount the voters now. The lease and elections need the new count even during the startup delay, in which
+        // `updateHealth` does not recount them.
         chooseElectorate(context);
         context.due.updateHealth = true;
         return;
@@ -268,8 +285,8 @@ export class ClusterCore {
     // The quorum must be known before any decision. Its initial value would be too small.
     chooseElectorate(context);
     context.addLocalEffect({ kind: "stateChanged", state: context.state.state });
-    // This comes before the data is loaded: a replica then keeps all of it, and reports its role correctly from the
-    // start.
+    // Become a replica before the data is loaded, so that the node keeps all of the loaded data, and reports the right
+    // role from the start.
     const { primary } = context.myself;
     if (primary !== null) replicate(context, primary);
   }
@@ -290,7 +307,10 @@ export class ClusterCore {
     due.save = due.durable = true;
   }
 
-  /** Does the work that the event made due. One step of a failover may make the next one due. */
+  /**
+   * Does the follow-up work that the event has requested in `context.due`. It loops, because one step of a failover may
+   * request the next.
+   */
   private doDueWork(): void {
     const { context } = this;
     const { due, myself } = context;

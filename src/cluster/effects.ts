@@ -52,9 +52,9 @@ export interface SlotStateRange extends SlotState {
 export type LogLevel = "debug" | "verbose" | "notice" | "warning";
 
 /**
- * When a save of nodes.conf is complete. `written`: the operating system has the data, which then survives the end of the
- * process. `durable`: it is fsynced. `vital`: likewise, and if that fails the shell must end the process, because no later
- * effect may happen.
+ * How safely nodes.conf must be saved before the next effect. `written`: the operating system has the data, so it
+ * survives a crash of the process. `durable`: the file is fsynced. `vital`: the file is fsynced, and if that fails the
+ * process must exit, because no later effect may happen.
  */
 export type SaveNeed = "written" | "durable" | "vital";
 
@@ -103,9 +103,12 @@ export type ClusterEffect =
    */
   | { readonly kind: "pauseWrites" }
   | { readonly kind: "resumeWrites" }
-  /** Commands that write wait while the lease is lacking (`failover/lease.ts`). */
+  /** Pause or resume commands that write, because this primary has lost or regained its lease (`failover/lease.ts`). */
   | { readonly kind: "leaseChanged"; readonly isLacking: boolean }
-  /** The hard state, the leader or the service of the durable mode has changed. */
+  /**
+   * The durable-mode state has changed: the hard state, the leader, or whether writes are confirmed, delayed or
+   * refused.
+   */
   | { readonly kind: "durableChanged" }
   /** Delete the keys of slots that we lost. Some of the slots may have no keys. */
   | { readonly kind: "deleteSlotKeys"; readonly slots: readonly number[] }

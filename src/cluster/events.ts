@@ -26,17 +26,31 @@ export interface ReplicationFacts {
   readonly linkUp: boolean;
   /** The data set is being loaded from disk. */
   readonly loading: boolean;
-  /** Why this replica knows that it lacks data of its primary, even if the link is up. */
+  /**
+   * If this replica knows that it is missing some of its primary's data, the reason for that. It can be set even while
+   * the link is up.
+   */
   readonly shortfall?: string | undefined;
-  /** A comparison has found this replica in the minority, so any other replica should be elected first. */
+  /**
+   * True if a data comparison has found that this replica differs from the majority of the copies, so that any other
+   * replica should be elected first.
+   */
   readonly isOutvoted?: boolean;
-  /** The append-only file is on, and has the present data. */
+  /** True if the append-only file is enabled and holds the node's current data. */
   readonly hasCurrentFile?: boolean;
-  /** The offset that the append-only file had reached at the start. Undefined: none was loaded. */
+  /**
+   * The replication offset at the end of the append-only file that was loaded at startup. Undefined if none was loaded.
+   */
   readonly loadedOffset?: number | undefined;
-  /** The offset at which a replica that has only its file would go on as a primary. */
+  /**
+   * For a restarted replica that has only the data from its file: the offset from which it would continue if it were
+   * promoted.
+   */
   readonly fileOffset?: number | undefined;
-  /** In the durable mode: see `View`. */
+  /**
+   * In durable mode: the position at which the append-only file ends, if no write has arrived since (see
+   * `View.lastMark`).
+   */
   readonly lastMark?: Position | undefined;
 }
 
@@ -50,10 +64,10 @@ export type AdminCommand =
       readonly busPort: string | null;
     }
   | { readonly kind: "forget"; readonly nodeId: string }
-  /** `dbEmpty`: no slot has keys. */
+  /** CLUSTER REPLICATE. `dbEmpty` is true if this node has no keys. */
   | { readonly kind: "replicate"; readonly nodeId: string; readonly dbEmpty: boolean }
   | { readonly kind: "failover"; readonly mode: "normal" | "force" | "takeover" }
-  /** FAILOVER LOSE-DATA */
+  /** CLUSTER FAILOVER LOSE-DATA, which lets a durable shard continue although confirmed writes may be lost. */
   | { readonly kind: "acceptLoss" }
   | { readonly kind: "replicateNoOne" }
   | { readonly kind: "reset"; readonly hard: boolean; readonly dbEmpty: boolean }
@@ -75,11 +89,14 @@ export type AdminCommand =
       readonly keysInSlot: number;
       readonly informsReplicas?: boolean;
     }
-  /** Another node has sent all data of these slots, and accepts no more writes to them. */
+  /**
+   * Take ownership of these slots. The source of their migration has sent all their data, and accepts no more writes to
+   * them.
+   */
   | { readonly kind: "takeSlots"; readonly slots: readonly number[] }
-  /** A node that was offered slots has failed, and we keep them. */
+  /** The target of a migration failed after we offered it our slots. Raise our config epoch, so that we keep them. */
   | { readonly kind: "keepSlots" }
-  /** The owner of these slots has all their keys, and ours are copies. */
+  /** Delete our keys in these slots. They are only copies, because the slots' owner has all of the keys. */
   | { readonly kind: "dropSlots"; readonly slots: readonly number[] }
   | { readonly kind: "setConfigEpoch"; readonly epoch: string }
   | { readonly kind: "bumpEpoch" }
@@ -92,7 +109,10 @@ export type ClusterEvent =
   | { readonly kind: "tick" }
   /** The process was stopped for longer than the node timeout. Sent before any other event after that. */
   | { readonly kind: "stalled" }
-  /** `ClusterCore.leaseEndMs` has passed. Sent before any client's command runs after that. */
+  /**
+   * The lease to accept writes has expired (`ClusterCore.leaseEndMs`). The shell sends this before it runs any further
+   * client command.
+   */
   | { readonly kind: "leaseEnded" }
   /** A link requested by `openLink` is connected. The addresses are those of the socket. */
   | {
@@ -119,7 +139,10 @@ export type ClusterEvent =
       readonly linkId: LinkId;
       readonly messages: readonly BusMessage[];
     }
-  /** It brings our own replication offset, so a settled node whose replication works needs no `replication` before it. */
+  /**
+   * A short ping has arrived. The event includes our own replication offset, so a settled node with working replication
+   * needs no `replication` event before it.
+   */
   | {
       readonly kind: "shortPing";
       readonly linkId: LinkId;
@@ -134,7 +157,10 @@ export type ClusterEvent =
   | { readonly kind: "replication"; readonly facts: ReplicationFacts }
   /** Our primary has told us the ID of our shard. */
   | { readonly kind: "shardId"; readonly shardId: string }
-  /** This node belongs to a site. `voterIds`: see `electorate/choose.ts`. `isUnfit`: its box should get no primary. */
+  /**
+   * Orders from the box that manages this node in a site. `voterIds` are the voters that the boxes have named
+   * (`electorate/choose.ts`). `isUnfit` means that replicas on other boxes should be elected first.
+   */
   | {
       readonly kind: "site";
       readonly voterIds: readonly string[] | null;
@@ -151,7 +177,7 @@ export type ClusterEvent =
       readonly slotsWithKeys: readonly number[];
       readonly hasLostData?: boolean;
     }
-  /** An operator has replaced the data files: what our replicas had before does not count. */
+  /** An operator has restored the data files, so our replicas' earlier data must not be treated as newer than ours. */
   | { readonly kind: "dataRestored" }
   /** This primary has told a replica the ID of its replication history. */
   | {
@@ -161,7 +187,7 @@ export type ClusterEvent =
       /** The address of the replica, if it is known. */
       readonly replica?: string | undefined;
     }
-  /** After a restart without our last writes: a replica that still has them asks for synchronization. */
+  /** This primary has lost its last writes in a restart, and a replica that still has them is asking to synchronize. */
   | { readonly kind: "replicaAhead" }
   /** Clients have sent PUBLISH (for all nodes) or SPUBLISH (for the nodes of our shard). */
   | { readonly kind: "publish"; readonly body: PublishBody }

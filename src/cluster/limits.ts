@@ -7,26 +7,33 @@ export const tickMs = 100;
 /** In a healthy cluster, a tick may come late by the node timeout divided by this. */
 export const tickSlackFraction = 16;
 
-/** A node is settled when nothing has changed for a node timeout, and for at least this long. */
+/**
+ * A node becomes settled, and then ticks less often, when nothing has changed for a node timeout. This is the minimum
+ * for that quiet period.
+ */
 export const settleMsMin = 3000;
-/** A pong that takes longer counts as a change. */
+/** A pong that takes longer than this is a sign of trouble, and ends the node's settled state. */
 export const promptPongMsMax = 250;
-/** Outside a site, a larger cluster never settles. Its gossip saves most pings, and short pings carry no gossip. */
+/**
+ * Outside a site, a cluster with more nodes than this never settles, so it never uses short pings. In a large cluster,
+ * gossip makes most pings unnecessary, and short pings carry no gossip.
+ */
 export const settledNodesMax = 16;
 /**
- * The longest time between two ticks of a settled node, and the same as a fraction of the node timeout. It is slightly
- * more than a second, so that the round for the node's other once-a-second work comes first and serves both.
+ * The longest interval between two ticks of a settled node. It is also limited to the node timeout divided by
+ * `settledTickFraction`. It is slightly over a second, so that the node's other once-a-second work is due first, and
+ * one wake-up serves both.
  */
 export const settledTickMsMax = 1020;
 export const settledTickFraction = 4;
-/** Most ticks of a settled node only send pings. It does the rest of a tick this often. */
+/** How often a settled node runs a full tick. Its other ticks only send pings. */
 export const fullTickPeriodMs = 5000;
-/** Between short pings, a link gets a full one this often. */
+/** How often a full ping is sent on a link that otherwise uses short pings. */
 export const fullPingPeriodMs = 30_000;
 
 /**
- * A tick that is late by the node timeout divided by `lateTickFraction` shows overload. For `overloadNodeTimeouts` after
- * it, silent links are kept `overloadPatience` times as long.
+ * A node counts as overloaded when a tick is late by the node timeout divided by `lateTickFraction`. For the next
+ * `overloadNodeTimeouts` node timeouts, it waits `overloadPatience` times as long before it closes a silent link.
  */
 export const lateTickFraction = 8;
 export const overloadNodeTimeouts = 2;
@@ -35,13 +42,16 @@ export const overloadPatience = 8;
 /** How often a random peer is pinged, and the number of candidates: the one with the oldest pong is chosen. */
 export const randomPingPeriodMs = 1000;
 export const randomPingCandidates = 5;
-/** In a settled cluster that ping is left out if the peer was heard within the node timeout divided by this. */
+/**
+ * In a cluster without recent changes, the random ping is skipped if the peer sent a message within the node timeout
+ * divided by this.
+ */
 export const recentMessageFraction = 4;
 
 /** A handshake times out after the node timeout, but not before this time. */
 export const handshakeTimeoutMinMs = 1000;
 
-/** A node that has been met and does not connect gets another MEET this often. */
+/** How often MEET is repeated to a node that has answered our handshake but has not connected back to us. */
 export const meetRepeatPeriodMs = 1000;
 
 /** A failure report is valid for this many node timeouts (CLUSTER_FAIL_REPORT_VALIDITY_MULT). */
@@ -69,23 +79,29 @@ export const electionTimeoutNodeTimeouts = 2;
 /** An election starts after a fixed delay, in which FAIL spreads, plus a random one, plus one per rank. */
 export const electionDelayMs = 500;
 export const electionDelayRandomMs = 500;
-/** The delay if there is no other candidate. */
+/** The delay before an election starts if the replica is the only candidate. */
 export const singleCandidateDelayMs = 100;
 export const electionDelayPerRankMs = 1000;
-/** Replicas of several shards that have split the votes ask again, so far apart. It doubles with each attempt. */
+/**
+ * The spacing between the retries of replicas from different shards that have split the votes. It doubles with each
+ * attempt.
+ */
 export const splitVoteDelayMs = 200;
 
-/** Listed voters are at least a primary and two replicas. Replicas beyond the maximum do not vote, but may be elected. */
+/**
+ * The size limits of a voter list. The minimum is a primary and two replicas. Replicas beyond the maximum do not vote,
+ * but may be elected.
+ */
 export const listedVotersMin = VOTERS_MIN;
 export const listedVotersMax = 15;
 /**
- * The delay per rank among listed voters, and before they ask again. They have exchanged their offsets with their reports
- * of the failure, and refuse a replica that has less data, so they need no random delay.
+ * The election delay per rank in a shard with a voter list, also used for retries. No random delay is needed there: the
+ * voters have exchanged their offsets along with their failure reports, and refuse a replica that has less data.
  */
 export const listedElectionDelayMs = 400;
 /**
- * After its vote, a listed voter supports no other replica for this long, not even itself. With a pause of node timeouts,
- * three replicas that have each voted for the next one would block each other for ever.
+ * After voting, a node on a voter list votes for no other replica for this long, not even for itself. With the usual
+ * pause of two node timeouts, three replicas that had each voted for the next would block each other forever.
  */
 export const listedVotePauseMs = 1000;
 
@@ -98,10 +114,16 @@ export const cannotFailoverQuietMs = 5000;
 
 /** A manual failover times out after this. */
 export const manualFailoverTimeoutMs = 5000;
-/** After that, the primary waits at most so long for a silent replica that may have won. */
+/**
+ * After a manual failover times out, the primary keeps writes paused for at most this long while the replica is silent
+ * and may have won.
+ */
 export const manualFailoverSilenceMsMax = 5000;
 
-/** A replica takes over only if its primary stays paused for this long, so that the primary is notified in time. */
+/**
+ * In a manual failover, the replica takes over only if at least this much of its primary's pause remains, so that the
+ * primary is notified before it resumes writes.
+ */
 export const manualFailoverMarginMs = 500;
 
 /**
@@ -114,7 +136,10 @@ export const handOverNodeTimeouts = 6;
 /** How long a primary must be without working replicas before one migrates to it. */
 export const migrationDelayMs = 5000;
 
-/** How often a lost node is looked for by its hostname, and for how long: the name may lead to no node. */
+/**
+ * How often we try to connect to an unreachable node by its hostname, and the timeout of each attempt. The name may no
+ * longer lead to any node.
+ */
 export const nameLookupPeriodMs = 2000;
 export const nameLookupTimeoutMs = 1000;
 
@@ -134,7 +159,9 @@ export const rejoinDelayMaxMs = 5000;
 export const gossipEntriesMin = 3;
 export const gossipNodesFraction = 10;
 
-/** For this long after a handshake, gossip names all nodes, if there are at most so many. */
+/**
+ * For this long after a handshake, gossip lists all known nodes, provided that there are at most `introducedNodesMax`.
+ */
 export const introductionMs = 1000;
 export const introducedNodesMax = 64;
 
@@ -154,50 +181,79 @@ export const busPortIncrement = 10_000;
 /** New nodes in gossip are ignored when this many are known. Redis Cluster is designed for up to 1000. */
 export const nodesMax = 4096;
 
-/** Within one event, a decision may make the next one due at most this many times. */
+/** The maximum number of rounds of follow-up work within one event, where one step of a failover triggers the next. */
 export const dueWorkRoundsMax = 8;
 
-/** A primary that has restarted waits at most so long for its replicas before it accepts writes (`hand-over.ts`). */
+/** The longest time that a restarted primary waits for its replicas before it accepts writes (`hand-over.ts`). */
 export const replicaWaitMsMax = 8000;
-/** The same if its files are in doubt. The replica probably has the better copy, and small machines start slowly. */
+/**
+ * The longest time that a restarted primary waits for its replicas if its own files may be incomplete. A replica
+ * probably has the better copy then, and small machines start slowly.
+ */
 export const replicaWaitAfterLossMsMax = 30_000;
 
 /**
- * In a site, a primary confirms writes for this long after a ping that the majority has answered. It pings the voters this
- * often. Once they have agreed on short pings, `settledTickMsMax` is enough, so an interruption of 0.8 s can delay writes.
+ * In a site, a primary confirms writes for `leaseMs` after sending pings that a majority has answered. It pings the
+ * voters every `leasePingPeriodMs`. With short pings, the interval grows to `settledTickMsMax`, so an interruption of
+ * 0.8 s can already delay writes.
  */
 export const leaseMs = 1800;
 export const leasePingPeriodMs = 500;
-/** A voter pings a primary itself when it has missed such a ping for this long. */
+/**
+ * If a voter has heard nothing for this long from a primary that should send it lease pings, it pings that primary
+ * itself.
+ */
 export const leaseSilenceMsMax = settledTickMsMax;
 
-/** In a site, a replica that lacks writes of this age is not current. Offsets are noted this often. */
+/**
+ * In a site, a replica no longer counts as current if it lacks writes older than `lagMsMax`. To measure that, each
+ * primary's offset is sampled every `offsetSamplePeriodMs`.
+ */
 export const lagMsMax = 2000;
 export const offsetSamplePeriodMs = 250;
 
-/** A replica on an unfit box lets the others go first by this time. */
+/** Extra election delay for a replica whose box has disk or clock trouble, so that other replicas go first. */
 export const unfitElectionDelayMs = 2500;
 
-/** In the durable mode, new writes wait while earlier ones have not been confirmed for this long. */
+/** In durable mode, new writes are held back once an earlier write has been waiting this long for its commit. */
 export const durableLagMsMax = 1000;
 
-/** Large writes may take longer than the node timeout: as long as with a link or disk of this speed. */
+/**
+ * The link or disk speed that durable mode assumes for its timeout. A large write may exceed the node timeout by the
+ * time that its transfer takes at this speed.
+ */
 export const durableBytesPerMs = 1000;
 
-/** A replica that was told to leave its shard asks for this long not to be counted any more. */
+/**
+ * For this long after CLUSTER REPLICATE NO ONE, a durable replica asks the leader to remove it from the member list.
+ */
 export const durableLeaveMs = 10_000;
 
-/** The scripts that a site keeps: those that programs use by their SHA-1, and those that were only sent with EVAL. */
+/**
+ * Limits on the total size of the Lua scripts that a site shares: one for scripts that clients use by their SHA-1, and
+ * one for scripts that were only sent with EVAL.
+ */
 export const namedScriptsBytesMax = 2 * 1024 * 1024;
 export const evalScriptsBytesMax = 512 * 1024;
-/** A longer script is not shared, because it would delay the pings on its link. */
+/**
+ * The largest script that is shared with the other nodes of a site. A larger one would delay the pings on the bus link.
+ */
 export const sharedScriptBytesMax = 256 * 1024;
-/** Each script counts as this much more than its text, which also limits the number of scripts. */
+/**
+ * Added to each shared script's length when it is counted against the size limits, so that they also bound the number
+ * of scripts.
+ */
 export const scriptOverheadBytes = 1024;
-/** A node may send this much to each peer at once, and then at this rate. Each of its three kinds of news has such a budget. */
+/**
+ * Burst size and refill rate of the token buckets that limit how much shared setup a node sends to each peer. There are
+ * three buckets: for scripts used by SHA-1, for EVAL scripts, and for flushes and keyspace event settings.
+ */
 export const setupBurstBytes = 2 * 1024 * 1024;
 export const setupBytesPerSecond = 1024;
-/** After this wait for a script, a node asks the next peer. */
+/** How long a node waits for a script that it has requested from a peer, before it asks the next peer. */
 export const scriptRequestMsMax = 5000;
-/** A peer that leaves a greeting unanswered for this long is taken for one of an earlier release. */
+/**
+ * A peer that does not answer the "greeting" message (`setup/messages.ts`) within this time is assumed to run an
+ * earlier release.
+ */
 export const greetingReplyMsMax = 1000;

@@ -13,7 +13,7 @@ export interface ClusterOptions {
   readonly busPort: number;
   /** `tls-cluster`: `port` above is a TLS port, and so are the ports in MEET and gossip. */
   readonly tls: boolean;
-  /** `cluster-secret-tls yes`: the usual ports take TLS, too. */
+  /** True with `cluster-secret-tls yes`, when the ordinary ports also accept TLS connections. */
   readonly hasEitherPorts?: boolean;
   /** `cluster-announce-ip`; "": learned from the first MEET. */
   readonly announceIp: string;
@@ -52,6 +52,9 @@ export interface ClusterOptions {
   readonly asksForVotes: boolean;
   /** `cluster-durable`. Once on, the mode stays on. */
   readonly isDurable?: boolean;
-  /** `repl-ping-replica-period`. Data may be older by this time and still be promoted. */
+  /**
+   * `repl-ping-replica-period`. It is added to the maximum age that a replica's data may have for the replica to be
+   * promoted.
+   */
   readonly replicaPingPeriodMs: number;
 }

@@ -7,11 +7,14 @@ import type { ClusterEvent } from "./events.ts";
 
 type SendModule = Extract<ClusterEvent, { kind: "sendModule" }>;
 
-/** A message that may be too long must be a run of its own. */
+/**
+ * Sends a batch of published messages to the other nodes. An oversized batch is dropped as a whole, so the caller must
+ * put a very large message in a batch of its own.
+ */
 export function publish(context: ClusterContext, body: PublishBody): void {
   const bytes = HEADER_BYTES + body.items.length;
   if (bytes > busMessageBytesMax) {
-    // The receivers would close the link, and lose the other messages on it.
+    // Drop the oversized message. Its receivers would close the link, and lose the other messages on it.
     context.log("warning", `A published message of ${bytes} bytes is not sent to other nodes.`);
     return;
   }

@@ -80,7 +80,8 @@ export function onMessage(context: ClusterContext, linkId: LinkId, message: BusM
       return;
     case "mfStart":
       if (sender === null) return;
-      // A replica that has just joined may not have sent a PING yet.
+      // Take the sender's role from this header, because a replica that has just joined may not have announced it in a
+      // PING yet.
       if (sender.slotCount === 0 && message.primaryId === context.myself.id) {
         setNodeAsReplica(context, sender, context.myself);
       }
@@ -111,7 +112,8 @@ function noteHeader(context: ClusterContext, sender: ClusterNode, message: BusMe
   if (sender.inHandshake || sender === myself) return;
   state.forgotten.delete(sender.id);
   state.currentEpoch = Math.max(state.currentEpoch, message.currentEpoch);
-  // A replica shows the epoch of its primary. If it is elected, it may claim slots with a smaller one of its own.
+  // Record the config epoch only for primaries. A replica sends its primary's epoch, and if it is elected, it may claim
+  // slots with a lower epoch of its own.
   if (message.primaryId === "" && message.configEpoch > sender.configEpoch) {
     sender.configEpoch = message.configEpoch;
     context.due.save = true;
@@ -136,7 +138,8 @@ function onPing(
       onMeetFromUnknownNode(context, link, message);
       learnFromGossip(context, body.gossip, null);
     }
-    // Redis 7.0 mostly sends no extensions, and would log a warning about this one.
+    // Report forgotten nodes only to peers that send extensions themselves. Redis 7.0 usually does not, and would log a
+    // warning about this extension.
     const mayTell = sender !== null && (message.messageFlags & MessageFlag.extensions) !== 0;
     sendPing(context, link, "pong", mayTell ? forgottenAmong(context, body.gossip) : {});
     // A voter that connects during our election may have ignored the request, because it did not know us yet.
@@ -166,14 +169,18 @@ function onPing(
   reviseList(context);
   learnFromGossip(context, body.gossip, sender);
   noteNames(context, sender, body.extensions);
-  // A peer that has just started reports none of its nodes as down, so it may have brought a forgotten one back.
+  // A peer that has just started reports no node as down, so its earlier gossip may have made us add a forgotten node
+  // again. Forget that node once more when it is reported as down.
   const { forgotten: returned = [] } = forgottenAmong(context, body.gossip);
   for (const { nodeId, seconds } of [...returned, ...(body.extensions.forgotten ?? [])]) {
     onForgotten(context, nodeId, seconds);
   }
 }
 
-/** A primary may lack the durable mode because it is an old image, or was forced. It would confirm writes by itself. */
+/**
+ * Records the sender's durable-mode status. If our primary sends none, we declare it failed, because it would confirm
+ * writes without a majority. That happens if it runs from an old image, or was promoted by force.
+ */
 function noteStatus(
   context: ClusterContext,
   link: Link,
@@ -188,27 +195,29 @@ function noteStatus(
     sender.statusMs = context.nowMs;
     return;
   }
-  // The mode ends only with the process. On an older link, this is a late message from before the switch.
+  // A node cannot leave durable mode without restarting, which creates new links. So on a link that is older than the
+  // sender's last status, this is just a late message from before the mode was turned on.
   if (link.createdMs <= sender.statusMs) return;
   durable.core.peers.delete(sender.id);
   if (sender !== myself.primary || !context.electorate.needsStatusOfPrimary) return;
   if (sender.slotCount === 0) return;
   if (!sender.isFailed)
     context.log("warning", "The master lacks the durable mode, so it counts as failed.");
-  // It accepts no writes for a while after each report.
+  // Repeat the FAIL message every time, because each one makes the primary refuse writes for a while.
   declareFailed(context, sender);
 }
 
 function noteRole(context: ClusterContext, sender: ClusterNode, message: BusMessage): void {
   const { primaryId, configEpoch, slots } = message;
   if (primaryId === "") {
-    // As a failed primary it would be replaced at once, and its successor perhaps again, without end.
+    // Clear the FAIL flag of a replica that has taken over. Otherwise it would be replaced at once as a failed primary,
+    // and the same could happen to each successor.
     if (sender.isReplica && sender.isFailed) clearFailure(context, sender, "it has taken over");
     setNodeAsPrimary(context, sender);
     return;
   }
-  // A replaced primary may be heard before its successor. Its header has the successor's claim, so the slots need not be
-  // without an owner meanwhile.
+  // We may hear from a demoted primary before we hear from its successor. Its header carries the successor's slots and
+  // epoch, so apply them now rather than leave the slots unassigned.
   if (sender.slotCount > 0 && configEpoch > sender.configEpoch && primaryId !== context.myself.id) {
     onUpdate(context, { type: "update", nodeId: primaryId, configEpoch, slots });
   }
@@ -231,7 +240,7 @@ function noteSlots(
   if (message.configEpoch === context.myself.configEpoch) resolveEpochCollision(context, sender);
 }
 
-/** Stores the names that the sender announces. It has no others. */
+/** Stores the hostname, client addresses and client ports that the sender announces, and clears those that it omits. */
 function noteNames(
   context: ClusterContext,
   sender: ClusterNode,
@@ -252,7 +261,7 @@ function noteNames(
   context.due.save = true;
 }
 
-/** Flags that only count from the node itself, because elections depend on them. */
+/** Flags for which a node's own messages are authoritative, rather than gossip, because elections depend on them. */
 const ownFlags = NodeFlag.noFailover | NodeFlag.witness;
 
 function noteOwnFlags(context: ClusterContext, sender: ClusterNode, flags: number): void {

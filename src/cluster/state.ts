@@ -48,7 +48,7 @@ export interface Link {
   remoteIp: string;
 }
 
-/** The bitmap of all nodes that never had a slot. */
+/** One empty slot bitmap, shared by all nodes that have never had a slot. */
 const noSlots = emptySlots();
 
 /** A node of the cluster; our own node is one too. Times are in milliseconds; 0 means never. */
@@ -59,10 +59,10 @@ export class ClusterNode {
   plainPort = 0;
   busPort = 0;
   hostname = "";
-  /** The addresses that clients are shown; "": `ip`. */
+  /** The addresses that clients are shown. If one is "", `ip` is shown instead. */
   clientIpv4 = "";
   clientIpv6 = "";
-  /** The ports that clients are shown; 0: those above. */
+  /** The ports that clients are shown. If one is 0, `port` or `plainPort` is shown instead. */
   clientPort = 0;
   clientTlsPort = 0;
   configEpoch = 0;
@@ -72,44 +72,59 @@ export class ClusterNode {
   private slotBitsShared = true;
   primary: ClusterNode | null = null;
   readonly replicas: ClusterNode[] = [];
-  /** When the ping was sent that has no pong yet. 0: none is pending. */
+  /** When we sent the ping that is still unanswered, or 0 if none is pending. */
   pingSentMs = 0;
   pongReceivedMs = 0;
-  /** When the last ping was sent that has got its pong. */
+  /** When we sent the latest ping that this node has answered. */
   answeredMs = 0;
   /** When any message last came from this node. */
   dataReceivedMs = 0;
   /** When we learned that the node has failed. 0: before our start. */
   failedMs = 0;
-  /** Since when this primary shows an epoch from before the one that we know (`old-file.ts`); 0: it does not. */
+  /**
+   * When this primary began to announce a lower config epoch than the one we know for it (`old-file.ts`), or 0 if it
+   * does not.
+   */
   outdatedMs = 0;
   /** When we last sent it MEET after our handshake; 0: it knows us, or we did not start the handshake. */
   introducedMs = 0;
-  /** When the node was last looked for by its hostname. */
+  /** When we last tried to connect to the node by its hostname. */
   lookedUpMs = 0;
   /** When we last voted for a replica of this primary. */
   votedMs = 0;
-  /** The ID of the replica that got that vote; empty when one has taken over since. */
+  /** The ID of this primary's replica that we last voted for. It is cleared when one of its replicas takes over. */
   votedFor = "";
   /** Since when this primary has had no working replica. */
   orphanedMs = 0;
   replicationOffset = 0;
-  /** The last offset that the node showed as a replica. */
+  /** The last replication offset that the node reported while it was a replica. */
   offsetAsReplica = 0;
-  /** The last offsets of a primary in a site, the oldest first (`lag.ts`). */
+  /**
+   * Recent samples of the node's replication offset, oldest first. They are kept only for primaries in a site
+   * (`lag.ts`).
+   */
   readonly offsetSamples: { readonly atMs: number; offset: number }[] = [];
-  /** The `gossipCount` of the last message that picked this node. */
+  /**
+   * The `gossipCount` of the last message for whose gossip this node was picked. It prevents duplicate entries in one
+   * message.
+   */
   gossipMark = 0;
   /** The slots in the last message of this node. A replica shows those of its primary. */
   shownSlots: Uint8Array | null = null;
-  /** From the last message of this node, and the list from its last ping (`listing.ts`). */
+  /**
+   * Whether the node supports voter lists, according to its last message. `shownList` is the voter list in its last
+   * ping (`listing.ts`).
+   */
   stance: Stance | undefined = undefined;
   shownList: VoterList | null = null;
-  /** That list is its own and not empty, and the node accepts no writes. */
+  /**
+   * True if the node's last ping carried a non-empty voter list that it created itself, and showed that it is not
+   * accepting writes.
+   */
   lacksListedMajority = false;
-  /** When it last showed that it has the durable mode. */
+  /** When we last received a durable-mode status from this node. */
   statusMs = 0;
-  /** When we put this node on our list. */
+  /** When we added this node to our voter list. */
   listedMs = 0;
   link: Link | null = null;
   inboundLink: Link | null = null;
@@ -225,20 +240,23 @@ export class ClusterState {
   /** The replication ID that our replicas were told last; "": none. */
   sharedHistory = "";
   sharedOffset = 0;
-  /** nodes.conf was found to be old (`file/old-file.ts`), and the node has not served since. This survives a restart. */
+  /**
+   * True if nodes.conf was found to be outdated (`file/old-file.ts`), and the node has not served clients since. The
+   * flag survives a restart.
+   */
   wasSetBack = false;
-  /** For a replica only: a primary always holds its own data. */
+  /** Whose data this node holds. It matters only on a replica, because a primary always holds its own data. */
   heldData: HeldData = "current";
-  /** For a replica only: its append-only file has followed its primary (`failover/own-file.ts`). */
+  /** True on a replica whose append-only file has kept up with its primary's writes (`failover/own-file.ts`). */
   fileFollows = false;
   state: "ok" | "fail" = "fail";
   /** Primaries with at least one slot, counted when the cluster's health was last checked. */
   size = 1;
   /** The last list of voters that we have made or accepted. */
   voterList: VoterList | null = null;
-  /** Null without the durable mode. Its members take the place of that list. */
+  /** The durable-mode state, or null if the mode is off. Its member list takes the place of `voterList`. */
   durable: Durable | null = null;
-  /** In a site of several shards: the one node of each box that votes. */
+  /** In a site with several shards: the IDs of the voters, one node per box. */
   boxVoterIds: readonly string[] | null = null;
   /** Nodes in PFAIL, counted by the last tick. Gossip contains all of them. */
   suspectedCount = 0;
@@ -247,7 +265,7 @@ export class ClusterState {
     this.nodes.set(myself.id, myself);
   }
 
-  /** All nodes. The list never changes, so nodes may be added and removed while it is used. */
+  /** An immutable snapshot of all known nodes, so callers may add and remove nodes while they iterate over it. */
   get nodeList(): readonly ClusterNode[] {
     this.listed ??= [...this.nodes.values()];
     return this.listed;
@@ -343,8 +361,9 @@ export class ClusterState {
   }
 
   /**
-   * Gives slots to a node, whoever has them, or to none. In a failover this is a large part of all slots, while clients
-   * wait, and the runtime has not compiled this code yet. So there are no calls for each slot.
+   * Assigns slots to `owner` regardless of their current owners, or unassigns them if `owner` is null. It avoids a
+   * function call per slot, because a failover moves a large share of all slots while clients wait, before this code is
+   * JIT-compiled.
    */
   give(slots: Uint8Array, owner: ClusterNode | null): void {
     const { unclaimed, owners } = this;

@@ -47,7 +47,8 @@ export function onTick(context: ClusterContext): void {
   updateSettled(context);
   context.wasSettled = context.isSettled;
   noteOffset(context, myself, context.facts.offset, state.state === "ok");
-  // Each tick after a sleep pings, even early. That keeps the pings in step with whatever else wakes the node.
+  // After a long interval between ticks, send the lease pings even if they are not due yet. That aligns them with
+  // whatever else wakes the node.
   if (context.isSettled && needsLease(context))
     pingForLease(context, hasSlept ? 0 : leasePingPeriodMs);
   if (needsFullTick(context)) {
@@ -62,7 +63,10 @@ export function onTick(context: ClusterContext): void {
   }
 }
 
-/** A settled node has no link to open, nobody to suspect and no election to advance. But a durable write may be overdue. */
+/**
+ * Returns true if this tick must do more than send pings. A settled node usually need not: it has no link to open, no
+ * node to suspect and no election to advance. But it must still check whether a durable write is overdue.
+ */
 function needsFullTick({ isSettled, nowMs, lastFullTickMs, state }: ClusterContext): boolean {
   if (!isSettled || nowMs - lastFullTickMs >= fullTickPeriodMs) return true;
   const { durable } = state;
@@ -153,7 +157,8 @@ function connectNodes(context: ClusterContext): void {
 /** Pings, out of a few random peers, the one with the oldest pong. So every node gets a ping regularly. */
 function pingOldestIfDue(context: ClusterContext): void {
   const { nowMs, nextRandomPingMs } = context;
-  // In a settled site, the leases already show that the primaries are alive, and there is no news to spread.
+  // A settled site needs no random pings: the lease pings already show that the primaries are alive, and there are no
+  // changes to spread.
   if (nowMs < nextRandomPingMs || (context.isSettled && context.site !== null)) return;
   // The next time is counted from when this ping was due, so that late ticks do not make pings rarer.
   const dueMs = nextRandomPingMs + randomPingPeriodMs;
@@ -171,7 +176,10 @@ function pingOldestIfDue(context: ClusterContext): void {
   probe(context, oldest, oldest.link);
 }
 
-/** When nothing has changed for long, a ping only shows that the peer is alive. A recent message from it does that, too. */
+/**
+ * Returns true if the random ping can be skipped. When nothing has changed for a node timeout, it would only show that
+ * the peer is alive, which a recent message from the peer shows too.
+ */
 function isPingNeedless(
   { nowMs, changedMs, options, state }: ClusterContext,
   peer: ClusterNode,
@@ -182,30 +190,31 @@ function isPingNeedless(
 }
 
 /**
- * Closes a link on which nothing has arrived for half the timeout: perhaps only the connection is broken. An overloaded
- * node waits longer, because it may just not have read the reply. New links would add to its load, with TLS by so much
- * that more links fall silent and the cluster never recovers.
+ * Closes a link on which nothing has arrived for half the node timeout, in case only the connection is broken. An
+ * overloaded node waits longer, because it may simply not have read the reply yet. Reconnecting would add to its load;
+ * with TLS, so much that more links would fall silent and the cluster would never recover.
  */
 function replaceSilentLink(context: ClusterContext, node: ClusterNode): void {
   const { nowMs, options, overloadedUntilMs } = context;
   const { link, pingSentMs, dataReceivedMs } = node;
   if (link === null || pingSentMs === 0) return;
   const timeoutMs = options.nodeTimeoutMs * (nowMs < overloadedUntilMs ? overloadPatience : 1);
-  // The lease needs pongs, so it does not help that the node's own link still works.
+  // A lease needs pongs on our outbound link, so messages that still arrive on the peer's link to us do not count then.
   const silentMs =
     nowMs - (needsLease(context) ? pingSentMs : Math.max(pingSentMs, dataReceivedMs));
   if (nowMs - link.createdMs > timeoutMs && silentMs > timeoutMs / 2) closeLink(context, link);
 }
 
 /**
- * The node timeout is counted from the first ping that gets no answer. So that rare ticks do not delay a failover, a settled
- * node sends the pings that would become due before its next tick. Any node reacts when a primary's pings for the lease stop.
+ * Returns true if it is time to ping the node. The node timeout runs from the first unanswered ping. So a settled node,
+ * whose ticks are rare, sends early any ping that would be due before its next tick; otherwise a failover would be
+ * delayed. A ping is also due when a primary's lease pings to us have stopped.
  */
 function isPingDue(context: ClusterContext, node: ClusterNode): boolean {
   const { nowMs, options, myself } = context;
   const earlyMs = context.isSettled ? settledTickMs(context) - tickMs : 0;
   if (nowMs - node.pongReceivedMs > options.nodeTimeoutMs / 2 - earlyMs) return true;
-  // The node's own pings say nothing about the link that we have opened.
+  // Ping now and then even if the peer keeps pinging us, because its pings do not show that our outbound link works.
   if (context.isSettled && nowMs - node.answeredMs >= fullPingPeriodMs) return true;
   const isSilent = nowMs - node.dataReceivedMs > leaseSilenceMsMax;
   return isSilent && getsLeasePings(context, myself, node);
@@ -216,7 +225,7 @@ function checkNode(context: ClusterContext, node: ClusterNode): void {
   replaceSilentLink(context, node);
   if (node.link !== null) {
     const overdue = node.pingSentMs === 0 && isPingDue(context, node);
-    // The replica that takes over from us is waiting for our offset.
+    // During a manual failover, ping the replica on every tick, because it is waiting for our offset.
     const needsOffset = manual.endMs !== 0 && myself.isPrimary && manual.replica === node;
     if (overdue || needsOffset) {
       probe(context, node, node.link);
@@ -225,7 +234,7 @@ function checkNode(context: ClusterContext, node: ClusterNode): void {
   }
   if (!suspectIfOverdue(context, node)) return;
   tellReplicas(context, node);
-  // The reports of the others may be here already.
+  // Check for a quorum at once, because the other nodes' failure reports may have arrived already.
   markFailingIfAgreed(context, node);
 }
 

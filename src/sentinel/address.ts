@@ -1,7 +1,11 @@
+/** Validates a host and a port that a sentinel has been given. */
 import type { Address } from "../base/net/address.ts";
 import { PORT_MAX } from "../base/net/ip.ts";
 
-/** Returns undefined without a host, or for what is no port. A host is a name only with `resolve-hostnames`. */
+/**
+ * Returns the address, or undefined if the host is missing or the port is invalid. The host is not checked here,
+ * although a sentinel uses hostnames only with `resolve-hostnames`.
+ */
 export function addressOf(
   host: string | undefined,
   portText: string | undefined,

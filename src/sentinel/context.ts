@@ -1,4 +1,7 @@
-/** What all parts of the core use: the state, the time of the current event, and its effects. */
+/**
+ * The context that all parts of the Sentinel core share: the state, the time of the current event, and the effects
+ * collected so far.
+ */
 
 import { sentinelNamesMax, sentinelScriptsMax, sentinelWarningsMax } from "../base/limits.ts";
 import type { LogLevel } from "../base/log.ts";

@@ -1,6 +1,7 @@
 /**
- * The Sentinel core: the protocol of one sentinel as a pure state machine. It gets an event and the time, and returns
- * effects. After each event, the group that it concerns does all that is possible, so a failover waits for no tick.
+ * The Sentinel core: the protocol of one sentinel as a pure state machine. `driver.ts` passes it an event and the time,
+ * and it returns effects. After each event, the affected group (a primary and its replicas) is advanced as far as
+ * possible, so a failover never has to wait for the next tick.
  * Source: Redis's documentation, "High availability with Redis Sentinel".
  */
 import { unreachable } from "../base/assert.ts";

@@ -1,4 +1,7 @@
-/** Gives the core its events, and performs its effects with links of `src/resp/`. The process and the simulator use it. */
+/**
+ * Feeds events to the Sentinel core, and performs its effects over the RESP connections of `src/resp/`. Both the real
+ * sentinel process and the simulator use it.
+ */
 
 import { assert, unreachable } from "../base/assert.ts";
 import { sentinelReplyBytesMax } from "../base/limits.ts";

@@ -1,4 +1,7 @@
-/** What the Sentinel core is told, and what it returns. `driver.ts` translates both. */
+/**
+ * The events that the Sentinel core receives and the effects that it returns. `driver.ts` produces the events and
+ * performs the effects.
+ */
 
 import type { LogLevel } from "../base/log.ts";
 import type { Address } from "../base/net/address.ts";

@@ -1,4 +1,7 @@
-/** Adds, finds and removes groups and their members. The caller saves and announces. */
+/**
+ * Adds, finds and removes groups and their members. A group is a monitored primary with its replicas and sentinels. The
+ * caller is responsible for saving the configuration and announcing the change.
+ */
 
 import { sentinelMembersMax } from "../base/limits.ts";
 import type { Address } from "../base/net/address.ts";

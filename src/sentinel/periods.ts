@@ -1,4 +1,4 @@
-/** The times of the Sentinel protocol, in milliseconds. */
+/** The intervals and timeouts of the Sentinel protocol, in milliseconds. */
 
 /** Those that SENTINEL DEBUG changes, with the defaults of Redis. */
 export function defaultPeriods() {

@@ -1,4 +1,7 @@
-/** Runs the queued scripts, a few at a time. One that exits with 1, or by a signal, is repeated later. */
+/**
+ * Runs the queued notification and client reconfiguration scripts, a few at a time. A script that exits with code 1 or
+ * is killed by a signal is retried later.
+ */
 import { sentinelRunningScriptsMax } from "../base/limits.ts";
 import type { Context } from "./context.ts";
 

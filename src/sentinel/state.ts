@@ -1,4 +1,7 @@
-/** What a sentinel knows. Times are monotonic milliseconds, where 0 means never. Text has one character for each byte. */
+/**
+ * The state of the Sentinel core. Times are monotonic milliseconds, where 0 means never. Strings hold one byte per
+ * character.
+ */
 import type { Address } from "../base/net/address.ts";
 import { defaultPeriods, type Periods } from "./periods.ts";
 import type { Role, ServerInfo } from "./watch/server-info.ts";

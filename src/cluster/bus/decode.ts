@@ -64,7 +64,10 @@ export type DecodedMessage = { message: BusMessage } | { reason: string };
 /** One more than the longest hostname, to detect one that is too long. */
 const HOSTNAME_READ_BYTES = 256;
 
-/** Redis 8 sends its internal secret under the number that Valkey has for the IPv4 address, which is shorter. */
+/**
+ * Length of Redis 8's internal secret. Redis sends it under the extension type that Valkey uses for a node's IPv4
+ * address. An address is shorter, so the length tells them apart.
+ */
 const SECRET_BYTES = 40;
 
 const TYPE_NAMES = Object.keys(MessageType) as MessageTypeName[];
@@ -212,7 +215,7 @@ function readExtensions(wire: Reader, start: number): PingExtensions | undefined
   const unknown: UnknownExtension[] = [];
   const forgotten: { nodeId: string; seconds: number }[] = [];
   const flags = wire.bytes[Header.messageFlags.offset] ?? 0;
-  // Without the flag the counter is undefined: versions before 7.0 did not clear those bytes.
+  // Without the extensions flag, the extension count is garbage: Redis before 7.0 did not clear those bytes.
   let left = (flags & MessageFlag.extensions) === 0 ? 0 : wire.uint16(0, Header.extensions);
   let at = start;
   for (; left > 0; left--) {
@@ -272,7 +275,7 @@ class Reader {
     return undefined;
   }
 
-  /** Returns true when the message has at least `end` bytes. */
+  /** Returns true if the message is at least `end` bytes long. Otherwise it records an error. */
   reaches(end: number): boolean {
     if (end <= this.bytes.length) return true;
     this.refuse(`${this.bytes.length} bytes, but its parts need ${end}`);
@@ -325,7 +328,7 @@ class Reader {
     return this.copy(at + field.offset, at + field.offset + field.bytes);
   }
 
-  /** The `slice` of a Buffer would be a view. */
+  /** Copies a range of the message. It avoids `slice`, which on a Buffer returns a view of the same memory. */
   copy(start: number, end: number): Uint8Array {
     return new Uint8Array(this.bytes.subarray(start, end));
   }

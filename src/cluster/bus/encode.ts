@@ -148,7 +148,9 @@ function writeBody(wire: Writer, body: MessageBody): void {
   }
 }
 
-/** Gives each item a copy of the header. */
+/**
+ * Writes a batch of published messages. Each item becomes a bus message of its own, with a copy of the first header.
+ */
 function writeRun(wire: Writer, items: Uint8Array): void {
   for (let from = 0, to = 0; from < items.length; ) {
     const length = itemBytes(items, from);
@@ -229,7 +231,7 @@ function extensionsBytes(extensions: PingExtensions): number {
   return length;
 }
 
-/** Returns the type and the text of each extension that is a text. */
+/** Returns the type number and the content of each extension whose payload is a string. */
 function textsOf(extensions: PingExtensions): [type: number, text: string][] {
   const texts: [number, string][] = [];
   for (const [name, type] of textExtensions) {
@@ -242,7 +244,9 @@ function textsOf(extensions: PingExtensions): [type: number, text: string][] {
   return texts;
 }
 
-/** Includes a closing NUL, for which Redis always reserves a byte. */
+/**
+ * Returns the encoded size of a string extension, including a terminating NUL, for which Redis always reserves a byte.
+ */
 function textExtensionBytes(text: string): number {
   return EXTENSION_HEADER_BYTES + aligned(text.length + 1);
 }

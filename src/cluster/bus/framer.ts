@@ -10,7 +10,8 @@ import { HEADER_BYTES, Header, SHORT_BYTES, SIGNATURE } from "./layout.ts";
 import { startsShortPing } from "./short-ping.ts";
 
 /**
- * Maximum length of a message in bytes. A longer one ends the link. Only PUBLISH and module messages can come near it.
+ * Maximum length of a message in bytes. A longer one closes the link. Only PUBLISH and module messages can come near
+ * it.
  */
 export const busMessageBytesMax = 64 * 1024 * 1024;
 
@@ -68,7 +69,10 @@ export class BusFramer {
     return typeof length === "string" ? { frames, reason: length } : { frames };
   }
 
-  /** Returns how many bytes must be held before the next step, or an error text. */
+  /**
+   * Returns how many bytes must be buffered for the next step: first the prefix with the length, then the whole
+   * message. Returns an error text if the prefix is invalid.
+   */
   private neededBytes(): number | string {
     return this.heldBytes < PREFIX_BYTES ? PREFIX_BYTES : this.messageLength(this.held, 0);
   }
@@ -78,7 +82,8 @@ export class BusFramer {
     if (this.heldBytes < SHORT_BYTES) return undefined;
     if (this.heldBytes !== this.messageLength(this.held, 0)) return undefined;
     const frame = this.held.subarray(0, this.heldBytes);
-    // The frame is a view of the old buffer, and the current chunk may end with the start of another message.
+    // The buffer cannot be reused: the returned frame is a view of it, and the current chunk may end with the start of
+    // another message, which would overwrite the frame.
     this.held = new Uint8Array(0);
     this.heldBytes = 0;
     return frame;

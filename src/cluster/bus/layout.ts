@@ -42,7 +42,7 @@ export const Header = layout(HEADER_BYTES, {
   plainPort: { offset: 2246, bytes: 2 },
   busPort: { offset: 2248, bytes: 2 },
   flags: { offset: 2250, bytes: 2 },
-  /** 0: ok. 1: fail. */
+  /** The cluster state as the sender sees it: 0 for ok, 1 for fail. */
   state: { offset: 2252, bytes: 1 },
   messageFlags: { offset: 2253, bytes: 3 },
 });
@@ -51,7 +51,7 @@ export const GOSSIP_BYTES = 104;
 export const Gossip = layout(GOSSIP_BYTES, {
   nodeId: { offset: 0, bytes: NODE_ID_BYTES },
   pingSent: { offset: 40, bytes: 4 },
-  /** Whole seconds. */
+  /** Time of the node's last pong, in whole Unix seconds. */
   pongReceived: { offset: 44, bytes: 4 },
   ip: { offset: 48, bytes: ADDRESS_BYTES },
   port: { offset: 94, bytes: 2 },
@@ -66,13 +66,16 @@ export const Gossip = layout(GOSSIP_BYTES, {
 export const EXTENSION_HEADER_BYTES = 8;
 export const EXTENSION_ALIGNMENT = 8;
 export const Extension = layout(EXTENSION_HEADER_BYTES, {
-  /** Includes this header and the padding. */
+  /** Length of the extension in bytes, including this header and the padding. */
   length: { offset: 0, bytes: 4 },
   type: { offset: 4, bytes: 2 },
   unused: { offset: 6, bytes: 2 },
 });
 const EXTENSION_HOSTNAME = 0;
-/** Extensions that contain a text and a closing NUL. The addresses are from Valkey 8.1. */
+/**
+ * Names and type numbers of the extensions that contain a NUL-terminated string. Valkey 8.1 introduced the two client
+ * addresses.
+ */
 export const textExtensions = [
   ["hostname", EXTENSION_HOSTNAME],
   ["clientIpv4", 4],
@@ -94,19 +97,28 @@ export const Forgotten = layout(FORGOTTEN_BYTES, {
   seconds: { offset: 40, bytes: 8 },
 });
 
-/** Atoll's own extension, far from the numbers of Redis and Valkey: a list of voters as text, and a closing NUL. */
+/**
+ * Type number of Atoll's own extension that carries the voter list as a NUL-terminated string. It is far from the
+ * numbers that Redis and Valkey use.
+ */
 export const EXTENSION_VOTERS = 0xa701;
-/** Likewise, the status of a node in the durable mode. */
+/** Type number of Atoll's own extension that carries a node's durable-mode `Status` as a NUL-terminated string. */
 export const EXTENSION_STATUS = 0xa702;
 
-/** Where the header has the sender's stance, and its values. Others would use the low bits of this byte first. */
+/**
+ * Offset of the header byte that says whether the sender supports voter lists (`Stance`), and the bits for that. We use
+ * the high bits, because Redis and Valkey would allocate the low ones first.
+ */
 export const STANCE_OFFSET = Header.messageFlags.offset + 2;
 export const StanceBits = { agrees: 0x80, asks: 0xc0 } as const;
 
-/** In the same byte: the sender is settled, and accepts short pings. */
+/**
+ * Bit of the byte at `STANCE_OFFSET`. It says that the sender is settled (healthy, with no recent change) and accepts
+ * short pings.
+ */
 export const SETTLED_BIT = 0x20;
 
-/** Atoll's own: a short ping. It has no header, and begins with a signature of its own. */
+/** The first bytes of a short ping. Only Atoll has this message, which omits the usual bus header. */
 export const SHORT_SIGNATURE = "RCms";
 export const SHORT_BYTES = 17;
 export const Short = layout(SHORT_BYTES, {
@@ -119,7 +131,7 @@ export const Short = layout(SHORT_BYTES, {
 /** The body of FAIL is one node ID. */
 export const FAIL_BYTES = NODE_ID_BYTES;
 
-/** The header before the channel and the message. */
+/** Size of the two length fields that precede the channel and the message in the body of PUBLISH. */
 export const PUBLISH_HEADER_BYTES = 8;
 export const Publish = layout(PUBLISH_HEADER_BYTES, {
   channelLength: { offset: 0, bytes: 4 },
@@ -133,7 +145,7 @@ export const Update = layout(UPDATE_BYTES, {
   slots: { offset: 48, bytes: SLOT_BITMAP_BYTES },
 });
 
-/** The header before the payload, which is not aligned. */
+/** Size of the header that precedes a module message's payload. The payload follows without alignment padding. */
 export const MODULE_HEADER_BYTES = 13;
 export const Module = layout(MODULE_HEADER_BYTES, {
   /** Little endian, because Redis copies it from memory. */

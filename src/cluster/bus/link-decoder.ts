@@ -1,3 +1,4 @@
+/** Turns the frames that arrive on one bus link into messages, for `src/io/net/bus-link.ts`. */
 import { equal } from "../../base/bytes/bytes.ts";
 import { decodeMessage } from "./decode.ts";
 import { frameBytes } from "./framer.ts";
@@ -5,14 +6,23 @@ import { HEADER_BYTES, Header, PUBLISH_HEADER_BYTES, SIGNATURE } from "./layout.
 import { type BusMessage, isPublish, type MessageHeader, type PublishBody } from "./message.ts";
 import { itemBytes, PublicationRun } from "./publications.ts";
 
-/** One link is decoded at a time, and no run is left open. */
+/**
+ * Buffer for the current batch of published messages. All links can share it, because only one is decoded at a time,
+ * and `decode` empties it before returning.
+ */
 const run = new PublicationRun();
 
-/** Decodes the frames of one link. Published messages whose header is that of the one before are joined to runs. */
+/**
+ * Decodes the frames of one bus link. Consecutive published messages with the same header are combined into one batch.
+ */
 export class LinkDecoder {
-  /** A frame may be a row of items with the header of the last published message. None is long enough to begin like the signature. */
+  /**
+   * If true, a frame may consist of published messages without a bus header; the header of the last published message
+   * then applies. Such a frame starts with a channel length, which is never large enough to be mistaken for the bus
+   * signature.
+   */
   takesBareItems = false;
-  /** The header of the last published message, and its bytes after the length. */
+  /** The header of the last published message, both decoded and as the raw bytes that follow its length field. */
   private known:
     | { header: MessageHeader; type: PublishBody["type"]; bytes: Uint8Array }
     | undefined;

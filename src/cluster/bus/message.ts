@@ -63,7 +63,7 @@ export const NodeFlag = {
   witness: 32768,
 } as const;
 
-/** Bits of the first byte of the message flags (CLUSTERMSG_FLAG0_*). Redis uses neither of the other two. */
+/** Bits of the first byte of the message flags (CLUSTERMSG_FLAG0_*). Redis does not use the other two bytes. */
 export const MessageFlag = {
   /** The sender, a primary, has paused its clients for a manual failover. */
   paused: 1,
@@ -74,8 +74,9 @@ export const MessageFlag = {
 } as const;
 
 /**
- * Atoll's own, in the last byte of the message flags. `agrees`: the sender understands lists of voters, and keeps to them.
- * `asks`: it also wants its shard to have one (`cluster-replicas-vote`).
+ * A node's stance says whether it supports voter lists (`failover/listing.ts`). Only Atoll sends it, in the last byte
+ * of the message flags. `agrees`: the sender understands voter lists and obeys them. `asks`: it also wants its shard to
+ * have one (`cluster-replicas-vote`).
  */
 export type Stance = "agrees" | "asks";
 
@@ -111,13 +112,19 @@ export interface PingExtensions {
   clientIpv6?: string;
   clientPort?: number;
   clientTlsPort?: number;
-  /** Nodes that the sender has forgotten by CLUSTER FORGET, and for how long they must not return (7.2). */
+  /**
+   * Nodes that the sender has removed with CLUSTER FORGET, and for how many seconds gossip must not add them again
+   * (Redis 7.2).
+   */
   forgotten?: readonly { readonly nodeId: string; readonly seconds: number }[];
-  /** Atoll's own, and only for nodes that have a stance: the last list that the sender has saved. */
+  /**
+   * The latest voter list that the sender has saved. This Atoll extension is sent only to nodes that support voter
+   * lists.
+   */
   voters?: VoterList;
-  /** Atoll's own, in each ping of a node in the durable mode. */
+  /** The sender's term, vote and data position. A node in durable mode includes this Atoll extension in every ping. */
   status?: Status;
-  /** Extensions of later versions. They are sent last. */
+  /** Extensions whose type this version does not know. They are encoded after all others. */
   unknown?: readonly UnknownExtension[];
 }
 
@@ -133,11 +140,14 @@ export interface FailBody {
   nodeId: string;
 }
 
-/** A run of published messages: see `publications.ts`. */
+/** A batch of published messages; see `publications.ts`. */
 export interface PublishBody {
   type: "publish" | "publishShard";
   count: number;
-  /** For each: the length of the channel, that of the message, and then both. */
+  /**
+   * The messages, back to back. Each consists of the channel's length, the message's length, the channel and the
+   * message.
+   */
   items: Uint8Array;
 }
 
@@ -151,7 +161,7 @@ export interface UpdateBody {
   type: "update";
   nodeId: string;
   configEpoch: number;
-  /** SLOT_BITMAP_BYTES long. */
+  /** Bitmap of the node's slots, SLOT_BITMAP_BYTES long. */
   slots: Uint8Array;
 }
 
@@ -194,9 +204,15 @@ export interface MessageHeader {
   state: "ok" | "fail";
   /** `MessageFlag` bits. */
   messageFlags: number;
-  /** Undefined for Redis, Valkey and older versions of Atoll. */
+  /**
+   * Whether the sender supports voter lists, and whether it asks for one. Undefined for Redis, Valkey and older
+   * versions of Atoll.
+   */
   stance?: Stance;
-  /** Only in pings and pongs with a stance: the sender accepts short pings (`membership/short-pings.ts`). */
+  /**
+   * Set if the sender accepts short pings (`membership/short-pings.ts`). It appears only in pings and pongs that also
+   * carry `stance`.
+   */
   isSettled?: true;
 }
 
@@ -213,12 +229,15 @@ export function isPublish(body: MessageBody): body is PublishBody {
   return body.type === "publish" || body.type === "publishShard";
 }
 
-/** Returns how many messages on the wire this is. */
+/**
+ * Returns the number of bus messages that this body occupies on the wire: one, unless it is a batch of published
+ * messages.
+ */
 export function frameCount(body: MessageBody): number {
   return isPublish(body) ? body.count : 1;
 }
 
-/** Returns true for the request for votes of a manual failover, whose primary need not have failed. */
+/** Returns true if a vote request belongs to a manual failover, in which the primary need not have failed. */
 export function isForced({ messageFlags }: BusMessage): boolean {
   return (messageFlags & MessageFlag.forceAck) !== 0;
 }

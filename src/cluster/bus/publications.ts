@@ -1,6 +1,8 @@
 /**
- * Published messages pass through the node in runs, because each has a header of 2256 bytes on the bus. A run is made,
- * judged and decoded once. On the wire it is a row of ordinary messages whose headers differ only in their length.
+ * Builds and reads batches ("runs") of published messages, for the router and the bus decoder.
+ *
+ * Every bus message has a header of 2256 bytes. With batches, that header is built, checked and decoded only once for
+ * many messages. On the wire, a batch is a sequence of ordinary messages whose headers differ only in the length field.
  */
 import { ByteSink } from "../../base/bytes/byte-sink.ts";
 import { uint32At, writeUint32 } from "../../base/bytes/bytes.ts";
@@ -9,7 +11,7 @@ import type { PublishBody } from "./message.ts";
 
 const keptBytesMax = 128 * 1024;
 
-/** Gets a channel and a message, which are both parts of `bytes`. */
+/** Callback that receives one published message. The channel and the message are both given as ranges of `bytes`. */
 export type PublicationReader = (
   bytes: Uint8Array,
   channelAt: number,
@@ -32,13 +34,13 @@ export function readPublications({ items }: PublishBody, read: PublicationReader
   }
 }
 
-/** Returns the length of the item that begins at `at`. */
+/** Returns the size of the published message that begins at `at`, including its channel and both length fields. */
 export function itemBytes(bytes: Uint8Array, at: number): number {
   const channelLength = uint32At(bytes, at + Publish.channelLength.offset);
   return PUBLISH_HEADER_BYTES + channelLength + uint32At(bytes, at + Publish.messageLength.offset);
 }
 
-/** Collects the items of a run. */
+/** Collects published messages into a batch. */
 export class PublicationRun extends ByteSink {
   count = 0;
 
@@ -58,7 +60,7 @@ export class PublicationRun extends ByteSink {
     this.count++;
   }
 
-  /** Returns the run, and begins the next one. */
+  /** Returns the collected batch as a message body, and starts an empty batch. */
   take(type: PublishBody["type"]): PublishBody {
     const { buffer, length, count } = this;
     this.clear(keptBytesMax);

@@ -1,11 +1,14 @@
 /**
- * The short pings of a settled cluster, and their bytes on the bus. They are Atoll's own, and are sent only to a node that
- * has offered to accept them. `membership/short-pings.ts` has the rules.
+ * Encodes and decodes short pings, which replace full pings while a cluster is healthy and unchanged. Only Atoll has
+ * them, and they are sent only to a node that has offered to accept them. The rules are in `membership/short-pings.ts`.
  */
 import { uint32At, writeLatin1, writeUint32 } from "../../base/bytes/bytes.ts";
 import { SHORT_BYTES, SHORT_SIGNATURE, Short } from "./layout.ts";
 
-/** In the order of their numbers on the wire. "retry" answers a ping, and asks for a full one instead. */
+/**
+ * The types of short ping; the index is the type's number on the wire. "retry" answers a short ping, and asks for a
+ * full ping instead.
+ */
 const types = ["ping", "pong", "retry"] as const;
 
 export interface ShortPing {

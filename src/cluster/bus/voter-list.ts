@@ -1,6 +1,6 @@
 /**
- * The nodes that vote in a cluster of one shard (`failover/listing.ts`). The bus and nodes.conf have the list as the same
- * text: `primary,epoch,version,id,id,...`.
+ * Formats, parses and compares the list of nodes that vote in a single-shard cluster (`failover/listing.ts`). The bus
+ * and nodes.conf use the same format: `primary,epoch,version,id,id,...`.
  */
 import { isNodeId } from "../../base/redis/identifiers.ts";
 import { listedVotersMax } from "../limits.ts";
@@ -10,7 +10,7 @@ export interface VoterList {
   readonly primaryId: string;
   readonly epoch: number;
   readonly version: number;
-  /** Empty: replicas do not vote any more. */
+  /** The node IDs of the voters. An empty list means that replicas no longer vote. */
   readonly ids: readonly string[];
 }
 
@@ -18,7 +18,7 @@ export function voterListText({ primaryId, epoch, version, ids }: VoterList): st
   return [primaryId, epoch, version, ...ids].join(",");
 }
 
-/** Returns undefined when the text is no list. */
+/** Returns undefined if the text is not a valid voter list. */
 export function parseVoterList(text: string): VoterList | undefined {
   const [primaryId = "", epoch = "", version = "", ...ids] = text.split(",");
   if (!isNodeId(primaryId) || !isCount(epoch) || !isCount(version)) return undefined;
@@ -29,11 +29,14 @@ export function parseVoterList(text: string): VoterList | undefined {
 
 const isCount = (text: string): boolean => /^\d+$/.test(text) && Number.isSafeInteger(Number(text));
 
-/** Returns false only if `other` is the same list, or a later one of the same primary. */
+/**
+ * Returns true if `list` supersedes `other`. It does unless `other` is identical, or is a later list from the same
+ * primary.
+ */
 export function isNewerList(list: VoterList, other: VoterList | null): boolean {
   if (other === null || other.primaryId !== list.primaryId) return true;
   if (list.epoch !== other.epoch) return list.epoch > other.epoch;
   if (list.version !== other.version) return list.version > other.version;
-  // A primary that has lost its file may use a version twice.
+  // A primary that has lost its nodes.conf may use a version number twice, so the IDs break the tie.
   return list.ids.join() > other.ids.join();
 }

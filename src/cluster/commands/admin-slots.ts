@@ -147,7 +147,10 @@ export function setSlot(context: ClusterContext, command: SetSlot): AdminReply {
   return okReply;
 }
 
-/** Our replicas apply the new claim of the PONG, and show it in their reply to the PING. */
+/**
+ * Tells our replicas about a slot change. The PONG carries our new slots, and their replies to the PING show that they
+ * have applied it.
+ */
 function informReplicas(context: ClusterContext): void {
   broadcastPong(context, "shardReplicas");
   for (const { link } of context.myself.replicas) {
@@ -202,7 +205,10 @@ function setOwner(
   return null;
 }
 
-/** Replicates the new owner when our last slot was given to it. */
+/**
+ * Makes this node a replica of the slot's new owner, if it has just given away its last slot and replica migration is
+ * allowed.
+ */
 function leaveIfEmptied(context: ClusterContext, node: ClusterNode, wasMine: boolean): void {
   const { myself, options } = context;
   if (!wasMine || node === myself || myself.slotCount > 0) return;
@@ -226,7 +232,8 @@ export function takeSlots(context: ClusterContext, slots: readonly number[]): Ad
   const { state, myself } = context;
   if (myself.isReplica) return refuse("Please use SETSLOT only with masters.");
   if (context.options.isWitness) return witnessHasNoSlots;
-  // A replica of ours may be about to replace us, and would not know of these slots.
+  // While the cluster is down, one of our replicas may be about to replace us, and it would not know about the new
+  // slots.
   if (state.state !== "ok") return refuse("The cluster is down");
   state.give(slotSet(slots), myself);
   for (const slot of slots) state.setImporting(slot, null);
@@ -237,7 +244,10 @@ export function takeSlots(context: ClusterContext, slots: readonly number[]): Ad
   return okReply;
 }
 
-/** Ends the import of slots whose owner has all their keys, and deletes ours. */
+/**
+ * Cancels the import of these slots and deletes our keys in them. It is used when the slots' owner has all of their
+ * keys.
+ */
 export function dropSlots(context: ClusterContext, slots: readonly number[]): AdminReply {
   for (const slot of slots) context.state.setImporting(slot, null);
   context.addLocalEffect({ kind: "deleteSlotKeys", slots });

@@ -113,7 +113,7 @@ function meet(
 function forget(context: ClusterContext, nodeId: string): AdminReply {
   const { state, myself } = context;
   const node = state.find(nodeId);
-  // Another node may have told us already.
+  // The node may be gone already because a peer has passed on its own CLUSTER FORGET. That is not an error.
   if (node === null && state.blacklist.has(nodeId)) return okReply;
   if (node === null) return refuse(`Unknown node ${nodeId}`);
   if (node === myself) return refuse("I tried hard but I can't forget myself...");
@@ -157,7 +157,7 @@ function replicateNoOne(context: ClusterContext): AdminReply {
   return okReply;
 }
 
-/** The other nodes of the shard keep its ID. */
+/** Turns this replica into an empty primary with a new shard ID. The remaining nodes keep the old shard ID. */
 function leaveShard(context: ClusterContext): void {
   context.saveBeforeEmptying();
   context.state.shardId = context.makeNodeId();
@@ -176,7 +176,8 @@ function failover(context: ClusterContext, mode: "normal" | "force" | "takeover"
     return refuse("Master is down or failed, please use CLUSTER FAILOVER FORCE");
   }
   if (context.state.durable?.core.needsReload) return refuse(reloadText);
-  // FORCE and TAKEOVER are the decision of an operator who has no better copy.
+  // A replica with incomplete data refuses only a normal failover. With FORCE or TAKEOVER, the operator has decided
+  // that there is no better copy.
   const { shortfall } = context.facts;
   if (mode === "normal" && shortfall !== undefined) {
     return refuse(
@@ -185,7 +186,7 @@ function failover(context: ClusterContext, mode: "normal" | "force" | "takeover"
   }
   resetManualFailover(context);
   manual.endMs = nowMs + manualFailoverTimeoutMs;
-  // A new command does not wait until an earlier attempt has ended.
+  // Reset the election, so that this command need not wait for an earlier attempt to time out.
   context.election = noElection();
   if (mode === "takeover") {
     // TAKEOVER asks for no votes. It is meant for operators who know that the majority of the primaries is lost.
@@ -205,7 +206,10 @@ function failover(context: ClusterContext, mode: "normal" | "force" | "takeover"
 
 const reloadText = "This node has its data only in its files. Stop and start it first";
 
-/** The only way to a leader that may lack confirmed writes. */
+/**
+ * Handles CLUSTER FAILOVER LOSE-DATA. In durable mode, it is the only way to elect a leader that may be missing
+ * confirmed writes.
+ */
 function acceptLoss(context: ClusterContext): AdminReply {
   const { state, myself } = context;
   const { durable } = state;
@@ -240,7 +244,8 @@ function reset(context: ClusterContext, hard: boolean, dbEmpty: boolean): AdminR
     state.unassignAll(node);
     if (node !== myself) deleteNode(context, node);
   }
-  // In the durable mode, a node that forgets its votes must be another one.
+  // In durable mode even a soft reset creates a new node ID, because a node that has forgotten its votes must not vote
+  // again under the same ID.
   if (hard || state.durable !== null) {
     state.currentEpoch = 0;
     myself.configEpoch = 0;

@@ -22,7 +22,10 @@ import { slotState } from "../slots/claims.ts";
 import { emptySlots, hasSlot, slotRanges, withoutSlots } from "../slots/slot-bitmap.ts";
 import type { ClusterNode } from "../state.ts";
 
-/** Where a client comes from. One in the network of the nodes is shown their own addresses, not those for clients. */
+/**
+ * Where a client connects from. An "internal" client is in the nodes' own network, so it is shown the addresses that
+ * nodes use among themselves instead of those announced for clients.
+ */
 export type Origin = "internal" | "ipv4" | "ipv6";
 
 /** The address for a redirection: `MOVED slot host:port`. `host` may be "" (unknown-endpoint) or "?". */
@@ -78,7 +81,7 @@ export class ClusterQueries {
     return this.context.myself.id;
   }
 
-  /** CLUSTER MYSHARDID: stays the same when a replica takes over. */
+  /** The reply to CLUSTER MYSHARDID. The ID stays the same when a replica takes over. */
   get shardId(): string {
     const { myself, state } = this.context;
     return state.shardId || myself.id;
@@ -133,7 +136,10 @@ export class ClusterQueries {
     };
   }
 
-  /** A text that changes with the flags of any known node, and with whether we have a link to it. */
+  /**
+   * A fingerprint for detecting changes. It changes when the flags of any known node change, or when our outbound link
+   * to a node appears or disappears.
+   */
   get peerStates(): string {
     return this.context.state.nodeList.map(({ flags, link }) => (link ? flags : ~flags)).join();
   }
@@ -142,7 +148,9 @@ export class ClusterQueries {
     return troubleOf(this.context.state);
   }
 
-  /** True if other nodes had to tell this one what it was before it started. */
+  /**
+   * True if this node started with an outdated nodes.conf, so that other nodes had to tell it its own slots and epoch.
+   */
   get hadOldFile(): boolean {
     return this.context.handOver.hasOldFile || this.context.state.wasSetBack;
   }
@@ -152,7 +160,7 @@ export class ClusterQueries {
     return this.context.handOver.isPossible;
   }
 
-  /** True while a replica should take over because it has writes that we have lost. */
+  /** True while this primary waits to be replaced by a replica that has writes which the primary has lost. */
   get isHandingOver(): boolean {
     return isHandingOver(this.context);
   }
@@ -184,7 +192,7 @@ export class ClusterQueries {
     return this.context.myself.workingReplicaCount;
   }
 
-  /** Includes those that have failed. */
+  /** The number of our replicas, including failed ones. */
   get replicaCount(): number {
     return this.context.myself.replicas.length;
   }
@@ -218,7 +226,7 @@ export class ClusterQueries {
     return slotState(this.context, slot);
   }
 
-  /** Returns the slots from `first` to `last` that this node or its primary has. */
+  /** Returns the slots from `first` to `last` that this node or its primary owns. */
   slotsOfShard(first: number, last: number): number[] {
     const { owners, myself } = this.context.state;
     const slots: number[] = [];
@@ -234,7 +242,7 @@ export class ClusterQueries {
     return this.context.state.owners[slot]?.id ?? null;
   }
 
-  /** Returns a copy of each owner's slots, by its ID. Slots without an owner are under "". */
+  /** Returns a copy of each owner's slot bitmap, keyed by node ID. Unassigned slots are under the key "". */
   slotsByOwner(): Map<string, Uint8Array> {
     const owners = this.context.state.nodeList.filter(({ slotCount }) => slotCount > 0);
     const found = new Map<string, Uint8Array>(owners.map(({ id, slots }) => [id, slots.slice()]));
@@ -243,7 +251,7 @@ export class ClusterQueries {
     return found.set("", [...found.values()].reduce(withoutSlots, all));
   }
 
-  /** Returns where another node connects to this one as a client; null if the node is unknown. */
+  /** Returns the client address and the state of the node with this ID, or null if it is unknown. */
   node(nodeId: string): {
     readonly host: string;
     readonly port: number;
@@ -251,7 +259,7 @@ export class ClusterQueries {
     readonly isFailed: boolean;
     readonly isSuspected: boolean;
     readonly slotCount: number;
-    /** When its last message arrived. */
+    /** When the last bus message from that node arrived. */
     readonly dataReceivedMs: number;
   } | null {
     const node = this.context.state.find(nodeId);
@@ -275,13 +283,13 @@ export class ClusterQueries {
     return [primary, ...primary.replicas].map(({ id }) => id);
   }
 
-  /** Returns the IDs of all nodes that have data, or can get some. */
+  /** Returns the IDs of all nodes that can hold data, which excludes witnesses and nodes in handshake. */
   dataNodeIds(): string[] {
     const unfit = NodeFlag.witness | NodeFlag.handshake;
     return [...this.context.state.nodes.values()].filter((it) => !it.is(unfit)).map(({ id }) => id);
   }
 
-  /** Returns the IDs of the nodes that another one may mean by this address in MOVED or ASK. */
+  /** Returns the IDs of the nodes that match an address from another node's MOVED or ASK reply. */
   nodesAt({ host, port }: Endpoint): string[] {
     const isUnknown = host === "" || host === "?";
     const hasHost = (node: ClusterNode): boolean =>
@@ -292,7 +300,9 @@ export class ClusterQueries {
       .map(({ id }) => id);
   }
 
-  /** Returns true when all reachable replicas of this primary know whether it has the slot. */
+  /**
+   * Returns true once every replica of this primary, except failed ones, agrees with it on whether it owns the slot.
+   */
   replicasKnowOwner(slot: number): boolean {
     const { myself } = this.context;
     const isMine = hasSlot(myself.slots, slot);
@@ -389,9 +399,9 @@ export class ClusterQueries {
   }
 
   /**
-   * CLUSTER SLOTS: returns the ranges in ascending order. If the address of a primary is unknown, our own is shown: we
-   * redirect the client as soon as we know it. (Redis shows an empty address. Some clients try to connect to it, and
-   * wait forever. Others do so if the range is missing.)
+   * Returns the ranges for CLUSTER SLOTS in ascending order. If a primary's address is unknown, we show our own, and
+   * redirect the client once we know the right one. (Redis shows an empty address. Some clients try to connect to it
+   * and hang, and others hang if the range is omitted.)
    */
   slots(plainClient: boolean, origin: Origin = "ipv4"): SlotsRange[] {
     const { owners, myself } = this.context.state;
@@ -462,7 +472,10 @@ export class ClusterQueries {
     };
   }
 
-  /** Null: the client should use the address that it is already connected to. */
+  /**
+   * Returns the host that clients are shown for a node. Null means that they should use the address that they are
+   * already connected to.
+   */
   private preferredName(node: ClusterNode, origin: Origin): string | null {
     switch (this.context.options.preferredEndpointType) {
       case "ip":
@@ -531,8 +544,8 @@ export class ClusterQueries {
 }
 
 /**
- * Returns the last of the slots from `start` on that have the same owner. It takes whole bytes of the owner's bitmap in
- * one step, because the runtime has not compiled this code unless the server is under load.
+ * Returns the last slot of the range that begins at `start` and has a single owner. It skips eight slots at a time in
+ * the owner's bitmap, because this code is not JIT-compiled unless the server is under load.
  */
 function rangeEnd(owners: readonly (ClusterNode | null)[], start: number): number {
   const owner = owners[start];
@@ -548,7 +561,9 @@ function rangeEnd(owners: readonly (ClusterNode | null)[], start: number): numbe
 
 const isReachable = (node: ClusterNode): boolean => node.port !== 0;
 
-/** Returns the address for clients, which may reach a node at another one than the other nodes do. */
+/**
+ * Returns the IP address that a client is shown for a node. It may differ from the address that the other nodes use.
+ */
 function shownIp({ ip, clientIpv4, clientIpv6 }: ClusterNode, origin: Origin): string {
   if (origin === "internal") return ip;
   return (origin === "ipv6" ? clientIpv6 : clientIpv4) || ip;

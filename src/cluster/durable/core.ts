@@ -1,24 +1,28 @@
 /**
- * One node of the durable mode: Raft's election and commitment, by the rules of `rules.ts`.
+ * The state machine of one node in durable mode: Raft's leader election and commitment, following `rules.ts`. `mode.ts`
+ * connects it to the cluster.
  *
  * It differs from Raft in three ways.
- * - It has no timers. The cluster detects failures and chooses a primary. Only that primary campaigns, and a follower votes
- *   only for its own primary.
+ * - It has no timers. The cluster detects failures and chooses a primary. Only that primary campaigns, and a follower
+ *   votes only for its own primary.
  * - It has no requests. Each node repeats its `Status` in the cluster's pings, which may be lost, late or repeated. A
- *   candidate's status is its request for votes, a follower's status is its vote, and a leader's status is its heartbeat.
- * - The candidate compares the data, not the voter. A voter shows its position, and its vote counts only if the candidate
- *   is up to date.
+ *   candidate's status is its request for votes, a follower's status is its vote, and a leader's status is its
+ *   heartbeat.
+ * - The candidate, rather than the voter, compares their data. A voter reports its position, and its vote counts only
+ *   if the candidate is up to date.
  *
- * `heldTerm` and `isPatient` add protection against disks that lose synced data, and `acceptsLoss` an operator's way out.
+ * `heldTerm` and `isPatient` add protection against disks that lose synced data. `acceptsLoss` lets an operator recover
+ * when the majority is lost.
  *
  * An election:
  *   1. The primary is a *pre-candidate* until a majority of the members follows it and could vote for it.
- *   2. As a *candidate* it takes a new term, and votes for itself.
+ *   2. As a *candidate* it starts a new term, and votes for itself.
  *   3. Each *follower* that sees this term saves its vote, and stops acknowledging the old leader's stream.
- *   4. With a majority of the votes the candidate becomes the *leader*. Its term begins at its present offset.
- *   5. The followers see that offset, copy the stream, and acknowledge it. The commit offset follows their majority.
+ *   4. With a majority of the votes the candidate becomes the *leader*. Its term begins at its current offset.
+ *   5. The followers see that offset, replicate the stream, and acknowledge it. The commit offset follows their
+ *      majority.
  *
- * The caller saves `hardState` after `step`, before it shows `status` or uses `acknowledged`.
+ * The caller must save `hardState` after `step`, before it sends `status` or uses `acknowledged`.
  */
 
 import { assert } from "../../base/assert.ts";
@@ -38,19 +42,28 @@ import {
 
 export type Role = "follower" | "preCandidate" | "candidate" | "leader";
 
-/** What the cluster and the node know. A wrong view of the cluster can stop an election, but cannot lose a write. */
+/**
+ * The facts about the cluster and this node that `step` takes as input. A wrong view of the cluster can block an
+ * election, but cannot lose a write.
+ */
 export interface View {
   /** This node is the primary of the only shard. */
   readonly isPrimary: boolean;
-  /** "" unless it is a replica. */
+  /** The ID of this node's primary, or "" if this node is not a replica. */
   readonly primaryId: string;
-  /** Of its own stream. */
+  /** This node's replication offset. */
   readonly offset: number;
-  /** The position at which its file ends, if no write has come since. A restart would show that one, so a vote may, too. */
+  /**
+   * The position at which this node's append-only file ends, if no write has arrived since. The node would report that
+   * position after a restart, so it is also safe to vote with it.
+   */
   readonly lastMark?: Position | undefined;
   readonly isLoading: boolean;
   readonly wantsToLeave: boolean;
-  /** It has just started, and its disk may have lost synced data. So it wants the votes of all members that are up. */
+  /**
+   * True shortly after a start, when this node's disk may have lost synced data. As a candidate, the node then needs
+   * the votes of all members that are up, not just a majority.
+   */
   readonly isPatient: boolean;
   isDown(id: string): boolean;
 }
@@ -63,13 +76,16 @@ export class DurableCore {
   readonly peers = new Map<string, Status>();
   /** The stream of the current term's leader, which may be this node. Null while no leader is known. */
   stream: LeaderStream | null = null;
-  /** On a leader: the offset up to which its stream is committed; -1: nothing is. */
+  /** On a leader: the offset up to which its replication stream is committed, or -1 if nothing is committed yet. */
   commitOffset = -1;
-  /** Set by LOSE-DATA: this node may be elected without comparing data, until it wins or a majority has its data again. */
+  /**
+   * Set by CLUSTER FAILOVER LOSE-DATA, which lets this node be elected without comparing data. It is cleared when the
+   * node wins, or when a majority of the members is back with its data.
+   */
   acceptsLoss = false;
   /** The term and offset that our data has reached; null until the files are loaded. */
   position: Position | null = null;
-  /** False when the data of that position is only in the files. */
+  /** False if the data up to `position` is only in this node's files, and not in its memory. */
   hasData = true;
   private synced = noPosition;
   /** On a leader: what each follower has acknowledged in this term, and which of them are still connected. */
@@ -88,15 +104,15 @@ export class DurableCore {
     return this.role === "leader";
   }
 
-  /** Empty until the first leader has made a list. */
+  /** The IDs of the voting members. Empty until the first leader has created a member list. */
   get memberIds(): readonly string[] {
     return this.hardState.members.ids;
   }
 
   get status(): Status {
     const { hardState, position, view } = this;
-    // Files that are behind `heldTerm` have lost writes that this node may have acknowledged. It then shows no position, so
-    // its vote does not count until a leader has given it the data.
+    // Files whose term is below `heldTerm` have lost writes that this node may have acknowledged. The node then reports
+    // no position, so its vote does not count until a leader has sent it the data.
     const isWhole = position !== null && position.term >= hardState.heldTerm;
     const mark = view?.lastMark;
     const isQuiet = isWhole && mark?.term === position.term && mark.offset < position.offset;
@@ -111,12 +127,15 @@ export class DurableCore {
     };
   }
 
-  /** A broken transfer has emptied its memory. As a primary it would replace its good files by empty ones. */
+  /**
+   * True if an interrupted full synchronization has emptied this node's memory while its files are still good. It must
+   * not become the primary then, because it would overwrite those files with empty ones.
+   */
   get needsReload(): boolean {
     return !this.hasData && this.status.position !== null;
   }
 
-  // The data. These calls are frequent, and do not change the hard state.
+  // Progress of the data. The following methods are called often, and do not change the hard state.
 
   onLoaded(position: Position): void {
     assert(position.term <= this.hardState.term, "a term is saved before its data is stored");
@@ -128,12 +147,15 @@ export class DurableCore {
     this.position = this.synced = noPosition;
   }
 
-  /** The data has this stream up to this offset. */
+  /** Records that this node's data now includes the given leader's stream up to `offset`. */
   reach(stream: LeaderStream, offset: number): void {
     if (this.position !== null) this.position = rules.reached(this.position, stream, offset);
   }
 
-  /** Returns true if `step` must save a new `heldTerm` before this position can be acknowledged. */
+  /**
+   * Records that the data up to `position` is fsynced. Returns true if `step` must save a new `heldTerm` before that
+   * position can be acknowledged.
+   */
   onSynced(position: Position): boolean {
     this.synced = position;
     this.advanceCommit();
@@ -170,7 +192,10 @@ export class DurableCore {
     return this.holders(0).length >= majorityOf(this.memberIds.length);
   }
 
-  /** True if a majority of the members answers and has kept its data. One of them has all committed writes. */
+  /**
+   * True if a majority of the members is reachable and has not lost its data. At least one of them then has all
+   * committed writes.
+   */
   get hasWholeMajority(): boolean {
     const statusOf = (id: string): Status | undefined =>
       id === this.id ? this.status : this.view?.isDown(id) ? undefined : this.peers.get(id);
@@ -185,7 +210,10 @@ export class DurableCore {
 
   // Elections.
 
-  /** Does all that the view and the statuses of the peers allow. One step may pass through several roles. */
+  /**
+   * Advances elections, membership changes and the commit offset as far as the view and the peers' statuses allow. One
+   * call may pass through several roles.
+   */
   step(view: View): void {
     const before = this.hardState;
     this.view = view;
@@ -219,12 +247,12 @@ export class DurableCore {
     this.linked.clear();
   }
 
-  /** A follower votes only for its primary, and only when that has voted for itself. */
+  /** A follower votes only for its own primary, and only after that primary has voted for itself. */
   private stepFollower({ primaryId, isLoading }: View): void {
     this.stepDown("follower");
     this.acceptsLoss = false;
     const primary = this.peers.get(primaryId);
-    // A vote ends the old stream, which would also end a load from it. So the vote waits.
+    // Do not vote while loading. A vote closes the old leader's stream, which would abort a load from that stream.
     if (primary?.votedFor !== primaryId || isLoading) return;
     const { term, start } = primary;
     if (term > this.hardState.term) {
@@ -248,7 +276,10 @@ export class DurableCore {
     if (this.role === "candidate") this.stepCandidate(view, followers);
   }
 
-  /** `seenTerm` is the highest term of our followers and of the member list. */
+  /**
+   * Returns true if this primary must campaign for a new term. `seenTerm` is the highest term among our followers and
+   * the member list.
+   */
   private needsNewTerm(followers: Peers, seenTerm: number): boolean {
     const { term, members } = this.hardState;
     switch (this.role) {
@@ -256,12 +287,13 @@ export class DurableCore {
       case "preCandidate":
         return true;
       case "candidate": {
-        // Another node has won this term, or has got the vote of one of our followers in it.
+        // Start over if another node has won this term, or if one of our followers has voted for another node in it.
         const isSplit = followers.some(([, it]) => it.term === term && it.votedFor !== this.id);
         return seenTerm > term || members.term === term || isSplit;
       }
       case "leader":
-        // To drop members without their majority, a leader needs a new term with a new list.
+        // After LOSE-DATA, even a leader needs a new term with a new member list, to drop members without the consent
+        // of their majority.
         return seenTerm > term || this.acceptsLoss;
     }
   }
@@ -285,11 +317,12 @@ export class DurableCore {
     this.position = { term, offset: view.offset };
     this.hasData = true;
     this.acceptsLoss = false;
-    // With the new term, this list is newer than any that an earlier leader has shown to only a minority.
+    // Reissue the member list under the new term, so that it supersedes any list that an earlier leader sent to only a
+    // minority.
     this.setMembers(ids);
   }
 
-  /** Counts the votes of these nodes and our own. Returns the members of our term if they elect us; else null. */
+  /** Counts the given votes and our own. Returns the member IDs for our term if we are elected, otherwise null. */
   private tally(votes: ReadonlyMap<string, Status>, view: View): readonly string[] | null {
     const { memberIds: ids } = this;
     if (ids.length === 0 || this.acceptsLoss) return this.tallyWithoutData(votes, view);
@@ -304,15 +337,15 @@ export class DurableCore {
   }
 
   /**
-   * The first election, and one after LOSE-DATA, compare no data. The members stay if their majority votes. Otherwise the
-   * first nodes that vote become the members.
+   * Counts votes without comparing data, for the first election and for one after LOSE-DATA. The member list is kept if
+   * a majority of it votes for us. Otherwise the first nodes that vote become the members.
    */
   private tallyWithoutData(
     votes: ReadonlyMap<string, Status>,
     view: View,
   ): readonly string[] | null {
     const { memberIds: ids } = this;
-    // A member that still loads its files may make the loss needless.
+    // Wait for members that are still loading their files. With their data, it may not be necessary to lose any writes.
     const members = [...this.peers].filter(([id]) => ids.includes(id) && !view.isDown(id));
     if (members.some(([, peer]) => isStarting(peer))) return null;
     if (isMajority(ids, (id) => id === this.id || votes.has(id))) return ids;
@@ -320,7 +353,7 @@ export class DurableCore {
     return first.length === listedVotersMin ? first : null;
   }
 
-  // Members.
+  // Membership changes.
 
   private setMembers(ids: readonly string[]): void {
     assert(ids.length >= listedVotersMin, "a majority survives the loss of any one member");
@@ -341,7 +374,10 @@ export class DurableCore {
     if (next !== null) this.setMembers(next);
   }
 
-  /** Adds a connected follower. If there is none, removes a member that is down or has left. */
+  /**
+   * Proposes the next member list, or null for no change. It adds a connected follower if possible, and otherwise
+   * removes a member that is down or has left.
+   */
   private proposeMembers(view: View): readonly string[] | null {
     const { memberIds: ids } = this;
     const stays = (id: string): boolean => {
@@ -350,7 +386,7 @@ export class DurableCore {
       return id === this.id || !(view.isDown(id) || hasLeft);
     };
     const newcomer = [this.id, ...this.linked].find((id) => !ids.includes(id) && stays(id));
-    // While the majority is missing, one more member would only make it larger.
+    // Add no member while we lack a majority, because that would only raise the number of nodes that we need.
     const mayGrow = ids.length < listedVotersMax && this.hasMajority;
     if (newcomer !== undefined && mayGrow) return [...ids, newcomer];
     const leaver = ids.find((id) => view.isDown(id) && !stays(id)) ?? ids.find((id) => !stays(id));

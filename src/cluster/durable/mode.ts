@@ -1,6 +1,6 @@
 /**
- * Connects the durable core with the cluster. It tells the core the roles, and steers elections towards a node that can
- * become the leader. It also decides how long clients wait. A mistake here stops writes, but loses none.
+ * Connects `DurableCore` to the cluster core. It passes on the nodes' roles, steers elections towards a node that can
+ * become the leader, and decides how long clients wait. A bug here can block writes, but cannot lose any.
  */
 
 import { isMajority, majorityOf } from "../../base/redis/votes.ts";
@@ -21,7 +21,7 @@ import { hasMoreData } from "./rules.ts";
 import type { Durable, Service } from "./state.ts";
 import { canLead, statusText } from "./status.ts";
 
-/** Called at the end of each event. */
+/** Steps the durable core and applies the results to the cluster. Called at the end of each event. */
 export function keepDurable(context: ClusterContext, durable: Durable): void {
   const { core } = durable;
   const { hardState, stream, isLeader } = core;
@@ -57,7 +57,8 @@ export function keepDurable(context: ClusterContext, durable: Durable): void {
 
 function viewOf(context: ClusterContext, { core, isNew, leavesUntilMs }: Durable): View {
   const { state, myself, facts, health, nowMs } = context;
-  // Before the first list, a primary that has restarted learns in the usual way whether a replica has more.
+  // Until a member list exists, a restarted primary uses `hand-over.ts` to find out whether a replica has more data,
+  // and does not campaign meanwhile.
   const isInDoubt =
     core.memberIds.length === 0 && (awaitsReplicas(context) || isHandingOver(context));
   const isAlone = state.nodeList.every((node) => node === myself || node.slotCount === 0);
@@ -73,14 +74,18 @@ function viewOf(context: ClusterContext, { core, isNew, leavesUntilMs }: Durable
   };
 }
 
-/** The primary then reports itself as failed (`hand-over.ts`). */
+/**
+ * Returns true if this primary should let a replica take over, because the replica has more data or the primary cannot
+ * lead. The primary then reports itself as failed (`hand-over.ts`).
+ */
 function shouldStepAside({ myself, facts }: ClusterContext, { core }: Durable): boolean {
   if (core.isLeader || core.acceptsLoss || core.memberIds.length === 0) return false;
   const own = core.status;
   const ready = myself.replicas.filter(
     (node) => !node.is(NodeFlag.fail | NodeFlag.pfail) && canLead(core.peers.get(node.id)),
   );
-  // After a load, which may take long, the replicas would have to copy all data. They need neither if they are the majority.
+  // A primary that is still loading steps aside only if its ready replicas form a majority. They can then avoid both
+  // the wait for the load, which may be long, and the full synchronization after it.
   const isLoading = facts.loading || core.position === null;
   if (isLoading && !isMajority(core.memberIds, (id) => ready.some((node) => node.id === id)))
     return false;
@@ -91,12 +96,16 @@ function shouldStepAside({ myself, facts }: ClusterContext, { core }: Durable): 
   );
 }
 
-/** Writes and fresh reads wait while the majority is missing or far behind, so that a failover or a short cut causes no error. */
+/**
+ * Decides whether this primary confirms, delays or refuses writes. Writes and fresh reads first wait while the majority
+ * is unreachable or far behind, so that a failover or a brief network outage causes no error.
+ */
 function serviceOf(context: ClusterContext, durable: Durable): Service {
   const { myself, state, options, nowMs } = context;
   const { core } = durable;
   const { hasMajority } = core;
-  // While this process stands still, acknowledgements wait in its sockets. Only a planned sleep counts in full.
+  // Cap the time that one step adds to the wait: if this process was stalled, acknowledgements may be unread in its
+  // sockets. Only a planned sleep between ticks counts in full.
   const hasSlept = context.wasSettled && durable.waitedMs === 0;
   const stepMsMax = hasSlept ? durableLagMsMax - tickMs : 2 * tickMs;
   durable.waitedMs += Math.min(nowMs - (durable.lookedMs || nowMs), stepMsMax);

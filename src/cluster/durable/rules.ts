@@ -1,19 +1,21 @@
 /**
- * Why no committed write is lost. These are Raft's rules, with the replication stream as the log: a `Position` is Raft's last
- * term and last index. The cluster chooses a primary as always, in any of its ways. But that primary commits nothing, and
- * gives its data to no member, until it has won a term. So safety relies on no role, config epoch or clock.
+ * The safety rules that `DurableCore` follows, and why they lose no committed write. They are Raft's rules, with the
+ * replication stream as the log: a `Position` is Raft's last term and last index. The cluster still chooses a primary
+ * in any of its usual ways. But that primary commits nothing, and sends its data to no member, until it has won a term.
+ * So safety does not depend on roles, config epochs or clocks.
  *
- * A write is committed when a majority has it on disk, and a leader needs the votes of a majority. The two share a node.
- * That node has acknowledged the write before it voted (3), so its position covers the write (2, 4), and so does the
- * leader's (1).
+ * A write is committed when a majority has it on disk, and a leader needs the votes of a majority. The two majorities
+ * share a node. That node acknowledged the write before it voted (rule 3), so its position covers the write (rules 2
+ * and 4), and so does the leader's (rule 1).
  *
- * Why reads are fresh (Raft's ReadIndex): a reply that has used data waits until an offset is committed that no follower had
- * been sent when its request came. So a majority was still in the leader's term after that moment (3), and no later leader
- * can have committed a write before it. A PING in the stream makes such an offset, and needs no sync.
+ * Why reads are fresh (Raft's ReadIndex): a reply that depends on data waits for the commit of an offset that had not
+ * been sent to any follower when the request arrived. So a majority was still in the leader's term after that moment
+ * (rule 3), and no later leader can have committed a write before it. A PING in the stream creates such an offset, and
+ * needs no fsync.
  *
- * A term belongs to one process, because a primary that restarts may have lost the end of its stream.
+ * A leader's term ends with its process, because a primary that restarts may have lost the end of its stream.
  *
- * Sources: Ongaro, "Consensus: Bridging Theory and Practice", 3.6 and 6.4; for the members, arXiv 2102.11960.
+ * Sources: Ongaro, "Consensus: Bridging Theory and Practice", 3.6 and 6.4; for membership changes, arXiv 2102.11960.
  */
 import { majorityOf } from "../../base/redis/votes.ts";
 import type { Position, Status } from "./status.ts";
@@ -24,44 +26,49 @@ export interface LeaderStream {
   readonly start: number;
 }
 
-/** An object, so that the simulator can show that no rule may be left out. */
+/** The rules are methods of an object, so that the simulator can replace each one and show that it is necessary. */
 export const rules = {
   /**
-   * 1. A vote counts only for a candidate that has all of the voter's writes. No setting and no command is an exception.
-   * Pings after the last write do not count, or each read of a live leader would put the voter ahead of the candidate.
+   * Rule 1: a vote counts only for a candidate that has all of the voter's writes. No setting or command overrides
+   * this. Pings after the last write are ignored; otherwise every read on a live leader, which adds a ping to the
+   * stream, would put the voter ahead of the candidate.
    */
   isUpToDate(voter: Position, candidate: Position, quietFrom = voter.offset): boolean {
     return this.compare({ term: voter.term, offset: quietFrom }, candidate) <= 0;
   },
 
-  /** 2. The term decides first. A long stream of an old leader may lack what a later leader has committed. */
+  /**
+   * Rule 2: positions are compared by term first, then by offset. An old leader's stream may be longer and still lack
+   * writes that a later leader has committed.
+   */
   compare(left: Position, right: Position): number {
     return left.term - right.term || left.offset - right.offset;
   },
 
   /**
-   * 3. A node acknowledges only what is on its disk, because all nodes may lose power. And it acknowledges only in its
-   * current term, because the next leader relies on the position that came with its vote. Returns -1 for nothing.
+   * Rule 3: a node acknowledges only what is on its disk, because all nodes may lose power. And it acknowledges only in
+   * its current term, because the next leader relies on the position that came with its vote. Returns the offset to
+   * acknowledge, or -1 if there is none.
    */
   acknowledged(synced: Position, currentTerm: number, streamTerm: number): number {
     return synced.term === streamTerm && streamTerm === currentTerm ? synced.offset : -1;
   },
 
   /**
-   * 4. A follower keeps its old position until it has all the data that the leader began its term with. If it took the new
-   * term earlier, it could win against a node with more data. If it lowered its position, it could vote for a node that
-   * lacks what it has acknowledged. For the same reason it gets no snapshot that is older than its request
-   * (`src/replication/snapshot-sync.ts`), and keeps its position when it cuts off an end that the leader lacks
-   * (`src/replication/catch-up.ts`).
+   * Rule 4: a follower keeps its old position until it has all the data with which the leader began its term. If it
+   * adopted the new term earlier, it could win against a node with more data. If it lowered its position, it could vote
+   * for a node that lacks writes which it has acknowledged. For the same reason, it is never sent a snapshot that is
+   * older than its request (`src/replication/snapshot-sync.ts`), and it keeps its position when it truncates writes
+   * that the leader does not have (`src/replication/catch-up.ts`).
    */
   reached(before: Position, { term, start }: LeaderStream, offset: number): Position {
     return offset < start ? before : { term, offset };
   },
 
   /**
-   * 5. The commit offset is what a majority has acknowledged in this term; the leader need not be among them. Until then even
-   * the data that the leader began with is uncommitted, because a node with a term in between could still replace it.
-   * Returns -1 for nothing.
+   * Rule 5: the commit offset is the highest offset that a majority has acknowledged in this term; the leader need not
+   * be part of that majority. Until then, even the data with which the leader began is uncommitted, because a node with
+   * data from an intermediate term could still replace it. Returns -1 if nothing is committed.
    */
   commitOffset(ids: readonly string[], matchOffset: (id: string) => number): number {
     const offsets = ids.map(matchOffset).sort((left, right) => right - left);
@@ -69,8 +76,8 @@ export const rules = {
   },
 
   /**
-   * 6. The members change as `electorate/member-change.ts` says. Their list is not part of the stream, so a change also waits
-   * until a majority of the present members has all that is committed.
+   * Rule 6: membership changes follow `electorate/member-change.ts`. The member list is not part of the replication
+   * stream, so a change must also wait until a majority of the current members has all committed data.
    */
   mayChangeMembers(hasCommittedData: boolean): boolean {
     return hasCommittedData;

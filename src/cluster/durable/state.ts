@@ -1,22 +1,34 @@
-/** What the cluster keeps in the durable mode. `mode.ts` changes it. */
+/**
+ * The state that the cluster core keeps in durable mode: the `DurableCore`, and the offsets that clients are waiting
+ * for. `mode.ts` updates it.
+ */
 import { DurableCore } from "./core.ts";
 import type { HardState } from "./status.ts";
 
-/** What a primary does with writes. "none": this node has no slots. */
+/**
+ * Whether a primary currently confirms writes, makes them wait, or refuses them. "none" means that this node has no
+ * slots.
+ */
 export type Service = "none" | "confirming" | "waiting" | "refusing";
 
 export class Durable {
   readonly core: DurableCore;
   service: Service = "none";
-  /** Set by the shell of a primary: the offset after its last write. Pings follow in the stream. */
+  /**
+   * On a primary: the replication offset just after its last write, not counting later pings in the stream. The shell
+   * sets it.
+   */
   writtenOffset = 0;
-  /** Set likewise: the offset that the last fresh read waits for. */
+  /** The offset that must be committed before the latest fresh (linearizable) read is answered. The shell sets it. */
   readOffset = 0;
-  /** A sample of `neededOffset`, renewed once it is committed, and for how long it has been uncommitted. */
+  /**
+   * These fields measure the commit delay. `awaitedOffset` is a sample of `neededOffset`, taken again once it is
+   * committed. `waitedMs` is how long it has been uncommitted, as of the time `lookedMs`.
+   */
   awaitedOffset = 0;
   waitedMs = 0;
   lookedMs = 0;
-  /** This process has neither led nor followed. */
+  /** True until this process first becomes a leader or follows one. */
   isNew = true;
   stepsAside = false;
   leavesUntilMs = 0;
@@ -26,7 +38,10 @@ export class Durable {
     this.core = new DurableCore(id, hardState);
   }
 
-  /** Called for each write. If no earlier write waits, the wait is counted from now, however late the next tick comes. */
+  /**
+   * Records a write. If no earlier write is waiting for its commit, the commit delay is measured from now, however late
+   * the next tick comes.
+   */
   noteWrite(offset: number, nowMs: number): void {
     this.writtenOffset = offset;
     if (this.service !== "confirming" || this.core.commitOffset < this.awaitedOffset) return;
@@ -41,15 +56,15 @@ export class Durable {
   }
 
   /**
-   * True if replies wait for a commit that will come although the stream is paused at this offset. A read whose PING the
-   * pause has prevented does not count.
+   * Returns true if replies are waiting for a commit that will still happen while the stream is paused at
+   * `pausedOffset`. A read does not count if the pause has kept its PING out of the stream.
    */
   willRelease(pausedOffset: number): boolean {
     const awaited = Math.max(this.writtenOffset, Math.min(this.readOffset, pausedOffset));
     return this.service === "confirming" && this.core.commitOffset < awaited;
   }
 
-  /** True if a reply could show a write that may still be lost. */
+  /** True if some write is not committed yet, so that a reply could expose data that may still be lost. */
   get hasUncommitted(): boolean {
     return this.core.commitOffset < this.writtenOffset;
   }

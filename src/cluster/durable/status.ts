@@ -1,40 +1,55 @@
-/** What a node in the durable mode saves and shows to the others, and its text in nodes.conf and on the bus. */
+/**
+ * The state that a node in durable mode saves (`HardState`) and sends to its peers (`Status`), with the text formats
+ * used in nodes.conf and on the bus.
+ */
 import { listedVotersMax } from "../limits.ts";
 
-/** Data that has the stream of this term's leader up to this offset. Term 0: it has followed no leader. */
+/**
+ * How far a node's data has advanced: it includes the replication stream of the leader of `term`, up to `offset`. Term
+ * 0 means that the node has never followed a leader.
+ */
 export interface Position {
   readonly term: number;
   readonly offset: number;
 }
 
-/** The nodes whose majority counts. `term` is that of the leader that has made the list. No IDs: there is none yet. */
+/**
+ * The list of nodes whose majority elects leaders and commits writes. `term` is the term of the leader that created the
+ * list. `ids` is empty until there is a first list.
+ */
 export interface Members {
   readonly term: number;
   readonly version: number;
   readonly ids: readonly string[];
 }
 
-/** What must be on disk before any other node learns of it. */
+/** Raft's persistent state. A change must be on disk before any other node learns of it. */
 export interface HardState {
   /** The highest term in which the node has voted, and for whom. */
   readonly term: number;
   readonly votedFor: string;
-  /** The highest term that its files have had. Files that show a lower one have lost data. */
+  /**
+   * The highest term that the node's data files have ever reached. If they later show a lower term, they have lost
+   * data.
+   */
   readonly heldTerm: number;
   readonly members: Members;
 }
 
-/** What a node repeats in its pings. */
+/** The durable-mode state that a node includes in each of its pings. */
 export interface Status extends HardState {
-  /** Null while it loads its files, and when they have lost data. */
+  /** How far the node's data has advanced. Null while the node loads its files, and if the files have lost data. */
   readonly position: Position | null;
-  /** From this offset up to that of its position, the stream has only pings. Undefined: it may end with a write. */
+  /**
+   * The replication stream contains only pings between this offset and `position.offset`. Undefined if the stream may
+   * end with a write.
+   */
   readonly quietFrom?: number | undefined;
-  /** It loads nothing, and has the data of its position, if any, in memory. */
+  /** True if the node is not loading, and holds the data up to `position` in memory (if it has a position). */
   readonly hasData: boolean;
-  /** Its primary in the cluster; "": none. */
+  /** The ID of the node's primary in the cluster, or "" if it has none. */
   readonly primaryId: string;
-  /** Only for a leader: the offset at which its term began. */
+  /** The offset at which the node's term as leader began. Null unless it is the leader. */
   readonly start: number | null;
   readonly wantsToLeave: boolean;
 }
@@ -59,14 +74,14 @@ export function compareMembers(left: Members, right: Members): number {
   return left.term - right.term || left.version - right.version;
 }
 
-/** `term,votedFor,heldTerm,term of the members,their version,id:id:...` */
+/** Formats the hard state as `term,votedFor,heldTerm,members.term,members.version,id:id:...`. */
 export function hardStateText({ term, votedFor, heldTerm, members }: HardState): string {
   return [term, votedFor, heldTerm, members.term, members.version, members.ids.join(":")].join();
 }
 
 /**
- * The hard state, then `;term,offset,hasData,primary,start,wantsToLeave`, then `;quietFrom` if there is one.
- * A reader ignores parts that it does not know.
+ * Formats a status: the hard state, then `;term,offset,hasData,primary,start,wantsToLeave`, then `;quietFrom` if that
+ * is set. Parsers ignore further parts that they do not know.
  */
 export function statusText(status: Status): string {
   const { position, hasData, primaryId, start, wantsToLeave, quietFrom } = status;
@@ -82,7 +97,7 @@ const hardStatePattern = new RegExp(
 const restPattern = new RegExp(`^(?:(${count}),(${count})|,),([01]),(${id})?,(${count})?,([01])$`);
 const countPattern = new RegExp(`^${count}$`);
 
-/** Returns undefined if the text is none. */
+/** Returns undefined if the text is not a valid hard state. */
 export function parseHardState(text: string): HardState | undefined {
   const [, term, votedFor = "", heldTerm, listTerm, version, list] =
     hardStatePattern.exec(text) ?? [];

@@ -9,7 +9,7 @@ import type { DurableCore } from "./core.ts";
 import { hasMoreData } from "./rules.ts";
 import { canLead, isStarting, type Status } from "./status.ts";
 
-/** Returns "" if this node knows of no obstacle. */
+/** Returns the reason why the shard cannot confirm writes, or "" if this node knows of none. */
 export function troubleOf(state: ClusterState): string {
   if (state.durable === null) return "";
   const { core, service } = state.durable;
@@ -31,7 +31,8 @@ export function troubleOf(state: ClusterState): string {
   if (copies.some(({ status }) => isStarting(status))) return "a copy has not loaded its data yet";
   const best = whole.filter((one) => !whole.some(({ status }) => hasMoreData(status, one.status)));
   const name = best[0] === undefined ? "the node with the best data" : nameOf(best[0].node);
-  // `atoll recover` reads the best copy from the words "LOSE-DATA on", also from nodes of earlier releases.
+  // Keep the words "LOSE-DATA on". `atoll recover` parses the address after them to find the best copy, also in replies
+  // from earlier releases.
   if (whole.length < needed)
     return (
       `${whole.length} of ${core.memberIds.length} copies answer with their data, and ${needed} are needed. If the others are ` +
@@ -46,7 +47,7 @@ export function troubleOf(state: ClusterState): string {
   return "the copies are choosing the one with the last writes";
 }
 
-/** Returns the address of a member that answers, and has writes that this node may lack. */
+/** Returns the address of a reachable member that has writes which this node may lack, if there is one. */
 export function betterCopy(state: ClusterState, core: DurableCore): string | undefined {
   const own = core.status;
   const better = copiesOf(state, core).find(({ status }) =>
@@ -55,7 +56,7 @@ export function betterCopy(state: ClusterState, core: DurableCore): string | und
   return better && nameOf(better.node);
 }
 
-/** Returns the members that answer. */
+/** Returns the reachable members with their statuses. */
 function copiesOf(state: ClusterState, core: DurableCore): { node: ClusterNode; status: Status }[] {
   return state.nodeList.flatMap((node) => {
     const status = node === state.myself ? core.status : core.peers.get(node.id);

@@ -22,12 +22,14 @@ export class ListElectorate extends RoleElectorate {
   override refusal(candidate: ClusterNode, request: BusMessage): string | null {
     const { context } = this;
     if (candidate.stance === undefined) {
-      // As a primary it would not stop in a minority. An operator may choose it, unless the others may have elected one.
+      // A candidate that does not support voter lists would, as a primary, keep accepting writes in a minority. We vote
+      // for it only in a manual failover, and not if the other nodes may have elected another replica.
       const isChosen = isForced(request) && context.state.state === "ok";
       return isChosen ? null : "it does not count votes of replicas";
     }
     if (isNewerList(this.list, candidate.shownList)) return "its list of voters is old";
-    // If our data has changed, a higher offset does not mean better data.
+    // A comparison has found that our data differs from the majority's, so our higher offset is no reason to refuse the
+    // candidate.
     if (context.facts.isOutvoted) return null;
     const isRival = mayReplacePrimary(context, false) && this.obstacle() === null;
     const comparesOffsets = isRival || this.awaitsBetterReplica(candidate);
@@ -41,8 +43,10 @@ export class ListElectorate extends RoleElectorate {
   }
 
   /**
-   * A primary of a site hands over because a replica has more data. One with a damaged file may ask for votes before it
-   * has heard that replica's offset. If the candidate is the best after all, it gets the other replica's vote instead.
+   * Returns true if this primary of a site is handing over to a replica with more data, and a replica other than
+   * `candidate` could win. A replica with a damaged file may request votes before it has heard the better replica's
+   * offset, so the primary then compares offsets. If it refuses a candidate that is the best after all, that candidate
+   * gets the other replica's vote instead.
    */
   private awaitsBetterReplica(candidate: ClusterNode): boolean {
     const { context } = this;

@@ -1,6 +1,7 @@
 /**
- * Elections in the durable mode. Its members vote, and they compare positions in place of offsets and the age of the data.
- * So the cluster's election chooses a primary that can then win a term (`durable/core.ts`).
+ * The election rules in durable mode. The members vote, and they compare positions (term and offset) instead of plain
+ * offsets and the age of the data. So the cluster elects a primary that can then also win a Raft term
+ * (`durable/core.ts`).
  */
 import { type BusMessage, isForced, NodeFlag } from "../bus/message.ts";
 import type { ClusterContext } from "../context.ts";
@@ -15,7 +16,10 @@ import type { Obstacle } from "./electorate.ts";
 export class MemberElectorate extends RoleElectorate {
   override readonly listedIds: readonly string[];
   override readonly votersCompete = true;
-  /** The terms decide whose data counts. */
+  /**
+   * A restarted primary need not yield to a replica with a higher offset, because Raft's terms decide whose data is
+   * valid.
+   */
   override readonly yieldsToReplicaAhead = false;
   override readonly needsStatusOfPrimary = true;
   override readonly mayDropSlots = false;
@@ -32,7 +36,7 @@ export class MemberElectorate extends RoleElectorate {
   override obstacle(): Obstacle | null {
     const { core } = this;
     if (!canLead(core.status)) return "noData";
-    // At term 0 a copy has followed no leader, and may be empty.
+    // A node at term 0 has never followed a leader and may be empty, so the ordinary check for missing data applies.
     return !core.position?.term && lacksData(this.context) ? "noData" : null;
   }
 
@@ -40,7 +44,10 @@ export class MemberElectorate extends RoleElectorate {
     return false;
   }
 
-  /** Refuses a candidate for which our vote in a term would not count. */
+  /**
+   * Returns a reason to refuse the candidate if our vote would not count for it in the Raft election that follows,
+   * otherwise null.
+   */
   override refusal(candidate: ClusterNode, request: BusMessage): string | null {
     const [own, other] = [this.core.status, this.core.peers.get(candidate.id)];
     if (!canLead(other)) return "it has no durable data";
@@ -59,7 +66,7 @@ export class MemberElectorate extends RoleElectorate {
     ).length;
   }
 
-  /** Returns the replicas of the same primary that could be elected, without this node. */
+  /** Returns the electable replicas of the given node's primary with their statuses, excluding our own node. */
   private rivalsOf({ primary }: ClusterNode): (readonly [id: string, Status])[] {
     return (primary?.replicas ?? []).flatMap((node) => {
       const status = this.core.peers.get(node.id);

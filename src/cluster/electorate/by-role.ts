@@ -16,7 +16,10 @@ import type { Electorate, Obstacle, Pace } from "./electorate.ts";
 import { paceByList, paceByRole } from "./pace.ts";
 
 export interface Voters {
-  /** Undefined: the roles decide. A node counts even if we do not know it. */
+  /**
+   * The IDs of the voters, which count even if we do not know those nodes. If undefined, each node's role decides
+   * whether it votes.
+   */
   readonly ids: readonly string[] | undefined;
   readonly replicasVote: boolean;
 }

@@ -1,13 +1,13 @@
 /**
- * Chooses the electorate. The first of these that applies counts:
+ * Chooses the `Electorate`, the set of election rules that the cluster core uses. The first case that applies is taken:
  *
- *   1. The durable mode, once it has members.
- *   2. A single shard without a witness, once its primary has made a list of voters.
- *   3. The roles of the nodes.
+ *   1. In durable mode, once there is a member list, the members vote.
+ *   2. In a single shard without a witness, once the primary has created a voter list, the listed nodes vote.
+ *   3. Otherwise the nodes' roles decide who votes.
  *
- * In a site of several shards the boxes name the voters, one node of each, and only the other rules are the mode's. Otherwise
- * a box that has taken over a second primary would be the majority, and nothing could replace it. The boxes change them
- * one at a time (`src/keeper/voters.ts`).
+ * In a site with several shards, the boxes name the voters, one node per box, and the chosen electorate supplies only
+ * the other rules. Without that, a box that has taken over a second primary would hold the majority, and its primaries
+ * could never be replaced. The boxes change the voters one at a time (`src/keeper/voters.ts`).
  */
 import { doReplicasVote } from "../../base/redis/votes.ts";
 import { NodeFlag } from "../bus/message.ts";
@@ -17,7 +17,10 @@ import { ListElectorate } from "./by-list.ts";
 import { MemberElectorate } from "./by-members.ts";
 import { RoleElectorate } from "./by-role.ts";
 
-/** Must be called after changes of roles, slots, nodes, lists and members. */
+/**
+ * Recomputes `context.electorate`. Must be called after any change of roles, slots, known nodes, the voter list or the
+ * durable members.
+ */
 export function chooseElectorate(context: ClusterContext): void {
   const { state, myself } = context;
   let shards = 0;

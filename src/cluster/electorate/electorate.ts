@@ -1,11 +1,12 @@
 /**
- * The rules of elections that depend on the cluster's mode. `choose.ts` chooses one implementation; `failover/election.ts`
- * (the candidate) and `failover/ballot.ts` (the voter) have what all modes share.
+ * The interface for the election rules that depend on the cluster's mode. `choose.ts` picks an implementation. The
+ * rules that all modes share are in `failover/election.ts` (for the candidate) and `failover/ballot.ts` (for the
+ * voter).
  */
 import type { BusMessage } from "../bus/message.ts";
 import type { ClusterNode } from "../state.ts";
 
-/** Why a replica may not stand. Only a manual failover is exempt. */
+/** Why a replica may not stand for election. Only a manual failover ignores these reasons. */
 export type Obstacle = "noData" | "lag" | "dataAge";
 
 /** The delays that keep candidates from splitting the votes. */
@@ -20,15 +21,16 @@ export interface Pace {
 }
 
 export interface Electorate {
-  // Who votes: in elections, and about failures. A primary accepts writes only while it reaches their quorum.
+  // Who votes, both in elections and on whether a node has failed. A primary accepts writes only while it can reach a
+  // quorum of these voters.
 
   hasVote(node: ClusterNode): boolean;
   readonly voterCount: number;
   readonly quorum: number;
   readonly replicasVote: boolean;
-  /** The list of voters that the winner of an election continues. It is empty if the roles decide. */
+  /** The voter list that the winner of an election takes over. It is empty if the nodes' roles decide who votes. */
   readonly listedIds: readonly string[];
-  /** The nodes of a single shard elect one of themselves, so each voter may also be a candidate. */
+  /** True if the nodes of a single shard elect one of themselves, so that each voter may also be a candidate. */
   readonly votersCompete: boolean;
 
   // What a primary may do.
@@ -40,14 +42,14 @@ export interface Electorate {
   /** Whether an operator may leave slots without an owner. */
   readonly mayDropSlots: boolean;
 
-  // Who may stand.
+  // Which replicas may stand for election.
 
-  /** Returns what keeps this replica from standing. */
+  /** Returns the reason why this replica may not stand for election, or null if it may. */
   obstacle(): Obstacle | null;
-  /** Returns true if a replica at this offset lacks too much to replace its primary. */
+  /** Returns true if a replica at this offset is missing too many writes to replace its primary. */
   isTooFarBehind(primary: ClusterNode | null, offset: number): boolean;
 
-  /** Returns why this node refuses its vote for a reason of this mode. */
+  /** Returns a mode-specific reason why this node refuses to vote for the candidate, or null if there is none. */
   refusal(candidate: ClusterNode, request: BusMessage): string | null;
 
   // When to ask for votes.

@@ -1,14 +1,18 @@
 /**
- * Raft's change of members, for a shard's list of voters and for the members of the durable mode.
+ * Raft's single-server membership change, used for a shard's voter list and for the member list of durable mode.
  *
- * A new list differs from the present one by one node, so any majority of the one shares a node with any majority of the
- * other. It is made only when a majority of the present list has saved that list, so at most two lists are in use.
+ * A new list differs from the current one by one node, so any majorities of the two lists overlap. A new list is
+ * created only after a majority of the current list has saved the current list, so at most two lists are in use at a
+ * time.
  * Source: Ongaro, "Consensus: Bridging Theory and Practice", 4.1.
  */
 import { assert } from "../../base/assert.ts";
 import { isMajority } from "../../base/redis/votes.ts";
 
-/** Returns the list that `propose` wants, or null if it wants none or must wait. An empty one ends the use of lists. */
+/**
+ * Returns the new list from `propose`. Returns null if no change is proposed, or if a majority has not saved the
+ * current list yet. An empty list turns voting by list off.
+ */
 export function changeMembers(
   ids: readonly string[],
   hasSaved: (id: string) => boolean,

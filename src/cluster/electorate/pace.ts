@@ -13,8 +13,9 @@ import {
 import type { Pace } from "./electorate.ts";
 
 /**
- * A random delay keeps the replicas of one primary apart. A voter has one vote per epoch for all shards, so elections in several
- * shards take votes from each other. Those rivals ask again in the order of their IDs.
+ * Returns the election delays for a cluster in which roles decide who votes. A random delay keeps the replicas of one
+ * primary from requesting votes at the same time. A voter has one vote per epoch across all shards, so simultaneous
+ * elections in several shards can split the votes. Those candidates retry in the order of their IDs.
  */
 export function paceByRole(context: ClusterContext): Pace {
   return {
@@ -30,7 +31,10 @@ export function paceByRole(context: ClusterContext): Pace {
   };
 }
 
-/** Listed voters compete with each other, and each votes for itself. They ask again in the order of their ranks. */
+/**
+ * Returns the election delays for a shard with a voter list. There the candidates are voters too, and each votes for
+ * itself. After a split vote they retry in the order of their ranks.
+ */
 export function paceByList(context: ClusterContext): Pace {
   return {
     delayPerRankMs: listedElectionDelayMs,

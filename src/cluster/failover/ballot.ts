@@ -40,7 +40,8 @@ export function onVoteRequest(
   if (context.electorate.votersCompete) postponeElection(context);
   // Effects put the save before the send. A vote that is not saved could be forgotten and given twice.
   context.due.save = true;
-  // Our own link to the replica may be missing or broken, and there is no second vote in this epoch.
+  // Reply on the link that carried the request. Our outbound link to the replica may be missing or broken, and we
+  // cannot vote again in this epoch.
   context.send(link, context.message({ type: "failoverAuthAck" }));
   context.log("warning", `Failover auth granted to ${sender.id} for epoch ${state.currentEpoch}`);
 }
@@ -78,7 +79,8 @@ function refusalForPrimary(
   const { myself, nowMs } = context;
   const { primary } = sender;
   if (primary === null) {
-    // Tools forget a primary as soon as it has failed. Its slots still need an owner.
+    // Some tools send CLUSTER FORGET as soon as a primary fails. Its slots still need an owner, so its replica may get
+    // our vote.
     return isBlacklisted(context, request.primaryId) ? null : "I don't know its master";
   }
   const forced = isForced(request);

@@ -59,7 +59,10 @@ export function advanceElection(context: ClusterContext): void {
   else logCannotFailover(context, "waitingVotes");
 }
 
-/** The voters may have changed since they voted. */
+/**
+ * Returns true if we have a quorum of votes. Only nodes that are still voters count, because the set of voters may have
+ * changed since they voted.
+ */
 function hasMajority({ election, state, electorate }: ClusterContext): boolean {
   const voters = [...election.votes].map((id) => state.find(id));
   return (
@@ -82,7 +85,10 @@ function retryElection(context: ClusterContext): void {
   requestVotes(context);
 }
 
-/** We have voted for another replica of our primary. Our own election must not undo that one. */
+/**
+ * Delays our own election after we have voted for another replica of our primary, so that we do not overturn its
+ * election.
+ */
 export function postponeElection(context: ClusterContext): void {
   const { election, nowMs } = context;
   if (election.startMs === 0) return;
@@ -123,7 +129,8 @@ function electionDelay(context: ClusterContext): number {
   const unfit = NodeFlag.noFailover | NodeFlag.fail;
   const candidates = context.myself.primary?.replicas.filter((replica) => !replica.is(unfit)) ?? [];
   if (candidates.length <= 1) return singleCandidateDelayMs;
-  // Changed data is worse than a box in trouble, so such a replica also waits for those on unfit boxes.
+  // A replica on a box with disk or clock trouble waits longer. A replica whose data differs from the majority's is a
+  // worse choice still, so it waits twice as long.
   const handicap = context.facts.isOutvoted ? 2 : context.site?.isUnfit ? 1 : 0;
   const lastMs = handicap * unfitElectionDelayMs;
   return lastMs + context.electorate.pace.firstDelayMs();
@@ -155,11 +162,11 @@ function requestVotes(context: ClusterContext): void {
   election.votes.clear();
   election.rivals.clear();
   context.log("warning", `Starting a failover election for epoch ${election.epoch}.`);
-  // The voters need to know our list.
+  // Send our voter list first, because voters refuse a candidate whose list is outdated.
   if (context.electorate.votersCompete) broadcastPong(context, "all");
   for (const message of voteRequest(context)) context.broadcast(message);
   if (context.electorate.hasVote(myself)) {
-    // This replica is a voter itself. Its vote for this epoch is its own.
+    // This replica is a voter too, so it uses its one vote of this epoch for itself.
     state.lastVoteEpoch = election.epoch;
     election.votes.add(myself.id);
   }
@@ -171,26 +178,29 @@ function requestVotes(context: ClusterContext): void {
 export function repeatVoteRequest(context: ClusterContext, voter: ClusterNode, link: Link): void {
   const { election, state, nowMs } = context;
   if (!election.requested || nowMs - election.startMs > electionTimeoutMs(context)) return;
-  // The header would ask for a vote in the later epoch, and take it from another replica.
+  // The current epoch has moved on since our election began. A repeated request would carry the new epoch in its
+  // header, and take a vote away from another replica.
   if (election.epoch !== state.currentEpoch) return;
   if (!context.electorate.hasVote(voter) || election.votes.has(voter.id)) return;
   for (const message of voteRequest(context)) context.send(link, message);
 }
 
 function voteRequest(context: ClusterContext): BusMessage[] {
-  // If the primary fails before a manual failover has all its data, this is a usual election: another replica may have more.
+  // Force the vote only once a manual failover may start. If the primary fails before we have all its data, this is an
+  // ordinary election, because another replica may have more data.
   const flags = context.manual.canStart ? MessageFlag.forceAck : 0;
   const request = context.message({ type: "failoverAuthRequest" }, flags);
   const { primary } = context.myself;
   // A failure from before our start is not announced: the primary may have returned since.
   if (primary?.isFailed !== true || primary.failedMs === 0) return [request];
-  // A voter that does not know of the failure yet would refuse.
+  // Send FAIL before the request, because a voter that does not know of the primary's failure yet would refuse.
   return [context.message({ type: "fail", nodeId: primary.id }), request];
 }
 
 function winElection(context: ClusterContext): void {
   const { election, myself } = context;
-  // Our primary has raised its epoch since we asked. Nodes that know this would reject our claim while we take writes.
+  // Our primary has raised its config epoch since we requested votes, so we request them again. Otherwise nodes that
+  // know the higher epoch would reject our claim while we accept writes.
   if (election.epoch < (myself.primary?.configEpoch ?? 0)) {
     context.log(
       "warning",
@@ -225,7 +235,8 @@ export function replacePrimary(context: ClusterContext, listed: readonly string[
   context.due.updateHealth = true;
   // All nodes receive the new claim at once.
   broadcastPong(context, "all");
-  // A paused primary that misses the pong accepts writes again. The next usual ping may be too late for that.
+  // Also ping the paused former primary now. If it misses the pong, it resumes writes when its pause times out, and the
+  // next regular ping may come too late to prevent that.
   if (context.manual.primaryOffset !== -1 && old.link !== null) sendPing(context, old.link, "ping");
   resetManualFailover(context);
 }
@@ -240,8 +251,8 @@ export function onVote(context: ClusterContext, sender: ClusterNode, message: Bu
 }
 
 /**
- * Keeps our slots when a replica of ours fails during its election, which it may have won. (In Redis it takes them when it
- * returns, and all writes made since are lost.)
+ * Raises our config epoch if one of our replicas fails during its election, which it may have won, so that we keep our
+ * slots. (In Redis, that replica takes the slots when it returns, and all writes made since are lost.)
  */
 export function watchCandidate(context: ClusterContext): void {
   const { candidate, myself, state } = context;

@@ -58,7 +58,8 @@ function dropOldReports(context: ClusterContext, node: ClusterNode): void {
 export function markFailingIfAgreed(context: ClusterContext, node: ClusterNode): void {
   if (!node.isSuspected || node.isFailed) return;
   const { electorate } = context;
-  // In a large cluster hundreds of reports arrive before they can be enough.
+  // Return early while there are too few reports for a quorum. In a large cluster, hundreds arrive before counting them
+  // is worthwhile.
   if (node.failReports.size + 1 < electorate.quorum) return;
   dropOldReports(context, node);
   let agreed = electorate.hasVote(context.myself) ? 1 : 0;
@@ -86,16 +87,21 @@ export function onFail(
   }
   const node = context.state.find(failedId);
   if (node === context.myself) onOwnFailure(context, senderId);
-  // Our primary has lost writes (`hand-over.ts`). If we have restarted too, the age of our data is unknown, but no obstacle.
+  // Our primary reports itself as failed because it has lost writes (`hand-over.ts`). Treat our data as current: if we
+  // have restarted too, its age is unknown, but that must not block our election.
   if (node === sender && node === context.myself.primary) context.dataCurrentMs = context.nowMs;
-  // Nor does it have newer data to wait for (`lag.ts`).
+  // A primary that reports itself as failed has no newer data to wait for, so forget the offsets that its replicas had
+  // to reach (`lag.ts`).
   if (node === sender) sender.offsetSamples.length = 0;
   if (node === null || node.is(NodeFlag.fail | NodeFlag.myself)) return;
   context.log("notice", `FAIL message received from ${senderId} about ${failedId}`);
   setFailed(context, node);
 }
 
-/** The majority considers us failed, and a replica is about to replace us. Writes would be lost. */
+/**
+ * Handles a FAIL message about this node. A primary stops accepting writes: the majority considers it failed and a
+ * replica is about to replace it, so the writes would be lost.
+ */
 function onOwnFailure(context: ClusterContext, senderId: string): void {
   const { myself, state } = context;
   if (myself.isReplica) onLeftBehind(context);

@@ -1,15 +1,18 @@
 /**
- * A primary that has restarted may lack writes that a replica still has: its file is old or lost. If it continued, the
- * replica would replace its data by the older data. So the primary reports itself as failed to all nodes, and the
- * replica is elected as after any failure. Redis nodes take part without knowing it. (When all nodes are Redis, these
- * writes are lost.)
+ * Lets a restarted primary hand its slots over to a replica that has more data.
  *
- * Such a replica asks to continue a history beyond our data. Either it is the history of our file, or one that began
- * later: nodes.conf has the ID of the last one that a replica has followed. Data that an operator has restored
- * belongs to neither (`src/persistence/recovery.ts`). In a site, a replica that has restarted, too, says how far its
- * append-only file goes. And there, nodes.conf has the offset at which the primary began to serve under that ID. A file
- * that ends before it is damaged, so a replica that has got further is ahead whatever its history is. So is one
- * whose history has followed that ID: then the whole folder is an old copy.
+ * If the primary's data file is old or lost, and it simply continued, the replica would overwrite its newer data with
+ * the primary's. So the primary reports itself as failed to all nodes, and the replica is elected as after any failure.
+ * This needs no special support from Redis nodes. (In a cluster of only Redis nodes, these writes are lost.)
+ *
+ * We recognize such a replica because it asks to continue a replication history beyond the end of our data. That is
+ * either the history of our file or a later one: nodes.conf stores the last replication ID that a replica has followed.
+ * Data that an operator has restored belongs to neither (`src/persistence/recovery.ts`).
+ *
+ * In a site, a replica that has also restarted reports how far its append-only file goes, and nodes.conf also stores
+ * the offset at which the primary began to serve under the stored ID. If our file ends before that offset, it is
+ * damaged, so any replica with a higher offset is ahead, whatever its history. A replica is also ahead if its history
+ * is a successor of the stored ID, because our whole data folder is then an old copy.
  */
 
 import { NodeFlag } from "../bus/message.ts";
@@ -32,7 +35,10 @@ export function onReplicaAhead(context: ClusterContext): void {
   advanceHandOver(context);
 }
 
-/** Counts a replica that has asked to synchronize. One that cuts its file asks twice, which must not end the wait for another. */
+/**
+ * Counts a replica that has asked to synchronize, once per address. A replica that truncates its file asks twice, and
+ * counting it twice would end the wait for another replica.
+ */
 export function countReplica(
   { handOver, myself }: ClusterContext,
   address: string | undefined,
@@ -56,7 +62,8 @@ export function awaitsReplicas({
 }: ClusterContext): boolean {
   if (!electorate.yieldsToReplicaAhead) return false;
   if (!handOver.isPossible || myself.isReplica || state.sharedHistory === "") return false;
-  // A known or suspected loss is worth the whole wait: the replica's box may only be slower to start.
+  // If we know or suspect that we have lost data, wait even for replicas that are marked as failed. Their boxes may
+  // just be slower to start.
   const excluded = NodeFlag.noFailover | (handOver.hasLostData ? 0 : NodeFlag.fail);
   const expected = myself.replicas.filter((replica) => !replica.is(excluded));
   const waitMs = handOver.hasLostData ? replicaWaitAfterLossMsMax : replicaWaitMsMax;
@@ -76,8 +83,9 @@ export function hasSuccessor({ myself }: ClusterContext): boolean {
 }
 
 /**
- * Returns true until a replica has taken over. If none does for long, the cluster needs this primary as it is. It may
- * also turn out that none is allowed to: after a restart, that is known only when the replicas have sent a message.
+ * Returns true while this primary waits for a replica to take over. It gives up after `handOverNodeTimeouts`, because
+ * the cluster then needs it even with its older data. It also gives up if no replica is allowed to fail over, which a
+ * restarted node learns only from the replicas' first messages.
  */
 export function isHandingOver(context: ClusterContext): boolean {
   const { myself, handOver, options, nowMs } = context;
@@ -86,7 +94,10 @@ export function isHandingOver(context: ClusterContext): boolean {
   return nowMs - handOver.startMs < options.nodeTimeoutMs * handOverNodeTimeouts;
 }
 
-/** Repeats the report, because links may have been closed, and the other nodes forget it after a while. */
+/**
+ * During a hand-over, periodically broadcasts a FAIL message about this node. It is repeated because links may have
+ * been closed, and because the other nodes clear the FAIL flag after a while.
+ */
 export function advanceHandOver(context: ClusterContext): void {
   const { myself, handOver, nowMs } = context;
   if (myself.isReplica) handOver.startMs = 0;

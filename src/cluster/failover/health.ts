@@ -1,7 +1,7 @@
 /**
- * `cluster_state`. It is ok when all slots are served (if required) and we can reach the majority of the voters.
- * After a start, and after a time in the minority, a primary changes to ok only after a delay. So it learns that it was
- * replaced before it accepts writes that would be lost.
+ * Computes `cluster_state`. It is ok when all slots are served (if that is required) and we can reach a majority of the
+ * voters. After a start, or after being in the minority, a primary switches to ok only after a delay. That gives it
+ * time to learn whether it was replaced, before it accepts writes that would be lost.
  */
 
 import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";
@@ -65,7 +65,10 @@ export function onStalled(context: ClusterContext): void {
   distrustRole(context);
 }
 
-/** Accepts no writes for as long as after a time in the minority. */
+/**
+ * Sets the cluster state to fail, because this primary may have been replaced. It refuses writes for the same delay as
+ * after being in the minority.
+ */
 export function distrustRole(context: ClusterContext): void {
   const { state, health, nowMs } = context;
   health.minorityMs = nowMs;

@@ -15,7 +15,10 @@ import type { HeldData } from "../file/nodes-conf.ts";
 import type { ClusterNode } from "../state.ts";
 import { setFileFollows } from "./own-file.ts";
 
-/** Must be called before the replica is attached to its next primary. */
+/**
+ * Records how our data relates to that of our next primary. Must be called before this node is attached to that
+ * primary.
+ */
 export function noteNextPrimary(context: ClusterContext, next: ClusterNode): void {
   const { state, myself } = context;
   const last = myself.primary ?? myself;
@@ -41,8 +44,9 @@ function hasTakenOver(
 }
 
 /**
- * Our primary has got slots while we had lost contact with it. Our data lacks all keys of these slots, not only the last
- * writes, so we must not replace it. If the contact was lost only now, we have the keys: they move before the slot does.
+ * Called when our primary has gained slots. If we had lost contact with it, we lack all keys of those slots, not just
+ * the last writes, so we must not be elected. If the contact was lost only recently, we do have the keys, because keys
+ * migrate before their slot changes owner.
  */
 export function noteNewSlots(context: ClusterContext): void {
   const { facts, options, nowMs } = context;
@@ -58,7 +62,10 @@ export function noteSynchronized(context: ClusterContext): void {
   else if (facts.linkUp) setHeldData(context, "current");
 }
 
-/** A replica that synchronizes without a file may crash before its next save, and start with that of its former shard. */
+/**
+ * Marks a replica's loaded data as foreign if none of its keys are in its primary's slots. After a diskless
+ * synchronization, a replica may crash before its next save, and restart with the data file of its former shard.
+ */
 export function noteLoadedSlots(context: ClusterContext, slotsWithKeys: readonly number[]): void {
   const { state, myself } = context;
   if (!myself.isReplica || slotsWithKeys.length === 0) return;
@@ -72,7 +79,7 @@ export function setHeldData(context: ClusterContext, heldData: HeldData): void {
   context.due.save = true;
 }
 
-/** Returns true when this replica has got the data of its shard neither by synchronization nor from a file. */
+/** Returns true if this replica does not have its shard's data, either from a synchronization or from a file. */
 export function lacksData(context: ClusterContext): boolean {
   const { state, facts } = context;
   if (state.heldData === "foreign") return true;

@@ -1,9 +1,11 @@
 /**
- * In a site, a replica counts as a copy only while it is current: it lacks at most the writes of `lagMsMax`. Each message
- * of the bus has its sender's replication offset, so every node knows how far a primary was that long before its last
- * message. The primary names the replicas that have got so far, and the voters refuse all others.
+ * Tracks the replication lag in a site, where a replica counts as a copy only while it is current: it may lack at most
+ * the writes of the last `lagMsMax`. Every bus message carries its sender's replication offset, so every node knows
+ * which offset a primary had `lagMsMax` before its last message. The primary reports the replicas that have reached
+ * that offset, and the voters refuse to elect any other.
  *
- * The lease makes this hold when links break: a primary that confirms writes is heard by one voter of any majority.
+ * The lease (`lease.ts`) keeps this true when links break: as long as a primary confirms writes, at least one voter of
+ * any majority hears from it.
  */
 
 import type { ClusterContext } from "../context.ts";
@@ -12,14 +14,16 @@ import type { ClusterNode } from "../state.ts";
 
 const earlyMsMax = 20;
 /**
- * A primary's pings may be a second apart, so the sample from two pings ago may be slightly younger than `lagMsMax`. It still
- * counts, or a replica could lack a whole second more. The samples that remain must span the time that `offsetDue` requires.
+ * Tolerance for the age of offset samples. A primary's pings may be a second apart, so the sample from two pings ago
+ * may be slightly younger than `lagMsMax`. It still counts as old enough; otherwise a replica could lag by a whole
+ * second more. The remaining samples must still span the time that `offsetDue` requires.
  */
 const pingJitterMs = 200;
 
 /**
- * Notes the offset that a node shows now. It may be our own. `isOk` is its state: a primary that has restarted shows 0
- * while it loads its files, and these may still have the newest data.
+ * Records a sample of a primary's replication offset; the node may be our own. `isOk` says whether its cluster state is
+ * ok. If not, the offset is ignored: a restarted primary reports 0 while it loads its files, although they may hold the
+ * newest data.
  */
 export function noteOffset(
   context: ClusterContext,
@@ -32,10 +36,10 @@ export function noteOffset(
   const samples = node.offsetSamples;
   if (!node.isPrimary) samples.length = 0;
   if (!node.isPrimary || !isOk) return;
-  // A primary that has restarted may continue from further back.
+  // A restarted primary may continue from a lower offset, so cap the earlier samples at the current one.
   for (const sample of samples) sample.offset = Math.min(sample.offset, offset);
   const last = samples.at(-1);
-  // A tick that is timed for the period may come a little early.
+  // Allow some tolerance, because a tick that is scheduled for the end of the sampling period may fire slightly early.
   if (last === undefined || nowMs - last.atMs >= offsetSamplePeriodMs - earlyMsMax) {
     samples.push({ atMs: nowMs, offset });
   }
@@ -44,14 +48,20 @@ export function noteOffset(
   while (nowMs - (samples[1]?.atMs ?? nowMs) >= ageMs) samples.shift();
 }
 
-/** Returns the offset that a current replica of this primary has reached. */
+/**
+ * Returns the offset that a replica must have reached to count as current: the primary's offset about `lagMsMax` before
+ * its last sample, or 0 if that is unknown.
+ */
 function offsetDue({ offsetSamples }: ClusterNode): number {
   const [first, last] = [offsetSamples[0], offsetSamples.at(-1)];
   if (first === undefined || last === undefined) return 0;
   return last.atMs - first.atMs >= lagMsMax - offsetSamplePeriodMs ? first.offset : 0;
 }
 
-/** `cluster-replica-validity-factor 0` says that old data is better than none. */
+/**
+ * Returns true if a replica at `offset` lags too far to be elected. `cluster-replica-validity-factor 0` disables the
+ * check, because it says that old data is better than none.
+ */
 export function isTooFarBehind(
   { options }: ClusterContext,
   primary: ClusterNode | null,
@@ -60,7 +70,10 @@ export function isTooFarBehind(
   return options.replicaValidityFactor !== 0 && primary !== null && offset < offsetDue(primary);
 }
 
-/** On a primary. A replica that is silent may have stopped, even if nothing was written since. */
+/**
+ * Returns the replicas of this primary that are up to date. A replica that has been silent on the bus is left out even
+ * if nothing was written since, because it may have stopped.
+ */
 export function currentReplicas({ myself, nowMs }: ClusterContext): ClusterNode[] {
   return myself.replicas.filter(
     ({ dataReceivedMs, replicationOffset }) =>
@@ -68,7 +81,10 @@ export function currentReplicas({ myself, nowMs }: ClusterContext): ClusterNode[
   );
 }
 
-/** On a replica: its primary is heard on the bus, and has writes that should have arrived by now. */
+/**
+ * Returns true if this replica still hears its primary on the bus, but lacks writes that replication should have
+ * delivered by now.
+ */
 export function missesWrites({ myself: { primary }, facts, nowMs }: ClusterContext): boolean {
   if (primary === null || nowMs - primary.dataReceivedMs >= lagMsMax) return false;
   return facts.offset < offsetDue(primary);

@@ -1,12 +1,13 @@
 /**
- * In a site, a primary confirms writes only while the majority of the voters has just answered it. Any election needs one
- * of these voters, so a primary that is cut off loses at most the writes of `leaseMs`. Writes wait meanwhile, and get an
- * error only when the node timeout has ended the cluster's state "ok". So a short interruption causes no error.
+ * The write lease of a primary in a site: it confirms writes only while a majority of the voters has recently answered
+ * its pings. Any election needs one of those voters, so a primary that is cut off loses at most `leaseMs` of writes.
+ * Without a lease, writes wait, and they fail only when the cluster state changes to fail after the node timeout. So a
+ * short interruption causes no error.
  *
  * An answer counts from the time when its ping was sent, because the pong may have waited in a socket.
  *
- * Ticks may be a second apart, so they cannot end the lease in time. The shell compares `leaseEndMs` with its clock before
- * it runs a client's commands.
+ * Ticks may be a second apart, which is too coarse to expire the lease on time. So the shell compares `leaseEndMs` with
+ * its clock before it runs a client's commands.
  */
 import type { ClusterContext } from "../context.ts";
 import { leaseMs, leasePingPeriodMs, settledTickMsMax } from "../limits.ts";
@@ -17,7 +18,10 @@ export function needsLease({ site, myself, state }: ClusterContext): boolean {
   return site !== null && myself.isPrimary && myself.slotCount > 0 && state.state === "ok";
 }
 
-/** A primary pings the voters, and also its replicas, whose pongs show how far they are (`lag.ts`). */
+/**
+ * Returns true if `primary` sends its frequent lease pings to `node`. It pings the voters, and also its replicas, whose
+ * pongs report their replication offsets (`lag.ts`).
+ */
 export function getsLeasePings(
   { site, electorate }: ClusterContext,
   node: ClusterNode,
@@ -27,12 +31,16 @@ export function getsLeasePings(
   return node.primary === primary || electorate.hasVote(node);
 }
 
-/** Called at the end of each event. */
+/**
+ * Recomputes when the lease expires, sends the pings that renew it, and pauses or resumes writes. Called at the end of
+ * each event.
+ */
 export function keepLease(context: ClusterContext): void {
   let endMs = Number.POSITIVE_INFINITY;
   if (needsLease(context)) {
     endMs = majorityAnsweredMs(context) + leaseMs;
-    // A settled node leaves the pings to its ticks, unless a long script holds those up.
+    // A settled node sends its lease pings from its ticks. It pings here only if the ticks are overdue, as during a
+    // long script.
     pingForLease(context, context.isSettled ? settledTickMsMax : leasePingPeriodMs);
   }
   const isLacking = context.nowMs >= endMs;
@@ -42,7 +50,7 @@ export function keepLease(context: ClusterContext): void {
   context.addLocalEffect({ kind: "leaseChanged", isLacking });
 }
 
-/** Pings the nodes whose last ping is answered, and at least this old. */
+/** Sends a lease ping to each voter and replica whose previous ping was answered, and was sent at least `ageMs` ago. */
 export function pingForLease(context: ClusterContext, ageMs: number): void {
   const { myself, nowMs } = context;
   for (const node of context.state.nodeList) {
@@ -52,13 +60,19 @@ export function pingForLease(context: ClusterContext, ageMs: number): void {
   }
 }
 
-/** Returns the latest time for the next ping to this node. Earlier releases need two a second to judge a replica's lag. */
+/**
+ * Returns the deadline for the next lease ping to this node. Nodes of earlier releases, which do not use short pings,
+ * need two pings a second to judge a replica's lag.
+ */
 export function nextLeasePingMs(context: ClusterContext, node: ClusterNode): number {
   const isAgreed = node.link !== null && hasAgreement(context, node.link);
   return (node.pingSentMs || node.answeredMs) + (isAgreed ? settledTickMsMax : leasePingPeriodMs);
 }
 
-/** Returns the latest time at which, or after which, we sent pings that a majority has answered. */
+/**
+ * Returns the time from which the lease runs: the latest time such that a majority of the voters has answered a ping
+ * sent then or later.
+ */
 function majorityAnsweredMs({ state, electorate, myself }: ClusterContext): number {
   const times: number[] = [];
   for (const node of state.nodeList) {

@@ -1,14 +1,17 @@
 /**
- * How the nodes of a single shard agree on who votes. A replica may be elected without its primary only if that primary
- * stops in a minority, and both must mean the same majority. So no node counts the replicas that it happens to know: the
- * primary makes a list, and all save it and pass it on with their pings.
+ * Maintains the voter list, by which the nodes of a single shard agree on who votes. Electing a replica without its
+ * primary is safe only if that primary stops accepting writes in a minority, and both sides must count the same
+ * majority. So a node does not simply count the replicas that it knows. The primary creates a list, and all nodes save
+ * it and pass it on in their pings.
  *
- * - The first list has the primary and two replicas. It is made when a node of the shard asks for it.
+ * - The first list contains the primary and two replicas. It is created when a node of the shard asks for one.
  * - Later lists follow `electorate/member-change.ts`. A voter refuses a candidate whose list is older than its own.
- * - The list becomes empty when no majority is possible without the primary. Then the primary serves alone again.
- * - An elected replica continues the list, so its former primary has a vote as soon as it returns.
+ * - The list becomes empty when no majority is possible without the primary. The primary then serves without votes
+ *   again.
+ * - An elected replica takes over the list, so its former primary has a vote as soon as it returns.
  *
- * Redis, Valkey and older versions of Atoll announce no stance. They get no lists, and are on none.
+ * Redis, Valkey and older versions of Atoll do not announce support for lists (`Stance`). They are never sent a list or
+ * put on one.
  */
 import { majorityOf } from "../../base/redis/votes.ts";
 import { type BusMessage, NodeFlag } from "../bus/message.ts";
@@ -23,7 +26,10 @@ import type { ClusterNode, ClusterState } from "../state.ts";
 import { onNodeReachable } from "./failure.ts";
 import { isReachable, shardList } from "./voters.ts";
 
-/** Notes whether the sender supports lists. If the author of ours no longer does, drops it: that primary would write on in a minority. */
+/**
+ * Records whether the sender supports voter lists. If the primary that created our list no longer does, we drop the
+ * list, because that primary would keep accepting writes in a minority.
+ */
 export function noteStance(
   context: ClusterContext,
   sender: ClusterNode,
@@ -34,8 +40,9 @@ export function noteStance(
 }
 
 /**
- * Handles the list in a ping. Any node may bring a later one: its primary may have failed before it told us. But a replica
- * takes its first list only from the primary, which may have counted it as gone.
+ * Handles the voter list in a ping. We accept a newer list from any node, because the primary may have failed before it
+ * told us. But a replica accepts its first list only from the primary itself, which may have counted this replica as
+ * having left.
  */
 export function noteList(
   context: ClusterContext,
@@ -52,7 +59,8 @@ export function noteList(
   const primary = myself.primary ?? myself;
   const isForUs = list?.primaryId === primary.id && primary.stance !== undefined;
   if (isForUs && sender === primary && sender.isSuspected) {
-    // When a partition ends, the primary may list us before it answers our ping. Old suspicions must not replace it then.
+    // When a partition heals, the primary may put us on its list before it answers our ping. Clear its PFAIL flag now,
+    // so that a stale suspicion does not cause a failover.
     onNodeReachable(context, sender);
   }
   const isTrusted = state.voterList !== null || primary === sender || primary === myself;
@@ -62,7 +70,7 @@ export function noteList(
   }
 }
 
-/** On a primary: makes the next list, if one is needed and allowed. */
+/** On a primary: creates and broadcasts the next voter list, if a change is needed and allowed. */
 export function reviseList(context: ClusterContext): void {
   const { state, myself } = context;
   if (!myself.isPrimary) return;
@@ -73,14 +81,20 @@ export function reviseList(context: ClusterContext): void {
   broadcastPong(context, "all");
 }
 
-/** CLUSTER FORGET needs no majority: it is how an operator revives a primary whose replicas are lost for good. */
+/**
+ * Removes a forgotten node from the voter list. This needs no majority, because CLUSTER FORGET is how an operator
+ * revives a primary whose replicas are lost for good.
+ */
 export function unlist(context: ClusterContext, node: ClusterNode): void {
   const ids = shardList(context.state)?.ids ?? [];
   if (!context.myself.isPrimary || !ids.includes(node.id)) return;
   makeList(context, without(ids, node.id));
 }
 
-/** Called on a replica that has become the primary. `ids` are those that have elected it; none after a TAKEOVER. */
+/**
+ * Reissues the voter list on a replica that has just become the primary. `ids` is the list under which it was elected,
+ * and is empty after a TAKEOVER.
+ */
 export function continueList(context: ClusterContext, ids: readonly string[]): void {
   if (context.state.voterList !== null) makeList(context, ids);
 }
@@ -98,7 +112,7 @@ function nextVoters(context: ClusterContext, list: VoterList): readonly string[]
     const node = state.find(id);
     return node !== null && hasLeft(context, node);
   });
-  // A node that has left votes for nobody, so it need not have the list.
+  // A node that has left the shard no longer votes, so it counts as having saved the list.
   const hasSaved = (id: string): boolean =>
     id === myself.id ||
     goneIds.includes(id) ||
@@ -122,13 +136,17 @@ function proposeVoters(
   if (!isWanted(state, ids)) return without(ids, (down ?? others[0])?.id);
   const [newcomer] = newcomers(state, ids);
   if (newcomer !== undefined && ids.length < listedVotersMax) return [...ids, newcomer];
-  // Otherwise the failed nodes that were replaced by new ones would become the majority.
+  // Remove a failed voter if it is surplus. Otherwise failed nodes that were replaced by new ones would accumulate
+  // until they were the majority of the list.
   const failed = others.find(({ node }) => node === null || node.isFailed);
   const isSurplus = ids.length % 2 === 0 || newcomer !== undefined;
   return failed !== undefined && isSurplus ? without(ids, failed.id) : null;
 }
 
-/** Returns true when we are the only primary with slots, and a node of our shard asks for votes. */
+/**
+ * Returns true if a voter list is wanted: we are the only primary with slots, and a node of our shard asks that
+ * replicas vote.
+ */
 function isWanted(state: ClusterState, ids: readonly string[]): boolean {
   const { myself } = state;
   const asks = (node: ClusterNode | null): boolean => node?.stance === "asks";
@@ -151,11 +169,15 @@ function newcomers(state: ClusterState, ids: readonly string[]): string[] {
   );
 }
 
-/** Returns true when the node has shown that it does not vote in our shard any more. A replaced primary has not. */
+/**
+ * Returns true if the node's messages show that it no longer votes in our shard. A primary that was replaced in a
+ * failover does not count as having left.
+ */
 function hasLeft({ myself, options }: ClusterContext, node: ClusterNode): boolean {
   if (node.stance === undefined || node.is(NodeFlag.witness)) return true;
   const primary = node.primary ?? node;
-  // A message from before it joined may arrive late, on its other link.
+  // Ignore the node's role for one node timeout after listing it. A message from before it joined our shard may still
+  // arrive on the other of its two links.
   if (primary === myself || node.dataReceivedMs - node.listedMs <= options.nodeTimeoutMs)
     return false;
   return primary.slotCount > 0 || node.shownSlots?.some((bits) => bits !== 0) === false;
@@ -172,12 +194,15 @@ function makeList(context: ClusterContext, ids: readonly string[]): void {
   setList(context, { primaryId: myself.id, epoch, version: nextEpoch(last?.version ?? 0), ids });
 }
 
-/** Called when this node leaves its shard. The primary does not wait for its consent from then on. */
+/**
+ * Discards our voter list when this node leaves its shard. From then on, the primary changes the list without waiting
+ * for this node.
+ */
 export function dropList(context: ClusterContext): void {
   if (context.state.voterList !== null) setList(context, null);
 }
 
-/** The effects save the list before any message shows it. */
+/** Adopts a voter list. The order of effects ensures that it is saved in nodes.conf before any message carries it. */
 function setList(context: ClusterContext, list: VoterList | null): void {
   const { state } = context;
   const [before, count] = [state.voterList?.ids.length ?? 0, list?.ids.length ?? 0];

@@ -33,13 +33,15 @@ export function expireManualFailover(context: ClusterContext): void {
 }
 
 /**
- * Returns true while the replica may have won in time without our knowledge. Writes that we accepted then would be
- * lost. (Redis accepts them.)
+ * Returns true while the replica may have won its election before the timeout without our having heard of it. Writes
+ * stay paused meanwhile, because they would be lost. (Redis accepts them.)
  */
 function mayHaveWon({ manual, candidate, nowMs }: ClusterContext, replica: ClusterNode): boolean {
-  // If this process stood still, the news waits in a socket. It is read before the next tick.
+  // Wait one more tick. If this process was stalled, the result of the election may be unread in a socket, and will be
+  // read before then.
   if (nowMs === manual.overdueMs) return true;
-  // The winner may stand still, too: it saves its configuration before it tells anybody.
+  // Also wait for a silent replica. It may have won and then stalled, because it saves nodes.conf before it tells any
+  // node.
   const isSilent = candidate?.node === replica && replica.dataReceivedMs <= manual.overdueMs;
   return isSilent && nowMs - manual.overdueMs < manualFailoverSilenceMsMax;
 }
@@ -52,7 +54,8 @@ export function onManualFailoverStart(
 ): void {
   if (sender.primary !== context.myself) return;
   const { manual, nowMs } = context;
-  // Both would be elected, and the writes that the first one has accepted by then would be lost.
+  // Allow only one manual failover at a time. Otherwise both replicas would be elected in turn, and the writes that the
+  // first had accepted would be lost.
   if (manual.replica !== null && manual.replica !== sender) {
     const reason = `replica ${manual.replica.id} is taking over`;
     context.log("warning", `Manual failover denied to replica ${sender.id}: ${reason}.`);
@@ -91,7 +94,8 @@ export function advanceManualFailover(context: ClusterContext): void {
   const { manual } = context;
   if (manual.endMs === 0 || manual.canStart || manual.primaryOffset === -1) return;
   if (context.state.heldData !== "current") return;
-  // A paused Redis may still write PINGs to its replication stream after the last write. They do no harm.
+  // Our offset may be past the announced one, because a paused Redis can still write PINGs to its replication stream.
+  // They do no harm.
   const { offset, linkUp } = context.facts;
   const isPast = linkUp && offset > manual.primaryOffset;
   if (offset !== manual.primaryOffset && !isPast) return;

@@ -1,12 +1,14 @@
 /**
- * After a power failure of all machines a primary may not return, and its replica has only its append-only file. The
- * validity factor cannot judge that data: it is as old as the outage, in which nobody wrote. So the replica may be
- * elected if its file followed the primary until the end, which nodes.conf records (`fileFollows`). (In Redis a replica
- * that has restarted is not elected before it has synchronized.) The same holds if only the replica's machine kept running.
+ * Decides whether a restarted replica may be elected with only the data from its append-only file.
  *
- * A replica cannot know what happened while it was off. But a primary accepts writes only in the majority, and the
- * majority marks a silent replica as failed. So at least one of its voters knows that the primary went on without it,
- * and says so before it votes: with a FAIL message about the replica itself.
+ * After all machines lose power, the primary may never return. The validity factor is no use then: the replica's data
+ * is as old as the outage, but nothing was written during it. So the replica may be elected if its file kept up with
+ * the primary until the end, which nodes.conf records as `fileFollows`. The same applies if only the replica's machine
+ * kept running. (In Redis, a restarted replica is not elected before it has synchronized.)
+ *
+ * A replica cannot know what happened while it was down. But a primary accepts writes only while it is in the majority,
+ * and that majority marks a silent replica as failed. So if the primary kept serving, at least one voter that the
+ * replica needs knows it. Before voting, that voter tells the replica with a FAIL message about the replica itself.
  */
 import { type BusMessage, NodeFlag } from "../bus/message.ts";
 import type { ClusterContext } from "../context.ts";
@@ -14,7 +16,10 @@ import { failureAgreedNodeTimeouts } from "../limits.ts";
 import type { ClusterNode, Link } from "../state.ts";
 import { reachableVoters } from "./voters.ts";
 
-/** Keeps `fileFollows` true for as long as the file has all but the last moments of the primary's writes. */
+/**
+ * Updates `fileFollows`, which is true as long as this replica's append-only file holds all but the very latest of its
+ * primary's writes.
+ */
 export function watchOwnFile(context: ClusterContext): void {
   const { myself, facts, health, state } = context;
   if (!myself.isReplica || facts.loading || health.firstLookMs === 0) return;
@@ -25,7 +30,10 @@ export function watchOwnFile(context: ClusterContext): void {
   else if (!isWhole || isUnknown || goesOnWithoutUs(context)) setFileFollows(context, false);
 }
 
-/** Returns true if we hear our primary although the link is down, or a voter does not miss it. */
+/**
+ * Returns true if our primary seems to keep serving while our replication link is down: we still hear it on the bus, or
+ * some reachable voter has not reported it as failing in time.
+ */
 function goesOnWithoutUs(context: ClusterContext): boolean {
   const { myself, facts, health, options, nowMs } = context;
   const { primary } = myself;
@@ -44,7 +52,10 @@ export function setFileFollows(context: ClusterContext, follows: boolean): void 
   context.due.save = true;
 }
 
-/** Tells a failed replica that has returned that its primary has outlived it. After our own restart we must assume so. */
+/**
+ * When a failed replica returns, sends it a FAIL message about itself if its primary kept running after it failed. If
+ * we have restarted since, we cannot know that, and must assume it.
+ */
 export function tellIfLeftBehind(
   context: ClusterContext,
   link: Link,
@@ -53,14 +64,18 @@ export function tellIfLeftBehind(
 ): void {
   if (!sender.isFailed || primaryId === "" || stance === undefined || body.type === "fail") return;
   const { primary, failedMs } = sender;
-  // While its primary is well, a replica that has only its file shows no offset.
+  // A replica that has only the data from its file reports offset 0 while its primary is healthy. With any other
+  // offset, it need not be told.
   if (replicationOffset !== 0 && primary?.is(NodeFlag.fail | NodeFlag.pfail) !== true) return;
   const hasEnded =
     primary !== null && primary !== context.myself && primary.dataReceivedMs < failedMs;
   if (!hasEnded) context.send(link, context.message({ type: "fail", nodeId: sender.id }));
 }
 
-/** Another node reports that this replica has failed. */
+/**
+ * Handles a FAIL message about this replica. Unless its replication link is up, its file may have missed writes, and no
+ * longer qualifies it for election.
+ */
 export function onLeftBehind(context: ClusterContext): void {
   if (!context.facts.linkUp) setFileFollows(context, false);
 }

@@ -9,10 +9,10 @@ import { migrationDelayMs } from "../limits.ts";
 import { setPrimary } from "../membership/roles.ts";
 import type { ClusterNode } from "../state.ts";
 
-/** Counts of one tick over all shards. */
+/** Replica counts across all shards, which each tick collects to decide on replica migration. */
 export interface ShardCounts {
   orphanedPrimaries: number;
-  /** Working replicas of the primary that has the most. */
+  /** The largest number of working replicas that any primary has. */
   replicasMax: number;
   /** Working replicas of our own primary. */
   ownReplicas: number;
@@ -54,12 +54,13 @@ export function migrateIfSpare(context: ClusterContext, census: ShardCounts): vo
       if (!replica.isFailed && replica.id < candidate.id) candidate = replica;
     }
   }
-  // After a failover, the primary's former replicas need time to reconnect to it.
+  // Wait before migrating: after a failover, the shard's other replicas need time to attach to the new primary.
   if (target === null || candidate !== myself) return;
   if (nowMs - target.orphanedMs <= migrationDelayMs) return;
-  // Our primary may just have failed, and we may be the only replica that can replace it.
+  // Do not migrate while our replication link is down. Our primary may have just failed, and we may be the only replica
+  // that can replace it.
   if (!context.facts.linkUp) return;
-  // Our primary has paused its writes, and waits for us to take over.
+  // Do not migrate during a manual failover. Our primary has paused its writes, and is waiting for us to take over.
   if (context.manual.endMs !== 0) return;
   context.log("warning", `Migrating to orphaned master ${target.id}`);
   setPrimary(context, target);

@@ -1,4 +1,7 @@
-/** Which voters this node reaches. `electorate/` says who they are. */
+/**
+ * Determines which voters this node can reach, for the cluster state and CLUSTER INFO. `electorate/` decides which
+ * nodes are voters.
+ */
 
 import { majorityOf } from "../../base/redis/votes.ts";
 import { NodeFlag } from "../bus/message.ts";
@@ -6,19 +9,22 @@ import type { VoterList } from "../bus/voter-list.ts";
 import type { Electorate } from "../electorate/electorate.ts";
 import type { ClusterNode, ClusterState } from "../state.ts";
 
-/** A part of `ClusterContext`, which imports this file. */
+/** The part of `ClusterContext` that is needed here. It is declared separately to avoid an import cycle. */
 interface Cluster {
   readonly state: ClusterState;
   readonly electorate: Electorate;
 }
 
-/** Returns the list that the primary of our shard has made, unless it is empty. */
+/** Returns the voter list that our shard's primary has created, or null if there is none or it is empty. */
 export function shardList({ myself, voterList }: ClusterState): VoterList | null {
   const isOurs = voterList?.primaryId === (myself.primary ?? myself).id;
   return isOurs && voterList.ids.length > 0 ? voterList : null;
 }
 
-/** A node that has just started suspects no node yet, so only nodes that have sent something count. */
+/**
+ * Returns true if the node is neither suspected nor failed, and has sent us a message. The message is required because
+ * we suspect no node just after our own start.
+ */
 export function isReachable({ myself }: ClusterState, node: ClusterNode): boolean {
   const hasSentData = node === myself || node.dataReceivedMs !== 0;
   return hasSentData && !node.is(NodeFlag.fail | NodeFlag.pfail);
@@ -29,8 +35,9 @@ export function reachableVoters({ state, electorate }: Cluster): ClusterNode[] {
 }
 
 /**
- * A second primary has got slots, but the replicas of the first may not know that, and elect one of them for all slots.
- * Returns true for both primaries while the first cannot reach the majority of its list.
+ * Returns true if this primary could lose its slots in an election under an old voter list. When a second primary gains
+ * slots, the first primary's replicas may not know that, and may elect one of themselves for all slots. Both primaries
+ * are at risk while the first cannot reach a majority of its list.
  */
 export function mayBeOutvoted({ state, electorate }: Cluster): boolean {
   if (electorate.replicasVote || state.myself.slotCount === 0) return false;

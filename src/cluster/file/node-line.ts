@@ -34,7 +34,7 @@ export interface NodeRecord {
   pongReceivedMs: number;
   /** For a replica, its primary's epoch, as Redis writes it. Readers should treat it as 0. */
   configEpoch: number;
-  /** True for our own node. */
+  /** Whether we have an outbound bus link to the node. Always true for our own node. */
   connected: boolean;
   /** SLOT_BITMAP_BYTES long. A replica has no slots. */
   slots: Uint8Array;
@@ -44,7 +44,7 @@ export interface NodeRecord {
   importing: SlotMove[];
 }
 
-/** In the order in which Redis writes them. */
+/** The names of the node flags, in the order in which Redis writes them. */
 const FLAG_NAMES: readonly (readonly [flag: number, name: string])[] = [
   [NodeFlag.myself, "myself"],
   [NodeFlag.primary, "master"],
@@ -89,7 +89,7 @@ export function nodeLine(node: NodeRecord): string {
   return fields.join(" ");
 }
 
-/** Returns both lists as one text, sorted by slot. A slot in both lists is shown as migrating. */
+/** Formats the migrating and importing slots, sorted by slot. A slot that is both is shown as migrating. */
 function movesText(node: NodeRecord): string {
   if (node.migrating.length + node.importing.length === 0) return "";
   const bySlot = new Map<number, string>();

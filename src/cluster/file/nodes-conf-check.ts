@@ -1,9 +1,15 @@
-/** Decides whether a nodes.conf that parses is also what its node has saved. A node with half of it would forget its votes. */
+/**
+ * Adds a checksum to nodes.conf, and checks that a file which parses is really what the node saved. A node that started
+ * from a truncated file would forget its votes.
+ */
 import { wholenessOf, withChecksum } from "../../base/hashes/checksums.ts";
 import { cleanText } from "../../base/text/saved-text.ts";
 import type { ClusterConfig } from "./nodes-conf.ts";
 
-/** Redis takes any number of such lines, and passes over variables that it does not know. */
+/**
+ * The checksum lines start with `vars`, because Redis accepts any number of such lines and ignores variables that it
+ * does not know.
+ */
 const prefix = "vars";
 const editingAdvice = ". If you have edited it, also remove its first and its last line";
 
@@ -13,11 +19,14 @@ export function withClusterChecksum(text: string): string {
 
 export type Finding =
   | { readonly kind: "good" }
-  /** Outside the durable mode, an operator may edit the file. */
+  /** The file seems to have been edited by hand, which is allowed outside durable mode. */
   | { readonly kind: "edited" }
   | { readonly kind: "damaged"; readonly reason: string };
 
-/** `wantsDurable` is the directive: a damaged file may have lost its own record of the mode. */
+/**
+ * Classifies nodes.conf as good, edited or damaged. `wantsDurable` is the value of `cluster-durable`. It is needed
+ * because a damaged file may have lost its own record of the mode.
+ */
 export function checkClusterConfig(
   text: string,
   { hardState }: ClusterConfig,
@@ -25,10 +34,12 @@ export function checkClusterConfig(
 ): Finding {
   const damaged = (reason: string): Finding => ({ kind: "damaged", reason });
   const isDurable = wantsDurable || hardState !== undefined;
-  // Outside of a site, only the durable mode writes a checksum.
+  // Only a site that is not durable tolerates edits. Outside a site, a checksum shows that the file was written in
+  // durable mode.
   const mayBeEdited = isInSite && !isDurable;
   const wholeness = wholenessOf(text, prefix);
-  // No editor writes zeros. The parser ends a line at the first one, so a node could lose its slots without an error.
+  // NUL bytes mean damage, because no editor writes them. The parser ends a line at the first NUL, so a node could lose
+  // its slots without an error.
   if (isInSite && wholeness !== "whole" && /\0\s*[^\s\0]/.test(cleanText(text)))
     return damaged("a part of it is overwritten with zeros");
   switch (wholeness) {
@@ -43,7 +54,8 @@ export function checkClusterConfig(
       return damaged(`it does not match its checksum${isDurable ? "" : editingAdvice}`);
     case "unproven":
       if (isDurable && !/\nvars [^\n]*\n\s*$/.test(text)) return damaged("it has lost its end");
-      // A node saves a term before it stores data of that term.
+      // `heldTerm` can never exceed `term` in an intact file, because a node saves a term before it stores data of that
+      // term.
       if (hardState !== undefined && hardState.heldTerm > hardState.term)
         return damaged("its terms contradict each other");
       return { kind: "good" };

@@ -137,7 +137,7 @@ class ConfigParser {
     node.configEpoch = epoch;
     node.connected = link === "connected";
     for (const text of fields.slice(8)) {
-      // As a number, each word of a comment would be slot 0.
+      // Stop at a trailing comment. Otherwise each of its words would be parsed as slot 0.
       if (/^(?:#|\/\/|;)/.test(text)) break;
       const wrong = text.startsWith("[") ? this.takeMove(text) : this.takeSlots(node, text);
       if (wrong !== "") return wrong;
@@ -165,7 +165,7 @@ class ConfigParser {
     if (!isSlot(first) || !isSlot(last)) return "an invalid slot";
     for (let slot = first; slot <= last; slot++) {
       if ((slot & 7) === 0 && slot + 7 <= last && this.owned[slot >> 3] === 0) {
-        // Eight slots at once.
+        // Fast path: assign the eight slots of one bitmap byte at once.
         this.owned[slot >> 3] = 0xff;
         node.slots[slot >> 3] = 0xff;
         slot += 7;
@@ -213,7 +213,8 @@ class ConfigParser {
       }
       if (name === "voters") {
         this.voterList = parseVoterList(text);
-        // Without the list, a primary would serve alone while its replicas elect another one.
+        // A malformed voter list must not be ignored. Without it, a primary would keep serving alone while its replicas
+        // elect another primary.
         if (this.voterList === undefined) return "a malformed list of voters";
       }
       if (name !== "currentepoch" && name !== "lastvoteepoch") continue;
@@ -268,7 +269,7 @@ function takeAddress(node: NodeRecord, text: string): boolean {
   return true;
 }
 
-/** Parses `first-last,first-last`. Leaves out what is no range of slots. */
+/** Parses `first-last,first-last`, and skips anything that is not a valid slot range. */
 function rangesOf(text: string): (readonly [number, number])[] {
   return [...text.matchAll(/(\d+)-(\d+)/g)]
     .map(([, first, last]) => [Number(first), Number(last)] as const)
@@ -288,7 +289,7 @@ function leadingInteger(text: string): number {
   return Number(/^\s*([+-]?\d+)/.exec(text)?.[1]) || 0;
 }
 
-/** After a restart, only whether a time is 0 matters. */
+/** Parses a ping or pong time leniently. After a restart, it only matters whether the time is 0. */
 function timeOf(text: string): number {
   return Math.min(Math.abs(leadingInteger(text)), Number.MAX_SAFE_INTEGER);
 }

@@ -11,8 +11,8 @@ import { type HardState, hardStateText } from "../durable/status.ts";
 import { type NodeRecord, nodeLine } from "./node-line.ts";
 
 /**
- * Whose data set a replica holds (`held-data.ts`). `current`: that of its primary. `older`: that of its shard, from
- * before this node became the primary. `foreign`: that of another shard, a part of its own, or none.
+ * Whose data a replica holds (`held-data.ts`). `current`: its primary's data. `older`: its shard's data from before the
+ * current primary took over. `foreign`: another shard's data, only part of its own shard's data, or none.
  */
 export type HeldData = (typeof heldDataNames)[number];
 const heldDataNames = ["current", "older", "foreign"] as const;
@@ -26,30 +26,39 @@ export interface ClusterConfig {
   nodes: NodeRecord[];
   currentEpoch: number;
   lastVoteEpoch: number;
-  /** Only for a replica. Undefined means `current`. */
+  /** Whose data this node holds, if it is a replica. Undefined means `current`. */
   heldData?: HeldData;
-  /** Only for a replica: its append-only file has followed its primary (`own-file.ts`). */
+  /** Set on a replica whose append-only file has kept up with its primary's writes (`own-file.ts`). */
   fileFollows?: true;
-  /** "" or undefined: the node's own ID. */
+  /** The ID of this node's shard. If it is "" or undefined, the node's own ID is used. */
   shardId?: string;
   /** The replication ID that our replicas were told last (`hand-over.ts`). "" or undefined: none. */
   sharedHistory?: string;
-  /** In a site: how far the data went when that ID was recorded. */
+  /** In a site: our replication offset at the time when `sharedHistory` was recorded. */
   sharedOffset?: number;
-  /** This file was found to be old (`old-file.ts`), and the node has not served since. */
+  /** Set if this nodes.conf was found to be outdated (`old-file.ts`), and the node has not served clients since. */
   wasSetBack?: true;
   /** The epoch in which this node last took over. 0 or undefined: never. */
   wonEpoch?: number;
   /** Who votes in a cluster of one shard (`listing.ts`). */
   voterList?: VoterList;
-  /** Only in the durable mode. */
+  /** The node's Raft term, vote and member list. Present only in durable mode. */
   hardState?: HardState;
-  /** First and last of the slots whose keys are copies that a migration has left. The core does not use them. */
+  /**
+   * Ranges (first and last slot) in which our keys are only copies left over from a migration. The cluster core does
+   * not use them.
+   */
   copiedSlots?: readonly (readonly [number, number])[];
-  /** The core does not use these two. See `ComparisonRecord` in `src/replication/comparison/core.ts`. */
+  /**
+   * This field and the next record the results of comparing data between the shard's nodes. The cluster core does not
+   * use them; see `ComparisonRecord` in `src/replication/comparison/core.ts`.
+   */
   repairedMs?: number | undefined;
   isDisputed?: boolean | undefined;
-  /** What the node notes about its data files. The core does not use it (`src/persistence/file-record.ts`). */
+  /**
+   * Variables that describe the node's data files at its last shutdown or restore (`src/persistence/file-record.ts`).
+   * The cluster core does not use them.
+   */
   fileVariables?: Readonly<Record<string, string>>;
 }
 

@@ -1,8 +1,8 @@
 /**
- * A node may return with an old nodes.conf: from a backup, or because the disk has lost the last version. It then shows
- * an epoch that is smaller than the one it had. The other nodes tell it its own slots and epoch (an UPDATE about the node
- * itself), and ignore its old role meanwhile. (Redis ignores such a message, and may lose the slots: nobody claims them
- * any more.)
+ * Corrects a node that restarts with an outdated nodes.conf, from a backup or because the disk lost the latest version.
+ * Such a node announces a lower config epoch than it had before. The other nodes send it an UPDATE about itself, with
+ * its slots and epoch, and ignore its outdated role meanwhile. (Redis ignores such an UPDATE and may lose the slots,
+ * because no node claims them any more.)
  */
 import type { BusMessage, UpdateBody } from "../bus/message.ts";
 import type { ClusterContext } from "../context.ts";
@@ -12,8 +12,9 @@ import { countSlots, slotNumbers, withoutSlots } from "../slots/slot-bitmap.ts";
 import type { ClusterNode, Link } from "../state.ts";
 
 /**
- * Returns true if the sender's role and slots are old, and must not be used. A node that does not learn from us, as those
- * of Redis, is believed after a node timeout.
+ * Sends an UPDATE to a primary that announces a lower config epoch than it had before. Returns true if the role and
+ * slots in its message are outdated and must be ignored. If it does not correct itself within a node timeout, which
+ * Redis nodes never do, we accept what it says.
  */
 export function remindOfLaterFile(
   context: ClusterContext,
@@ -36,11 +37,11 @@ export function remindOfLaterFile(
   return true;
 }
 
-/** Handles an UPDATE about this node, with an epoch that we do not remember. */
+/** Handles an UPDATE about this node itself, whose config epoch is higher than the one in our nodes.conf. */
 export function onReminder(context: ClusterContext, { configEpoch, slots }: UpdateBody): void {
   const { state, myself, facts, handOver } = context;
   if (myself.isReplica && (facts.linkUp || facts.lastContactMs !== 0)) {
-    // Our data is that of another primary by now.
+    // It is too late to take the slots back: we have already synchronized with another primary, and hold its data.
     context.log("warning", "Discarding UPDATE message about myself.");
     return;
   }
@@ -48,7 +49,8 @@ export function onReminder(context: ClusterContext, { configEpoch, slots }: Upda
   for (const owner of state.ownersOf(taken)) {
     if (owner.configEpoch > configEpoch) taken = withoutSlots(taken, owner.slots);
   }
-  // A failover has overtaken the message. As a primary without slots, this node would never rejoin its shard.
+  // A failover has made the UPDATE obsolete, so stay a replica. As a primary without slots, this node would never
+  // rejoin its shard.
   if (myself.isReplica && countSlots(taken) === 0) return;
   context.log(
     "warning",
@@ -63,10 +65,10 @@ export function onReminder(context: ClusterContext, { configEpoch, slots }: Upda
   state.give(taken, myself);
   const lostSlots = slotNumbers(lost);
   if (lostSlots.length > 0) context.addLocalEffect({ kind: "deleteSlotKeys", slots: lostSlots });
-  // The data may be as old as the file. Then a replica should take over.
+  // Our data may be as outdated as nodes.conf was, so allow a replica with newer data to take over.
   handOver.isPossible = true;
   handOver.hasOldFile = true;
-  // Once the corrected file is saved, no other node will remind us again.
+  // Persist the fact that nodes.conf was outdated. Once the corrected file is saved, no other node will tell us again.
   state.wasSetBack = true;
   distrustRole(context);
   context.due.save = true;

@@ -85,7 +85,7 @@ export function fromConfig(config: ClusterConfig, nowMs: number): ClusterState {
   state.sharedHistory = config.sharedHistory ?? "";
   state.voterList = config.voterList ?? null;
   if (config.hardState !== undefined) state.durable = new Durable(own.id, config.hardState);
-  // Until they tell us otherwise, the listed nodes want to stay so.
+  // Assume that the nodes on the saved voter list still want to vote, until their messages say otherwise.
   const { primaryId = "", ids = [] } = config.voterList ?? {};
   for (const node of state.nodeList) {
     if (ids.includes(node.id)) node.stance = "asks";

@@ -41,8 +41,8 @@ export function setAddress(context: ClusterContext, node: ClusterNode, address: 
 }
 
 /**
- * Handles a PONG from another node than the one expected at this address. The expected node's address is unknown from
- * now on.
+ * Handles a PONG from a different node than the one we expected at this address. The expected node's address is unknown
+ * from now on.
  */
 export function onUnexpectedNode(context: ClusterContext, link: Link, node: ClusterNode): void {
   if (link.byName) {
@@ -72,15 +72,16 @@ export function updateAddress(
   link: Link,
   message: BusMessage,
 ): void {
-  // The link that we opened to the node's address only confirms that address.
+  // A link that we opened to the node's known IP address cannot reveal a new address.
   if (link === node.link && !link.byName) return;
   const address = senderAddress(link, message);
   if (address !== null) setAddress(context, node, address);
 }
 
 /**
- * Learns our own address as peers see it. A MEET was sent to an address that works, so it is correct. A PING is used
- * only while no address is known, or when it is from a member and no node uses the known one: this node has moved.
+ * Learns our own IP address from the local end of a link. A MEET is always trusted, because it was sent to an address
+ * that works. A PING is used only while we know no address, or if it comes from a member and no node connects to our
+ * known address any more, which means that this node has moved.
  */
 export function learnOwnAddress(
   context: ClusterContext,

@@ -20,8 +20,9 @@ export function isGhost(context: ClusterContext, { nodeId, flags }: GossipEntry)
 }
 
 /**
- * Returns what to tell a peer that has missed a CLUSTER FORGET, because it was down or cut off. Nodes that it can reach
- * are left out: an operator may have added them again.
+ * Returns the ping extension that tells a peer which nodes in its gossip we have forgotten. It may have missed CLUSTER
+ * FORGET while it was down or cut off. Nodes that the peer can reach are left out, because an operator may have added
+ * them again.
  */
 export function forgottenAmong(
   context: ClusterContext,

@@ -44,7 +44,8 @@ export function sendPing(
   const { hostname, clientIpv4, clientIpv6, clientPort, clientTlsPort } = context.myself;
   const extensions: PingExtensions = { ...more };
   if (hostname !== "") extensions.hostname = hostname;
-  // Redis 7.0 logs a warning for these.
+  // Send the client addresses and ports only if they are configured, because Redis 7.0 logs a warning for these
+  // extensions.
   if (clientIpv4 !== "") extensions.clientIpv4 = clientIpv4;
   if (clientIpv6 !== "") extensions.clientIpv6 = clientIpv6;
   if (clientPort !== 0) extensions.clientPort = clientPort;
@@ -53,9 +54,11 @@ export function sendPing(
   if (voterList !== null && link.node?.stance !== undefined) extensions.voters = voterList;
   if (durable !== null) extensions.status = durable.core.status;
   const gossip = pickGossip(context).map((node) => gossipEntry(context, node));
-  // Any replica that waits for this flag would take over, so only the one that we have paused for gets it.
+  // Send the PAUSED flag only to the replica that we have paused for. Any other replica that is waiting for the flag
+  // would take over too.
   const isPausedFor = link.node !== null && link.node === context.manual.replica;
-  // In the durable mode it waits until the last clients have their replies. They would be closed without them.
+  // In durable mode, withhold the PAUSED flag until the waiting clients have received their replies. Otherwise the
+  // failover would close their connections without a reply.
   const holdsReplies = durable?.willRelease(context.facts.offset) === true;
   const flags = MessageFlag.extensions | (isPausedFor && !holdsReplies ? MessageFlag.paused : 0);
   const message = context.message({ type, gossip, extensions }, flags);
@@ -97,8 +100,8 @@ function gossipEntry(context: ClusterContext, node: ClusterNode): GossipEntry {
 }
 
 /**
- * After a handshake, the nodes of a small cluster learn of each other at once. With random gossip that takes seconds.
- * In a large cluster the messages would be too many.
+ * After a handshake, makes our gossip list all nodes for a moment, so that they learn of each other at once instead of
+ * within seconds. Large clusters skip this, because it would take too many messages.
  */
 export function introduceAll(context: ClusterContext): void {
   if (context.state.nodes.size > introducedNodesMax) return;
@@ -138,7 +141,10 @@ function pickGossip(context: ClusterContext): ClusterNode[] {
   return picked;
 }
 
-/** A node without an address is left out, unless it is down: some nodes may have missed the FAIL message. */
+/**
+ * Returns true if the node should appear in gossip. A node without an address is left out unless it is down, because
+ * some peers may have missed its FAIL message.
+ */
 function isWorthGossip(node: ClusterNode): boolean {
   if (node.inHandshake) return false;
   if (node.isSuspected) return true;
@@ -179,8 +185,9 @@ function learnKnownNode(
       context.log("verbose", `Node ${sender.id} reported node ${node.id} is back online.`);
     }
   }
-  // If all agree that the node is well, a newer pong that another node received replaces a ping of our own.
-  // In a site others always have a new one, for their leases. But only a pong of our own takes our FAIL back.
+  // If no node reports this one as down, adopt the newer pong time from the gossip, which saves us a ping. In a site,
+  // do not do that for a node that we have marked FAIL: lease pings keep the gossiped time fresh, so we would never
+  // ping the node, and only a pong to our own ping clears FAIL.
   const needsOwnPong = node.pingSentMs !== 0 || (node.isFailed && context.site !== null);
   if (!reportedDown && !needsOwnPong && failReportCount(context, node) === 0) {
     const pongMs = entry.pongReceivedMs === 0 ? 0 : entry.pongReceivedMs - context.wallOffsetMs;
@@ -188,7 +195,8 @@ function learnKnownNode(
       node.pongReceivedMs = pongMs;
     }
   }
-  // We cannot reach the node or do not know its address, but the sender can reach it: use the sender's address.
+  // If we cannot reach the node or do not know its address, but the sender can reach it, use the address that the
+  // sender reports for it.
   const lost = node.is(NodeFlag.fail | NodeFlag.pfail | NodeFlag.noAddress);
   if (node === context.myself || !lost || reportedDown) return;
   const address = gossipAddress(entry);

@@ -73,7 +73,8 @@ export function repeatMeet(context: ClusterContext, node: ClusterNode): void {
   const { nowMs } = context;
   const { link, inboundLink, introducedMs } = node;
   if (introducedMs === 0 || inboundLink !== null || link?.open !== true) return;
-  // Until there is a reply, another node may be at this address, as after CLUSTER RESET HARD.
+  // Send no MEET while our ping is unanswered. A different node may be at this address now, for example after CLUSTER
+  // RESET HARD.
   if (node.pingSentMs !== 0) return;
   if (nowMs - introducedMs < meetRepeatPeriodMs) return;
   node.introducedMs = nowMs;

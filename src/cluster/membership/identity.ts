@@ -29,7 +29,7 @@ export function applyIdentity(
   const before = [myself.ip, myself.port, myself.busPort, myself.hostname, myself.flags].join(" ");
   Object.assign(myself, announcedPorts(options));
   if (options.announceIp !== "") myself.ip = options.announceIp;
-  // The address is no longer announced. It is empty until a peer's MEET or PING shows it again.
+  // `cluster-announce-ip` was just unset. Our address stays empty until we learn it again from a peer's MEET or PING.
   else if (previous !== null && previous.announceIp !== "") myself.ip = "";
   myself.hostname = options.announceHostname;
   myself.clientIpv4 = options.announceClientIpv4;

@@ -1,6 +1,6 @@
 /**
- * Each pair of nodes has two connections. A node sends on the one that it opened; only answers (a PONG, a vote) are sent
- * on the connection that the question came from.
+ * Opens, closes and tracks the bus links of the cluster core. Each pair of nodes has two connections. A node sends on
+ * the one that it opened, except that replies (a PONG, a vote) go back on the connection that carried the request.
  */
 import { type BusMessage, NodeFlag } from "../bus/message.ts";
 import type { ClusterContext } from "../context.ts";
@@ -47,7 +47,8 @@ export function openLink(context: ClusterContext, node: ClusterNode): void {
   node.link = link;
   context.state.links.set(link.id, link);
   const host = byName ? node.hostname : node.ip;
-  // The port was deleted together with the address. Nodes with hostnames mostly use the same port.
+  // If the node's bus port was cleared along with its address, try our own. Nodes with hostnames usually all use the
+  // same port.
   const busPort = node.busPort || context.myself.busPort;
   context.addOutgoingEffect({ kind: "openLink", linkId: link.id, nodeId: node.id, host, busPort });
 }
@@ -87,7 +88,10 @@ export function onInboundOpened(
   if (unknown.length > unknownLinksMax && oldest !== undefined) closeLink(context, oldest);
 }
 
-/** Closes inbound links that belong to no known node. Anyone who can reach the bus port may connect, but not stay. */
+/**
+ * Closes inbound links that still belong to no known node after `unknownLinkAgeMaxMs`, so that strangers cannot hold
+ * connections to the bus port open.
+ */
 export function closeOldUnknownLinks(context: ClusterContext): void {
   for (const link of unknownLinks(context)) {
     if (context.nowMs - link.createdMs > unknownLinkAgeMaxMs) closeLink(context, link);
@@ -106,7 +110,8 @@ export function onLinkClosed(context: ClusterContext, linkId: LinkId, reason: st
   if (!link.inbound && !link.open && node !== null) {
     const address = `${node.ip}:${node.busPort}`;
     context.log("verbose", `Connection with Node ${node.id} at ${address} failed: ${reason}`);
-    // Without a pending ping, a node that refuses connections would never be suspected.
+    // Count the failed connection as an unanswered ping. Otherwise a node that refuses connections would never be
+    // suspected.
     if (node.pingSentMs === 0) node.pingSentMs = context.nowMs;
   }
   detachLink(context, link);

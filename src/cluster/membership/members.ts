@@ -1,4 +1,7 @@
-/** Deletes nodes, and remembers IDs that must not return yet. */
+/**
+ * Removes nodes from the cluster state, and blacklists the IDs of forgotten nodes so that gossip does not add them
+ * again.
+ */
 import type { ClusterContext } from "../context.ts";
 import { unlist } from "../failover/listing.ts";
 import { resetManualFailover } from "../failover/manual-failover.ts";
@@ -14,7 +17,7 @@ export function deleteNode(context: ClusterContext, node: ClusterNode): void {
   context.state.remove(node);
 }
 
-/** Deletes the node and ignores gossip about it for this time. */
+/** Deletes the node, and ignores gossip about it for `durationMs`. */
 export function forgetNode(
   context: ClusterContext,
   node: ClusterNode,
@@ -31,11 +34,17 @@ export function forgetNode(
   context.due.updateHealth = true;
 }
 
-/** Nodes that have forgotten such a primary do not report its failure, so no replica would take over. */
+/**
+ * True for a primary with slots and replicas. CLUSTER FORGET of such a node is not spread: nodes that had forgotten it
+ * would not report its failure, so no replica would take over.
+ */
 const mayBeReplaced = (node: ClusterNode): boolean =>
   node.slotCount > 0 && node.replicas.length > 0;
 
-/** Another node has executed CLUSTER FORGET. As for the command, a replica keeps its primary. */
+/**
+ * Forgets a node because a peer reports that it has run CLUSTER FORGET for it. As with the command, a replica never
+ * forgets its own primary.
+ */
 export function onForgotten(context: ClusterContext, nodeId: string, seconds: number): void {
   const { state, myself } = context;
   const node = state.find(nodeId);

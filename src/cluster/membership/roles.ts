@@ -15,7 +15,7 @@ export function setNodeAsPrimary(context: ClusterContext, node: ClusterNode): vo
     context.promotion = { node, replaced: node.primary };
     node.primary.votedFor = "";
     context.state.detachReplica(node);
-    // This primary has taken over from one with replicas, so it may get replicas by migration.
+    // The new primary replaces one that had replicas, so it is eligible as a target of replica migration.
     if (node !== context.myself) node.flags |= NodeFlag.migrateTo;
   }
   node.flags = (node.flags & ~NodeFlag.replica) | NodeFlag.primary;
@@ -66,7 +66,7 @@ export function setPrimary(context: ClusterContext, primary: ClusterNode): void 
   resetManualFailover(context);
   context.due.save = true;
   context.due.updateHealth = true;
-  // A node that does not know our new role would refuse to vote for us.
+  // Announce our new role at once, because a node that does not know it would refuse to vote for us.
   broadcastPong(context, "all");
 }
 

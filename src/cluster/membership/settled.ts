@@ -1,9 +1,9 @@
 /**
- * Decides whether this node is settled: its cluster is healthy, and nothing has changed for a node timeout. A settled node
- * needs only one tick a second (`tick.ts`), and uses short pings (`short-pings.ts`).
+ * Decides whether this node is settled, which means that its cluster is healthy and nothing has changed for a node
+ * timeout. A settled node needs only one tick a second (`tick.ts`), and uses short pings (`short-pings.ts`).
  *
- * Only a tick can make a node settled. Every event, message and effect ends that state at once, unless it is listed here
- * as routine. So a new kind of change is never hidden because somebody has forgotten to name it.
+ * Only a tick can make a node settled. Every event, message and effect ends that state at once, unless it is listed
+ * here as routine. So a new kind of change cannot go unnoticed because someone forgot to add it to a list.
  */
 import { type MessageBody, NodeFlag } from "../bus/message.ts";
 import type { ClusterContext } from "../context.ts";
@@ -56,7 +56,10 @@ export function isRoutineEffect(effect: ClusterEffect): boolean {
   }
 }
 
-/** Called at the start of each tick. */
+/**
+ * Marks the node as settled once it has been healthy and unchanged for long enough, or as unsettled if it is not
+ * healthy. Called at the start of each tick.
+ */
 export function updateSettled(context: ClusterContext): void {
   const { nowMs, options, unsettledMs } = context;
   if (!isHealthy(context)) context.unsettle();
@@ -82,7 +85,10 @@ function isPeerHealthy(node: ClusterNode, nowMs: number): boolean {
   return node.pingSentMs === 0 || nowMs - node.pingSentMs <= promptPongMsMax;
 }
 
-/** Records a pong of either length. Over a slow link the node stays unsettled, so its lease keeps the wider margin. */
+/**
+ * Records a full or short pong. A slow pong makes this node unsettled, so that on a slow link it keeps renewing its
+ * lease at the shorter interval.
+ */
 export function notePong(context: ClusterContext, node: ClusterNode): void {
   const { nowMs } = context;
   node.pongReceivedMs = nowMs;

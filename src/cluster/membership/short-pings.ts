@@ -25,7 +25,10 @@ export function hasAgreement({ isSettled, unsettledMs }: ClusterContext, link: L
   return isSettled && link.agreedMs > unsettledMs;
 }
 
-/** Called for each full ping and pong of a known node. */
+/**
+ * Records whether both ends of the link are settled, and so agree to use short pings. Called for each full ping and
+ * pong from a known node.
+ */
 export function noteAgreement(context: ClusterContext, link: Link, message: BusMessage): void {
   link.agreedMs = context.isSettled && message.isSettled === true ? context.nowMs : 0;
 }
@@ -61,12 +64,16 @@ export function onShortPing(
     notePong(context, node);
     return;
   }
-  // This ping saves us one of our own, as the time of a pong in another node's gossip does.
+  // The peer's ping proves that it is alive, so count it as a pong and save a ping of our own. Pong times from gossip
+  // are used in the same way.
   if (node.pingSentMs === 0) node.pongReceivedMs = context.nowMs;
   send(context, link, "pong");
 }
 
-/** Replaces a short exchange by a full one. The ping stays unanswered meanwhile, and keeps its time. */
+/**
+ * Falls back from a short ping to a full one. Our ping still counts as unanswered meanwhile, with its original send
+ * time.
+ */
 function fallBack(context: ClusterContext, node: ClusterNode, link: Link): void {
   link.agreedMs = 0;
   const { pingSentMs } = node;

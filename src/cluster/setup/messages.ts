@@ -1,6 +1,7 @@
 /**
- * The messages with which the nodes of a site share what programs have set up. They travel as module messages of the bus,
- * which no client can send and which earlier releases ignore. The payload is one line of JSON, followed by a script's text.
+ * The messages with which the nodes of a site share Lua scripts and `notify-keyspace-events`
+ * (`src/node/cluster/site-setup.ts`). They travel as module messages on the bus, which no client can send and which
+ * earlier releases ignore. The payload is one line of JSON, followed by a script's source if there is one.
  */
 import { attempt } from "../../base/attempt.ts";
 import { latin1, latin1Text } from "../../base/bytes/bytes.ts";
@@ -9,7 +10,10 @@ import { latin1, latin1Text } from "../../base/bytes/bytes.ts";
 export const SETUP_MODULE_ID = 0x41746f6c6c536574n;
 export const SETUP_FORMAT = 1;
 
-/** Orders changes without a clock. Each failover raises the cluster's epoch, so a replaced primary has the older versions. */
+/**
+ * A logical timestamp that orders changes. Each failover raises the cluster's epoch, so the changes of a replaced
+ * primary sort before those of its successor.
+ */
 export interface Version {
   readonly epoch: number;
   readonly count: number;
@@ -19,27 +23,33 @@ export function compareVersions(left: Version, right: Version): number {
   return left.epoch - right.epoch || left.count - right.count;
 }
 
-/** The last `CONFIG SET notify-keyspace-events` of a plain client. */
+/** The latest `CONFIG SET notify-keyspace-events` from a plain client, which sees the cluster as one server. */
 export interface EventsChange extends Version {
-  /** Null if the sender no longer uses this value. */
+  /** The value that was set, or null if the sender no longer uses it. */
   readonly value: string | null;
-  /** The number of the shared configuration at the time of the change. */
+  /** The version number of the site's shared configuration at the time of the CONFIG SET. */
   readonly configNumber: number;
-  /** The shared configuration has changed the directive since. */
+  /** True if the site's shared configuration has changed the directive since, which overrides this value. */
   readonly isRevoked: boolean;
 }
 
-/** A script is valid unless the last SCRIPT FLUSH has a higher version. */
+/**
+ * The name (SHA-1) and version of a shared script. The script is valid unless the latest SCRIPT FLUSH has a higher
+ * version.
+ */
 export interface ScriptLabel extends Version {
   readonly name: string;
-  /** A program has loaded the script, or asked for it by its SHA-1. False if it was only sent with EVAL. */
+  /** True if a client has loaded the script or referred to it by its SHA-1. False if it was only sent with EVAL. */
   readonly isNamed: boolean;
 }
 
 export type SetupBody =
-  /** Carries only the fields that all messages have. */
+  /**
+   * Announces a SCRIPT FLUSH or a new keyspace event setting. It needs only the `flush` and `events` fields, which
+   * every message has.
+   */
   | { readonly kind: "change" }
-  /** Both list the sender's scripts. A greeting asks for the receiver's list. */
+  /** Both kinds list the sender's scripts. A greeting also asks the receiver to reply with its own list. */
   | { readonly kind: "greeting" | "list"; readonly labels: readonly ScriptLabel[] }
   | { readonly kind: "request" | "missing"; readonly name: string }
   | { readonly kind: "script"; readonly label: ScriptLabel; readonly text: string };

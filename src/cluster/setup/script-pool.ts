@@ -29,7 +29,7 @@ export class ScriptPool {
     return this.bytes + text.length + scriptOverheadBytes <= this.bytesMax;
   }
 
-  /** Adds a script that is not in the pool. Returns the names of those that were dropped for it. */
+  /** Adds a script that is not in the pool yet. Returns the names of the scripts that were evicted to make room. */
   add(script: SharedScript): string[] {
     const dropped: string[] = [];
     for (const name of this.scripts.keys()) {

@@ -36,8 +36,9 @@ export function adoptClaim(
     return;
   }
   defendSlots(context, claimant, configEpoch, claimed);
-  // One of our replicas was elected while we were cut off, in the epoch that we had taken for ourselves. It has the
-  // writes made since. If we won this epoch ourselves, the claim is an old message of the primary that we replaced.
+  // We yield to an equal epoch in one case: one of our replicas was elected while we were cut off, in the same epoch
+  // that we had taken for ourselves. That replica has the writes made since. But if we won this epoch in a failover,
+  // the claim is just a late message from the primary that we replaced.
   const replacesUs =
     context.promotion?.node === claimant &&
     context.promotion.replaced === myself &&
@@ -82,8 +83,8 @@ export function adoptClaim(
 }
 
 /**
- * If our primary has become a replica itself, replicates its primary and returns true. No claim may report such a
- * change any more, so every tick calls this too.
+ * If our primary has itself become a replica, starts replicating its primary and returns true. Every tick calls this
+ * too, because there may be no further slot claim that triggers it.
  */
 export function followGrandPrimary(context: ClusterContext): boolean {
   const { myself } = context;
@@ -98,12 +99,12 @@ export function followGrandPrimary(context: ClusterContext): boolean {
 }
 
 /**
- * Returns the primary to follow when `claimant` got the last slot of our shard. While we were away, a replica may have
- * taken over, and then some slots have moved to other shards. That replica needs us more than they do. (In Redis it
- * depends on whose message arrives last.)
+ * Returns the primary to replicate after `claimant` has taken the last slot of our shard. While we were away, a replica
+ * of our shard may have taken over, and some slots may then have moved to other shards. We prefer that successor,
+ * because its shard is the one that is missing a replica. (In Redis, the choice depends on whose message arrives last.)
  */
 function heirOf({ successor }: ClusterContext, claimant: ClusterNode): ClusterNode {
-  // One that was forgotten has no slots.
+  // Checking the slot count also rules out a successor that was removed with CLUSTER FORGET.
   return successor?.isPrimary && successor.slotCount > 0 ? successor : claimant;
 }
 
@@ -118,7 +119,8 @@ export function followNewOwner(context: ClusterContext, owner: ClusterNode): voi
 
 /**
  * Sends an UPDATE to a sender that claims a slot which another node owns under a greater epoch. At most one UPDATE is
- * sent per message. In a site it takes the link of that message, so that it is there before a pong renews a lease.
+ * sent per message. In a site it goes back on the link that carried the message, so that it arrives before a later pong
+ * can renew the sender's lease.
  */
 export function correctStaleClaim(
   context: ClusterContext,
@@ -210,7 +212,8 @@ export class SlotPublisher {
     if (changed === null) return ranges;
     if (!this.hasPublished) this.owners = new Array(SLOT_COUNT).fill("none");
     const anyMove = state.migratingTo.size + state.importingFrom.size + this.moves.size > 0;
-    // The slots since `first` have changed, to the owner `common`. They have no moves.
+    // The range being collected: it starts at slot `first` (-1 if there is none), its slots have all changed to the
+    // owner `common`, and none of them is migrating or importing.
     let first = -1;
     let common: SlotOwner = "none";
     const endRange = (last: number): void => {

@@ -9,8 +9,8 @@ import { broadcastPong } from "../membership/gossip.ts";
 import type { ClusterNode } from "../state.ts";
 
 /**
- * Returns the next epoch. The largest safe integer is followed by itself: no cluster counts that far, but a broken or
- * hostile member may announce it, and other nodes must be able to read what is saved and sent.
+ * Returns the next epoch, capped at the largest safe integer. No cluster counts that far, but a broken or hostile
+ * member may announce it, and what we save and send must remain readable.
  */
 export function nextEpoch(epoch: number): number {
   return Math.min(epoch + 1, Number.MAX_SAFE_INTEGER);
@@ -33,8 +33,9 @@ export function bumpEpochWithoutConsensus(context: ClusterContext): boolean {
 }
 
 /**
- * Another node (`who`, for the log) may have taken our slots under the next epoch, and failed before it told anybody. We
- * take the epoch after that, so that it cannot get the slots with its old data when it returns.
+ * Raises our config epoch to two above the highest known one. Another node (`who` describes it for the log) may have
+ * taken our slots under the next epoch, and failed before telling anyone. Our higher epoch keeps it from getting the
+ * slots with stale data when it returns.
  */
 export function outbidUnheardClaim(context: ClusterContext, who: string): void {
   const epoch = nextEpoch(nextEpoch(context.state.maxEpoch));
@@ -91,7 +92,8 @@ export function resolveEpochCollision(context: ClusterContext, sender: ClusterNo
   const { state, myself } = context;
   if (sender.configEpoch !== myself.configEpoch) return;
   if (!sender.isPrimary || !myself.isPrimary || sender.id <= myself.id) return;
-  // With a greater epoch we would take slots back that have got other owners meanwhile.
+  // Keep our epoch while our view may be outdated. With a greater one, we would take back slots that have moved to
+  // other owners meanwhile.
   if (mayBeOutdated(context)) return;
   const epoch = nextEpoch(state.currentEpoch);
   if (epoch === myself.configEpoch) return;

@@ -74,7 +74,8 @@ export function slotRanges(slots: Uint8Array): [first: number, last: number][] {
   let first = -1;
   for (let slot = 0; slot < SLOT_COUNT; slot++) {
     if ((slot & 7) === 0 && slots[slot >> 3] === (first < 0 ? 0 : 0xff)) {
-      // A box asks for CLUSTER NODES each second, and a loop over all bytes would be most of that work.
+      // Skip runs of empty or full bytes with a regular expression. A box polls CLUSTER NODES every second, and a loop
+      // over all bytes would be most of that command's cost.
       const run = first < 0 ? emptyBytes : fullBytes;
       run.lastIndex = slot >> 3;
       run.test(text);

@@ -1,12 +1,12 @@
 /**
- * A node's side of the heartbeat with its box (`src/keeper/rest.ts`). In each cron round the node compares the facts that its
- * box reports with their previous values, and publishes how often they have changed.
+ * The node's side of the heartbeat that it exchanges with its box (`src/keeper/rest.ts`). In each cron round, the node
+ * checks whether any fact that the box reports about it has changed, and publishes a change counter.
  */
 import type { Client } from "../clients/client.ts";
 import type { Clock } from "../clock.ts";
 import { Observers } from "../observers.ts";
 
-/** See `HeartbeatPage`. */
+/** The node's access to the shared page through which it exchanges heartbeats with its box. See `HeartbeatPage`. */
 export interface NodePage {
   readonly descriptor: number;
   beatAsNode(changeCount: number): void;
@@ -18,7 +18,10 @@ export type Fact = string | number | boolean | null | undefined;
 export class BoxHeartbeat {
   /** The connection on which the box last sent its orders. */
   private boxClient: Client | undefined;
-  /** Gets the steady time at which the box's last orders were still right. */
+  /**
+   * Notified on each heartbeat from the box, with the `steadyMs` time at which the box confirmed that its last orders
+   * still apply.
+   */
   readonly confirmed = new Observers<number>();
   private changeCount = 0;
   private facts: readonly Fact[] = [];
@@ -29,15 +32,18 @@ export class BoxHeartbeat {
     private readonly readFacts: () => Fact[],
   ) {}
 
-  /** If another client has replaced the box's orders, the box must notice a change, and repeat them. */
+  /**
+   * Records which connection has sent orders. A different connection counts as a change, so that the box notices if
+   * another client has replaced its orders, and sends them again.
+   */
   onToldBy(client: Client): void {
     if (client !== this.boxClient) this.changeCount++;
     this.boxClient = client;
   }
 
   /**
-   * Exchanges heartbeats, and returns the count of changes. INFO calls it too, so the count that the box reads there belongs
-   * to the facts beside it, even if they last for less than a cron round.
+   * Exchanges heartbeats with the box, and returns the change counter. INFO calls this too, so that the counter in its
+   * reply matches the other facts in that reply, even those that last for less than a cron round.
    */
   beat(): number {
     const { page, clock, boxClient } = this;
@@ -51,7 +57,8 @@ export class BoxHeartbeat {
     const ageMs = page.takeBoxAgeMs();
     if (ageMs !== undefined) {
       this.confirmed.notify(clock.steadyMs() - ageMs);
-      // The directive `timeout` must not close the box's connection: at `maxclients` it could not open another.
+      // Count the heartbeat as activity, so that `timeout` does not close the box's idle connection. At `maxclients`,
+      // the box could not open another.
       if (boxClient !== undefined) boxClient.lastActiveMs = clock.monotonicMs();
     }
     return this.changeCount;

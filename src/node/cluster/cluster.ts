@@ -1,3 +1,4 @@
+/** The shell around the cluster core, which connects it to the bus, nodes.conf, the engine and replication. */
 import { assert, unreachable } from "../../base/assert.ts";
 import { Prng } from "../../base/prng.ts";
 import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";
@@ -72,14 +73,17 @@ export class ClusterRuntime implements BusEvents {
   readonly site: SiteMember;
   /** Sends our `notify-keyspace-events` to another node, which may be of any release. */
   readonly tellEvents: (id: string) => void;
-  /** Undefined outside a site. */
+  /** Shares scripts and `notify-keyspace-events` with the other nodes of the site. Undefined outside a site. */
   readonly setup: SiteSetup | undefined;
   readonly comparison: Comparison;
   readonly fileCheck: FileCheck;
   durable: DurableWrites | undefined;
-  /** The slots or the state have changed in the core, or slots will be moved. Engine and clients do not know it yet. */
+  /**
+   * Notified when slot ownership or the cluster state has changed in the core, or slots are about to be moved, before
+   * the engine and clients see the change.
+   */
   readonly layoutChanging = new Observers();
-  /** What nodes.conf says has changed. */
+  /** Notified when the state that is saved in nodes.conf has changed. */
   readonly configChanged = new Observers();
   private readonly queue: ClusterEvent[] = [];
   private readonly duringScript: DuringScript;
@@ -103,7 +107,8 @@ export class ClusterRuntime implements BusEvents {
     this.slotDeletions = new SlotDeletions(node);
     this.migrations = new SlotMigrations(this, modules);
     const seed = Number.parseInt(system.randomHex(8), 16);
-    // A directive that was lost must not make writes asynchronous again.
+    // If nodes.conf records durable mode, keep it on. Losing the `cluster-durable` directive must not make writes
+    // asynchronous again.
     if (config?.hardState !== undefined) node.configuration.overwrite("cluster-durable", true);
     const directives = clusterOptions(node.configuration);
     this.historyBeforeStart = config?.sharedHistory ?? "";
@@ -239,7 +244,7 @@ export class ClusterRuntime implements BusEvents {
       this.slotDeletions.finishAll();
     }
     copies.add(this.saved.copiedSlots);
-    // The loop would take a tenth of an empty node's start.
+    // Skip the scan of all slots if there are no keys. It would take a tenth of an empty node's startup time.
     const hasKeys = !engine.isEmpty;
     for (let slot = 0; hasKeys && slot < SLOT_COUNT; slot++) {
       if (engine.slots.countKeys(slot) > 0 && !copies.has(slot)) slotsWithKeys.push(slot);
@@ -247,7 +252,8 @@ export class ClusterRuntime implements BusEvents {
     const hasLostData = isLoss(this.startFiles.worth.kind);
     this.dispatch({ kind: "dataLoaded", slotsWithKeys, hasLostData });
     const point = this.node.appendOnly.marks.loadedPoint;
-    // Keys that were restored, and never changed since, are at offset 0. They are still more than none.
+    // Restored data that has not been written to since is at offset 0. Report it as offset 1, so that it ranks above an
+    // empty node.
     if (this.isInSite && point !== undefined)
       this.node.replication.vouchForFile({ ...point, offset: point.offset || Number(hasKeys) });
     if (this.core.queries.hasOpenSlots || this.saved.copiedSlots.length > 0) leftovers.deleteSoon();
@@ -260,7 +266,8 @@ export class ClusterRuntime implements BusEvents {
     this.router.sendPublished();
     this.queue.push(event);
     if (this.handling) return;
-    // Writes that an effect releases must run after the engine has the new slot table.
+    // Handle the events as one execution turn, so that writes which an effect unblocks run only after the engine has
+    // the new slot table.
     this.node.execution.asTurn(() => {
       this.handling = true;
       try {
@@ -279,7 +286,7 @@ export class ClusterRuntime implements BusEvents {
     this.core.wallOffsetMs = clock.wallOffsetMs;
     this.handledKind = event.kind;
     this.perform(this.duringScript.takeHeld());
-    // No sync ends during a script, so that time says nothing about the copies.
+    // No disk sync can complete during a long script, so do not count that time as waiting for the durable copies.
     if (this.core.durable !== null && this.duringScript.isActive)
       this.core.durable.lookedMs = nowMs;
     const wasSettled = this.core.isSettled;
@@ -299,7 +306,8 @@ export class ClusterRuntime implements BusEvents {
     if (kind === "shortPing")
       return event.ping.type === "retry" || !this.core.isSettled || !this.report.isFlowing;
     if (this.core.isSettled && isPublication(event)) return false;
-    // In the durable mode any event may begin a term, which needs the present offset.
+    // In durable mode, report the replication facts before every event, because any event may start a term, which needs
+    // the current offset.
     return kind === "tick" || kind === "messages" || kind === "admin" || this.durable !== undefined;
   }
 
@@ -322,7 +330,7 @@ export class ClusterRuntime implements BusEvents {
   }
 
   onLinkClosed(linkId: LinkId, reason: string): void {
-    // The next tick connects again. Until then a peer that has failed is not suspected.
+    // Run the next tick soon, because it reconnects. A failed peer cannot become suspected until we have tried that.
     this.node.system.hurryCron();
     this.setup?.onLinkClosed(linkId);
     this.dispatch({ kind: "linkClosed", linkId, reason });
@@ -345,8 +353,8 @@ export class ClusterRuntime implements BusEvents {
   }
 
   /**
-   * A settled primary pings its replicas once a second. A replica runs its own round at that moment, so it wakes only once,
-   * and its acknowledgement finds the primary still awake.
+   * Runs a replica's cron round when the ping of its settled primary arrives, which happens once a second. The replica
+   * then wakes up only once, and its acknowledgement reaches the primary while that is still awake.
    */
   private joinRound(linkId: LinkId): void {
     if (!this.isInSite || !this.core.isLinkFromPrimary(linkId)) return;
@@ -425,7 +433,7 @@ export class ClusterRuntime implements BusEvents {
         this.migrations.failAll("This node has become a replica");
         this.migrations.copies.clear();
         this.migrations.primaryMoves.clear();
-        // The remaining deletions belong to the replication history that ends here.
+        // Finish the pending slot deletions first, because they belong to the replication history that ends here.
         this.slotDeletions.finishAll();
         node.replication.startReplicating({
           host: effect.ip,
@@ -434,7 +442,8 @@ export class ClusterRuntime implements BusEvents {
         });
         return;
       case "becomePrimary":
-        // Replies must be held from the first client on.
+        // Apply durable mode before the promotion, so that even the first client's replies are held until they are
+        // committed.
         this.durable?.apply();
         node.replication.becomePrimary();
         this.recordHistory();
@@ -451,7 +460,8 @@ export class ClusterRuntime implements BusEvents {
         node.pauses.end("failover");
         return;
       case "deleteSlotKeys":
-        // Blocked readers of a stream must learn that it has moved, not that it was deleted.
+        // Redirect blocked clients before deleting the keys, so that readers of a stream learn that it has moved, not
+        // that it was deleted.
         this.router.redirectBlocked(new Set(effect.slots));
         this.slotDeletions.add(effect.slots);
         return;
@@ -486,7 +496,7 @@ export class ClusterRuntime implements BusEvents {
     this.saved.save(this.core.queries.config());
   }
 
-  // For other parts.
+  // Methods that other parts of the node call.
 
   /** Called before a replica receives the ID of our replication history. */
   onHistoryShared(replid: string, replica?: string): void {
@@ -499,7 +509,10 @@ export class ClusterRuntime implements BusEvents {
     return this.modules.isStartedByBox === true;
   }
 
-  /** A primary of a site records each history in which it serves. A replica that was away meanwhile is then not ahead by mere pings. */
+  /**
+   * On a primary of a site, records in nodes.conf each replication ID under which it serves. Then a replica that was
+   * down meanwhile does not appear to be ahead just because pings had advanced its offset.
+   */
   private recordHistory(): void {
     if (this.isInSite && this.hasSlots) this.onHistoryShared(this.node.replication.replicationId);
   }
@@ -512,7 +525,10 @@ export class ClusterRuntime implements BusEvents {
     return isHandingOver;
   }
 
-  /** Sends the core a tick ten times a second, because the node's cron may run more often (`hz`). */
+  /**
+   * Runs the cluster's periodic work. It sends the core at most ten ticks a second, even if the node's cron runs more
+   * often (`hz`).
+   */
   cron(nowMs: number): void {
     this.owesTick = nowMs - this.lastTickMs < tickMs - tickToleranceMs;
     if (this.owesTick) return;
@@ -539,14 +555,17 @@ export class ClusterRuntime implements BusEvents {
     return this.modules.secretInfo?.() ?? "";
   }
 
-  /** Undefined unless ACL SETUSER and ACL DELUSER change the whole site. */
+  /**
+   * The function that asks the box to apply ACL SETUSER and ACL DELUSER to the whole site. Undefined if those commands
+   * change only this node.
+   */
   get shareUsers(): ClusterModules["askBox"] {
     return this.node.configuration.get("cluster-shared-users") ? this.modules.askBox : undefined;
   }
 
   get slackMs(): number {
     if (this.owesTick) return 0;
-    // With a low `hz`, the cron's own interval uses up a part of the slack.
+    // With a low `hz`, the cron's own interval already uses up part of the time by which the next tick may be late.
     const usedMs = Math.max(this.node.cron.intervalMs - tickMs, 0);
     return Math.max(this.core.tickSlackMs - usedMs, 0);
   }

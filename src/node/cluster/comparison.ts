@@ -1,4 +1,7 @@
-/** Connects the comparison of copies (`src/replication/comparison/core.ts`) with the engine, the stream and the cluster. */
+/**
+ * Connects the core that compares the data of a shard's nodes (`src/replication/comparison/core.ts`) to the engine, the
+ * replication stream and the cluster.
+ */
 import { SnapshotForm } from "../../../assembly/abi.ts";
 import { unreachable } from "../../base/assert.ts";
 import { latin1, latin1Text } from "../../base/bytes/bytes.ts";
@@ -61,7 +64,7 @@ export class Comparison {
     return hasCheckedLog(configuration) && configuration.get("cluster-compare-data");
   }
 
-  /** Undefined outside of a site and of the durable mode. */
+  /** The status of the data comparison. Undefined unless the node is in a site or in durable mode. */
   get standing(): ComparisonStanding | undefined {
     const { core, node } = this;
     if (!hasCheckedLog(node.configuration)) return undefined;
@@ -92,7 +95,9 @@ export class Comparison {
     }
   }
 
-  /** Makes this replica ask its primary for all data. It does not take over until it has them. */
+  /**
+   * Makes this replica request a full synchronization from its primary. It does not take over until that is complete.
+   */
   takeCopy(): void {
     this.node.replication.upstream.abortStream("its data differs from that of the master");
   }

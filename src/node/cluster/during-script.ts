@@ -1,8 +1,9 @@
+/** Decides which bus messages and effects `ClusterRuntime` may handle while a long Lua script runs. */
 import type { BusMessage } from "../../cluster/bus/message.ts";
 import type { ClusterEffect } from "../../cluster/effects.ts";
 import type { BareNode } from "../bare-node.ts";
 
-/** Effects that do not concern the data, nor who may change it. */
+/** The effects that may run during a script, because they change neither the data nor who may write it. */
 const harmless: ReadonlySet<ClusterEffect["kind"]> = new Set([
   "saveConfig",
   "openLink",
@@ -15,7 +16,10 @@ const harmless: ReadonlySet<ClusterEffect["kind"]> = new Set([
   "log",
 ]);
 
-/** The node answers and votes while a script runs long. But its data, slots and role stay until the script has ended. */
+/**
+ * Lets a node answer pings and vote during a long-running script, but defers changes to its data, slots and role until
+ * the script ends.
+ */
 export class DuringScript {
   private readonly held: ClusterEffect[] = [];
 
@@ -32,11 +36,12 @@ export class DuringScript {
   /** Returns the messages that the core may handle now. */
   admit(messages: readonly BusMessage[]): readonly BusMessage[] {
     if (!this.isActive) return messages;
-    // A manual failover needs the final offset, which the script's writes will change. It times out instead.
+    // Ignore requests for a manual failover, and let them time out. The replica needs our final offset, which the
+    // script's writes will still change.
     return messages.filter(({ body }) => body.type !== "mfStart");
   }
 
-  /** Returns true, and keeps the effect, if it must wait. */
+  /** If the effect must wait until the script ends, queues it and returns true. */
   holds(effect: ClusterEffect): boolean {
     if (harmless.has(effect.kind) || !this.isActive) return false;
     if (this.held.push(effect) === 1) this.node.execution.onTurnEnd(this.onEnded);

@@ -1,3 +1,4 @@
+/** Derives the cluster core's options from the directives, and checks the settings for TLS and durable mode. */
 import { NodeFlag } from "../../cluster/bus/message.ts";
 import type { ClusterConfig } from "../../cluster/file/nodes-conf.ts";
 import { busPortIncrement } from "../../cluster/limits.ts";
@@ -40,14 +41,17 @@ export function clusterOptions(configuration: Configuration): ClusterOptions {
   };
 }
 
-/** Voting can stop a primary that would serve without it, so it is not the default. A plain port implies it. */
+/**
+ * Returns true if this node wants the replicas of its shard to vote. That is not the default, because it can stop a
+ * primary that would otherwise keep serving. With `cluster-replicas-vote auto`, having a plain port turns it on.
+ */
 function asksForVotes(configuration: Configuration): boolean {
   const setting = configuration.get("cluster-replicas-vote");
   if (setting !== "auto") return setting === "yes";
   return takesPlainClients(configuration);
 }
 
-/** Returns why other nodes cannot work with this one, if the settings of TLS do not fit together. */
+/** Returns a warning if the TLS settings are inconsistent, so that other nodes cannot work with this one. */
 export function tlsProblem(configuration: Configuration): string | undefined {
   const { tls, port } = clusterOptions(configuration);
   if (port === 0 && configuration.clientPort !== 0) {
@@ -57,13 +61,16 @@ export function tlsProblem(configuration: Configuration): string | undefined {
   return "tls-cluster and tls-replication differ, so this node cannot replicate another. Set both to the same value.";
 }
 
-/** Returns why a node with this nodes.conf cannot have the durable mode. */
+/**
+ * Returns the reason why durable mode cannot be enabled with this configuration and nodes.conf, or undefined if it can.
+ */
 export function durableObstacle(
   configuration: Configuration,
   config: ClusterConfig | null,
 ): string | undefined {
   if (!configuration.get("appendonly")) return "the durable mode needs 'appendonly yes'";
-  // A node that has it already must start, whoever has joined since.
+  // A node that is already durable must be able to start whichever nodes have joined since, so its peers are not
+  // checked.
   const nodes = config === null || config.hardState !== undefined ? [] : config.nodes;
   if (configuration.get("cluster-witness") || nodes.some(({ flags }) => flags & NodeFlag.witness))
     return "the durable mode needs three copies, and no witness";

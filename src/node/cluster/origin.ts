@@ -1,3 +1,4 @@
+/** Classifies a client's connection as internal, IPv4 or IPv6, to choose the node addresses that it is shown. */
 import { splitAddress } from "../../base/net/address.ts";
 import { isInNetworks, parseNetworks } from "../../base/net/networks.ts";
 import type { Origin } from "../../cluster/commands/queries.ts";

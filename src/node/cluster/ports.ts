@@ -1,4 +1,6 @@
-/** Interfaces that the cluster uses: its sockets and its file. */
+/**
+ * The I/O interfaces that `ClusterRuntime` depends on: the sockets of the cluster bus, and the storage of nodes.conf.
+ */
 import type { BusMessage } from "../../cluster/bus/message.ts";
 import type { ShortPing } from "../../cluster/bus/short-ping.ts";
 import type { LinkId } from "../../cluster/effects.ts";
@@ -35,7 +37,7 @@ export interface ClusterBus {
   open(linkId: LinkId, host: string, port: number): void;
   send(linkId: LinkId, message: BusMessage): void;
   sendShortPing(linkId: LinkId, ping: ShortPing): void;
-  /** Receives and sends what is waiting, in the middle of a script that runs long. */
+  /** Receives and sends pending bus messages immediately. Called during a long-running script. */
   serveNow(): void;
   closeLink(linkId: LinkId): void;
   close(): void;
@@ -47,9 +49,9 @@ export interface ClusterStore {
   save(config: ClusterConfig, durable: boolean): string | undefined;
   /** Completes pending writes to disk in the background. */
   syncLater(): void;
-  /** Undefined while the content of the file is not known. */
+  /** Describes the saved nodes.conf for the periodic file check. Undefined while the file's content is not known. */
   readonly storedFile: StoredFile | undefined;
-  /** Replaces a damaged file with the last save. */
+  /** Rewrites a damaged nodes.conf with the content that was last saved. */
   renew(): void;
   close(): void;
 }

@@ -1,18 +1,22 @@
 /**
- * Keeps published messages in order on a replica while its primary changes between the bus and the replication stream
- * (`stream-publisher.ts`). Either connection may be the faster one, so messages on the new route wait for the end of the old:
+ * Keeps published messages in order on a replica while its primary switches between sending them on the bus and in the
+ * replication stream (`stream-publisher.ts`). Either connection may be faster, so messages on the new route wait until
+ * the old route is drained:
  *
- * - Messages in the stream wait until the bus announces the change, because all earlier messages precede that announcement.
- * - Messages on the bus wait until the stream has brought the last message that the announcement names.
+ * - Messages in the stream wait until the bus announces the switch, because all earlier messages precede that
+ *   announcement.
+ * - Messages on the bus wait until the stream has delivered its last message, whose serial number is in the
+ *   announcement.
  *
- * If the old route is broken, the wait ends after `heldMsMax`, or at `heldBytesMax`. Messages that the stream brings after
- * that are dropped: Pub/Sub may lose a message on a broken link, but a subscriber must not get an old value after a newer one.
+ * If the old route is broken, the wait ends after `heldMsMax`, or at `heldBytesMax`. Messages that arrive in the stream
+ * after that are dropped: Pub/Sub may lose a message on a broken link, but a subscriber must not get an old value after
+ * a newer one.
  */
 import type { PublishBody } from "../../cluster/bus/message.ts";
 
 const heldMsMax = 1000;
 const heldBytesMax = 4 * 1024 * 1024;
-/** About the memory of a held body without its items. */
+/** Estimated memory overhead of one held `PublishBody` in bytes, not counting the messages in it. */
 const bodyBytes = 256;
 
 interface OrderModules {
@@ -24,12 +28,18 @@ interface OrderModules {
 export class PublicationOrder {
   /** The route whose messages are delivered at once. */
   private route: "bus" | "stream" = "bus";
-  /** Set while the primary has returned to the bus, but the stream still lacks messages up to this serial number. */
+  /**
+   * Set while the primary has switched back to the bus, but the replication stream has yet to deliver the messages up
+   * to this serial number.
+   */
   private endSerial: number | undefined;
   private serial = 0;
-  /** The bus has overtaken the stream's messages up to this serial number. */
+  /**
+   * Messages in the replication stream up to this serial number are dropped, because newer ones from the bus have
+   * already been delivered.
+   */
   private overtakenSerial = 0;
-  /** Messages of the other route. */
+  /** Messages that have arrived on the new route, and wait until the old route is drained. */
   private held: PublishBody[] = [];
   private heldBytes = 0;
 
@@ -40,7 +50,8 @@ export class PublicationOrder {
   }
 
   onBusChosen(endSerial: number): void {
-    // If the link was lost since the stream was chosen, its last messages will never come.
+    // If the route is already "bus", the replication link was lost after the switch to the stream. Its last messages
+    // will never arrive, so do not wait for them.
     if (this.route === "bus" || this.serial >= endSerial) this.changeTo("bus");
     else this.endSerial = endSerial;
   }
@@ -63,7 +74,10 @@ export class PublicationOrder {
     else this.hold(body, "stream");
   }
 
-  /** Other nodes publish on the bus also while our primary uses the stream. */
+  /**
+   * Handles messages from the bus. They are held only during a switch back to the bus, because other nodes may publish
+   * there even while our primary uses the stream.
+   */
   fromBus(body: PublishBody): void {
     if (this.endSerial === undefined) this.modules.deliver(body);
     else this.hold({ ...body, items: new Uint8Array(body.items) }, "bus");

@@ -1,3 +1,4 @@
+/** Collects the replication facts that `ClusterRuntime` passes to the cluster core for its elections. */
 import { isNodeId } from "../../base/redis/identifiers.ts";
 import type { ClusterCore } from "../../cluster/core.ts";
 import { areSameFacts, type ClusterEvent, type ReplicationFacts } from "../../cluster/events.ts";
@@ -5,12 +6,12 @@ import type { Connect } from "../../resp/link.ts";
 import type { DataNode } from "../data-node.ts";
 import { callPeer, lacksSubcommand } from "../migration/peer.ts";
 
-/** When a replica asks again for the ID of its shard, after its primary did not reply. */
+/** How long a replica waits before it asks its primary for the shard ID again, after a failed attempt. */
 const shardIdRetryMs = 5000;
 /** How often a replica checks its offset while writes are paused for its failover. */
 const catchUpPollMs = 2;
 
-/** Tells the cluster's core how far replication is, and to which shard a replica belongs. */
+/** Reports the progress of replication to the cluster core, and on a replica also the ID of its shard. */
 export class ReplicationReport {
   lastFacts: ReplicationFacts = {
     offset: -1,
@@ -19,7 +20,7 @@ export class ReplicationReport {
     loading: false,
   };
   private sendsSoon = false;
-  /** True if we have asked since the link to our primary came up. */
+  /** True if we have asked our primary for the shard ID since the replication link came up. */
   private hasAskedShardId = false;
 
   constructor(
@@ -30,12 +31,18 @@ export class ReplicationReport {
     private readonly isOutvoted: () => boolean,
   ) {}
 
-  /** The new link may be up before the next report, which then sees no change. */
+  /**
+   * Makes sure that we ask the new primary for its shard ID. The new link may be up before the next report, which would
+   * then not notice that the link has changed.
+   */
   onNewPrimary(): void {
     this.hasAskedShardId = false;
   }
 
-  /** Writes are paused until this replica has everything, so it does not wait for the next tick to notice that. */
+  /**
+   * Schedules a report after `catchUpPollMs` instead of at the next tick. In a manual failover, writes stay paused
+   * until the core sees that this replica has caught up.
+   */
   sendSoon(): void {
     if (this.sendsSoon) return;
     this.sendsSoon = true;

@@ -1,8 +1,9 @@
 /**
- * The sources of everything that a box reports about its node (`src/box/look.ts`), as values that are cheap to read and to
- * compare. A resting box looks at the node again when one of them changes, so none may change with ordinary traffic.
+ * Collects the values behind everything that a box reports about its node (`src/box/look.ts`), in a form that
+ * `BoxHeartbeat` can read and compare cheaply. An idle box polls the node again whenever one of them changes, so
+ * ordinary client traffic must not change any.
  *
- * Directives, users and the cluster's layout are covered as a whole, by counts of their changes.
+ * Directives, users and the cluster's layout are each represented by a single change counter.
  */
 import { Gate } from "../../../assembly/settings.ts";
 import { latin1 } from "../../base/bytes/bytes.ts";
@@ -13,7 +14,10 @@ import type { ClusterRuntime } from "./cluster.ts";
 
 const unfinishedKey = latin1(UNFINISHED_KEY);
 
-/** Returns the function that reads the facts. `secretState` covers the secret file and the certificate. */
+/**
+ * Returns the function that reads the facts. `secretState` returns a string that changes with the state of the secret
+ * file or the certificate.
+ */
 export function reportedFacts(cluster: ClusterRuntime, secretState: () => string): () => Fact[] {
   const { node, site, comparison, fileCheck } = cluster;
   const { configuration, engine, replication, appendOnly } = node;

@@ -1,3 +1,4 @@
+/** The `Router` that command execution uses in cluster mode, for MOVED and ASK replies and for Pub/Sub. */
 import { RedirectKind } from "../../../assembly/abi.ts";
 import { latin1Text } from "../../base/bytes/bytes.ts";
 import { HEADER_BYTES } from "../../cluster/bus/layout.ts";
@@ -18,13 +19,21 @@ import { PublicationOrder } from "./publication-order.ts";
 import { redirectBlocked } from "./slots.ts";
 import { ROUTE_MODULE_ID, Route, StreamPublisher } from "./stream-publisher.ts";
 
-/** Sends clients and their messages to other nodes, and notices when those may have replaced this one. */
+/**
+ * Redirects clients to other nodes, forwards published messages, and detects when this node has stalled or lost its
+ * lease, and so may have been replaced.
+ */
 export class ClusterRouter implements Router {
   deadlineMs = Number.POSITIVE_INFINITY;
-  /** After this time without a tick, the cluster may have replaced this node. */
+  /**
+   * If no tick runs before this deadline, the process has stalled for so long that the cluster may have replaced this
+   * node.
+   */
   private stallDeadlineMs = Number.POSITIVE_INFINITY;
   private nextSampleMs = 0;
-  /** What clients have published in this turn. */
+  /**
+   * The batch of messages that clients have published in this turn of the event loop, and that have not been sent yet.
+   */
   private readonly run = new PublicationRun();
   private runType: PublishBody["type"] = "publish";
   private readonly stream: StreamPublisher;
@@ -102,10 +111,13 @@ export class ClusterRouter implements Router {
     if (run.length > runBytesMax) this.sendPublished();
   }
 
-  /** Called before any other event of the core, which may change who gets the messages. */
+  /**
+   * Sends the pending batch of published messages. Called before any other event reaches the core, because that event
+   * may change which nodes receive them.
+   */
   sendPublished(): void {
-    // A message may tell of a write, so it waits for the file as a reply does. But a run that becomes full
-    // inside a script or transaction leaves before their writes.
+    // A message may announce a write, so, like a reply, it waits until the write is in the append-only file. The
+    // exception is a batch that fills up inside a script or transaction, which is sent before their writes are logged.
     if (this.run.count > 0) this.node.journal.barrier.pass();
     if (this.run.count === 0) return;
     noteGarbage(this.node.system, this.run.length);
@@ -117,7 +129,10 @@ export class ClusterRouter implements Router {
     this.order.fromBus(body);
   }
 
-  /** Handles our primary's announcement that its next messages take the other route. */
+  /**
+   * Handles our primary's announcement that its published messages switch from the bus to the replication stream, or
+   * back.
+   */
   onModuleMessage(message: Extract<ClusterEffect, { kind: "deliverModule" }>): void {
     const { moduleId, senderId, type, payload } = message;
     const { linkUp } = this.node.replication;
@@ -174,7 +189,10 @@ export class ClusterRouter implements Router {
     this.updateDeadline();
   }
 
-  /** Called after each event of the core. Only a primary that holds a lease samples its offset between ticks. */
+  /**
+   * Recomputes when `onDeadline` is next due. Called after each event of the core. Only a primary that holds a lease
+   * samples its offset between ticks.
+   */
   updateDeadline(): void {
     const { leaseEndMs } = this.core;
     const sampleMs = leaseEndMs === Number.POSITIVE_INFINITY ? leaseEndMs : this.nextSampleMs;
@@ -187,14 +205,19 @@ export class ClusterRouter implements Router {
     if (!this.node.cron.paused) this.dispatch({ kind: "stalled" });
   }
 
-  /** Called before each tick. */
+  /**
+   * Tells the core if the process has stalled since the last tick, and sets the next deadline. Called before each tick.
+   */
   watchStall(): void {
     const nowMs = this.node.clock.monotonicMs();
     if (nowMs > this.stallDeadlineMs) this.onStalled();
     this.stallDeadlineMs = nowMs + stallMs(this.node);
   }
 
-  /** During a script no ticks come, but a node that receives messages would learn that it was replaced. */
+  /**
+   * Extends the stall deadline during a long script. No ticks run then, but a node that still receives bus messages
+   * would learn if it was replaced.
+   */
   postponeStall(): void {
     const nowMs = this.node.clock.monotonicMs();
     if (nowMs <= this.stallDeadlineMs) this.stallDeadlineMs = nowMs + stallMs(this.node);
@@ -202,12 +225,13 @@ export class ClusterRouter implements Router {
 }
 
 /**
- * Returns after how many milliseconds without a tick the other nodes may have replaced this one. The usual time between
- * ticks does not count, however short the node timeout is: the others need ticks, too, to suspect a node and to elect.
+ * Returns how long this node may go without a tick before the other nodes may have replaced it. However short the node
+ * timeout is, a normal interval between ticks is never a stall, because the other nodes also need ticks to suspect a
+ * node and hold an election.
  */
 function stallMs({ configuration, cron }: BareNode): number {
   return Math.max(configuration.get("cluster-node-timeout"), cron.intervalMs + 2 * tickMs);
 }
 
-/** The length of a run of published messages on the wire, unless it has only one. */
+/** The maximum size on the wire of a batch of published messages. A batch with a single message may be larger. */
 const runBytesMax = 240 * 1024;

@@ -1,3 +1,4 @@
+/** Saves nodes.conf for `ClusterRuntime`, at once or at the next tick, and handles failed saves. */
 import type { Logger } from "../../base/log.ts";
 import type { SaveNeed } from "../../cluster/effects.ts";
 import type { ClusterConfig } from "../../cluster/file/nodes-conf.ts";
@@ -7,7 +8,7 @@ import type { StartFiles } from "./start-files.ts";
 
 /** Writes nodes.conf: the core's configuration, and the variables that the node keeps beside it. */
 export class SavedConfig {
-  /** See `copies.ts` of the migrations. */
+  /** The slot ranges in which our keys are only copies left by a migration (`src/node/migration/copies.ts`). */
   copiedSlots: NonNullable<ClusterConfig["copiedSlots"]>;
   comparison: Pick<ClusterConfig, "repairedMs" | "isDisputed">;
   /** The configuration to write at the next tick. */

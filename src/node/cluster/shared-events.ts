@@ -1,4 +1,7 @@
-/** An application sets `notify-keyspace-events` once. With one shard, the nodes that may become its primary need the value, too. */
+/**
+ * Passes `notify-keyspace-events` on to other nodes with CONFIG SET. An application sets it only once, so in a
+ * single-shard cluster every node that may become the primary needs the value too.
+ */
 
 import type { ClusterQueries } from "../../cluster/commands/queries.ts";
 import { shortEventClasses } from "../../config/keyspace-events.ts";
@@ -8,14 +11,17 @@ import { callPeer } from "../migration/peer.ts";
 
 const directive = "notify-keyspace-events";
 
-/** Returns the function that sends this node's value to another node. Each has one call at a time, so the last value wins. */
+/**
+ * Returns a function that sends this node's `notify-keyspace-events` to another node. Only one call per node is in
+ * flight at a time, so the latest value is applied last.
+ */
 export function eventSharing(
   node: BareNode,
   queries: ClusterQueries,
   connect: Connect,
 ): (id: string) => void {
   const busy = new Set<string>();
-  // The text of CONFIG GET would lose the class `n` beside `A`.
+  // Do not format the value as CONFIG GET does, because that omits the event class `n` when `A` is set.
   const current = (): string => shortEventClasses(node.configuration.get(directive));
   const tell = (id: string): void => {
     const other = queries.node(id);

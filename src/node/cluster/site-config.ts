@@ -1,4 +1,7 @@
-/** Gives a node the users and settings of its site. Only what has changed is set, so CONFIG SET and logins stay. */
+/**
+ * Applies the site's shared configuration (users and directives) to a node, for `SiteMember`. Only what has changed is
+ * applied, so that values from CONFIG SET and authenticated connections are preserved.
+ */
 
 import { Gate } from "../../../assembly/settings.ts";
 import { parseUserLine } from "../../acl/files.ts";
@@ -13,20 +16,29 @@ import type { BareNode } from "../bare-node.ts";
 import { Observers } from "../observers.ts";
 
 export class SiteConfig {
-  /** Stays the old one while a part is missing, so that the box sends the share again. */
+  /**
+   * The version of the shared configuration that this node has applied. It is not advanced while any part is missing,
+   * so that the box sends the configuration again.
+   */
   version = "0";
-  /** Gets the name of each directive that a new text has changed, while `version` is still the old one. */
+  /** Notified with the name of each directive that a new shared configuration changes, before `version` is updated. */
   readonly settingChanged = new Observers<string>();
   /** The rules of each user; null for a deleted one. */
   private readonly users = new Map<string, string | null>();
   private settings: NodeShare["settings"] = {};
   private fallbacks: NodeShare["fallbacks"] = {};
-  /** Directives that have left the text, and could not return to this value yet. */
+  /**
+   * Directives that were removed from the shared configuration but could not be reset yet, with the value that each
+   * should return to.
+   */
   private readonly leftovers = new Map<string, string>();
 
   constructor(private readonly node: BareNode) {}
 
-  /** Returns false if the node lacks a part of the share. */
+  /**
+   * Applies the shared configuration that the box has sent as JSON. Returns false if it is invalid, or if some of its
+   * users could not be applied.
+   */
   follow(json: string): boolean {
     const share = attempt((): NodeShare => JSON.parse(fromByteText(json)));
     if (share === undefined || hasChangedJson(share)) return false;
@@ -39,13 +51,13 @@ export class SiteConfig {
     return true;
   }
 
-  /** The directives whose values are not those that the text asks for. */
+  /** The names of the directives whose values on this node differ from what the shared configuration requires. */
   get oddSettings(): string[] {
     const wanted = [...Object.entries(this.settings), ...this.leftovers];
     return wanted.filter(([name, value]) => this.valueOf(name) !== value).map(([name]) => name);
   }
 
-  /** The number of `version`, which grows with each change of the text. */
+  /** The numeric part of `version`, which increases with each change of the shared configuration. */
   get number(): number {
     return Number.parseInt(this.version, 10);
   }
@@ -83,7 +95,8 @@ export class SiteConfig {
     if (this.users.get(name) === rules) return true;
     const parsed = words === null ? undefined : parseUserLine(words, "resetchannels");
     const present = access.storedUser(name);
-    // A later release may have rules that this one lacks. The box then sees that the users differ.
+    // A later release may use ACL rules that this one cannot parse. The user is then disabled here, and the box sees
+    // that the users differ.
     if (parsed?.ok === false)
       this.node.log.warning(`The site's user '${name}' is disabled here: ${parsed.error.reason}`);
     const user = parsed?.ok === false ? newUser("resetchannels") : parsed?.value;

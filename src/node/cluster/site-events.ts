@@ -21,7 +21,8 @@ export class SiteEvents {
   ) {
     config.settingChanged.add((name) => {
       if (name !== directive || this.last.count === 0) return;
-      // A node that is catching up cannot tell which change came first. The nodes that were up to date decide that.
+      // A node that is still catching up with the shared configuration cannot tell whether this change or the client's
+      // CONFIG SET came first. It keeps the client's value, and leaves the decision to the nodes that were up to date.
       if (config.number < this.last.configNumber) this.apply();
       else {
         this.last = { ...this.last, isRevoked: true };
@@ -30,7 +31,10 @@ export class SiteEvents {
     });
   }
 
-  /** What the other nodes are told. A value that an operator or an earlier release has replaced here is not passed on. */
+  /**
+   * The latest change, as it is sent to the other nodes. Its value is omitted if an operator or a node of an earlier
+   * release has since overwritten the directive on this node.
+   */
   get announced(): EventsChange {
     const { last } = this;
     return last.value === this.configuration.get(directive) ? last : { ...last, value: null };
@@ -48,7 +52,7 @@ export class SiteEvents {
     this.apply();
   }
 
-  /** Returns false if the change is not new. */
+  /** Applies a change that another node has sent. Returns false if it is not newer than the one we have. */
   learn(change: EventsChange): boolean {
     if (!supersedes(change, this.last)) return false;
     this.last = change;
@@ -62,7 +66,10 @@ export class SiteEvents {
   }
 }
 
-/** Two nodes may give the same version to simultaneous changes. The values then decide, so that all nodes agree. */
+/**
+ * Returns true if `change` replaces `known`. Two nodes may give the same version to simultaneous changes. Comparing the
+ * values then breaks the tie, so that all nodes agree.
+ */
 function supersedes(change: EventsChange, known: EventsChange): boolean {
   const order =
     compareVersions(change, known) || Number(change.isRevoked) - Number(known.isRevoked);

@@ -1,4 +1,7 @@
-/** A node of a site: it follows the orders of its box, and keeps the last ones while the box is silent. */
+/**
+ * The part of a node that applies the orders of the box that manages it in a site: the voters, time, memory limit and
+ * shared configuration. While the box is silent, its last orders stay in force.
+ */
 
 import { Gate, Setting } from "../../../assembly/settings.ts";
 import {
@@ -22,30 +25,48 @@ import { SiteConfig } from "./site-config.ts";
 interface SiteModules {
   readonly dispatch: (event: ClusterEvent) => void;
   readonly isStartedByBox: boolean;
-  /** See `BOX_DATABASES_VARIABLE`. */
+  /**
+   * If this node has more databases than the rest of the site: how many of them clients may use at first. See
+   * `BOX_DATABASES_VARIABLE`.
+   */
   readonly usableDatabases: number | undefined;
-  /** Returns false if no replica can take over. */
+  /** Asks a replica to take over from this primary. Returns false if none can. */
   readonly stepDown: (occasion: string, done: () => void) => boolean;
 }
 
 export class SiteMember {
   readonly config: SiteConfig;
-  /** By node ID. An entry stays while its box is silent, until the cluster forgets the node. */
+  /**
+   * The ports of the site's nodes, by node ID. An entry is kept even while that node's box is silent, until the cluster
+   * forgets the node.
+   */
   readonly nodePorts = new Map<string, NodePorts>();
   boxCount = 1;
-  /** Undefined outside a site, and if the system has refused the shared page. The box then keeps polling. */
+  /**
+   * The heartbeat with our box. Undefined outside a site, and if the operating system has refused the shared page; the
+   * box then keeps polling this node instead.
+   */
   heartbeat: BoxHeartbeat | undefined;
   private orders: SiteOrders | undefined;
   private toldMs = 0;
-  /** When the orders were last known to be right, because they were new or the box sent a heartbeat. */
+  /** When the box last confirmed its orders, either by sending them or by a heartbeat. */
   private confirmedMs = 0;
   private loggedErrorMs = 0;
   private state: "ok" | "fail" = "fail";
-  /** The machine's clock may be wrong. Until the box has compared it, no key expires, and none is served. */
+  /**
+   * True until the box has compared the machine's clock with those of other boxes. The clock may be wrong, so meanwhile
+   * no key expires or is served.
+   */
   private awaitsTime = false;
-  /** Since when the cluster is ok, while the time is awaited. */
+  /**
+   * When the cluster state became ok. It is tracked only while we wait for the box to check the clock, to limit that
+   * wait.
+   */
   private okSinceMs: number | undefined;
-  /** When to give the slots away for a failing disk. Undefined while that works. */
+  /**
+   * When this primary should hand its slots to a replica because it cannot write its files. Undefined while the disk
+   * works.
+   */
   private handOverMs: number | undefined;
 
   constructor(
@@ -55,7 +76,7 @@ export class SiteMember {
   ) {
     this.config = new SiteConfig(node);
     if (!modules.isStartedByBox) return;
-    // This must come before the listener that turns the mode on, which cannot be undone.
+    // Register this check before the listener that turns durable mode on, because turning it on cannot be undone.
     node.configuration.onChange(["cluster-durable"], () =>
       node.configuration.get("cluster-durable") && core.durable === null && !this.orders?.isDurable
         ? "in a site, atoll durable sets it"
@@ -63,7 +84,10 @@ export class SiteMember {
     );
   }
 
-  /** Called before the data is loaded. */
+  /**
+   * On a node that a box has started, restricts the service until the box has sent its orders. Called before the data
+   * is loaded.
+   */
   start(): void {
     if (!this.modules.isStartedByBox) return;
     this.setAwaitsTime(true);
@@ -88,10 +112,11 @@ export class SiteMember {
     }
     if (orders.isEncrypted && node.configuration.get("cluster-secret-tls") !== "yes")
       node.configuration.set(["cluster-secret-tls", "yes"]);
-    // That fails while data is being loaded. The box repeats its orders.
+    // Turning durable mode on fails while data is being loaded. It is tried again when the box repeats its orders.
     if (orders.isDurable && !node.configuration.get("cluster-durable"))
       node.configuration.set(["cluster-durable", "yes"]);
-    // This comes before the time, without which the node serves no key.
+    // Apply the shared configuration before setting the site's time below, because the node starts to serve keys once
+    // it has the time.
     if (orders.share !== undefined) this.config.follow(orders.share);
     this.withholdDatabases(orders.databases);
     if (before?.ip !== orders.ip) this.configure();
@@ -112,7 +137,10 @@ export class SiteMember {
     });
   }
 
-  /** The ceiling follows the data, so it is renewed with each heartbeat although the orders are the same. */
+  /**
+   * Recomputes this node's share of the machine's memory. The limit depends on the size of the data, so it is updated
+   * on every heartbeat even if the orders are unchanged.
+   */
   private shareMemory(): void {
     const { node, orders } = this;
     if (orders === undefined || node.gates.has(Gate.Loading)) return;
@@ -131,7 +159,10 @@ export class SiteMember {
     }
   }
 
-  /** A write to a database that a replica lacks would stop its replication. Databases that have keys stay usable. */
+  /**
+   * Keeps clients from using databases that not all nodes of the site have, because a write to a database that a
+   * replica lacks would break its replication. Databases that already contain keys stay usable.
+   */
   private withholdDatabases(ofSite = 1): void {
     const { configuration, engine } = this.node;
     const count = configuration.get("cluster-databases");
@@ -159,13 +190,15 @@ export class SiteMember {
     if (this.awaitsTime) this.limitWaitForTime(nowMs);
     if (this.orders !== undefined || this.core.durable !== null) this.leaveBadDisk(nowMs);
     if (this.orders === undefined) return;
-    // A connection that a cut or a new address has broken would otherwise last for `repl-timeout`.
+    // Tell replication that our primary's writes are not arriving. A link that was broken by a network outage or an
+    // address change would otherwise stay open until `repl-timeout`.
     if (this.core.queries.missesWrites) this.node.replication.onWritesMissed(siteLinkSilenceMsMax);
   }
 
   /**
-   * The keeper moves a primary that cannot write its files. But the same disk may have stopped this box's process, so the
-   * node also does that by itself. It succeeds once for each failure, or two full disks would pass the slots to and fro.
+   * Hands the slots to a replica if this primary cannot write its files. Normally the keeper does that, but the same
+   * disk fault may have stopped this box's process. The node hands over only once per disk failure; otherwise two nodes
+   * with full disks would pass the slots back and forth.
    */
   private leaveBadDisk(nowMs: number): void {
     const { gates, configuration, clock } = this.node;
@@ -182,7 +215,10 @@ export class SiteMember {
     if (!this.modules.stepDown("while this master cannot write its files", done)) done();
   }
 
-  /** The nodes may have a majority although the boxes have none. The site must then serve with the clock that it has. */
+  /**
+   * Stops waiting for the box's clock check once the cluster has been ok for `siteTimeWaitMsMax`. The nodes may have a
+   * majority while the box processes do not, and the site must then serve with unchecked clocks.
+   */
   private limitWaitForTime(nowMs: number): void {
     this.okSinceMs = this.state === "ok" ? (this.okSinceMs ?? nowMs) : undefined;
     if (nowMs - (this.okSinceMs ?? nowMs) < siteTimeWaitMsMax) return;
@@ -196,12 +232,12 @@ export class SiteMember {
     const { engine, configuration, cron } = this.node;
     this.awaitsTime = awaitsTime;
     cron.holdsExpiry = awaitsTime;
-    // In this mode the engine keeps expired keys, also those of a file.
+    // In import mode the engine keeps expired keys, including those that it loads from a file.
     engine.setSetting(Setting.ImportMode, Number(awaitsTime || configuration.get("import-mode")));
     this.onStateChanged(this.state);
   }
 
-  /** Returns undefined for a node that belongs to no box. */
+  /** Returns this node's status within its site, or undefined if no box manages the node. */
   describe(): (SiteFacts & { readonly health: Health; readonly doBoxesVote: boolean }) | undefined {
     if (this.orders === undefined && !this.modules.isStartedByBox) return undefined;
     const { configuration } = this.node;
@@ -219,7 +255,10 @@ export class SiteMember {
     };
   }
 
-  /** The age grows on while the box is silent. Nobody knows then whether the backups go on. */
+  /**
+   * The backup status that the box last reported, with the backup's age brought up to date. While the box is silent,
+   * "ok" becomes "failing", because we cannot know whether backups are still being made.
+   */
   get backup(): BackupStanding | undefined {
     const told = this.orders?.backup;
     if (told === undefined) return undefined;
@@ -231,7 +270,10 @@ export class SiteMember {
     return { ...told, ageSeconds, note: printable(told.note.slice(0, 2 * keeperTextBytesMax)) };
   }
 
-  /** "Healthy" is a claim about now, so it does not outlast the box that has made it. */
+  /**
+   * The site's health as the box last reported it. If the box has fallen silent, "healthy" becomes "at-risk", because
+   * it may no longer be true.
+   */
   private get health(): Health {
     const told = this.orders?.health;
     if (told === undefined || (this.isBoxSilent && told.level === "healthy")) {

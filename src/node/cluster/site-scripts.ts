@@ -1,4 +1,7 @@
-/** The scripts that a site keeps, as one node knows them. `site-setup.ts` exchanges them with the other nodes. */
+/**
+ * One node's copy of the Lua scripts that are shared across its site. `site-setup.ts` exchanges them with the other
+ * nodes.
+ */
 import {
   evalScriptsBytesMax,
   namedScriptsBytesMax,
@@ -12,10 +15,13 @@ import type { Script } from "../scripts/script-run.ts";
 export class SiteScripts {
   /** The version of the last SCRIPT FLUSH. */
   flush: Version = { epoch: 0, count: 0 };
-  /** There are two pools, so that a flood of EVAL neither displaces nor delays the scripts that programs rely on. */
+  /**
+   * Scripts that clients use by SHA-1 have their own pool, so that a flood of EVAL scripts can neither evict them nor
+   * delay their broadcast.
+   */
   private readonly named = new ScriptPool(namedScriptsBytesMax);
   private readonly unnamed = new ScriptPool(evalScriptsBytesMax);
-  /** The node's cache may have scripts from before the last flush. */
+  /** True if this node's script cache may still contain scripts from before the site's latest SCRIPT FLUSH. */
   private isCacheStale = false;
   private readonly warnings = new Set<string>();
 
@@ -37,7 +43,10 @@ export class SiteScripts {
     return this.named.unsent.size + this.unnamed.unsent.size > 0;
   }
 
-  /** Returns true if the script is valid, and this node lacks it or has an outdated label for it. */
+  /**
+   * Returns true if the script has not been flushed, and this node either does not have it or has an outdated label for
+   * it.
+   */
   lacks(label: ScriptLabel): boolean {
     if (compareVersions(label, this.flush) < 0) return false;
     const own = this.find(label.name)?.label;
@@ -60,17 +69,21 @@ export class SiteScripts {
     return true;
   }
 
-  /** Adds a script of another node. Only a primary's may displace others, because a returning node has old ones. */
+  /**
+   * Adds a script that another node has sent. Only a script from a primary may evict others, because a node that
+   * returns after an outage has old scripts.
+   */
   learn(script: SharedScript, isFromPrimary: boolean): void {
     const { label, text } = script;
     if (!this.lacks(label) || text.length > sharedScriptBytesMax) return;
     if (isFromPrimary || this.poolOf(label).hasRoomFor(text)) this.put(script);
   }
 
-  /** Called after a client has emptied the cache of this primary. */
+  /** Records a new flush version after a client has run SCRIPT FLUSH on this primary. */
   onOwnFlush(epoch: number): void {
     const { flush } = this;
-    // Clients send one flush to all primaries. Counting it again could invalidate the script that they load next.
+    // Clients send the same SCRIPT FLUSH to all primaries. Counting it once on each could invalidate the script that
+    // the client loads next.
     const isRepeated = flush.count > 0 && flush.epoch >= epoch && this.all().length === 0;
     if (!isRepeated)
       this.learnFlush({ epoch: Math.max(epoch, flush.epoch), count: flush.count + 1 });

@@ -1,8 +1,9 @@
 /**
- * Keeps what programs set up once, scripts and `notify-keyspace-events`, in the memory of all nodes of a site.
+ * Copies what applications set up only once, Lua scripts and `notify-keyspace-events`, to the memory of all nodes of a
+ * site.
  *
- * A node broadcasts each change. The bus loses a message only together with its link, so two nodes compare their state
- * whenever a link between them is new, and fetch the scripts that they lack. Nothing is polled or stored.
+ * A node broadcasts each change. The bus loses a message only when its link breaks, so two nodes compare their state
+ * whenever a new link connects them, and fetch the scripts that they lack. Nothing is polled or stored on disk.
  */
 import { unreachable } from "../../base/assert.ts";
 import type { LinkId } from "../../cluster/effects.ts";
@@ -29,7 +30,10 @@ interface SetupModules {
   };
   /** Sends to one node, or to all if `targetId` is null. */
   readonly send: (targetId: string | null, payload: Uint8Array) => void;
-  /** Sends our present key events to another node's client port, and again if they change meanwhile. */
+  /**
+   * Sends our current `notify-keyspace-events` to another node's client port, and sends it again if it changes during
+   * the call.
+   */
   readonly tellEvents: (targetId: string) => void;
 }
 
@@ -38,7 +42,7 @@ export class SiteSetup {
   private readonly events: SiteEvents;
   private readonly changeBudget = new SendBudget();
   private readonly greetedLinks = new Set<LinkId>();
-  /** When each peer was greeted that has not answered yet. */
+  /** The peers that have not answered our "greeting" message yet, with the time at which it was sent. */
   private readonly unanswered = new Map<string, number>();
   /** The scripts that each peer has listed, and that this node has yet to fetch. */
   private readonly listed = new Map<string, ScriptLabel[]>();
@@ -50,7 +54,10 @@ export class SiteSetup {
   private isSendPlanned = false;
   private mustGreetAll = false;
   private hasHeardPrimary = false;
-  /** A value that was set before this node had learned the site's version. It is set again after that. */
+  /**
+   * A `notify-keyspace-events` value that a client set before this node had learned the site's current version of that
+   * setting. It is set again once the version is known.
+   */
   private earlyEvents: string | undefined;
 
   constructor(
@@ -70,7 +77,10 @@ export class SiteSetup {
     return this.modules.queries.ownSlotCount > 0;
   }
 
-  /** Called when all primaries have accepted these event classes from a plain client, and so have checked its rights. */
+  /**
+   * Shares a new `notify-keyspace-events` value with the site. Called after all primaries have accepted it from a plain
+   * client, which means that they have checked the client's permissions.
+   */
   onEventsSet(letters: string): void {
     this.earlyEvents = this.hasSlots || this.hasHeardPrimary ? undefined : letters;
     this.events.set(letters, this.modules.queries.currentEpoch);
@@ -78,7 +88,7 @@ export class SiteSetup {
     this.sendNews();
   }
 
-  /** Called after a client's SCRIPT FLUSH. On a replica, that command concerns no other node. */
+  /** Passes a client's SCRIPT FLUSH on to the other nodes. On a replica, the flush stays local. */
   onScriptsFlushed(): void {
     if (!this.hasSlots) return;
     this.scripts.onOwnFlush(this.modules.queries.currentEpoch);
@@ -86,13 +96,19 @@ export class SiteSetup {
     this.sendNews();
   }
 
-  /** The last messages of the former primary may have reached only some nodes, so the new one compares with all. */
+  /**
+   * Called when this node becomes a primary. It compares its scripts and settings with all nodes, because the former
+   * primary's last messages may have reached only some of them.
+   */
   onPromoted(): void {
     this.scripts.fillCache();
     this.mustGreetAll = true;
   }
 
-  /** Called for each ping and pong. Of the greetings on two nodes' links, the last finds both known and connected. */
+  /**
+   * Called for each ping and pong. Sends a greeting with our script list once per link. An early greeting may be lost,
+   * but by the last one between two nodes, both know each other and are connected.
+   */
   onPing(linkId: LinkId, senderId: string): void {
     if (this.greetedLinks.has(linkId) || this.modules.queries.node(senderId) === null) return;
     this.greetedLinks.add(linkId);
@@ -106,7 +122,8 @@ export class SiteSetup {
 
   onMessage(senderId: string, payload: Uint8Array): void {
     this.unanswered.delete(senderId);
-    // The cache must not change under a running script. The node catches up afterwards.
+    // Ignore the message, because the script cache must not change while a script runs. Afterwards the node catches up
+    // by greeting all peers.
     if (this.node.scripts.current !== undefined) {
       this.mustGreetAll = true;
       return;
@@ -133,12 +150,16 @@ export class SiteSetup {
     const { peerId } = this.request;
     this.request = undefined;
     this.listed.delete(peerId);
-    // If the peer is only slow, it answers this with a new list.
+    // The script request has timed out. If the peer is merely slow, it answers this greeting with a new list of its
+    // scripts.
     this.sendList(peerId, "greeting");
     this.fetchNext();
   }
 
-  /** A node of release 0.3.0 that has restarted needs the events, too, or the site would stay at risk. */
+  /**
+   * Sends `notify-keyspace-events` by CONFIG SET to peers that have not answered our greeting. A restarted node of
+   * release 0.3.0 needs the value too, or the site's health would stay "at risk".
+   */
   private tellEarlierReleases(nowMs: number): void {
     for (const [peerId, greetedMs] of this.unanswered) {
       if (nowMs - greetedMs < greetingReplyMsMax) continue;
@@ -152,14 +173,17 @@ export class SiteSetup {
     const isNewFlush = this.scripts.learnFlush(flush);
     const isNewValue = this.events.learn(events);
     this.dropStaleScripts();
-    // The sender may have failed before it reached everyone.
+    // A primary broadcasts a new change again, because the sender may have failed before it reached every node.
     if (this.hasSlots && (isNewFlush || isNewValue)) this.announceChange();
     if (!isFromPrimary && !this.hasSlots) return;
     this.hasHeardPrimary = true;
     if (this.earlyEvents !== undefined) this.onEventsSet(this.earlyEvents);
   }
 
-  /** A primary keeps the scripts of its own clients: the right to flush one shard must not reach another. */
+  /**
+   * Applies another node's SCRIPT FLUSH to our cache, unless we own slots. A primary keeps its own clients' scripts,
+   * because permission to flush one shard must not affect another.
+   */
   private dropStaleScripts(): void {
     if (!this.hasSlots) this.scripts.dropStale();
   }
@@ -175,7 +199,7 @@ export class SiteSetup {
           senderId,
           body.labels.filter((label) => this.scripts.lacks(label)),
         );
-        // The open request may have been lost with an earlier link.
+        // Give up our pending script request to this peer, because it may have been lost with an earlier link.
         if (this.request?.peerId === senderId) this.request = undefined;
         return;
       case "request": {
@@ -225,7 +249,7 @@ export class SiteSetup {
     });
   }
 
-  /** Whatever exceeds its budget is left to the cron. */
+  /** Broadcasts the unsent changes and scripts. Whatever exceeds the rate limit is sent later by `cron`. */
   private sendNews(): void {
     const nowMs = this.node.clock.steadyMs();
     if (this.hasUnsentChange && this.changeBudget.take(0, nowMs)) {

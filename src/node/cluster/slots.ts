@@ -43,7 +43,8 @@ export function publishSlots(
     }
     if (publisher.hasShardChannels) {
       for (let slot = first; slot <= last; slot++) {
-        // As in Redis, also when the slot moves to our replica or our primary, but not when we take over (clusterDelSlot).
+        // As in Redis (clusterDelSlot), subscribers are removed even if the slot moves to our own replica or primary,
+        // but not if we take it over from our primary.
         const before = (bytes[slot] as number) & ownerBits;
         const takesOver = before === SlotBit.OfPrimary && state.owner === "mine";
         if (before !== (bits & ownerBits) && !takesOver) left.add(slot);

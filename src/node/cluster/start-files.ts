@@ -1,6 +1,7 @@
 /**
- * Collects the facts about a cluster node's files for `src/persistence/recovery.ts`, and keeps their record in nodes.conf.
- * Files whose worth is in doubt are kept when other data replaces them.
+ * Collects the facts from which `src/persistence/recovery.ts` decides whether a cluster node's data files are complete,
+ * damaged or restored, and maintains the record of those files in nodes.conf. If the files might still be needed, a
+ * copy is kept before another node's data replaces them.
  */
 
 import { NodeFlag } from "../../cluster/bus/message.ts";
@@ -22,20 +23,23 @@ export interface StartFilesModules {
   readonly files: DataFiles;
   readonly isInSite: boolean;
   readonly queries: ClusterQueries;
-  /** Saves nodes.conf, with the record. */
+  /** Saves nodes.conf, including the record of the data files (`FileRecord`). */
   readonly save: (when: "now" | "later") => void;
 }
 
 export class StartFiles {
   record: FileRecord;
   worth: Worth = judgeFiles({ record: {} });
-  /** Those of the files before the load. */
+  /** The facts about the data files as they were before they were loaded. */
   private facts: FileFacts = { record: {} };
   private servedFrom: number | undefined;
   private isLoaded = false;
-  /** True once a copy was made, or when none is needed. */
+  /** True once it has been decided whether to keep a safety copy of the files that the node started with. */
   private isSettled = false;
-  /** Why the files must be kept if all data is copied. While the node continues from them, they lose nothing. */
+  /**
+   * If set, the reason to keep a safety copy of the files before a full synchronization overwrites them. A partial
+   * synchronization needs no copy, because the files lose nothing.
+   */
   private keptFor: string | undefined;
 
   constructor(
@@ -50,12 +54,12 @@ export class StartFiles {
       this.servedFrom = config.sharedOffset ?? 0;
   }
 
-  /** An operator has put the files there since the last stop. */
+  /** True if an operator has restored the data files since the last shutdown. */
   get isRestored(): boolean {
     return isRestore(this.worth.kind) && this.worth.kind !== "stillRestored";
   }
 
-  /** Called before the load. */
+  /** Examines the data files before they are loaded, and returns whether they are complete, damaged or restored. */
   inspect(): Worth {
     const { node, record, servedFrom } = this;
     const { files, isInSite, save } = this.modules;
@@ -77,8 +81,9 @@ export class StartFiles {
       node.log.warning(
         "The RDB file was written again, but has not changed. That is no restore: use 'atoll restore'.",
       );
-    // The load repairs files, which the next start would take for a restore. A durable copy wins by neither, and it must
-    // keep the record until its file says that it is void.
+    // Loading repairs damaged files, and the next start would mistake that change for a restore. So replace the
+    // shutdown record with the flag for possibly incomplete files. A durable node is exempt: neither a repair nor a
+    // restore gives its data precedence, and it must keep the record until its file is marked as invalid.
     if (record.stop && isLoss(kind) && !node.configuration.get("cluster-durable")) {
       this.record = { isInDoubt: true };
       save("now");
@@ -86,12 +91,16 @@ export class StartFiles {
     return this.worth;
   }
 
-  /** Called with the facts of the loaded files, before they grow. */
+  /**
+   * Assesses the data files, given what loading has found in the append-only file. Called before anything is appended
+   * to them.
+   */
   judge(log: FileFacts["log"]): Worth {
     const { hardState } = this.modules.queries.config();
     const copy = hardState && { ...hardState, owner: ownerOf(this.modules.queries.myId) };
     this.worth = judgeFiles({ ...this.facts, log, copy });
-    // A copy that continues its own files must not let a crash compare them with the record of the stop.
+    // This durable node is about to append to its files. Drop the shutdown record now, so that a start after a crash
+    // does not compare the changed files with it.
     const { position, kind } = this.worth;
     if (position !== undefined && kind !== "forgetful" && this.record.stop !== undefined) {
       this.record = {};
@@ -100,7 +109,10 @@ export class StartFiles {
     return this.worth;
   }
 
-  /** Called after the load, which may have created or cut files. */
+  /**
+   * Logs the assessment of the data files and updates their record. Called after loading, which may have created or
+   * truncated files.
+   */
   onLoaded(): void {
     const { node, isRestored } = this;
     const { kind, reason } = this.worth;
@@ -115,7 +127,8 @@ export class StartFiles {
       restoredFrom: isRestore(kind) ? files.describe(loaded)?.digest : undefined,
       isInDoubt: isLoss(kind) && isReturning,
     };
-    // Outside of a site that can wait: no replica gets ahead of the files before the save of `historyShared`.
+    // Outside a site, saving the record can wait: no replica can get ahead of our files before the `historyShared`
+    // event saves nodes.conf anyway.
     if (!isRestored && (hadStop || this.record.isInDoubt))
       save(isInSite || this.record.isInDoubt ? "now" : "later");
     if (!isPrimary && (isReturning || isRestored)) this.onReplaced();
@@ -125,14 +138,17 @@ export class StartFiles {
     );
   }
 
-  /** Called when the node begins to serve. */
+  /** Clears the flag that marks the data files as possibly incomplete. Called when the node begins to serve clients. */
   endDoubt(): void {
     if (!this.isLoaded || !this.record.isInDoubt) return;
     this.record = { ...this.record, isInDoubt: false };
     this.modules.save("later");
   }
 
-  /** Called when this node is a replica before it has served the data of its files. */
+  /**
+   * Called if this node turns out to be a replica before it has served the data from its files. Keeps a safety copy of
+   * files that an operator may have restored.
+   */
   onReplaced(): void {
     if (isRestore(this.worth.kind)) {
       this.keep(
@@ -145,14 +161,17 @@ export class StartFiles {
     }
   }
 
-  /** Called when a replica should take over. */
+  /** Keeps a safety copy of the data files when this primary hands over to a replica with newer data. */
   onHandOver(): void {
     this.keep(
       "A replica has later data than the files, and it is not known whether they were restored",
     );
   }
 
-  /** Called before a copy of all data replaces the files, and when the node has continued from them. */
+  /**
+   * Called with true before a full synchronization replaces the data files, and with false once the node has
+   * synchronized. Only the first case makes the pending safety copy.
+   */
   onSynchronizing(isCopy: boolean): void {
     if (this.keptFor !== undefined && isCopy) this.modules.files.keep(this.keptFor);
     this.keptFor = undefined;
@@ -166,8 +185,9 @@ export class StartFiles {
   }
 
   /**
-   * Called when the files are written for the last time. A stop during the load has not touched them. `isLogStale` is true
-   * if the append-only file has not followed the data, for example because it is switched off.
+   * Records the state of the data files at shutdown, after their last write. If the node stops while loading, it has
+   * not touched them, and the old record stays. `isLogStale` is true if the append-only file has not kept up with the
+   * data, for example because it is switched off.
    */
   onStopped(isLogStale: boolean): void {
     if (!this.isLoaded) return;
@@ -175,10 +195,12 @@ export class StartFiles {
     const { kind } = this.worth;
     const [rdb, aof] = [files.describe("rdb"), files.describe("aof")];
     const folder = isInSite ? files.describeFolder() : undefined;
-    // The clock of a file server may be ahead of ours.
+    // The recorded shutdown time must not precede the files' modification times, and a file server's clock may be ahead
+    // of ours.
     const nowMs = Math.floor(this.node.clock.nowMs());
     const timeMs = Math.max(nowMs, rdb?.modifiedMs ?? 0, aof?.modifiedMs ?? 0);
-    // The node has served since the restore, so its log may have been cut back to the restored state.
+    // The files look unchanged since a restore, but the node has served since then. So its append-only file may have
+    // been truncated back to the restored state.
     const mayBeCutBack = kind === "stillRestored" && this.facts.servedFrom !== undefined;
     const keepsDoubt = queries.isReturning && (kind === "recent" || isLoss(kind) || mayBeCutBack);
     this.record = {

@@ -1,3 +1,4 @@
+/** Hands a primary's slots to one of its replicas, before a shutdown or when its disk fails. */
 import { stepDownAloneMsMax, stepDownMsMax, stepDownPollMs } from "../../base/limits.ts";
 import type { Connect } from "../../resp/link.ts";
 import { isStatus } from "../../resp/reply.ts";
@@ -5,10 +6,12 @@ import { callPeer } from "../migration/peer.ts";
 import type { SlotOwner } from "../migration/slot-owner.ts";
 
 /**
- * Lets a replica take over from this primary; `occasion` ends the sentences of the log. The primary sends CLUSTER FAILOVER to the replica with the most
- * data, as an operator would, so this also works with replicas of Redis. No write is lost: the replica takes over when
- * it has everything. Returns false if no replica can; otherwise calls `done` when this node is a replica, or when it has
- * not become one in time.
+ * Lets a replica take over from this primary. The primary sends CLUSTER FAILOVER to the replica with the most data, as
+ * an operator would, so this also works with Redis replicas. No write is lost, because the replica first catches up.
+ * `occasion` is a phrase that is appended to the log lines.
+ *
+ * Returns false if no replica can take over. Otherwise it calls `done` when this node has become a replica, or has
+ * failed to in time.
  */
 export function stepDown(
   cluster: SlotOwner,
@@ -42,7 +45,8 @@ export function stepDown(
   };
   const awaitRole = (): void => {
     const nowMs = clock.monotonicMs();
-    // A replica closes its connection when it takes over, but also when the whole cluster is stopped.
+    // If no replica is connected any more, wait only briefly. A replica disconnects when it takes over, but also when
+    // the whole cluster is being stopped.
     const isAlone = node.replication.replicaLags(0).length === 0;
     if (isAlone) untilMs = Math.min(untilMs, nowMs + stepDownAloneMsMax);
     if (!queries.isPrimary) done();

@@ -1,13 +1,14 @@
 /**
- * Sends published messages in the replication stream, where they do not wake lazy replicas. Used by `ClusterRouter`.
+ * Sends published messages in the replication stream instead of on the bus, so that they do not wake lazy replicas,
+ * which read the stream only now and then (`src/replication/lazy-rules.ts`). Used by `ClusterRouter`.
  *
- * - The stream is used only while every other node of the cluster is a lazy replica of this one. Each message goes either
- *   in the stream or on the bus, to all nodes, so nobody gets it twice. A replica that gets a subscriber stops being lazy
- *   at once, and delivers what is in the stream until we have returned to the bus.
- * - A message is `REPLCONF <type> <serial number> <channel> <message>`. It stands between two commands of the stream, but
- *   neither side counts it in the offset, or keeps it in the backlog. So it leaves no gap in an append-only file, makes
- *   no node seem to have more data, and is never replayed.
- * - Each change of the route is announced on the bus, so that `PublicationOrder` can keep the messages in order.
+ * - The stream is used only while every other node of the cluster is a lazy replica of this one. Each message takes the
+ *   same route to all nodes, so no node gets it twice. A replica that gains a subscriber stops being lazy at once, and
+ *   delivers the messages from the stream until we have switched back to the bus.
+ * - A message is `REPLCONF <type> <serial number> <channel> <message>`. It is inserted between two commands of the
+ *   stream, but neither side counts it in the offset or keeps it in the backlog. So it leaves no gap in an append-only
+ *   file, does not make a node appear to have more data, and is never replayed.
+ * - Each switch of the route is announced on the bus, so that `PublicationOrder` can keep the messages in order.
  */
 import { Frame } from "../../../assembly/abi.ts";
 import { latin1 } from "../../base/bytes/bytes.ts";
@@ -20,17 +21,26 @@ import type { DataNode } from "../data-node.ts";
 /** "AtollPub" in ASCII. */
 export const ROUTE_MODULE_ID = 0x41746f6c6c507562n;
 
-/** The type of the module message. Its payload is the serial number of the last message in the stream, in decimal. */
+/**
+ * The route that published messages take, which is also the type number of the module message that announces a switch.
+ * That message's payload is the serial number of the last message sent in the stream, in decimal.
+ */
 export enum Route {
   Bus = 0,
   Stream = 1,
 }
 
-/** After a message that needed the bus, the next ones use it for this long. It is longer than a receiver holds messages. */
+/**
+ * Once a message has had to take the bus, the following ones take it too for this long. That is longer than a receiver
+ * holds messages back to keep them in order.
+ */
 const busMsMin = 2000;
-/** More than this would wake the replicas anyway, and the bus handles long runs of messages better. */
+/**
+ * Rate limit for published messages in the replication stream. More traffic would wake the replicas anyway, and the bus
+ * handles large batches better.
+ */
 const bytesPerSecondMax = 32 * 1024;
-/** About what the command adds to a channel and its message. */
+/** Estimated number of bytes that the REPLCONF command adds to the channel and the message. */
 const overheadBytes = 64;
 
 export class StreamPublisher {
@@ -64,7 +74,8 @@ export class StreamPublisher {
       return false;
     }
     const words = ["REPLCONF", type, String(++this.serial), given.latin1(1), given.latin1(2)];
-    // After a new grant, a replica may have a new link, on which it expects the bus.
+    // Announce the route again whenever a replica has been newly allowed to be lazy. It may have reconnected, and then
+    // expects messages on the bus.
     const { grantCount } = replication.core.grants;
     if (this.route !== Route.Stream || grantCount !== this.grantCount) this.announce(Route.Stream);
     this.grantCount = grantCount;
@@ -74,7 +85,8 @@ export class StreamPublisher {
 
   private reachesAllNodes(): boolean {
     const { engine, scripts, replication, clock } = this.node;
-    // The writes of a transaction or script enter the stream only at its end.
+    // Use the bus inside a transaction or script. Its writes enter the replication stream only at its end, so the
+    // message would overtake them.
     const isInside = engine.frameWord(Frame.InsideExec) !== 0 || scripts.current !== undefined;
     if (isInside || replication.isReplica) return false;
     const replicas = this.queries.replicasOfSolePrimary;

@@ -1,12 +1,12 @@
 /**
- * The slots of other nodes whose keys here are only copies. They came with an atomic import that has not succeeded, or
- * they are left from an export to a node that has them on its disk. Clients do not see them, and they can be deleted
- * (`leftovers.ts`).
+ * Tracks the slots that other nodes own, and in which our keys are only copies. Such keys come from an atomic import
+ * that has not succeeded, or are left over from an export whose target has them on disk. Clients do not see them, and
+ * they can be deleted (`leftovers.ts`).
  *
- * A crash must not make this unknown, so the slots are in nodes.conf and our replicas are told (CLUSTER SYNCSLOTS COPIES).
- * That is not part of the replication stream, because a replica may be a Redis. It is repeated instead, and a replica
- * forgets what its primary no longer repeats. A replica that lags may still have the keys, or get them later. So a slot
- * is repeated until all replicas have confirmed their deletion.
+ * This knowledge must survive a crash, so the slots are saved in nodes.conf and sent to our replicas (CLUSTER SYNCSLOTS
+ * COPIES). That command is not part of the replication stream, because a replica may be a Redis server. Instead the
+ * primary repeats it, and a replica forgets slots that are no longer repeated. A lagging replica may still have the
+ * keys, or receive them later, so a slot is repeated until all replicas have confirmed the deletion of its keys.
  */
 
 import { copiesRepeatMs, copiesValidMs } from "../../base/limits.ts";

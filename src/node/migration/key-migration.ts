@@ -1,3 +1,4 @@
+/** Implements the MIGRATE command without blocking the server. */
 import { MoveStatus } from "../../../assembly/abi.ts";
 import { equal, latin1 } from "../../base/bytes/bytes.ts";
 import { migrationAheadBytes, migrationSliceMs, migrationStepBytes } from "../../base/limits.ts";

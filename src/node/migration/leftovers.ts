@@ -1,10 +1,10 @@
 /**
- * Keys that an atomic migration has left on a node that does not own them: the node crashed before it could delete them,
- * or it was a replica of such a node. It asks the owner of their slots before it deletes them.
+ * Deletes keys that an atomic migration has left on a node that does not own their slots, because the node or its
+ * primary crashed before deleting them. The node first checks with the slots' owner.
  *
- * If they are known to be copies (`copies.ts`), the owner must only confirm that it serves the slots (CLUSTER SYNCSLOTS
- * SERVED). Other keys may be from an interrupted MIGRATE, and exist nowhere else. They are deleted only if the owner
- * remembers the migration (CLUSTER SYNCSLOTS SETTLED).
+ * If the keys are known to be copies (`copies.ts`), the owner only has to confirm that it serves the slots (CLUSTER
+ * SYNCSLOTS SERVED). Other keys may come from an interrupted MIGRATE, and exist nowhere else. They are deleted only if
+ * the owner remembers the migration (CLUSTER SYNCSLOTS SETTLED).
  */
 
 import { exportRetryMs, leftoversRetryMs } from "../../base/limits.ts";

@@ -1,6 +1,7 @@
 /**
- * Function libraries when slots move. Clients call functions on the keys that move, so the target gets the libraries that
- * it lacks. It never loses one of its own: nothing says which of two versions is the newer one.
+ * Copies function libraries to the target of a slot migration, because clients call functions on the keys that move.
+ * The target receives only the libraries that it lacks. Its own are never replaced, because there is no way to tell
+ * which of two versions is newer.
  */
 import type { Logger } from "../../base/log.ts";
 import type { Reply } from "../../resp/reply.ts";

@@ -3,7 +3,7 @@ import type { BareNode } from "../bare-node.ts";
 import { noEnds, SocketlessLink } from "../clients/socketless-link.ts";
 import { Peer } from "./peer.ts";
 
-/** This node itself: its commands run as those of a client without a connection. */
+/** A `Peer` that runs commands on this node itself, through an internal client without a network connection. */
 export class LocalPeer extends Peer {
   constructor(node: BareNode) {
     super(node, (events) => connectLocally(node, events));

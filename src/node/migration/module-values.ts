@@ -1,4 +1,7 @@
-/** Looks for values of modules before keys move one by one. A value that the target refuses would leave its slot open. */
+/**
+ * Before a key-by-key migration, checks the slots for values of module types that the target would refuse. Such a value
+ * would leave its slot half migrated.
+ */
 import { type BuiltInModule, builtInModules } from "../../base/redis/built-in-modules.ts";
 import { keyHashSlot } from "../../base/redis/hash-slot.ts";
 import {

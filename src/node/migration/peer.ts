@@ -1,3 +1,4 @@
+/** Sends commands to another cluster node's client port, for slot migrations and other calls between nodes. */
 import { peerReplyMsMax } from "../../base/limits.ts";
 import type { Text } from "../../base/redis/reply.ts";
 import type { Connect } from "../../resp/link.ts";

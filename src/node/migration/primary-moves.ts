@@ -1,9 +1,10 @@
 /**
- * The atomic slot migrations of a primary that is a Redis or a Valkey, as its stream and its files announce them
- * (`slot-notices.ts`). That primary deletes the keys which end up elsewhere, so a replica only hides them until then.
- * If this node takes over in the middle, it deletes them itself, as a replica of their own family does.
+ * On a replica of Redis or Valkey, tracks the primary's atomic slot migrations, which its replication stream and files
+ * announce (`slot-notices.ts`). The primary deletes the keys that end up on another node, so the replica only hides
+ * them until then. If this node is promoted during a migration, it deletes them itself, as a Redis or Valkey replica
+ * would.
  *
- * This is not saved. After a restart in the middle, the keys are visible until the primary has ended the migration.
+ * This state is not saved. After a restart during a migration, the keys are visible until the primary has finished it.
  */
 import { latin1 } from "../../base/bytes/bytes.ts";
 import { followedMovesMax } from "../../base/limits.ts";

@@ -4,10 +4,10 @@ import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";
 import type { BareNode } from "../bare-node.ts";
 
 /**
- * Deletes the keys of slots that have moved to other nodes, with a DEL for each key in the journal (delKeysInSlot).
- * Redis deletes them all at once. Here large numbers of keys are deleted in slices between commands. Clients cannot
- * access them, because the slot no longer belongs to this node. The rest is deleted at once before the slot may return,
- * and before this node follows another one.
+ * Deletes the keys of slots that have moved to other nodes, and writes a DEL for each to the journal (Redis's
+ * delKeysInSlot). Redis deletes them all at once; here large numbers of keys are deleted in batches between commands.
+ * Clients cannot access them meanwhile, because this node no longer owns the slot. Any remaining keys are deleted at
+ * once before the slot can come back, and before this node becomes a replica.
  */
 export class SlotDeletions {
   private readonly slots = new Set<number>();

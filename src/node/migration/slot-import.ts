@@ -1,3 +1,4 @@
+/** Receives an atomic slot migration on the target node. Used by `SlotMigrations`. */
 import { ClientFlag } from "../../../assembly/abi.ts";
 import { equal, latin1 } from "../../base/bytes/bytes.ts";
 import { importTakeOverMsMax } from "../../base/limits.ts";
@@ -6,7 +7,7 @@ import { isNameTaken, warnOfLibrary } from "./libraries.ts";
 import { hasEnded, isSourceOwner, ownerHasChanged, type SlotJob, slotsOf } from "./slot-job.ts";
 import type { SlotOwner } from "./slot-owner.ts";
 
-/** How often the disk and the replicas are asked whether they have the data. */
+/** How often an import checks whether the received data has reached the disk and the replicas. */
 const checkPeriodMs = 10;
 const tooLarge = "The keys do not fit into 'maxmemory'";
 

@@ -1,3 +1,4 @@
+/** Starts, tracks and cancels the slot migrations of one node. Used by `ClusterRuntime`. */
 import {
   exportRetryMs,
   migrationDownMsMin,

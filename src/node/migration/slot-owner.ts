@@ -5,7 +5,7 @@ import type { DataNode } from "../data-node.ts";
 import type { Observers } from "../observers.ts";
 import type { SlotDeletions } from "./slot-deletions.ts";
 
-/** The cluster side of this node, as migrations of slots use it; `ClusterRuntime` implements it. */
+/** The interface through which slot migrations use this node's cluster state. `ClusterRuntime` implements it. */
 export interface SlotOwner {
   readonly node: DataNode;
   readonly core: { readonly queries: ClusterQueries };

@@ -1,3 +1,4 @@
+/** The connections over which a migration sends keys to its target, and MIGRATE's cache of idle connections. */
 import {
   migrationAbandonedMs,
   migrationConnectionMs,
@@ -7,7 +8,10 @@ import type { Connect } from "../../resp/link.ts";
 import { Link, type LinkModules, type OpenSocket } from "../../resp/link.ts";
 import type { Reply } from "../../resp/reply.ts";
 
-/** `refused`: there has been no connection. `closed`: by the other side. `failed`: it is silent, or no server of this kind. */
+/**
+ * Why a connection to the target ended. `refused`: it was never established. `closed`: the target closed it. `failed`:
+ * the target is silent, or does not speak the Redis protocol.
+ */
 export type LossReason = "refused" | "closed" | "failed";
 
 /** Replies to a migration are short. What it sends is bounded by the migration, and one value may have any size. */

@@ -1,4 +1,4 @@
-/** What the subcommands of SENTINEL have in common. */
+/** The result types that the SENTINEL subcommands share, and the reply of those that save the configuration file. */
 import { error, ok, type ReplyValue } from "../../base/redis/reply.ts";
 import type { Context } from "../context.ts";
 import type { Group } from "../state.ts";

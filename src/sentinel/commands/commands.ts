@@ -1,4 +1,4 @@
-/** The subcommands of SENTINEL. The command table answers HELP. */
+/** Runs the SENTINEL subcommands for the Sentinel core, except SENTINEL HELP, which the command table answers. */
 
 import {
   array,

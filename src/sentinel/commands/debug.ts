@@ -1,4 +1,7 @@
-/** SENTINEL DEBUG and SIMULATE-FAILURE, which tests use. The file stores neither. */
+/**
+ * SENTINEL DEBUG and SENTINEL SIMULATE-FAILURE, which tests use. Their settings are not saved in the configuration
+ * file.
+ */
 import { bulks, error, ok, type ReplyValue } from "../../base/redis/reply.ts";
 import type { Context } from "../context.ts";
 import { integerIn } from "../file/settings.ts";

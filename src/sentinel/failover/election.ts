@@ -1,8 +1,9 @@
 /**
- * Agrees with other sentinels that the primary is down (ODOWN), and elects the one that replaces it.
+ * Agrees with the other sentinels that a primary is down (ODOWN), and elects the sentinel that leads the failover.
  *
- * Each sentinel votes once in an epoch, and a leader needs the majority. So an epoch has one leader at most, and all
- * sentinels end with the primary of the greatest epoch. The waiting times only keep elections from spoiling each other.
+ * Each sentinel votes once per epoch, and a leader needs a majority. So an epoch has at most one leader, and all
+ * sentinels converge on the primary with the greatest epoch. The delays only keep elections from interfering with each
+ * other.
  */
 import { assert } from "../../base/assert.ts";
 import type { Reply } from "../../resp/reply.ts";

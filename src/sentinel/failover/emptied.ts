@@ -1,6 +1,7 @@
 /**
- * A primary without files may restart faster than it is considered down. Its replicas would then replace their data by
- * none. So it is kept from serving them, and a replica takes over.
+ * Protects replicas from a primary that has restarted empty. A primary without persistence may restart before it is
+ * considered down, and its replicas would then synchronize with it and lose their data. So the sentinel stops it from
+ * serving them, and promotes a replica.
  */
 import type { Context } from "../context.ts";
 import { canElect } from "../groups.ts";

@@ -1,4 +1,7 @@
-/** The steps of a failover that we lead: win, choose a replica, promote it, and move the others to it. */
+/**
+ * The steps of a failover that this sentinel leads: win the election, choose a replica, promote it, and point the other
+ * replicas at it.
+ */
 import { assert } from "../../base/assert.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { Context } from "../context.ts";

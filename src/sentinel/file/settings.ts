@@ -1,4 +1,7 @@
-/** The settings of a sentinel and of its groups, as the file and the commands name them. */
+/**
+ * Defines the settings of a sentinel and of each primary that it monitors, under the names that the configuration file
+ * and the SENTINEL commands use.
+ */
 
 import { PORT_MAX } from "../../base/net/ip.ts";
 import { parseInteger } from "../../base/text/integer.ts";

@@ -1,9 +1,11 @@
 /**
- * Heals what epochs cannot: sentinels that name different primaries with the same epoch, and a "primary" that is a
- * replica. Each sentinel looks at the servers in question, and all move to the same one without changing any. Where others
- * stay behind, as those of Redis do, an election gives that one a new epoch.
+ * Resolves the conflicts that epochs cannot: sentinels that name different primaries under the same epoch, and a
+ * monitored "primary" that is really a replica. Each sentinel inspects the servers in question, and all switch to
+ * monitoring the same one, without reconfiguring any server. If some sentinels do not switch, as Redis's do not, an
+ * election confirms that server under a new epoch.
  *
- * Moving needs no election, because it changes only our own view. It ends, because all sentinels rank two servers alike.
+ * Switching needs no election, because it changes only our own view. It converges, because all sentinels rank any two
+ * servers in the same order.
  */
 
 import { assert } from "../../base/assert.ts";

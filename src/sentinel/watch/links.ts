@@ -1,4 +1,7 @@
-/** Keeps the links open, pings through them, and decides that an instance is down in our own opinion (SDOWN). */
+/**
+ * Keeps a sentinel's connections to servers and other sentinels open, pings them, and decides when an instance is
+ * subjectively down (SDOWN).
+ */
 
 import { sentinelPendingMax } from "../../base/limits.ts";
 import { isIpAddress } from "../../base/net/address.ts";

@@ -1,6 +1,7 @@
 /**
- * Finds the groups that a tick can skip, which are nearly all. No group rests for longer than the period of PING, so
- * what is not named here is done when the next PING is due.
+ * Decides which monitored groups a tick can skip because they have nothing to do, which is nearly all of them. No group
+ * is skipped for longer than the PING period, so any work that is not checked for here is done when the next PING is
+ * due.
  */
 import type { Context } from "../context.ts";
 import type { Group, Instance } from "../state.ts";

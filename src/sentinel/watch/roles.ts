@@ -1,4 +1,7 @@
-/** Learns from INFO, and corrects servers whose role or primary is not what the group's configuration says. */
+/**
+ * Processes the INFO replies of monitored servers, and reconfigures any server whose role or primary differs from the
+ * sentinel's configuration.
+ */
 
 import type { Address } from "../../base/net/address.ts";
 import type { Reply } from "../../resp/reply.ts";
