@@ -15,7 +15,10 @@ export function publish(context: ClusterContext, body: PublishBody): void {
   const bytes = HEADER_BYTES + body.items.length;
   if (bytes > busMessageBytesMax) {
     // Drop the oversized message. Its receivers would close the link, and lose the other messages on it.
-    context.log("warning", `A published message of ${bytes} bytes is not sent to other nodes.`);
+    context.log(
+      "warning",
+      `A published message of ${bytes} bytes is not sent to other nodes, because it is too large for the cluster bus.`,
+    );
     return;
   }
   if (body.type === "publish") {

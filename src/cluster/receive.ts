@@ -202,7 +202,10 @@ function noteStatus(
   if (sender !== myself.primary || !context.electorate.needsStatusOfPrimary) return;
   if (sender.slotCount === 0) return;
   if (!sender.isFailed)
-    context.log("warning", "The master lacks the durable mode, so it counts as failed.");
+    context.log(
+      "warning",
+      "This node's master is not running in durable mode, so it is marked as failed. Run it with 'cluster-durable yes'.",
+    );
   // Repeat the FAIL message every time, because each one makes the primary refuse writes for a while.
   declareFailed(context, sender);
 }

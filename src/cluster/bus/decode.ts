@@ -78,7 +78,8 @@ const TYPE_NAMES = Object.keys(MessageType) as MessageTypeName[];
  */
 export function decodeMessage(bytes: Uint8Array): DecodedMessage {
   const wire = new Reader(bytes);
-  if (bytes.length < HEADER_BYTES) return { reason: `a message of ${bytes.length} bytes` };
+  if (bytes.length < HEADER_BYTES)
+    return { reason: `a message of ${bytes.length} bytes is shorter than the header` };
   if (wire.text({ offset: 0, bytes: 4 }) !== SIGNATURE) return { reason: "no RCmb signature" };
   const totalLength = wire.uint32(0, Header.totalLength);
   if (totalLength !== bytes.length) {
@@ -203,7 +204,7 @@ function readOwnExtension(
     extensions.voters = voters;
   } else {
     const status = parseStatus(text);
-    if (status === undefined) return "a malformed standing";
+    if (status === undefined) return "a malformed durable-mode status";
     extensions.status = status;
   }
   return undefined;
@@ -225,7 +226,8 @@ function readExtensions(wire: Reader, start: number): PingExtensions | undefined
       return wire.refuse(`an extension of ${length} bytes is not padded`);
     }
     // Redis would loop forever on an extension that is shorter than its own header.
-    if (length < EXTENSION_HEADER_BYTES) return wire.refuse(`an extension of ${length} bytes`);
+    if (length < EXTENSION_HEADER_BYTES)
+      return wire.refuse(`an extension of ${length} bytes is too short`);
     if (!wire.reaches(at + length)) return undefined;
     const type = wire.uint16(at, Extension.type);
     const payload = wire.copy(at + EXTENSION_HEADER_BYTES, at + length);
@@ -243,7 +245,7 @@ function readExtensions(wire: Reader, start: number): PingExtensions | undefined
       if (!valid) return wire.refuse(`a ${name} with invalid characters`);
     } else if (type === EXTENSION_FORGOTTEN) {
       if (payload.length !== FORGOTTEN_BYTES)
-        return wire.refuse("a forgotten node of wrong length");
+        return wire.refuse("a forgotten-node extension of the wrong length");
       const start = at + EXTENSION_HEADER_BYTES;
       const nodeId = wire.nodeId(start, Forgotten.nodeId);
       forgotten.push({ nodeId, seconds: wire.uint64(start, Forgotten.seconds) });

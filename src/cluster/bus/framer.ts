@@ -95,7 +95,7 @@ export class BusFramer {
       if (bytes[at + i] !== SIGNATURE.charCodeAt(i)) return "no RCmb signature";
     }
     const length = frameBytes(bytes, at);
-    if (length < HEADER_BYTES) return `a message length of ${length} is below the header's`;
+    if (length < HEADER_BYTES) return `a message length of ${length} is below the header's size`;
     if (length > this.messageBytesMax) {
       return `a message length of ${length} is above ${this.messageBytesMax}`;
     }

@@ -129,8 +129,10 @@ function replicateNode(context: ClusterContext, nodeId: string, dbEmpty: boolean
   if (node === null) return refuse(`Unknown node ${nodeId}`);
   if (node === myself) return refuse("Can't replicate myself");
   if (node.isReplica) return refuse("I can only replicate a master, not a replica.");
-  if (node.is(NodeFlag.witness)) return refuse("The node is a witness: it has no data.");
-  if (myself.is(NodeFlag.witness)) return refuse("This node is a witness: it has no data.");
+  if (node.is(NodeFlag.witness))
+    return refuse("The node is a witness: it has no data to replicate.");
+  if (myself.is(NodeFlag.witness))
+    return refuse("This node is a witness: it holds no data, so it cannot become a replica.");
   if (myself.isPrimary && (myself.slotCount !== 0 || !dbEmpty)) {
     return refuse("To set a master the node must be empty and without assigned slots.");
   }
@@ -146,7 +148,7 @@ function replicateNoOne(context: ClusterContext): AdminReply {
   if (durable?.core.memberIds.includes(context.myself.id)) {
     durable.leavesUntilMs = context.nowMs + durableLeaveMs;
     const text =
-      "TRYAGAIN This replica has a durable copy. It can leave when three other nodes have one";
+      "TRYAGAIN This replica has a durable copy. It can leave the shard only when three other nodes have one. Add a replica if needed, then try again";
     return { kind: "error", text };
   }
   durable?.core.onEmptied();
@@ -181,7 +183,7 @@ function failover(context: ClusterContext, mode: "normal" | "force" | "takeover"
   const { shortfall } = context.facts;
   if (mode === "normal" && shortfall !== undefined) {
     return refuse(
-      `This replica lacks data: ${shortfall}. CLUSTER FAILOVER FORCE promotes it as it is`,
+      `This replica lacks data: ${shortfall}. Use CLUSTER FAILOVER FORCE to promote it anyway`,
     );
   }
   resetManualFailover(context);
@@ -204,7 +206,8 @@ function failover(context: ClusterContext, mode: "normal" | "force" | "takeover"
   return okReply;
 }
 
-const reloadText = "This node has its data only in its files. Stop and start it first";
+const reloadText =
+  "This node has its data only in its files, not in memory. Restart it to load them, then try again";
 
 /**
  * Handles CLUSTER FAILOVER LOSE-DATA. In durable mode, it is the only way to elect a leader that may be missing
@@ -214,17 +217,19 @@ function acceptLoss(context: ClusterContext): AdminReply {
   const { state, myself } = context;
   const { durable } = state;
   if (!durable?.core.memberIds.length)
-    return refuse("LOSE-DATA is for a shard with durable writes");
+    return refuse("LOSE-DATA applies only to a shard with durable writes");
   if ((myself.primary ?? myself).slotCount === 0) return refuse("This node belongs to no shard");
   if (durable.core.hasWholeMajority)
-    return refuse("The majority of the copies answers with its data, so none need be lost");
+    return refuse("LOSE-DATA is not needed: a majority of the durable nodes is up with its data");
   if (durable.core.needsReload) return refuse(reloadText);
   const better = betterCopy(state, durable.core);
   if (better !== undefined)
-    return refuse(`${better} has a better copy. Send the command there, or stop that node`);
+    return refuse(
+      `${better} has a better copy of the data. Send the command there, or stop that node`,
+    );
   context.log(
     "warning",
-    "Going on with this node's data, which may lack confirmed writes (user request).",
+    "Continuing with this node's data, which may lack confirmed writes (user request).",
   );
   durable.core.acceptsLoss = true;
   return myself.isPrimary ? okReply : failover(context, "takeover");

@@ -32,18 +32,22 @@ export function keepDurable(context: ClusterContext, durable: Durable): void {
   if (String(core.memberIds) !== String(hardState.members.ids)) {
     context.log(
       "notice",
-      `Durable writes need ${majorityOf(core.memberIds.length)} of ${core.memberIds}.`,
+      `Durable writes need ${majorityOf(core.memberIds.length)} of these nodes: ${core.memberIds}.`,
     );
     chooseElectorate(context);
     context.due.updateHealth = true;
   }
-  if (core.isLeader && !isLeader) context.log("notice", `Leading term ${core.hardState.term}.`);
+  if (core.isLeader && !isLeader)
+    context.log(
+      "notice",
+      `Leading term ${core.hardState.term}: this node was elected to confirm the shard's durable writes.`,
+    );
   durable.isNew &&= core.stream === null;
   const stepsAside = view.isPrimary && shouldStepAside(context, durable);
   if (stepsAside && !durable.stepsAside)
     context.log(
       "warning",
-      "A replica has data that this master lacks or still loads: it should take over.",
+      "A replica has data that this master lacks or is still loading. Waiting for a replica to take over.",
     );
   const service = serviceOf(context, durable);
   const isChanged = service !== durable.service || stepsAside !== durable.stepsAside;

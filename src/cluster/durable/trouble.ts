@@ -16,9 +16,9 @@ export function troubleOf(state: ClusterState): string {
   const { myself } = state;
   const isOrphan = myself.primary !== null && !isReachable(state, myself.primary);
   if (service === "confirming" || (service === "none" && !isOrphan)) return "";
-  if (state.size > 1) return "the cluster has several shards";
+  if (state.size > 1) return "the cluster has several shards but durable mode supports only one";
   if (core.memberIds.length === 0 || core.acceptsLoss)
-    return "it waits for two replicas in the durable mode";
+    return "the primary waits for two replicas to join in durable mode";
   const copies = copiesOf(state, core);
   const needed = majorityOf(core.memberIds.length);
   if (core.isLeader && copies.length >= needed) {
@@ -28,23 +28,24 @@ export function troubleOf(state: ClusterState): string {
     return `the last writes are not on enough disks; check the disk and the replication of ${names}`;
   }
   const whole = copies.filter(({ status }) => status.position !== null);
-  if (copies.some(({ status }) => isStarting(status))) return "a copy has not loaded its data yet";
+  if (copies.some(({ status }) => isStarting(status)))
+    return "a node of the shard has not loaded its data yet";
   const best = whole.filter((one) => !whole.some(({ status }) => hasMoreData(status, one.status)));
   const name = best[0] === undefined ? "the node with the best data" : nameOf(best[0].node);
   // Keep the words "LOSE-DATA on". `atoll recover` parses the address after them to find the best copy, also in replies
   // from earlier releases.
   if (whole.length < needed)
     return (
-      `${whole.length} of ${core.memberIds.length} copies answer with their data, and ${needed} are needed. If the others are ` +
-      `lost for good, atoll recover (CLUSTER FAILOVER LOSE-DATA on ${name}) continues with two new ones, and may lose confirmed writes`
+      `${whole.length} of ${core.memberIds.length} nodes are up with their data, and ${needed} are needed. If the others are ` +
+      `lost for good, atoll recover (CLUSTER FAILOVER LOSE-DATA on ${name}) continues with two new nodes, and may lose confirmed writes`
     );
   if (best.every(({ node }) => node.isReplica && node.is(NodeFlag.noFailover)))
-    return `${name} has the last writes, but cluster-replica-no-failover; send it CLUSTER FAILOVER FORCE`;
+    return `${name} has the last writes, but cluster-replica-no-failover keeps it from taking over; send it CLUSTER FAILOVER FORCE`;
   if (!best.some(({ status }) => canLead(status)))
-    return `${name} has the best files, but cannot lead now; stop and start it, or wait for the other copies`;
+    return `${name} has the newest data in its files, but has not loaded it; restart it, or wait for the other nodes`;
   if (isOrphan && best[0]?.status.position?.term === 0)
     return `the primary has failed before its first durable write; if no replica takes over, send CLUSTER FAILOVER FORCE to ${name}`;
-  return "the copies are choosing the one with the last writes";
+  return "the nodes are electing the one with the latest writes as their leader";
 }
 
 /** Returns the address of a reachable member that has writes which this node may lack, if there is one. */

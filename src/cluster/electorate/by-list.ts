@@ -25,9 +25,9 @@ export class ListElectorate extends RoleElectorate {
       // A candidate that does not support voter lists would, as a primary, keep accepting writes in a minority. We vote
       // for it only in a manual failover, and not if the other nodes may have elected another replica.
       const isChosen = isForced(request) && context.state.state === "ok";
-      return isChosen ? null : "it does not count votes of replicas";
+      return isChosen ? null : "it does not support voting by replicas (cluster-replicas-vote)";
     }
-    if (isNewerList(this.list, candidate.shownList)) return "its list of voters is old";
+    if (isNewerList(this.list, candidate.shownList)) return "its list of voters is older than mine";
     // A comparison has found that our data differs from the majority's, so our higher offset is no reason to refuse the
     // candidate.
     if (context.facts.isOutvoted) return null;

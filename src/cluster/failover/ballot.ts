@@ -87,7 +87,7 @@ function refusalForPrimary(
   const hasFailed = primary.isFailed || (primary === myself && isHandingOver(context));
   if (!hasFailed && !forced) return "its master is up";
   if (!forced && context.electorate.isTooFarBehind(primary, request.replicationOffset)) {
-    return "it lacks more than the last writes of its master";
+    return "it lags too far behind its master";
   }
   // The pause spreads the attempts of several replicas. It does not apply to a manual failover, which an operator may
   // repeat, nor to the replica that got our last vote: it asks again because it has not won.

@@ -78,8 +78,10 @@ function splitVoteRetryMs({ electorate, election }: ClusterContext): number {
 function retryElection(context: ClusterContext): void {
   const { election } = context;
   const cause =
-    election.rivals.size > 0 ? "Replicas of other masters have taken votes" : "Too few votes";
-  context.log("warning", `${cause} of epoch ${election.epoch}.`);
+    election.rivals.size > 0
+      ? "Replicas of other masters have taken votes"
+      : "This replica has received too few votes";
+  context.log("warning", `${cause} in epoch ${election.epoch}. Retrying the failover election.`);
   election.retries++;
   election.startMs = context.nowMs;
   requestVotes(context);
@@ -204,7 +206,7 @@ function winElection(context: ClusterContext): void {
   if (election.epoch < (myself.primary?.configEpoch ?? 0)) {
     context.log(
       "warning",
-      `The votes of epoch ${election.epoch} are older than the master's epoch.`,
+      `The votes of epoch ${election.epoch} are older than the master's epoch. Retrying the failover election.`,
     );
     election.startMs = context.nowMs;
     requestVotes(context);
@@ -272,7 +274,7 @@ const explanations: Record<Exclude<CannotFailover, "none">, string> = {
   dataAge:
     "Disconnected from master for longer than allowed. Please check the " +
     "'cluster-replica-validity-factor' configuration option.",
-  lag: "This replica lacks more than the last writes of its master, which may still have them.",
+  lag: "This replica lags too far behind its master, which may still have the missing writes.",
   waitingDelay: "Waiting the delay before I can start a new failover.",
   expired: "Failover attempt expired.",
   waitingVotes: "Waiting for votes, but majority still not reached.",

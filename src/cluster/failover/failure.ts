@@ -107,7 +107,10 @@ function onOwnFailure(context: ClusterContext, senderId: string): void {
   if (myself.isReplica) onLeftBehind(context);
   if (myself.isReplica || context.electorate.voterCount < 2 || !hasSuccessor(context)) return;
   if (state.state === "ok") {
-    context.log("warning", `Node ${senderId} reports that this node has failed.`);
+    context.log(
+      "warning",
+      `Node ${senderId} reports that this node has failed. Refusing writes for now, because a replica may take over.`,
+    );
   }
   distrustRole(context);
 }

@@ -29,7 +29,10 @@ export function onReplicaAhead(context: ClusterContext): void {
   const { handOver, nowMs } = context;
   if (!context.electorate.yieldsToReplicaAhead) return;
   if (!handOver.isPossible || handOver.startMs !== 0 || !hasSuccessor(context)) return;
-  context.log("warning", "A replica has writes that this master has lost: it should take over.");
+  context.log(
+    "warning",
+    "A replica has writes that this master has lost. Waiting for a replica to take over.",
+  );
   handOver.startMs = nowMs;
   context.due.updateHealth = true;
   advanceHandOver(context);

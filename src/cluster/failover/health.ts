@@ -60,7 +60,10 @@ export function onStalled(context: ClusterContext): void {
   const { state, myself } = context;
   if (!myself.isPrimary || myself.slotCount === 0 || context.electorate.voterCount < 2) return;
   if (state.state === "ok") {
-    context.log("warning", "The process was stopped for longer than the node timeout.");
+    context.log(
+      "warning",
+      "The process was stopped for longer than the node timeout. Refusing writes for now, because a replica may have taken over.",
+    );
   }
   distrustRole(context);
 }

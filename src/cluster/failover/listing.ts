@@ -214,7 +214,7 @@ function setList(context: ClusterContext, list: VoterList | null): void {
   context.log(
     "notice",
     count === 0
-      ? "Replicas do not vote any more."
-      : `Replicas vote: the master and a failover need ${majorityOf(count)} of ${count} nodes.`,
+      ? "The replicas of this shard no longer vote in failover elections."
+      : `Replicas vote in this shard: ${majorityOf(count)} of ${count} nodes are needed for the master to accept writes, or to elect a new master.`,
   );
 }

@@ -48,16 +48,16 @@ export function checkClusterConfig(
     case "cut":
       return mayBeEdited && /\nvars currentEpoch [^\n]*\n/.test(text)
         ? { kind: "edited" }
-        : damaged("it has lost its end");
+        : damaged("it is truncated");
     case "changed":
       if (mayBeEdited) return { kind: "edited" };
       return damaged(`it does not match its checksum${isDurable ? "" : editingAdvice}`);
     case "unproven":
-      if (isDurable && !/\nvars [^\n]*\n\s*$/.test(text)) return damaged("it has lost its end");
+      if (isDurable && !/\nvars [^\n]*\n\s*$/.test(text)) return damaged("it is truncated");
       // `heldTerm` can never exceed `term` in an intact file, because a node saves a term before it stores data of that
       // term.
       if (hardState !== undefined && hardState.heldTerm > hardState.term)
-        return damaged("its terms contradict each other");
+        return damaged("the election terms that it records for durable mode contradict each other");
       return { kind: "good" };
   }
 }

@@ -181,7 +181,7 @@ class ConfigParser {
   private takeMove(text: string): string {
     const [, slotText = "", direction, id = ""] = /^\[([^-]*)-(.).([^\]]*)\]/.exec(text) ?? [];
     const slot = leadingInteger(slotText);
-    if (!isNodeId(id)) return "a malformed moving slot";
+    if (!isNodeId(id)) return "a malformed migrating or importing slot";
     if (!isSlot(slot)) return "an invalid slot";
     (direction === ">" ? this.migrating : this.importing).set(slot, id);
     return "";

@@ -49,6 +49,9 @@ export function onForgotten(context: ClusterContext, nodeId: string, seconds: nu
   const { state, myself } = context;
   const node = state.find(nodeId);
   if (node === null || node === myself || node === myself.primary || mayBeReplaced(node)) return;
-  context.log("notice", `Another node has forgotten node ${nodeId}, and so do we.`);
+  context.log(
+    "notice",
+    `Forgetting node ${nodeId}, because it was removed from the cluster with CLUSTER FORGET.`,
+  );
   forgetNode(context, node, seconds * 1000);
 }

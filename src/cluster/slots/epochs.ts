@@ -39,7 +39,10 @@ export function bumpEpochWithoutConsensus(context: ClusterContext): boolean {
  */
 export function outbidUnheardClaim(context: ClusterContext, who: string): void {
   const epoch = nextEpoch(nextEpoch(context.state.maxEpoch));
-  context.log("warning", `${who} has failed. configEpoch set to ${epoch}`);
+  context.log(
+    "warning",
+    `${who} has failed. configEpoch set to ${epoch}, so that this node keeps its slots when that node returns`,
+  );
   adoptEpoch(context, epoch);
 }
 

@@ -167,8 +167,8 @@ export class Comparison {
     }
     const action =
       repairedId === undefined
-        ? "Nothing is overwritten. Run atoll verify, which names some of the keys."
-        : `${nameOf(repairedId)} gets a new copy.`;
+        ? "Nothing is overwritten. Run atoll verify, which lists some of the keys that differ."
+        : `${nameOf(repairedId)} gets a new copy of the data from the master.`;
     log.warning(`The data on ${groups.join(" differs from the data on ")}. ${action}`);
   }
 }

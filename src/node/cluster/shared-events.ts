@@ -33,7 +33,7 @@ export function eventSharing(
       if (current() !== value) tell(id);
       else if (type === "error")
         node.log.warning(
-          `Cannot pass ${directive} on to ${other.host}:${other.port}: ${text}. Set it there, or a failover can lose it`,
+          `Cannot pass ${directive} on to ${other.host}:${other.port}: ${text}. Set it on that node, or the setting may be lost in a failover`,
         );
     });
   };

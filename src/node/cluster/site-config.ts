@@ -128,7 +128,9 @@ export class SiteConfig {
       if (outcome?.ok !== false) continue;
       if (settings[name] === undefined) this.leftovers.set(name, value);
       if (!entry.directive.flags.immutable)
-        log.warning(`The site's ${name} has no effect here: ${setFailureText(outcome.error)}`);
+        log.warning(
+          `The site's setting ${name} has no effect on this node: ${setFailureText(outcome.error)}`,
+        );
     }
   }
 }

@@ -79,7 +79,7 @@ export class SiteMember {
     // Register this check before the listener that turns durable mode on, because turning it on cannot be undone.
     node.configuration.onChange(["cluster-durable"], () =>
       node.configuration.get("cluster-durable") && core.durable === null && !this.orders?.isDurable
-        ? "in a site, atoll durable sets it"
+        ? "in a site, use 'atoll durable' to turn durable mode on"
         : undefined,
     );
   }
@@ -96,7 +96,7 @@ export class SiteMember {
     configuration.onChange(["cluster-secret-tls"], () =>
       configuration.get("cluster-secret-tls") === "yes" && this.orders?.isEncrypted
         ? undefined
-        : "in a site, the boxes set it",
+        : "in a site, the boxes set it automatically, and it cannot be changed by hand",
     );
   }
 
@@ -212,7 +212,7 @@ export class SiteMember {
       if (queries.isPrimary) this.handOverMs = clock.steadyMs() + waitMs;
     };
     this.handOverMs = Number.POSITIVE_INFINITY;
-    if (!this.modules.stepDown("while this master cannot write its files", done)) done();
+    if (!this.modules.stepDown("now that this master cannot write its files", done)) done();
   }
 
   /**
@@ -223,7 +223,7 @@ export class SiteMember {
     this.okSinceMs = this.state === "ok" ? (this.okSinceMs ?? nowMs) : undefined;
     if (nowMs - (this.okSinceMs ?? nowMs) < siteTimeWaitMsMax) return;
     this.node.log.warning(
-      "The box has not compared its clock with others. This node relies on it.",
+      "The box has not compared its clock with the other boxes in time. This node starts serving with the unchecked clock, so keys may expire at the wrong time.",
     );
     this.setAwaitsTime(false);
   }

@@ -130,7 +130,9 @@ export class SiteSetup {
     }
     const message = decodeSetup(payload);
     if (message === undefined) {
-      this.node.log.debug(`Ignored an unreadable message of ${senderId} about the site's scripts.`);
+      this.node.log.debug(
+        `Ignored an unreadable message from node ${senderId} about the site's scripts.`,
+      );
       return;
     }
     const isFromPrimary = (this.modules.queries.node(senderId)?.slotCount ?? 0) > 0;

@@ -29,7 +29,7 @@ export function stepDown(
   const askNext = (): void => {
     const next = successors.shift();
     if (next === undefined) {
-      node.log.warning(`No replica takes over ${occasion}.`);
+      node.log.warning(`No replica was able to take over ${occasion}.`);
       done();
       return;
     }
@@ -38,7 +38,9 @@ export function stepDown(
     callPeer(node, connect, next, ["CLUSTER", "FAILOVER"], (reply) => {
       if (isStatus(reply, "OK")) awaitRole();
       else {
-        node.log.warning(`Replica ${address} does not take over: ${reply.text}`);
+        node.log.warning(
+          `Replica ${address} did not accept the request to take over: ${reply.text}`,
+        );
         askNext();
       }
     });

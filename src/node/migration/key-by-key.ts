@@ -51,7 +51,7 @@ export class KeyByKeyMigration {
     this.total = this.slots.length;
     const { log } = this.node;
     log.notice(
-      `Slot migration ${job.name}: the other node has no atomic migration, so keys are moved one by one`,
+      `Slot migration ${job.name}: the other node does not support atomic migration, so keys are moved one by one`,
     );
     this.setState("streaming");
     const peers = this.connect();
@@ -206,7 +206,7 @@ export class KeyByKeyMigration {
   private giveUp(reason: string): void {
     const slot = String(this.slots[0]);
     const setSlot = ["CLUSTER", "SETSLOT", slot];
-    const advice = `slot ${slot} is open on both nodes, and "cluster fix" completes its move`;
+    const advice = `slot ${slot} is open (partly migrated) on both nodes; run "atoll cluster fix" to complete its move`;
     const leaveOpen = (): void => this.end("failed", `${reason}; ${advice}`);
     const ifEmpty = (then: () => void, otherwise: () => void): void =>
       this.target?.call(["CLUSTER", "COUNTKEYSINSLOT", slot], (count) => {

@@ -160,7 +160,7 @@ export class KeyMigration {
     for (const piece of pieces) this.target.send(piece);
     if (this.misread.has(key) && parts[0]?.[0] === oldStreamType) {
       node.log.warning(
-        `MIGRATE: ${this.target.address} has neither idempotent XADD nor XNACK, and is sent a stream without this state`,
+        `MIGRATE: ${this.target.address} supports neither idempotent XADD nor XNACK, so a stream is sent to it without the state of those features`,
       );
     }
     this.parts = [];

@@ -14,7 +14,8 @@ export class LocalPeer extends Peer {
 function connectLocally(node: BareNode, events: SocketEvents): LinkSocket {
   const { system } = node;
   const deliver = (bytes: Uint8Array): void => system.soon(() => events.onData(bytes));
-  const lose = (): void => system.soon(() => events.onClose("out of memory, or killed"));
+  const lose = (): void =>
+    system.soon(() => events.onClose("the internal client ran out of memory or was killed"));
   const client = node.lifecycle.open(new LocalLink(deliver, lose));
   if (client !== undefined) node.access.trust(client);
   return {

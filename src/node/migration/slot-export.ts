@@ -195,7 +195,7 @@ export class SlotExport {
     else this.held.push(copy);
     this.heldBytes += this.held === undefined ? 0 : copy.length;
     if (this.heldBytes + this.link.unsentBytes > exportHeldBytesMax) {
-      this.end("failed", "The target is too slow: too many writes wait for it");
+      this.end("failed", "The target is too slow: too many writes are waiting to be sent to it");
     }
   }
 

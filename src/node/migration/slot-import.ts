@@ -141,7 +141,9 @@ export class SlotImport {
     const { job, cluster } = this;
     if (hasEnded(job)) return;
     if (cluster.node.clock.monotonicMs() - this.acknowledgedMs > importTakeOverMsMax) {
-      this.refuse("It is too late to take over: the source may accept writes again");
+      this.refuse(
+        "It is too late to take over the slots: the source may already be accepting writes again",
+      );
       return;
     }
     if (!isSourceOwner(job, cluster.core.queries)) {

@@ -301,7 +301,7 @@ export class SlotMigrations {
       if (queries.ownerOf(slot) !== sourceId)
         return `ERR Slot ${slot} is not served by ${sourceId}`;
       if (!this.copies.has(slot) && slotDeletions.countKeys(slot) > 0) {
-        return `ERR Slot ${slot} has keys here`;
+        return `ERR Slot ${slot} already has keys on the target node`;
       }
     }
     const requested = this.jobs.find((job) => job.name === name && job.operation === "IMPORT");

@@ -46,7 +46,7 @@ function awaitVotes(context: Context, group: Group, failover: Failover): void {
     const primary = context.label(group.primary.address);
     context.log(
       "warning",
-      `Some sentinels of '${group.name}' name another primary. Confirming ${primary} in epoch ${failover.epoch}.`,
+      `Some sentinels of '${group.name}' monitor a different primary. Confirming ${primary} in epoch ${failover.epoch}.`,
     );
     takeEpoch(group, failover);
     group.failover = undefined;

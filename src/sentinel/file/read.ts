@@ -150,7 +150,7 @@ function readAddress({ state }: Context, host: string, portText: string): Addres
   if (!isValid) return error;
   return isIpAddress(host) || state.settings.resolveHostnames
     ? { host, port }
-    : `${error} A name needs the line 'sentinel resolve-hostnames yes'.`;
+    : `${error} A hostname needs the line 'sentinel resolve-hostnames yes'.`;
 }
 
 function readMonitor(

@@ -163,7 +163,7 @@ function comparePrimaries(context: Context, group: Group, first: Server, second:
   // Either choice would lose a whole data set, so only an operator may make it.
   const text =
     `The sentinels of '${group.name}' name two primaries with unrelated data: ${labels.join(" and ")}. ` +
-    "Neither is changed. Make one a replica of the other, or give them different names.";
+    "Neither is changed. Make one a replica of the other, or monitor them under different master names.";
   context.warnOnce(group, "unrelated", text);
   return 0;
 }
@@ -175,12 +175,12 @@ function move(context: Context, group: Group, next: Server, isTruth: boolean): v
   const [from, to] = [context.label(primary.address), context.label(next.address)];
   const advice =
     group.configEpoch === 0
-      ? ` 'sentinel monitor ${name}' must name the same primary on all sentinels, not the server on the own machine.`
+      ? ` 'sentinel monitor ${name}' must name the same primary on all sentinels, not each sentinel's local server.`
       : "";
   const reason = !isTruth
     ? `other sentinels name ${to}, which is the better choice`
     : primary.role === "slave"
-      ? `that is a replica of ${to}`
+      ? `that server is a replica of ${to}`
       : `other machines know it as ${to}`;
   context.log(
     "warning",

@@ -152,10 +152,10 @@ for (const survivor of [0, 1]) {
     (simulation) => {
       const nodes = formDurable(simulation);
       const left = nodes[survivor]!;
-      expect(left.admin({ kind: "acceptLoss" }).text).toContain("none need be lost");
+      expect(left.admin({ kind: "acceptLoss" }).text).toContain("LOSE-DATA is not needed");
       for (const node of nodes) if (node !== left) node.crash();
       expectNoneConfirmed(simulation);
-      expect(left.core.queries.durableTrouble).toMatch(/^1 of 3 copies .* LOSE-DATA on 127/);
+      expect(left.core.queries.durableTrouble).toMatch(/^1 of 3 nodes .* LOSE-DATA on 127/);
       must(left, { kind: "acceptLoss" });
       addReplica(simulation, left);
       expectNoneConfirmed(simulation);
@@ -255,7 +255,7 @@ scenario("LOSE-DATA is refused before there are members", options, (simulation) 
   const a = simulation.add("A");
   must(a, { kind: "addSlotsRange", bounds: ["0", "16383"] });
   for (const node of [a, addReplica(simulation, a)])
-    expect(node.admin({ kind: "acceptLoss" }).text).toContain("is for a shard with durable");
+    expect(node.admin({ kind: "acceptLoss" }).text).toContain("only to a shard with durable");
 });
 
 scenario("a node whose data is only in its files is not forced to lead", options, (simulation) => {
@@ -264,6 +264,6 @@ scenario("a node whose data is only in its files is not forced to lead", options
   simulation.run(10_000);
   for (const command of [{ kind: "acceptLoss" }, { kind: "failover", mode: "takeover" }] as const) {
     c.core.durable!.core.hasData = false;
-    expect(c.admin(command).text).toContain("Stop and start it first");
+    expect(c.admin(command).text).toContain("Restart it to load them");
   }
 });

@@ -72,7 +72,7 @@ test("a primary whose log is cut back to the state of a restore yields", () => {
   const { error, simulation } = runPrimaryFaults(1, faults);
   expect(error).toBeUndefined();
   expect(simulation.transcript()).toMatch(
-    /are emptied.*unchanged since a restore.*should take over/s,
+    /are emptied.*unchanged since a restore.*Waiting for a replica to take over/s,
   );
 });
 

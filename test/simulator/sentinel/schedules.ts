@@ -73,7 +73,7 @@ function ownMachine(world: World, isLocal: boolean): void {
   heal(world);
   for (const { machineNumber, warnings, state } of world.sentinels) {
     must(state!.currentEpoch === 0, "an election without a fault");
-    const isNamed = warnings.some((line) => line.includes("not the server on the own machine"));
+    const isNamed = warnings.some((line) => line.includes("not each sentinel's local server"));
     must(
       isNamed === (isLocal || machineNumber !== 1),
       "the log must name the mistake where it was made",

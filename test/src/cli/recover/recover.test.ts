@@ -166,7 +166,7 @@ describe("the plan", () => {
       durable("LOSE-DATA on c:7000 goes on"),
       "loseData c",
     ],
-    ["never forces a durable election", durable("the copies are choosing"), "instruct"],
+    ["never forces a durable election", durable("the nodes are electing"), "instruct"],
     ["needs a box for a site", withD({ facts: { keeper: {} } }), "on one of its boxes"],
     ["only advises servers", servers("servers"), "REPLICAOF NO ONE"],
     ["only advises sentinels", servers("sentinel"), "SENTINEL FAILOVER"],

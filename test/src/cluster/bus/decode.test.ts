@@ -55,10 +55,12 @@ describe("what is refused", () => {
   };
 
   test("shorter than the header, or than announced, or longer", () => {
-    expect(reason(ping.subarray(0, 2255))).toBe("a message of 2255 bytes");
+    expect(reason(ping.subarray(0, 2255))).toBe(
+      "a message of 2255 bytes is shorter than the header",
+    );
     expect(reason(ping.subarray(0, 2300))).toStartWith("a length field of");
     expect(reason(new Uint8Array([...ping, 0]))).toStartWith("a length field of");
-    expect(reason(new Uint8Array(0))).toBe("a message of 0 bytes");
+    expect(reason(new Uint8Array(0))).toBe("a message of 0 bytes is shorter than the header");
   });
 
   test("another signature, version or type", () => {
@@ -82,7 +84,9 @@ describe("what is refused", () => {
     expect(reason(patched(extension, 0, 0, 0, 31))).toBe(
       "ping: an extension of 31 bytes is not padded",
     );
-    expect(reason(patched(extension, 0, 0, 0, 0))).toBe("ping: an extension of 0 bytes");
+    expect(reason(patched(extension, 0, 0, 0, 0))).toBe(
+      "ping: an extension of 0 bytes is too short",
+    );
     expect(reason(patched(extension, 0, 0, 0, 40))).toStartWith("ping: ");
     expect(reason(patched(extension, 255, 255, 255, 248))).toStartWith("ping: ");
     // Without the flag, the extension makes the message too long.

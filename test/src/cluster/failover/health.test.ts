@@ -61,7 +61,7 @@ test("a primary that is reported as failed accepts no writes for a while, if it 
   expect(logs(teller.hear(b, { type: "fail", nodeId: me }))).toEqual([]);
   teller.hear(replica, ping("ping"), { primaryId: me });
   expect(logs(teller.hear(b, { type: "fail", nodeId: me }))).toEqual([
-    `Node ${b} reports that this node has failed.`,
+    `Node ${b} reports that this node has failed. Refusing writes for now, because a replica may take over.`,
     "Cluster state changed: fail",
   ]);
   expect(logs(teller.wait(2000))).toEqual([]);

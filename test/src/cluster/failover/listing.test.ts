@@ -43,7 +43,9 @@ test("a primary saves a list before it sends it, and makes the next when a major
   const effects = teller.hear(replica, showing(), agrees);
   expect(effects[0]).toMatchObject({ kind: "saveConfig", need: "vital" });
   expect(kinds(effects)).toContain("send pong");
-  expect(logs(effects)).toContain("Replicas vote: the master and a failover need 2 of 3 nodes.");
+  expect(logs(effects)).toContain(
+    "Replicas vote in this shard: 2 of 3 nodes are needed for the master to accept writes, or to elect a new master.",
+  );
   teller.hear(rival, showing(), agrees);
   expect(saved()?.ids).toEqual([me, a, replica]);
   teller.hear(a, showing(saved()), agrees);
@@ -75,7 +77,7 @@ function ask(shown: VoterList, replicationOffset: number, changes = {}): string 
 
 test("a replica votes for one with the same list and as much data", () => {
   expect(ask(list, 100)).toContain("Failover auth granted");
-  expect(ask({ ...list, version: 3 }, 100)).toContain("its list of voters is old");
+  expect(ask({ ...list, version: 3 }, 100)).toContain("its list of voters is older than mine");
   expect(ask(list, 99)).toContain("its offset (99) < my offset (100)");
 });
 
@@ -164,7 +166,9 @@ test("a list from the primary ends the suspicion of it", () => {
 
 test("a replica drops the list when its primary returns as another server", () => {
   const teller = shard(a, [a, me, rival], list);
-  expect(logs(teller.pong(a))).toContain("Replicas do not vote any more.");
+  expect(logs(teller.pong(a))).toContain(
+    "The replicas of this shard no longer vote in failover elections.",
+  );
   teller.hear(rival, showing(list), agrees);
   expect(teller.core.queries.info()).toContain("cluster_replicas_vote:0");
 });

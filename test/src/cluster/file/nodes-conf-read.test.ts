@@ -173,7 +173,7 @@ describe("reading", () => {
       "3: a config epoch beyond 2^53 - 1",
     ],
     ["a slot too high", replace(0, " 101 ", " 16384 "), "1: an invalid slot"],
-    ["a move cut", replace(0, `${third}]`, third), "1: a malformed moving slot"],
+    ["a move cut", replace(0, `${third}]`, third), "1: a malformed migrating or importing slot"],
     ["a move too high", replace(0, "[5->", "[16384->"), "1: an invalid slot"],
     ["a variable alone", replace(3, " 5", ""), "4: a variable without a value"],
     ["a vote too high", replace(3, " 5", " -1"), "4: a lastVoteEpoch beyond 2^53 - 1"],

@@ -105,7 +105,7 @@ describe("a primary that stops with failover", () => {
       await primary!.callWithoutReply("SHUTDOWN", "NOSAVE", "FAILOVER");
       await primary!.untilEnded(10_000);
       await primary!.running.outputEnded;
-      expect(primary!.log).toContain("No replica takes over before this master stops.");
+      expect(primary!.log).toContain("No replica was able to take over before this master stops.");
     },
     TIMEOUT_MS,
   );

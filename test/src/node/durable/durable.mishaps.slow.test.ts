@@ -50,7 +50,7 @@ async function startUnequal() {
 }
 
 const untilCopies = (member: ClusterMember, count: number) =>
-  until(async () => (await factsOf(member)).trouble.startsWith(`${count} of 3 copies`), 20_000);
+  until(async () => (await factsOf(member)).trouble.startsWith(`${count} of 3 nodes`), 20_000);
 
 async function rewriteOn(member: ClusterMember) {
   const client = await member.running.connect();
@@ -169,9 +169,9 @@ test("a nodes.conf that has lost its terms makes no majority with a replica that
   const whole = replica.nodesConf;
   const ofEarlierRelease = whole.replace(/^vars (hasChecksum|checksum) .*\n/gm, "");
   for (const [text, cause] of [
-    [whole.replace(/vars current.*/s, ""), "it has lost its end"],
+    [whole.replace(/vars current.*/s, ""), "it is truncated"],
     [whole.replace(" durable 1,", " durable 9,"), "it does not match its checksum"],
-    [ofEarlierRelease.replace(/vars .*/s, ""), "it has lost its end"],
+    [ofEarlierRelease.replace(/vars .*/s, ""), "it is truncated"],
     [ofEarlierRelease.replace(/ durable \S+/, ""), "but the append-only file has term"],
   ]) {
     writeFileSync(join(replica.directory, "nodes.conf"), text);

@@ -491,7 +491,7 @@ describe("a shard that was switched while it ran", () => {
     await Bun.write(logOf(damaged), text.replace("$6\r\nsector", "?6\r\nsector"));
     await Bun.$`echo y | ${atollCommand()} check-aof --fix ${logOf(damaged)}`.quiet();
     await Promise.all([behind.start(), damaged.start()]);
-    await until(async () => /^1 of 3 copies/.test((await factsOf(damaged)).trouble), 20_000);
+    await until(async () => /^1 of 3 nodes/.test((await factsOf(damaged)).trouble), 20_000);
     await elapse(scaled(4000));
     await primary.start();
     expect(await (await untilWhole(shard.cluster)).call("GET", "sector")).toBe("1");

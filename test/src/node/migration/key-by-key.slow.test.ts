@@ -183,7 +183,9 @@ describeWithTools(["redis-server"], "slots move between Atoll and redis-server",
       await taker.must("CLUSTER", "SETSLOT", slot, "STABLE");
       await giver.must("ACL", "SETUSER", "default", "-cluster|getkeysinslot");
       await taker.must("CLUSTER", "MIGRATION", "IMPORT", slot, slot);
-      expect((await untilEnded(taker)).get("message")).toContain("is open on both nodes");
+      expect((await untilEnded(taker)).get("message")).toContain(
+        "is open (partly migrated) on both nodes",
+      );
       expect(await cluster.callCluster("GET", "a")).toBe("confirmed");
     } finally {
       await cluster.stop();

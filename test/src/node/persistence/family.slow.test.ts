@@ -178,6 +178,6 @@ testWithLater(
     await run(`MIGRATE 127.0.0.1 ${target.server.port} s 0 5000`);
     expect(await contentsOf(target.client)).toEqual({ s: expected["s"] });
     expect(await target.client.must("XPENDING", "s", "g")).toContain(id);
-    await atoll.server.untilLogged("is sent a stream without this state");
+    await atoll.server.untilLogged("a stream is sent to it without the state of those features");
   },
 );

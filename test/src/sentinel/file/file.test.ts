@@ -91,7 +91,7 @@ test.each([
   ["monitor a 127.0.0.1 70000 1", "Invalid port number."],
   [
     "monitor a localhost 7000 1",
-    "Can't resolve instance hostname. A name needs the line 'sentinel resolve-hostnames yes'.",
+    "Can't resolve instance hostname. A hostname needs the line 'sentinel resolve-hostnames yes'.",
   ],
   [
     "monitor a,b 127.0.0.1 7000 1",
@@ -111,7 +111,7 @@ test.each([
   ["myid abc", "Malformed Sentinel id in myid option."],
   [
     "known-replica m localhost 7001",
-    "Can't resolve instance hostname. A name needs the line 'sentinel resolve-hostnames yes'.",
+    "Can't resolve instance hostname. A hostname needs the line 'sentinel resolve-hostnames yes'.",
   ],
   ["rename-command m A c", "Same command renamed multiple times with rename-command."],
   ["deny-scripts-reconfig x", "Please specify yes or no for the deny-scripts-reconfig options."],
