@@ -1,4 +1,7 @@
-/** The directives that follow from a box's options, and decide how clients get into one of its nodes. */
+/**
+ * Translates a box's options into the directives that control how clients reach a node and log in. The box uses them to
+ * start its nodes, and to check nodes that are already running.
+ */
 import { toByteText } from "../base/bytes/bytes.ts";
 import { type DirectiveName, defaultText } from "../config/directives.ts";
 import { fieldsOf, type Reply } from "../resp/reply.ts";
@@ -22,14 +25,20 @@ function startOnlyDirectives(options: BoxOptions, port: number): AccessDirective
   };
 }
 
-/** Returns the arguments for the node on this port. They are never stored, so they end with the box's options. */
+/**
+ * Returns the access directives as command-line arguments for the node on this port. They are never written to a file,
+ * so they stop applying once the box is started without the corresponding options.
+ */
 export function accessArguments(options: BoxOptions, port: number): string[] {
   return Object.entries(startOnlyDirectives(options, port)).flatMap(([name, value]) =>
     value === undefined ? [] : [`--${name}`, value],
   );
 }
 
-/** Returns what a node that an earlier process of the box has started must have, if it is to keep running. */
+/**
+ * Returns the access directives that a node must have to match the box's current options. A node that was started by an
+ * earlier box process may keep running only if it matches.
+ */
 export function accessDirectives(
   options: BoxOptions,
   port: number,
@@ -38,17 +47,21 @@ export function accessDirectives(
   const { plainPort, requiresTls } = options;
   return {
     ...startOnlyDirectives(options, port),
-    // Without these two options, a value that the operator has given with CONFIG SET may stay.
+    // The next two directives are checked only if the box has the corresponding option. Otherwise the node may keep a
+    // value that the operator has set with CONFIG SET.
     ...(plainPort !== undefined && { "cluster-plain-port": `${plainPort + port - options.port}` }),
     ...(requiresTls && isEncrypted && { "cluster-require-tls": "yes" }),
   };
 }
 
-/** Returns the directives in which a running node differs. `reply` is its reply to CONFIG GET. */
+/**
+ * Returns the names of the directives whose value on a running node differs from `wanted`. `reply` is the node's reply
+ * to CONFIG GET.
+ */
 export function outdatedDirectives(wanted: AccessDirectives, reply: Reply): string[] {
   const values = fieldsOf(reply);
   return (Object.keys(wanted) as DirectiveName[]).filter((name) => {
-    // A node of an earlier release does not have the directive.
+    // A node of an earlier release may not know the directive. Treat it as having the default value.
     const actual = values.get(name)?.text ?? defaultText(name);
     return actual !== toByteText(wanted[name] ?? defaultText(name));
   });

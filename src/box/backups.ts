@@ -1,4 +1,7 @@
-/** Runs `atoll backup` for the site, in a process of its own, and tells the schedule how that goes. */
+/**
+ * Runs `atoll backup` for the site as a child process of the box, and reports its progress and result to the keeper's
+ * backup schedule.
+ */
 
 import { rm } from "node:fs/promises";
 import { join, resolve } from "node:path";
@@ -17,13 +20,16 @@ import type { BoxOptions } from "./options.ts";
 import { parseText } from "./share/text.ts";
 
 const WORK_FOLDER = "backup-work";
-/** A run without progress for this long is killed. That exceeds three timeouts of the longest request. */
+/**
+ * A backup process that makes no progress for this long is killed. This is more than three times the longest request
+ * timeout.
+ */
 const STALL_MS = 20 * 60_000;
 const COUNT_MS_MAX = 5000;
 const LINE_BYTES_MAX = 16_384;
 const REASON_LENGTH_MAX = 400;
 
-/** A line of `--progress`. */
+/** One line of JSON that `atoll backup --progress` prints: either progress or the final result. */
 interface Line extends Omit<BackupResult, "hasProgressed">, CheckResult {
   readonly progress?: { readonly step: string; readonly done: number; readonly total: number };
   readonly ok?: boolean;
@@ -68,7 +74,10 @@ function resultOf(end: ToolEnd, { result }: Run): Line {
   return result ?? unanswered("Its process has ended without a result; memory may be short");
 }
 
-/** Returns how many backups of the site are in the target that these settings name. Undefined if it does not answer in time. */
+/**
+ * Returns how many of the site's backups exist in the backup target that `settings` configure. Returns undefined if
+ * there is no target, or it does not answer in time.
+ */
 export async function countBackups(
   settings: ReadonlyMap<string, string>,
   siteId: string,
@@ -89,8 +98,8 @@ export class BoxBackups {
   private readonly runner = new ToolRunner(startOwnTool);
   private run: Run | undefined;
   /**
-   * The fewest pieces left to upload so far. Only a new minimum is progress, because a target may lose pieces that it has
-   * accepted.
+   * The lowest number of pieces left to upload that has been seen so far. Only a new minimum counts as progress,
+   * because the backup target may lose pieces that it has already accepted.
    */
   private piecesLeft = Infinity;
   private loggedError: string | undefined;
@@ -104,7 +113,7 @@ export class BoxBackups {
     private readonly log: (text: string) => void,
   ) {}
 
-  /** For `atoll status`. */
+  /** The line about backups that `atoll status` prints. Empty if the site has no backup status. */
   get lines(): string[] {
     const { standing } = this.schedule;
     if (standing === undefined || this.plan === undefined) return [];
@@ -131,10 +140,11 @@ export class BoxBackups {
     this.removeWork();
   }
 
-  /** `port` is that of a node of this box. */
+  /** Starts a backup. The backup tool connects to this box's node on `port`. */
   begin(port: number): void {
     const { options, plan } = this;
-    // The plan may have changed later in the round that asked for this backup.
+    // The backup settings may have changed later in the same keeper round that requested this backup, which cancels the
+    // request.
     if (plan === undefined || this.schedule.report?.doing === undefined) return;
     this.start(plan, false, [
       ...[addressText(options.bind ?? "127.0.0.1", port), plan.target, ...plan.words],

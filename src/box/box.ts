@@ -1,7 +1,7 @@
 /**
- * The process of a box, which does the I/O for its keeper. In each round it reads the state of its nodes, exchanges reports
- * with the other boxes, and performs the effects that the keeper returns. While the site is healthy, heartbeats replace most
- * rounds (`resting.ts`).
+ * The main loop of a box process, which does all I/O for the keeper. In each round it polls its own nodes, exchanges
+ * reports with the other boxes, and performs the effects that the keeper returns. While the site is healthy, heartbeats
+ * replace most rounds (`resting.ts`).
  */
 
 import { hostname } from "node:os";
@@ -49,7 +49,7 @@ import { BoxUplink } from "./uplink.ts";
 
 export interface BoxStart {
   readonly options: BoxOptions;
-  /** An absolute path. The caller holds its lock. */
+  /** The absolute path of the box's directory. The caller must hold the directory's lock. */
   readonly directory: string;
   readonly record: BoxRecord | undefined;
   readonly secrets: SecretWatcher;
@@ -61,8 +61,9 @@ const RETRY_MS = 1_000;
 /** An event can start the next round early, but rounds are at least this far apart. */
 const PAUSE_MS_MIN = 10;
 /**
- * After a rest, the answer to another box waits at most this long for a look at the nodes, and the answer to a tool for a whole
- * round. A silent node or box must not make this box seem silent, too.
+ * After a heartbeat-only rest, the box refreshes its data before it answers. These limits bound how long a call from
+ * another box waits for a poll of the local nodes, and how long a command-line tool waits for a whole round. Without
+ * them, an unresponsive node or box would make this box seem unresponsive too.
  */
 const FRESH_LOOK_MS_MAX = 200;
 const FRESH_ROUND_MS_MAX = 500;
@@ -78,16 +79,19 @@ export class Box {
   private readonly executable: Executable;
   private readonly logs = new LogTrimmer();
   private readonly store: RecordStore;
-  /** Undefined while the box must not answer other boxes, as when it cannot save its record. */
+  /**
+   * The links to the other boxes. Undefined while this box must not answer them, for example because it cannot save its
+   * record.
+   */
   private peers: Peers | undefined;
-  /** Effects that are not performed yet, because a record before them could not be saved. */
+  /** Keeper effects that are still queued, because an earlier effect failed to save the box's record. */
   private readonly effects: KeeperEffect[] = [];
-  /** Why the keeper cannot continue. */
+  /** The error that currently stops the keeper's rounds, such as a record that cannot be saved. */
   private obstacle: string | undefined;
   private ended: Look["ended"];
   private ending: "stop" | "restart" | "gone" | undefined;
   private hasLooked = false;
-  /** Why contacts did not answer in the last round, one reason for each. */
+  /** For each box that did not answer in the last round, the reason why. */
   private silences: readonly string[] | undefined;
   private restartProblem: string | undefined;
   private memory: { freeBytes: number; totalBytes?: number; atMs: number } = {
@@ -97,7 +101,10 @@ export class Box {
   private news = Promise.withResolvers<void>();
   /** Resolves when the next round to start has ended, or when the box stops. */
   private nextRound = Promise.withResolvers<void>();
-  /** Set from the start of a rest until the next look, and the next round, have ended. Figures may be old until then. */
+  /**
+   * Both are set when a heartbeat-only rest begins. `freshLook` resolves after the next poll of the local nodes, and
+   * `freshRound` after the next full round. Until then, the box's figures may be out of date.
+   */
   private freshLook: PromiseWithResolvers<void> | undefined;
   private freshRound: Promise<void> | undefined;
 
@@ -135,7 +142,8 @@ export class Box {
       this.output.log(text),
     );
     this.uplink = new BoxUplink(this.keeper.uplink, options, (text) => this.output.log(text));
-    // Nodes that have outlived the last process may show an uplink that the site has removed since.
+    // Start from the stored uplink settings. Nodes that outlived the previous box process may still show an uplink that
+    // the site has since removed, and must then be told to forget it.
     this.uplink.follow(record?.shared?.text ?? "");
     this.desk = new ShareDesk(this.keeper, {
       readOwn: () => this.nodes.readOwn(),
@@ -144,7 +152,10 @@ export class Box {
     });
   }
 
-  /** Returns the exit code, or the executable that must replace this process. */
+  /**
+   * Runs the box until it stops. Returns the exit code or, for a restart, the executable that must replace this
+   * process.
+   */
   async run(): Promise<number | Executable> {
     const { directory, record } = this.start;
     this.modules.onStop(() => {
@@ -190,7 +201,7 @@ export class Box {
     }
   }
 
-  /** Why the box is not ready. */
+  /** The reason why the box fails its readiness probe, or undefined if it is ready. */
   get unreadiness(): string | undefined {
     if (this.ending !== undefined) return "the box is stopping";
     if (this.obstacle !== undefined) return "the box cannot go on; its log says why";
@@ -205,8 +216,9 @@ export class Box {
   }
 
   /**
-   * Applies a new record to the nodes, the backups and the uplink. It also rereads this box's own users: each change of the shared text
-   * first changes the record, so the box that makes the change sees a current list.
+   * Applies a new record to the nodes, the backups and the uplink. It also rereads the users defined in this box's
+   * local files. Every change of the shared configuration begins by changing the record, so the box that makes the
+   * change works with a current list of those users.
    */
   private follow(record: BoxRecord): void {
     this.nodes.follow(record);
@@ -288,7 +300,8 @@ export class Box {
     if (this.ending !== undefined) return;
     this.hasLooked = true;
     this.tellNodes();
-    // A box with an obstacle is silent, so another one takes the uplink.
+    // While `obstacle` is set, this box does not answer the others, so one of them will take over the uplink. Stop ours
+    // in that case.
     if (this.obstacle === undefined) this.uplink.act(() => this.nodePort);
     else this.uplink.stop();
     this.uplink.tell(() => this.nodes.answering);
@@ -333,7 +346,8 @@ export class Box {
     const bootMs = isKnown ? Math.round(performance.now() + offsetMs - upMs) : undefined;
     const { nodes, freeBytes } = keeper.report();
     const { ip, ...orders } = keeper.orders(nowMs);
-    // The box may have lost the address at which the others last called it, as after a new DHCP lease.
+    // Announce the address at which the other boxes last called us only if this machine still has it. A new DHCP lease,
+    // for example, may have replaced it.
     const own = { health: this.health, bootMs, ip: ip && isOwnAddress(ip) ? ip : undefined };
     const all = { ...orders, ...own, machineBytes: this.memory.totalBytes };
     this.nodes.tell(this.outlook, all, nodes, freeBytes);
@@ -348,15 +362,18 @@ export class Box {
     if (this.freshLook !== undefined) keeper.rest.onFirstLook(performance.now());
     this.freshLook?.resolve();
     this.freshLook = undefined;
-    // Answers include the clock. If calls do too, both have the same layout, and one entry of the receiver's cache serves
-    // both.
+    // Include the clock in calls, although only answers need it. Calls and answers then have the same byte layout, and
+    // share one entry in the receiver's cache of decoded reports.
     const report = { ...keeper.report(), clock: keeper.clock.reading(performance.now()) };
     const answers = (await this.peers?.call(keeper.contacts(), report)) ?? [];
     this.silences = answers.flatMap((answer) => ("silence" in answer ? answer.silence : []));
     if (this.ending === undefined) this.perform(keeper.round(answers, performance.now()));
   }
 
-  /** Finding the free memory reads a dozen files, and only a step needs a current figure. So an idle box caches it. */
+  /**
+   * Returns the free memory. Measuring it reads a dozen files, and a current figure is needed only when the keeper
+   * changes the cluster, so an idle box uses a cached value.
+   */
   private freeBytes(): number {
     const nowMs = performance.now();
     const isAtRest = ["healthy", "idle"].includes(this.keeper.outlook.state);
@@ -443,7 +460,7 @@ export class Box {
     }
   }
 
-  /** Returns why the step has failed. */
+  /** Performs one step that the keeper has chosen. Returns the reason if it fails, or undefined on success. */
   private async take(step: Step): Promise<string | undefined> {
     if (step.kind === "restart") {
       this.restartProblem = await this.restartObstacle();
@@ -474,7 +491,7 @@ export class Box {
     );
   }
 
-  /** The port of a node that answers, if there is one. */
+  /** The port of a local node that answers, or the box's first port if none does. */
   private get nodePort(): number {
     return this.keeper.report().nodes[0]?.port ?? this.start.options.port;
   }
@@ -493,7 +510,10 @@ export class Box {
     return { level: "at-risk", reason: `this box ${obstacle}` };
   }
 
-  /** Empty while an obstacle stops the rounds, because the keeper's view is then stale. */
+  /**
+   * The status of each member box. Empty while an error (`obstacle`) stops the rounds, because the keeper's view is
+   * then stale.
+   */
   private get boxes(): BoxLine[] {
     return this.obstacle === undefined ? this.keeper.lines() : [];
   }
@@ -514,7 +534,7 @@ export class Box {
 
   private async grant(wish: Wish): Promise<string | undefined> {
     if (wish.kind === "leave" || wish.kind === "dismiss" || wish.kind === "durable") {
-      // The operator may have just stopped or started a box, which the last round did not see.
+      // Run a fresh round before deciding, because the operator may have stopped or started a box since the last one.
       this.news.resolve();
       await this.nextRound.promise;
     }

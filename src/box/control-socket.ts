@@ -40,7 +40,10 @@ export interface BoxState {
   readonly isAnswered?: boolean | undefined;
   /** True if some box has neither answered nor refused the connection in the last round. */
   readonly hasLateAnswer?: boolean | undefined;
-  /** How much longer a failover may still be running. Until then, a refused `atoll leave --box` is worth another try. */
+  /**
+   * How much longer a failover may still be in progress. If `atoll leave --box` is refused during this time, a retry
+   * may succeed.
+   */
   readonly settlesInMs?: number | undefined;
   /** Whether the site is durable. Undefined for a release without the durable mode. */
   readonly isDurable?: boolean | undefined;
@@ -48,10 +51,13 @@ export interface BoxState {
   /** Why the last restart did not take place. */
   readonly restartProblem?: string | undefined;
   readonly nodePids: readonly number[];
-  /** How to connect, and which ports to open. */
+  /** Lines of text that tell the operator how to connect, and which firewall ports to open. */
   readonly advice: readonly string[];
   readonly dashboard: readonly string[];
-  /** Whether the site is encrypted, and which configuration it has. */
+  /**
+   * Lines for `atoll status` about encryption, the comparison of copies, backups, the uplink and hidden time series
+   * samples.
+   */
   readonly protection?: readonly string[] | undefined;
 }
 
@@ -59,11 +65,14 @@ export interface ControlReply {
   readonly state: BoxState;
   readonly refusal?: string | undefined;
   readonly share?: ShareReply | undefined;
-  /** Comes with the reply to "show", since release 0.4.0. It is null while the box does not know its site. */
+  /**
+   * The site's settings, included in the reply to a "show" request since release 0.4.0. Null while the box does not
+   * know its site yet.
+   */
   readonly overview?: SiteOverview | null | undefined;
 }
 
-/** `isDown`: no process listens. */
+/** A failed request to the box. `isDown` is true if no process is listening on the socket. */
 export interface NoReply {
   readonly problem: string;
   readonly isDown: boolean;
@@ -71,7 +80,10 @@ export interface NoReply {
 
 const words = z.array(z.string());
 const requestSchema = z.object({
-  /** The caller only wants to know whether the box and its nodes are alive, which a resting box knows from its heartbeats. */
+  /**
+   * Set if the caller only wants to know whether the box and its nodes are alive. An idle box knows that from its
+   * heartbeats, and answers without running a round.
+   */
   isProbe: z.optional(z.boolean()),
   share: z.optional(
     z.union([
@@ -107,7 +119,10 @@ const requestSchema = z.object({
   ),
 });
 
-/** This is long, because the box test-runs its executable before it accepts a restart. */
+/**
+ * The timeout for requests that ask the box to act. It is long because the box test-runs its executable before it
+ * accepts a restart.
+ */
 const WISH_WITHIN_MS = 30_000;
 const STATE_WITHIN_MS = 5_000;
 
@@ -117,7 +132,10 @@ type Answerer = (
   isProbe?: boolean,
 ) => Promise<ControlReply>;
 
-/** The caller holds the directory's lock. Returns the function that closes the socket. Rejects with the system's error. */
+/**
+ * Listens on the control socket, and returns a function that closes it. Rejects with the operating system's error. The
+ * caller must hold the directory's lock.
+ */
 export async function serveControl(directory: string, answer: Answerer): Promise<() => void> {
   const short = shortPath(directory);
   const spare = sparePath(directory);

@@ -1,4 +1,7 @@
-/** Nodes that cannot start because a file is damaged: what an operator can do, and the new start without those files. */
+/**
+ * Handles nodes that cannot start because a file is damaged. The box uses it to suggest a repair command to the
+ * operator, and to move the files away so that the node can start empty.
+ */
 import { join } from "node:path";
 import type { DamageNote } from "../io/files/damage-note.ts";
 import { DAMAGED, moveDamaged, noteIn } from "../supervisor/damaged-files.ts";
@@ -6,7 +9,7 @@ import { type NodePlace, NodeProcess } from "../supervisor/node.ts";
 import { commandLine } from "../supervisor/texts.ts";
 
 export interface Damage {
-  /** Such as "the append-only file is damaged". */
+  /** What is damaged, for example "the append-only file is damaged". */
   readonly reason: string;
   /** The command that repairs or inspects the file, or serves the data that is still readable. */
   readonly command: string;
@@ -15,7 +18,10 @@ export interface Damage {
 /** The port of the server that the suggested command starts. The default, 6379, may be the box's plain port. */
 const RESCUE_PORT = "6390";
 
-/** Returns undefined if the node has noted no damage, and while it tries to start again. */
+/**
+ * Returns the file damage that the node recorded when it failed to start. Returns undefined if it recorded none, or
+ * while it is trying to start again.
+ */
 export function damageOf({ directory }: NodePlace): Damage | undefined {
   const note = noteIn(directory);
   return note && { reason: note.reason, command: commandLine(...remedyOf(directory, note)) };
@@ -36,8 +42,8 @@ function remedyOf(directory: string, { kind, file }: DamageNote): string[] {
 }
 
 /**
- * Takes the data and nodes.conf away, so that the node starts as a new, empty one. Returns a line for the log. Throws
- * the file system's errors, and if `damageOf` finds nothing.
+ * Moves the node's data files and nodes.conf away, so that it starts as a new, empty node. Returns a line for the log.
+ * Throws on file system errors, and if the node is running or has no recorded damage.
  */
 export function setAside(place: NodePlace): string {
   const { directory, host, port } = place;

@@ -4,24 +4,33 @@ import type { OwnSettings } from "./settings.ts";
 
 type Values = OwnSettings["values"];
 
-/** A larger `databases` is taken for a mistake. Earlier releases ignored the line, so it must not keep a node from starting. */
+/**
+ * A `databases` value above this is treated as a mistake and ignored. Earlier releases ignored that directive
+ * altogether, so it must not prevent a node from starting after an upgrade.
+ */
 const DATABASES_MAX = 16_384;
 
-/** Returns the number that the box's `databases` asks for, if it has a usable one. */
+/**
+ * Returns the value of `databases` in the box's local settings. Returns undefined if it is missing, too large, or
+ * overridden by `cluster-databases`.
+ */
 export function wantedDatabases(own: Values): number | undefined {
   const count = Number(own["databases"]);
   return own["cluster-databases"] === undefined && count <= DATABASES_MAX ? count : undefined;
 }
 
 /**
- * Returns the number for a node that has had `before` databases. Only `cluster-databases` lowers it, because the files of
- * the node, or its primary, may have keys in any of them.
+ * Returns how many databases a node gets if it previously had `before`. Only an explicit `cluster-databases` can lower
+ * the number, because the node's files or its primary may hold keys in any of the previous databases.
  */
 export function databaseCount(own: Values, before: number): number {
   return Number(own["cluster-databases"] ?? Math.max(before, wantedDatabases(own) ?? 1));
 }
 
-/** Returns a warning if `databases` asks for another number than the node gets. */
+/**
+ * Returns a warning if the `databases` setting differs from `count`, the number of databases that the node actually
+ * gets.
+ */
 export function databasesWarning(own: Values, count: number): string | undefined {
   const given = own["databases"];
   if (given === undefined || Number(given) === count) return undefined;
@@ -32,7 +41,10 @@ export function databasesWarning(own: Values, count: number): string | undefined
   return `${start} the node keeps its ${count} databases, which may have keys. To lower the number, use cluster-databases.`;
 }
 
-/** Returns why a node with this INFO keyspace must not restart with the box's settings. `before` is as for `databaseCount`. */
+/**
+ * Returns an error text if a restart with the box's local settings would remove a database that holds keys. `keyspace`
+ * is the node's reply to INFO keyspace, and `before` is its previous number of databases.
+ */
 export function lostDatabaseProblem(
   own: Values,
   keyspace: string,

@@ -1,4 +1,7 @@
-/** `atoll up --join --detach`: runs the same command in the background, and returns when the cluster is served, or a box is missing. */
+/**
+ * Implements `atoll up --join --detach`. It runs the same command in the background, and returns once the cluster
+ * serves clients or a box turns out to be missing.
+ */
 
 import { appendFileSync, closeSync, openSync, readFileSync, statSync } from "node:fs";
 import { join, resolve } from "node:path";
@@ -13,10 +16,13 @@ import { BOX_LOG } from "./paths.ts";
 import { boxLinkTimes } from "./peers/limits.ts";
 
 const POLL_MS = 50;
-/** If all boxes answer but have founded no site after this time, their options differ. */
+/**
+ * How long to wait for a new site to be created. If all boxes answer but there is still no site after this time, their
+ * options must conflict.
+ */
 const FOUNDED_WITHIN_MS = 15_000;
 const SERVED_WITHIN_MS = 30_000;
-/** This variable is set for a background box if its log could not be opened at the start. */
+/** This environment variable is set for a background box if its log file could not be opened when it was started. */
 const LATE_LOG = "ATOLL_LATE_LOG";
 
 /** With `LATE_LOG`, the box opens its log for each line, so that logging resumes when the disk works again. */
@@ -27,8 +33,9 @@ export function withLateLog(directory: string, modules: UpModules): UpModules {
 }
 
 /**
- * Returns true if the cluster is not served yet, but nothing is known to prevent that. `lateMs` is how long some box has
- * neither answered nor refused. A slow box needs more than one round for its handshakes.
+ * Returns true if `--detach` should keep waiting: the cluster does not serve clients yet, but nothing is known to
+ * prevent it. `lateMs` is how long some box has neither answered nor refused the connection. Such a box gets extra
+ * time, because a slow one needs more than one round for its handshakes.
  */
 export function isWorthWaiting(
   { outlook, boxes, isAnswered }: Pick<BoxState, "outlook" | "boxes" | "isAnswered">,
@@ -39,7 +46,7 @@ export function isWorthWaiting(
   if (mayAnswer && outlook.state === "forming") return true;
   if (boxes.length === 0) return isAnswered === true && waitedMs < FOUNDED_WITHIN_MS;
   const isForming = outlook.state === "forming";
-  // After the founding, only members count as missing, because --join may still name a box that has left.
+  // Once the site exists, only its members can count as missing, because --join may still list a box that has left.
   const isMissing = isForming ? !isAnswered : boxes.some(({ silence }) => silence !== undefined);
   const isDown = boxes.some(({ absent }) => absent.some(({ reason }) => reason === "down"));
   return !isMissing && !isDown && (isForming || !isWell(boxes)) && waitedMs < SERVED_WITHIN_MS;
@@ -54,7 +61,7 @@ export async function detach(given: string, modules: UpModules): Promise<number>
   const directory = resolve(given);
   const path = join(directory, BOX_LOG);
   let child: Bun.Subprocess;
-  // A member must start even with a read-only disk, so a log that cannot be opened is no error.
+  // A box that belongs to a site must start even on a read-only disk, so failing to open the log is not an error.
   const log = attempt(() => openSync(path, "a"));
   const offset = attempt(() => statSync(path).size);
   try {

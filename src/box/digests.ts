@@ -1,9 +1,15 @@
-/** What must be the same on all nodes of a site, as digests: boxes compare them, and no password leaves its box. */
+/**
+ * Computes short hashes of the users and settings that must be the same on all nodes of a site. Boxes compare these
+ * digests, so no password has to leave its box.
+ */
 import { createHash, createHmac } from "node:crypto";
 import { clientsPassword, nodesUser } from "../secret/derived.ts";
 import type { Secrets } from "../secret/secret.ts";
 
-/** A client notices each of these after a failover. Sizes and the way of syncing may follow the machine. */
+/**
+ * Directives that must match on all nodes, because clients would notice a difference after a failover. Size limits and
+ * the fsync policy are not compared, because they may depend on the machine.
+ */
 export const COMPARED_DIRECTIVES = [
   "appendonly",
   "cluster-databases",
@@ -19,10 +25,12 @@ export function digestsOf(
   settings: readonly string[],
   { secrets, siteId }: { readonly secrets: Secrets; readonly siteId: string },
 ): Record<string, string> {
-  // Sixteen bits show a mistake, and are of no use to somebody who guesses passwords.
+  // Keep only 16 bits. That is enough to detect a misconfiguration, but useless to an attacker who is guessing
+  // passwords.
   const digest = (text: string): string =>
     createHmac("sha256", siteId).update(text).digest("hex").slice(0, 4);
-  // The secret is replaced box by box, and so are the passwords that follow from it.
+  // Mask the passwords derived from the site's secret. The secret is rotated one box at a time, so they may
+  // legitimately differ.
   const derived = secrets.map(
     (secret) => `#${createHash("sha256").update(clientsPassword(secret)).digest("hex")}`,
   );
@@ -35,7 +43,7 @@ export function digestsOf(
   };
   for (let at = 0; at < settings.length; at += 2) {
     const [name = "", value = ""] = settings.slice(at, at + 2);
-    // Each node has a port of its own.
+    // The plain port's number differs from node to node, so only compare whether there is one.
     if (name === "cluster-plain-port") digests["having a plain port"] = digest(`${value !== "0"}`);
     else digests[name] = digest(value);
   }

@@ -1,4 +1,7 @@
-/** Tells whether the disk under a box's directory works, so that the keeper can move primaries away from it. */
+/**
+ * Monitors the disk that holds a box's directory, so that the keeper can move primaries off a box whose disk is
+ * failing.
+ */
 import { accessSync, constants } from "node:fs";
 import { access, open, unlink } from "node:fs/promises";
 import { join } from "node:path";
@@ -10,7 +13,10 @@ const READ_ONLY = "has a read-only disk";
 const SILENT = "has a disk that does not respond";
 
 export const PROBE_FILE = ".atoll-probe";
-/** A disk with less room counts as full, until it has twice as much. The gap keeps the verdict from flapping. */
+/**
+ * A disk counts as full when its free space drops below this, and until it has twice as much again. The hysteresis
+ * keeps the status from flapping.
+ */
 export const ROOM_BYTES_MIN = 4 * 1024 * 1024;
 /** Probes are rare, because each write wears a memory card. */
 const PROBE_EVERY_MS = 60_000;
@@ -20,8 +26,8 @@ const CALL_WITHIN_MS = 2_000;
 /** One system call of a probe. */
 interface Call {
   /**
-   * False while the call may still be queued in the thread pool, which hanging DNS lookups can fill. That time is not the
-   * disk's.
+   * False while the call may still be queued in the thread pool, which hanging DNS lookups can fill. Time spent in that
+   * queue must not be blamed on the disk.
    */
   hasThread: boolean;
   sinceMs?: number;
@@ -31,16 +37,17 @@ interface Call {
 export class DiskWatch {
   private isFull = false;
   private probedMs = Number.NEGATIVE_INFINITY;
-  /** What the last probe has found. */
+  /** The disk problem that the last probe found, if any. */
   private finding: string | undefined;
-  /** Undefined between probes. */
+  /** The system call that the running probe is waiting for. Undefined between probes. */
   private call: Call | undefined;
 
   constructor(private readonly directory: string) {}
 
   /**
-   * Returns a clause that follows the box's name, or undefined if the disk works. Must be called in each round. A probe
-   * runs in the background, so a later call returns its result.
+   * Returns the disk's problem as a phrase to print after the box's name, such as "has a full disk", or undefined if
+   * the disk works. Must be called in each round. Write probes run in the background, so their result is returned by a
+   * later call.
    */
   trouble(nowMs: number, isSuspect: boolean): string | undefined {
     if (this.isReadOnly()) return READ_ONLY;

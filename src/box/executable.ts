@@ -1,4 +1,7 @@
-/** The file that a box runs. An upgrade replaces it, or the link that leads to it, while the box continues. */
+/**
+ * Tracks the executable file that a box runs, for starting nodes and for `atoll restart`. An upgrade may replace the
+ * file, or a symbolic link to it, while the box is running.
+ */
 
 import { resolve } from "node:path";
 import { messageOf } from "../base/attempt.ts";
@@ -19,8 +22,8 @@ export class Executable {
   }
 
   /**
-   * If the file was replaced, nodes start from the running program instead. So they have the box's version until it
-   * restarts, and never run a half-written file.
+   * The command that starts a node. If the executable was replaced on disk, it uses the image of the running process
+   * instead. Nodes therefore have the same version as the box until it restarts, and never run a half-written file.
    */
   get nodeCommand(): readonly string[] {
     const [program = "", ...words] = this.serverCommand;
@@ -28,12 +31,15 @@ export class Executable {
     return isReplaced ? [RUNNING_PROGRAM, ...words] : this.serverCommand;
   }
 
-  /** Returns the command line that runs the file which is at the path now. */
+  /** Returns a command line that runs whichever executable is now at `path`, which may be a different release. */
   command(words: readonly string[]): string[] {
     return ownCommand(words, this.path);
   }
 
-  /** Returns why that file cannot run a box with the options in `words`. */
+  /**
+   * Test-runs the executable that is now at `path`. Returns why it could not run this box with the options in `words`,
+   * or undefined if it can.
+   */
   async problem(
     isEncrypted: boolean,
     isDurable = false,
@@ -43,7 +49,8 @@ export class Executable {
       const release = releaseIn(await this.outputOf("--version"));
       if (release !== undefined && versionNumber(release) >= versionNumber(atollVersion))
         return undefined;
-      // Later releases keep all features. An earlier one shows in its help text which of them it has.
+      // Newer releases keep all features, so only a downgrade needs checking. The older release's help text shows which
+      // features it supports.
       const help = await this.outputOf("up", "--help");
       if (isEncrypted && !help.includes("--require-tls"))
         return `${this.path} is a release without TLS, and this site is encrypted`;
@@ -60,7 +67,8 @@ export class Executable {
   private async outputOf(...words: string[]): Promise<string> {
     const child = Bun.spawn(this.command(words), {
       stdio: ["ignore", "pipe", "ignore"],
-      // The default is the environment at the start, which includes the variables of `quiet-runtime.ts`.
+      // Pass the current environment explicitly. By default the child would get the environment that this process
+      // started with, including the variables set by `quiet-runtime.ts`.
       env: process.env,
       timeout: CHECK_WITHIN_MS,
       killSignal: "SIGKILL",
@@ -70,7 +78,10 @@ export class Executable {
     return text;
   }
 
-  /** Replaces this process, which keeps its ID and its arguments. Returns only if that fails, with the reason. */
+  /**
+   * Replaces this process with the executable at `path`, keeping the process ID and the arguments. Returns only on
+   * failure, with the reason.
+   */
   runAgain(): string {
     try {
       execAgain(process.env, this.path);

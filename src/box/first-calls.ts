@@ -1,4 +1,7 @@
-/** What a box finds out before its first round, and before it starts a node. */
+/**
+ * The calls that a starting box makes to the other boxes before its first round and before it starts any node. They
+ * detect a clone of this box, and fetch the latest shared configuration.
+ */
 import type { Keeper } from "../keeper/core.ts";
 import type { Answer } from "../keeper/report.ts";
 import { poll } from "../remote/poll.ts";
@@ -10,8 +13,9 @@ const MAJORITY_WITHIN_MS = 10_000;
 const POLL_MS = 25;
 
 /**
- * Returns the address of a box that runs with a copy of this box's folder. The nodes of both would have the same IDs, and
- * each would get some of the writes. This waits for the first dials, so that the first round also finds all running boxes.
+ * Returns the address of another box that is running from a copy of this box's directory, if there is one. The nodes of
+ * both boxes would have the same IDs, and each would receive some of the writes. This waits for the initial connection
+ * attempts, which also lets the first round reach all running boxes.
  */
 export async function findTwin(
   peers: Pick<Peers, "call">,
@@ -31,9 +35,9 @@ export async function findTwin(
 }
 
 /**
- * Waits for answers from at least half of the members, so that one of them has each confirmed change of the shared text.
- * With an outdated text, the nodes could let a deleted user log in. It waits for slow boxes, but not for those that are
- * known to be off.
+ * Collects reports from at least half of the members, counting this box, so that every confirmed change of the shared
+ * configuration is known to one of them. With an outdated configuration, the nodes could let a deleted user log in.
+ * This waits for slow boxes, but not for boxes that are known to be off.
  */
 export async function hearMajority(
   peers: Pick<Peers, "call">,

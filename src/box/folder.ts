@@ -1,4 +1,7 @@
-/** `atoll-box.json`, and whether a directory may be used for a box. */
+/**
+ * Reads and writes `atoll-box.json`, in which a box stores its membership of a site. Also checks, for `atoll up`,
+ * whether a directory may be used for a box.
+ */
 
 import { chmodSync, copyFileSync, existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join, resolve } from "node:path";
@@ -21,8 +24,8 @@ import { BOX_FILE } from "./paths.ts";
 import { sharedSchema, siteSchema } from "./peers/schema.ts";
 
 /**
- * The format of a durable site; an encrypted one writes 2, and others 1. Raise it only for a change that earlier versions
- * must not read.
+ * The newest format number of `atoll-box.json`. Only durable sites write it; other encrypted sites write 2, and the
+ * rest write 1. Raise it only for a change that earlier releases must refuse to read.
  */
 const FORMAT = 3;
 
@@ -40,14 +43,16 @@ const fileSchema = z.object({
   // The remaining fields are the options of the last start, for commands that run while the box is stopped.
   bind: z.optional(z.string()),
   secretFile: z.string(),
-  /** Without the servers' options, which may contain passwords. */
+  /**
+   * The box's command-line options. The server options after "--" are not stored, because they may contain passwords.
+   */
   options: z.array(z.string()),
   hadServerOptions: z.boolean(),
 });
 
 export type BoxFile = z.infer<typeof fileSchema>;
 
-/** Returns undefined if there is none, and the reason if it cannot be used. */
+/** Reads `atoll-box.json`. Returns undefined if the file does not exist, or an error text if it cannot be used. */
 export function readBoxFile(directory: string): BoxFile | string | undefined {
   const path = join(directory, BOX_FILE);
   let text: string;
@@ -59,8 +64,8 @@ export function readBoxFile(directory: string): BoxFile | string | undefined {
     return isMissing ? undefined : `cannot read ${path}: ${messageOf(error)}`;
   }
   const value = attempt(() => JSON.parse(text));
-  // The checksum is checked before the format, because damage may have raised that number. So later formats must keep this
-  // checksum.
+  // Verify the checksum before the format number, because corruption could make the file seem to come from a newer
+  // release. Future formats must therefore keep this checksum.
   if (hasChangedJson(value)) return damageText(directory);
   if (value?.format > FORMAT) return `${path} is from a later version of Atoll; use that version`;
   const { data } = z.safeParse(fileSchema, value);
@@ -103,13 +108,14 @@ export function writeBoxFile(directory: string, options: BoxOptions, record: Box
   };
   const path = join(directory, BOX_FILE);
   const text = toByteText(`${JSON.stringify(withJsonChecksum(file), null, 2)}\n`);
-  // The shared text has password hashes, so the file must be private. Its replacement inherits the old file's permissions.
+  // The shared configuration contains password hashes, so the file must be private. Change the old file's permissions
+  // first, because the file that replaces it inherits them.
   if (record.shared !== undefined) attempt(() => chmodSync(path, 0o600));
   const mask = record.shared === undefined ? process.umask() : 0o077;
   withUmask(mask, () => writeIfChanged(path, text));
 }
 
-/** Writes the records of a running box. */
+/** Saves a running box's record to `atoll-box.json`, and retries failed writes. */
 export class RecordStore {
   private unsaved: BoxRecord | undefined;
 
@@ -120,8 +126,8 @@ export class RecordStore {
   ) {}
 
   /**
-   * Throws if the write fails and the record changes this box's own state. Changes that came from other boxes are retried
-   * later: after a crash, the box would learn them again from those boxes.
+   * Saves the record. If the write fails, this throws only when the record changes this box's own state. Changes
+   * learned from other boxes are retried later instead, because after a crash the box would simply learn them again.
    */
   save(record: BoxRecord): void {
     this.unsaved = undefined;
@@ -130,7 +136,7 @@ export class RecordStore {
       this.saved = record;
     } catch (error) {
       const { saved } = this;
-      // A lower node count may be lost safely: the removed node would only start again, empty.
+      // It is safe to lose a decrease of the node count in a crash: the removed node would merely start again, empty.
       const isOwn = saved === undefined || record.nodeCount > saved.nodeCount;
       if (isOwn || ownPart(record) !== ownPart(saved)) throw error;
       this.unsaved = record;
@@ -141,7 +147,7 @@ export class RecordStore {
     return this.unsaved !== undefined;
   }
 
-  /** Must be called in each round. */
+  /** Tries again to write a record that could not be saved. Must be called in each round. */
   retry(): void {
     if (this.unsaved !== undefined) this.save(this.unsaved);
   }
@@ -198,7 +204,10 @@ export function plainUpRefusal(directory: string): string {
   return `${contains}. For a cluster on this machine, choose another --dir. This starts the box:\n${startCommand(directory, file)}`;
 }
 
-/** Returns the directory's record, undefined for a new box or a damaged record, or why the box must not start there. Writes nothing. */
+/**
+ * Checks the directory against the options, without writing anything. Returns the stored record, or undefined if the
+ * box is new or its record is damaged, or an error text if the box must not start there.
+ */
 export function matchFolder(
   directory: string,
   options: BoxOptions,
@@ -223,7 +232,8 @@ function mismatch(
   shape = options.shape,
 ): string | undefined {
   const contains = `${directory} contains a box`;
-  // Files that root would create here could not be changed by the owner, such as the user of a service.
+  // Refuse to run as root in another user's directory. That user, typically a service account, could not modify the
+  // files that root would create.
   const { uid } = statSync(join(directory, BOX_FILE));
   if (uid !== 0 && process.geteuid?.() === 0) {
     return `${contains} of user ${uid}; start it as that user, or make root the owner of its files`;
@@ -259,7 +269,7 @@ function foreignData(directory: string, what = "no"): string | undefined {
   );
 }
 
-/** Returns the message of a box that has left its site, or was replaced. */
+/** Returns the message to print when a box is started after it has left its site or was replaced. */
 export function endedText(directory: string): string {
   return `This box is no longer a member of its cluster. ${rejoinText(directory)}`;
 }

@@ -12,7 +12,10 @@ export interface NodeTraces extends FormerBox {
   readonly isWitness: boolean;
 }
 
-/** Returns undefined unless the nodes name exactly one site. */
+/**
+ * Reconstructs the box's details from the configuration files of its nodes. Returns undefined unless those files
+ * contain exactly one site ID.
+ */
 export function readTraces(directory: string): NodeTraces | undefined {
   const names = attempt(() => readdirSync(directory)) ?? [];
   const ports = names.filter((name) => /^\d+$/.test(name)).map(Number);

@@ -1,8 +1,14 @@
-/** `atoll ping --dir`. It ignores the other boxes: a supervisor must not restart this box because another has failed. */
+/**
+ * The liveness check behind `atoll ping --dir`. It ignores the other boxes, because a supervisor must not restart this
+ * box when another one has failed.
+ */
 import { resolve } from "node:path";
 import { askBox } from "./control-socket.ts";
 
-/** Returns undefined if the box and its own nodes answer. A box that waits for its site has no nodes. */
+/**
+ * Returns what is wrong, or undefined if the box and all its nodes answer. A box that is still waiting to join a site
+ * has no nodes, so it passes.
+ */
 export async function healthProblem(directory: string): Promise<string | undefined> {
   const reply = await askBox(resolve(directory), undefined, true);
   if (!("state" in reply)) return reply.problem;

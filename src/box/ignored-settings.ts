@@ -1,6 +1,6 @@
 /**
- * Finds the lines that a site accepts but does not follow, for the box's log and for `atoll config apply`. They are not
- * refused, because a box must still start with the files that it had before an upgrade.
+ * Finds settings that a site accepts but ignores, so that the box's log and `atoll config apply` can warn about them.
+ * They are not rejected, because a box must still start with the files that it had before an upgrade.
  */
 import { parseAclFile, parseUserLine, type Users } from "../acl/files.ts";
 import { acceptsPassword, isOpen } from "../acl/user.ts";
@@ -14,7 +14,7 @@ const NEEDS_PASSWORD =
 
 interface Rule {
   readonly reason: string;
-  /** The values that have no effect. Without this field, none has any. */
+  /** Matches the values of the directive that are ignored. If omitted, all values are ignored. */
   readonly values?: RegExp;
   readonly isOnlyDurable?: boolean;
 }
@@ -45,7 +45,10 @@ interface SiteTraits {
   readonly sharedUsers?: readonly string[];
 }
 
-/** `names` are the directives that the operator has set. Returns one line for each finding. */
+/**
+ * Returns one warning for each setting or user that has no effect in a site. `names` lists the directives that the
+ * operator has set.
+ */
 export function ignoredSettings(
   settings: Configuration,
   names: readonly string[],
@@ -81,7 +84,10 @@ function ignoredUsers(settings: Configuration, sharedUsers: readonly string[]): 
   return lines;
 }
 
-/** Leaves out users with wrong rules, which other checks report. */
+/**
+ * Returns the ACL users that the settings define. Users with invalid rules are skipped, because other checks report
+ * them.
+ */
 function usersIn(settings: Configuration): Users {
   const channels = settings.get("acl-pubsub-default");
   const path = settings.get("aclfile");

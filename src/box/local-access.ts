@@ -3,7 +3,10 @@ import { fromByteText, toByteText } from "../base/bytes/bytes.ts";
 import { socketFileProblem, socketUseProblem } from "../io/net/socket-file.ts";
 import type { PlainSocket } from "./options.ts";
 
-/** Returns why the first node could not create the socket. That node may be serving it now. */
+/**
+ * Returns why the box's first node would be unable to create the Unix socket. It is not an error if the socket is in
+ * use, because that node may be serving it right now.
+ */
 export function plainSocketProblem(socket: PlainSocket | undefined): string | undefined {
   if (socket === undefined) return undefined;
   const { path, permissions, group = "" } = socket;
@@ -13,7 +16,10 @@ export function plainSocketProblem(socket: PlainSocket | undefined): string | un
   );
 }
 
-/** Returns why a node that is about to start cannot have this path. */
+/**
+ * Returns an error text if the socket path is already taken, so that a node which is about to start could not listen on
+ * it.
+ */
 export function takenSocketProblem(path: string | undefined): string | undefined {
   return path && refusal(path, socketUseProblem(toByteText(path)));
 }

@@ -13,8 +13,9 @@ export class LogTrimmer {
   }
 
   /**
-   * Moves the text of each long log to `<log>.1`. The file itself stays, because its process keeps it open. A line that
-   * is written between the copy and the cut is lost, and so is the text that a full disk has no room for.
+   * Copies each oversized log to `<log>.1` and truncates it. The file is not renamed, because its process keeps it
+   * open. Lines written between the copy and the truncation are lost, and so is anything that cannot be copied because
+   * the disk is full.
    */
   trim(paths: readonly string[], nowMs: number): void {
     if (!this.isDue(nowMs)) return;

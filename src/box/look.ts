@@ -1,4 +1,7 @@
-/** A box's connection to one of its nodes, and what it reads there in each round. */
+/**
+ * A box's connection to one of its own nodes. The box uses it to poll the node's state in each round, and to send it
+ * commands.
+ */
 
 import { HeartbeatPage } from "../io/process/heartbeat-page.ts";
 import type { OwnNode } from "../keeper/report.ts";
@@ -27,7 +30,10 @@ export function loginOf(secrets: Secrets, site: Site): Login {
 }
 
 const TIMEOUT_MS = 2_000;
-/** The digests are not computed in each round, because ACL LIST is slow on a node with thousands of users. */
+/**
+ * How often the hashes of a node's users and settings are recomputed. This is not done in every round, because ACL LIST
+ * is slow on a node with thousands of users.
+ */
 const DIGESTS_EVERY_MS = 2_500;
 const SECTIONS = [
   "clients",
@@ -40,7 +46,10 @@ const SECTIONS = [
   "keyspace",
 ];
 
-/** `info` has the replies to INFO and CLUSTER INFO, `jobs` is that to CLUSTER GETSLOTMIGRATIONS. */
+/**
+ * Parses a node's state from its replies. `info` holds the replies to INFO and CLUSTER INFO, `nodes` the reply to
+ * CLUSTER NODES, and `jobs` the reply to CLUSTER GETSLOTMIGRATIONS.
+ */
 export function ownNodeOf(port: number, info: string, nodes: string, jobs: Reply): OwnNode {
   const view = parseClusterNodes(nodes);
   const own = view.find(({ flags }) => flags.includes("myself"));
@@ -118,19 +127,25 @@ function certificateWarning(info: string): string | undefined {
 }
 
 export class NodeLink {
-  /** Why the last look has failed. */
+  /** The error of the most recent poll of the node that failed. */
   failure: CallFailure | undefined;
-  /** True if an fsync of the node was pending in two looks in a row. */
+  /** True if the node had an fsync pending in two consecutive polls. */
   isSyncSlow = false;
-  /** True if the node last said that its files were damaged repeatedly. */
+  /** True if the node reported in the last poll that its files have been damaged repeatedly. */
   isDiskBad = false;
-  /** Undefined if the node has no heartbeat, as one of an earlier release, or if the box cannot open its page. */
+  /**
+   * The shared memory page through which the node and the box exchange heartbeats. Undefined if the node has none, as
+   * in earlier releases, or if the box cannot open it.
+   */
   page: HeartbeatPage | undefined;
-  /** The node's count of changes at the last look. */
+  /** The node's counter of state changes (`cluster_site_changes`) at the last poll. */
   changeCount = 0;
-  /** The version of the shared configuration, and the key events. A change of either outdates the digests. */
+  /**
+   * The node's shared configuration version and its keyspace notification setting at the last poll. When either
+   * changes, the cached digests are recomputed.
+   */
   private sharedState = "";
-  /** Whether the node's release has the durable mode. The box asks once for each connection. */
+  /** Whether the node's release supports durable mode. The box asks once per connection. */
   private mayBeDurable: boolean | undefined;
   private wasSyncing = false;
   private digested: { readonly digests: OwnNode["digests"]; readonly atMs: number } | undefined;
@@ -142,7 +157,10 @@ export class NodeLink {
     private readonly digest?: (users: string[], settings: string[]) => OwnNode["digests"],
   ) {}
 
-  /** `pid` is the node's process ID, which is needed to open its heartbeat page. */
+  /**
+   * Polls the node's state. Returns "silent" if it gives no usable reply. `pid` is the node's process ID, which is
+   * needed to open its heartbeat page.
+   */
   async look(pid?: number): Promise<OwnNode | "loading" | "silent"> {
     try {
       const client = await this.pool.clientOf(this.place);
@@ -177,7 +195,10 @@ export class NodeLink {
     }
   }
 
-  /** The change that has ended a rest may be a slow fsync. It then counts as the first of the two looks. */
+  /**
+   * Called when a change on a node wakes the box from its heartbeat-only rest. The change may be a slow fsync, so it
+   * counts as the first of the two consecutive polls that `isSyncSlow` requires.
+   */
   suspectSync(): void {
     this.wasSyncing = true;
   }
@@ -198,7 +219,7 @@ export class NodeLink {
     return this.digested.digests;
   }
 
-  /** Rejects on an error reply, too. */
+  /** Sends a command to the node. Rejects if the connection fails or the node replies with an error. */
   async call(...words: string[]): Promise<Reply> {
     return (await this.pool.clientOf(this.place)).call(...words);
   }

@@ -1,6 +1,7 @@
 /**
- * The configuration of a box's nodes. A node's `redis.conf` has the defaults and the site's settings, then includes the
- * operator's `site.conf`, and ends with what follows from the box's options. That end is written anew before each start.
+ * Writes the `redis.conf` of each node of a box. The file begins with the defaults and the site's shared settings, then
+ * includes the operator's `site.conf`, and ends with the directives derived from the box's options. The box regenerates
+ * its part before each start of the node.
  */
 
 import { copyFileSync, existsSync, mkdirSync, writeFileSync } from "node:fs";
@@ -60,15 +61,19 @@ const SITE_TEMPLATE = `# Settings for all nodes of this box, as in redis.conf. E
 # maxmemory-policy allkeys-lru
 `;
 
-/** Only the owner may read it, because passwords belong there. */
+/**
+ * Creates `site.conf` from the template if it is missing. Only its owner may read it, because the operator may put
+ * passwords in it.
+ */
 export function ensureSiteConfig(directory: string): void {
   const path = join(directory, SITE_CONFIG);
   if (!existsSync(path)) writeFileSync(path, SITE_TEMPLATE, { mode: 0o600 });
 }
 
 /**
- * Creates the node's private directory if necessary. Lines that CONFIG REWRITE or the operator has added are kept.
- * Returns a warning for the log if the old file was not as it should be, or if `databases` cannot be followed.
+ * Writes the node's `redis.conf`, and creates its private directory if necessary. Lines added by CONFIG REWRITE or by
+ * the operator are kept. Returns a warning for the log if the old file was damaged or lacks `appendonly`, or if the
+ * `databases` setting cannot be applied.
  */
 export function writeNodeConfig(
   place: NodePlace,
@@ -83,11 +88,13 @@ export function writeNodeConfig(
   ensureSiteConfig(join(place.directory, ".."));
   const old = attempt(() => readConfig(place));
   const isDamaged = old !== undefined && (!hasEnd(old) || old.some(hasZeros));
-  // A later release may have shared a directive that this one lacks. The node reports it as differing.
+  // Skip shared directives that this release does not know, which a box with a newer release may have set. The node
+  // reports them as differing from the shared configuration.
   const settings = Object.entries(share?.settings ?? {}).filter(([name]) => findDirective(name));
   const shared = [...siteDefaults(site), ...linesOf(settings)];
-  // A running node may still have values that were given earlier, and CONFIG REWRITE would store them. So their directives
-  // stay listed.
+  // A running node may still hold values from settings that have since been removed, and CONFIG REWRITE would store
+  // them in its file. Keep those directives in the `GIVEN_MARK` list, so that such lines are dropped before the next
+  // start.
   const earlier = isRunning ? givenIn(old ?? []) : [];
   const given = [
     ...new Set([
@@ -101,7 +108,8 @@ export function writeNodeConfig(
   const own = ownSettings(join(place.directory, ".."), options)?.values ?? {};
   const before = databasesBefore(intact, site);
   const databases = databaseCount(own, before);
-  // These go among the kept lines, so that an earlier release keeps them when it rewrites the file.
+  // Put the `cluster-databases` lines in the preserved part of the file, so that they survive when an earlier release
+  // rewrites it.
   if (isRunning) kept.push(...intact.filter(isDatabasesLine));
   else if (databases > 1 || site.databases !== undefined) {
     if (databases > before && own["cluster-databases"] === undefined)
@@ -147,8 +155,8 @@ export function writeNodeConfig(
     return `${path} was damaged, and is written again. Settings that you had added may be missing; see ${copy}`;
   if ([...given, ...lines.map(directiveOf)].includes("appendonly"))
     return databasesWarning(own, databases);
-  // The box only warns, and does not add the line. The node may have run without it, and would then load an outdated
-  // append-only file.
+  // Only warn about the missing `appendonly yes`, and do not add it back. The node may have been running without it,
+  // and would then load an outdated append-only file.
   return `${path} has lost "appendonly yes". Send CONFIG SET appendonly yes and CONFIG REWRITE to that node`;
 }
 
@@ -157,8 +165,9 @@ function isDatabasesLine(line: string): boolean {
 }
 
 /**
- * Returns the number of a node's databases that may have keys. If site.conf had lowered it, the site's number applies again.
- * A raise counts only once the whole site has it, because clients cannot use it earlier. So a typing error can be undone.
+ * Returns how many of a node's databases may hold keys, which is at least the site's number even if site.conf had
+ * lowered it. An increase counts only once the whole site has it, because clients cannot use the new databases before
+ * that. Until then, a mistyped number can still be corrected.
  */
 function databasesBefore(old: readonly string[], { databases = 1 }: Site): number {
   const stored = Number(splitArguments(old.findLast(isDatabasesLine) ?? "")?.[1]) || 1;
@@ -170,7 +179,10 @@ function raisedFrom(lines: readonly string[]): number | undefined {
   return Number(mark?.slice(RAISED_MARK.length)) || undefined;
 }
 
-/** Returns how many databases clients may use, if `databases` has given this node more than the site had. */
+/**
+ * If the box's `databases` setting has given this node more databases than the site had, returns how many of them
+ * clients may use so far. Otherwise returns undefined.
+ */
 export function usableDatabases(place: NodePlace, site: Site): number | undefined {
   const lines = attempt(() => readConfig(place)) ?? [];
   return raisedFrom(lines) && databasesBefore(lines, site);
@@ -180,12 +192,15 @@ function siteDefaults({ sharesUsers }: Site): string[] {
   return sharesUsers ? ["cluster-shared-users yes"] : [];
 }
 
-/** Returns the lines that apply if neither the site nor the box has another. */
+/**
+ * Returns the default configuration lines of a node. They apply unless the shared configuration or the box's local
+ * settings override them.
+ */
 export function defaultLines(site: Site): string[] {
   return [...DEFAULTS, KEEPS_REPLICA, ...siteDefaults(site)];
 }
 
-/** Returns the users that CONFIG REWRITE has stored. */
+/** Returns the names of the users that CONFIG REWRITE has stored in the node's `redis.conf`. */
 export function storedUserNames(place: NodePlace): string[] {
   const lines = attempt(() => readConfig(place))?.filter((line) => directiveOf(line) === "user");
   return lines?.flatMap((line) => splitArguments(line)?.[1] ?? []) ?? [];
@@ -202,7 +217,7 @@ function hasZeros(line: string): boolean {
 
 /** Returns the intact lines of a damaged file, preceded by the defaults that it has lost. */
 function mended(old: readonly string[]): string[] {
-  // A file that has lost its end may stop in the middle of a line.
+  // A truncated file may stop in the middle of a line, so its last line is dropped.
   const whole = (hasEnd(old) ? old : old.slice(0, -1)).filter((line) => !hasZeros(line));
   const names = whole.map(directiveOf);
   const isLost = (line: string): boolean =>
@@ -211,8 +226,9 @@ function mended(old: readonly string[]): string[] {
 }
 
 /**
- * CONFIG REWRITE also stores what the operator's settings gave at the last start. Such lines are dropped, or a password
- * would stay valid after it was removed from `site.conf`.
+ * Returns the lines of the old `redis.conf` to preserve. CONFIG REWRITE also copies values from the operator's settings
+ * into that file. Such lines are dropped, because otherwise a password would stay valid after it was removed from
+ * `site.conf`.
  */
 function keptLines(old: readonly string[], shared: readonly string[]): string[] {
   const given = [...givenIn(old), ...shared];

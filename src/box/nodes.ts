@@ -1,4 +1,7 @@
-/** The processes of a box's nodes: starts them or takes them over, restarts those that die, and removes the last one. */
+/**
+ * Manages the node processes of a box. It starts them or adopts running ones, restarts those that die, and removes the
+ * highest-numbered node when the keeper no longer needs it.
+ */
 
 import { renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
@@ -46,7 +49,7 @@ export interface NodesModules {
   readonly serverCommand: () => readonly string[];
   readonly secrets: () => Secrets;
   readonly print: (text: string) => void;
-  /** A node has begun to answer, or has ended. */
+  /** Called when a node starts answering or its process exits. */
   readonly onNews: () => void;
 }
 
@@ -55,7 +58,7 @@ interface KeptNode {
   restarter: NodeRestarter;
   /** The node has neither answered nor died since it was started. */
   isNew: boolean;
-  /** The node has answered the last look, even if only to say that it is loading. */
+  /** True if the node answered the last poll, even if only to say that it is loading. */
   answers: boolean;
   /** The log already says that the node does not answer. */
   isReported: boolean;
@@ -86,7 +89,10 @@ export function placesOf(directory: string, ports: Ports, count: number): NodePl
   }));
 }
 
-/** Returns why these nodes cannot listen. A member of a site cannot change its --port, so it gets other advice. */
+/**
+ * Returns why these nodes cannot listen on their ports or socket. The advice in the message depends on `isMember`,
+ * because a box that has joined a site cannot change its --port.
+ */
 export function listenProblem(
   places: readonly NodePlace[],
   isMember: boolean,
@@ -104,7 +110,10 @@ export function portsOf({ port, plainPort, dashboardPort }: BoxOptions, nodes: n
   return { nodes, port, plainPort, dashboardPort };
 }
 
-/** Returns the nodes that may still run although their box does not, or why they are not known. */
+/**
+ * For a box that is not running, returns the locations of its nodes, which may still be running, and the login for
+ * them. Returns an error text if the box's file cannot be used.
+ */
 export function leftNodes(directory: string): { places: NodePlace[]; login: Login } | string {
   const file = readBoxFile(directory);
   const traces = isDamaged(directory) ? readTraces(directory) : undefined;
@@ -117,25 +126,31 @@ export function leftNodes(directory: string): { places: NodePlace[]; login: Logi
   };
 }
 
-/** Returns a clause about a node that runs, but does not answer. */
+/** Explains why a running node does not answer, as a phrase to print after the node's name. */
 function silenceOf({ failure }: NodeLink, { pid, logPath }: NodeProcess): string {
   return suspension(pid) ?? `runs, but ${failure?.message}; see ${logPath}`;
 }
 
 export class BoxNodes {
-  /** The last process of each node, by port. */
+  /** The most recent process of each node, by port. It may have exited. */
   readonly processes = new Map<number, NodeProcess>();
   private readonly kept = new Map<number, KeptNode>();
-  /** Processes that an earlier box has started, perhaps with other options. An entry is removed if the options agree. */
+  /**
+   * Node processes adopted from an earlier box process, which may have started them with different options. An entry is
+   * removed once the node is found to match the current options.
+   */
   private readonly adopted = new WeakMap<NodeProcess, "unchecked" | "outdated">();
   private record: BoxRecord | undefined;
-  /** The box's own settings, from the last time that they were valid. */
+  /** The box's local settings, as they were when they were last read without an error. */
   private own: OwnSettings = { values: {}, userNames: [] };
   private share: NodeShare | undefined;
   private readonly teller = new Teller();
   private readonly disk: DiskWatch;
   private diskTrouble: string | undefined;
-  /** True while the orders limit the growth of the primaries, by a figure that each round must renew. */
+  /**
+   * True while the box limits how much its primaries' memory may grow (`roomBytes`). That limit must be recomputed in
+   * every round.
+   */
   private isRoomLimited = false;
   private stopping: NodeStop | undefined;
 
@@ -167,7 +182,7 @@ export class BoxNodes {
     return [...this.kept.values()].flatMap(({ link, answers }) => (answers ? link : []));
   }
 
-  /** Starts the nodes that the record adds. The record must be saved first. */
+  /** Applies a new record of the box, and starts any nodes that it adds. The record must already be saved. */
   follow(record: BoxRecord): void {
     const before = this.record?.nodeCount ?? 0;
     if (this.record === undefined) this.deleteRemoved();
@@ -201,14 +216,20 @@ export class BoxNodes {
       attempt(() => writeNodeConfig(place, this.options, this.site, this.share, true));
   }
 
-  /** Returns what the files of this box and of its nodes define by themselves. */
+  /**
+   * Returns the settings and users defined locally, in the files of this box and its nodes, as opposed to the shared
+   * configuration.
+   */
   readOwn(): OwnSettings {
     this.own = ownSettings(this.directory, this.options) ?? this.own;
     const stored = [...this.kept.values()].flatMap(({ link }) => storedUserNames(link.place));
     return { ...this.own, userNames: [...this.own.userNames, ...stored] };
   }
 
-  /** Returns why the nodes could not load their keys after a restart with the box's present settings. */
+  /**
+   * Returns an error text if a restart with the box's current settings would remove a database in which a node has
+   * keys.
+   */
   async databasesProblem(): Promise<string | undefined> {
     const { values } = this.readOwn();
     const problems = this.answering.map(async (link) => {
@@ -228,7 +249,8 @@ export class BoxNodes {
     const nodes: OwnNode[] = [];
     const absent: AbsentNode[] = [];
     const looks = [...this.kept].map(async ([port, node]) => {
-      // Another program may listen on the port of a node that does not run.
+      // Poll only nodes whose process is running, because another program may be listening on the port of a stopped
+      // node.
       const process = this.running.find(({ place }) => place.port === port);
       const seen = process === undefined ? "silent" : await node.link.look(process.pid);
       node.answers = seen !== "silent";
@@ -254,7 +276,10 @@ export class BoxNodes {
     return { nodes, absent, diskTrouble: this.lookAtDisk(nodes), changeCount: this.changeCount };
   }
 
-  /** See `Look.changeCount`. */
+  /**
+   * The sum of the nodes' change counters, or undefined if the nodes must be polled in every round. See
+   * `Look.changeCount`.
+   */
   private get changeCount(): number | undefined {
     const links = this.answering;
     const needsRounds =
@@ -270,14 +295,15 @@ export class BoxNodes {
   }
 
   /**
-   * Stops an adopted node whose ports or rules of access differ from the options, so that it is started again with them. That
-   * also disconnects the clients of a login that the operator has removed. Returns true for such a node.
+   * Stops an adopted node whose ports or access settings differ from the box's options, so that it is restarted with
+   * the right ones. That also disconnects clients whose login the operator has removed. Returns true if the node is
+   * outdated.
    */
   private async endIfOutdated(link: NodeLink, process: NodeProcess): Promise<boolean> {
     if (this.adopted.get(process) !== "unchecked") return this.adopted.has(process);
     const wanted = accessDirectives(this.options, link.place.port, this.site.isEncrypted === true);
     const reply = await link.call("CONFIG", "GET", ...Object.keys(wanted)).catch(() => undefined);
-    // The next round asks again.
+    // The node did not reply, so the check is repeated in the next round.
     if (reply === undefined) return false;
     const names = outdatedDirectives(wanted, reply);
     if (names.length === 0) {
@@ -304,7 +330,10 @@ export class BoxNodes {
     return trouble ?? (failing && `cannot write the files of node ${failing.port}`);
   }
 
-  /** Passes the outlook and the orders to the nodes that answer. `seen` are their reports. */
+  /**
+   * Sends the keeper's status (`outlook`) and the box's orders to each node that answers. `seen` holds the nodes'
+   * latest reports.
+   */
   tell(outlook: Outlook, orders: SiteOrders, seen: readonly NodeReport[], freeBytes: number): void {
     if (this.record === undefined) return;
     const { databases } = this.site;
@@ -330,28 +359,29 @@ export class BoxNodes {
   }
 
   /**
-   * Logs once that a running node does not answer. A lost or failed connection is skipped: it means that the process
-   * starts or has ended, which is logged elsewhere.
+   * Logs once that a running node does not answer. Lost or failed connections are not logged here: they mean that the
+   * process is starting or has exited, which is logged elsewhere.
    */
   private explainSilence(node: KeptNode, process: NodeProcess): void {
     const { failure } = node.link;
     if (node.isReported || failure === undefined) return;
     if (failure.code === "unreachable" || failure.code === "lost") return;
-    // A node that is starting may be slow.
+    // A node that is still starting may just be slow, so report it only if it has replied with an error.
     if (node.isNew && failure.code !== "refused") return;
     node.isNew = false;
     node.isReported = true;
     this.modules.print(`Node ${process.name} ${silenceOf(node.link, process)}`);
   }
 
-  /** Stops a node and deletes its directory. If that fails, it throws, and the node continues. */
+  /** Stops a node and deletes its directory. On failure this throws, and the box keeps running the node. */
   async remove(port: number): Promise<void> {
     const node = this.kept.get(port)!;
     const { place } = node.link;
     node.restarter.stop();
     try {
       const running = this.running.filter((each) => each.place.port === port);
-      // The wait is limited, because no box can take a step until this one ends, and the node may hang on its disk.
+      // Limit the wait, because the node may hang on its disk, and no box can make another change to the cluster until
+      // this removal has finished.
       const stopped = new NodeStop(running, () => undefined, this.login).run();
       if (!(await Promise.race([stopped, setTimeout(STOPPED_WITHIN_MS, false, { ref: false })]))) {
         throw new Error("the node does not stop; see its log");
@@ -369,7 +399,7 @@ export class BoxNodes {
     this.deleteRemoved();
   }
 
-  /** Returns false when some are still running because they cannot save. */
+  /** Stops all nodes. Returns false if some are still running because they cannot save their data. */
   async stop(): Promise<boolean> {
     for (const { restarter, link } of this.kept.values()) {
       restarter.stop();
@@ -378,7 +408,8 @@ export class BoxNodes {
     this.stopping = new NodeStop(this.running, this.modules.print, this.record && this.login);
     const isStopped = await this.stopping.run();
     if (!isStopped || this.record?.site.isEncrypted) return isStopped;
-    // CONFIG REWRITE may have stored `cluster-secret-tls`, with which an earlier release could not start.
+    // Regenerate the nodes' configuration files. CONFIG REWRITE may have stored `cluster-secret-tls` in them, which
+    // would prevent an earlier release from starting after a downgrade.
     for (const { place } of this.processes.values())
       attempt(() => writeNodeConfig(place, this.options, this.site));
     return isStopped;
@@ -438,7 +469,8 @@ export class BoxNodes {
     };
     const command = this.modules.serverCommand();
     const words = argumentsOf(this.directory, options, place.port);
-    // This is passed as an argument, because an earlier release could not start with it in redis.conf.
+    // Pass this directive as an argument, because an earlier release would refuse to start if it found it in
+    // redis.conf.
     if (!site.isEncrypted) words.push("--cluster-secret-tls", "accept");
     return NodeProcess.start(place, command, words, this.usualCount, variables);
   }

@@ -1,10 +1,16 @@
-/** How a box was asked to run: the options of `atoll up --join`. */
+/** The parsed options of `atoll up --join`, and the layout of a box's ports. */
 import { busPortIncrement } from "../cluster/limits.ts";
 import type { BoxSettings } from "../keeper/report.ts";
 
-/** The distance from the first client port to the port on which boxes talk, which is just below the first bus port. */
+/**
+ * The offset from a box's first client port to the port on which boxes talk to each other. That port is just below the
+ * first cluster bus port.
+ */
 export const BOX_PORT_DISTANCE = busPortIncrement - 1;
-/** The length of each range of ports that a box should have to itself. */
+/**
+ * How many consecutive ports should be reserved for a box in each of its port ranges (client ports, bus ports and so
+ * on).
+ */
 export const PORTS_PER_BOX = 10;
 
 export interface PlainSocket {
@@ -12,19 +18,22 @@ export interface PlainSocket {
   readonly path: string;
   readonly permissions: number;
   readonly group: string | undefined;
-  /** The user of the site as whom the socket's clients are logged in. */
+  /** The ACL user that clients of the socket are automatically logged in as. */
   readonly user: string | undefined;
 }
 
 export interface BoxOptions extends BoxSettings {
   readonly secretFile: string;
-  /** Undefined: all addresses of the machine. */
+  /** The address to listen on. Undefined means all addresses of the machine. */
   readonly bind: string | undefined;
   readonly plainPort: number | undefined;
   readonly plainSocket?: PlainSocket | undefined;
-  /** The user as whom clients of the plain ports are logged in if they connect over the loopback interface. */
+  /**
+   * The ACL user that clients are automatically logged in as when they connect to a plain port over the loopback
+   * interface.
+   */
   readonly loopbackUser?: string | undefined;
-  /** 0: the dashboard is off. */
+  /** The first dashboard port. 0 disables the dashboard. */
   readonly dashboardPort: number | undefined;
   readonly probePort?: number | undefined;
   readonly sentinelPort?: number | undefined;

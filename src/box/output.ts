@@ -1,4 +1,4 @@
-/** What a box prints, and the texts that `atoll status`, `restart` and `leave` share with it. */
+/** Formats a box's log and terminal output. `atoll status`, `restart` and `leave` reuse some of these texts. */
 
 import { join } from "node:path";
 import { addressText, splitAddress } from "../base/net/address.ts";
@@ -30,7 +30,10 @@ export function outlookText({ state, text }: Outlook): string {
   return `${state}: ${text}`;
 }
 
-/** Returns no line for a healthy site, whose summary says so. */
+/**
+ * Returns a line that says why the site is at risk or down. A healthy site gets no line, because the summary already
+ * says that it is healthy.
+ */
 export function healthLines(health: Health | undefined): string[] {
   if (health === undefined || health.level === "healthy") return [];
   return [`${health.level.replace("-", " ")}: ${health.reason}`];
@@ -45,7 +48,7 @@ export function summaryOf(outlook: Outlook, boxes: readonly BoxLine[]): string {
   return `cluster ${cluster} | ${describeRoles(primaries, replicas)} | ${outlookText(outlook)}`;
 }
 
-/** Returns how to connect, and which ports to open. */
+/** Returns lines that tell the operator how to connect, and which firewall ports to open. */
 export function adviceOf(
   options: BoxOptions,
   record: BoxRecord | undefined,
@@ -108,7 +111,10 @@ export function protectionLines(
   return [`Encryption       ${state}`];
 }
 
-/** Shows a text that changes: in place on a terminal, and otherwise as a line for each change. */
+/**
+ * Displays a changing status message. On a terminal it is updated in place; otherwise each change is printed as a new
+ * line.
+ */
 export class Progress {
   private readonly line: StatusLine;
   private last = "";
@@ -148,7 +154,7 @@ export class BoxOutput {
     modules: Pick<UpModules, "write" | "writeToFile" | "columns">,
   ) {
     const { write, writeToFile, columns } = modules;
-    // The journal and Docker add the time themselves.
+    // Add timestamps only when writing to a file, because the systemd journal and Docker add their own.
     const stamp = (): string => (writeToFile ? `${new Date().toISOString()} ` : "");
     this.progress = new Progress({ write: writeToFile ?? write, columns }, stamp);
   }
@@ -168,7 +174,10 @@ export class BoxOutput {
     if (warning !== undefined) this.log(warning);
   }
 
-  /** Logs each change of the verdict, once the cluster has been served. Before that, the outlook already says what is wrong. */
+  /**
+   * Logs each change of the site's health, starting when the cluster first serves clients. Before that, the status line
+   * already says what is wrong.
+   */
   showHealth(health: Health): void {
     const [verdict = ""] = healthLines(health);
     if (!this.hasAdvised || verdict === this.verdict) return;
@@ -176,7 +185,10 @@ export class BoxOutput {
     this.log(`The site is ${verdict || "healthy again"}.`);
   }
 
-  /** `advice` is printed once, when the cluster is served. */
+  /**
+   * Updates the status line. The connection instructions (`advice`) are printed once, when the cluster first serves
+   * clients.
+   */
   show(outlook: Outlook, boxes: readonly BoxLine[], advice: () => readonly string[]): void {
     const isWhole =
       outlook.state !== "forming" &&

@@ -1,4 +1,7 @@
-/** The names in a box's directory. Each node has a directory there, with its port as the name. */
+/**
+ * The names of the files in a box's directory, for the box and the command-line tools. Each node has a subdirectory
+ * there, named after its port.
+ */
 
 import { existsSync, statSync } from "node:fs";
 import { join } from "node:path";
@@ -6,19 +9,22 @@ import { codeOf } from "../io/system-error.ts";
 import { BOX_SOCKET } from "../resp/site-orders.ts";
 
 export const BOX_FILE = "atoll-box.json";
-/** The output of a box that runs in the background. */
+/** The log file of a box that runs in the background. */
 export const BOX_LOG = "atoll-box.log";
 export const SITE_CONFIG = "site.conf";
 
 /** The directory of the box that the Debian package runs. */
 export const SERVICE_DIRECTORY = "/var/lib/atoll/site";
 
-/** A box that has not joined a site yet has no box file, so its socket counts, too. */
+/**
+ * Returns true if the directory belongs to a box. The control socket is enough, because a box has no `atoll-box.json`
+ * until it has joined a site.
+ */
 export function holdsBox(directory: string): boolean {
   return [BOX_FILE, BOX_SOCKET].some((name) => existsSync(join(directory, name)));
 }
 
-/** Returns what to do if this user may not look into the directory. */
+/** Returns an error text with advice if the current user lacks permission to access the directory. */
 export function accessProblem(directory: string): string | undefined {
   try {
     statSync(join(directory, BOX_FILE));

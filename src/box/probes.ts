@@ -1,15 +1,23 @@
-/** `--probe-port`: the box's own `/healthz` and `/readyz`. Unlike those of its nodes, they answer from its start. */
+/**
+ * Serves the box's own `/healthz` and `/readyz` on `--probe-port`. Unlike the HTTP endpoints of its nodes, these answer
+ * as soon as the box starts.
+ */
 import type { Socket } from "bun";
 import { headLines, monitoringRoute } from "../io/http/response.ts";
 import { listenOnAll } from "../io/net/listen.ts";
 import { throwIfBug } from "../io/net/socket.ts";
 
-/** Beyond this number the oldest connection is closed, so idle ones cannot keep a probe out. */
+/**
+ * The maximum number of connections. Beyond it the oldest is closed, so that idle connections cannot lock out a probe.
+ */
 const linksMax = 16;
 const requestBytesMax = 8192;
 const requestSecondsMax = 8;
 
-/** `problem` returns why the box is not ready. Returns the function that closes the port, or why it cannot be opened. */
+/**
+ * Opens the probe port. Returns a function that closes it, or an error text if it cannot be opened. The `problem`
+ * callback returns why the box is not ready.
+ */
 export function serveProbes(
   bind: string | undefined,
   port: number,

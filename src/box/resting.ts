@@ -1,6 +1,7 @@
 /**
- * What a box does between two rounds while it rests (`src/keeper/rest.ts`). This is nearly all the work of a healthy box, and
- * it runs with cold caches, so it uses one timer and no promise.
+ * The heartbeat loop that a box runs instead of full rounds while nothing changes (a "rest", see `src/keeper/rest.ts`).
+ * This is nearly all the work of a healthy box, and it runs with cold CPU caches, so it uses a single timer and no
+ * promises.
  */
 import type { Keeper } from "../keeper/core.ts";
 import { essenceOf } from "../keeper/report.ts";
@@ -11,19 +12,23 @@ export interface RestModules {
   readonly keeper: Keeper;
   readonly nodes: BoxNodes;
   readonly peers: Peers;
-  /** Does the box's own periodic work. Returns true if that has found a reason for a round. */
+  /** Does the box's periodic housekeeping. Returns true if it has found something that requires a full round. */
   readonly housekeep: (nowMs: number) => boolean;
   readonly wake: () => void;
 }
 
-/** Exchanges heartbeats until it has called `wake`, or until the returned function is called. */
+/**
+ * Exchanges heartbeats until a full round is needed, and then calls `wake`. Returns a function that stops the
+ * heartbeats earlier.
+ */
 export function startHeartbeats(modules: RestModules): () => void {
   const { keeper, nodes, peers, housekeep, wake } = modules;
   const { rest } = keeper;
   const links = nodes.answering;
   let uplink = keeper.uplink.report;
 
-  // The uplink's tool is the only part of the box that changes the report between rounds.
+  // Watch the uplink's status, because the uplink process is the only part of the box that changes the box's report
+  // between rounds.
   const hasUplinkChanged = (): boolean => {
     const before = uplink;
     uplink = keeper.uplink.report;
@@ -34,7 +39,7 @@ export function startHeartbeats(modules: RestModules): () => void {
     const startMs = performance.now();
     if (housekeep(startMs) || nodes.hasDiskTrouble(startMs) || hasUplinkChanged()) return false;
     peers.readHeartbeats();
-    // A hanging disk may have held up the checks above.
+    // Read the clock again, because a hanging disk may have delayed the checks above.
     const nowMs = performance.now();
     const wallOffsetMs = Date.now() - nowMs;
     let ageMs = 0;

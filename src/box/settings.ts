@@ -1,7 +1,7 @@
 /**
- * The operator's settings for the nodes of a box: `site.conf`, and the options after "--". The box checks them itself,
- * because a new box starts its nodes only when all boxes are there, and a restart must not stop nodes that could not start
- * again.
+ * Reads and validates the operator's local settings for the nodes of a box: `site.conf`, and the options after "--".
+ * The box validates them up front, because a new box starts its nodes only when all boxes are present, and because a
+ * restart must not stop nodes that could not start again.
  */
 
 import { existsSync, readFileSync } from "node:fs";
@@ -42,7 +42,10 @@ const PEER_CHECKS = /^tls-(?:auth-clients|ca-cert|client-|expected-peer)/;
 const NO_PEER_CHECKS =
   "the clients of a site log in by password, and its nodes trust only --secret-file";
 
-/** Directives that would break the site, each with what to do instead. */
+/**
+ * Directives that the operator may not set because they would break the site. Each maps to the reason, or to what to
+ * use instead.
+ */
 const RESERVED: ReadonlyMap<string, string> = new Map([
   ...["port", "dir", "bind"].map((name) => [name, `use --${name} of atoll up`] as const),
   ["bind-source-addr", "use --bind of atoll up"],
@@ -89,7 +92,7 @@ export function directiveOf(line: string): string {
   return splitArguments(line.trim())?.[0]?.toLowerCase() ?? "";
 }
 
-/** Returns why nobody but the box may set this directive. */
+/** If the directive is reserved for the box, returns the explanation for the operator. Otherwise returns undefined. */
 export function reservation(name: string): string | undefined {
   return RESERVED.get(name);
 }
@@ -122,7 +125,8 @@ function readSettings(directory: string, options: BoxOptions): Settings | string
   const environment: ConfigEnvironment = {
     ...real,
     changeDirectory: success,
-    // The directories of the box and of the node may not exist yet.
+    // Accept a log file in the box's or the node's directory without checking it, because those directories may not
+    // exist yet.
     logFileFault: (path) => {
       const file = resolve(nodeDirectory, path);
       const isOwn = [nodeDirectory, dirname(nodeDirectory)].includes(dirname(file));
@@ -230,7 +234,7 @@ export function settingsProblem(
         tlsProblem(read, resolve(directory, String(options.port))));
 }
 
-/** Loads the certificates and algorithms as a node would. */
+/** Loads the TLS certificates and algorithms as a node would, and returns an error text if that fails. */
 function tlsProblem({ settings, names }: Settings, nodeDirectory: string): string | undefined {
   if (!names.some((name) => name.includes("tls-"))) return undefined;
   for (const name of fileDirectives)
@@ -271,7 +275,10 @@ function sentinelPortClash(httpPort: number, options: BoxOptions): string | unde
   return `the box needs port ${sentinelPort} for something else; choose another --sentinel-port`;
 }
 
-/** Returns the options for the node on this port. Throws if the settings have become wrong since the box has started. */
+/**
+ * Returns the command-line arguments for the node on this port. Throws if the local settings have become invalid since
+ * the box started.
+ */
 export function argumentsOf(directory: string, options: BoxOptions, port: number): string[] {
   const read = readSettings(directory, options);
   if (typeof read === "string") throw new Error(read);
@@ -280,7 +287,10 @@ export function argumentsOf(directory: string, options: BoxOptions, port: number
   return [...options.serverArguments, ...own, ...accessArguments(options, port)];
 }
 
-/** Returns true if the password of `default` does not follow from the secret. */
+/**
+ * Returns true if the box's local settings give the user `default` a password, or disable it, instead of using the
+ * password derived from the site's secret.
+ */
 export function hasOwnPassword(options: BoxOptions): boolean {
   const read = readSettings(options.directory, options);
   if (typeof read === "string") return false;
@@ -305,7 +315,10 @@ export interface OwnSettings {
   readonly userNames: readonly string[];
 }
 
-/** Returns undefined if the settings have become wrong since the box has started. */
+/**
+ * Returns the directives and users in the box's local settings, or undefined if those have become invalid since the box
+ * started.
+ */
 export function ownSettings(directory: string, options: BoxOptions): OwnSettings | undefined {
   const read = readSettings(directory, options);
   if (typeof read === "string") return undefined;
@@ -323,7 +336,10 @@ export function givenDirectives(directory: string, options: BoxOptions): readonl
   return typeof read === "string" ? [] : read.names;
 }
 
-/** Returns a line for each of the box's own settings that has no effect. A new box has no record. */
+/**
+ * Returns a warning for each of the box's local settings that has no effect. `record` is undefined for a box that has
+ * not joined a site yet.
+ */
 export function settingsWarnings(
   directory: string,
   options: BoxOptions,

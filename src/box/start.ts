@@ -1,4 +1,7 @@
-/** `atoll up --join`: checks everything that can be checked before the box runs. `box.ts` does the rest. */
+/**
+ * The entry point of `atoll up --join`. It checks the directory, secret, settings and ports, and then runs the box
+ * (`box.ts`).
+ */
 import { resolve } from "node:path";
 import { attempt, messageOf } from "../base/attempt.ts";
 import { PORT_MAX } from "../base/net/ip.ts";
@@ -36,7 +39,8 @@ export async function startBox(given: BoxOptions, modules: UpModules): Promise<n
   const hasDamage = isDamaged(directory);
   const options = { ...given, former: hasDamage ? readTraces(directory) : undefined };
   const isMember = (early ?? options.former) !== undefined;
-  // A member skips the disk probe. It must start even with a full disk, because its nodes may still run or serve reads.
+  // A box that already belongs to a site skips the disk probe. It must start even with a full disk, because its nodes
+  // may still be running or able to serve reads.
   const problem =
     settingsProblem(directory, options, early?.site) ??
     (isMember ? undefined : probeDisk(directory));
@@ -68,14 +72,18 @@ export async function startBox(given: BoxOptions, modules: UpModules): Promise<n
   return typeof outcome === "number" ? outcome : fail(modules, outcome.runAgain());
 }
 
-/** Returns the record, undefined for a new box, or why the box cannot start. The caller holds the lock. */
+/**
+ * Does the startup checks and writes that need the directory's lock, which the caller holds. Returns the stored record,
+ * undefined for a new box, or an error text.
+ */
 function prepare(directory: string, options: BoxOptions): BoxRecord | string | undefined {
   const record = matchFolder(directory, options);
   if (typeof record === "string") return record;
   try {
     const problem = portsProblem(directory, options, record);
     if (problem !== undefined) return problem;
-    // Only a new box creates site.conf here. A member does so when it starts a node, because its disk may be full now.
+    // Only a new box creates site.conf here. An existing member's disk may be full, which must not stop the box, so it
+    // creates the file when it starts a node.
     if ((record ?? options.former) === undefined) ensureSiteConfig(directory);
   } catch (error) {
     return `cannot write to ${directory}: ${messageOf(error)}`;
@@ -112,7 +120,10 @@ function portsProblem(
   );
 }
 
-/** For a box that has left its site: stops nodes that still run, because the box may have been killed before it stopped them. */
+/**
+ * Handles the start of a box that has already left its site. It stops any nodes that are still running, because the box
+ * may have been killed before it could stop them.
+ */
 async function endAgain(
   directory: string,
   options: BoxOptions,

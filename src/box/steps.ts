@@ -27,9 +27,12 @@ const KNOWN_WITHIN_MS = 3000;
 const SILENCE_MS_MAX = 10_000;
 const RELEASED_WITHIN_MS = 5000;
 const POLLS_PER_LOOK = 20;
-/** Enough for the 256 MB of one step at 1 Mbit/s. */
+/** The timeout for a slot migration. It is enough to transfer the 256 MB of one keeper step at 1 Mbit/s. */
 const MOVED_WITHIN_MS = 3_600_000;
-/** The node abandons a manual failover after its timeout, but may still win an election that began just before. */
+/**
+ * How long to wait for a manual failover. The node gives up after its own timeout, but may still win an election that
+ * began just before, hence the margin.
+ */
 const PROMOTED_WITHIN_MS = manualFailoverTimeoutMs + 3000;
 
 /** Resolves when the step has ended, with the reason if it has failed. */
@@ -45,8 +48,9 @@ export async function takeStep(step: NodeStep, modules: StepModules): Promise<st
 }
 
 /**
- * Reads the node's state, and waits until it knows the other node of the step. A new node needs a moment for that, and a
- * failed step is retried only after a long pause.
+ * Polls the local node until it knows the step's other node (the primary to replicate, or the migration target), and
+ * returns its state. A new node needs a moment to learn of the others, and a failed step would be retried only after a
+ * long pause.
  */
 async function lookFor(step: NodeStep, link: StepModules["link"]): ReturnType<NodeLink["look"]> {
   const otherId =
@@ -125,7 +129,7 @@ async function move(
   await link.call("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", ...rangeWords(slots), "NODE", targetId);
   const deadlineMs = performance.now() + MOVED_WITHIN_MS;
   for (let polls = 1; ; polls++) {
-    // The job continues while a busy node does not reply.
+    // Keep asking for a while, because the migration continues even when the node is too busy to reply.
     let list: Map<string, string>[] | undefined;
     const isAnswered = async (): Promise<boolean> => {
       list = await jobs().catch(() => undefined);
@@ -136,8 +140,8 @@ async function move(
     if (job === undefined) return "the node has restarted";
     if (job.get("state") === "success") return undefined;
     if (!isRunningJob(job)) return job.get("message") || job.get("state");
-    // A job ends by itself when its target is marked as failed. If only the link to the target is broken, the box must
-    // cancel it.
+    // A migration aborts by itself when the cluster marks its target as failed. If only the link between source and
+    // target is broken, the box must cancel it.
     const node = polls % POLLS_PER_LOOK === 0 ? await link.look() : "silent";
     const isCut =
       typeof node === "object" && node.view.some((line) => line.id === targetId && isFailing(line));

@@ -1,4 +1,7 @@
-/** What a box tells its nodes with CLUSTER KEEPER: the outlook, and its orders. */
+/**
+ * Sends CLUSTER KEEPER from a box to its nodes. The command carries the keeper's status (`Outlook`) and the box's
+ * instructions (`SiteOrders`), such as memory shares and the shared configuration.
+ */
 
 import { sharesFor } from "../io/process/machine-memory.ts";
 import type { Outlook } from "../keeper/effects.ts";
@@ -11,8 +14,8 @@ import { type SiteOrders, wordsOfOrders } from "../resp/site-orders.ts";
 import type { NodeLink } from "./look.ts";
 
 /**
- * Unchanged orders are repeated after this time. It is just below the pause between idle rounds, so each of them repeats the
- * orders.
+ * The box resends unchanged orders to a node after this time. It is just below the interval between idle rounds, so
+ * that every such round resends them.
  */
 const TELL_EVERY_MS = 900;
 
@@ -26,9 +29,10 @@ export function usualNodeCount({ shape, members, seats, wasWhole }: Site): numbe
 }
 
 /**
- * Each node gets the share of memory that it would have with the usual number of nodes, so an extra copy for a missing box
- * does not shrink the others. With extra copies, the shares add up to more than the machine has. So `roomBytes` then limits
- * each primary's growth to its part of the free memory.
+ * Returns the memory limits for the box's nodes. Each node gets the share that it would have with the usual number of
+ * nodes, so an extra replica that stands in for a missing box does not shrink the others. With such extra replicas the
+ * shares add up to more than the machine has, so `roomBytes` then limits each primary's growth to its part of the free
+ * memory.
  */
 export function memoryOrders(
   nodes: readonly NodeReport[],
@@ -45,7 +49,10 @@ export function memoryOrders(
 export class Teller {
   private readonly told = new WeakMap<NodeLink, { readonly text: string; readonly atMs: number }>();
 
-  /** Tells a node what has changed, or repeats it before it is stale. `seen` is undefined while the node loads its data. */
+  /**
+   * Sends the status and orders to a node if they have changed, or if they must be repeated before they expire. `seen`
+   * is the node's report, which is undefined while it loads its data.
+   */
   tell(
     link: NodeLink,
     seen: NodeReport | undefined,
@@ -69,7 +76,8 @@ export class Teller {
     const last = this.told.get(link);
     if (text === last?.text && nowMs < last.atMs + TELL_EVERY_MS) return;
     this.told.set(link, { text, atMs: nowMs });
-    // After a crash and an upgrade, a box may take over running nodes of release 0.1.0. They know neither orders nor "idle".
+    // After a crash and an upgrade, a box may adopt running nodes of release 0.1.0. Their CLUSTER KEEPER accepts
+    // neither orders nor the state "idle".
     const isOld = seen !== undefined && seen.site === undefined;
     const state = isOld && outlook.state === "idle" ? "waiting" : outlook.state;
     const lacksShare = share !== undefined && seen?.site?.configVersion !== share.version;

@@ -1,4 +1,7 @@
-/** Runs `atoll uplink` in a process of its own when that is this box's duty, and tells the box's nodes how the uplink is doing. */
+/**
+ * Runs `atoll uplink` as a child process when the keeper has chosen this box for it, and reports the uplink's status to
+ * the box's nodes.
+ */
 
 import { resolve } from "node:path";
 import { attempt } from "../base/attempt.ts";
@@ -19,14 +22,14 @@ import { parseText } from "./share/text.ts";
 const LINE_BYTES_MAX = 4096;
 const EARLY_LINES_MAX = 50;
 /**
- * Nodes get a new state, a loss or a warning at once. They get the other figures with the first round after this time, which
- * also reaches a node that has restarted.
+ * How often the uplink's statistics are resent to the nodes, in the first round after this interval. That also updates
+ * a node that has restarted. A change of state, a data loss or a warning is sent immediately.
  */
 const TELL_EVERY_MS = 5000;
 
 interface Run {
   readonly task: UplinkDuty["task"];
-  /** What the tool has said about its arguments or files. */
+  /** The error about its arguments or files with which the uplink process refused to start. */
   refusal?: string;
   /** Log lines are held until the first report, so that a tool that cannot start does not log the same error at each attempt. */
   earlyLines: string[] | undefined;
@@ -36,7 +39,10 @@ export class BoxUplink {
   private words: readonly string[] = [];
   private readonly runner: ToolRunner;
   private run: Run | undefined;
-  /** Nodes may show an uplink that is none of the site's, so only a box that has had one makes them forget it. */
+  /**
+   * True once this box has seen an uplink configured. Only then does it send UPLINK FORGET, because its nodes may be
+   * showing the status of an uplink that the site does not manage.
+   */
   private hadUplink = false;
   private readonly told = new WeakMap<NodeLink, { readonly text: string; readonly atMs: number }>();
 
@@ -49,7 +55,7 @@ export class BoxUplink {
     this.runner = new ToolRunner(startTool);
   }
 
-  /** For `atoll status`. */
+  /** The line about the uplink that `atoll status` prints. Empty if no uplink is configured. */
   get lines(): string[] {
     const { duty } = this;
     if (this.words.length === 0) return [];
@@ -58,7 +64,10 @@ export class BoxUplink {
     return [`Uplink           ${way}; ${standing ? uplinkText(standing) : "starting"}`];
   }
 
-  /** `text` is the site's shared configuration. */
+  /**
+   * Applies the uplink settings in `text`, the site's shared configuration. If they have changed, the running uplink
+   * process is stopped.
+   */
   follow(text: string): void {
     const words = uplinkWords(parseText(text).settings);
     if (Bun.deepEquals(words, this.words)) return;
@@ -68,7 +77,10 @@ export class BoxUplink {
     this.duty.follow(words.length > 0);
   }
 
-  /** Starts or ends the tool. `port` returns that of a node of this box. */
+  /**
+   * Starts or stops the uplink process to match the keeper's decision. `port` returns the port of a local node for it
+   * to connect to.
+   */
   act(port: () => number): void {
     const { task } = this.duty;
     if (task === this.run?.task) return;
@@ -93,7 +105,7 @@ export class BoxUplink {
     });
   }
 
-  /** `links` lead to the nodes that answer. */
+  /** Sends the uplink's status to the local nodes. `links` returns the connections to those that answer. */
   tell(links: () => readonly NodeLink[]): void {
     if (!this.hadUplink) return;
     const nowMs = performance.now();
@@ -105,7 +117,8 @@ export class BoxUplink {
       this.told.set(link, { text, atMs: nowMs });
       const words = standing ? ["REPORT", ...wordsOfUplink(standing)] : ["FORGET"];
       link.call("UPLINK", ...words).catch((error) => {
-        // A node of an earlier release lacks the command.
+        // Retry in the next round, unless the node replied with an error: nodes of earlier releases do not have the
+        // UPLINK command.
         if (CallFailure.from(error).code !== "refused") this.told.delete(link);
       });
     }

@@ -1,11 +1,14 @@
-/** The steps from the shards as they are to their placement. A copy is given up only when all wanted ones are ready. */
+/**
+ * Finds the next step that brings the shards closer to their planned placement, for the rules in `decide.ts`. A replica
+ * is dropped only when all planned copies of its shard are in sync.
+ */
 import { assert } from "../base/assert.ts";
 import { nodesPerBoxMax } from "./limits.ts";
 import { isLive, type Placed } from "./placement.ts";
 import type { Box, BoxNode, Replica, Survey } from "./survey.ts";
 import { type Task, task, type Wait, wait } from "./verdict.ts";
 
-/** Returns true if the node has nothing to lose, and no other node depends on it. */
+/** Returns true if the node is an empty primary without replicas, so that it can be reused or removed. */
 export function isFree(survey: Survey, node: BoxNode): boolean {
   const isEmpty = node.slots.length === 0 && !node.hasKeys && !node.hasOpenSlots;
   return isEmpty && node.primaryId === undefined && survey.followersOf(node.id).length === 0;
@@ -16,7 +19,10 @@ export function release({ box, port, primaryId, shown }: Replica): Task {
 }
 
 export class Arrangement {
-  /** A new shard has the first free node of its box, if there is one. */
+  /**
+   * The shards with their planned placement. A new shard gets the first unused node on its `home` box as its primary,
+   * if there is one.
+   */
   readonly shards: readonly Placed[];
   private free: readonly BoxNode[];
 
@@ -34,14 +40,14 @@ export class Arrangement {
     });
   }
 
-  /** Adds a replica to a shard with slots that has too few. */
+  /** Returns the next step towards adding a replica to a shard that owns slots and has too few replicas. */
   protect(): Task | Wait | undefined {
     return this.addCopy(
       this.shards.filter((shard) => this.lacksReplica(shard) && shard.primary?.slots.length),
     );
   }
 
-  /** Returns the reason if a shard lacks a replica for which there is no place. */
+  /** Returns a reason to wait if a shard needs another replica, but no box can take it. */
   shortage(): Wait | undefined {
     const shard = this.shards.find(({ wanted }) => wanted.length <= this.replicas);
     return (
@@ -50,7 +56,10 @@ export class Arrangement {
     );
   }
 
-  /** Begins with a primary on a bad disk, and else with the box that has the fewest primaries, so that none gets more than it must. */
+  /**
+   * Returns the next failover that moves a primary to its planned box. Primaries on a failing disk go first. After
+   * that, the box with the fewest primaries receives one first, so that no box temporarily has more than necessary.
+   */
   spread(): Task | undefined {
     const primariesOn = (box: Box): number =>
       this.shards.filter(({ primary }) => primary?.box === box).length;
@@ -73,7 +82,7 @@ export class Arrangement {
     return { ...task(box, { kind: "failover", port }, text), ...(isUrgent && { isUrgent }) };
   }
 
-  /** Returns what is awaited if a wanted replica is not ready. */
+  /** Returns a reason to wait if one of the planned replicas is still synchronizing. */
   synchronization(): Wait | undefined {
     for (const { wanted, copies, primary } of this.shards.filter(isLive)) {
       const node = wanted
@@ -84,7 +93,10 @@ export class Arrangement {
     return undefined;
   }
 
-  /** Gives each shard a node at its home, then frees the replicas that are too many, then adds the wanted ones. */
+  /**
+   * Returns the next step in moving copies to their planned boxes. First each shard gets a node on the box planned for
+   * its primary, then surplus replicas are released, and then missing replicas are added.
+   */
   relocate(): Task | Wait | undefined {
     assert(
       this.synchronization() === undefined,
@@ -102,7 +114,10 @@ export class Arrangement {
     return this.addCopy(this.shards);
   }
 
-  /** Ends the last node of a box that has more than `usual`, if it has no work. */
+  /**
+   * Returns a step that removes the highest-numbered node of a box, if that node is unused and the box runs more than
+   * `usual` nodes.
+   */
   shrink(usual: number): Task | undefined {
     const node = this.free.find(
       ({ port, box: { report } }) =>
@@ -121,7 +136,10 @@ export class Arrangement {
     return this.free.find((node) => node.box === box);
   }
 
-  /** Prefers a copy for which a node is free: the one that it replaces may then serve for the next. */
+  /**
+   * Returns a step towards creating one missing copy. It prefers a box that already has an unused node, because the
+   * replica that the new copy replaces then frees a node, which may be reused for the next copy.
+   */
   private addCopy(shards: readonly Placed[]): Task | Wait | undefined {
     const missing = shards.flatMap(({ primary, wanted, copies }) =>
       wanted

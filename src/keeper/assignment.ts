@@ -1,8 +1,10 @@
 /**
- * Gives each item some different boxes, at the least total cost. It is the method of successive shortest paths: each
- * unit takes the cheapest box, and may push earlier units on to other boxes.
+ * Assigns each item to a number of distinct places at the lowest total cost. `placement.ts` uses it to assign shards to
+ * boxes. The algorithm is successive shortest paths: each unit (one copy of an item) takes the cheapest place, and may
+ * push earlier units to other places.
  *
- * The keeper needs the exact optimum. Each of its steps lowers that, so it cannot go round in circles.
+ * The keeper needs the exact optimum. Each of its steps lowers the optimal remaining cost, so it cannot go round in
+ * circles.
  */
 import { assert } from "../base/assert.ts";
 
@@ -10,15 +12,20 @@ export interface Problem<Item, Place> {
   readonly items: readonly Item[];
   readonly places: readonly Place[];
   readonly countEach: number;
-  /** Undefined: not possible. */
+  /** The cost of putting the item in this place, or undefined if that is not allowed. */
   readonly cost: (item: Item, place: Place) => number | undefined;
-  /** What one more unit costs in a place that has got `count` units. It must not fall as the count rises. */
+  /**
+   * The extra cost of adding one more item to a place that already holds `count` items. It must not decrease as `count`
+   * grows.
+   */
   readonly crowding: (place: Place, count: number) => number;
 }
 
 interface Path<Place> {
   readonly cost: number;
-  /** `held` is the set of an item's places, which the move changes. */
+  /**
+   * The reassignments along this path. `held` is the set of places assigned to an item, in which `to` replaces `from`.
+   */
   readonly moves: readonly {
     readonly held: Set<Place>;
     readonly from: Place | undefined;
@@ -26,7 +33,10 @@ interface Path<Place> {
   }[];
 }
 
-/** Returns the places of each item, in the order of the items. An item gets fewer if no more are possible. */
+/**
+ * Returns the places assigned to each item, in the order of the items. An item gets fewer than `countEach` places if
+ * too few are allowed for it.
+ */
 export function assign<Item, Place>(problem: Problem<Item, Place>): Map<Item, Set<Place>> {
   const given = new Map(problem.items.map((item) => [item, new Set<Place>()]));
   for (const entry of given) {
@@ -46,7 +56,10 @@ export function assign<Item, Place>(problem: Problem<Item, Place>): Map<Item, Se
   return given;
 }
 
-/** Returns the cheapest way to bring one more unit into each place. */
+/**
+ * For each place, returns the cheapest chain of reassignments that gives the item `first` another place, and leaves
+ * this place with one more item.
+ */
 function pathsOf<Item, Place>(
   first: [Item, Set<Place>],
   { places, cost }: Problem<Item, Place>,

@@ -1,16 +1,24 @@
-/** The lines of the site's text that are for the boxes, and not for the nodes. So no client can read or change them. */
+/**
+ * Validates the `backup-*` settings of the shared configuration, and turns them into a backup plan. Only the boxes use
+ * these settings. They never reach the nodes, so clients can neither read nor change them.
+ */
 
 import { dayMs, parseDuration } from "../base/text/duration.ts";
 import { containsSecret } from "../base/text/secret-text.ts";
 import type { Site } from "./site.ts";
 
 export interface BackupPlan {
-  /** Equal where the same backups count: for the same target and key file. */
+  /**
+   * A hash of the backup target and the key file's path. Plans with the same ID refer to the same series of backups.
+   */
   readonly id: string;
   readonly intervalMs: number;
   readonly target: string;
   readonly hasConfiguration: boolean;
-  /** The options of `atoll backup` that open the target, and those that only making a backup takes. */
+  /**
+   * Options for `atoll backup`. `accessWords` are needed for any access to the target, and `words` only for creating a
+   * backup.
+   */
   readonly accessWords: readonly string[];
   readonly words: readonly string[];
 }
@@ -21,7 +29,10 @@ const usualInterval = "1d";
 
 export const BACKS_UP_CONFIGURATION = "backup-configuration";
 
-/** Reads `backup-interval`. It accepts only the forms that boxes of earlier releases read, because they share the line. */
+/**
+ * Parses `backup-interval`. It accepts only the formats that earlier releases understand, because their boxes read the
+ * same shared setting.
+ */
 export function durationMs(text: string): number | undefined {
   return /^[1-9]\d{0,6}[smhd]?$/.test(text) ? parseDuration(text, "s") : undefined;
 }
@@ -30,7 +41,10 @@ export function countOf(text: string): number | undefined {
   return /^0*[1-9]\d{0,14}$/.test(text) ? Number(text) : undefined;
 }
 
-/** Returns a clause. It does not quote the text, which may have a key. */
+/**
+ * Returns what is wrong with a backup target, as a phrase to print after the setting's name. It does not quote the
+ * value, which may contain an access key.
+ */
 export function targetProblem(text: string): string | undefined {
   if (text === "" || /\p{Cc}/u.test(text)) return "is empty, or has a control character";
   if (!/^(?:s3:|\w+:\/)/i.test(text)) return undefined;
@@ -46,7 +60,10 @@ export function pathProblem(text: string): string | undefined {
     : "needs a path that begins with /";
 }
 
-/** Each returns what is wrong with a value, as a clause. */
+/**
+ * The validator of each backup setting. It returns what is wrong with a value, as a phrase to print after the setting's
+ * name.
+ */
 export const backupSettings: ReadonlyMap<string, (text: string) => string | undefined> = new Map([
   /**
    * Turns automatic backups on, and names their destination: `s3://bucket/name`, or the absolute path of a folder that all
@@ -74,7 +91,7 @@ export const backupSettings: ReadonlyMap<string, (text: string) => string | unde
   ["backup-credentials-file", pathProblem],
 ]);
 
-/** Returns the values that apply unless the shared configuration has others. */
+/** Returns the default backup settings, which apply unless the shared configuration overrides them. */
 export function backupDefaults(site: Site): [name: string, value: string][] {
   return [
     ["backup-interval", usualInterval],
@@ -83,7 +100,7 @@ export function backupDefaults(site: Site): [name: string, value: string][] {
   ];
 }
 
-/** Returns undefined without a target. */
+/** Builds the backup plan from the settings. Returns undefined if `backup-target` is not set. */
 export function backupPlanOf(
   settingOf: (name: string) => string | undefined,
   digest: (text: string) => string,

@@ -1,14 +1,15 @@
 /**
- * Whether this box could restore the newest backup. Its key, its rights or its folder may differ from those of the maker.
+ * Tracks, for the backup schedule, whether this box could restore the newest backup. Its encryption key, permissions or
+ * backup folder may differ from those of the box that made the backup.
  *
- *   1. It opens each backup of which it learns, also its own, and looks again each hour.
- *   2. A target that does not answer proves nothing. After a success, that counts against the site only when it has lasted.
+ *   1. The box tries to open each new backup, including its own, and checks again every hour.
+ *   2. An unreachable target proves nothing. After a successful check, only a lasting outage affects the site's health.
  */
 import { backOff } from "../base/backoff.ts";
 import { backupCheckMsMax, backupGraceMsMin, backupProofMs, backupRetryMsMin } from "./limits.ts";
 import type { BackupReport, ProofReport } from "./report.ts";
 
-/** Of `atoll backup --check`: the newest backup that it has opened, or the reason. */
+/** The result of `atoll backup --check`: the newest backup that it could open, or the error. */
 export interface CheckResult {
   readonly number?: number | undefined;
   readonly madeMs?: number | undefined;
@@ -22,17 +23,17 @@ export function isShut(report: ProofReport | undefined): boolean {
 
 export class BackupProof {
   report: ProofReport = { isUntried: true };
-  /** What was known when the running check began. */
+  /** The newest backup that was known when the running check began. Undefined while no check is running. */
   private wanted: BackupReport | undefined;
   private triedSavedMs: number | undefined;
   private endedMs = -Infinity;
   private failures = 0;
   private silentSinceMs: number | undefined;
 
-  /** `patienceMs`: for how long the target may be silent. */
+  /** `patienceMs` is how long the backup target may be unreachable before that affects the site's health. */
   constructor(private readonly patienceMs: number) {}
 
-  /** Returns true if a check must begin. */
+  /** Returns true if the box must start a check of the newest backup now, and records that check as running. */
   begins(known: BackupReport, nowMs: number): boolean {
     if (known.savedMs === undefined || known.doing !== undefined || this.wanted !== undefined)
       return false;
@@ -41,7 +42,7 @@ export class BackupProof {
     return true;
   }
 
-  /** When the next check is due. That is in the past while one runs. */
+  /** Returns when the next check of the backup is due. While a check is running, that time is in the past. */
   dueMs(known: BackupReport): number {
     const backOffMs = backOff(backupRetryMsMin, backupCheckMsMax, this.failures - 1);
     const retryMs = this.failures === 0 ? backupProofMs : backOffMs;
@@ -52,7 +53,7 @@ export class BackupProof {
     return this.endedMs + pauseMs;
   }
 
-  /** A backup of this box ends its check. */
+  /** Forgets the running check. Called when this box starts a backup, which aborts the check. */
   cancel(): void {
     this.wanted = undefined;
   }

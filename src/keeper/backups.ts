@@ -1,12 +1,16 @@
 /**
- * When this box makes the site's backup. It takes no turn, because an upload may last for hours, and repairs must go on.
+ * Decides when this box makes the site's backup. A backup does not hold the keeper's site-wide lock (`turn.ts`),
+ * because an upload may take hours, and repairs must continue meanwhile.
  *
- *   1. A backup is due when no box knows of one within the interval. Nothing is stored: a run reads that from the target.
- *   2. The box with the fewest failures makes it. So all try in turn, and each pauses longer after each of its failures.
- *   3. A failure after some progress does not count, so that the same box continues its upload.
- *   4. None begins during a step of the keeper, and no move begins while the nodes are read (`decide.ts`).
+ *   1. A backup is due when no box knows of one within the interval. Boxes store nothing about past backups: each
+ *      run reads that from the target.
+ *   2. The box with the fewest failures makes the backup. So the boxes try one after another, and each waits longer
+ *      after each of its failures.
+ *   3. A failure after some progress is not counted, so that the same box resumes its upload.
+ *   4. No backup begins during a step of the keeper, and no slot migration begins while a backup is reading the
+ *      nodes (`decide.ts`).
  *
- * If two boxes run at once all the same, that only wastes work: `src/backup/transfer.ts`.
+ * If two boxes nevertheless make a backup at the same time, that only wastes work (see `src/backup/transfer.ts`).
  */
 
 import { assert } from "../base/assert.ts";
@@ -32,17 +36,17 @@ export interface BackupResult {
 }
 
 export class BackupSchedule {
-  /** Undefined without a plan. */
+  /** What this box reports to the others about backups. Undefined if no backups are configured. */
   report: BackupReport | undefined;
   standing: BackupStanding | undefined;
-  /** Why some box may be unable to restore. */
+  /** One message for each box that may be unable to restore the newest backup. */
   risks: readonly string[] = [];
   private proof = new BackupProof(0);
   private plan: BackupPlan | undefined;
   private retryMs = 0;
   private mostFailures = 0;
 
-  /** The box has ended any run of the earlier plan. */
+  /** Switches to a new backup plan. The box must already have stopped any backup process of the previous plan. */
   follow(plan: BackupPlan | undefined): void {
     const known = plan?.id === this.plan?.id ? this.report : undefined;
     this.plan = plan;
@@ -58,7 +62,10 @@ export class BackupSchedule {
     this.retryMs = 0;
   }
 
-  /** Returns true if this box must begin a run. `offsetMs` leads from `nowMs` to the site's time. */
+  /**
+   * Updates the backup status, and returns true if this box must start a backup now. `nowMs + offsetMs` is the time
+   * that the site has agreed on.
+   */
   round(survey: Survey, nowMs: number, offsetMs: number | undefined): boolean {
     const { plan, report: known } = this;
     this.standing = undefined;
@@ -93,12 +100,15 @@ export class BackupSchedule {
     return true;
   }
 
-  /** Follows `round`. Returns true if this box must try to open the newest backup. */
+  /** Returns true if this box must now check that it can open the newest backup. Call it after `round`. */
   beginsCheck(nowMs: number): boolean {
     return this.report !== undefined && this.proof.begins(this.report, nowMs);
   }
 
-  /** When the next backup or check is due. That is in the past while one runs. A witness makes no checks. */
+  /**
+   * Returns when the next backup or backup check is due. While one is running, that time is in the past. A witness does
+   * not check backups.
+   */
   dueMs(offsetMs: number, isWitness: boolean): number {
     const { plan, report } = this;
     if (plan === undefined || report === undefined) return Infinity;
@@ -119,7 +129,8 @@ export class BackupSchedule {
   onEnded({ savedMs, number, madeMs, error, hasProgressed }: BackupResult, nowMs: number): void {
     const { report, plan } = this;
     assert(report !== undefined && plan !== undefined, "a run has a plan");
-    // A box that has restarted joins the others' count, or it would get many tries in a row.
+    // Raise our failure count to at least the highest of all boxes. The box with the fewest failures goes next, so a
+    // restarted box, whose count is zero, would otherwise get many attempts in a row.
     const counted = hasProgressed
       ? report.failures
       : Math.max(report.failures + 1, this.mostFailures);
@@ -140,7 +151,10 @@ export class BackupSchedule {
   }
 }
 
-/** A time from the future is from a wrong clock, and would hold up all backups. */
+/**
+ * Returns this box's backup report, updated with the newest backup that any box knows of. Timestamps in the future are
+ * ignored: they come from a wrong clock, and would postpone all backups.
+ */
 function learned(
   known: BackupReport,
   reports: readonly BackupReport[],
@@ -153,7 +167,8 @@ function learned(
   for (const { savedMs = 0, number, madeMs, problem } of reports.filter(isPast)) {
     if (savedMs <= (own.savedMs ?? -1)) continue;
     own = { ...own, savedMs, number, madeMs };
-    // The box that has succeeded keeps the work, because this one's count stays above its.
+    // Another box has made a newer backup, so clear our error. If we had failed, keep a failure count of 1, so that the
+    // box that succeeded makes the next backup too.
     if (problem === undefined || siteMs - savedMs < intervalMs)
       own = { ...own, problem: undefined, hasUpload: false, failures: Math.min(own.failures, 1) };
   }

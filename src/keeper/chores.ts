@@ -1,4 +1,7 @@
-/** What each box does for its own nodes without asking for the turn, because it is harmless at any time. */
+/**
+ * Routine commands that the keeper sends to its own box's nodes: CLUSTER MEET, CLUSTER FORGET and the initial slot
+ * assignment. They are harmless at any time, so they do not need the site-wide lock (`turn.ts`).
+ */
 import { SLOT_COUNT } from "../base/redis/hash-slot.ts";
 import type { NodeLine } from "../resp/node-lines.ts";
 import type { KeeperEffect } from "./effects.ts";
@@ -11,12 +14,17 @@ export function isFailing({ flags }: NodeLine): boolean {
   return flags.includes("fail") || flags.includes("fail?");
 }
 
-/** A node counts as connected while a connection is still being tried, as to a machine without power. */
+/**
+ * Returns true if the node is reachable. The link state alone is not enough: CLUSTER NODES shows "connected" while a
+ * connection attempt is still pending, for example to a machine without power.
+ */
 export function isReached(line: NodeLine): boolean {
   return line.isConnected && !isFailing(line);
 }
 
-/** Introduces new nodes, and those that have another address now. */
+/**
+ * Returns CLUSTER MEET commands that introduce this box's nodes to new nodes, and to nodes whose address has changed.
+ */
 export function meetings(survey: Survey, own: readonly OwnNode[]): KeeperEffect[] {
   return own.flatMap(({ port, view }) =>
     survey.nodes.flatMap((other): KeeperEffect[] => {
@@ -31,16 +39,21 @@ export function meetings(survey: Survey, own: readonly OwnNode[]): KeeperEffect[
   );
 }
 
-/** Forgets the nodes that no member runs any more. That is known only while all members answer. */
+/**
+ * Returns CLUSTER FORGET commands for nodes that no box runs any more. That can be known only while all boxes and their
+ * nodes answer.
+ */
 export function farewells(survey: Survey, own: readonly OwnNode[]): KeeperEffect[] {
   if (!survey.isComplete) return [];
-  // Gossip may bring a new node before its box or its box's report names it, and it is not connected at first.
+  // Being disconnected does not prove that a node was removed. Gossip can announce a new node, disconnected at first,
+  // before we know its box or that box's report lists it.
   const isRemoved = ({ host, port }: NodeLine): boolean =>
     survey.boxes.some(({ ip }) => ip === host) &&
     !survey.nodes.some((node) => node.box.ip === host && node.port === port);
   const isLost = (line: NodeLine): boolean =>
     isFailing(line) || (!line.isConnected && isRemoved(line));
-  // A replica needs its primary for the election, and a forgotten primary's slots would be given out again.
+  // Do not forget a primary that has replicas, because they need it for their election. Nor forget one whose slots have
+  // not been given up, because they would be reassigned.
   const isForgettable = ({ id, flags, slots }: NodeLine): boolean =>
     !flags.includes("handshake") &&
     !survey.nodes.some((node) => node.id === id) &&
@@ -53,18 +66,24 @@ export function farewells(survey: Survey, own: readonly OwnNode[]): KeeperEffect
   );
 }
 
-/** Returns true if the slots of this lost node may begin again without keys. */
+/** Returns true if the slots of this lost node may be reassigned as empty slots, giving up their data. */
 export function isAbandoned(survey: Survey, id: string): boolean {
   const hasCopy = survey.followersOf(id).some(({ hasKeys }) => hasKeys);
   return !hasCopy && (survey.site.abandoned.includes(id) || survey.isUnused);
 }
 
-/** Returns true while each founder takes the slots of its seat. After a loss, the keeper gives them out. */
+/**
+ * Returns true during the initial slot assignment, in which each founding box claims its predetermined slots. Once a
+ * box has been removed, the keeper's ordinary steps assign the slots instead.
+ */
 export function areSeatsClaiming({ site }: Survey): boolean {
   return !site.wasWhole && site.members.every(({ state }) => state !== "gone");
 }
 
-/** The slots follow from the seats, which never change, so no two boxes take the same ones. */
+/**
+ * Returns the commands with which this box claims its initial slots in a new site. The ranges are derived from the list
+ * of founding boxes (`seats`), which never changes, so no two boxes claim the same slots.
+ */
 export function firstSlots(survey: Survey): KeeperEffect[] {
   if (!survey.isComplete || !areSeatsClaiming(survey)) return [];
   const { site, own, unowned } = survey;

@@ -1,19 +1,23 @@
 /**
- * The site's time. Expiry times are absolute, so all nodes must use the same clock, whatever their machines say. Each box
- * finds that time by itself from the clocks in the answers. A machine whose own clock is far from it is named.
+ * Determines the common time of a site. Expiry times are absolute, so all nodes must use the same time, whatever their
+ * machines' clocks say. Each keeper derives it independently from the clock readings in the other boxes' answers, and
+ * reports its own machine if that clock is far off.
  *
- * All times here are offsets from this box's steady clock, which nobody can set.
+ * All times here are offsets from this box's monotonic clock, which cannot be set.
  */
 import { clockToleranceMs, earliestTimeMs } from "./limits.ts";
 import type { BoxReport } from "./report.ts";
 import type { Survey } from "./survey.ts";
 
 export class SiteClock {
-  /** Undefined until this box has compared its clock. It then keeps that time, also alone. */
+  /**
+   * The site's time minus this box's monotonic clock. Undefined until the box has compared clocks with the others.
+   * After that it stays set, even if the box loses contact with them.
+   */
   offsetMs: number | undefined;
   private wallOffsetMs: number | undefined;
 
-  /** Returns what this box tells a caller. */
+  /** Returns this machine's wall-clock time and the site's time, to be sent to another box. */
   reading(nowMs: number): BoxReport["clock"] {
     const { wallOffsetMs, offsetMs } = this;
     if (wallOffsetMs === undefined) return undefined;
@@ -37,18 +41,23 @@ export class SiteClock {
       if (report.clock !== undefined) walls.push(report.clock.wallMs - receivedMs);
       if (report.clock?.siteMs !== undefined) kept.push(report.clock.siteMs - receivedMs);
     }
-    // A machine without a battery begins in 1970. Any number of such clocks proves nothing against one that is set.
+    // A machine without a clock battery boots in 1970. Ignore such clocks, however many there are, as long as at least
+    // one clock has been set.
     const isSet = (offset: number): boolean => nowMs + offset >= earliestTimeMs;
     const isAnySet = [...walls, ...kept].some(isSet);
     const usable = (offsets: number[]): number[] => (isAnySet ? offsets.filter(isSet) : offsets);
-    // Boxes of release 0.1.0 show no clock, and have no say.
+    // Boxes of release 0.1.0 report neither a release nor a clock, so they do not vote on the time. Newer boxes count
+    // as voters even if their reading is missing.
     const unread = others.filter(({ report }) => report.release && !report.clock).length;
     const voters = walls.length + unread + survey.awaited.length;
     const isMajority = survey.isMajority(survey.boxes.length - unread);
     this.offsetMs = choose(usable(walls), usable(kept), voters, isMajority);
   }
 
-  /** Returns a clause that follows the name of the box. */
+  /**
+   * Returns what is wrong with this machine's clock, as a phrase to print after the box's name, or undefined if it is
+   * right.
+   */
   trouble(nowMs: number): string | undefined {
     const { wallOffsetMs, offsetMs } = this;
     if (wallOffsetMs === undefined || offsetMs === undefined) return undefined;
@@ -59,7 +68,10 @@ export class SiteClock {
   }
 }
 
-/** `kept` are the times that boxes use already. In both lists this box's comes first, so it wins among equals. */
+/**
+ * Chooses the site's time. `walls` holds the machines' clocks, and `kept` the site times that boxes already use. This
+ * box's value comes first in both lists, so it wins ties.
+ */
 function choose(
   walls: readonly number[],
   kept: readonly number[],
@@ -70,13 +82,14 @@ function choose(
     offsets.filter((each) => Math.abs(each - other) <= clockToleranceMs);
   const agreed = walls.find((wall) => near(walls, wall).length * 2 > voters);
   if (agreed !== undefined) return agreed;
-  // Without agreement, a time in use continues. Otherwise the earliest clock is the one that deletes no stored key early.
+  // No majority of the clocks agrees, so keep a site time that is already in use. If there is none, take the earliest
+  // clock, because it does not expire any stored key too early.
   if (kept.length === 0) return isMajority ? Math.min(...walls) : undefined;
   const [going = 0] = near(kept, Math.min(...kept));
   return near(walls, going)[0] ?? going;
 }
 
-/** Coarse, so that the text does not change with each measurement. */
+/** Describes a duration only roughly, so that the status message does not change with each measurement. */
 function roughly(ms: number): string {
   const seconds = ms / 1000;
   if (seconds < 100) return "seconds";

@@ -1,4 +1,7 @@
-/** Whom a box calls, and by which name the others should call it. */
+/**
+ * The keeper's address book. It tracks which addresses this box calls, and the name under which the other boxes should
+ * call it.
+ */
 
 import { addressText, firstLabel, splitAddress } from "../base/net/address.ts";
 import { isLoopback } from "../base/net/ip.ts";
@@ -7,9 +10,12 @@ import type { Answer, BoxReport, BoxSettings } from "./report.ts";
 import type { Member } from "./site.ts";
 
 export class Contacts {
-  /** Members that have called, and that do not answer under their names: the address, and until when, by box ID. */
+  /**
+   * Members that have called us but cannot be reached under their recorded names, by box ID. Each entry has the address
+   * to call back, and the time at which it expires.
+   */
   private readonly callers = new Map<string, { readonly name: string; readonly untilMs: number }>();
-  /** Our addresses at which members have called, and when. */
+  /** For each local IP address, the time at which a member last called us on it. */
   private readonly calledAt = new Map<string, number>();
   private named: readonly string[] = [];
   private answeringByName = new Set<string>();
@@ -18,7 +24,7 @@ export class Contacts {
 
   constructor(private readonly settings: BoxSettings) {}
 
-  /** `others` are the other members. */
+  /** Returns all names and addresses to call: the `--join` list, the other members (`others`), and recent callers. */
   all(others: readonly Member[]): string[] {
     this.named = [...this.settings.list, ...others.map(({ name }) => name)];
     return [...new Set([...this.named, ...Array.from(this.callers.values(), ({ name }) => name)])];
@@ -35,8 +41,9 @@ export class Contacts {
   }
 
   /**
-   * Returns the address at which the others call this box, if its own calls come from another one. So it is with cable and
-   * WiFi in one subnet. The nodes would otherwise be known by the address that nobody has chosen.
+   * Returns the address at which the others call this box, if its outgoing calls use a different source address. That
+   * happens with Ethernet and WiFi in the same subnet. The nodes must then announce this address, or they would be
+   * known by one that the operator did not choose.
    */
   calledIp(answers: readonly Answer[], runId: string): string | undefined {
     const sources = answers.flatMap((answer) =>
@@ -60,11 +67,15 @@ export class Contacts {
     }
   }
 
-  /** Returns this box's entry in its list, or else its address. A name in the list is kept while it cannot be resolved. */
+  /**
+   * Returns this box's name: the entry of the `--join` list that leads to it, or else its IP address and port. The box
+   * keeps a name from the list even while that name cannot be resolved.
+   */
   ownName({ runId, name }: BoxReport, answers: readonly Answer[]): string | undefined {
     const { list, port } = this.settings;
     const reached = answers.flatMap((answer) => ("report" in answer ? answer : []));
-    // A new pod may have the last address of another, whose name still leads there. Its host name then says who it is.
+    // A new Kubernetes pod may get the previous IP address of another pod, whose DNS name still points there. So
+    // shortly after the start, the machine's host name decides which entry of the list is this box.
     const matches = list.filter((entry) => this.isMachineName(entry));
     const expected = this.isYoung && matches.length === 1 ? matches[0] : undefined;
     const entries = reached

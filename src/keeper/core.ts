@@ -1,12 +1,14 @@
 /**
- * The keeper of one box. All boxes derive the same next step from each other's reports, and the box that it concerns
- * takes it when it has the turn.
+ * The keeper of one box: the state machine that decides how to form and repair the cluster, while `src/box/box.ts` does
+ * the I/O. All boxes derive the same next step from each other's reports. The box that must perform it first obtains
+ * the turn, a site-wide lock (`turn.ts`).
  *
- * One round is `look`, calling all `contacts` with the `report`, and `round` with their answers. The next begins after
- * `pauseMs`, or when the rest ends that a healthy box may take (`rest.ts`). `onCall` and `wish` may come at any time.
+ * In one round, the box passes the state of its nodes to `look`, sends the `report` to all `contacts`, and passes their
+ * answers to `round`. The next round begins after `pauseMs` or, in a healthy site, when a heartbeat-only rest ends
+ * (`rest.ts`). `onCall` and `wish` may be called at any time.
  *
- * A box without a record only looks for its site (`founding.ts`). With its first record it is a member, and never
- * founds again (`membership.ts`).
+ * A box without a stored record only searches for its site (`founding.ts`). Once it has a record it is a member, and
+ * never founds a site again (`membership.ts`).
  */
 
 import { assert } from "../base/assert.ts";
@@ -63,7 +65,7 @@ import { keyOf, type Task } from "./verdict.ts";
 import { firstVoterId, ownVoterId, voterIdsOf } from "./voters.ts";
 import { Watch } from "./watch.ts";
 
-/** The last step has failed so many times in a row. */
+/** The step that failed last, how many times in a row it has failed, and when it may be retried. */
 interface Failure {
   readonly key: string;
   readonly text: string;
@@ -78,13 +80,13 @@ export class Keeper {
   readonly backups = new BackupSchedule();
   readonly uplink = new UplinkDuty();
   readonly rest: Rest;
-  /** Set by the box while its disk lacks the latest record. */
+  /** Set by the box while the latest record has not been written to disk. */
   isUnsaved = false;
-  /** Set by the box: see `SharedReport`. */
+  /** The users defined in this box's local files. The box sets this field, and it is sent in the `SharedReport`. */
   ownUsers: readonly string[] | undefined;
   private readonly editor: TextEditor;
   private health: Health = { level: "down", reason: "this box is looking for the others" };
-  /** When the last round has ended. */
+  /** The time at which the last round ended. */
   private roundMs = 0;
   private calledIp: string | undefined;
   private readonly watch: Watch;
@@ -94,14 +96,17 @@ export class Keeper {
   private readonly judge: Judge;
   private seen: Look = { nodes: [], absent: [], freeBytes: 0 };
   private nodes: readonly NodeReport[] = [];
-  /** What this box's nodes think of the others. */
+  /**
+   * The cluster as this box's nodes see it: which nodes own slots, which of those are reachable, and which nodes seem
+   * to have failed.
+   */
   private opinions: Pick<BoxReport, "ownerIds" | "reachedIds" | "suspectedIds"> = {};
   private failedPrimaryIds: readonly string[] = [];
   private survey: Survey | undefined;
   readonly readiness = new Readiness();
   private name: string | undefined;
   private wantsRestart = false;
-  /** The step for which this box asks for the turn. */
+  /** The key of the step for which this box is requesting the turn (the site-wide lock). */
   private asked: string | undefined;
   private doing: Task | undefined;
   private failure: Failure | undefined;
@@ -144,13 +149,18 @@ export class Keeper {
     };
   }
 
-  /** The users in the own files of each member. Undefined for one that has not said. */
+  /**
+   * For each member box, the users defined in its local files. An entry is undefined if that box has not reported them.
+   */
   get usersOfMembers(): (readonly string[] | undefined)[] {
     const { boxes = [], awaited = [] } = this.survey ?? {};
     return [...boxes.map(({ report }) => report.shared?.ownUsers), ...awaited.map(() => undefined)];
   }
 
-  /** Called before the box starts its nodes, so that they begin with the latest text, and with the modes that the site has. */
+  /**
+   * Updates the record from the other boxes' answers before this box starts its nodes. The nodes then begin with the
+   * latest shared configuration, and with encryption and durable mode if the site has enabled them.
+   */
   catchUp(answers: readonly Answer[]): KeeperEffect[] {
     const { stage, record: before } = this;
     if (stage instanceof Founding) return [];
@@ -163,7 +173,7 @@ export class Keeper {
     return this.saving(before);
   }
 
-  /** Begins a change of the shared text. The effect "edited" reports its end. */
+  /** Begins a change of the shared configuration. A later "edited" effect reports the outcome. */
   edit(change: TextChange, nowMs: number): { id: string } | { refusal: string } {
     if (!this.record?.site.isEncrypted)
       return {
@@ -177,7 +187,7 @@ export class Keeper {
   look(look: Look): void {
     this.rest.end();
     this.seen = look;
-    // A report that followed the order of the nodes' replies would seem to change.
+    // Sort by port. Otherwise the report would seem to change whenever the nodes reply in a different order.
     const nodes = look.nodes.toSorted((left, right) => left.port - right.port);
     const isCalm = this.outlook.state === "healthy";
     this.nodes = nodes.map((node) => reportOf(isCalm ? calmed(node, this.nodes) : node));
@@ -204,7 +214,7 @@ export class Keeper {
   report(): BoxReport {
     const { runId, name, stage, nodes, wantsRestart, doing, record, seen } = this;
     const { port, isWitness, list, shape, nodeTimeoutMs, hasOwnPassword, release } = this.settings;
-    // The record may have nodes that the last look did not know.
+    // Nodes may have been added to the record since the last poll. Report those as starting.
     const absent: AbsentNode[] = [];
     for (let each = port; each < port + (record?.nodeCount ?? 0); each++) {
       if (nodes.some((node) => node.port === each)) continue;
@@ -251,7 +261,10 @@ export class Keeper {
     };
   }
 
-  /** `ip` is the caller's address, and `ownIp` the one that it has called. */
+  /**
+   * Handles a call from another box, and returns the report to answer with. `ip` is the caller's address, and `ownIp`
+   * is the local address that it dialled.
+   */
   onCall(caller: BoxReport, ip: string, nowMs: number, ownIp?: string): BoxReport {
     this.hear(caller, ip, nowMs, ownIp);
     const knownMs = Math.max(this.roundMs, this.rest.nodesConfirmedMs);
@@ -259,7 +272,8 @@ export class Keeper {
     const { version, text, editIds } = this.shared;
     const isBehind = caller.shared && compareVersions(version, caller.shared.version) > 0;
     const shared = { ...this.sharedReport, ...(isBehind && { content: { text, editIds } }) };
-    // An earlier release would join any site that it is shown, and run nodes without the mode.
+    // Hide a durable site from a new box whose release has no durable mode. That box would join any site that it sees,
+    // and run nodes that are not durable.
     const isShutOut =
       this.record?.site.isDurable && caller.wantsDurable === undefined && caller.site === undefined;
     return {
@@ -271,27 +285,39 @@ export class Keeper {
     };
   }
 
-  /** Must be called as soon as a call arrives. Returns true if it has ended the rest. */
+  /**
+   * Must be called as soon as a call from another box arrives. Returns true if the call has ended this box's
+   * heartbeat-only rest, so that a full round must run.
+   */
   isWokenBy(caller: BoxReport, nowMs: number): boolean {
     const { isResting } = this.rest;
     if (caller.runId !== this.runId) this.rest.onCall(caller, nowMs);
     return isResting && !this.rest.isResting;
   }
 
-  /** A member has sent a heartbeat to our address `ownIp`, at `wallMs` by its clock. */
+  /**
+   * Handles a heartbeat that a member has sent to our address `ownIp`. `wallMs` is the time of sending, by the sender's
+   * clock.
+   */
   onHeartbeat(runId: string, wallMs: number, nowMs: number, ownIp?: string): void {
     this.rest.onHeartbeat(runId, wallMs, nowMs);
     if (ownIp !== undefined) this.book.onCalledAt(ownIp, nowMs);
   }
 
-  /** Returns true if the caller has a new verdict or text, so that the next round should begin now. */
+  /**
+   * Returns true if the calling box reports a changed health level or a newer shared configuration, in which case the
+   * next round should begin now.
+   */
   isNews({ runId, level, shared }: BoxReport): boolean {
     const known = this.survey?.boxes.find(({ report }) => report.runId === runId)?.report;
     if (known === undefined || runId === this.runId) return false;
     return known.level !== level || (shared !== undefined && isNewerText(shared, this.shared));
   }
 
-  /** "Healthy" holds only for as long as the rounds or the heartbeats go on. */
+  /**
+   * Returns the site's health. "Healthy" turns into "at risk" unless a recent round or recent heartbeats have confirmed
+   * it.
+   */
   healthAt(nowMs: number): Health {
     const knownMs = Math.max(this.roundMs, this.rest.confirmedMs);
     const isOld = this.health.level === "healthy" && nowMs - knownMs > staleMs;
@@ -300,7 +326,7 @@ export class Keeper {
       : this.health;
   }
 
-  /** Returns the keeper's part of what the box tells its nodes. */
+  /** Returns the keeper's part of the instructions that the box sends to its nodes with CLUSTER KEEPER. */
   orders(nowMs: number): SiteOrders {
     const { survey, seen, calledIp } = this;
     return {
@@ -319,7 +345,8 @@ export class Keeper {
     const { record, runId, settings } = this;
     if (caller.runId === runId || caller.site === undefined) return;
     const isMember = caller.site.id === record?.site.id;
-    // All boxes of the list may have lost their disks, while one that joined later has the site.
+    // A box without a record also calls back any member that has the same `--join` list. All boxes in that list may
+    // have lost their disks, so that only a box which joined later still knows the site.
     const isGuide = record === undefined && isSameList(caller.list, settings.list);
     if (isMember || isGuide) this.book.onCall(caller, ip, nowMs);
     if (isMember) this.backing.hear(caller, nowMs);
@@ -340,7 +367,10 @@ export class Keeper {
     return all;
   }
 
-  /** Returns undefined if the keeper has work, or waits for something that has no deadline here. */
+  /**
+   * Summarizes this round so that `Rest` can decide whether to switch to heartbeats. Returns undefined if the keeper
+   * has work to do, or is waiting for something that `dueMs` does not cover.
+   */
   private quietRound(answers: readonly Answer[]): QuietRound | undefined {
     const { offsetMs } = this.clock;
     const isWaiting =
@@ -350,7 +380,8 @@ export class Keeper {
       this.editor.isBusy ||
       this.watch.isWaiting ||
       this.backing.runId !== undefined ||
-      // A replica may still wait for the site's time, which it gets with the next orders.
+      // Keep running rounds while a node reports a reason to refuse writes. A replica may still be waiting for the
+      // site's time, which it gets with the next CLUSTER KEEPER command.
       this.nodes.some(({ site }) => site?.refusal !== undefined);
     if (isWaiting || offsetMs === undefined) return undefined;
     const backupMs = this.backups.dueMs(offsetMs, this.settings.isWitness);
@@ -391,12 +422,15 @@ export class Keeper {
     return { effects: this.saving(before) };
   }
 
-  /** For so long, a refusal to give up a box may end by itself. */
+  /**
+   * How much longer a failover may still be in progress. During this time, a refused request to remove an unreachable
+   * box may succeed if it is retried.
+   */
   get settlesInMs(): number {
     return this.judge.settlesInMs;
   }
 
-  /** Says when the copies were last compared. */
+  /** Returns a status text that says when the data of primaries and replicas was last compared. */
   lastComparison(): string {
     const owners = this.survey?.owners ?? [];
     const replicas = this.survey?.nodes.filter(({ primaryId }) => primaryId !== undefined) ?? [];
@@ -406,7 +440,7 @@ export class Keeper {
     );
   }
 
-  /** Returns a sentence for each primary of the site that has hidden samples. */
+  /** Returns a message for each primary of the site that has hidden time series samples. */
   hiddenSamples(): string[] {
     const nodes = this.survey?.nodes ?? [];
     return nodes.flatMap(({ shown, hiddenSamples }) =>
@@ -418,7 +452,10 @@ export class Keeper {
     return this.survey?.lines() ?? [];
   }
 
-  /** The record is saved before all other effects, so that no other box learns what a crash could take back. */
+  /**
+   * Returns a "save" effect if the record has changed. It must come before all other effects, so that no other box
+   * learns of a change that a crash could undo.
+   */
   private saving(before: BoxRecord | undefined): KeeperEffect[] {
     const { record } = this;
     return record === undefined || record === before ? [] : [{ kind: "save", record }];
@@ -460,7 +497,8 @@ export class Keeper {
       effects.push({ kind: "checkBackup" });
     this.uplink.round(survey, nowMs);
     this.health = healthOf(survey, this.backups);
-    // A change of its own entry that the box cannot save would silence it.
+    // Do not update our voter ID while the disk is failing. A box that cannot save a change to its own member entry has
+    // to stop answering the others.
     if (this.seen.diskTrouble === undefined)
       membership.setVoter(ownVoterId(survey, this.seen.nodes));
     if (!site.wasWhole && isWhole(survey)) membership.merge({ ...site, wasWhole: true });
@@ -475,7 +513,8 @@ export class Keeper {
     effects.push(...this.take(membership, due, survey, nowMs));
     const idleMs = this.rest.periodMs;
     const isFounding = survey.isUnused && survey.awaited.length === 0;
-    // The others learn of a new verdict with the next call.
+    // Decide whether the next round should follow quickly. A change of health is one reason, because the other boxes
+    // learn of it with our next call.
     const isUrgent =
       this.asked !== undefined ||
       isFounding ||
@@ -509,7 +548,10 @@ export class Keeper {
     return this.survey;
   }
 
-  /** The box goes on answering until another one knows that it is gone. Otherwise they would wait for it for ever. */
+  /**
+   * Shuts down a box that has left the site. It keeps answering until another box has recorded its departure, because
+   * the others would otherwise wait for it for ever.
+   */
   private end(membership: Membership, copies: readonly Site[]): KeeperEffect[] {
     const { id, hasEnded } = membership.record;
     const isKnown = copies.some(({ members }) =>
@@ -547,7 +589,10 @@ export class Keeper {
     return [{ kind: "log", text: `The keeper ${text}` }];
   }
 
-  /** Asks for the turn if the step is this box's, and takes it if the last round has brought the turn. */
+  /**
+   * If this box must perform the task, requests the turn (the site-wide lock). Starts the task once a majority of the
+   * boxes has granted the request made in the previous round.
+   */
   private take(
     membership: Membership,
     task: Task | undefined,
@@ -560,13 +605,15 @@ export class Keeper {
     assert(this.doing === undefined, "no step is due while one runs");
     const { action, text, box } = task;
     const key = keyOf(task);
-    // Another step may be urgent, and does not wait for the one that has failed.
+    // The retry delay applies only to the step that failed. A different step may be urgent, and does not wait for it.
     if (key !== this.failure?.key) this.failure = undefined;
     if (box.report.runId !== runId || nowMs < (this.failure?.retryMs ?? 0)) return [];
     const backers = survey.boxes.filter(({ report }) => report.backs === runId);
-    // Two rounds in a row must find the same step, so it is checked against reports from after the request.
+    // Act only if two consecutive rounds choose the same step. That confirms the step against reports made after this
+    // box requested the site-wide lock.
     if (key !== asked || !survey.isMajority(backers.length)) {
-      // Boxes that ask together could split the backing for ever, so the lowest run ID goes first.
+      // Boxes that request the site-wide lock at the same time could split the votes for ever, so each yields to a box
+      // with a lower run ID.
       const yields = survey.boxes.some(({ report }) => report.wantsTurn && report.runId < runId);
       if (!yields) this.asked = key;
       return [];

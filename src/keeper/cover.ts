@@ -1,6 +1,7 @@
 /**
- * The rules for a site in which not every slot has exactly one answering primary. The keeper elects nobody: only the
- * nodes know which replica may take over. It gives out only slots of which no copy can exist.
+ * The rules that `decide.ts` applies when some slot does not have exactly one reachable primary. The keeper never
+ * promotes a replica here, because only the nodes know which one may take over. It assigns only slots of which no copy
+ * can exist.
  */
 
 import { splitAddress } from "../base/net/address.ts";
@@ -13,7 +14,8 @@ import type { Survey } from "./survey.ts";
 import { type Decision, firstOf, idle, type Rule, type Task, task, wait } from "./verdict.ts";
 
 const coverRules: readonly Rule<Survey>[] = [
-  // No slot lacks a primary, so some have two. The greater epoch wins when they meet.
+  // If no slot lacks a primary, some slot must have two. Wait: the primary with the higher epoch wins once the two
+  // nodes talk to each other.
   {
     name: "await the end of a double claim",
     apply: ({ unserved }) =>
@@ -21,9 +23,11 @@ const coverRules: readonly Rule<Survey>[] = [
         ? wait("two primaries have the same slots, until one learns of the other")
         : undefined,
   },
-  // The nodes cannot forget a primary that still has a replica. This replica has no keys, so nothing is lost.
+  // Detach an empty replica from a lost primary, because that primary cannot be forgotten while it has a replica. The
+  // replica has no keys, so nothing is lost.
   { name: "release an empty orphan", apply: releaseOrphan },
-  // The founders take their first slots without a turn, so a step could give the same slots to another node.
+  // Wait while the founding boxes claim their initial slots. They do so without the site-wide lock, so a keeper step
+  // could assign the same slots to another node.
   {
     name: "await the first slots",
     apply: (survey) =>
@@ -31,14 +35,17 @@ const coverRules: readonly Rule<Survey>[] = [
         ? wait("the boxes take their slots")
         : undefined,
   },
-  // All nodes answer and none knows an owner, so no node can hold keys of these slots.
+  // If all nodes answer and none of them knows an owner for some slots, no node can hold keys in those slots, so it is
+  // safe to assign them.
   { name: "give out slots without an owner", apply: claimUnowned },
-  // No client has written yet, so there is no loss to report.
+  // While the site is being created and no client has written to it, just wait for missing boxes and nodes. There is no
+  // data loss to report.
   {
     name: "await the founders",
     apply: ({ isUnused, isComplete }) => (isUnused && !isComplete ? idle : undefined),
   },
-  // What is missing may have the only copy. Only an operator may give that up.
+  // A missing box or node may hold the only copy of the slots. Only an operator may give that data up, so just report
+  // the problem.
   { name: "report the loss", apply: (survey) => wait(lossText(survey)) },
 ];
 
@@ -48,7 +55,7 @@ export function coverSlots(survey: Survey): Decision | undefined {
 
 function releaseOrphan(survey: Survey): Task | undefined {
   if (!survey.isComplete) return undefined;
-  // A member of a durable shard cannot leave without a primary.
+  // Skip replicas that are members of a durable shard, because they cannot leave it while it has no primary.
   const orphan = survey.orphans.find(
     ({ id, primaryId, durable }) =>
       isAbandoned(survey, primaryId) && !durable?.memberIds.includes(id),
@@ -67,12 +74,16 @@ function claimUnowned(survey: Survey): Task | undefined {
   return task(node.box, { kind: "claim", port: node.port, slots: unowned }, text);
 }
 
-/** Says what is lost or awaited. If the wait may not end by itself, it also names the command that ends it. */
+/**
+ * Explains to the operator why some slots have no primary. If the problem may not resolve itself, the message also
+ * names the command that resolves it.
+ */
 export function lossText(survey: Survey): string {
   const { unserved, candidates, heir, boxes, lostOwnerIds, damaged } = survey;
   const slots =
     unserved.length > 3 ? `${countOf(unserved)} slots` : `the slots ${rangesText(unserved)}`;
-  // Just after a move, the source's report may be newer than the target's.
+  // No primary is lost. Just after a slot migration, slots can seem to have no owner because the source's report is
+  // newer than the target's.
   if (lostOwnerIds.length === 0 && survey.isComplete) return `${slots} change their primary`;
   if (lostOwnerIds.length > 0 && survey.unattendedIds.length === lostOwnerIds.length) {
     return `${slots} seem to be served still, by nodes whose box is silent`;
@@ -83,7 +94,7 @@ export function lossText(survey: Survey): string {
       .map(({ port }) => ({ ...splitAddress(member.name), port })),
   );
   const [stuck] = busy;
-  // Only if nothing else is missing, so that it hides no other cause.
+  // Blame a stuck script only if no other box or node is missing, so that this message does not hide another cause.
   if (stuck !== undefined && survey.absences(false).length === busy.length) {
     const command = `atoll cli -h ${stuck.host} -p ${stuck.port} SCRIPT KILL`;
     return `a node is stuck in a script; end that with ${command}. If it has written, send SHUTDOWN NOSAVE instead: the box restarts the node`;

@@ -1,7 +1,13 @@
-/** Finds out when a higher number of databases has reached the whole site, so that clients may use it. */
+/**
+ * Lets the keeper detect when an increase in the number of databases has reached the whole site, so that clients may
+ * use the new databases.
+ */
 import type { Survey } from "./survey.ts";
 
-/** Returns how many databases all nodes with data have. Returns 1 while that is not known of some node. */
+/**
+ * Returns the lowest number of databases among all nodes except witnesses. Returns 1 while any node's number is
+ * unknown.
+ */
 export function commonDatabases({ isComplete, boxes }: Survey): number {
   const hosts = boxes.filter(({ member }) => !member.isWitness);
   const counts = hosts.flatMap(({ report }) =>

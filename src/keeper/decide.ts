@@ -1,7 +1,7 @@
 /**
- * From the state of the site to at most one step, by lists of rules. In each list the first rule that applies decides,
- * so a rule may rely on the fact that none above it applies. The more a rule does for the safety of the data, the
- * earlier it is. Rules read only the survey, so boxes that have the same reports find the same step.
+ * Chooses the keeper's next step, if any, from the state of the site, using ordered lists of rules. The first rule that
+ * applies decides, so each rule may assume that none above it applies. Rules that matter more for data safety come
+ * first. Rules read only the `Survey`, so boxes that have the same reports choose the same step.
  */
 
 import { assert } from "../base/assert.ts";
@@ -28,9 +28,10 @@ import {
   wait,
 } from "./verdict.ts";
 
-/** These rules hold in every state of the site. */
+/** These rules are checked first, whatever state the site is in. */
 const siteRules: readonly Rule<Survey>[] = [
-  // Two boxes with one ID would both take that member's steps, and both give its backing.
+  // Do nothing while two boxes have the same ID. Both would perform that member's steps, and both would cast its vote
+  // for the site-wide lock.
   {
     name: "stop for twins",
     apply: ({ twins }) =>
@@ -40,35 +41,44 @@ const siteRules: readonly Rule<Survey>[] = [
             `${twins} run copies of the same folder; stop one, and start it with an empty folder`,
           ),
   },
-  // Only one side of a split network has the majority, so the sides never undo each other's work.
+  // Act only with a majority of the boxes. At most one side of a network partition has it, so the sides never undo each
+  // other's work.
   {
     name: "need the majority",
     apply: (survey) =>
       survey.isMajority() ? undefined : wait("no step without the majority of the boxes"),
   },
-  // A move outlives the turn of a box that has crashed, and an operator may have begun one.
+  // Wait for any running slot migration. One can be running although no box holds the site-wide lock: the box that
+  // started it may have crashed, or an operator may have started it.
   { name: "await a move", apply: awaitMove },
-  // A member whose disk is lost never answers again, and most steps need all members.
+  // Remove a member that has been replaced by a box with an empty disk. The old member will never answer again, and
+  // most steps require all members to answer.
   { name: "replace a box", apply: replaceBox },
 ];
 
-/** All slots are served, but a box or a node is missing or ails. That may pass, so no data is moved or given up. */
+/**
+ * The rules for when all slots are served, but a box or node is missing or unhealthy. That may be temporary, so these
+ * rules neither move nor drop any data.
+ */
 const repairRules: readonly Rule<Plan>[] = [
-  // Each slot has a primary that answers, so the damaged files are no shard's last copy.
+  // Every slot has a reachable primary, so a node's damaged files are not the last copy of any shard, and can be moved
+  // away.
   { name: "set damaged files aside", apply: setAside },
-  // The last step may have added this node for the next one.
+  // Wait for a node that is starting, because the previous step may have added it for the next step to use.
   { name: "await a starting node", apply: (plan) => idleWhile(plan, "starting") },
-  // An unfit box must give its primaries up, and one with too many takes too much with it. A failover gives up no copy.
+  // Fail over primaries from a box that is unhealthy, or that has so many that its failure would affect too much. This
+  // is safe during a repair, because a failover drops no copy.
   {
     name: "spread the primaries",
     apply: ({ survey, arrangement }) => (disagreement(survey) ? undefined : arrangement.spread()),
   },
-  // A node that loads its data is probably the copy that seems to be missing.
+  // Wait for a node that is loading its data, because it probably holds the copy that seems to be missing.
   { name: "await a loading node", apply: (plan) => idleWhile(plan, "loading") },
   // A synchronization costs memory and bandwidth, so only one runs at a time.
   { name: "await a synchronization", apply: runningSynchronization },
-  // One more copy is always safe. It is wasted if the box only restarts, or its card is only busy, so the judge waits
-  // longer then. Beyond a broken link, a copy falls behind with each write.
+  // Adding a replica is always safe. But it is wasted work if the missing box is only restarting, or its memory card is
+  // only busy, so `isForAbsence` makes the keeper wait longer in those cases. A broken link gets no such delay, because
+  // the replica behind it falls further behind with each write.
   {
     name: "replace a missing replica",
     apply: (plan) => {
@@ -79,36 +89,47 @@ const repairRules: readonly Rule<Plan>[] = [
       return verdict?.kind === "task" ? { ...verdict, isForAbsence } : verdict;
     },
   },
-  // A restart may be the cure. But while one box ails, the site cannot do without another one.
+  // Allow a requested restart of the unhealthy box, because that may fix it. Other boxes must wait, because the site
+  // cannot spare a second box.
   { name: "restart the ailing box", apply: restartAiling },
 ];
 
-/** All nodes answer. When none of these rules applies, they agree, and each wanted replica that exists has the data. */
+/**
+ * The rules that come first when all nodes answer. If none of them applies, the nodes agree about the slots, and every
+ * planned replica that exists is in sync.
+ */
 const safetyRules: readonly Rule<Plan>[] = [
-  // A shard that lacks a replica may not survive the next failure. Only one synchronizes at a time.
+  // Missing replicas come first, because their shard may not survive the next failure. Only one replica synchronizes at
+  // a time.
   {
     name: "add a missing replica",
     apply: (plan) => (runningSynchronization(plan) ? undefined : addReplica(plan)),
   },
-  // Until a durable primary confirms writes, any copy may be the only one with the last of them.
+  // Wait while a durable primary cannot confirm writes, because any copy may then be the only one that has the latest
+  // writes.
   { name: "await the majority of the copies", apply: awaitMajority },
   // While the nodes disagree, some reports are out of date, and so is a plan that is made from them.
   { name: "await agreement", apply: ({ survey }) => disagreement(survey) },
-  // An operator waits for it, so it comes before mere improvements. It would break off a synchronization.
+  // A requested restart comes before mere optimizations, because an operator is waiting for it. It does wait for a
+  // running synchronization, which it would interrupt.
   {
     name: "restart a box",
     apply: ({ survey, arrangement }) =>
       arrangement.synchronization() ? undefined : restart(survey),
   },
-  // Only a synchronized replica takes over, so this need not wait for other replicas.
+  // A failover promotes only a replica that is in sync, so it need not wait for other replicas to finish synchronizing.
   { name: "spread the primaries", apply: ({ arrangement }) => arrangement.spread() },
-  // The rules that follow give up copies, which is safe only when the wanted ones have the data.
+  // Later rules drop replicas, which is safe only once all planned replicas are in sync.
   { name: "await a synchronization", apply: ({ arrangement }) => arrangement.synchronization() },
-  // While copies differ, each of them may have the only right version. A move would take only the primary's along.
+  // Wait while a primary and its replicas hold different data, because any of them may have the only correct version.
+  // Moving data would preserve only the primary's version.
   { name: "await equal copies", apply: awaitEqualCopies },
 ];
 
-/** A primary without slots has no data, so its replica is a copy of nothing. Its node may be needed elsewhere. */
+/**
+ * Detaches a replica whose primary has no slots. Such a replica protects no data, and its node may be needed for
+ * another shard.
+ */
 const strayRule: Rule<Plan> = { name: "release a stray replica", apply: releaseStray };
 
 /** Slots must not move into a shard that lacks a replica: their data would have fewer copies than before. */
@@ -117,37 +138,44 @@ const shortageRule: Rule<Plan> = {
   apply: ({ arrangement }) => arrangement.shortage(),
 };
 
-/** The site has more shards than it should. Copies stay where they are until it is known which shards remain. */
+/**
+ * The rules for a site that has more shards than it should. Replicas are not relocated until it is known which shards
+ * remain.
+ */
 const dissolveRules: readonly Rule<Plan>[] = [
   ...safetyRules,
   strayRule,
   shortageRule,
-  // The source keeps each slot until the target has all its keys.
+  // Migrate the slots out of a surplus shard. This is safe because the source keeps each slot until the target has all
+  // its keys.
   {
     name: "empty a surplus shard",
     apply: ({ shards, size }) => nextMove(shards, shards.length - size.shards),
   },
 ];
 
-/** The usual case: the site grows, shrinks, or has nothing to do. */
+/** The rules for the usual case, in which the site is growing, is shrinking, or needs no change. */
 const arrangeRules: readonly Rule<Plan>[] = [
   ...safetyRules,
   strayRule,
-  // The new copy is made before the old one is given up. A new shard gets its nodes here, before it gets slots.
+  // Move copies to their planned boxes, always creating the new copy before dropping the old one. A new shard also gets
+  // its nodes here, before it gets any slots.
   { name: "relocate a copy", apply: ({ arrangement }) => arrangement.relocate() },
   shortageRule,
-  // All copies are in their places now, so the memory that a move checks is the memory that it will use.
+  // Slots are rebalanced only after all copies are on their final boxes, so that a migration checks the free memory of
+  // the boxes that will really hold the data.
   { name: "even out the slots", apply: ({ arrangement }) => nextMove(arrangement.shards) },
-  // No rule above needs the free node, so it will not have to be started again.
+  // Stop an unused node only when no earlier rule needs it, so that it will not have to be started again.
   {
     name: "stop a spare node",
     apply: ({ arrangement, size }) => arrangement.shrink(size.nodesPerHost),
   },
-  // "Gone" is final, so a box goes only when the rules above have taken all data from it.
+  // Leaving the site cannot be undone, so a box leaves only after the earlier rules have moved all data off it.
   { name: "let a box leave", apply: depart },
-  // This holds up nothing. It only tells the operator why the site does not grow.
+  // This rule blocks no step. It only tells the operator that a new box has too little memory to get a shard.
   { name: "name a box that is too small", apply: ({ refusal }) => refusal },
-  // Nor does this.
+  // This rule blocks no step. It only tells the operator why a box that has failed repeatedly has not got its primary
+  // back yet.
   { name: "name a box that keeps failing", apply: doubt },
 ];
 
@@ -172,7 +200,10 @@ function keepShards(survey: Survey): Decision | undefined {
   return firstOf(rulesByAim[plan.aim], plan);
 }
 
-/** What the order of the rules guarantees, whatever the reports say. A rule in the wrong place fails here. */
+/**
+ * Asserts the safety conditions that the order of the rules must guarantee for any input. A rule in the wrong position
+ * makes an assertion fail.
+ */
 function checkStep(survey: Survey, { kind }: Action): void {
   assert(survey.isMajority(), "a step needs the majority");
   if (kind === "replicate" || kind === "addNode" || kind === "dismiss") return;
@@ -185,7 +216,7 @@ function checkStep(survey: Survey, { kind }: Action): void {
   assert(survey.isServed && survey.isAgreed, "only a settled cluster is rearranged");
 }
 
-/** Returns true if each slot has its primary and its replicas. */
+/** Returns true if all nodes answer, and every slot has a primary with the full number of synchronized replicas. */
 export function isWhole(survey: Survey): boolean {
   if (!survey.isComplete || !survey.isServed) return false;
   const { replicas } = sizeOf(survey.site.shape, staying(survey));
@@ -195,7 +226,10 @@ export function isWhole(survey: Survey): boolean {
   });
 }
 
-/** A restart takes a whole box away for a while, so the others must have all copies. */
+/**
+ * Handles a box's request to restart. A restart takes the whole box offline for a while, so it waits until every shard
+ * has all its replicas.
+ */
 export function restart(survey: Survey): Task | Wait | undefined {
   const box = survey.boxes.find(({ report }) => report.wantsRestart);
   if (box === undefined) return undefined;
@@ -205,7 +239,10 @@ export function restart(survey: Survey): Task | Wait | undefined {
   return task(box, { kind: "restart" }, `restart ${box.shown}`);
 }
 
-/** There may be no place for another copy, so it is enough that each shard has a current one without this box. */
+/**
+ * Allows the only unhealthy box to restart on request. Full redundancy is not required, because there may be nowhere to
+ * put another replica. It is enough that each shard has an up-to-date copy on another box.
+ */
 function restartAiling({ survey }: Plan): Task | undefined {
   const [box, ...others] = ailingBoxes(survey);
   if (!box?.report.wantsRestart || others.length > 0 || isNeeded(survey, box)) return undefined;
@@ -218,7 +255,10 @@ function restartAiling({ survey }: Plan): Task | undefined {
   return isSettled && isSpare ? task(box, { kind: "restart" }, `restart ${box.shown}`) : undefined;
 }
 
-/** A durable primary may need two replicas before it gives its data to either. */
+/**
+ * Returns a reason to wait while a replica synchronizes. There is no wait if a durable primary cannot confirm writes,
+ * because it may need two replicas before it sends its data to either.
+ */
 function runningSynchronization({ survey, arrangement }: Plan): Wait | undefined {
   return stalledOwner(survey) ? undefined : arrangement.synchronization();
 }
@@ -243,7 +283,10 @@ function awaitMove({ nodes }: Survey): Wait | undefined {
   return moving && wait(`${moving.shown} moves slots`);
 }
 
-/** The old nodes stay known while they have slots: their replicas need them for the election. */
+/**
+ * Returns a step that removes an unreachable member whose place a new box has taken. The cluster keeps knowing the old
+ * member's nodes while they own slots, because their replicas need them for the election.
+ */
 function replaceBox(survey: Survey): Task | undefined {
   const old = survey.silent.find(({ successor }) => successor !== undefined);
   if (old?.successor === undefined || !(survey.isServed || survey.isUnused)) return undefined;
@@ -258,11 +301,15 @@ function idleWhile({ survey, hosts }: Plan, reason: "starting" | "loading"): Ver
   return isAwaited ? idle : undefined;
 }
 
-/** The cluster need not be ok, because it may lack this node's vote. But no node may know of a later primary. */
+/**
+ * Returns a step that moves a node's damaged files away. It does not require `cluster_state` to be ok, because the
+ * cluster may be missing this very node's vote. But no node may know of a newer primary than those that answer.
+ */
 function setAside({ survey }: Plan): Task | undefined {
   const node = survey.damaged.find(({ box }) => box.report.diskTrouble === undefined);
   if (node === undefined || !survey.isAgreed || survey.lostOwnerIds.length > 0) return undefined;
-  // They may have the only copy of confirmed writes. After CLUSTER FAILOVER LOSE-DATA the primary names no members.
+  // While a durable primary cannot confirm writes, the damaged files may hold the only copy of confirmed writes, so
+  // keep them. CLUSTER FAILOVER LOSE-DATA lifts this, because the primary then lists no members.
   if (stalledOwner(survey)?.durable?.memberIds.length) return undefined;
   const text = `set the damaged files of ${node.shown} aside`;
   return task(node.box, { kind: "setAside", port: node.port }, text);
@@ -274,7 +321,10 @@ function doubt({ survey, arrangement }: Plan): Wait | undefined {
   return box && wait(`${box.shown} has failed again and again, and gets its primary back later`);
 }
 
-/** A replica that has not heard of a failover yet only seems to be missing. */
+/**
+ * Adds a missing replica, but only while all nodes agree about the slots. A replica that has not yet heard of a
+ * failover would wrongly seem to be missing.
+ */
 function addReplica({ survey, arrangement }: Plan): Task | Wait | undefined {
   return survey.isAgreed ? arrangement.protect() : undefined;
 }
@@ -289,7 +339,7 @@ function disagreement({ nodes, isAgreed }: Survey): Wait | undefined {
   return isAgreed ? undefined : wait("the nodes do not agree about the slots yet");
 }
 
-/** Frees a replica whose primary has no slots, and is to get none. */
+/** Returns a step that detaches a replica whose primary has no slots and is not planned to get any. */
 function releaseStray({ survey, shards }: Plan): Task | undefined {
   const primaryIds = shards.map(({ primary }) => primary?.id);
   const stray = survey.replicas.find(({ primaryId }) => !primaryIds.includes(primaryId));

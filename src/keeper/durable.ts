@@ -1,4 +1,7 @@
-/** What the keeper must know of the durable mode. The nodes keep its promise; the keeper must leave them the copies for it. */
+/**
+ * The keeper's checks for durable mode. The nodes guarantee durability themselves; the keeper only has to leave them
+ * enough copies to do so.
+ */
 import { majorityOf } from "../base/redis/votes.ts";
 import { durableReplicasMax, durableReplicasMin } from "./limits.ts";
 import type { BoxReport } from "./report.ts";
@@ -9,7 +12,7 @@ export const NEEDS_LOG = "durable writes need appendonly yes";
 export const NOT_DURABLE =
   "the site is not durable; start this box without --durable, and switch the site with atoll durable";
 
-/** Returns why a cluster of this shape cannot have the mode. */
+/** Returns why a cluster with these numbers of shards and replicas, or with a witness, cannot use durable mode. */
 export function durableShapeProblem(
   { shards, replicas = durableReplicasMin }: Shape,
   hasWitness: boolean,
@@ -26,7 +29,10 @@ export function durableJoinProblem(own: BoxReport, site: Site): string | undefin
   return own.lacksLog ? `this box has appendonly no, but the site's ${NEEDS_LOG}` : undefined;
 }
 
-/** Returns why `atoll durable` is refused. The switch cannot be undone, so nothing may be in doubt. */
+/**
+ * Returns why `atoll durable` must be refused. Switching to durable mode cannot be undone, so every box and node must
+ * be known to be ready.
+ */
 export function switchProblem(survey: Survey): string | undefined {
   const { site, boxes, silent, nodes, owners } = survey;
   const hasWitness = [...boxes, ...silent].some(({ member }) => member.isWitness);
@@ -51,19 +57,25 @@ function hasTwo(survey: Survey, { id }: BoxNode, fits: (replica: BoxNode) => boo
   return survey.followersOf(id).filter(fits).length >= durableReplicasMin;
 }
 
-/** A primary with the mode holds writes back until two replicas have it, so its box goes last. */
+/**
+ * Returns true if this box may tell its nodes to enable durable mode. The primary's box goes last, because a durable
+ * primary blocks writes until two replicas are in that mode too.
+ */
 export function mayTellMode(survey: Survey): boolean {
   return survey.owners
     .filter(({ box }) => box.report === survey.own)
     .every((owner) => hasTwo(survey, owner, ({ durable }) => durable !== undefined));
 }
 
-/** Returns a primary that confirms no writes. It may lack some, and its replicas may get no data until it has a majority. */
+/**
+ * Returns a durable primary that currently cannot confirm writes, if there is one. It may be missing some writes, and
+ * its replicas may receive no data until it has a majority.
+ */
 export function stalledOwner({ owners }: Survey): BoxNode | undefined {
   return owners.find(({ durable }) => durable !== undefined && durable.state !== "confirming");
 }
 
-/** Returns true if the current members would be no majority without this box. */
+/** Returns true if, without this box, the up-to-date members of a durable shard would no longer form a majority. */
 export function isNeeded({ owners, nodes }: Survey, box: Box): boolean {
   return owners.some(({ durable }) => {
     if (durable === undefined) return false;
@@ -72,7 +84,10 @@ export function isNeeded({ owners, nodes }: Survey, box: Box): boolean {
   });
 }
 
-/** Returns why this node does not serve, and what helps. Only the nodes know which copy is the best. */
+/**
+ * Explains why a node of a durable shard is not serving, and what the operator can do. It quotes the node's own
+ * explanation, because only the nodes know which copy is the most complete.
+ */
 export function troubleText(survey: Survey, node: BoxNode): string {
   const [broken] = survey.damaged;
   const cause = node.durable?.trouble || "it waits for the majority of the copies";

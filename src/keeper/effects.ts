@@ -1,83 +1,103 @@
-/** What the keeper asks its box to do. `port` always names a node of this box. */
+/**
+ * The types exchanged between the keeper and its box: the actions that the box must perform, operators' requests, and
+ * status lines. `port` always identifies a node of this box.
+ */
 import type { toldStates } from "../resp/keeper-info.ts";
 import type { SlotRange } from "../resp/node-lines.ts";
 import type { AbsentNode, NodeReport, OwnSetting } from "./report.ts";
 import type { BoxRecord } from "./site.ts";
 
-/** A change of the cluster. The site takes one at a time. The box looks at the node again just before it. */
+/**
+ * A single change to the cluster. Only one step runs at a time in the whole site. The box checks the node's state again
+ * just before it performs the step.
+ */
 export type Step =
-  /** CLUSTER REPLICATE, if the node is still a primary without slots and keys. */
+  /** Sends CLUSTER REPLICATE, provided that the node is still a primary without slots or keys. */
   | { readonly kind: "replicate"; readonly port: number; readonly primaryId: string }
-  /** CLUSTER REPLICATE NO ONE, which empties the node, if it still follows this primary. */
+  /** Sends CLUSTER REPLICATE NO ONE, which empties the node, provided that it still replicates this primary. */
   | { readonly kind: "release"; readonly port: number; readonly primaryId: string }
-  /** CLUSTER FAILOVER. It ends when the node is a primary. */
+  /** Sends CLUSTER FAILOVER. The step is complete when the node has become a primary. */
   | { readonly kind: "failover"; readonly port: number }
-  /** CLUSTER MIGRATESLOTS. It ends with its job. */
+  /** Sends CLUSTER MIGRATESLOTS. The step lasts until the migration job has finished. */
   | {
       readonly kind: "move";
       readonly port: number;
       readonly slots: readonly SlotRange[];
       readonly targetId: string;
     }
-  /** CLUSTER ADDSLOTSRANGE. */
+  /** Assigns unowned slots to the node with CLUSTER ADDSLOTSRANGE. */
   | { readonly kind: "claim"; readonly port: number; readonly slots: readonly SlotRange[] }
-  /** Stops the last node and deletes its folder, if it is still a primary without slots and keys. */
+  /**
+   * Stops the box's highest-numbered node and deletes its directory, provided that it is still a primary without slots
+   * or keys.
+   */
   | { readonly kind: "removeNode"; readonly port: number }
   /** Moves the files that the node cannot load out of its way, so that it starts as a new node. */
   | { readonly kind: "setAside"; readonly port: number }
-  /** Stops the nodes, and starts the executable again. It does not end. */
+  /**
+   * Stops the nodes and re-executes the box. A successful restart is never reported to the keeper, because the process
+   * is replaced.
+   */
   | { readonly kind: "restart" };
 
-/** They are performed in order. */
+/** An action that the keeper asks its box to perform. The box performs effects in the order given. */
 export type KeeperEffect =
-  /** On disk before anything else is done or answered. Then the box starts the nodes that `nodeCount` adds. */
+  /**
+   * Saves the record. It must be on disk before the box does or answers anything else. If `nodeCount` has grown, the
+   * box then starts the new nodes.
+   */
   | { readonly kind: "save"; readonly record: BoxRecord }
-  /** A command for a node, whose reply does not matter: the next look shows the result. */
+  /** Sends a command to a node. The reply is ignored, because the next poll of the node shows the result. */
   | { readonly kind: "command"; readonly port: number; readonly words: readonly string[] }
-  /** Rounds continue while the step runs. `Look.ended` reports its end. */
+  /**
+   * Starts a step in the background. Rounds continue while it runs, and the box reports its outcome in `Look.ended`.
+   */
   | { readonly kind: "begin"; readonly step: Step }
-  /** Runs `atoll backup`, and tells `Keeper.backups` how that goes. */
+  /** Runs `atoll backup`, and reports its progress and result to `Keeper.backups`. */
   | { readonly kind: "backup" }
-  /** The same with `atoll backup --check`. */
+  /** Runs `atoll backup --check`, and reports its result to `Keeper.backups`. */
   | { readonly kind: "checkBackup" }
   | { readonly kind: "log"; readonly text: string }
-  /** A change of the shared text has ended. Without a problem it is confirmed. */
+  /** Reports the outcome of a change to the shared configuration. The change is confirmed if `problem` is undefined. */
   | { readonly kind: "edited"; readonly id: string; readonly problem?: string | undefined }
-  /** The box is no member any more: it stops its nodes, keeps their files, and ends. */
+  /** The box is no longer a member of the site. It must stop its nodes, keep their files, and exit. */
   | { readonly kind: "end"; readonly text: string };
 
-/** The next step, or what is awaited. `atoll status` and the dashboard show it. */
+/** The keeper's status: what it will do next, or what it is waiting for. `atoll status` and the dashboard show it. */
 export interface Outlook {
   readonly state: (typeof toldStates)[number];
   /** One line, without a full stop: "2 of 3 boxes; 192.0.2.12 refuses the connection". */
   readonly text: string;
 }
 
-/** What an operator asks of a box. */
+/** An operator's request to a box, such as `atoll leave` or `atoll restart`. */
 export type Wish =
   | { readonly kind: "leave" }
-  /** Takes back "leave" and "restart". */
+  /** Cancels a pending "leave" or "restart" request. */
   | { readonly kind: "stay" }
   | { readonly kind: "restart" }
-  /** Switches the site to the durable mode. A trial only asks whether that would be refused. */
+  /** Switches the site to durable mode. With `isTrial`, it only checks whether the switch would be refused. */
   | { readonly kind: "durable"; readonly isTrial: boolean }
-  /** Gives up a silent box. With `losesData` also the slots that no answering node has a copy of. */
+  /**
+   * Removes an unreachable box from the site. With `losesData`, it also gives up the data in slots of which no
+   * reachable node has a copy.
+   */
   | { readonly kind: "dismiss"; readonly name: string; readonly losesData: boolean };
 
-/** A member, as `atoll status` lists it. */
+/** The status of one member box, as `atoll status` lists it. */
 export interface BoxLine {
   readonly name: string;
   readonly isOwn: boolean;
   readonly isWitness: boolean;
   readonly isLeaving: boolean;
   readonly release?: string | undefined;
-  /** What is wrong with its disk and its clock. */
+  /** Problems with the box's disk and clock. */
   readonly troubles?: readonly string[] | undefined;
-  /** Why it does not answer. */
+  /** Why the box does not answer. Undefined if it does. */
   readonly silence?: string | undefined;
   readonly nodes: readonly NodeReport[];
   readonly absent: readonly AbsentNode[];
-  /** Each is undefined if the box has not reported it. */
+  /** The settings and users that the box defines locally. Each field is undefined if the box has not reported it. */
   readonly ownSettings?: readonly OwnSetting[] | undefined;
   readonly ownUsers?: readonly string[] | undefined;
 }

@@ -1,8 +1,10 @@
 /**
- * What a box without a site does: it joins the site that it finds, or founds one with all boxes of its list.
+ * The keeper's logic for a box that has no site yet. The box joins an existing site if it finds one, or else founds a
+ * new site together with all boxes in its `--join` list.
  *
- * The ID of a new site is made of the IDs of its founders. Each proposes it, and founds the site only when all propose
- * the same. A box that has a site proposes nothing, so one box that keeps its files prevents a second founding.
+ * The ID of a new site is derived from the IDs of its founders. Each founder proposes that ID, and creates the site
+ * only when all propose the same one. A box that already has a site proposes nothing, so a single box that still has
+ * its files prevents a second site from being founded.
  */
 
 import { assert } from "../base/assert.ts";
@@ -19,7 +21,7 @@ export type Search =
 
 type Shown = BoxReport & { readonly shown: string };
 
-/** The state of a box until it has its first record. From then on it has a `Membership`. */
+/** The state of a box until it has founded or joined a site. After that, a `Membership` replaces it. */
 export class Founding {
   /** The ID of the site that this box is ready to found. */
   proposal: string | undefined;
@@ -33,7 +35,10 @@ export class Founding {
     private readonly requiresTls = false,
   ) {}
 
-  /** Returns the first record, once the box has a site and knows its own name. */
+  /**
+   * Processes one round of answers. Returns the box's initial record once it has found or founded a site and knows its
+   * own name.
+   */
   round(
     own: BoxReport,
     answers: readonly Answer[],
@@ -53,7 +58,8 @@ export class Founding {
     }
     const { name, list } = own;
     assert(name !== undefined, "any answer tells a box its address");
-    // A silent entry may be this box, under a name that cannot be resolved yet.
+    // Do not settle for an IP address as our name too early. An entry of the `--join` list that does not answer may be
+    // this box, under a name that cannot be resolved yet.
     const isNameSure =
       list.includes(name) ||
       answers.every((answer) => "report" in answer) ||
@@ -65,14 +71,17 @@ export class Founding {
   }
 }
 
-/** `own` is the report that the others have got in this round. */
+/**
+ * Decides from the answers whether to join a site, found one, or wait. `own` is the report that this box sent to the
+ * others in this round.
+ */
 export function searchSite(own: BoxReport, answers: readonly Answer[]): Search {
   const settled = reportsIn(own, answers).flatMap(({ site, shown }) =>
     site ? { site, shown } : [],
   );
   const [first] = settled;
   if (first === undefined) return foundSite(own, answers);
-  // Only an operator knows which of two sites is meant.
+  // If the boxes belong to different sites, wait. Only an operator can know which site this box should join.
   const other = settled.find(({ site }) => site.id !== first.site.id);
   if (other !== undefined) {
     return { kind: "wait", text: `${first.shown} and ${other.shown} belong to different sites` };
@@ -82,7 +91,10 @@ export function searchSite(own: BoxReport, answers: readonly Answer[]): Search {
   return text === undefined ? { kind: "found", site, isNew: false } : { kind: "wait", text };
 }
 
-/** Its nodes have data of that site, so the box proposes nothing, and ignores other sites. */
+/**
+ * Searches for the previous site of a box whose record is damaged. Its nodes still hold that site's data, so the box
+ * never proposes a new site, and ignores other sites.
+ */
 function searchFormerSite(
   own: BoxReport,
   answers: readonly Answer[],
@@ -98,7 +110,7 @@ function searchFormerSite(
   };
 }
 
-/** No box that answers has a site. */
+/** Tries to found a new site. Called when none of the boxes that answer belongs to one. */
 function foundSite(own: BoxReport, answers: readonly Answer[]): Search {
   const listed = answers.filter(({ contact }) => own.list.includes(contact));
   const found = reportsIn(own, listed);
@@ -106,9 +118,11 @@ function foundSite(own: BoxReport, answers: readonly Answer[]): Search {
     "silence" in answer ? `${shortName(answer.contact, own.port)} ${answer.silence}` : [],
   );
   const count = `${found.length} of ${own.list.length} boxes`;
-  // A majority is not enough: the silent box may be the one that still has the site, and its data.
+  // All listed boxes must answer. A majority is not enough, because an unreachable box may still hold an existing site
+  // and its data.
   if (found.length < own.list.length) return { kind: "wait", text: [count, ...silent].join("; ") };
-  // The others do not call this box, so they would never propose a site that includes it.
+  // A box that is not in the `--join` list cannot be a founder. The others do not call it, so they would never propose
+  // a site that includes it.
   if (!found.some(({ id }) => id === own.id)) {
     const text = "this box is not in the list, and waits until those in it have created the site";
     return { kind: "wait", text };
@@ -123,7 +137,8 @@ function foundSite(own: BoxReport, answers: readonly Answer[]): Search {
       : [dissenter.shown, "this box"];
     return { kind: "wait", text: `${one} has --durable, but ${other} has not` };
   }
-  // Each founder makes the record by itself, and merging never changes the shape.
+  // All founders need the same `--shards` and `--replicas`. Each creates its site record independently, and merging
+  // records never reconciles these values.
   const odd = founders.find(({ shape }) => shapeText(shape) !== shapeText(own.shape));
   if (odd !== undefined) {
     const text = `${odd.shown} has ${shapeText(odd.shape)}, but this box has ${shapeText(own.shape)}`;
@@ -137,7 +152,8 @@ function foundSite(own: BoxReport, answers: readonly Answer[]): Search {
     return { kind: "wait", text: `${count}; ${stranger.shown} has an invalid ID` };
   }
 
-  // Equal proposals show that all have seen the same founders.
+  // The proposed site ID is the XOR of the founders' IDs, so equal proposals show that all boxes have seen the same
+  // founders.
   const mixed = founders.reduce((sum, { id }) => sum ^ BigInt(`0x${id}`), 0n);
   const proposal = mixed.toString(16).padStart(own.id.length, "0");
   const seats: Seat[] = [];
@@ -168,7 +184,10 @@ function foundSite(own: BoxReport, answers: readonly Answer[]): Search {
   return { kind: "found", site, isNew: true };
 }
 
-/** A founder of an earlier release would give its nodes one database, whatever the others choose. */
+/**
+ * Chooses a new site's number of databases: the highest that any founder asks for. It stays at one if a founder runs an
+ * earlier release, which would give its nodes one database regardless.
+ */
 function databasesOf(founders: readonly BoxReport[]): Pick<Site, "databases"> {
   const wishes = founders.flatMap(({ databases }) => databases ?? []);
   const databases = Math.max(...wishes);
@@ -181,7 +200,10 @@ function reportsIn(own: BoxReport, answers: readonly Answer[]): Shown[] {
   );
 }
 
-/** The box enters itself as a member, with as many nodes as it is going to need. */
+/**
+ * Creates the record of a box that is joining a site. It adds the box as a member, with as many nodes as it is going to
+ * need.
+ */
 export function firstRecord({ id, isWitness }: BoxReport, name: string, found: Site): BoxRecord {
   const generation = nextGeneration(found);
   const entry = { id, name, joinedAs: name, generation, isWitness };

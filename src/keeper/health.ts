@@ -1,6 +1,7 @@
 /**
- * The verdict on a site. It is healthy if every slot takes writes now, and would do so again if any one box died now. A
- * fact that is missing or old counts against that. `atoll status`, the dashboard and the metrics only show this verdict.
+ * Computes the health of a site, which `atoll status`, the dashboard and the metrics merely display. A site is healthy
+ * if every slot accepts writes now, and would accept them again if any one box died now. Missing or stale information
+ * counts as a risk.
  */
 
 import { majorityOf, votesByRole } from "../base/redis/votes.ts";
@@ -18,7 +19,7 @@ import type { BoxNode, Survey } from "./survey.ts";
 
 type Backups = Pick<BackupSchedule, "standing" | "risks">;
 
-/** More reasons than this are only counted. */
+/** The health message lists at most this many reasons, followed by the number of remaining ones. */
 const reasonsShownMax = 4;
 
 export function healthOf(survey: Survey, backups?: Backups): Health {
@@ -26,10 +27,11 @@ export function healthOf(survey: Survey, backups?: Backups): Health {
   const troubles = [...absences, ...unfitness(survey)];
   const outage = outageOf(survey);
   if (outage !== undefined) {
-    // The outage comes last, because it ends with the command.
+    // Put the description of the outage last, because it ends with the command that the operator should run.
     return { level: "down", reason: [summary(troubles), outage].filter(Boolean).join("; ") };
   }
-  // A missing box explains the missing copies and votes.
+  // While a box or node is missing, leave out the missing replicas and votes (`weaknesses`), which are only its
+  // consequences.
   const risks = [
     ...lackOfMode(survey),
     ...troubles,
@@ -56,11 +58,12 @@ const refusalTexts: Readonly<Record<Refusal, string>> = {
   pause: "holds writes back for a CLIENT PAUSE; CLIENT UNPAUSE ends that",
 };
 
-/** Returns why some slot takes no writes. */
+/** Returns why some slots do not accept writes, or undefined if all do. */
 function outageOf(survey: Survey): string | undefined {
   const { owners, nodes, unserved, lostOwnerIds, unattendedIds } = survey;
   const areAllOk = nodes.length > 0 && nodes.every(({ isOk }) => isOk);
-  // The slots may be served by nodes of a silent box. And during a failover, reports are from different moments.
+  // Slots that no report claims are not necessarily down. The nodes of a box that does not answer may still be serving
+  // them, and during a failover the reports come from different moments.
   const isLost = unserved.length > 0 && !(areAllOk && lostOwnerIds.length === unattendedIds.length);
   if (isLost && !survey.site.wasWhole) return "the site is being created";
   const stopped = owners.find(({ isOk }) => !isOk);
@@ -95,7 +98,10 @@ function unfitness(survey: Survey): string[] {
   return [...ofTwins, ...ofBoxes, ...ofLinks, ...survey.nodeWarnings()];
 }
 
-/** All nodes answer, and all slots take writes. Returns why they would not after the loss of some box. */
+/**
+ * Returns the reasons why the site might not survive the loss of one box. It assumes that all nodes answer and all
+ * slots accept writes.
+ */
 function weaknesses(survey: Survey): string[] {
   if (!survey.isServed) return ["some slots change their primary"];
   const { replicas } = sizeOf(survey.site.shape, staying(survey));
@@ -126,7 +132,8 @@ function shardWeakness(survey: Survey, owner: BoxNode, wanted: number): string |
   const ready = [...shardOf(survey, owner).copies.values()].filter(isReady);
   const late = survey.followersOf(owner.id).filter((node) => !node.isSynchronized);
   const stuck = late.find(({ box, port }) => survey.isOverdue(box, port));
-  // A further copy that is on its way takes nothing away.
+  // If the shard already has enough synchronized replicas, an additional one that is still synchronizing is not a risk,
+  // unless it is stuck.
   const behind = stuck ?? (ready.length < wanted ? late[0] : undefined);
   if (behind !== undefined) {
     const isShut = stuck !== undefined && !survey.areCut(stuck.box, owner.box);
@@ -144,7 +151,7 @@ function shardWeakness(survey: Survey, owner: BoxNode, wanted: number): string |
   return full && `${full.shown} has too little memory to take over from ${owner.shown}`;
 }
 
-/** The boxes may reach each other although their nodes do not. */
+/** Returns problems on the cluster bus. The box processes may reach each other even though their nodes do not. */
 function busWeakness({ boxes, nodes, cuts }: Survey): string[] {
   const odd = nodes.find(({ isOk }) => !isOk);
   if (odd !== undefined) return [`the cluster is not ok for ${odd.shown}`];
@@ -156,7 +163,7 @@ function busWeakness({ boxes, nodes, cuts }: Survey): string[] {
 }
 
 function voteWeakness({ boxes, nodes, owners }: Survey): string[] {
-  // A node of release 0.1.0 does not say whether it votes.
+  // A node of release 0.1.0 does not report whether it votes, so infer that from its role.
   const hasVote = ({ site, box, slots, primaryId }: BoxNode): boolean => {
     const role = box.member.isWitness ? "witness" : primaryId ? "replica" : "primary";
     return (
@@ -172,7 +179,10 @@ function voteWeakness({ boxes, nodes, owners }: Survey): string[] {
   return needed === undefined ? [] : [`without ${needed.shown}, too few votes would be left`];
 }
 
-/** After a failover, clients would meet other users or another behaviour. The most common value counts as meant. */
+/**
+ * Reports nodes whose users or settings differ from the others', because clients would notice that after a failover.
+ * The most common value is assumed to be the intended one.
+ */
 function oddSettings({ nodes, own }: Survey): string[] {
   const version = own.shared && versionName(own.shared.version);
   const behind = nodes.find(({ site }) => (site?.configVersion ?? version) !== version);

@@ -1,4 +1,7 @@
-/** Says what the site awaits, and lets a step become due when the site has been steady for long enough. */
+/**
+ * Delays the step that `decide.ts` has chosen until the site has been stable for long enough, and produces the keeper's
+ * status text.
+ */
 import type { Health } from "../resp/keeper-info.ts";
 import { decide, restart } from "./decide.ts";
 import type { Outlook } from "./effects.ts";
@@ -13,13 +16,19 @@ export interface Judgement {
 }
 
 export class Judge {
-  /** How much longer slots without a primary may just be changing hands, because a box has come or gone. */
+  /** How much longer a failover may explain why some slots have no primary, after a box has appeared or disappeared. */
   settlesInMs = 0;
-  /** The boxes that answer, their troubles, the nodes that are down, and since when that is so. */
+  /**
+   * A fingerprint of which boxes answer, their problems and the nodes that are down, with the time at which it last
+   * changed.
+   */
   private steady = { presence: "", sinceMs: 0 };
-  /** The next step, and since when it is that. */
+  /** The key of the planned next step, and the time since which that step has been planned. */
   private next: { readonly key: string; readonly sinceMs: number } | undefined;
-  /** A node that pauses the keeper, by the ID of its box. It still does while that box is silent. */
+  /**
+   * The names of nodes that have `cluster-keeper-paused` set, by the ID of their box. An entry stays while that box is
+   * unreachable.
+   */
   private readonly pausers = new Map<string, string>();
 
   constructor(private readonly nodeTimeoutMs: number) {}
@@ -38,10 +47,11 @@ export class Judge {
       return { outlook: { state: wasWhole || state === "paused" ? state : "forming", text } };
     };
     const doing = survey.boxes.find(({ report }) => report.doing !== undefined)?.report.doing;
-    // A step that runs changes what the reports show, so the next is not chosen before its end.
+    // A running step changes what the boxes report, so do not choose the next step until it has finished.
     if (doing !== undefined) return say("working", `now: ${doing}`);
 
-    // An operator's restart is no decision of the keeper, so a pause does not hold it up.
+    // Pausing the keeper does not block a restart, because that is the operator's request and not the keeper's
+    // decision.
     const verdict = this.isPaused ? (restart(survey) ?? idle) : decide(survey);
     if (verdict.kind === "idle") {
       const [pauser] = this.pausers.values();
@@ -53,7 +63,8 @@ export class Judge {
     }
     if (verdict.kind === "wait") return say("waiting", verdict.text);
 
-    // After a box or a node has come or gone, the nodes' own failover goes first. A new site has none to wait for.
+    // After a box or node has appeared or disappeared, delay the step so that the cluster's automatic failover can act
+    // first. A site that is being created has no failover to wait for.
     const { box, text, isForAbsence, isUrgent, action } = verdict;
     const isFounding = !wasWhole && action.kind === "replicate";
     const timeouts = isForAbsence ? absenceTimeouts : isFounding || isUrgent ? 0 : steadyTimeouts;
@@ -86,7 +97,8 @@ export class Judge {
     const isUnknown = (id: string): boolean =>
       silent.some(({ member }) => member.id === id) ||
       boxes.some(({ report }) => report.id === id && report.absent.length > 0);
-    // Where the pause was set on all nodes, a box that has died since must not keep the others from resuming.
+    // If the operator has cleared the pause on all reachable nodes, forget it for unreachable boxes too. A box that
+    // died while paused must not keep the others from resuming.
     const isResumed = [...this.pausers.keys()].some((id) => !isUnknown(id));
     if (isResumed && !nodes.some(({ isPaused }) => isPaused)) this.pausers.clear();
     for (const id of this.pausers.keys()) if (!isUnknown(id)) this.pausers.delete(id);

@@ -1,118 +1,185 @@
-/** The keeper's times and sizes. Times without a unit are in node timeouts. */
+/** The keeper's timeouts and size limits. Constants whose names end in `Timeouts` are multiples of the node timeout. */
 
-/** After a box or a node has come or gone, the cluster gets this long to settle by itself. */
+/**
+ * After a box or node has appeared or disappeared, the keeper gives the cluster this many node timeouts to settle by
+ * itself.
+ */
 export const steadyTimeouts = 2;
-/** Enough for the nodes to notice a failure, and for an election that has to be repeated. */
+/**
+ * How many node timeouts an automatic failover may take. This allows for detecting the failure, and for an election
+ * that has to be repeated.
+ */
 export const electionTimeouts = 7;
-/** A missing box may only be restarting. Its replicas are made again elsewhere after this time. */
+/**
+ * The replicas of a missing box are recreated elsewhere only after this many node timeouts, because the box may just be
+ * restarting.
+ */
 export const absenceTimeouts = 12;
-/** A replica may receive or load its data for so long. One that does neither is awaited as long as a missing box. */
+/**
+ * How many node timeouts a replica may spend receiving or loading its data before it counts as stuck. A replica that is
+ * doing neither gets only `absenceTimeouts`.
+ */
 export const transferTimeouts = 120;
-/** If no replica is elected by then, the status names the command that ends the wait. */
+/**
+ * If no replica has been elected this many node timeouts after a primary was lost, the status tells the operator which
+ * command resolves the outage.
+ */
 export const takeoverTimeouts = 3;
-/** A step that stays the next one is taken after so many times its wait, even if the site never becomes steady. */
+/**
+ * If the site never becomes stable, a step that remains the planned one is performed anyway after this multiple of its
+ * normal delay.
+ */
 export const unsteadyWaitsMax = 3;
-/** A box that fails again within this time after its return gets its primary back later. */
+/**
+ * If a box fails again within this many node timeouts of its return, it counts as flapping, and must wait longer to get
+ * its primary back.
+ */
 export const doubtTimeouts = 120;
-/** The wait after a failed step begins at `steadyTimeouts`, and doubles so many times. */
+/** The delay before a failed step is retried starts at `steadyTimeouts`, and doubles at most this many times. */
 export const retryDoublingsMax = 5;
 
-/** A box that has the turn keeps it for this long after its last call. */
+/**
+ * A box holds the turn (the site-wide lock for steps) for this many node timeouts after its last call, but at least for
+ * `turnMsMin`.
+ */
 export const turnTimeouts = 2;
 export const turnMsMin = 3000;
 
-/** The pauses between rounds. The last is shorter if the node timeout is less than five times as long. */
+/** The pauses between the keeper's rounds, by urgency. Each is capped at one fifth of the node timeout. */
 export const urgentPauseMs = 50;
 export const busyPauseMs = 200;
 export const idlePauseMs = 1000;
 
-/** A box whose last round has ended this long ago is held up, by a node or by its disk. */
+/**
+ * A box's information counts as stale if its last round ended longer ago than this. The box is then being held up by a
+ * node or by its disk.
+ */
 export const staleMs = 2000;
 
 /**
- * A box rests when nothing has changed for this long. That is longer than it keeps the digests of its nodes, and long enough
- * to have repeated its orders.
+ * A box switches from full rounds to heartbeats once nothing has changed for this long. That is longer than it caches
+ * the digests of its nodes' settings, and long enough to have resent its orders to them.
  */
 export const restAfterMs = 3000;
-/** The longest rest. It is shorter than the minute after which idle links, callers and the uplink's reports expire. */
+/**
+ * The longest time for which a box exchanges only heartbeats, without a full round. It is shorter than the minute after
+ * which idle links, call-back addresses and the uplink's reports expire.
+ */
 export const restMsMax = 45_000;
-/** A heartbeat that is overdue by this time ends the rest. */
+/** A box resumes full rounds when a heartbeat is overdue by this much. */
 export const heartbeatLateMs = 400;
 /** The box checks often enough to notice a missing heartbeat before it is overdue by this time. */
 export const heartbeatNoticedMs = 900;
 /**
- * A heartbeat waits in its socket before it is read, so it keeps the verdict "healthy" this much longer than a round does.
- * With `staleMs`, that verdict ends 2.5 seconds after the oldest heartbeat was sent.
+ * A heartbeat keeps the "healthy" status valid for this much longer than a round does, because it waits in its socket
+ * before it is read. Together with `staleMs`, that status expires 2.5 seconds after the oldest heartbeat was sent.
  */
 export const heartbeatCreditMs = 500;
-/** A clock that has moved by more than this ends the rest. */
+/** A clock jump larger than this makes a box switch from heartbeats back to full rounds. */
 export const clockJumpMs = 250;
 
-/** Clocks agree within this time, of which an answer may take one second on its way. */
+/**
+ * Two clocks count as agreeing if they differ by at most this much. Up to one second of that may be the network delay
+ * of the answer.
+ */
 export const clockToleranceMs = 2000;
-/** A clock before 2026, the year of this release, was never set. */
+/** A clock that shows a time before 2026, the year of this release, is assumed never to have been set. */
 export const earliestTimeMs = 1_767_225_600_000;
 
 /** A box that has called from an unknown address is called back there for this long. */
 export const callBackMs = 60_000;
-/** An address of this box at which no member has called for this long is no longer announced. */
+/** This box's nodes stop announcing a local address once no member has called the box on it for this long. */
 export const calledMs = 10_000;
 
 export const boxesMin = 3;
 export const boxesMax = 32;
-/** With those that are gone, which are remembered so that they stay away. */
+/**
+ * The maximum number of member entries in a site's record. That includes removed boxes, which are remembered so that
+ * they cannot come back.
+ */
 export const membersMax = 1024;
 export const nodesPerBoxMax = 64;
 
-/** One step moves about so much data, so that more urgent steps need not wait long. */
+/** One slot migration moves at most about this much data, so that more urgent steps need not wait long. */
 export const moveBytesMax = 256 * 2 ** 20;
-/** In percent of a primary's share. */
+/**
+ * How far a primary's slot count may deviate from its fair share before slots are rebalanced, in percent of that share.
+ */
 export const slotTolerance = 1;
 
-/** A healthy site reports no smaller change of a node's memory. `atoll status` shows tenths of a megabyte. */
+/**
+ * While the site is healthy, changes in a node's memory use below this size are not reported. `atoll status` only shows
+ * tenths of a megabyte.
+ */
 export const usedBytesTolerance = 48 * 1024;
 
-/** A box takes data only if it has this factor of their size free, and the reserve. */
+/**
+ * A box receives data only if its free memory is at least the data's size times `memoryFactor`, plus
+ * `memoryReserveBytes`.
+ */
 export const memoryFactor = 1.2;
 export const memoryReserveBytes = 32 * 2 ** 20;
 
-/** The shared text; the changes that wait at one box; and the latest ones, which the text remembers so that none runs twice. */
+/**
+ * Limits for the shared configuration: its size, the number of changes queued at one box, and the number of recent
+ * change IDs that are remembered so that no change is applied twice.
+ */
 export const sharedTextBytesMax = 256 * 1024;
 export const sharedEditsMax = 48;
 export const sharedEditIdsMax = 256;
-/** A change waits so long for the majority, and then so long for the nodes of the boxes that answer. */
+/**
+ * A change of the shared configuration waits up to `sharedEditMsMax` for a majority of the boxes. Once confirmed, it
+ * waits up to `sharedSpreadMsMax` for the reachable nodes to apply it.
+ */
 export const sharedEditMsMax = 8000;
 export const sharedSpreadMsMax = 1500;
-/** Once the majority has promised, it gets so long to store the text. A large one keeps slow boxes busy. */
+/**
+ * How long a majority of the boxes may take to store a new shared configuration, after giving their Paxos promises. A
+ * large configuration keeps slow boxes busy.
+ */
 export const sharedStoreMsMax = 18_000;
-/** The names of a box's own users in its report. */
+/** The maximum total length of the names of locally defined users that a box includes in its report. */
 export const ownUsersBytesMax = 8192;
 
-/** A durable shard has at most 15 members. One is the primary, and one place stays free for a copy that moves. */
+/**
+ * The allowed number of replicas in durable mode. A durable shard has at most 15 members: one is the primary, and one
+ * place is kept free for relocating a replica.
+ */
 export const durableReplicasMin = 2;
 export const durableReplicasMax = 13;
 
-/** A backup is overdue after half an interval more, and at least this. */
+/**
+ * The minimum grace period before a late backup counts as overdue. The grace period is normally half the backup
+ * interval.
+ */
 export const backupGraceMsMin = 10_000;
-/** The pause after a failed backup doubles from the first to the second, and is at most the interval. */
+/**
+ * The delay after a failed backup doubles from this minimum up to the maximum, but never exceeds the backup interval.
+ */
 export const backupRetryMsMin = 5000;
 export const backupRetryMsMax = 1_800_000;
-/** A box that cannot open the newest backup tries again at least so often. */
+/** The longest delay before a box that could not open the newest backup tries again. */
 export const backupCheckMsMax = 300_000;
-/** One that can, so often. */
+/** After a box has opened the newest backup successfully, it repeats the check at this interval. */
 export const backupProofMs = 3_600_000;
 
-/** If no box claims the uplink for this long, another takes it. */
+/** If no reachable box claims to run the uplink for this long, one of them takes it over. */
 export const uplinkVacancyMs = 5000;
-/** When the uplink has been offline for this long, the other boxes try the centre. */
+/** When the uplink has been offline for this long, the other boxes test whether they can reach the centre. */
 export const uplinkOfflineMs = 60_000;
-/** They repeat that so often. */
+/** While the uplink is offline, the other boxes repeat their connection test to the centre at this interval. */
 export const uplinkCheckEveryMs = 300_000;
-/** After another box has reached the centre, the runner has so long to do the same. */
+/**
+ * Once a standby box has reached the centre, the box that runs the uplink has this long to reconnect before the standby
+ * takes over.
+ */
 export const uplinkGraceMs = 45_000;
-/** The pause before a tool that has died starts again doubles from the first to the second. */
+/** The delay before a dead uplink process is restarted doubles from this minimum up to the maximum. */
 export const uplinkRetryMsMin = 1000;
 export const uplinkRetryMsMax = 60_000;
 
-/** For so long after a box's start, name servers may still give old addresses. That of Kubernetes keeps them for 30 seconds. */
+/**
+ * For this long after a box starts, DNS may still return outdated addresses. The DNS server of Kubernetes caches them
+ * for 30 seconds.
+ */
 export const staleNamesMs = 60_000;

@@ -1,4 +1,7 @@
-/** A box that has a site: its record, and the rules by which members change their names, leave, and are given up. */
+/**
+ * The keeper's state for a box that belongs to a site: its stored record, and the rules for renaming members, letting
+ * them leave, and removing unreachable ones.
+ */
 
 import { assert } from "../base/assert.ts";
 import { BACKS_UP_CONFIGURATION } from "./backup-plan.ts";
@@ -9,7 +12,10 @@ import { isNewerText, learned, noText, type SharedText } from "./shared-state.ts
 import { type BoxRecord, type Member, mergeSites, type Site, withMember } from "./site.ts";
 import type { SilentBox, Survey } from "./survey.ts";
 
-/** Each change makes a new record, by which the keeper sees that it has to be saved. */
+/**
+ * Holds the box's record. Every change creates a new record object, which is how the keeper detects that it must be
+ * saved.
+ */
 export class Membership {
   constructor(public record: BoxRecord) {}
 
@@ -17,12 +23,18 @@ export class Membership {
     return this.record.site;
   }
 
-  /** The box makes its first record with its own entry, and refuses a file without it. */
+  /**
+   * This box's member entry. It always exists: the first record is created with it, and a stored file without it is
+   * rejected.
+   */
   get own(): Member {
     return memberOf(this.site, this.record.id);
   }
 
-  /** Every change of the site is a merge, so none can take back what another box has learned. */
+  /**
+   * Merges another copy of the site record into ours. Local changes go through here too, so they can never undo
+   * something that another box has already learned.
+   */
   merge(other: Site): void {
     assert(other.id === this.site.id, "sites do not merge");
     const site = mergeSites(this.site, other);
@@ -37,7 +49,8 @@ export class Membership {
     assert(!isNewerText(this.shared, shared), "no text and no promise is taken back");
     if (shared === this.shared) return;
     this.record = { ...this.record, shared };
-    // A box of release 0.3.0 drops this line when it applies a file. That must not resume the backups of password hashes.
+    // Also remember `backup-configuration no` in the site record. A box of release 0.3.0 drops that line when it
+    // applies a file, which must not put password hashes back into the backups.
     if (shared.text.split("\n").includes(`${BACKS_UP_CONFIGURATION} no`))
       this.merge({ ...this.site, backsUpConfiguration: false });
   }
@@ -56,7 +69,10 @@ export class Membership {
     this.merge(changeMember(this.site, id, { state }));
   }
 
-  /** A record has the ID of the run that has made it. */
+  /**
+   * Updates this box's name in the site record. A box's ID is the run ID of the process that joined, so `own.id ===
+   * runId` means that it has not restarted since joining.
+   */
   takeName(name: string, runId: string, list: readonly string[]): void {
     const { own } = this;
     const isProvisional = own.id === runId && own.joinedAs === own.name && !list.includes(own.name);
@@ -90,8 +106,9 @@ function changeMember(site: Site, id: string, change: Partial<Member>): Site {
 }
 
 /**
- * A box that comes to an address with its files takes nobody's place there, and no earlier box takes its own. `isLate`: it
- * has not moved, but had to join under its address, because its call to its own name was not answered in time.
+ * Returns the site with the member renamed. A box that moves to an address with its data must not be taken for the
+ * replacement of a box that was there before, nor the other way round. `isLate` means that the box has not moved: it
+ * joined under its IP address only because the call to its own name was not answered in time.
  */
 export function renamed(site: Site, member: Member, name: string, isLate = false): Site {
   if (name === member.name) return site;
@@ -104,7 +121,7 @@ export function nextGeneration({ members }: Site): number {
   return Math.max(0, ...members.map(({ generation }) => generation)) + 1;
 }
 
-/** Returns true if each member and each of its nodes has TLS now. */
+/** Returns true if all boxes and nodes answer and support TLS, so that the site can switch to encryption. */
 export function canEncrypt({ isComplete, boxes, nodes }: Survey): boolean {
   return (
     isComplete &&
@@ -113,7 +130,10 @@ export function canEncrypt({ isComplete, boxes, nodes }: Survey): boolean {
   );
 }
 
-/** Returns the members without those that may leave. Of several, only so many may that a site remains. */
+/**
+ * Returns the members that will remain in the site. A box that has asked to leave is excluded only if the others still
+ * form a valid site.
+ */
 export function staying({ site, boxes, awaited }: Survey): Member[] {
   let members = [...boxes, ...awaited].map(({ member }) => member);
   for (const leaver of members.filter(({ state }) => state === "leaving")) {
@@ -136,7 +156,10 @@ export type Dismissal =
   | { readonly kind: "granted"; readonly site: Site }
   | { readonly kind: "refused"; readonly reason: string };
 
-/** Returns the site without the silent box that an operator means, or why that cannot be given up. */
+/**
+ * Handles `atoll leave --box`. Returns the site record with the named unreachable box marked as gone, or the reason for
+ * refusing.
+ */
 export function dismissal(survey: Survey, name: string, losesData: boolean): Dismissal {
   const refuse = (reason: string): Dismissal => ({ kind: "refused", reason });
   const isMeant = ({ member, shown }: Pick<SilentBox, "member" | "shown">): boolean =>
@@ -146,15 +169,18 @@ export function dismissal(survey: Survey, name: string, losesData: boolean): Dis
   if (box === undefined && !survey.boxes.some(isMeant)) {
     return refuse(`the site has no box ${name}`);
   }
-  // A box that answers can hand over its data first. But it may have lost the folder of one node.
+  // Refuse to remove a box that answers, because it can hand over its data first. But allow `--lose-data` for a lost
+  // primary, because the box may have lost one node's directory.
   if (box === undefined && !(losesData && survey.isComplete && lostOwnerIds.length > 0)) {
     return refuse(`${name} answers; run atoll leave on that box`);
   }
-  // Otherwise each side of a split network could give up the other, and become a majority.
+  // Require a majority. Otherwise each side of a network partition could remove the other side, and become a majority
+  // itself.
   if (!survey.isMajority()) {
     return refuse("this box does not reach the majority of the boxes; let more boxes join first");
   }
-  // The rest must still survive the loss of a box. With a successor, their number stays the same.
+  // The remaining boxes must still be able to survive the loss of one. That needs no check if a new box has replaced
+  // this one, because the number of boxes stays the same.
   const isRemoval = box !== undefined && box.successor === undefined;
   const problem = isRemoval ? removalProblem(survey, box.member.id) : undefined;
   if (problem !== undefined) return refuse(problem);
@@ -165,7 +191,8 @@ export function dismissal(survey: Survey, name: string, losesData: boolean): Dis
     );
   }
   if (survey.unserved.length === 0) return { kind: "granted", site: rest };
-  // Their slots would get a second primary.
+  // Refuse while the nodes of an unreachable box are still running as primaries, because their slots would get a second
+  // primary.
   if (survey.unattendedIds.length > 0) {
     return refuse(
       "the nodes of a silent box still serve slots; start that box again, or stop them there with atoll down",

@@ -1,4 +1,4 @@
-/** The next move of slots, towards equal shares. */
+/** Plans the next slot migration for `decide.ts`, so that all shards end up with about the same number of slots. */
 
 import { assert } from "../base/assert.ts";
 import { sharesOf, transfersOf } from "../base/redis/slot-shares.ts";
@@ -8,7 +8,10 @@ import { bytesNeeded, isLive, type Shard } from "./placement.ts";
 import { countOf, lastOf } from "./ranges.ts";
 import { type Task, task, type Wait, wait } from "./verdict.ts";
 
-/** The last `dissolved` shards get no slots. */
+/**
+ * Returns the next slot migration, or a reason to wait if memory is short. `dissolved` is the number of shards at the
+ * end of the list that must give up all their slots.
+ */
 export function nextMove(shards: readonly Shard[], dissolved = 0): Task | Wait | undefined {
   assert(shards.every(isLive), "a shard gets its primary before slots move");
   const holders = shards.map((node, at) => ({
@@ -23,7 +26,7 @@ export function nextMove(shards: readonly Shard[], dissolved = 0): Task | Wait |
   const count = Math.max(1, Math.min(transfer.count, Math.floor(moveBytesMax / bytesPerSlot)));
   const bytes = count * bytesPerSlot;
   const what = `${count} slots from ${source.shown} to ${target.shown}`;
-  // Each copy of the target gets the data, so each must have the room.
+  // The target primary and all its replicas receive the data, so each of them needs enough memory.
   for (const node of transfer.target.copies.values()) {
     const { shown, report } = node.box;
     if (report.freeBytes < bytesNeeded(bytes)) {

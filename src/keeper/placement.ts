@@ -1,4 +1,4 @@
-/** The shards of a site, and the boxes on which their primaries and replicas should be. */
+/** Decides which boxes should hold the primary and the replicas of each shard. Used by `plan.ts`. */
 
 import { assign } from "./assignment.ts";
 import { counts, handicapOf, mayHoldCopy } from "./fitness.ts";
@@ -6,11 +6,14 @@ import { memoryFactor, memoryReserveBytes } from "./limits.ts";
 import type { Box, BoxNode, Survey } from "./survey.ts";
 
 export interface Shard {
-  /** A new shard has no slots yet, and at first no node. */
+  /** The shard's primary. In a new shard it owns no slots yet, and is undefined until a node has been chosen. */
   readonly primary: BoxNode | undefined;
-  /** The best node that each box has of it, with the primary. A copy that cannot be kept current is left out. */
+  /**
+   * For each box, its best node of this shard, including the primary. Replicas that cannot be kept up to date are left
+   * out.
+   */
   readonly copies: ReadonlyMap<Box, BoxNode>;
-  /** What a copy needs, or will need. */
+  /** The memory that one copy of the shard needs. For a new shard, this is an estimate. */
   readonly bytes: number;
 }
 
@@ -23,11 +26,11 @@ export function isLive<Some extends Shard>(shard: Some): shard is Some & LiveSha
 }
 
 export interface Placed extends Shard {
-  /** The box for its primary. */
+  /** The box that should hold the shard's primary. */
   readonly home: Box;
-  /** The boxes for all its nodes, with `home` first. */
+  /** All boxes that should hold a copy of the shard, with `home` first. */
   readonly wanted: readonly Box[];
-  /** The box that would have the primary if it were fit. */
+  /** The box that would have been chosen for the primary if it were healthy. */
   readonly passedOver?: Box;
 }
 
@@ -36,7 +39,7 @@ export interface Constraints {
   readonly hosts: readonly Box[];
   readonly leaving: readonly Box[];
   readonly replicas: number;
-  /** False: copies stay where they are, and only missing ones are placed. */
+  /** Whether existing copies may be moved to other boxes. If false, only missing copies are placed. */
   readonly movesCopies: boolean;
 }
 
@@ -55,7 +58,10 @@ export function bytesNeeded(bytes: number): number {
   return bytes * memoryFactor + memoryReserveBytes;
 }
 
-/** Returns true if a new node of this box can hold a copy. A full cache is a little above its limit. */
+/**
+ * Returns true if a new node on this box would have enough memory for a copy of the shard. For the comparison with
+ * `maxmemory`, the shard's size is capped at its primary's limit, because a full cache is slightly above that limit.
+ */
 function hasRoom({ report }: Box, { bytes, primary }: Shard): boolean {
   const held = Math.min(bytes, primary?.limitBytes ?? 0);
   const isSound = report.absent.length === 0;
@@ -66,18 +72,25 @@ function hasRoom({ report }: Box, { bytes, primary }: Shard): boolean {
   );
 }
 
-/** The costs, each far above the sum of all before it. */
+/**
+ * The weights for comparing placements. Each is far above any sum of the smaller ones, so they act as strict
+ * priorities.
+ */
 const failoverCost = 1;
 const copyCost = 1e4;
 const unevenCost = 1e7;
 const forbiddenCost = 1e11;
 
-/** Spreads the primaries first, because they are the votes, and then all nodes. It changes as little as possible. */
+/**
+ * Chooses the boxes for each shard, changing as little as possible. It first spreads the primaries evenly, because they
+ * vote in failovers, and then the nodes as a whole.
+ */
 export function place(shards: readonly Shard[], constraints: Constraints): Placed[] {
   const { survey, hosts, leaving, replicas, movesCopies } = constraints;
   const takes = (box: Box, shard: Shard): boolean => {
     const { primary } = shard;
-    // A second node beside one that does not count would fare no better.
+    // Do not add a replica on a box that already has one for this shard. If the existing replica cannot keep up, a
+    // second one would do no better.
     const hasOne = primary && survey.followersOf(primary.id).some((node) => node.box === box);
     const isFit = !hasOne && mayHoldCopy(survey, box, primary);
     return isFit && !leaving.includes(box) && hasRoom(box, shard);
@@ -100,7 +113,7 @@ export function place(shards: readonly Shard[], constraints: Constraints): Place
         const isReady = copy.isSynchronized && box.report.absent.length === 0;
         return movesCopies || isReady ? failoverCost : undefined;
       }
-      // A shard that lacks a copy needs this one anyway.
+      // Adding `copies.size` favours moving a shard with fewer copies, because that shard needs a new copy anyway.
       return movesCopies && takes(box, shard) ? copyCost + copies.size : undefined;
     },
   });
@@ -117,7 +130,7 @@ export function place(shards: readonly Shard[], constraints: Constraints): Place
     cost: (shard, box) => {
       if (box === shard.home) return undefined;
       const copy = shard.copies.get(box);
-      // Nodes on the first ports stay, so that the last one can end.
+      // Prefer to keep the replicas on a box's lowest ports, because only its highest-numbered node can be removed.
       if (copy !== undefined) return copy.port - box.report.port;
       if (!takes(box, shard)) return undefined;
       return movesCopies ? copyCost : forbiddenCost;
@@ -128,7 +141,10 @@ export function place(shards: readonly Shard[], constraints: Constraints): Place
   );
 }
 
-/** Fitness changes only which copy is the primary. So no data moves for a wrong clock. */
+/**
+ * Moves the planned primary to a healthier box if there is one. This changes only which copy is the primary, so a
+ * problem such as a wrong clock causes no data transfer.
+ */
 function withFitHome(shard: Placed, { survey, leaving }: Constraints): Placed {
   const { primary, wanted, home: planned } = shard;
   if (primary === undefined || primary.slots.length === 0) return shard;

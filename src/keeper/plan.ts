@@ -1,4 +1,7 @@
-/** What a site that serves all slots should become: which shards it has, and on which boxes. `decide.ts` finds the way. */
+/**
+ * Computes the target layout of a site that serves all its slots: which shards it should have, and on which boxes.
+ * `decide.ts` chooses the steps that lead there.
+ */
 
 import { megabytes } from "../base/text/megabytes.ts";
 import { Arrangement, isFree } from "./arrange.ts";
@@ -12,17 +15,20 @@ import { type Wait, wait } from "./verdict.ts";
 
 interface Outset {
   readonly survey: Survey;
-  /** Without the boxes that leave. */
+  /** The target numbers of shards, replicas and nodes, not counting the boxes that are leaving. */
   readonly size: Size;
-  /** The answering boxes that may get data. */
+  /** The reachable boxes that may hold data. */
   readonly hosts: readonly Box[];
   readonly leaving: readonly Box[];
 }
 
 export interface Plan extends Outset {
-  /** "repair": a box or a node is missing, or ails. "dissolve": there are too many shards. */
+  /**
+   * Selects the rules to apply. It is "repair" if a box or node is missing or unhealthy, "dissolve" if there are too
+   * many shards, and otherwise "arrange".
+   */
   readonly aim: "repair" | "dissolve" | "arrange";
-  /** With the new ones. Those to dissolve are the last. */
+  /** All shards, including those that are yet to be created. Shards that are to be removed come last. */
   readonly shards: readonly Shard[];
   readonly arrangement: Arrangement;
   /** Why a new box gets no shard. */
@@ -38,11 +44,12 @@ export function planOf(survey: Survey): Plan {
     leaving: survey.boxes.filter(({ member }) => !members.includes(member)),
   };
   const shards = survey.owners.map((owner) => shardOf(survey, owner));
-  // A box that begins to ail must still be able to finish leaving.
+  // Ignore the health of boxes that are leaving, so that a box which becomes unhealthy can still finish leaving.
   const isAiling = ailingBoxes(survey).some((box) => !outset.leaving.includes(box));
   if (!survey.isComplete || isAiling) return placed("repair", outset, shards);
   if (shards.length <= outset.size.shards) return grown(outset, shards);
-  // The shards of leaving boxes are dissolved, and else the smallest.
+  // Sort the shards to remove to the end: preferably those whose primary is on a leaving box, and otherwise those with
+  // the fewest slots.
   const stays = ({ primary }: LiveShard): number => Number(!outset.leaving.includes(primary.box));
   shards.sort((left, right) => stays(right) - stays(left) || bySlots(right.primary, left.primary));
   return placed("dissolve", outset, shards);
@@ -52,7 +59,10 @@ export function isEmptyBox(survey: Survey, box: Box): boolean {
   return survey.nodes.every((node) => node.box !== box || isFree(survey, node));
 }
 
-/** Adds the shards that the site lacks. A new box that is too small for its share gets nothing. */
+/**
+ * Returns a plan that adds any shards that the site is missing. A new box with too little free memory for its share of
+ * the data gets none.
+ */
 function grown(outset: Outset, present: readonly Shard[]): Plan {
   const { survey, size, hosts, leaving } = outset;
   const totalBytes = present.reduce((sum, { bytes }) => sum + bytes, 0);
@@ -64,7 +74,7 @@ function grown(outset: Outset, present: readonly Shard[]): Plan {
     .slice(0, growth);
   const count = size.shards - small.length;
 
-  // A primary without slots that has a replica is a new shard, for which an earlier step has prepared.
+  // A primary that has a replica but no slots is a new shard, which an earlier step has begun to set up.
   const prepared = survey.nodes
     .filter(({ id, slots, primaryId, box }) => {
       const isEmptyPrimary = slots.length === 0 && primaryId === undefined;

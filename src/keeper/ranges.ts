@@ -1,4 +1,4 @@
-/** Sets of slots, as ranges in rising order. */
+/** Set operations on hash slots for the keeper. A set is a list of slot ranges in ascending order. */
 import type { SlotRange } from "../resp/node-lines.ts";
 
 export function countOf(ranges: readonly SlotRange[]): number {
@@ -7,12 +7,12 @@ export function countOf(ranges: readonly SlotRange[]): number {
 
 type Holder = { readonly slots: readonly SlotRange[] };
 
-/** Sorts the one with fewer slots first. */
+/** A comparator that sorts nodes by their number of slots, fewest first. */
 export function bySlots(left: Holder, right: Holder): number {
   return countOf(left.slots) - countOf(right.slots);
 }
 
-/** `removed` may be in any order. */
+/** Returns the slots of `ranges` that are not in `removed`, which need not be sorted. */
 export function without(ranges: readonly SlotRange[], removed: readonly SlotRange[]): SlotRange[] {
   let rest = [...ranges];
   for (const cut of removed) {

@@ -1,33 +1,38 @@
 /**
- * Whether this box's own copies are current, so that a rolling update may go on to the next box.
+ * Decides the answer of a box's `/readyz`: whether its own copies of the data are up to date, so that a rolling update
+ * may proceed to the next box.
  *
- * A load balancer uses the same answer, so the failure of another box must not change it, and one cause must not make all boxes
- * unready. Therefore, once the box was ready, these replicas do not count:
- * - one whose primary does not serve;
- * - one that the keeper has made since, until it is current for the first time;
- * - one that only lags or has a bad disk, if the box serves a primary. With several shards, that can happen to all at once.
+ * Load balancers use the same answer. So the failure of another box must not change it, and a single cause must not
+ * make all boxes unready. Once the box has been ready, it therefore ignores:
+ * - a replica whose primary is not serving;
+ * - a replica that the keeper has added since then, until it has caught up for the first time;
+ * - a replica that merely lags or has a bad disk, if the box also runs a serving primary. With several shards, that can
+ *   happen on all boxes at once.
  */
 import { common } from "./ranges.ts";
 import { sizeOf } from "./shape.ts";
 import type { BoxNode, Survey } from "./survey.ts";
 
-/** Longer than a round that waits for a silent node and a silent box. */
+/**
+ * The box counts as not ready if its last observation is older than this. It exceeds the duration of a round that times
+ * out on both a node and another box.
+ */
 const verdictMsMax = 10_000;
 
 export class Readiness {
   private observedMs = Number.POSITIVE_INFINITY;
   private problem: string | undefined = "the box has not joined its site yet";
   private wasReady = false;
-  /** The nodes that have held a current copy in this run. */
+  /** The ports of the nodes that have held an up-to-date copy since this box process started. */
   private readonly countedPorts = new Set<number>();
 
-  /** Returns undefined if the box is ready. */
+  /** Returns why the box is not ready, or undefined if it is ready. */
   problemAt(nowMs: number): string | undefined {
     const isOld = nowMs - this.observedMs > verdictMsMax;
     return isOld ? "the box has not looked at its nodes for some time" : this.problem;
   }
 
-  /** Heartbeats have shown that the last survey is still true. */
+  /** Keeps the current result valid. Called when heartbeats show that nothing has changed since the last round. */
   confirm(nowMs: number): void {
     this.observedMs = nowMs;
   }
@@ -42,7 +47,8 @@ export class Readiness {
     const counts = ({ port }: { port: number }): boolean =>
       !this.wasReady || this.countedPorts.has(port);
     const [problem] = [
-      // Unless it sees all slots served, it cannot tell whether the others have failed, or go on without it.
+      // A box without a majority is ready only if it sees all slots being served. Otherwise it cannot tell whether the
+      // other boxes have failed, or are continuing without it.
       survey.isMajority() || (survey.isServed && survey.owners.every(serves))
         ? []
         : "the box does not reach the majority of the boxes",
@@ -57,7 +63,8 @@ export class Readiness {
     const { port, slots, primaryId } = node;
     if (primaryId !== undefined) {
       const hasPrimary = survey.owners.some((owner) => owner.id === primaryId && serves(owner));
-      // The box's own report knows only the link. The survey adds the lag that the primary has seen.
+      // In the box's own report, `isSynchronized` reflects only the replication link. In `node`, it also reflects the
+      // lag seen by the primary. So a replica that passes only the first test is connected but lagging.
       const onlyLags = survey.own.nodes.some((own) => own.port === port && own.isSynchronized);
       const isNeeded = survey.owners.some((owner) => owner.box === node.box && serves(owner));
       const isExcused = this.wasReady && (!hasPrimary || (onlyLags && isNeeded));
@@ -68,7 +75,8 @@ export class Readiness {
     if (this.wasReady) return undefined;
     if (slots.length === 0)
       return isOwedCopy(node, survey) ? `node ${port} has no copy yet` : undefined;
-    // A primary that has just started may have been replaced meanwhile.
+    // A primary that has just restarted may have been replaced while it was down, so check whether another primary
+    // claims its slots.
     const hasRival = survey.owners.some(
       (other) => other !== node && common(other.slots, slots).length > 0,
     );
@@ -80,12 +88,16 @@ function serves({ isOk, durable }: BoxNode): boolean {
   return isOk && (durable === undefined || durable.state === "confirming");
 }
 
-/** Returns true if a shard lacks a copy that the box of this empty node could hold. */
+/**
+ * Returns true if this empty node should expect data, because some shard is missing a copy that the node's box could
+ * hold.
+ */
 function isOwedCopy({ box }: BoxNode, survey: Survey): boolean {
   if (box.member.isWitness) return false;
   const members = [...survey.boxes, ...survey.awaited].map(({ member }) => member);
   const { replicas } = sizeOf(survey.site.shape, members);
-  // Unlike in `shardOf`, an ailing copy counts: the trouble of another box must not keep this one unready.
+  // Unlike `shardOf`, this counts unhealthy replicas too, because a problem on another box must not keep this box
+  // unready.
   const lacksCopy = (owner: BoxNode): boolean => {
     const copies = [owner, ...survey.followersOf(owner.id)];
     return copies.length <= replicas && copies.every((copy) => copy.box !== box);

@@ -1,6 +1,6 @@
 /**
- * What boxes tell each other, and what a box knows about itself. Boxes of different versions exchange reports during an
- * upgrade: fields may be added, but not changed.
+ * The types of the reports that boxes exchange, and of a box's observations of itself. Boxes of different releases
+ * exchange reports during an upgrade, so fields may be added but not changed.
  */
 
 import { SLOT_COUNT } from "../base/redis/hash-slot.ts";
@@ -18,7 +18,7 @@ import type { Shape, Site } from "./site.ts";
 /** The options of `atoll up --join`. */
 export interface BoxSettings {
   readonly former?: FormerBox | undefined;
-  /** The names of `--join`, as `addressText` makes them, in lower case. */
+  /** The boxes listed in `--join`, each as `host:port` (see `addressText`) in lower case. */
   readonly list: readonly string[];
   /** The host name of the machine. */
   readonly machineName?: string | undefined;
@@ -26,26 +26,31 @@ export interface BoxSettings {
   readonly port: number;
   readonly isWitness: boolean;
   readonly shape: Shape;
-  /** How many databases it wants in a site that it founds. */
+  /** The number of databases that this box asks for when it founds a site. */
   readonly databases?: number | undefined;
-  /** All waiting times of the keeper are multiples of it. */
+  /** The cluster's node timeout. The keeper's delays before its steps are multiples of it. */
   readonly nodeTimeoutMs: number;
-  /** The clients' password does not follow from the secret. */
+  /**
+   * True if the box's local settings define the clients' password, so that it is not derived from the site's secret.
+   */
   readonly hasOwnPassword?: boolean | undefined;
   readonly ownSettings?: readonly OwnSetting[] | undefined;
-  /** `--sentinel-name`. It is set only for a box with a Sentinel port. */
+  /** The value of `--sentinel-name`. It is set only for a box with a Sentinel port. */
   readonly sentinelName?: string | undefined;
-  /** `--require-tls`. Such a box joins only an encrypted site. */
+  /** True with `--require-tls`. Such a box joins only an encrypted site. */
   readonly requiresTls?: boolean | undefined;
-  /** `--durable`. Such a box founds or joins only a durable site. */
+  /** True with `--durable`. Such a box founds or joins only a durable site. */
   readonly wantsDurable?: boolean | undefined;
-  /** It was started with `appendonly no` for its nodes. */
+  /** True if the box was started with `appendonly no` for its nodes. */
   readonly lacksLog?: boolean | undefined;
-  /** "0.2.0, commit 1a2b3c4d". */
+  /** The box's version of Atoll, for example "0.2.0, commit 1a2b3c4d". */
   readonly release?: string | undefined;
 }
 
-/** What is left of a box whose record is damaged. It joins only this site, as a new box with its old nodes. */
+/**
+ * What could be recovered about a box whose record is damaged. The box may rejoin only this site, as a new member that
+ * keeps its old nodes.
+ */
 export interface FormerBox {
   readonly siteId: string;
   readonly nodeCount: number;
@@ -56,46 +61,58 @@ export type DurableReport = Pick<
   "state" | "memberIds" | "currentIds" | "trouble" | "waitUs" | "hasFreshReads"
 >;
 
-/** What a node's INFO says. */
+/** The state of a node, mostly taken from its reply to INFO. */
 export interface NodeFigures {
   readonly port: number;
-  /** `cluster_state` is ok. */
+  /** True if the node reports `cluster_state:ok`. */
   readonly isOk: boolean;
-  /** A replica whose link is up, and that has the data of its present primary. */
+  /** True for a replica whose replication link is up, and that has the data of its current primary. */
   readonly isSynchronized: boolean;
   readonly hasKeys: boolean;
-  /** A job exports or imports slots. */
+  /** True while a slot migration to or from this node is running. */
   readonly isMoving: boolean;
   readonly usedBytes: number;
-  /** `maxmemory`, or else the most that the node can hold. */
+  /** The node's `maxmemory` or, if none is configured, the most memory that it can use. */
   readonly limitBytes: number;
-  /** At its limit it evicts keys, and does not refuse writes. */
+  /** True if the node evicts keys at its memory limit, instead of refusing writes. */
   readonly evicts: boolean;
-  /** `cluster-keeper-paused`. */
+  /** True if `cluster-keeper-paused` is set on the node. */
   readonly isPaused: boolean;
-  /** Its replication offset, unless the site is healthy. */
+  /** The node's replication offset. It is left out while the site is healthy. */
   readonly offset?: number | undefined;
-  /** It receives the whole data of its primary. */
+  /** True while the node is receiving a full synchronization from its primary. */
   readonly isTransferring?: boolean | undefined;
-  /** A risk of this node alone, as a clause that follows its name. */
+  /** A problem that concerns only this node, as a phrase to print after the node's name. */
   readonly warning?: string | undefined;
-  /** A clause about hidden samples of time series. They may be hidden on purpose, so the verdict ignores them. */
+  /**
+   * A status phrase about the node's hidden time series samples. They may be hidden on purpose, so they do not affect
+   * the site's health.
+   */
   readonly hiddenSamples?: string | undefined;
-  /** Only a primary has it, since release 0.4.0. */
+  /** The result of comparing this primary's data with its replicas'. Only primaries report it, since release 0.4.0. */
   readonly comparison?: ComparisonReport | undefined;
-  /** Undefined for a node of release 0.1.0. */
+  /**
+   * The node's site-related state, such as its vote and its configuration version. Undefined for a node of release
+   * 0.1.0.
+   */
   readonly site?: SiteFacts | undefined;
-  /** Undefined for a node without the mode. */
+  /** The node's state in durable mode. Undefined if it is not in that mode. */
   readonly durable?: DurableReport | undefined;
-  /** Its release has the mode. A box that has crashed and was upgraded takes over older nodes. */
+  /**
+   * True if the node's release supports durable mode. A node can be older than its box, because a box that was upgraded
+   * after a crash adopts the nodes that are still running.
+   */
   readonly mayBeDurable?: boolean | undefined;
-  /** `appendonly no`. */
+  /** True if the node runs with `appendonly no`. */
   readonly lacksLog?: boolean | undefined;
-  /** Of its users, and of the settings that all nodes need alike, by their names in messages. */
+  /**
+   * Hashes of the node's users and of the settings that must match on all nodes. Each key is the name to use in the
+   * message about a mismatch.
+   */
   readonly digests?: Readonly<Record<string, string>> | undefined;
 }
 
-/** A node of this box that answers, with its CLUSTER NODES. */
+/** A node of this box that answers. `view` is its parsed reply to CLUSTER NODES. */
 export interface OwnNode extends NodeFigures {
   readonly view: readonly NodeLine[];
 }
@@ -104,140 +121,176 @@ export interface NodeReport extends NodeFigures {
   readonly id: string;
   readonly primaryId?: string | undefined;
   readonly slots: readonly SlotRange[];
-  /** It has a slot that moves key by key. */
+  /** True if the node has a slot in the MIGRATING or IMPORTING state of a key-by-key migration. */
   readonly hasOpenSlots: boolean;
-  /** The slots for which it knows no owner. */
+  /** The slots for which this node knows no owner. */
   readonly unowned: readonly SlotRange[];
-  /** Equal for nodes that agree about the owners of all slots. */
+  /** A hash of the node's slot map. It is equal for nodes that agree about the owners of all slots. */
   readonly layout: number;
-  /** `cluster-replica-no-failover`. */
+  /** True if `cluster-replica-no-failover` is set on the node. */
   readonly isBarred?: boolean | undefined;
 }
 
-/** A node that should run, and does not answer. "starting": its process is new, and has not died before. */
+/**
+ * A node that should be running but does not answer. The reason "starting" means that it was just launched and has not
+ * crashed before.
+ */
 export interface AbsentNode {
   readonly port: number;
   readonly reason: "starting" | "loading" | "down";
-  /** Why it does not answer: "cannot be started: ...". */
+  /** Why the node does not answer, for example "cannot be started: ...". */
   readonly problem?: string | undefined;
-  /** It runs a script that does not end. */
+  /** True if the node is blocked by a long-running script. */
   readonly isBusy?: boolean | undefined;
-  /** It cannot load its files. The command lets an operator repair them. */
+  /** Set if the node cannot load its files. `command` is what an operator can run to repair them. */
   readonly damage?: { readonly reason: string; readonly command: string } | undefined;
 }
 
-/** A box's look at itself, with which each round begins. Each of the record's nodes is in one of the two lists. */
+/**
+ * The result of a box's poll of its own nodes and machine, with which each round begins. Every node of the box is in
+ * either `nodes` or `absent`.
+ */
 export interface Look {
   readonly nodes: readonly OwnNode[];
   readonly absent: readonly AbsentNode[];
   /** The memory that the box can still give to its nodes. */
   readonly freeBytes: number;
-  /** A clause that follows the name of the box: "has a full disk". */
+  /** The disk's problem, as a phrase to print after the box's name, such as "has a full disk". */
   readonly diskTrouble?: string | undefined;
-  /** The machine's clock minus the keeper's `nowMs`. */
+  /** The machine's wall-clock time minus the keeper's monotonic time (`nowMs`). */
   readonly wallOffsetMs?: number | undefined;
-  /** The sum of the nodes' counts of changes. Undefined if some node has no heartbeat, or needs a look in each round. */
+  /**
+   * The sum of the nodes' change counters, by which an idle box detects changes without polling. Undefined if some node
+   * has no heartbeat, or must be polled in every round.
+   */
   readonly changeCount?: number | undefined;
-  /** Set once, in the first look that began after the step of `begin` had ended. */
+  /**
+   * The outcome of the step that a "begin" effect started. It is set only once, in the first poll that began after the
+   * step had finished.
+   */
   readonly ended?: { readonly problem?: string | undefined } | undefined;
 }
 
-/** Empty if the box has opened the newest backup. */
+/** The result of a box's attempt to open the newest backup. An empty object means success. */
 export interface ProofReport {
   readonly isUntried?: boolean | undefined;
   readonly obstacle?: string | undefined;
-  /** The obstacle may be the line, and has not lasted long. */
+  /** True if the failure may be just a network outage, and has not lasted long enough to affect the site's health. */
   readonly isUnsure?: boolean | undefined;
 }
 
-/** What a box knows of the site's backups, and what it does for them. */
+/** What a box knows about the site's newest backup, and the state of its own backup attempts. */
 export interface BackupReport {
   readonly planId: string;
-  /** The backup with this number has the data of that moment, by the site's time. */
+  /** The newest known backup, identified by `number`, holds the data as of `savedMs`, measured by the site's clock. */
   readonly savedMs?: number | undefined;
   readonly number?: number | undefined;
-  /** When it was made. It tells two backups with one number apart. */
+  /** When the backup was created. This distinguishes two backups that have the same number. */
   readonly madeMs?: number | undefined;
-  /** Release 0.2.0 does not send it. */
+  /** Whether this box could open the newest backup. Release 0.2.0 does not send this field. */
   readonly proof?: ProofReport | undefined;
-  /** "uploading (40 %)". */
+  /** The progress of the backup that this box is making, for example "uploading (40 %)". */
   readonly doing?: string | undefined;
-  /** It reads the nodes, so no slots may move. */
+  /** True while the backup is reading data from the nodes. No slots may be migrated during that time. */
   readonly isReading?: boolean | undefined;
   readonly hasUpload?: boolean | undefined;
   readonly failures: number;
   readonly problem?: string | undefined;
 }
 
-/** A box sends it while its text has an uplink. Release 0.2.0 never does. */
+/**
+ * A box's report about the uplink. It is sent while the box's shared configuration defines an uplink, and never by
+ * release 0.2.0.
+ */
 export interface UplinkReport {
-  /** Set if it claims to be the box that runs the tool. */
+  /** Set if this box claims to be the one that runs the uplink. The claim with the highest term wins. */
   readonly term?: number | undefined;
-  /** With a claim: what its tool has last said, or why that has ended. */
+  /**
+   * The latest status of this box's uplink process, or the reason why it stopped. Sent only by a box that claims to run
+   * the uplink.
+   */
   readonly standing?: UplinkStanding | undefined;
 }
 
 export interface BoxReport {
   readonly id: string;
-  /** New with each start of the box's process. */
+  /** A random ID that changes each time the box process starts. */
   readonly runId: string;
-  /** Undefined until the box has found itself in its list, or has learned its address. */
+  /**
+   * The name under which other boxes should call this one. Undefined until the box has found itself in its `--join`
+   * list, or has learned its address.
+   */
   readonly name?: string | undefined;
   readonly port: number;
   readonly isWitness: boolean;
   readonly list: readonly string[];
   readonly shape: Shape;
-  /** As in its settings. Earlier releases do not send it. */
+  /** The number of databases that the box asks for when it founds a site. Earlier releases do not send this field. */
   readonly databases?: number | undefined;
-  /** As in its settings. Undefined for a release without the durable mode. */
+  /** Whether the box was started with `--durable`. Undefined if its release does not support durable mode. */
   readonly wantsDurable?: boolean | undefined;
   readonly lacksLog?: boolean | undefined;
-  /** The ID of the site that a box without one is ready to found. */
+  /** The ID of the site that this box is ready to found. Set only while it has no site. */
   readonly proposal?: string | undefined;
   readonly site?: Site | undefined;
-  /** Only releases that also have TLS send it. */
+  /** The state of the box's copy of the shared configuration. Every release that sends this field also supports TLS. */
   readonly shared?: SharedReport | undefined;
   readonly nodes: readonly NodeReport[];
   readonly absent: readonly AbsentNode[];
   readonly freeBytes: number;
-  /** The IDs of the primaries with slots that its nodes know. The nodes of a new box know no lost ones. */
+  /**
+   * The IDs of all slot-owning primaries that this box's nodes know of. The nodes of a new box do not know of primaries
+   * that were lost earlier.
+   */
   readonly ownerIds?: readonly string[] | undefined;
-  /** Those of them that its nodes reach. A primary continues when only the process of its box has ended. */
+  /**
+   * The primaries in `ownerIds` that this box's nodes can reach. A primary keeps running if only its box process has
+   * died.
+   */
   readonly reachedIds?: readonly string[] | undefined;
-  /** The nodes that its nodes suspect, or know to have failed. */
+  /** The IDs of the nodes that this box's nodes have flagged as `fail?` or `fail`. */
   readonly suspectedIds?: readonly string[] | undefined;
-  /** The members that have not answered its last call, and those that it has seen fail again and again. */
+  /**
+   * `silentIds` lists the members that did not answer this box's last call. `doubtedIds` lists those that it has seen
+   * fail repeatedly.
+   */
   readonly silentIds?: readonly string[] | undefined;
   readonly doubtedIds?: readonly string[] | undefined;
-  /** Clauses that follow its name. */
+  /** Problems with the box's disk and clock, as phrases to print after its name. */
   readonly diskTrouble?: string | undefined;
   readonly clockTrouble?: string | undefined;
-  /** Its machine's time and the site's, and that the other fields are old. Both are used only from an answer. */
+  /**
+   * `clock` holds the machine's wall-clock time and the site's time. `isStale` is true if the rest of the report is out
+   * of date. The keeper's rounds take both only from answers, not from incoming calls.
+   */
   readonly clock?: { readonly wallMs: number; readonly siteMs?: number | undefined } | undefined;
   readonly isStale?: boolean | undefined;
-  /** Its verdict. A change makes the others look at once. */
+  /** The site's health as this box sees it. When it changes, the other boxes start a round immediately. */
   readonly level?: Health["level"] | undefined;
   readonly release?: string | undefined;
   /** Settings that should be the same on all boxes. */
   readonly nodeTimeoutMs?: number | undefined;
   readonly hasOwnPassword?: boolean | undefined;
-  /** As they were when the box started. Releases before 0.4.0 do not send them. */
+  /** The box's local settings, as they were when it started. Releases before 0.4.0 do not send them. */
   readonly ownSettings?: readonly OwnSetting[] | undefined;
-  /** Empty if the box has no Sentinel port. Releases before 0.4.0 do not send it. */
+  /** The box's `--sentinel-name`, or empty if it has no Sentinel port. Releases before 0.4.0 do not send it. */
   readonly sentinelName?: string | undefined;
   readonly backup?: BackupReport | undefined;
   readonly uplink?: UplinkReport | undefined;
-  /** It understands heartbeats, and its nodes let it rest. Releases before 0.4.0 do not send it. */
+  /**
+   * True if the box supports heartbeats, and none of its nodes must be polled in every round. Releases before 0.4.0 do
+   * not send it.
+   */
   readonly hasHeartbeats?: boolean | undefined;
-  /** `atoll restart` waits for its turn. */
+  /** True while a restart requested with `atoll restart` is pending on this box. */
   readonly wantsRestart: boolean;
-  /** It asks for the turn to take a step, or is taking one. */
+  /** True if the box is requesting the turn (the site-wide lock) in order to perform a step, or is performing one. */
   readonly wantsTurn: boolean;
-  /** The run of the box to which it gives the turn. */
+  /** The run ID of the box that this box votes for as the holder of the turn (the site-wide lock). */
   readonly backs?: string | undefined;
-  /** The step that it is taking. */
+  /** A description of the keeper step that this box is performing. */
   readonly doing?: string | undefined;
-  /** Why its last step has failed, until it tries again. */
+  /** Why this box's last keeper step failed, while that step is waiting to be retried. */
   readonly problem?: string | undefined;
 }
 
@@ -249,18 +302,22 @@ export type Answer =
       /** The addresses of the connection: the other box's, and our own. */
       readonly ip: string;
       readonly ownIp: string;
-      /** By the keeper's `nowMs`. Undefined: at the end of the round. */
+      /**
+       * When the answer arrived, on the keeper's monotonic clock (`nowMs`). If undefined, the end of the round is
+       * assumed.
+       */
       readonly receivedMs?: number | undefined;
     }
   | {
       readonly contact: string;
-      /** Follows the name in a sentence: "refuses the connection", "has another secret". */
+      /** Why the box gave no answer, as a phrase to print after its name, such as "refuses the connection". */
       readonly silence: string;
     };
 
 /**
- * Leaves out what each write changes, because the others must read a changed report again. Offsets only order the advice
- * when a primary is lost, and are back a round after that. `before` are the last reports.
+ * Removes the replication offset and small changes in memory use from a node's state. They change with every write, and
+ * the other boxes must decode each changed report again. Offsets are needed only to recommend a replica when a primary
+ * is lost, and are reported again one round after that. `before` holds the nodes' previous reports.
  */
 export function calmed(node: OwnNode, before: readonly NodeReport[]): OwnNode {
   const { usedBytes } = before.find(({ port }) => port === node.port) ?? node;
@@ -269,9 +326,11 @@ export function calmed(node: OwnNode, before: readonly NodeReport[]): OwnNode {
 }
 
 /**
- * The fields that move with the time or with ordinary traffic. The verdict depends on none of them. The keeper uses some to
- * plan a step, but then it makes rounds, and each report has their present values.
- * A name matches at any depth, so a new field that matters must not reuse one of these.
+ * Report fields that change with time or with ordinary traffic, and are ignored when reports are compared. The site's
+ * health depends on none of them. The keeper uses some to plan a step, but it is then running full rounds, which bring
+ * their current values.
+ *
+ * These names match at any depth, so a new field whose changes matter must not reuse one of them.
  */
 const driftingFields: ReadonlySet<string> = new Set([
   "clock",
@@ -295,7 +354,10 @@ const driftingFields: ReadonlySet<string> = new Set([
   "sent_bytes",
 ]);
 
-/** Returns a text that is equal for two reports of a box unless their difference is a reason for a round. */
+/**
+ * Returns a fingerprint of a report that leaves out the constantly changing fields. Two reports of a box have different
+ * fingerprints only if the change calls for a full round.
+ */
 export function essenceOf(report: BoxReport | UplinkReport | undefined): string {
   return JSON.stringify(report ?? null, (name, value) =>
     driftingFields.has(name) ? undefined : value,
@@ -323,7 +385,7 @@ export function reportOf({ view, ...figures }: OwnNode): NodeReport {
   };
 }
 
-/** A directive that a box has from its `site.conf` or its command line. */
+/** A local setting of a box: a directive from its `site.conf` or its command line. */
 export interface OwnSetting {
   readonly name: string;
   /** Left out if it is secret or very long. */

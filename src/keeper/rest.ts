@@ -1,19 +1,23 @@
 /**
- * Decides when a box may stop its rounds and only exchange heartbeats, and what ends that rest.
+ * Decides when a box may "rest", which means that it stops its full rounds and only exchanges heartbeats, and when it
+ * must resume the rounds.
  *
- * A round is a function of the reports and of the time. So while no report changes and no deadline is due, it would find
- * what the last one found. A heartbeat says "at this time, my report was still true", and stands in for that report.
+ * The result of a round depends only on the reports and the time. So while no report changes and no deadline is due,
+ * another round would find nothing new. A heartbeat says "at this time, my last report was still true", and replaces
+ * that report.
  *
- *   1. A box rests only after a round in which the keeper had nothing to do, and only if all boxes and its own nodes have
- *      heartbeats. Nothing may have changed for `restAfterMs`, so every box has its report, and its nodes have their orders.
- *   2. It sends a heartbeat only after a check has found nothing new. A box that is in doubt therefore falls silent or
- *      calls, and either wakes the others. No message needs to arrive for a rest to end.
+ *   1. A box rests only after a round in which the keeper had nothing to do, and only if all boxes and its own nodes
+ *      support heartbeats. Nothing may have changed for `restAfterMs`, which ensures that every box has received its
+ *      report, and that its nodes have received their orders.
+ *   2. A box sends a heartbeat only after a check has found nothing new. Otherwise it either stops sending or makes a
+ *      full call, and both wake the other boxes. So a rest can end even if no message arrives.
  *   3. A heartbeat counts from the time at which it was sent, however long it has waited in the network or in a socket.
- *      The verdict is renewed only as far as the oldest heartbeat allows.
- *   4. The rest ends when a heartbeat is late, a node counts a change, a clock jumps, or a deadline of the keeper is due.
- *      It lasts at most `restMsMax`, in case some fact has no other way to be noticed.
- *   5. A call ends the rest if it brings a changed report, or if this box's last round is more than one period old. The
- *      caller may have missed our heartbeats, and only a call of our own shows whether our link to it works.
+ *      The health status is extended only as far as the oldest heartbeat allows.
+ *   4. The rest ends when a heartbeat is late, a node's change counter increases, a clock jumps, or a deadline of the
+ *      keeper is due. It lasts at most `restMsMax`, in case some change cannot be noticed in any other way.
+ *   5. An incoming call ends the rest if it brings a changed report, or if this box's last round is more than one
+ *      period
+ *      old. The caller may have missed our heartbeats, and only a call of our own shows whether our link to it works.
  */
 import {
   clockJumpMs,
@@ -30,7 +34,7 @@ export interface QuietRound {
   readonly own: BoxReport;
   readonly look: Look;
   readonly answers: readonly Answer[];
-  /** The site's time minus `nowMs`. */
+  /** The site's agreed time minus the keeper's monotonic time (`nowMs`). */
   readonly siteOffsetMs: number;
   /** The keeper's next deadline. */
   readonly dueMs: number;
@@ -38,9 +42,12 @@ export interface QuietRound {
 
 /** What a resting box reads on its own machine before each heartbeat. */
 export interface Pulse {
-  /** The sum of the nodes' counts of changes. A count only grows, so no change hides another. */
+  /**
+   * The sum of the local nodes' change counters. The counters only increase, so two changes cannot cancel each other
+   * out.
+   */
   readonly changeCount: number;
-  /** When the node that has been silent longest last checked its facts. */
+  /** The oldest of the local nodes' latest heartbeats: the time at which that node last checked its own state. */
   readonly nodesHeardMs: number;
   readonly wallOffsetMs: number;
 }
@@ -50,25 +57,28 @@ export type WakeReason = "late node" | "changed node" | "clock" | "late box" | "
 interface Peer {
   readonly runId: string;
   readonly essence: string;
-  /** That box's clock minus our `nowMs`, from its last answer. */
+  /** The peer's wall-clock time minus our monotonic time (`nowMs`), measured from its last answer. */
   readonly wallOffsetMs: number;
   heardMs: number;
 }
 
 export class Rest {
-  /** The heartbeats of all boxes and of this box's nodes count like a round at this time. */
+  /** The time up to which heartbeats from all boxes and all local nodes have confirmed the result of the last round. */
   confirmedMs = Number.NEGATIVE_INFINITY;
-  /** The heartbeats of this box's nodes alone count like a round at this time. */
+  /** The time up to which the state of the local nodes is confirmed, regardless of the other boxes' heartbeats. */
   nodesConfirmedMs = Number.NEGATIVE_INFINITY;
   /** When `check` must be called next. */
   checkMs = 0;
-  /** Undefined while the box makes rounds. */
+  /**
+   * The time at which the current heartbeat-only rest ends at the latest. Undefined while the box is running full
+   * rounds.
+   */
   private untilMs: number | undefined;
   private peers: readonly Peer[] = [];
   private roundMs = 0;
   private changeCount = 0;
   private wallOffsetMs = 0;
-  /** What all rounds have found since `sinceMs`. */
+  /** A fingerprint of the site's state, which every round since `sinceMs` has found unchanged. */
   private steady:
     | { readonly facts: string; readonly siteOffsetMs: number; readonly sinceMs: number }
     | undefined;
@@ -80,7 +90,10 @@ export class Rest {
     return this.untilMs !== undefined;
   }
 
-  /** Begins a rest if rule 1 allows it. `round` is undefined if the keeper has work, or waits for something. */
+  /**
+   * Called after each round. Switches to heartbeats if the site has been unchanged for long enough (rule 1 above).
+   * `round` is undefined if the keeper has work to do, or is waiting for something.
+   */
   onRound(round: QuietRound | undefined, nowMs: number): void {
     const peers = round && peersOf(round, nowMs);
     this.untilMs = undefined;
@@ -101,17 +114,23 @@ export class Rest {
       this.untilMs = Math.min(dueMs, nowMs + restMsMax);
   }
 
-  /** Ends the rest. If the next round finds nothing new, another rest follows it. */
+  /** Ends the heartbeat-only rest. If the next round finds nothing new, the box rests again right away. */
   end(): void {
     this.untilMs = undefined;
   }
 
-  /** The box has looked at its nodes after a rest. It answers calls with these facts before its round has ended. */
+  /**
+   * Records that the box has polled its nodes after a heartbeat-only rest. Its answers to other boxes then count as
+   * fresh, even before the round has finished.
+   */
   onFirstLook(nowMs: number): void {
     this.nodesConfirmedMs = nowMs;
   }
 
-  /** Applies rule 5 to the call of another box. A call that brings nothing new also counts as a heartbeat. */
+  /**
+   * Handles a call from another box. It ends the heartbeat-only rest if the caller's report has changed, or if our last
+   * round is more than one period old (rule 5 above). Otherwise the call counts as a heartbeat.
+   */
   onCall(caller: BoxReport, nowMs: number): void {
     const { runId, clock } = caller;
     const peer = this.peers.find((each) => each.runId === runId);
@@ -131,7 +150,10 @@ export class Rest {
     }
   }
 
-  /** Returns why the rest has ended. If it goes on, the box must send its heartbeats now. */
+  /**
+   * Returns the reason why the box must resume full rounds. If it returns undefined, the box keeps resting, and must
+   * send its heartbeats now.
+   */
   check(pulse: Pulse, nowMs: number): WakeReason | undefined {
     const { untilMs, periodMs } = this;
     if (untilMs === undefined) return "news";
@@ -165,7 +187,10 @@ function isJump(differenceMs: number): boolean {
   return Math.abs(differenceMs) > clockJumpMs;
 }
 
-/** Returns undefined unless this box and all that have answered can rest, and call the site healthy. */
+/**
+ * Returns the boxes whose heartbeats must be watched. Returns undefined unless this box and all boxes that answered
+ * support heartbeats and report the site as healthy.
+ */
 function peersOf({ own, answers }: QuietRound, nowMs: number): Peer[] | undefined {
   const others = answers.flatMap((answer) =>
     "report" in answer && answer.report.runId !== own.runId ? answer : [],

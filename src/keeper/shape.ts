@@ -1,11 +1,14 @@
-/** How many shards, replicas and nodes a site has, and which sites survive the loss of any one box. */
+/**
+ * Computes how many shards, replicas and nodes a site should have, and checks that such a site would survive the loss
+ * of any one box.
+ */
 import { boxesMax, boxesMin, nodesPerBoxMax } from "./limits.ts";
 import type { Shape } from "./site.ts";
 
 type Boxes = readonly { readonly isWitness: boolean }[];
 
 export interface Size {
-  /** The boxes that hold data. */
+  /** The number of boxes that hold data, which excludes witnesses. */
   readonly hosts: number;
   readonly shards: number;
   readonly replicas: number;
@@ -19,7 +22,10 @@ export function sizeOf(shape: Shape, boxes: Boxes): Size {
   return { hosts, shards, replicas, nodesPerHost: Math.ceil((shards * (1 + replicas)) / hosts) };
 }
 
-/** Returns why these boxes make no site, or undefined. */
+/**
+ * Returns why these boxes cannot form a valid site with the given numbers of shards and replicas, or undefined if they
+ * can.
+ */
 export function shapeProblem(shape: Shape, boxes: Boxes): string | undefined {
   const { hosts, shards, replicas, nodesPerHost } = sizeOf(shape, boxes);
   const witnesses = boxes.length - hosts;
@@ -30,7 +36,7 @@ export function shapeProblem(shape: Shape, boxes: Boxes): string | undefined {
     return `--replicas ${shape.replicas} needs ${shape.replicas + 1} boxes for data, not ${hosts}`;
   }
   if (nodesPerHost > nodesPerBoxMax) return `a box runs at most ${nodesPerBoxMax} nodes`;
-  // A failover needs the majority of the votes, so the other boxes must have it without the fullest one.
+  // A failover needs a majority of the votes, so a majority must remain when the box with the most votes fails.
   const votes = (shards === 1 ? 1 + replicas : shards) + witnesses;
   const mostOnOneBox = Math.ceil(shards / hosts);
   if (replicas === 0 || (votes - mostOnOneBox) * 2 > votes) return undefined;

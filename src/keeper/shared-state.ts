@@ -1,13 +1,19 @@
-/** What a box stores and reports of the site's text. `shared-text.ts` has the rules for changing it. */
+/**
+ * The types in which a box stores and reports the site's shared configuration (`SharedText`). `shared-text.ts` has the
+ * protocol for changing it.
+ */
 
-/** No two texts have the same. Numbers may be left out. */
+/**
+ * A version of the shared configuration. No two configurations have the same version. The numbers need not be
+ * consecutive.
+ */
 export interface TextVersion {
   readonly number: number;
   readonly runId: string;
 }
 
 export interface SharedText {
-  /** The box helps to confirm no earlier version. */
+  /** The box's Paxos promise: it will not help to confirm any version lower than this. */
   readonly promised: TextVersion;
   readonly version: TextVersion;
   readonly text: string;
@@ -15,14 +21,17 @@ export interface SharedText {
 }
 
 export interface SharedReport extends Pick<SharedText, "promised" | "version"> {
-  /** Only in the answer to a box that is behind. */
+  /** The configuration itself. It is included only in an answer to a box that has an older version. */
   readonly content?: Pick<SharedText, "text" | "editIds"> | undefined;
-  /** Its disk has refused them, so it does not count for a majority. */
+  /** True if the box could not write its promise or configuration to disk, so it does not count towards a majority. */
   readonly isUnsaved?: boolean | undefined;
-  /** The users that its own files define. Undefined if there are too many. */
+  /** The users defined in the box's local files. Undefined if there are too many to report. */
   readonly ownUsers?: readonly string[] | undefined;
   readonly isProposing?: boolean | undefined;
-  /** It has had a change waiting since this number was promised. The lowest goes first. */
+  /**
+   * The box's place in the queue for changing the configuration: the promised version number at the time when its
+   * change began to wait. The box with the lowest ticket goes first.
+   */
   readonly ticket?: number | undefined;
 }
 
@@ -52,7 +61,10 @@ export function isNewerText(one: SharedReport, other: SharedReport): boolean {
   );
 }
 
-/** Returns `own` itself if the report has no news. */
+/**
+ * Returns `own` updated with any higher promise or newer configuration in another box's report. Returns the same object
+ * if there is nothing new.
+ */
 export function learned(own: SharedText, { promised, version, content }: SharedReport): SharedText {
   const known = compareVersions(promised, own.promised) > 0 ? { ...own, promised } : own;
   return content && compareVersions(version, own.version) > 0

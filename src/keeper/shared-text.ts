@@ -1,12 +1,16 @@
 /**
- * The one text of a site, with its users and settings. It is a register of Paxos (CASPaxos), whose messages are the reports:
+ * The protocol by which keepers change a site's shared configuration of users and settings. The configuration is a
+ * CASPaxos register, and the boxes' reports serve as the Paxos messages:
  *
- *   1. A box that wants a change promises a version above all that it knows. Each box that hears of it promises it, too.
- *   2. When the majority has promised it, the box changes the latest of their texts, and gives the result that version.
- *   3. The change is confirmed when the majority has stored that version, and promised no later one.
+ *   1. A box that wants a change promises a version higher than any it knows. Each box that hears of it promises it
+ *      too.
+ *   2. Once a majority has promised, the box applies the change to the latest configuration among them, and gives the
+ *      result that version.
+ *   3. The change is confirmed once a majority has stored that version without having promised a later one.
  *
- * Any two majorities share a box, so each text has all changes that were confirmed with an earlier version. That is why a box
- * may take the latest text from anyone. An unconfirmed change may appear, and vanish again.
+ * Any two majorities overlap, so each configuration contains all changes that were confirmed with an earlier version.
+ * That is why a box may accept the latest configuration from any other box. An unconfirmed change may appear and then
+ * vanish again.
  */
 import { assert } from "../base/assert.ts";
 import {
@@ -20,12 +24,15 @@ import {
 import { compareVersions, type SharedText, type TextVersion, versionName } from "./shared-state.ts";
 import type { Survey } from "./survey.ts";
 
-/** Returns the new text, or why there is none. It is called again if another box has come between. */
+/**
+ * Takes the current shared configuration, and returns the new one or a refusal. It is called again if a concurrent
+ * proposal from another box forces a retry.
+ */
 export type TextChange = (text: string) => string | { readonly refusal: string };
 
 export interface EditEnd {
   readonly id: string;
-  /** Undefined: the change is confirmed. */
+  /** Why the change was refused or could not be confirmed. Undefined if it is confirmed. */
   readonly problem?: string | undefined;
 }
 
@@ -33,14 +40,14 @@ interface Edit {
   readonly id: string;
   readonly change: TextChange;
   deadlineMs: number;
-  /** The last text that was made with it. */
+  /** The most recent configuration version that this box proposed with this edit. */
   version?: TextVersion;
   refusal?: string | undefined;
   isConfirmed?: boolean;
 }
 
 export class TextEditor {
-  /** See `SharedReport`. */
+  /** This box's place in the queue of boxes that want to change the configuration. See `SharedReport.ticket`. */
   ticket: number | undefined;
   private edits: Edit[] = [];
   private ballot: TextVersion | undefined;
@@ -57,7 +64,7 @@ export class TextEditor {
     return this.ballot !== undefined;
   }
 
-  /** Returns the ID of the edit, or undefined if too many wait. */
+  /** Queues a change. Returns its ID, or undefined if the queue is full. */
   add(change: TextChange, nowMs: number): string | undefined {
     if (this.edits.length >= sharedEditsMax) return undefined;
     const id = `${this.runId.slice(0, 12)}.${++this.count}`;
@@ -65,7 +72,10 @@ export class TextEditor {
     return id;
   }
 
-  /** Takes the next step. `own` has what the answers of the survey have taught. */
+  /**
+   * Advances the Paxos protocol by one step, and returns this box's new state. `own` must already include what was
+   * learned from this round's answers.
+   */
   advance(own: SharedText, survey: Survey, nowMs: number): SharedText {
     const { ballot } = this;
     const open = this.edits.filter(({ isConfirmed }) => !isConfirmed);
@@ -73,7 +83,8 @@ export class TextEditor {
     if (open.length === 0) this.ballot = this.ticket = undefined;
     else if (ballot === undefined) return this.begin(own, survey, nowMs);
     else if (compareVersions(own.promised, ballot) > 0) {
-      // The other box may be out of sight, and needs some rounds.
+      // Another box has started a higher ballot. If a link is broken, we may be unable to see that box, so give it a
+      // few rounds to finish before we retry.
       if (survey.cuts.length > 0) this.retryMs = nowMs + 8 * urgentPauseMs;
       this.ballot = undefined;
     } else {
@@ -115,7 +126,10 @@ export class TextEditor {
     }
   }
 
-  /** Returns the edits that have ended. A confirmed one first gives the nodes time, so that a new user can log in at once. */
+  /**
+   * Removes and returns the edits that have finished or timed out. A confirmed edit first waits briefly for the nodes
+   * to apply it, so that a new user can log in as soon as the command returns.
+   */
   takeEnded(own: SharedText, { nodes }: Survey, nowMs: number): EditEnd[] {
     const isSpread = nodes.every(({ site }) => site?.configVersion === versionName(own.version));
     const ended = this.edits.filter(

@@ -1,49 +1,66 @@
 /**
- * A site: the boxes that run one cluster. Each box stores its own copy of this record, and merges those of the others
- * into it. Merging gives the same result in any order, so the record needs no leader.
+ * The record that describes a site, the group of boxes that run one cluster. Each box stores its own copy, and merges
+ * the other boxes' copies into it. Merging gives the same result in any order, so no leader is needed.
  */
 
 import { splitAddress } from "../base/net/address.ts";
 import type { SharedText } from "./shared-state.ts";
 
-/** `--shards` and `--replicas`. What is undefined follows from the number of boxes (`shape.ts`). */
+/** The values of `--shards` and `--replicas`. An undefined value is derived from the number of boxes (`shape.ts`). */
 export interface Shape {
   readonly shards?: number | undefined;
   readonly replicas?: number | undefined;
 }
 
-/** A box of the list that founded the site. */
+/** One of the boxes in the `--join` list with which the site was founded. */
 export interface Seat {
   readonly name: string;
   readonly isWitness: boolean;
 }
 
 export interface Member {
-  /** 32 hexadecimal digits. A box with an empty disk has a new ID. */
+  /** The box's ID, as 32 hexadecimal digits. A box that starts with an empty disk gets a new ID. */
   readonly id: string;
-  /** `host:port`, with the first client port: the box's entry in its own list, or else its address. */
+  /**
+   * The box's name as `host:port`, with its first client port. It is the box's entry in its own `--join` list, or else
+   * its IP address.
+   */
   readonly name: string;
-  /** The name that it had when it joined. Empty if it has got another one after the founding. */
+  /** The name under which the box joined. Empty if the box was renamed after the site's creation had finished. */
   readonly joinedAs: string;
-  /** Greater than that of all members which it knew when it got its name. */
+  /**
+   * Orders members by when they got their names. It is greater than the generation of every member that the box knew at
+   * that time.
+   */
   readonly generation: number;
   readonly isWitness: boolean;
-  /** Only the box itself changes its entry, and raises this. But any box may set "gone", which is final. */
+  /**
+   * The version of this entry. Only the box itself changes its entry, and it increments the version each time. The
+   * exception is the state "gone", which any box may set, and which is final.
+   */
   readonly version: number;
   readonly state: "member" | "leaving" | "gone";
-  /** The node through which it votes (`voters.ts`). Empty: it has just joined. Release 0.1.0 drops this field. */
+  /**
+   * The ID of the node that casts this box's vote in failovers (`voters.ts`). Empty if the box has only just joined.
+   * Release 0.1.0 drops this field.
+   */
   readonly voterId?: string | undefined;
 }
 
 export interface Site {
-  /** 32 hexadecimal digits. Nodes with different ones refuse each other. */
+  /** The site's ID, as 32 hexadecimal digits. Nodes with different site IDs refuse to talk to each other. */
   readonly id: string;
   readonly shape: Shape;
-  /** `cluster-databases`, if the founders have chosen more than one, or all nodes have had more since. Earlier releases drop this field. */
+  /**
+   * The site's `cluster-databases`. It is set if the founders chose more than one database, or if the number has since
+   * been raised on all nodes. Earlier releases drop this field.
+   */
   readonly databases?: number | undefined;
-  /** All members have had TLS at one time. From then on nothing passes between them in clear. */
+  /**
+   * Set permanently once all members support TLS at the same time. From then on, all traffic between them is encrypted.
+   */
   readonly isEncrypted?: boolean | undefined;
-  /** Its nodes have `cluster-durable`. That is final. */
+  /** True if the site's nodes run with `cluster-durable`. This cannot be undone. */
   readonly isDurable?: boolean | undefined;
   /** The default of `cluster-shared-users`, which the founders have chosen. */
   readonly sharesUsers?: boolean | undefined;
@@ -55,25 +72,34 @@ export interface Site {
   readonly seats: readonly Seat[];
   /** Sorted by ID. */
   readonly members: readonly Member[];
-  /** The founding is over: all slots were served once, with their replicas. */
+  /**
+   * True once the site's creation has finished, meaning that at some point all slots were served and had their
+   * replicas.
+   */
   readonly wasWhole: boolean;
-  /** IDs of lost nodes that may be forgotten although they have slots. */
+  /**
+   * The IDs of lost primaries whose data has been given up. The cluster may forget them even though they still own
+   * slots.
+   */
   readonly abandoned: readonly string[];
 }
 
-/** What a box stores. It has none until it has founded or joined a site. */
+/** The state that a box stores on disk. A box has no record until it has founded or joined a site. */
 export interface BoxRecord {
   readonly id: string;
   readonly site: Site;
-  /** Undefined until some box begins to change it. */
+  /** The shared configuration. Undefined until some box first begins to change it. */
   readonly shared?: SharedText | undefined;
-  /** The box runs this many nodes, on its first ports. */
+  /** The number of nodes that the box runs, on consecutive ports starting at its `--port`. */
   readonly nodeCount: number;
-  /** The box is gone, and another box knows that. It starts no more. */
+  /** True once this box has left the site and another box knows that. The box then refuses to start again. */
   readonly hasEnded: boolean;
 }
 
-/** Each part only grows or advances, so an old copy undoes nothing. Returns `own` itself if the other has no news. */
+/**
+ * Merges two copies of a site's record. Every field only grows or advances, so merging an outdated copy undoes nothing.
+ * Returns the same `own` object if `other` has nothing new.
+ */
 export function mergeSites(own: Site, other: Site): Site {
   const { databases = 1 } = other;
   let base = databases > (own.databases ?? 1) ? { ...own, databases } : own;
@@ -89,11 +115,12 @@ export function mergeSites(own: Site, other: Site): Site {
   return { ...site, wasWhole, abandoned: [...own.abandoned, ...added].sort() };
 }
 
-/** Adds an entry, unless the site has a later one of that box. */
+/** Adds or replaces a member's entry, unless the site already has a newer entry for that box. */
 export function withMember(site: Site, member: Member): Site {
   const known = site.members.find(({ id }) => id === member.id);
   if (known?.state === "gone") return site;
-  // An entry may have come through a box that has dropped a field.
+  // Between entries of the same version, prefer the one with `voterId`. The other may have passed through a box of an
+  // older release, which drops that field.
   const rank = ({ version, voterId }: Member): number =>
     2 * version + Number(voterId !== undefined);
   if (known !== undefined && member.state !== "gone" && rank(member) <= rank(known)) return site;
@@ -101,14 +128,15 @@ export function withMember(site: Site, member: Member): Site {
   return { ...site, members: members.sort((left, right) => (left.id < right.id ? -1 : 1)) };
 }
 
-/** Returns true if `next` has come with an empty disk to the place of `old`. */
+/** Returns true if `next` is the replacement of `old`: a box that joined with an empty disk under the same name. */
 export function succeeds(next: Member, old: Member): boolean {
-  // A box that has moved to this address with its files has joined under another name, and replaces nobody.
+  // Check `joinedAs` too. A box that merely moved to this address with its data joined under a different name, and does
+  // not replace anyone.
   const isThere = next.name === old.name && next.joinedAs === old.name;
   return isThere && next.id !== old.id && next.generation >= old.generation;
 }
 
-/** Leaves out the port if it is the one that the list has by default. */
+/** Shortens a box's `host:port` name for messages, by leaving out the port if it is the same as this box's. */
 export function shortName(name: string, ownPort: number): string {
   const { host, port } = splitAddress(name);
   return port === ownPort ? host : name;

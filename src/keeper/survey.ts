@@ -1,4 +1,7 @@
-/** The site as one box sees it after a round of calls. */
+/**
+ * A `Survey` is a snapshot of the whole site, which one box builds from the reports of one round. The keeper's rules
+ * and its health check work from it.
+ */
 
 import { addressText, splitAddress } from "../base/net/address.ts";
 import { SLOT_COUNT } from "../base/redis/hash-slot.ts";
@@ -9,15 +12,18 @@ import { common, countOf, without } from "./ranges.ts";
 import type { AbsentNode, Answer, BoxReport, NodeReport } from "./report.ts";
 import { type Member, type Site, shortName, succeeds } from "./site.ts";
 
-/** A member that answers. */
+/** A member box that answered in this round, or this box itself. */
 export interface Box {
   readonly member: Member;
   readonly report: BoxReport;
-  /** Its name in messages. */
+  /** The box's name as it is shown in messages. */
   readonly shown: string;
-  /** Where the other boxes reach it. Undefined for this box while it has no connection. */
+  /**
+   * The IP address at which other boxes reach the box. For the local box, it is undefined while no other box is
+   * connected.
+   */
   readonly ip: string | undefined;
-  /** When its report has arrived. */
+  /** The time at which the box's report arrived. */
   readonly receivedMs?: number | undefined;
 }
 
@@ -25,7 +31,7 @@ export interface SilentBox {
   readonly member: Member;
   readonly shown: string;
   readonly silence: string;
-  /** The box that has come with an empty disk to its place. */
+  /** The replacement of this unreachable box, if a box with an empty disk has joined under the same name. */
   readonly successor: Box | undefined;
 }
 
@@ -38,7 +44,10 @@ export interface Replica extends BoxNode {
   readonly primaryId: string;
 }
 
-/** Among the waits that are overdue: that for the election of a replica, and that for the end of a cut. */
+/**
+ * Special keys in the set of overdue waits. `ELECTION` means that no replica was elected in time, and `CUT` that a link
+ * between two boxes has stayed broken.
+ */
 export const ELECTION = "election";
 export const CUT = "cut";
 
@@ -47,16 +56,16 @@ export function nodeKey({ member }: Box, port: number): string {
 }
 
 export class Survey {
-  /** Sorted by ID, so that all boxes decide alike. */
+  /** The boxes that answer, including this one. They are sorted by ID, so that all boxes make the same decisions. */
   readonly boxes: Box[] = [];
   readonly silent: SilentBox[];
   readonly nodes: BoxNode[];
   /** The primaries with slots. */
   readonly owners: BoxNode[];
   readonly replicas: Replica[];
-  /** Two running boxes that have the same ID. */
+  /** If two running boxes have the same ID, their addresses, formatted for a message. */
   readonly twins: string | undefined;
-  /** Members that run, but of which at least one does not hear the other. */
+  /** The broken links: pairs of running boxes in which at least one gets no answer from the other. */
   readonly cuts: readonly (readonly Member[])[];
 
   constructor(
@@ -105,13 +114,17 @@ export class Survey {
     this.replicas = this.nodes.filter((node): node is Replica => node.primaryId !== undefined);
   }
 
-  /** A replica's link looks up for a minute after its cable is pulled. Only its primary knows whether it is current. */
+  /**
+   * Returns a box's nodes, with `isSynchronized` corrected by what their primaries report. A replica still reports its
+   * link as up for a minute after its cable is pulled, so only the primary knows whether it is current.
+   */
   private nodesOf({ report }: Box): NodeReport[] {
     const primaries = this.boxes.flatMap((box) => box.report.nodes);
     return report.nodes.map((node) => {
       if (!node.isSynchronized) return node;
       const primary = primaries.find(({ id }) => id === node.primaryId);
-      // A primary asks its replicas only while it takes writes.
+      // A primary checks its replicas' progress only while it accepts writes, so its `currentIds` are meaningful only
+      // then.
       const isAsking = primary?.isOk && primary.slots.length > 0;
       const isBehind = isAsking && primary.site?.currentIds.includes(node.id) === false;
       const isUncounted = primary?.durable?.currentIds.includes(node.id) === false;
@@ -119,7 +132,10 @@ export class Survey {
     });
   }
 
-  /** Both ends and the boxes between them must find the same cuts, or they would undo each other's steps. */
+  /**
+   * Finds the pairs of running boxes whose link is broken. Both boxes of a pair, and those that reach both, must get
+   * the same result, or they would undo each other's steps.
+   */
   private findCuts(): Member[][] {
     const { boxes, silent, own } = this;
     const hears = ({ member, report }: Box, { id }: Member): boolean | undefined => {
@@ -152,7 +168,10 @@ export class Survey {
     return this.overdue.has(nodeKey(box, port));
   }
 
-  /** A box that has just died seems to be cut off from those that notice it first. */
+  /**
+   * True if the broken links in `cuts` can be trusted. A box that has just died briefly looks like a broken link,
+   * because some boxes notice its death before others.
+   */
   get isCutCertain(): boolean {
     return this.silent.length === 0 || this.overdue.has(CUT);
   }
@@ -161,35 +180,44 @@ export class Survey {
     return this.overdue.has(ELECTION);
   }
 
-  /** The silent boxes whose place no other has taken. */
+  /** The boxes that do not answer and have not been replaced by a new box. */
   get awaited(): SilentBox[] {
     return this.silent.filter(({ successor }) => successor === undefined);
   }
 
-  /** The founders that have not stored the site yet. */
+  /** The names of the founding boxes that have not yet recorded themselves as members of the new site. */
   get emptySeats(): string[] {
     const { seats, members, wasWhole } = this.site;
     const names = wasWhole ? [] : seats.map(({ name }) => name);
     return names.filter((name) => !members.some(({ joinedAs }) => joinedAs === name));
   }
 
-  /** A silent member counts against it, until it is gone or a box with an empty disk has its place. */
+  /**
+   * Returns true if `count` boxes are a majority of the site. An unreachable member counts towards the total until it
+   * is removed, or replaced by a box with an empty disk.
+   */
   isMajority(count = this.boxes.length): boolean {
     return count * 2 > this.boxes.length + this.awaited.length + this.emptySeats.length;
   }
 
-  /** Returns true if each node of each member answers. Any other node in the cluster belongs to no box. */
+  /**
+   * True if all member boxes and all their nodes answer. In that case, any other node that the cluster knows belongs to
+   * no box.
+   */
   get isComplete(): boolean {
     const lacksNodes = this.boxes.some(({ report }) => report.absent.length > 0);
     return this.silent.length === 0 && this.emptySeats.length === 0 && !lacksNodes;
   }
 
-  /** Returns true during the founding, until clients write. Lost slots then begin again without an operator. */
+  /**
+   * True while the site is still being created and holds no keys. In that state, lost slots are reassigned without
+   * asking an operator.
+   */
   get isUnused(): boolean {
     return !this.site.wasWhole && !this.nodes.some(({ hasKeys }) => hasKeys);
   }
 
-  /** The slots that no answering node has. */
+  /** The slots that no reachable node owns. */
   get unserved(): SlotRange[] {
     return without(
       [{ first: 0, last: SLOT_COUNT - 1 }],
@@ -202,13 +230,13 @@ export class Survey {
     return this.nodes.map(({ unowned }) => unowned).reduce<SlotRange[]>(common, this.unserved);
   }
 
-  /** Returns true if exactly one answering node has each slot. */
+  /** True if every slot is owned by exactly one reachable node. */
   get isServed(): boolean {
     const claimed = countOf(this.owners.flatMap(({ slots }) => slots));
     return claimed === SLOT_COUNT && this.unserved.length === 0;
   }
 
-  /** Returns true if all answering nodes know the same owners of all slots. */
+  /** True if all reachable nodes agree about the owner of every slot. */
   get isAgreed(): boolean {
     return this.nodes.every(({ layout }) => layout === this.nodes[0]?.layout);
   }
@@ -219,19 +247,22 @@ export class Survey {
     return this.replicas.filter(({ primaryId }) => !ids.includes(primaryId));
   }
 
-  /** The IDs of the primaries with slots that do not answer. */
+  /** The IDs of the slot-owning primaries that are not among the nodes that answer. */
   get lostOwnerIds(): string[] {
     const known = new Set(this.boxes.flatMap(({ report }) => report.ownerIds ?? []));
     return [...known].filter((id) => !this.nodes.some((node) => node.id === id));
   }
 
-  /** Those of them that still run in the cluster, although their box is silent. */
+  /**
+   * The primaries in `lostOwnerIds` that other nodes can still reach. They are running, although their box process does
+   * not answer.
+   */
   get unattendedIds(): string[] {
     const reached = this.boxes.flatMap(({ report }) => report.reachedIds ?? []);
     return this.awaited.length === 0 ? [] : this.lostOwnerIds.filter((id) => reached.includes(id));
   }
 
-  /** The replicas of primaries with slots that do not answer. Those that have got the furthest come first. */
+  /** The replicas that could replace a lost slot-owning primary, with the highest replication offset first. */
   get candidates(): Replica[] {
     const { lostOwnerIds } = this;
     return this.orphans
@@ -239,7 +270,10 @@ export class Survey {
       .sort((left, right) => (right.offset ?? 0) - (left.offset ?? 0));
   }
 
-  /** The first of them that has keys, or is a member of a durable shard. */
+  /**
+   * The best replica to replace a lost primary: the first of `candidates` that has keys or is a member of a durable
+   * shard.
+   */
   get heir(): BoxNode | undefined {
     return this.candidates.find(
       ({ id, hasKeys, durable }) => hasKeys || durable?.memberIds.includes(id),
@@ -259,7 +293,9 @@ export class Survey {
     return this.replicas.filter(({ primaryId }) => primaryId === id);
   }
 
-  /** Returns what the Sentinel port of this box needs to know, if it has one. */
+  /**
+   * If this box has a Sentinel port, returns the data that it needs: the ports of all nodes, and the number of boxes.
+   */
   sentinelOrders(): Pick<SiteOrders, "nodePorts" | "boxCount"> {
     if (!this.own.nodes.some(({ site }) => site?.sentinelPort)) return {};
     const nodePorts = this.nodes.map(({ id, site }) => ({
@@ -298,7 +334,10 @@ export class Survey {
       .sort((left, right) => left.name.localeCompare(right.name, "en", { numeric: true }));
   }
 
-  /** Returns the settings in which another box differs from this one. They change box by box, so that is no error. */
+  /**
+   * Describes the settings in which other boxes differ from this one. That is not an error, because operators change
+   * these settings one box at a time.
+   */
   differences(): string[] {
     const { own } = this;
     return this.boxes.flatMap(({ report, shown }) => {
@@ -311,7 +350,7 @@ export class Survey {
         hasClients && hasOwnPassword !== own.hasOwnPassword
           ? `clients need another password on ${shown} than on this box`
           : [],
-        // An earlier release cannot have the port.
+        // Skip boxes of earlier releases, which send no `sentinelName` and cannot have a Sentinel port.
         report.sentinelName === undefined || report.sentinelName === own.sentinelName
           ? []
           : `${shown} has ${sentinelText(report)}, but this box has ${sentinelText(own)}`,
@@ -319,12 +358,15 @@ export class Survey {
     });
   }
 
-  /** Returns the warning of each node that has one, with its name. */
+  /** Returns the nodes' warnings, each prefixed with the name of its node. */
   nodeWarnings(): string[] {
     return this.nodes.flatMap(({ shown, warning }) => (warning ? `${shown} ${warning}` : []));
   }
 
-  /** Returns "2 of 3 boxes" if wanted, and what is the matter with each missing box and node. Empty if none is missing. */
+  /**
+   * Returns a phrase for each missing box and node that says what is wrong with it. If `isCounted` is set and a box is
+   * missing, a count such as "2 of 3 boxes" comes first.
+   */
   absences(isCounted = true): string[] {
     const boxes = [
       ...this.awaited.map(({ shown, silence }) => `${shown} ${silence}`),

@@ -1,12 +1,15 @@
 /**
- * Which box runs `atoll uplink`. It is one, so that the limit on the rate holds for the whole site.
+ * Elects the box that runs `atoll uplink`. Only one box runs it, so that its rate limit holds for the whole site.
  *
- *   1. Among the boxes that answer, the claim with the highest term wins, and then that of the lowest ID. Others are dropped.
- *   2. If there has been no claim for a while, the lowest ID claims term 0. So a box that returns takes nothing back.
- *   3. While the runner cannot send, its own line or files may be the fault. So the others try the centre now and then.
- *      One that gets in claims the next term, unless the runner recovers soon.
+ *   1. Among the boxes that answer, the claim with the highest term wins, and the lowest box ID breaks ties. The other
+ *      boxes drop their claims.
+ *   2. If no box has claimed the uplink for a while, the box with the lowest ID claims it with term 0. So a box that
+ *      comes back does not take the uplink back.
+ *   3. If the running uplink cannot send, the cause may be that box's network connection or files. So the other boxes
+ *      periodically test the centre. A box that reaches it claims the next term, unless the uplink recovers soon.
  *
- * This needs no majority and no disk. Boxes that cannot hear each other may both run the tool, which only wastes bytes.
+ * This needs neither a majority nor a disk. Boxes that cannot reach each other may both run the uplink, which only
+ * wastes bandwidth.
  */
 
 import { backOff } from "../base/backoff.ts";
@@ -22,7 +25,10 @@ import {
 import type { UplinkReport } from "./report.ts";
 import type { Box, Survey } from "./survey.ts";
 
-/** A time in which one claim of another box sends nothing. */
+/**
+ * A period in which the uplink on another box cannot send, with the times at which this box will test the centre and
+ * take over.
+ */
 interface Outage {
   readonly claim: string;
   checkMs: number;
@@ -37,20 +43,26 @@ interface Heard {
 const noRetry = { atMs: -Infinity, pauseMs: 0 };
 
 export class UplinkDuty {
-  /** Undefined while the site has no uplink. */
+  /** What this box reports to the others about the uplink. Undefined while the site has no uplink configured. */
   report: UplinkReport | undefined;
-  /** What the box must have running: the tool, or the tool with `--check`. */
+  /** The process that this box should be running: `atoll uplink`, `atoll uplink --check`, or none. */
   task: "run" | "check" | undefined;
-  /** The name of the box whose claim has won. */
+  /** The name of the box that is elected to run the uplink. */
   runner: string | undefined;
   private latest: Heard | undefined;
-  /** From the tool before ours, until ours has sent something. */
+  /**
+   * The last status of the previous uplink process, on this or another box. It is kept until our process has sent
+   * something or is up to date.
+   */
   private inherited: Heard | undefined;
   private vacantMs: number | undefined;
   private outage: Outage | undefined;
   private retry = noRetry;
 
-  /** The settings have changed, and the box has ended its task. A claim stays, so that the same box continues. */
+  /**
+   * Called when the uplink settings have changed, after the box has stopped its uplink process. The box keeps its
+   * claim, so that the uplink restarts on the same box.
+   */
   follow(hasUplink: boolean): void {
     this.report = hasUplink ? (this.report ?? {}) : undefined;
     if (!hasUplink) this.latest = this.inherited = this.runner = undefined;
@@ -62,7 +74,10 @@ export class UplinkDuty {
     return this.latest && agedUplink(this.latest.standing, nowMs - this.latest.atMs);
   }
 
-  /** When a round has work even if no report changes. That is in the past while a check runs, or no tool does. */
+  /**
+   * The time at which the uplink needs a full keeper round even if no report changes. It is in the past while a
+   * connection test is running, or while no uplink process is.
+   */
   get dueMs(): number {
     const { report, outage } = this;
     if (report === undefined) return Infinity;
@@ -77,7 +92,7 @@ export class UplinkDuty {
     const able = boxes.filter(
       ({ report }) => report.uplink && !report.isWitness && !report.isStale,
     );
-    // The boxes are sorted by ID, and the sort is stable.
+    // The highest term wins. Ties go to the lowest ID, because the boxes are sorted by ID and the sort is stable.
     const [winner] = able.filter((box) => termOf(box) >= 0).sort((a, b) => termOf(b) - termOf(a));
     this.runner = winner?.shown;
     this.vacantMs = winner === undefined ? (this.vacantMs ?? nowMs) : undefined;
@@ -93,7 +108,7 @@ export class UplinkDuty {
     }
   }
 
-  /** The tool of this box has reported. */
+  /** Called with each status report from this box's uplink process. */
   onStanding(told: UplinkStanding, nowMs: number): void {
     if (told.state === "current" || told.sent > 0) this.inherited = undefined;
     const standing = continued(told, this.inherited, nowMs);
@@ -101,7 +116,9 @@ export class UplinkDuty {
     this.note(standing, nowMs);
   }
 
-  /** The task's process has ended by itself, or could not start. `cause` says why. */
+  /**
+   * Called when the uplink process or its connection test has exited by itself, or could not start. `cause` says why.
+   */
   onEnded(isSuccess: boolean, cause: string, nowMs: number): void {
     const { task, outage, retry } = this;
     this.task = undefined;
@@ -129,7 +146,10 @@ export class UplinkDuty {
     this.retry = noRetry;
   }
 
-  /** Each round brings the runner's standing again. Its age counts from the first. */
+  /**
+   * Remembers the uplink's latest status. Each round delivers the same status again, so its timestamp is updated only
+   * when the status changes.
+   */
   private note(standing: UplinkStanding | undefined, nowMs: number): void {
     if (standing && JSON.stringify(standing) !== JSON.stringify(this.latest?.standing))
       this.latest = { standing, atMs: nowMs };
@@ -138,7 +158,8 @@ export class UplinkDuty {
   private standBy(runner: Box, nowMs: number): void {
     const { uplink, nodes, runId } = runner.report;
     const state = uplink?.standing?.state;
-    // A tool finds the site through a node of its own box.
+    // The uplink reaches the site through a node on its own box. So if it is failing and no node there answers, another
+    // box may do better.
     const isBlind = state === "failing" && nodes.length === 0;
     if (state !== "offline" && state !== "stopped" && !isBlind) {
       this.task = this.outage = undefined;
@@ -154,7 +175,10 @@ export class UplinkDuty {
   }
 }
 
-/** A tool counts from its own start. Without this, restarts and takeovers would hide a long outage. */
+/**
+ * Carries the lag and the time in the current state over from the previous uplink process. Each process counts from its
+ * own start, so restarts and takeovers would otherwise hide a long outage.
+ */
 function continued(told: UplinkStanding, heard: Heard | undefined, nowMs: number): UplinkStanding {
   if (heard === undefined) return told;
   const { state, state_seconds, lag_seconds, waiting } = heard.standing;

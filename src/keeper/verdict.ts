@@ -1,8 +1,11 @@
-/** The rules of the keeper, and their results. */
+/**
+ * The types and helpers for the keeper's rules in `decide.ts` and `cover.ts`. A rule's result, its `Verdict`, is a
+ * task, a reason to wait, or `idle`.
+ */
 import type { Step } from "./effects.ts";
 import type { Box } from "./survey.ts";
 
-/** A step for the box's nodes, or a change of its record. */
+/** What a task does: either a `Step` on the box's nodes, or a change to the box's stored record. */
 export type Action =
   | Step
   | { readonly kind: "addNode" }
@@ -11,35 +14,47 @@ export type Action =
 
 export interface Task {
   readonly kind: "task";
-  /** The box that has to do it. */
+  /** The box that must perform the action. */
   readonly box: Box;
   readonly action: Action;
-  /** An imperative: "make b:7001 a replica of a:7000". */
+  /** A description for logs and the status, in the imperative, such as "make b:7001 a replica of a:7000". */
   readonly text: string;
-  /** It is needed only if what is missing stays away. */
+  /**
+   * True if the task is needed only in case a missing box or node does not come back. The keeper waits longer before
+   * such a task.
+   */
   readonly isForAbsence?: boolean;
-  /** Clients get errors until it is done, and no election will help them. */
+  /**
+   * True if clients get errors until the task is done, and no automatic failover will fix that. Such a task is not
+   * delayed.
+   */
   readonly isUrgent?: boolean;
 }
 
 export interface Wait {
   readonly kind: "wait";
-  /** What is awaited: "b:7001 synchronizes with a:7000". */
+  /** What the keeper is waiting for, such as "b:7001 synchronizes with a:7000". */
   readonly text: string;
 }
 
-/** No step is taken, and there is nothing to say beyond which boxes and nodes are missing. */
+/** The result of a rule that takes no step, and has nothing to report apart from which boxes and nodes are missing. */
 export const idle = { kind: "idle" } as const;
 
 export type Verdict = Task | Wait | typeof idle;
 
 export interface Rule<Facts> {
   readonly name: string;
-  /** Returns undefined if the rule does not apply. Any verdict, also `idle`, keeps the later rules from being asked. */
+  /**
+   * Returns undefined if the rule does not apply. Any other result, including `idle`, stops the evaluation of later
+   * rules.
+   */
   readonly apply: (facts: Facts) => Verdict | undefined;
 }
 
-/** A verdict with the name of its rule, by which tests check the order. It has none if no rule applies. */
+/**
+ * A result together with the name of the rule that produced it, which tests use to check the order of the rules. `rule`
+ * is undefined if no rule applied.
+ */
 export type Decision = Verdict & { readonly rule?: string };
 
 export function firstOf<Facts>(rules: readonly Rule<Facts>[], facts: Facts): Decision | undefined {
@@ -58,7 +73,10 @@ export function wait(text: string): Wait {
   return { kind: "wait", text };
 }
 
-/** Equal for the same task in different rounds. The number of slots to move follows the size of the data. */
+/**
+ * Returns a key that identifies the same task across rounds. It leaves out the slots, because the number of slots to
+ * migrate varies with the size of the data.
+ */
 export function keyOf({ box, action }: Task): string {
   return JSON.stringify({ ...action, slots: undefined, boxId: box.member.id });
 }

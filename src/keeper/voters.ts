@@ -1,14 +1,19 @@
 /**
- * In a site of several shards, the first node of each box votes (`src/cluster/electorate/choose.ts`). Each box notes that
- * node in its own entry of the site's record, so all know the voters also while a box is silent.
+ * Determines which nodes vote in failovers. In a site with several shards, the first node of each box votes
+ * (`src/cluster/electorate/choose.ts`). Each box stores that node's ID in its own entry of the site's record, so all
+ * boxes know the voters even while one is unreachable.
  *
- * A box joins, leaves or gets another first node by a change of one entry. So the majorities before and after share a box.
+ * Only one entry changes when a box joins, leaves or gets a new first node. So any majority before the change overlaps
+ * with any majority after it.
  */
 import type { OwnNode } from "./report.ts";
 import { type Member, type Site, succeeds } from "./site.ts";
 import type { Survey } from "./survey.ts";
 
-/** Returns undefined while the nodes vote as in any cluster: with one shard, and until all boxes are of this release. */
+/**
+ * Returns the IDs of the voting nodes, one per box. Returns undefined while the ordinary cluster voting rules apply: in
+ * a site with one shard, or until all boxes run a release that supports one vote per box.
+ */
 export function voterIdsOf({ site, nodes }: Survey): string[] | undefined {
   if (!site.wasWhole || site.shape.shards === 1) return undefined;
   const members = site.members.filter(({ state }) => state !== "gone");
@@ -20,13 +25,19 @@ export function voterIdsOf({ site, nodes }: Survey): string[] | undefined {
   return known.length > 1 ? known : undefined;
 }
 
-/** A box that joins must not switch the others' votes off while it has no node yet. */
+/**
+ * Returns the initial `voterId` of a joining box, which has no node yet. It is an empty string if the site already has
+ * one vote per box, because undefined would disable that scheme for all boxes.
+ */
 export function firstVoterId({ members, wasWhole }: Site, own: Member): string | undefined {
   const others = members.filter((each) => each !== own && each.state !== "gone");
   return wasWhole && others.some(({ voterId }) => voterId) ? "" : undefined;
 }
 
-/** A voter that the others do not know yet would count against their majority. */
+/**
+ * Returns the ID of this box's first node as its voter, but only once that node has met all other nodes. A voter that
+ * the others do not know yet would raise the required majority without being able to vote.
+ */
 export function ownVoterId(survey: Survey, own: readonly OwnNode[]): string | undefined {
   const first = own.find(({ port }) => port === survey.own.port);
   if (first?.site === undefined) return undefined;

@@ -1,4 +1,7 @@
-/** What only time can tell, because rules have no clock: which waits have lasted too long, and which boxes keep failing. */
+/**
+ * Tracks the site across rounds, to find which waits have lasted too long and which boxes keep failing. The keeper's
+ * rules rely on this, because they have no clock themselves.
+ */
 import { stalledOwner } from "./durable.ts";
 import {
   absenceTimeouts,
@@ -12,38 +15,48 @@ import { CUT, ELECTION, nodeKey, type Survey } from "./survey.ts";
 
 interface Wait {
   readonly sinceMs: number;
-  /** When data last flowed. */
+  /** When the node was last seen receiving or loading data. */
   busyMs: number;
 }
 
 interface Career {
-  /** Its primaries when it last answered. */
+  /** The IDs of the primaries that the box had when it last answered. */
   ownerIds: readonly string[];
   isFallen: boolean;
-  /** Falls in a row, each soon after the return before it. */
+  /**
+   * The number of consecutive failures of the box, each of which came soon after it had recovered from the previous
+   * one.
+   */
   falls: number;
   returnedMs: number;
 }
 
 export class Watch {
-  /** The nodes, by `nodeKey`, for which the keeper waits no longer, and perhaps `ELECTION` and `CUT`. */
+  /**
+   * The waits that have timed out. The set holds the `nodeKey` of each stuck node, and may hold the special keys
+   * `ELECTION` and `CUT`.
+   */
   overdue: ReadonlySet<string> = new Set();
-  /** The boxes that get no primary back yet. */
+  /** The IDs of the boxes that have failed repeatedly, and must stay up for longer before they get a primary back. */
   doubtedIds: readonly string[] = [];
   private waits = new Map<string, Wait>();
   private readonly careers = new Map<string, Career>();
 
   constructor(private readonly timeoutMs: number) {}
 
-  /** True while the mere passing of time can change what it says. */
+  /** True while a timeout is running, so that `overdue` or `doubtedIds` may change even if no report does. */
   get isWaiting(): boolean {
     return this.waits.size > 0 || this.doubtedIds.length > 0;
   }
 
-  /** `failedIds` are the nodes that have failed as primaries, and did not hand over. */
+  /**
+   * Updates the timeouts and the failure history after a round. `failedIds` lists the nodes that failed while they were
+   * primaries, without handing over first.
+   */
   observe(survey: Survey, failedIds: readonly string[], nowMs: number): void {
     this.timeWaits(survey, nowMs);
-    // To a box that is cut off, all others seem to fail.
+    // Count failures only while this box reaches a majority. If it is cut off itself, all other boxes seem to have
+    // failed.
     if (survey.isMajority()) this.followBoxes(survey, failedIds, nowMs);
     this.doubtedIds = [...this.careers]
       .filter(([, career]) => this.isDoubted(career, nowMs))
@@ -62,7 +75,8 @@ export class Watch {
       const isEndless = nowMs - wait.sinceMs >= transferTimeouts * timeoutMs;
       if (isStill || isEndless || wereOverdue.has(key)) overdue.add(key);
     };
-    // No other node would get the data of such a primary sooner.
+    // Do not time out the replicas of a durable primary that cannot confirm writes, because a replacement replica would
+    // not get its data any sooner.
     const stalled = stalledOwner(survey);
     const sources = survey.nodes.filter((node) => node !== stalled);
     for (const node of sources.flatMap(({ id }) => survey.followersOf(id))) {
@@ -110,7 +124,10 @@ export class Watch {
     }
   }
 
-  /** After its first fall a box has only the usual wait. Each further one doubles it. */
+  /**
+   * Returns true if a box that has failed repeatedly must still wait to get a primary back. After its first failure
+   * only the usual delay applies, and each further failure doubles the delay.
+   */
   private isDoubted({ falls, isFallen, returnedMs }: Career, nowMs: number): boolean {
     if (falls < 2) return false;
     const timeouts = steadyTimeouts * 2 ** Math.min(falls - 1, retryDoublingsMax);

@@ -1,4 +1,4 @@
-/** Finds the addresses at which the box of a name is dialled. */
+/** Resolves a box's name to the IP addresses that `contact.ts` dials. */
 
 import { hostname, networkInterfaces } from "node:os";
 import { attempt } from "../../base/attempt.ts";
@@ -7,7 +7,10 @@ import { isLoopback, normalIp } from "../../base/net/ip.ts";
 import { boxAddressesMax } from "./limits.ts";
 import type { LinkSettings } from "./settings.ts";
 
-/** Returns the best address first, and none if the name cannot be resolved. */
+/**
+ * Returns the IP addresses for a box's name, with the preferred one first. The list is empty if the name cannot be
+ * resolved.
+ */
 export async function addressesFor(
   name: string,
   own: Pick<LinkSettings, "port" | "bind" | "resolve">,
@@ -16,9 +19,9 @@ export async function addressesFor(
   if (normalIp(host) !== null) return [plainIp(host)];
   const found = (await own.resolve(host).catch(() => [])).map(plainIp);
   const { bind } = own;
-  // Debian resolves the machine's own name to 127.0.1.1, where a box with `--bind` does not listen, so use the bound
-  // address. If that is a loopback address too, the name may be another box's on this machine. Then only the machine's own
-  // name is replaced.
+  // Debian resolves the machine's own host name to 127.0.1.1, where a box with `--bind` does not listen, so dial the
+  // bound address instead. If the bound address is itself a loopback address, the name may belong to another box on
+  // this machine. In that case, substitute it only for the machine's own host name.
   if (bind !== undefined && port === own.port && found.some(isLoopback)) {
     if (!isLoopback(bind) || (found.includes("127.0.1.1") && isMachineName(host))) return [bind];
   }
@@ -33,7 +36,7 @@ function isMachineName(host: string): boolean {
   return firstLabel(host) === firstLabel(hostname());
 }
 
-/** Returns the normal form, and an IPv4 address without `::ffff:`. */
+/** Normalizes an IP address, and strips the `::ffff:` prefix from an IPv4-mapped one. */
 export function plainIp(address: string): string {
   return (normalIp(address) ?? address).replace(/^::ffff:(?=\d+\.)/, "");
 }

@@ -20,7 +20,7 @@ interface Caller {
   readonly unsent: SendQueue;
   /** Closes the link if the handshake, or the next call, does not come in time. */
   timer: Timer | undefined;
-  /** Undefined until its first call. */
+  /** The run ID of the calling box. Undefined until its first call on this link. */
   runId: string | undefined;
   /** True if the last record in the latest chunk was a heartbeat. */
   isBeating: boolean;
@@ -28,10 +28,16 @@ interface Caller {
 
 export class Callers {
   private listeners: readonly Listening[] = [];
-  /** Both sets are ordered by last activity, oldest first. */
+  /**
+   * The callers that have not yet proved that they know the secret, and those that have. Both sets are ordered by last
+   * activity, oldest first.
+   */
   private readonly unproven = new Set<Caller>();
   private readonly proven = new Set<Caller>();
-  /** The callers whose heartbeats wait in their sockets. */
+  /**
+   * Callers whose heartbeats do not wake this process. The heartbeats stay in the socket buffer until `readHeartbeats`
+   * reads them.
+   */
   private readonly lazy = new Set<Caller>();
   private readonly input = Buffer.alloc(boxWakeBytes);
   private readonly refusals: RefusalLog;
@@ -84,8 +90,10 @@ export class Callers {
   }
 
   /**
-   * A socket is lazy only after a short chunk with a heartbeat. If a report has begun in that chunk, the remainder is long
-   * enough to wake the process. After any other chunk, a single byte may be all that a report lacks.
+   * Processes received bytes, and decides whether the socket is "lazy", meaning that it wakes the process only once
+   * `boxWakeBytes` have arrived. That is safe only after a short chunk whose last record was a heartbeat: if a report
+   * began in that chunk, its remainder is long enough to wake the process. After any other chunk, a report may be
+   * missing just one byte.
    */
   private receive(caller: Caller, chunk: Uint8Array): void {
     caller.isBeating = false;

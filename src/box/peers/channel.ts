@@ -1,9 +1,9 @@
 /**
- * One end of a link between boxes, without its socket. Each sealed record is a report in MessagePack: the connecting side
- * sends its own, and the listening side answers with its own.
+ * The protocol at one end of a link between boxes, independent of the socket. Each authenticated record is a report in
+ * MessagePack: the connecting side sends its report, and the listening side answers with its own.
  *
- * If that answer has `hasHeartbeats`, the connecting side may also send heartbeats, which get no answer. A heartbeat is a record
- * of eight bytes: the sender's time in milliseconds, as a big-endian double.
+ * If that answer has `hasHeartbeats` set, the connecting side may also send heartbeats, which get no answer. A
+ * heartbeat is a record of eight bytes: the sender's time in milliseconds, as a big-endian double.
  */
 
 import { tlsWriteBytesMax } from "../../base/limits.ts";
@@ -19,7 +19,7 @@ export interface ChannelOwner {
   onProven(): void;
   onReport(report: BoxReport): void;
   onHeartbeat?(wallMs: number): void;
-  /** The owner must close the link. */
+  /** Called with the reason when the link has failed. The owner must then close it. */
   onFault(silence: Silence): void;
 }
 
@@ -114,8 +114,8 @@ export class Channel {
     const wasProven = seal.secret !== undefined;
     const { reply, records, fault } = seal.receive(chunk);
     if (reply !== undefined) owner.write(reply);
-    // The link's secret was removed from the file. That is not reported as a wrong secret, because the other box may have
-    // the new one too. The next handshake decides.
+    // Close the link if its secret has been removed from the secret file. Do not report that as a wrong secret, because
+    // the other box may have the new secret too. The next handshake will tell.
     if (this.hasRemovedSecret) owner.onFault(silences.mute);
     else if (!wasProven && seal.secret !== undefined) this.onSecretProven();
     for (const record of records) {
@@ -132,7 +132,7 @@ export class Channel {
     if (fault !== undefined && !this.isEnded) owner.onFault(faultSilences[fault]);
   }
 
-  /** After this, the owner gets no more events, not even for the rest of the current chunk. */
+  /** Shuts the channel down. Its owner gets no more events, not even for the rest of the current chunk. */
   end(): void {
     if (this.isEnded) return;
     this.isEnded = true;

@@ -12,7 +12,10 @@ import { boxReportBytesMax } from "./limits.ts";
 import { reportSchema } from "./schema.ts";
 
 const packLimits = { depthMax: 16, elementsMax: boxReportBytesMax / 4, allowsMaps: true };
-/** A placeholder. MessagePack encodes fractions as 8-byte doubles, so the real times can be written over them. */
+/**
+ * A placeholder for the clock in the cached encoding. MessagePack encodes fractions as 8-byte doubles, so the real
+ * times can be written over them in place.
+ */
 const blankClock = { wallMs: 0.5, siteMs: 0.5 };
 const clockPattern = /^\xa5clock\x82\xa6wallMs\xcb.{8}\xa6siteMs\xcb.{8}$/s;
 /** Offsets of the clock field and of its two numbers, counted back from the end of a report. */
@@ -27,10 +30,10 @@ interface Received {
 
 export class ReportCodec {
   private sent: { readonly text: string; readonly bytes: Buffer } | undefined;
-  /** The last report of each box. */
+  /** A cache of the last report decoded from each box. */
   private received: Received[] = [];
 
-  /** The bytes are valid until the next call. */
+  /** The returned buffer is reused, so it is valid only until the next call. */
   encode(report: BoxReport): Uint8Array {
     const { clock, ...rest } = report;
     if (clock?.siteMs === undefined) return encode(report, { ignoreUndefined: true });
@@ -45,7 +48,7 @@ export class ReportCodec {
     return bytes;
   }
 
-  /** Returns undefined if the record is no report. */
+  /** Returns undefined if the record is not a valid report. */
   decode(record: Uint8Array): BoxReport | undefined {
     const bytes = Buffer.from(record.buffer, record.byteOffset, record.length);
     const clock = clockAtEnd(bytes);

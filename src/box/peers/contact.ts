@@ -1,4 +1,7 @@
-/** Keeps a link to the box of one name. Dialling runs in the background, so that no round waits for it. */
+/**
+ * Maintains the outgoing link to one box, identified by name, for `Peers`. Dialling runs in the background, so that it
+ * does not delay the keeper's rounds.
+ */
 
 import { backOff } from "../../base/backoff.ts";
 import { splitAddress } from "../../base/net/address.ts";
@@ -14,7 +17,7 @@ const byWeight: readonly Silence[] = Object.values(silences);
 export class Contact {
   private link: OutgoingLink | undefined;
   private silence: Silence = silences.mute;
-  /** The links of the running dial, one for each address. A dial stops when it finds this array replaced. */
+  /** The connection attempts of the current dial, one per address. Replacing this array cancels that dial. */
   private attempts: OutgoingLink[] = [];
   private timer: Timer | undefined;
   private pauseMs: number;
@@ -26,7 +29,9 @@ export class Contact {
   private isFirstRedial = false;
   /** Set if the link leads back to this process. Until `untilMs`, calls on it are answered without the network. */
   private loop: { readonly link: OutgoingLink; readonly untilMs: number } | undefined;
-  /** The link, if its last answer came from another box that understands heartbeats. */
+  /**
+   * The link to send heartbeats on. It is set only if the last answer came from another box that supports heartbeats.
+   */
   private heartbeatLink: OutgoingLink | undefined;
 
   constructor(
@@ -60,11 +65,12 @@ export class Contact {
     this.pauseMs = redialMs;
     this.heartbeatLink = report.hasHeartbeats && report.runId !== own.runId ? link : undefined;
     const receivedMs = performance.now();
-    // Calls on a link without TLS are never skipped, because sending is what closes it once the site requires TLS.
+    // If this box has called itself, answer further calls locally for a while. Do that only on a TLS link: a link
+    // without TLS must keep sending, because sending is what closes it once the site requires TLS.
     if (link.usesTls && report.id === own.id && report.runId === own.runId)
       this.loop = { link, untilMs: receivedMs + resolveMs };
-    // If this process was suspended, the answer has waited in the socket. Its clock would seem to be behind, so it is
-    // dropped.
+    // If this process was suspended, the answer has been waiting in the socket, and the sender's clock would seem to be
+    // behind. So ignore the clock reading in a late answer.
     const timely = receivedMs > deadlineMs ? { ...report, clock: undefined } : report;
     return { contact, report: timely, ip, ownIp, receivedMs };
   }
@@ -119,7 +125,8 @@ export class Contact {
   }
 
   private onFailure(silence: Silence): void {
-    // A link that was only reset is back after one dial, and should not change the verdict.
+    // Report a lost link only after the first redial has failed too. A connection that was merely reset is back after
+    // one dial, and should not affect the site's health.
     if (this.isFirstRedial && this.link === undefined) this.settings.onLoss?.();
     this.isFirstRedial = this.link !== undefined;
     this.link = undefined;
@@ -129,7 +136,10 @@ export class Contact {
     this.pauseMs = backOff(this.pauseMs, this.settings.times.redialMsMax);
   }
 
-  /** Runs at most one lookup at a time. While the name server does not answer, each blocks one of the runtime's few threads. */
+  /**
+   * Resolves the box's name, with at most one DNS lookup at a time. While the name server does not answer, each lookup
+   * blocks one of the runtime's few threads.
+   */
   private resolve(): Promise<string[]> {
     this.lookup ??= addressesFor(this.name, this.settings).finally(() => {
       this.lookup = undefined;

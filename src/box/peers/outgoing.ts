@@ -1,4 +1,7 @@
-/** A link that this box has dialled, to one address. It uses `node:net`, because `Bun.connect` cannot be cancelled. */
+/**
+ * An outgoing connection to one address of a box, used by `Contact`. It is built on `node:net`, because `Bun.connect`
+ * cannot be cancelled.
+ */
 import { Socket } from "node:net";
 import { codeOf } from "../../io/system-error.ts";
 import type { BoxReport } from "../../keeper/report.ts";
@@ -6,7 +9,10 @@ import { plainIp } from "./addresses.ts";
 import { Channel } from "./channel.ts";
 import { type LinkSettings, type Silence, silences } from "./settings.ts";
 
-/** A real refusal arrives within one round trip. A later error means that the host was not found on the network. */
+/**
+ * A connection error counts as a refusal only within this time, because a real refusal arrives within one round trip. A
+ * later error means that the host was not found on the network.
+ */
 const refusalMsMax = 900;
 
 export class OutgoingLink {
@@ -48,7 +54,8 @@ export class OutgoingLink {
     socket.on("end", () => this.close());
     socket.on("error", async (error) => {
       if (this.channel !== undefined || codeOf(error) === "ECONNRESET") return this.close();
-      // The runtime reports most failures as ECONNREFUSED, so the elapsed time and the route must confirm it.
+      // The runtime reports most connection failures as ECONNREFUSED. Believe that only if the error came quickly and
+      // there is a route to the host.
       const mayBeRefusal =
         codeOf(error) === "ECONNREFUSED" && performance.now() - startMs < refusalMsMax;
       const isRefusal = mayBeRefusal && (await hasRoute(ip, port));
@@ -57,7 +64,7 @@ export class OutgoingLink {
     try {
       socket.connect({ host: ip, port, ...(localAddress && { localAddress }) });
     } catch {
-      // The port number is out of range.
+      // `connect` throws if the port number is out of range.
       this.close(silences.unreachable);
     }
   }
@@ -71,8 +78,8 @@ export class OutgoingLink {
   }
 
   /**
-   * The handshake must be complete. A timeout closes the link, so that a late answer is never taken for that of a later
-   * call.
+   * Sends our report, and resolves with the other box's report or the reason why none came. The handshake must be
+   * complete. A timeout closes the link, so that a late answer is never mistaken for the answer to a later call.
    */
   call(report: BoxReport, withinMs: number): Promise<BoxReport | Silence> {
     if (this.silence !== undefined) return Promise.resolve(this.silence);
@@ -106,7 +113,7 @@ export class OutgoingLink {
   }
 }
 
-/** Connecting a UDP socket looks up the route, and sends no packet. */
+/** Checks whether there is a route to the address by connecting a UDP socket, which sends no packet. */
 async function hasRoute(ip: string, port: number): Promise<boolean> {
   try {
     const hostname = ip.includes(":") ? "::" : "0.0.0.0";

@@ -40,13 +40,17 @@ export class Peers {
 
   private constructor(private readonly settings: LinkSettings) {
     this.callers = new Callers(settings, () => {
-      // The caller may have just started. We do not know which name is the caller's, so all closed links are redialled.
+      // A new caller may be a box that has just started. We do not know which of our contacts it is, so redial all that
+      // are disconnected.
       for (const contact of this.contacts.values()) contact.hurry();
       settings.onNews();
     });
   }
 
-  /** Returns an answer for each name, in their order, within a second. Links to other names are closed. */
+  /**
+   * Sends the report to each named box, and returns one result per name, in the same order, within a second. Links to
+   * boxes that are not in `names` are closed.
+   */
   async call(names: readonly string[], report: BoxReport): Promise<Answer[]> {
     if (this.isClosed) return names.map((contact) => ({ contact, silence: silences.mute }));
     const { contacts, settings } = this;
@@ -64,12 +68,15 @@ export class Peers {
     );
   }
 
-  /** `wallMs` is the time by this machine's clock. */
+  /** Sends a heartbeat to each box that supports them. `wallMs` is this machine's wall-clock time. */
   sendHeartbeats(wallMs: number): void {
     for (const contact of this.contacts.values()) contact.sendHeartbeat(wallMs);
   }
 
-  /** Heartbeats do not wake the process. This passes those that have arrived to `onHeartbeat`. */
+  /**
+   * Reads the heartbeats that have arrived, and passes them to `onHeartbeat`. They must be polled because they do not
+   * wake the process.
+   */
   readHeartbeats(): void {
     this.callers.readHeartbeats();
   }

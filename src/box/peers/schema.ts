@@ -1,6 +1,6 @@
 /**
- * Checks what another box has sent, or what this one has stored. Unknown fields are dropped, because a later release may
- * have added them.
+ * Schemas that validate the reports of other boxes and this box's stored record. Unknown fields are dropped rather than
+ * rejected, because a later release may have added them.
  */
 
 import * as z from "zod/mini";
@@ -28,7 +28,10 @@ import { refusals, type SiteFacts } from "../../resp/site-orders.ts";
 import { type UplinkStanding, uplinkStates } from "../../resp/uplink-info.ts";
 import { boxListLengthMax, boxTextLengthMax } from "./limits.ts";
 
-/** The shape must list the optional fields, too. Otherwise a forgotten one would compile, and parsing would drop it. */
+/**
+ * Builds an object schema that must list every field of `Type`, including the optional ones. Otherwise a forgotten
+ * field would compile, and parsing would silently drop it.
+ */
 function fields<Type>(
   shape: { [Key in keyof Required<Type>]: z.ZodMiniType<Type[Key]> },
 ): z.ZodMiniType<Type> {
@@ -203,7 +206,8 @@ export const standingSchema: z.ZodMiniType<UplinkStanding> = fields<UplinkStandi
   warnings: z.catch(count, 0),
 });
 
-// A report that is refused silences its box, and no figure of the uplink is worth that.
+// Invalid uplink statistics are dropped. Rejecting the whole report would make its box count as unreachable, which is
+// far worse than missing statistics.
 const uplink = fields<UplinkReport>({
   term: z.optional(count),
   standing: z.catch(z.optional(standingSchema), undefined),

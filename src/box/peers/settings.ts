@@ -1,4 +1,6 @@
-/** What the parts of `Peers` share. */
+/**
+ * The settings, callbacks and failure reasons shared by the classes that implement the links between boxes (`Peers`).
+ */
 
 import type { BoxReport } from "../../keeper/report.ts";
 import { faultTexts } from "../../secret/sealed.ts";
@@ -10,29 +12,35 @@ import type { boxLinkTimes } from "./limits.ts";
 export interface LinkSettings {
   /** The first client port. */
   readonly port: number;
-  /** The address to listen on and to dial from. Without it, all addresses. */
+  /** The address to listen on and to dial from. If undefined, the box listens on all addresses. */
   readonly bind?: string | undefined;
   readonly secrets: () => Secrets;
   readonly tls: SecretTls;
   readonly codec: ReportCodec;
-  /** Returns true if a box of a release without TLS must be refused. */
+  /** Returns true if links must use TLS, so that boxes whose release does not support it are refused. */
   readonly needsTls?: () => boolean;
   /** Answers the call of a box at `ip`, which has dialled `ownIp`. */
   readonly onCall: (report: BoxReport, ip: string, ownIp: string) => BoxReport;
   /** Called when a call arrives. If it returns a promise, the answer waits for that. */
   readonly beforeAnswer?: (report: BoxReport) => Promise<void> | undefined;
-  /** The box with this run ID has sent a heartbeat to `ownIp`, at `wallMs` by its clock. */
+  /**
+   * Called when a heartbeat from the box with this run ID arrives at our address `ownIp`. `wallMs` is the time of
+   * sending, by the sender's clock.
+   */
   readonly onHeartbeat?: (runId: string, wallMs: number, ownIp: string) => void;
-  /** A link that this box had dialled has ended, and the first attempt to replace it has failed. */
+  /** Called when an outgoing link has closed and the first attempt to reconnect has failed. */
   readonly onLoss?: () => void;
-  /** A link has come up, so the next round should begin early. */
+  /** Called when a link has come up, so that the next round can begin early. */
   readonly onNews: () => void;
   readonly log: (text: string) => void;
   readonly resolve: (host: string) => Promise<readonly string[]>;
   readonly times: typeof boxLinkTimes;
 }
 
-/** Why a box gives no answer, as clauses that follow its name. They are ordered from the most to the least informative. */
+/**
+ * The reasons why a box gives no answer, as phrases to print after its name. They are ordered from the most to the
+ * least informative.
+ */
 export const silences = {
   otherSecret: faultTexts["wrong-secret"],
   unreadable: "sends a report that this version of Atoll cannot read",

@@ -1,4 +1,7 @@
-/** The lines of the site's text that are for the boxes: those of backups and of the uplink. No node gets them. */
+/**
+ * Validates and interprets the backup and uplink settings of the shared configuration. The boxes apply these settings
+ * themselves, and never pass them to a node.
+ */
 import { fromByteText } from "../../base/bytes/bytes.ts";
 import { didYouMean } from "../../base/text/spelling.ts";
 import { backupSettings, pathProblem } from "../../keeper/backup-plan.ts";
@@ -21,14 +24,20 @@ type Check = (text: string) => string | undefined;
 
 const KEYS = "uplink-keys";
 
-/** The text has one value for each setting, so spaces separate the patterns. */
+/**
+ * Validates `uplink-keys`. Its patterns are separated by spaces, because the shared configuration stores a single value
+ * per setting.
+ */
 function keysProblem(text: string): string | undefined {
   return /[\p{Cc}\ufffd]/u.test(text)
     ? "needs printable UTF-8. Write ? for any other byte"
     : patternsProblem(text.split(" "));
 }
 
-/** A setting with this check becomes an option without a value. */
+/**
+ * Validates a yes/no setting. `uplinkWords` turns a setting that uses this validator into a command-line flag without a
+ * value.
+ */
 function switchProblem(text: string): string | undefined {
   return text === "yes" || text === "no" ? undefined : "needs yes or no";
 }
@@ -83,12 +92,18 @@ const checks: ReadonlyMap<string, Check> = new Map([
 
 export const boxSettingNames: readonly string[] = [...checks.keys()];
 
-/** Also true for a misspelled name, or one of a later release. */
+/**
+ * Returns true for any setting that begins with `backup-` or `uplink-`, even if it is misspelled or comes from a later
+ * release.
+ */
 export function isForBoxes(name = ""): boolean {
   return /^(?:backup|uplink)-/i.test(name);
 }
 
-/** `name` is in lower case. The problem quotes no value, which may be a password in the wrong place. */
+/**
+ * Returns what is wrong with one backup or uplink setting. `name` must be in lower case. The message never quotes the
+ * value, which could be a misplaced password.
+ */
 export function boxLineProblem(name: string, values: readonly string[]): string | undefined {
   const check = checks.get(name);
   const shown = name.replace(/[^\w-].*/s, "...");
@@ -99,13 +114,17 @@ export function boxLineProblem(name: string, values: readonly string[]): string 
   return problem && `${name} ${problem}`;
 }
 
-/** Returns the settings of these lines, each of which is valid; or why they do not fit together. */
+/**
+ * Combines backup and uplink lines that have already been validated individually. Returns the settings, or an error
+ * text if they are inconsistent.
+ */
 export function boxSettingsOf(rows: readonly (readonly string[])[]): Settings | string {
   const pairs = rows.map(([name = "", ...rest]) => [name.toLowerCase(), rest.join(" ")] as const);
   const settings = new Map(pairs);
   const count = (pattern: RegExp): number =>
     [...settings.keys()].filter((name) => pattern.test(name)).length;
-  // An operator must be able to keep the password hashes out before the first backup is made.
+  // Only `backup-configuration` may be set without a target, so that an operator can exclude the password hashes before
+  // the first backup is made.
   if (count(/^backup-(?!configuration$)/) > 0 && !settings.has("backup-target"))
     return "the settings for backups need backup-target";
   if (count(/^uplink-/) > 0 && count(/^uplink-(?:target|keys|prefix)$/) < 3)
@@ -121,7 +140,10 @@ export function boxSettingsOf(rows: readonly (readonly string[])[]): Settings | 
   return settings;
 }
 
-/** Returns the arguments of `atoll uplink` that follow the site's address: the centre, and options. Empty without an uplink. */
+/**
+ * Returns the arguments for `atoll uplink` that come after the site's address: the centre's address and the options.
+ * Empty if no uplink is configured.
+ */
 export function uplinkWords(settings: Settings): string[] {
   const target = settings.get("uplink-target");
   if (target === undefined) return [];
@@ -134,7 +156,7 @@ export function uplinkWords(settings: Settings): string[] {
   return [target, ...options].map(fromByteText);
 }
 
-/** Returns a warning for each box that would run the uplink without some of its settings. */
+/** Returns a warning for each box whose release is too old to apply some of the configured uplink settings. */
 export function ignoredUplinkSettings(
   settings: Settings,
   boxes: readonly Pick<BoxLine, "name" | "release" | "isWitness">[],

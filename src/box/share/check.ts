@@ -1,4 +1,7 @@
-/** Reads the file of `atoll config apply`. It refuses all that could keep a node from starting, or lock its box out. */
+/**
+ * Parses and validates the file given to `atoll config apply`. It rejects anything that could prevent a node from
+ * starting, or lock a box out of its nodes.
+ */
 
 import { listSlip, parseUserLine } from "../../acl/files.ts";
 import { defaultUser } from "../../acl/user.ts";
@@ -21,14 +24,14 @@ const OF_ONE_BOX =
   /^(?:include|loadmodule|(?:log|acl)file|(?:db|append)filename|append(?:dirname|only)|unixsocket.*|tls-.*|(?:cluster|replica)-announce-.*|http-(?:port|bind|tls.*)|(?:cluster-)?databases|cluster-preferred-endpoint-type)$/;
 
 /**
- * Lower bounds for the limits on clients. Boxes and nodes connect as clients too, and exchange the shared text and the list
- * of users.
+ * The lowest client limits that the shared configuration may set. Boxes and nodes connect as clients too, and need
+ * enough buffer space to transfer the shared configuration and the list of users.
  */
 const clientsMin = 200;
 const smallMemoryBytes = 100 * 1024 * 1024;
 const clientBytesMin = 4 * 1024 * 1024;
 
-/** Returns the text, with hashes for its passwords; or what is wrong. */
+/** Returns the parsed configuration, with its passwords replaced by hashes, or an error text if it is invalid. */
 export function checkText(
   saved: string,
   isDurable = false,
@@ -108,7 +111,8 @@ function load(text: string): Configuration | string {
 function lockOut(configuration: Configuration): string | undefined {
   const isSmall = (bytes: number): boolean => bytes > 0 && bytes < clientBytesMin;
   const all = configuration.get("maxmemory-clients");
-  // If the text has no maxmemory, a percentage applies to each box's own limit, so assume a small one.
+  // If the shared configuration does not set maxmemory, a percentage in `maxmemory-clients` refers to each box's own
+  // limit, so assume a small limit.
   const memoryBytes = configuration.get("maxmemory") || smallMemoryBytes;
   const outputs = [
     ...configuration.text("client-output-buffer-limit").matchAll(/(?:normal|slave) (\d+) (\d+)/g),

@@ -1,4 +1,7 @@
-/** Compares a change of the site's settings with the running nodes, and finds what would destroy data, stop writes or fill a line. */
+/**
+ * Finds changes to the shared configuration that would destroy data, stop writes or saturate the network link, given
+ * the state of the running nodes. `atoll config` requires `--yes` for them.
+ */
 import { megabytes } from "../../base/text/megabytes.ts";
 import { backupsKept } from "../../keeper/backup-plan.ts";
 import type { NodeReport } from "../../keeper/report.ts";
@@ -17,14 +20,20 @@ function keptBy(settings: Settings): number {
   return Number(settings.get("backup-keep") ?? backupsKept);
 }
 
-/** Returns true if the site may delete backups that it would have left alone. */
+/**
+ * Returns true if the new settings may delete backups that the old ones would have left alone, because the target has
+ * changed or `backup-keep` is lower.
+ */
 export function changesRotation(before: Settings, after: Settings): boolean {
   const target = after.get("backup-target");
   if (target === undefined) return false;
   return target !== before.get("backup-target") || keptBy(after) < keptBy(before);
 }
 
-/** Returns one clause for each danger. Only changed settings count, so the stored text can always be applied again. */
+/**
+ * Returns a description of each dangerous change. Only settings that change are checked, so the current configuration
+ * can always be applied again.
+ */
 export function dangersOf(
   before: Settings,
   after: Settings,

@@ -1,6 +1,6 @@
 /**
- * Answers requests to show or change the site's shared text. The reply to a change waits until the keeper has confirmed or
- * refused it.
+ * Answers the requests on a box's control socket to show or change the site's shared configuration. The reply to a
+ * change waits until the keeper has confirmed or refused it.
  */
 
 import { resolve } from "node:path";
@@ -52,7 +52,10 @@ export class ShareDesk {
     return { ...reply, warnings: [...reply.warnings, ...this.gaps(isEdit), ...ignored] };
   }
 
-  /** Returns undefined until the box has a site and has called the other boxes once. */
+  /**
+   * Returns what this box knows about the settings of the whole site. Returns undefined until it has joined a site and
+   * has called the other boxes once.
+   */
   overview(options: BoxOptions): SiteOverview | undefined {
     const { record, shared } = this.keeper;
     const boxes = this.keeper.lines();
@@ -82,7 +85,10 @@ export class ShareDesk {
     return new Promise((resolve) => this.waiting.set(begun.id, resolve));
   }
 
-  /** Returns a warning for each box whose configuration may differ from what the reply says. */
+  /**
+   * Returns a warning for each box that is unreachable or, after an edit, whose nodes have not applied the new
+   * configuration.
+   */
   private gaps(isEdit: boolean): string[] {
     const version = versionName(this.keeper.shared.version);
     return this.keeper.lines().flatMap(({ name, silence, nodes }) => {

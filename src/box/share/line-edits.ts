@@ -1,4 +1,7 @@
-/** `atoll config set` and `unset`. They change single lines of the site's text, and check the result as `apply` does. */
+/**
+ * Implements `atoll config set` and `unset`. They change single lines of the shared configuration, and validate the
+ * result as `atoll config apply` does.
+ */
 import { defaultUser } from "../../acl/user.ts";
 import { didYouMean } from "../../base/text/spelling.ts";
 import { directiveEntries, findDirective } from "../../config/directives.ts";
@@ -16,14 +19,20 @@ export type LineEdit =
   | { readonly kind: "edited"; readonly text: SiteText; readonly warnings: readonly string[] }
   | Refusal;
 
-/** A line of this directive sets only the classes of clients that it names. */
+/**
+ * Setting this directive changes only the client classes that the new line names, so its old value must not be
+ * discarded first.
+ */
 const OUTPUT_LIMITS = "client-output-buffer-limit";
 
 function refused(reason: string): Refusal {
   return { kind: "refused", reason };
 }
 
-/** Resolves an alias or upper case to the name under which the text stores a setting. */
+/**
+ * Returns the canonical name under which the shared configuration stores a setting. `word` may be an alias, and may be
+ * in any case.
+ */
 export function findSetting(word: string): { kind: "found"; name: string } | Refusal {
   const others = ["user", ...boxSettingNames];
   const name = findDirective(word)?.name ?? others.find((each) => each === word.toLowerCase());
@@ -58,7 +67,7 @@ export function setLine(text: SiteText, words: readonly string[], isDurable: boo
   const oldWarnings = known.kind === "edited" ? known.warnings : [];
   const warnings = result.warnings.filter((warning) => !oldWarnings.includes(warning));
   if (name === "requirepass" && oldDefault) {
-    // A new password must not lift the restrictions of the user.
+    // Keep the other ACL rules of the user `default`, because changing its password must not lift its restrictions.
     const hashes = result.text.users.get("default")?.filter(isPasswordRule) ?? [];
     const rules = [...withoutPasswords(oldDefault), ...hashes];
     const line = linesOf([["user", "default", ...rules]]);
@@ -69,7 +78,10 @@ export function setLine(text: SiteText, words: readonly string[], isDurable: boo
   return { ...result, warnings };
 }
 
-/** `words` are names of settings, or `user` and names of users. It modifies `text`. */
+/**
+ * Removes settings or users from the configuration `text`, in place. `words` holds either setting names, or `user`
+ * followed by user names.
+ */
 export function unsetLines(text: SiteText, words: readonly string[], isDurable: boolean): LineEdit {
   const areUsers = words[0]?.toLowerCase() === "user";
   const absent: string[] = [];
@@ -96,7 +108,11 @@ export function unsetLines(text: SiteText, words: readonly string[], isDurable: 
   return { kind: "edited", text, warnings };
 }
 
-/** `text` is the result of `set` with these words. Somebody who expects `set user` to add rules leaves an unusable user. */
+/**
+ * Returns a warning if `atoll config set user` with these words leaves the user unable to log in or to run any command.
+ * That happens when the operator expects the command to add rules rather than replace them. The first argument is the
+ * configuration after the change.
+ */
 export function lockOuts({ users }: SiteText, words: readonly string[]): string[] {
   const [word = "", name = "", ...typed] = words;
   if (word.toLowerCase() !== "user" || typed.some((rule) => /^off$/i.test(rule))) return [];
@@ -121,7 +137,10 @@ function restrictsDefault({ users }: SiteText): boolean {
   return withoutPasswords(users.get("default") ?? usual).join() !== withoutPasswords(usual).join();
 }
 
-/** The user has given no file, so the messages must not speak of its lines. */
+/**
+ * Validates the configuration with `lines` appended. Line numbers are removed from the messages, because the operator
+ * did not supply a file.
+ */
 function checkedWith(text: SiteText, lines: readonly string[], isDurable: boolean): LineEdit {
   const checked = checkText(["#", formatText(text), ...lines].join("\n"), isDurable);
   if (typeof checked === "string") return refused(checked.replace(/^line \d+: /, ""));

@@ -1,4 +1,4 @@
-/** The part of the site's text that applies to the nodes of this box. */
+/** Extracts the part of the shared configuration that a box passes to its nodes. */
 
 import { findDirective } from "../../config/directives.ts";
 import { type SharedText, versionName } from "../../keeper/shared-state.ts";
@@ -6,7 +6,10 @@ import type { NodeShare } from "../../resp/site-orders.ts";
 import { isForBoxes } from "./box-settings.ts";
 import { parseText } from "./text.ts";
 
-/** `defaults` are the lines that the box gives each node. `own` has the values of the box's own settings, which win. */
+/**
+ * Returns the shared settings and users for this box's nodes. `defaults` holds the default lines that the box gives
+ * each node. `own` holds the box's local settings, which override shared ones.
+ */
 export function nodeShareOf(
   shared: SharedText,
   defaults: readonly string[],

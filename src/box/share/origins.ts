@@ -1,4 +1,7 @@
-/** Works out, for `atoll config get`, which layer of a site's settings has given a value to the nodes of a box. */
+/**
+ * Works out, for `atoll config get`, where each value on a box's nodes comes from: a default, the shared configuration,
+ * the box's local settings or CONFIG SET.
+ */
 import { defaultText, findDirective } from "../../config/directives.ts";
 import { asArgument } from "../../config/quoting.ts";
 import { BACKS_UP_CONFIGURATION } from "../../keeper/backup-plan.ts";
@@ -17,7 +20,7 @@ export interface Explained {
 
 interface Layer {
   readonly name: string;
-  /** Undefined if the value cannot be compared with that of a node. */
+  /** The value that this configuration layer sets. Undefined if it cannot be compared with the node's actual value. */
   readonly value?: string | undefined;
 }
 
@@ -25,7 +28,10 @@ const SHARED = "shared configuration";
 const HIDDEN = "(hidden)";
 const NOT_SET = "(not set)";
 
-/** `actual` is the value that a node of the box has in effect. */
+/**
+ * Returns a directive's value for display, and where it comes from. `actual` is the value in effect on a node of the
+ * box.
+ */
 export function explainDirective(
   site: SiteOverview,
   box: BoxLine,
@@ -36,7 +42,8 @@ export function explainDirective(
   let origin = layer.name;
   if (layer.value !== undefined && layer.value !== actual) {
     const wanted = `${shown(name, layer.value)} (${layer.name})`;
-    // A box of an earlier release does not report its own settings, but its nodes name the shared ones that they lack.
+    // A box of an earlier release does not report its local settings, so the cause of the difference may be unknown.
+    // But its nodes do list the shared settings that they have not applied.
     const isKnown =
       box.ownSettings !== undefined ||
       box.nodes.some((node) => node.site?.oddSettings?.includes(name));
@@ -50,7 +57,10 @@ export function explainDirective(
   return { value: shown(name, actual), origin: withRemarks(origin, site, box, name) };
 }
 
-/** `rules` are those that a node of the box lists for the user, if it has the user. */
+/**
+ * Returns a user's ACL rules for display, and where they come from. `rules` is what a node of the box lists for the
+ * user, or undefined if the user does not exist there.
+ */
 export function explainUser(
   site: SiteOverview,
   box: BoxLine,
@@ -65,7 +75,10 @@ export function explainUser(
   };
 }
 
-/** Explains a setting of the backups or the uplink, which the boxes follow themselves. */
+/**
+ * Returns the value and origin of a backup or uplink setting. The boxes apply these themselves, so no node has a value
+ * for them.
+ */
 export function explainBoxSetting(site: SiteOverview, box: BoxLine, name: string): Explained {
   if (name === BACKS_UP_CONFIGURATION && box.ownSettings === undefined)
     return { value: "no", origin: `${releaseOf(box)} backs up only the data` };
@@ -76,11 +89,14 @@ export function explainBoxSetting(site: SiteOverview, box: BoxLine, name: string
   return { value, origin: layer.name };
 }
 
-/** The order is that of `writeNodeConfig`, from the strongest layer to the weakest. */
+/**
+ * Returns the configuration layer that determines a directive on this box. Layers are tried from the highest precedence
+ * to the lowest, matching `writeNodeConfig`.
+ */
 function layerOf(site: SiteOverview, box: BoxLine, name: string): Layer {
   if (reservation(name) !== undefined) return { name: "atoll up" };
   const own = settingIn(box.ownSettings, name);
-  // The box counts this port up for its nodes.
+  // The box gives its nodes consecutive HTTP ports starting at this one, so the value cannot be compared with a node's.
   if (own !== undefined && name === "http-port") return { name: ownLayer(own) };
   if (own !== undefined) return { name: ownLayer(own), value: own.value };
   if (name === "cluster-databases") return { name: "atoll up" };
@@ -92,7 +108,10 @@ function layerOf(site: SiteOverview, box: BoxLine, name: string): Layer {
   return { name: "default", value: entry && defaultText(entry.name) };
 }
 
-/** Unlike a setting, a shared user overrides that of a box. */
+/**
+ * Returns where a user is defined. For users, unlike for settings, the shared configuration overrides a box's local
+ * files.
+ */
 function userLayer(site: SiteOverview, box: BoxLine, user: string): string | undefined {
   if (parseText(site.text).users.has(user)) return SHARED;
   const own = user === "default" ? settingIn(box.ownSettings, DEFAULT_USER) : undefined;

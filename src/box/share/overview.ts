@@ -10,7 +10,7 @@ import type { BoxOptions } from "../options.ts";
 import { boxTextLengthMax } from "../peers/limits.ts";
 import { directiveOf, type OwnSettings } from "../settings.ts";
 
-/** The name of the `OwnSetting` which says that a box's own files define the user `default`, or its password. */
+/** A box reports an `OwnSetting` with this name if its local settings define the user `default` or its password. */
 export const DEFAULT_USER = "user default";
 
 export interface SiteOverview {
@@ -21,14 +21,20 @@ export interface SiteOverview {
   /** The site's defaults, in the same form as `text`. */
   readonly defaults: string;
   readonly boxes: readonly BoxLine[];
-  /** The own settings that this box would have after a restart. */
+  /** The local settings that this box would have after a restart. */
   readonly nextSettings: readonly OwnSetting[];
-  /** The address of this box's nodes, and the secret with which a tool logs in to all nodes. */
+  /**
+   * The address of this box's nodes, and the path of the secret file with which a tool can log in to any node of the
+   * site.
+   */
   readonly ownHost: string;
   readonly secretFile: string;
 }
 
-/** Recognizes a secret of Atoll, and a URL with a login, in a text where neither belongs. */
+/**
+ * Returns true if the text contains an Atoll secret or a URL with credentials. Used on values that should contain
+ * neither.
+ */
 export function holdsCredentials(text: string): boolean {
   return containsSecret(text) || /:\/\/[^\s/]*@|[?&](?:password|token|secret)=/i.test(text);
 }
@@ -37,7 +43,7 @@ export function isSensitive(name: string): boolean {
   return findDirective(name)?.directive.flags.sensitive === true;
 }
 
-/** Returns a box's own settings in the form that the other boxes get, without any secret value. */
+/** Returns a box's local settings in the form that it reports to the other boxes, with secret values left out. */
 export function reportedSettings(own: OwnSettings | undefined, options: BoxOptions): OwnSetting[] {
   const { requirepass, ...values } = own?.values ?? {};
   const lines = parseCommandLine(options.serverArguments.map(toByteText)).options.split("\n");

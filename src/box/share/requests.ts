@@ -1,4 +1,7 @@
-/** Turns `atoll config`, ACL SETUSER and ACL DELUSER into changes of the site's text, and says what they change. */
+/**
+ * Turns `atoll config`, ACL SETUSER and ACL DELUSER into changes of the site's shared configuration, and describes
+ * those changes for the reply. Used by `desk.ts`.
+ */
 
 import { parseUserLine } from "../../acl/files.ts";
 import { newUser, ruleFaultText, withRules } from "../../acl/user.ts";
@@ -16,25 +19,39 @@ import { lockOuts, setLine, unsetLines } from "./line-edits.ts";
 import { formatText, parseText, rulesOf, type SiteText } from "./text.ts";
 
 export interface ShareHost {
-  /** The text that this box has now. */
+  /** This box's current copy of the shared configuration. */
   readonly text: string;
-  /** Returns the users in the own files of each box; undefined where they are not known. */
+  /**
+   * Returns, for each box, the users defined in its local files. An entry is undefined if that box's users are unknown.
+   */
   usersOfBoxes(): readonly (readonly string[] | undefined)[];
   /** The directives that this box's own files set. */
   readonly ownDirectives: readonly string[];
   readonly isDurable: boolean;
   readonly nodes: readonly RunningNode[];
-  /** Returns how many backups of the site are in the target that these settings name. Undefined if it does not answer. */
+  /**
+   * Returns how many of the site's backups exist in the backup target that `settings` configure, or undefined if the
+   * target does not answer.
+   */
   countBackups(settings: SiteText["settings"]): Promise<number | undefined>;
-  /** Returns why the change is not confirmed. */
+  /**
+   * Proposes a change of the shared configuration. Resolves with undefined once it is confirmed, or with the reason why
+   * it was not.
+   */
   edit(change: TextChange): Promise<string | undefined>;
 }
 
-/** What one kind of request does. */
+/** Describes how one request changes the shared configuration. */
 interface Edit {
-  /** Returns the next text, or why there is none. It may change `text`, which is a copy of `before`. */
+  /**
+   * Returns the new configuration, or the reason for refusing the change. It may modify `text`, which is a copy of
+   * `before`.
+   */
   next(text: SiteText, before: SiteText, stored: string): SiteText | string;
-  /** Returns the users that the reply treats as absent from the next text. */
+  /**
+   * Returns the users to leave out when the reply lists the changes, although the new configuration has an entry for
+   * them.
+   */
   unlisted?(before: SiteText): readonly string[];
   readonly warnings?: readonly string[];
   readonly dangers?: readonly string[];
@@ -46,8 +63,8 @@ interface Edit {
 const SHARES_USERS = "cluster-shared-users";
 
 /**
- * Starts the first line of `show`, which has a hash of the text. `apply` compares it, so that an old file cannot undo newer
- * changes.
+ * The prefix of the first line of `atoll config show`, which is followed by a hash of the configuration. `atoll config
+ * apply` checks that hash, so that an outdated file cannot undo newer changes.
  */
 const BASE_MARK = "# based on ";
 
@@ -106,8 +123,8 @@ function refusalOf(result: ReturnType<TextChange>): string | undefined {
 }
 
 /**
- * Keeps a tombstone for each deleted user that the own files of some box may define. Without it, the user would return at
- * that box's next start.
+ * Keeps a tombstone for each deleted user that some box may still define in its local files. Without it, the user would
+ * come back when that box next starts.
  */
 function keepDeleted(before: SiteText, after: SiteText, host: ShareHost, isFile: boolean): void {
   const own = new Set(host.usersOfBoxes().flat());
@@ -130,10 +147,12 @@ async function applying(
       return `the configuration has changed since atoll config show made this file. Show it again, or remove the line "${base}" to overwrite those changes`;
     const text = { settings: new Map(checked.settings), users: new Map(checked.users) };
     keepDeleted(before, text, host, true);
-    // A file that merely lacks this line must not make ACL DELUSER local again.
+    // Keep `cluster-shared-users yes` if the file does not mention it. A mere omission must not make ACL DELUSER affect
+    // only one node again.
     if (before.settings.get(SHARES_USERS) === "yes" && !text.settings.has(SHARES_USERS))
       text.settings.set(SHARES_USERS, "yes");
-    // Nor may it start or stop the backups of password hashes.
+    // Keep `backup-configuration` if the file does not mention it. A mere omission must not change whether backups
+    // include password hashes.
     const backsUp = before.settings.get(BACKS_UP_CONFIGURATION);
     if (backsUp !== undefined && !text.settings.has(BACKS_UP_CONFIGURATION))
       text.settings.set(BACKS_UP_CONFIGURATION, backsUp);
@@ -152,7 +171,10 @@ async function endangeredBackups(
   return mayDelete ? host.countBackups(settings) : undefined;
 }
 
-/** The edit is made on the text that the majority has, so it keeps a change that another box makes at the same time. */
+/**
+ * Prepares `atoll config set` or `unset`. The edit is applied to the latest configuration among a majority of the
+ * boxes, so it preserves a concurrent change made on another box.
+ */
 async function editingLines(
   { kind, words, isTrial, isConfirmed }: ShareRequest & { kind: "set" | "unset" },
   host: ShareHost,
@@ -174,7 +196,10 @@ async function editingLines(
   return { next, warnings: preview.warnings, dangers, backupCount, isTrial, isConfirmed };
 }
 
-/** Without a shared user `default`, a password creates one with all rights, which overrides the rules in the boxes' files. */
+/**
+ * Returns why setting `requirepass` is unsafe. If the shared configuration has no user `default`, it would create one
+ * with all permissions, overriding any restrictions in the boxes' local files.
+ */
 function passwordProblem({ users }: SiteText, host: ShareHost): string | undefined {
   if (users.get("default")) return undefined;
   const ownUsers = host.usersOfBoxes().flat();
@@ -222,7 +247,8 @@ function deletingUsers(
     keepDeleted(before, text, host, false);
     return text;
   };
-  // ACL DELUSER counts the lines, and must not count a user that only a missing box may have.
+  // ACL DELUSER returns the number of lines in our reply. Leave out users that are not known to exist, and got a
+  // tombstone only because an unreachable box might define them.
   const unlisted = (before: SiteText): string[] => {
     const known = new Set([...own, ...host.usersOfBoxes().flat(), ...before.users.keys()]);
     return names.filter((name) => !known.has(name));

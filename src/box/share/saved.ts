@@ -1,4 +1,4 @@
-/** Decides what a backup holds of a site's configuration, and what a restore makes of that in another site. */
+/** Decides which parts of a site's configuration go into a backup, and how a restore applies them to another site. */
 import type { SavedConfiguration } from "../../backup/configuration.ts";
 import { defaultText, findDirective } from "../../config/directives.ts";
 import type { BoxLine } from "../../keeper/effects.ts";
@@ -10,14 +10,17 @@ import { formatText, linesOf, parseText, type SiteText } from "./text.ts";
 
 type LocalSetting = SavedConfiguration["local"][number];
 
-/** Any value of these other than the default lets more clients in, or lets them do more. */
+/** Directives for which any non-default value admits more clients, or gives them more permissions. */
 const OPENS_ACCESS =
   /^(?:enable-.*|acl-pubsub-default|http-(?:auth|bind|dashboard(?:-hosts)?|rest(?:-origins|-.*token)?)|cluster-plain-(?:loopback|socket)-user)$/;
-/** Any value of these other than the default keeps clients out. None of them can be shared. */
+/** Directives for which any non-default value restricts access. None of them is allowed in the shared configuration. */
 const GUARDS_ACCESS = /^(?:cluster-require-tls|http-(?:token|tls|tls-auth-clients))$/;
 const REPLICAS_MIN = "min-replicas-to-write";
 
-/** The shared text has only hashes and no comments. So a credential can be there only by mistake, and its line is left out. */
+/**
+ * Returns the configuration to store in a backup. The shared configuration holds passwords only as hashes and has no
+ * comments, so it can contain a credential only by mistake. Any line that does is left out.
+ */
 export function configurationToSave({ text, boxes }: SiteOverview): SavedConfiguration {
   const { settings, users } = parseText(text);
   const omitted: string[] = [];
@@ -48,7 +51,7 @@ function hasReported({ ownSettings, ownUsers }: BoxLine): boolean {
   return ownSettings !== undefined && ownUsers !== undefined;
 }
 
-/** Lists a box's own settings and users. Only the settings that decide about access keep their values. */
+/** Lists the names of a box's local settings and users. Values are included only for settings that control access. */
 function localSettings({ ownSettings = [], ownUsers = [] }: BoxLine): LocalSetting[] {
   const settings = ownSettings.map(({ name, value }) =>
     OPENS_ACCESS.test(name) || GUARDS_ACCESS.test(name) ? { name, value } : { name },
@@ -59,15 +62,21 @@ function localSettings({ ownSettings = [], ownUsers = [] }: BoxLine): LocalSetti
 }
 
 export interface RestorePlan {
-  /** The configuration to apply before the data. It keeps the site's present backups and uplink. */
+  /**
+   * The configuration to apply before the data is restored. It keeps the destination site's current backup and uplink
+   * settings.
+   */
   readonly text: SiteText;
-  /** The backup's settings for backups and the uplink. */
+  /** The backup and uplink settings of the site that was backed up. */
   readonly targets: SiteText["settings"];
-  /** Sentences about what does not come back, and what to do about it. */
+  /** Notes for the operator about what is not restored, and what to do about it. */
   readonly notes: readonly string[];
 }
 
-/** `replicaCount` is the lowest number of replicas that a primary of the site has. */
+/**
+ * Plans how to restore a saved configuration into `site`. `replicaCount` is the lowest number of replicas that any
+ * primary of that site has.
+ */
 export function planRestore(
   saved: SavedConfiguration,
   site: Pick<SiteOverview, "text" | "boxes">,
@@ -82,7 +91,8 @@ export function planRestore(
     );
     text.settings.delete(REPLICAS_MIN);
   }
-  // These differences may be intended, as the new address of a replaced box is, so the operator decides.
+  // Only warn about local settings that make this site more open than the saved one. They may be intended, like the new
+  // address of a replaced box, so the operator decides.
   const openings = site.boxes.filter(hasReported).flatMap((box) => openingsOf(box, saved, text));
   if (openings.length > 0)
     notes.push(
@@ -99,7 +109,7 @@ function targetsIn({ settings }: SiteText): SiteText["settings"] {
   return new Map([...settings].filter(([name]) => isForBoxes(name)));
 }
 
-/** Names the settings for backups and the uplink that differ between two shared texts. */
+/** Returns the names of the backup and uplink settings that differ between two versions of the shared configuration. */
 export function changedTargets(oldText: string, newText: string): string[] {
   const before = targetsIn(parseText(oldText));
   const after = targetsIn(parseText(newText));
@@ -107,13 +117,16 @@ export function changedTargets(oldText: string, newText: string): string[] {
   return [...names].filter((name) => before.get(name) !== after.get(name));
 }
 
-/** Returns the text with these settings for backups and the uplink in place of its own. */
+/** Returns the configuration with its backup and uplink settings replaced by `targets`. */
 export function withTargets(text: SiteText, targets: SiteText["settings"]): SiteText {
   const others = [...text.settings].filter(([name]) => !isForBoxes(name));
   return { settings: new Map([...others, ...targets]), users: text.users };
 }
 
-/** Closes in `text` what only the own files of the saved boxes had closed. Returns a note for each change. */
+/**
+ * Tightens the configuration `text` wherever the backed-up site restricted access only through its boxes' local files,
+ * which are not restored. Returns a note for each change.
+ */
 function keepRestrictions(
   text: SiteText,
   { local, omitted }: SavedConfiguration,
@@ -188,13 +201,19 @@ function isDefault({ name, value }: LocalSetting): boolean {
   return entry !== undefined && value === defaultText(entry.name);
 }
 
-/** The operator knows the cluster's directives for access only as options of `atoll up`. */
+/**
+ * Formats a setting as the operator would type it. The `cluster-` directives for access are shown as options of `atoll
+ * up`, because that is the only way to set them in a site.
+ */
 function asTyped({ name, value }: LocalSetting): string {
   if (name === "cluster-require-tls") return "--require-tls";
   return `${name.replace("cluster-plain-", "--")} ${value ?? ""}`.trimEnd();
 }
 
-/** Returns a file for `atoll config apply`. The notes, and the settings for backups and the uplink, are comments in it. */
+/**
+ * Formats a saved configuration as a file for `atoll config apply`. The notes and the backup and uplink settings are
+ * included as comments.
+ */
 export function savedAsFile(saved: SavedConfiguration): string {
   const { text, targets, notes } = planRestore(saved, { text: "", boxes: [] }, Infinity);
   const comments = ["The shared configuration of a backup.", ...notes];

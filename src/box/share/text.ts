@@ -1,8 +1,13 @@
-/** The stored form of a site's text: one sorted line for each setting and user, in the syntax of redis.conf. */
+/**
+ * Parses and formats a site's shared configuration (`SiteText`). It is stored as sorted lines in the syntax of
+ * redis.conf, one for each setting and user.
+ */
 import { describeUser, type User } from "../../acl/user.ts";
 import { asArgument, quote, splitArguments } from "../../config/quoting.ts";
 
-/** The directive of a tombstone: it deletes a user that the own files of a box still define. */
+/**
+ * The directive for a tombstone. It marks a user as deleted even though the local files of some box still define it.
+ */
 export const DELETED_USER = "deleted-user";
 
 export interface SiteText {
@@ -23,7 +28,10 @@ export function parseText(text: string): SiteText {
   return parsed;
 }
 
-/** The lines are ASCII, so that no terminal and no editor changes them. */
+/**
+ * Formats rows of words as sorted configuration lines. Other bytes than printable ASCII are escaped, so that terminals
+ * and editors cannot alter them.
+ */
 export function linesOf(rows: Iterable<readonly string[]>): string[] {
   return [...rows]
     .map((words) =>
