@@ -69,9 +69,13 @@ function backupJob(
 
 function resultOf(end: ToolEnd, { result }: Run): Line {
   const unanswered = (error: string): Line => ({ error, isUnanswered: true });
-  if (end.kind === "silent") return unanswered("It has made no progress for 20 minutes");
-  if (end.kind === "unstarted") return unanswered(`Its process cannot start: ${end.reason}`);
-  return result ?? unanswered("Its process has ended without a result; memory may be short");
+  if (end.kind === "silent")
+    return unanswered("The backup process has made no progress for 20 minutes");
+  if (end.kind === "unstarted") return unanswered(`The backup process cannot start: ${end.reason}`);
+  return (
+    result ??
+    unanswered("The backup process exited without a result; the machine may be out of memory")
+  );
 }
 
 /**

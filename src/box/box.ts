@@ -175,7 +175,8 @@ export class Box {
       const twin = await findTwin(this.peers!, this.keeper);
       if (twin !== undefined) {
         this.closePeers();
-        const remedy = "give the box with the copy an empty --dir";
+        const remedy =
+          "two boxes cannot share an identity, so give the box with the copy an empty --dir";
         return fail(
           this.modules,
           `the box on ${twin} runs with a copy of ${directory}, or with its original; ${remedy}`,
@@ -204,7 +205,7 @@ export class Box {
   /** The reason why the box fails its readiness probe, or undefined if it is ready. */
   get unreadiness(): string | undefined {
     if (this.ending !== undefined) return "the box is stopping";
-    if (this.obstacle !== undefined) return "the box cannot go on; its log says why";
+    if (this.obstacle !== undefined) return "the box is blocked by an error; see its log";
     return this.keeper.readiness.problemAt(performance.now());
   }
 
@@ -539,7 +540,7 @@ export class Box {
       await this.nextRound.promise;
     }
     const obstacle = wish.kind === "restart" ? await this.restartObstacle() : undefined;
-    if (obstacle !== undefined) return `${obstacle}\nThe box continues as it is.`;
+    if (obstacle !== undefined) return `${obstacle}\nThe box keeps running, and was not restarted.`;
     if (this.ending === "restart") return "the box is restarting";
     if (this.ending !== undefined) return "the box is stopping";
     if (this.obstacle !== undefined) return this.obstacle;

@@ -183,7 +183,7 @@ export async function askForOverview(directory: string): Promise<SiteOverview | 
   if (reply.overview) return reply.overview;
   const problem =
     reply.overview === null
-      ? "this box is still starting, or is in no site yet"
+      ? "this box is still starting, or has not joined a site yet"
       : `this box still runs release ${reply.state.version}, which cannot do that; run atoll restart`;
   return { problem, isDown: false };
 }

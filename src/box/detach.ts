@@ -104,7 +104,10 @@ export async function detach(given: string, modules: UpModules): Promise<number>
   }
   const output = attempt(() => readFileSync(path).subarray(offset).toString()) ?? "";
   if (output === "" && child.exitCode) {
-    return fail(modules, "the box has ended, and could not write its log; try it without --detach");
+    return fail(
+      modules,
+      "the box exited and could not write its log; run it without --detach to see the error",
+    );
   }
   (child.exitCode === 0 ? modules.write : modules.writeError)(output);
   return child.exitCode ?? fail(modules, `the box was killed by ${child.signalCode}`);

@@ -112,5 +112,5 @@ export class DiskWatch {
 
 function clauseOf(code: string): string {
   if (code === "ENOSPC" || code === "EDQUOT") return FULL;
-  return code === "EROFS" ? READ_ONLY : `has a disk that fails (${code})`;
+  return code === "EROFS" ? READ_ONLY : `has a failing disk (${code})`;
 }

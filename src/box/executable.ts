@@ -55,7 +55,7 @@ export class Executable {
       if (isEncrypted && !help.includes("--require-tls"))
         return `${this.path} is a release without TLS, and this site is encrypted`;
       if (isDurable && !help.includes("--durable"))
-        return `${this.path} is a release without the durable mode, which this site has`;
+        return `${this.path} is a release without the durable mode, which this site uses`;
       if (!help.includes("--join")) return `${this.path} is a version without atoll up --join`;
       const unknown = words.find((word) => word.startsWith("--") && !help.includes(word));
       return unknown && `${this.path} is a release without ${unknown}, which this box uses`;

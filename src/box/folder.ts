@@ -243,7 +243,7 @@ function mismatch(
   }
   if (file.isWitness !== options.isWitness) {
     const remedy = file.isWitness ? "is a witness; add --witness" : "holds data; omit --witness";
-    return `${contains} that ${remedy}. To change that, let it leave, and join with an empty directory`;
+    return `${contains} that ${remedy}. To change that, run atoll leave, and join again with an empty directory`;
   }
   for (const name of ["shards", "replicas"] as const) {
     const [was, wanted] = [shape[name], options.shape[name]];
@@ -255,9 +255,9 @@ function mismatch(
 }
 
 function foreignData(directory: string, what = "no"): string | undefined {
-  const remedy = "A box is never emptied to join: choose another --dir";
+  const remedy = "Atoll never deletes existing data to join a site: choose another --dir";
   if (existsSync(join(directory, RECORD))) {
-    return `${directory} contains what atoll up has created without --join. ${remedy}`;
+    return `${directory} contains files that atoll up created without --join. ${remedy}`;
   }
   const names = attempt(() => readdirSync(directory)) ?? [];
   const data = names

@@ -23,7 +23,7 @@ const SYNCS = "a durable site syncs every write";
 const RULES: Readonly<Record<string, Rule>> = {
   requirepass: { values: /^$/, reason: NEEDS_PASSWORD },
   "protected-mode": { values: /no/, reason: NEEDS_PASSWORD },
-  "cluster-migration-barrier": { reason: "the boxes place the replicas" },
+  "cluster-migration-barrier": { reason: "in a site, the keeper decides where replicas run" },
   "replica-priority": { reason: "only sentinels use it, and a site holds its own elections" },
   appendfsync: { values: /no|everysec/, reason: SYNCS, isOnlyDurable: true },
   "no-appendfsync-on-rewrite": { values: /yes/, reason: SYNCS, isOnlyDurable: true },
@@ -71,7 +71,7 @@ function ignoredUsers(settings: Configuration, sharedUsers: readonly string[]): 
     .filter((name) => users.has(name))
     .map((name) => `user ${name} has no effect: the shared configuration overrides that user.`);
   if (users.has(nodesUser))
-    lines.push(`user ${nodesUser} has no effect: that user follows from --secret-file.`);
+    lines.push(`user ${nodesUser} has no effect: that user is derived from --secret-file.`);
   const defaultUser = users.get("default");
   if (defaultUser !== undefined && isOpen(defaultUser))
     lines.push(`nopass has no effect for the user default: ${NEEDS_PASSWORD}.`);

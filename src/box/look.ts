@@ -94,11 +94,11 @@ function warningOf(info: string, durable: DurableFacts | undefined): string | un
     return "has reached maxclients, and refuses new clients";
   }
   if (durable?.missingDiskBytes || infoNumber(info, "aof_rewrite_missing_bytes"))
-    return "has no room on its disk for a second copy of the data, which a rewrite of its file needs";
+    return "has no room on its disk for a second copy of the data, which a rewrite of its append-only file needs";
   if (infoNumber(info, "files_may_lack_writes") === 1 && infoText(info, "role") === "master")
-    return "has started with files that may lack writes, and waits for a better copy";
+    return "has started with files that may lack writes, and is waiting for a node with more complete data";
   if (infoText(info, "cluster_bus_secret_file_status") === "err")
-    return "cannot read the secret file, and could not start again";
+    return "cannot read the secret file, so it would fail to restart";
   if (infoNumber(info, "restore_is_unfinished") === 1 && infoText(info, "role") === "master")
     return `is in an unfinished restore: finish it, or delete the key ${UNFINISHED_KEY}`;
   return certificateWarning(info);
@@ -118,9 +118,9 @@ function certificateWarning(info: string): string | undefined {
   const clauses: Record<typeof state, string> = {
     expiring: `expires on ${day}; renew it, and run atoll restart`,
     expired: `has expired on ${day}; renew it, and run atoll restart`,
-    unreadable: "does not load any more, so it could not start again",
-    early: "is not valid yet by its clock",
-    "not-for-servers": "is not for servers, so clients refuse it",
+    unreadable: "can no longer be loaded, so the node would fail to restart",
+    early: "is not valid yet according to the node's clock",
+    "not-for-servers": "is not issued for server authentication, so clients refuse it",
   };
   const clause = clauses[state];
   return clause && `has a certificate that ${clause}`;

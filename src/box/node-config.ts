@@ -152,7 +152,7 @@ export function writeNodeConfig(
     );
   if (lines.join("\n") !== old?.join("\n")) writeConfig(place, lines);
   if (isDamaged)
-    return `${path} was damaged, and is written again. Settings that you had added may be missing; see ${copy}`;
+    return `${path} was damaged and has been rewritten. Settings that you had added may be missing; see ${copy}`;
   if ([...given, ...lines.map(directiveOf)].includes("appendonly"))
     return databasesWarning(own, databases);
   // Only warn about the missing `appendonly yes`, and do not add it back. The node may have been running without it,

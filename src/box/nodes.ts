@@ -68,7 +68,7 @@ const READY_WITHIN_MS = 60_000;
 const STOPPED_WITHIN_MS = 60_000;
 /** A node's directory is renamed to this before it is deleted, so that a crash leaves no partial directory under its port. */
 const REMOVED = "removed-node";
-const OUTDATED = "still has its earlier ports or rules of access, until it has restarted";
+const OUTDATED = "uses its previous ports or access settings until it has restarted";
 
 interface Ports {
   readonly port: number;
@@ -353,7 +353,7 @@ export class BoxNodes {
   setAside(port: number): void {
     const { link, restarter } = this.kept.get(port)!;
     if (this.running.some(({ place }) => place.port === port))
-      throw new Error("the node runs again");
+      throw new Error("the node is running again");
     this.modules.print(setAside(link.place));
     restarter.hurry();
   }

@@ -61,7 +61,7 @@ export function adviceOf(
     : PORTS_PER_BOX * Math.ceil((2 * (record?.nodeCount ?? 1)) / PORTS_PER_BOX);
   const password =
     hasOwnPassword(options) || protectsDefault(record?.shared?.text ?? "")
-      ? "the one that your settings give"
+      ? "the one set in your configuration"
       : `export REDISCLI_AUTH=$(${commandLine("secret", "--password", secretFile)})`;
   const range = (first: number, length = count): string =>
     length === 1 ? `${first}` : `${first}-${first + length - 1}`;
@@ -103,7 +103,7 @@ export function protectionLines(
 ): string[] {
   if (record === undefined) return [];
   const clients = requiresTls
-    ? "clients of other machines need TLS at this box"
+    ? "clients on other machines must use TLS to connect to this box"
     : "clients may connect with or without TLS";
   const state = record.site.isEncrypted
     ? `on between the boxes; ${clients}`

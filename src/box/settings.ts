@@ -32,11 +32,10 @@ import { BOX_PORT_DISTANCE, type BoxOptions, PORTS_PER_BOX } from "./options.ts"
 import { SITE_CONFIG } from "./paths.ts";
 import { parseText } from "./share/text.ts";
 
-const ITS_OWN = "the box sets it";
-const FROM_SECRET = "it follows from --secret-file";
+const ITS_OWN = "the box sets it automatically";
+const FROM_SECRET = "it is derived from --secret-file";
 const SAME_FOR_ALL = "all nodes of the box would get the same port";
-const OWN_TLS =
-  "a site has TLS on its usual ports, with certificates that follow from --secret-file";
+const OWN_TLS = "a site has TLS on its usual ports, with certificates derived from --secret-file";
 /** Directives that verify peers' certificates. In a site they have no effect, except on the HTTP port. */
 const PEER_CHECKS = /^tls-(?:auth-clients|ca-cert|client-|expected-peer)/;
 const NO_PEER_CHECKS =
@@ -70,16 +69,16 @@ const RESERVED: ReadonlyMap<string, string> = new Map([
     "cluster-secret-tls tls-port tls-cluster tls-replication cluster-plain-tls-port",
   ),
   ...reserve(OWN_TLS, "cluster-announce-tls-port cluster-announce-client-tls-port"),
-  ["cluster-bus-accept-open", "the bus of a site is always closed"],
+  ["cluster-bus-accept-open", "the cluster bus of a site always requires the secret"],
   [
     "rename-command",
-    "boxes and replicas need the usual names; an ACL rule such as -flushall forbids a command",
+    "boxes and replicas need the standard command names; to forbid a command, use an ACL rule such as -flushall",
   ],
   ...reserve(ITS_OWN, "cluster-enabled cluster-config-file cluster-bus-site cluster-replicas-vote"),
   ...reserve(ITS_OWN, "cluster-allow-replica-migration pidfile supervised"),
-  ...reserve("the boxes choose the replicas", "replicaof slaveof"),
+  ...reserve("in a site, the keeper decides which nodes are replicas", "replicaof slaveof"),
   ...reserve(
-    "a box runs no sentinel, but --sentinel-port of atoll up answers their clients",
+    "a box runs no sentinel, but --sentinel-port of atoll up serves Sentinel clients",
     "sentinel",
   ),
 ]);
@@ -117,7 +116,7 @@ interface Settings {
 function readSettings(directory: string, options: BoxOptions): Settings | string {
   const line = parseCommandLine(options.serverArguments.map(toByteText));
   if (line.path !== undefined || line.readsStandardInput) {
-    return `only options such as --maxmemory 1gb may follow "--"; a file's lines belong in ${join(directory, SITE_CONFIG)}`;
+    return `only options such as --maxmemory 1gb may follow "--"; put the lines of a configuration file into ${join(directory, SITE_CONFIG)}`;
   }
   const texts = new Map([['the options after "--"', line.options]]);
   const real = configEnvironment(() => true);
@@ -189,7 +188,7 @@ function socketProblem(settings: Configuration, nodeDirectory: string): string |
   return path === "" ||
     (dirname(resolve(nodeDirectory, path)) === nodeDirectory && !path.startsWith("/"))
     ? undefined
-    : "they cannot share one unixsocket; a name without a directory gives each its own, and --plain-socket of atoll up gives the box one for applications";
+    : "they cannot share one unixsocket; use a file name without a directory to give each node its own socket, or --plain-socket of atoll up to give applications one socket for the box";
 }
 
 function usersProblem(settings: Configuration, nodeDirectory: string): string | undefined {
@@ -198,7 +197,7 @@ function usersProblem(settings: Configuration, nodeDirectory: string): string | 
   const { users, includedUsers } = settings.fileOnly;
   if (users.length + includedUsers.length > 0) return "there are both user lines and an aclfile";
   if (dirname(resolve(nodeDirectory, path)) === nodeDirectory) {
-    return `the aclfile must be outside their directories, which come and go; for example ../users.acl`;
+    return `the aclfile must be outside the nodes' directories, which the box creates and deletes; use for example ../users.acl`;
   }
   const file = settings.environment.readFile(path);
   if (!file.ok) return `cannot read the aclfile ${resolve(nodeDirectory, path)}: ${file.error}`;
@@ -261,7 +260,9 @@ function httpPortsProblem(first: number, options: BoxOptions): string | undefine
   ];
   const isTaken = others.some((other) => other && Math.abs(other - first) < PORTS_PER_BOX);
   if (last <= PORT_MAX && !isTaken) return undefined;
-  const reason = isTaken ? "the box needs some of them" : `the last port is ${PORT_MAX}`;
+  const reason = isTaken
+    ? "the box needs some of those ports for other purposes"
+    : `the highest possible port is ${PORT_MAX}`;
   return `http-port counts up from ${first} to ${last} for the nodes, but ${reason}`;
 }
 

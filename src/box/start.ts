@@ -108,7 +108,7 @@ function portsProblem(
   for (const use of ["plain", "dashboard"] as const) {
     const first = options[`${use}Port`] || PORT_MAX + 1;
     if (first > boxPort || boxPort >= first + count) continue;
-    return `port ${boxPort} is for the other boxes; choose another --${use}-port`;
+    return `port ${boxPort} is reserved for connections between boxes; choose another --${use}-port`;
   }
   const isMember = known !== undefined;
   const idle = placesOf(directory, options, count).filter((place) => !NodeProcess.search(place));

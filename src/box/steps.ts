@@ -79,7 +79,7 @@ async function perform(
     case "replicate":
       return isEmpty ? send("REPLICATE", step.primaryId) : notEmpty;
     case "release":
-      if (node.primaryId !== step.primaryId) return "the node no longer follows that primary";
+      if (node.primaryId !== step.primaryId) return "the node no longer replicates that primary";
       return release(link);
     case "failover":
       return node.primaryId === undefined ? undefined : failOver(node, link);
@@ -147,7 +147,9 @@ async function move(
       typeof node === "object" && node.view.some((line) => line.id === targetId && isFailing(line));
     if (isCut || performance.now() > deadlineMs) {
       await link.call("CLUSTER", "CANCELSLOTMIGRATIONS");
-      return isCut ? "the node does not reach the target" : "it has taken too long";
+      return isCut
+        ? "the source node cannot reach the target node"
+        : "the slot migration has taken too long";
     }
     await Bun.sleep(POLL_MS);
   }

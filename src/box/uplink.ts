@@ -166,6 +166,9 @@ export class BoxUplink {
 function causeOf(end: ToolEnd, { refusal }: Run): string {
   if (end.kind === "silent") return "its process has stopped reporting";
   if (end.kind === "unstarted") return `its process cannot start: ${end.reason}`;
-  const how = end.code === null ? "was killed; memory may be short" : `has ended with ${end.code}`;
+  const how =
+    end.code === null
+      ? "was killed; the machine may be out of memory"
+      : `exited with code ${end.code}`;
   return refusal ?? `its process ${how}`;
 }

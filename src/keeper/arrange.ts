@@ -52,7 +52,7 @@ export class Arrangement {
     const shard = this.shards.find(({ wanted }) => wanted.length <= this.replicas);
     return (
       shard &&
-      wait(`no box has the memory for a replica of ${shard.primary?.shown ?? "a new shard"}`)
+      wait(`no box has enough memory for a replica of ${shard.primary?.shown ?? "a new shard"}`)
     );
   }
 
@@ -154,7 +154,7 @@ export class Arrangement {
       return task(box, action, `make ${node.shown} a replica of ${primary.shown}`);
     }
     if (box.report.nodes.length >= nodesPerBoxMax)
-      return wait(`${box.shown} can run no more nodes`);
+      return wait(`${box.shown} already runs the maximum number of nodes`);
     return task(box, { kind: "addNode" }, `start another node on ${box.shown}`);
   }
 }

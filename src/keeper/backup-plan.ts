@@ -51,7 +51,7 @@ export function targetProblem(text: string): string | undefined {
   const isValid = /^s3:\/\/\w[\w.-]+(?:\/[^?@]*)?$/.test(text) && !/\/\.\.?(?:\/|$)/.test(text);
   return isValid
     ? undefined
-    : "must be a folder or s3://bucket/name. Keys and the server belong in AWS_* variables, or a file";
+    : "must be a folder or s3://bucket/name. Put access keys and the endpoint in AWS_* variables, or in a credentials file";
 }
 
 export function pathProblem(text: string): string | undefined {
@@ -79,7 +79,7 @@ export const backupSettings: ReadonlyMap<string, (text: string) => string | unde
     (text) => (durationMs(text) ? undefined : "needs a time such as 30m, 6h or 1d"),
   ],
   /** The number of backups that are kept in the target. */
-  ["backup-keep", (text) => (countOf(text) ? undefined : "needs a whole number from 1 on")],
+  ["backup-keep", (text) => (countOf(text) ? undefined : "needs a whole number of at least 1")],
   /**
    * Whether backups include the shared settings and users, with their password hashes; a site created by release 0.3.0 or
    * earlier defaults to `no`.

@@ -76,7 +76,9 @@ export class BackupProof {
     this.silentSinceMs = isUnanswered ? (this.silentSinceMs ?? nowMs) : undefined;
     const hasOpened = !this.report.isUntried && !isShut(this.report);
     const isUnsure = hasOpened && nowMs < (this.silentSinceMs ?? -Infinity) + this.patienceMs;
-    const obstacle = error ?? "its target has only an older one. All boxes need the same folder";
+    const obstacle =
+      error ??
+      "it finds only an older backup in its target. All boxes must use the same shared folder";
     this.report = { obstacle, isUnsure };
   }
 }

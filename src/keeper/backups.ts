@@ -195,7 +195,8 @@ function obstacleText(box: Box): string {
 
 function riskOf(box: Box): string[] {
   const { proof } = reportIn(box);
-  if (proof?.isUntried) return [`${box.shown} has not opened the newest backup yet`];
+  if (proof?.isUntried)
+    return [`${box.shown} has not yet checked that it can open the newest backup`];
   return isShut(proof) ? [obstacleText(box)] : [];
 }
 

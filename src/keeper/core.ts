@@ -85,7 +85,7 @@ export class Keeper {
   /** The users defined in this box's local files. The box sets this field, and it is sent in the `SharedReport`. */
   ownUsers: readonly string[] | undefined;
   private readonly editor: TextEditor;
-  private health: Health = { level: "down", reason: "this box is looking for the others" };
+  private health: Health = { level: "down", reason: "this box is looking for the other boxes" };
   /** The time at which the last round ended. */
   private roundMs = 0;
   private calledIp: string | undefined;
@@ -177,11 +177,14 @@ export class Keeper {
   edit(change: TextChange, nowMs: number): { id: string } | { refusal: string } {
     if (!this.record?.site.isEncrypted)
       return {
-        refusal: "not all boxes have a release that shares its configuration; upgrade them first",
+        refusal:
+          "some boxes run a release that does not support the shared configuration; upgrade them first",
       };
     this.rest.end();
     const id = this.editor.add(change, nowMs);
-    return id === undefined ? { refusal: "too many changes are waiting" } : { id };
+    return id === undefined
+      ? { refusal: "too many configuration changes are waiting; try again shortly" }
+      : { id };
   }
 
   look(look: Look): void {
@@ -322,7 +325,7 @@ export class Keeper {
     const knownMs = Math.max(this.roundMs, this.rest.confirmedMs);
     const isOld = this.health.level === "healthy" && nowMs - knownMs > staleMs;
     return isOld
-      ? { level: "at-risk", reason: "this box is slow to look at the site" }
+      ? { level: "at-risk", reason: "this box has not been able to check the site recently" }
       : this.health;
   }
 
@@ -392,7 +395,7 @@ export class Keeper {
   wish(wish: Wish): { refusal: string } | { effects: KeeperEffect[] } {
     const { survey, stage, record: before } = this;
     if (survey === undefined || stage instanceof Founding)
-      return { refusal: "this box is in no site yet" };
+      return { refusal: "this box has not joined a site yet" };
     const { id, state } = stage.own;
     if (state === "gone") return { refusal: "this box has left its site" };
     if (wish.kind === "dismiss") {
@@ -418,7 +421,7 @@ export class Keeper {
       if (wish.kind === "stay" && state === "leaving") stage.setState(id, "member");
     }
     this.rest.end();
-    this.outlook = { state: "working", text: "looking at the site again" };
+    this.outlook = { state: "working", text: "checking the site again" };
     return { effects: this.saving(before) };
   }
 
@@ -465,7 +468,7 @@ export class Keeper {
     this.name = this.book.ownName(this.report(), answers);
     this.pauseMs = answers.every((answer) => "report" in answer) ? urgentPauseMs : busyPauseMs;
     const found = founding.round(this.report(), answers, nowMs);
-    this.outlook = { state: "forming", text: found ? "the nodes start" : founding.text };
+    this.outlook = { state: "forming", text: found ? "the nodes are starting" : founding.text };
     if (found === undefined) return [];
     const { record, isNew } = found;
     const membership = new Membership(record);
@@ -561,7 +564,7 @@ export class Keeper {
     this.outlook = { state: "working", text: "telling the other boxes that this one has left" };
     if (!isKnown && !hasEnded) return [];
     membership.end();
-    return [{ kind: "end", text: "This box is no member of its site any more." }];
+    return [{ kind: "end", text: "This box is no longer a member of its site." }];
   }
 
   private finishStep(membership: Membership, nowMs: number): KeeperEffect[] {

@@ -20,7 +20,7 @@ const coverRules: readonly Rule<Survey>[] = [
     name: "await the end of a double claim",
     apply: ({ unserved }) =>
       unserved.length === 0
-        ? wait("two primaries have the same slots, until one learns of the other")
+        ? wait("two primaries claim the same slots, until one learns of the other")
         : undefined,
   },
   // Detach an empty replica from a lost primary, because that primary cannot be forgotten while it has a replica. The
@@ -32,7 +32,7 @@ const coverRules: readonly Rule<Survey>[] = [
     name: "await the first slots",
     apply: (survey) =>
       survey.isComplete && areSeatsClaiming(survey) && survey.unowned.length > 0
-        ? wait("the boxes take their slots")
+        ? wait("the boxes are claiming their initial slots")
         : undefined,
   },
   // If all nodes answer and none of them knows an owner for some slots, no node can hold keys in those slots, so it is
@@ -84,9 +84,10 @@ export function lossText(survey: Survey): string {
     unserved.length > 3 ? `${countOf(unserved)} slots` : `the slots ${rangesText(unserved)}`;
   // No primary is lost. Just after a slot migration, slots can seem to have no owner because the source's report is
   // newer than the target's.
-  if (lostOwnerIds.length === 0 && survey.isComplete) return `${slots} change their primary`;
+  if (lostOwnerIds.length === 0 && survey.isComplete)
+    return `${slots} are moving to another primary`;
   if (lostOwnerIds.length > 0 && survey.unattendedIds.length === lostOwnerIds.length) {
-    return `${slots} seem to be served still, by nodes whose box is silent`;
+    return `${slots} still seem to be served, by nodes whose box process is not responding`;
   }
   const busy = boxes.flatMap(({ member, report }) =>
     report.absent
@@ -97,7 +98,7 @@ export function lossText(survey: Survey): string {
   // Blame a stuck script only if no other box or node is missing, so that this message does not hide another cause.
   if (stuck !== undefined && survey.absences(false).length === busy.length) {
     const command = `atoll cli -h ${stuck.host} -p ${stuck.port} SCRIPT KILL`;
-    return `a node is stuck in a script; end that with ${command}. If it has written, send SHUTDOWN NOSAVE instead: the box restarts the node`;
+    return `a node is stuck in a script; stop it with ${command}. If the script has written data, send SHUTDOWN NOSAVE instead: the box restarts the node`;
   }
   const isMissing = survey.absences().length > 0;
   const best = heir ?? (isMissing ? candidates[0] : undefined);
@@ -111,14 +112,14 @@ export function lossText(survey: Survey): string {
   }
   if (best !== undefined) {
     const fact = `${slots} have no primary, and ${best.shown} was not elected`;
-    if (!isMissing) return `${fact}; atoll recover lets it take over as it is`;
+    if (!isMissing) return `${fact}; atoll recover promotes it with the data that it has`;
     const remedy = repair ?? "bring it back";
     return `${fact}; the missing primary may have newer data: ${remedy}, or give that data up with atoll recover`;
   }
   const fact = `no answering node has a copy of ${slots}`;
   if (repair !== undefined) return `${fact}; ${repair}`;
   if (isMissing && (survey.awaited.length === 0 || !survey.isElectionOverdue)) return fact;
-  const remedy = "atoll recover lets them begin again without keys";
+  const remedy = "atoll recover brings those slots back empty";
   return isMissing
     ? `${fact}; if the missing box is lost for good, ${remedy}`
     : `${fact}; ${remedy}`;

@@ -46,7 +46,9 @@ const siteRules: readonly Rule<Survey>[] = [
   {
     name: "need the majority",
     apply: (survey) =>
-      survey.isMajority() ? undefined : wait("no step without the majority of the boxes"),
+      survey.isMajority()
+        ? undefined
+        : wait("the keeper cannot act without the majority of the boxes"),
   },
   // Wait for any running slot migration. One can be running although no box holds the site-wide lock: the box that
   // started it may have crashed, or an operator may have started it.
@@ -192,7 +194,7 @@ export function decide(survey: Survey): Decision {
   checkStep(survey, decision.action);
   const reader = survey.boxes.find(({ report }) => report.backup?.isReading);
   const mustWait = reader !== undefined && decision.action.kind === "move";
-  return mustWait ? wait(`${reader.shown} reads the data for a backup`) : decision;
+  return mustWait ? wait(`${reader.shown} is reading the data for a backup`) : decision;
 }
 
 function keepShards(survey: Survey): Decision | undefined {
@@ -235,7 +237,7 @@ export function restart(survey: Survey): Task | Wait | undefined {
   if (box === undefined) return undefined;
   const isReady = isWhole(survey) && survey.nodes.every(({ isOk, isMoving }) => isOk && !isMoving);
   if (!isReady || isNeeded(survey, box))
-    return wait(`${box.shown} restarts when each shard has its replicas`);
+    return wait(`${box.shown} will restart once every shard has its replicas`);
   return task(box, { kind: "restart" }, `restart ${box.shown}`);
 }
 
@@ -280,7 +282,7 @@ function awaitEqualCopies({ survey }: Plan): Wait | undefined {
 
 function awaitMove({ nodes }: Survey): Wait | undefined {
   const moving = nodes.find(({ isMoving }) => isMoving);
-  return moving && wait(`${moving.shown} moves slots`);
+  return moving && wait(`${moving.shown} is migrating slots`);
 }
 
 /**
@@ -290,7 +292,7 @@ function awaitMove({ nodes }: Survey): Wait | undefined {
 function replaceBox(survey: Survey): Task | undefined {
   const old = survey.silent.find(({ successor }) => successor !== undefined);
   if (old?.successor === undefined || !(survey.isServed || survey.isUnused)) return undefined;
-  const text = `let ${old.shown} take the place of its lost nodes`;
+  const text = `let ${old.shown} replace the lost box of the same name`;
   return task(old.successor, { kind: "dismiss", memberId: old.member.id }, text);
 }
 
@@ -318,7 +320,12 @@ function setAside({ survey }: Plan): Task | undefined {
 function doubt({ survey, arrangement }: Plan): Wait | undefined {
   const boxes = arrangement.shards.flatMap(({ passedOver }) => passedOver ?? []);
   const box = boxes.find((each) => isDoubted(survey, each));
-  return box && wait(`${box.shown} has failed again and again, and gets its primary back later`);
+  return (
+    box &&
+    wait(
+      `${box.shown} has failed repeatedly, and gets its primary back once it has stayed up for a while`,
+    )
+  );
 }
 
 /**
@@ -332,7 +339,7 @@ function addReplica({ survey, arrangement }: Plan): Task | Wait | undefined {
 function disagreement({ nodes, isAgreed }: Survey): Wait | undefined {
   const open = nodes.find(({ hasOpenSlots }) => hasOpenSlots);
   if (open !== undefined) {
-    return wait(`${open.shown} has an open slot; atoll cluster fix closes it`);
+    return wait(`${open.shown} has an unfinished slot migration; run atoll cluster fix`);
   }
   const odd = nodes.find(({ isOk }) => !isOk);
   if (odd !== undefined) return wait(`the cluster is not ok for ${odd.shown} yet`);
@@ -353,5 +360,5 @@ function depart({ survey, leaving: [box] }: Plan): Task | Wait | undefined {
   }
   return isEmptyBox(survey, box)
     ? task(box, { kind: "depart" }, `let ${box.shown} leave`)
-    : wait(`no other box has the memory for the data of ${box.shown}`);
+    : wait(`no other box has enough memory for the data of ${box.shown}`);
 }

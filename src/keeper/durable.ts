@@ -25,7 +25,7 @@ export function durableShapeProblem(
 
 export function durableJoinProblem(own: BoxReport, site: Site): string | undefined {
   if (!site.isDurable) return own.wantsDurable ? NOT_DURABLE : undefined;
-  if (own.isWitness) return "the site is durable, and takes no witness";
+  if (own.isWitness) return "the site is durable, so a witness cannot join it";
   return own.lacksLog ? `this box has appendonly no, but the site's ${NEEDS_LOG}` : undefined;
 }
 
@@ -37,13 +37,15 @@ export function switchProblem(survey: Survey): string | undefined {
   const { site, boxes, silent, nodes, owners } = survey;
   const hasWitness = [...boxes, ...silent].some(({ member }) => member.isWitness);
   const misfit = durableShapeProblem(site.shape, hasWitness);
-  if (misfit !== undefined) return `the shape of this site does not fit: ${misfit}`;
+  if (misfit !== undefined)
+    return `this site's layout does not support the durable mode: ${misfit}`;
   if (!survey.isComplete)
     return ["all boxes and nodes must answer", ...survey.absences()].join("; ");
   const old =
     boxes.find(({ report }) => report.wantsDurable === undefined) ??
     nodes.find(({ mayBeDurable }) => !mayBeDurable);
-  if (old !== undefined) return `${old.shown} runs a release without the mode; upgrade it first`;
+  if (old !== undefined)
+    return `${old.shown} runs a release without the durable mode; upgrade it first`;
   const bare = boxes.find(({ report }) => [report, ...report.nodes].some((it) => it.lacksLog));
   if (bare !== undefined) return `${bare.shown} has appendonly no, but ${NEEDS_LOG}`;
   const ailing = boxes.find(({ report }) => report.diskTrouble !== undefined);
@@ -90,7 +92,7 @@ export function isNeeded({ owners, nodes }: Survey, box: Box): boolean {
  */
 export function troubleText(survey: Survey, node: BoxNode): string {
   const [broken] = survey.damaged;
-  const cause = node.durable?.trouble || "it waits for the majority of the copies";
+  const cause = node.durable?.trouble || "it is waiting for a majority of its shard's nodes";
   const trouble = [cause, ...survey.nodeWarnings().slice(0, 1)].join("; ");
   if (broken === undefined) return trouble;
   return `${trouble}; first look at the damaged files on ${broken.box.shown} with ${broken.damage?.command}`;

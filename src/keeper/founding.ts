@@ -106,7 +106,7 @@ function searchFormerSite(
   if (members.length > 0) return searchSite(own, members);
   return {
     kind: "wait",
-    text: "the record of this box is damaged, and no other box of its site answers",
+    text: "the atoll-box.json of this box is damaged, and no other box of its site answers",
   };
 }
 
@@ -124,7 +124,8 @@ function foundSite(own: BoxReport, answers: readonly Answer[]): Search {
   // A box that is not in the `--join` list cannot be a founder. The others do not call it, so they would never propose
   // a site that includes it.
   if (!found.some(({ id }) => id === own.id)) {
-    const text = "this box is not in the list, and waits until those in it have created the site";
+    const text =
+      "this box is not in the --join list, and is waiting until the listed boxes have created the site";
     return { kind: "wait", text };
   }
 
@@ -135,7 +136,7 @@ function foundSite(own: BoxReport, answers: readonly Answer[]): Search {
     const [one, other] = own.wantsDurable
       ? ["this box", dissenter.shown]
       : [dissenter.shown, "this box"];
-    return { kind: "wait", text: `${one} has --durable, but ${other} has not` };
+    return { kind: "wait", text: `${one} has --durable, but ${other} does not` };
   }
   // All founders need the same `--shards` and `--replicas`. Each creates its site record independently, and merging
   // records never reconciles these values.
@@ -161,7 +162,7 @@ function foundSite(own: BoxReport, answers: readonly Answer[]): Search {
     if (theirs !== proposal || name === undefined) {
       const reason = isSameList(list, own.list)
         ? "is not ready"
-        : `has another list: ${list.join()}`;
+        : `has a different --join list: ${list.join()}`;
       return { kind: "wait", text: `${count}; ${shown} ${reason}`, proposal };
     }
     seats.push({ name, isWitness });
@@ -230,8 +231,8 @@ function joinProblem({ shape, name }: BoxReport, site: Site): string | undefined
     return `the site was created with ${shapeText(site.shape)}, but this box has ${shapeText(shape)}`;
   }
   const others = site.members.filter((each) => each.state !== "gone" && each.name !== name);
-  if (others.length >= boxesMax) return `the site has ${boxesMax} boxes, and takes no more`;
+  if (others.length >= boxesMax) return `the site has ${boxesMax} boxes, which is the maximum`;
   if (site.members.length >= membersMax)
-    return `the site has had ${membersMax} boxes, and takes no more`;
+    return `the site has had ${membersMax} boxes over its lifetime, which is the maximum`;
   return undefined;
 }

@@ -53,7 +53,7 @@ const refusalTexts: Readonly<Record<Refusal, string>> = {
   disk: "cannot write its files, and refuses writes; free some space there, or repair the disk",
   memory: "is full, and refuses writes; delete keys, or raise maxmemory",
   replicas: "has fewer replicas than min-replicas-to-write, and refuses writes",
-  majority: "holds writes back, because it does not hear the majority; check its network",
+  majority: "holds writes back, because it has lost contact with the majority; check its network",
   time: "waits for the boxes to compare their clocks",
   pause: "holds writes back for a CLIENT PAUSE; CLIENT UNPAUSE ends that",
 };
@@ -75,7 +75,7 @@ function outageOf(survey: Survey): string | undefined {
   if (stalled !== undefined)
     return `${stalled.shown} confirms no writes: ${troubleText(survey, stalled)}`;
   if (stopped !== undefined)
-    return `${stopped.shown} takes no writes until the cluster is ok for it; if that lasts, open the bus ports (client port + 10000) between the boxes`;
+    return `${stopped.shown} takes no writes until its cluster_state is ok; if that lasts, open the bus ports (client port + 10000) between the boxes`;
   const [refused] = owners.flatMap(({ shown, site }) =>
     site?.refusal === undefined ? [] : `${shown} ${refusalTexts[site.refusal]}`,
   );
@@ -103,7 +103,7 @@ function unfitness(survey: Survey): string[] {
  * slots accept writes.
  */
 function weaknesses(survey: Survey): string[] {
-  if (!survey.isServed) return ["some slots change their primary"];
+  if (!survey.isServed) return ["some slots are moving to another primary"];
   const { replicas } = sizeOf(survey.site.shape, staying(survey));
   if (replicas === 0) return ["the site was created with --replicas 0"];
   const ofShards = survey.owners.flatMap((owner) => shardWeakness(survey, owner, replicas) ?? []);
@@ -119,7 +119,7 @@ function lackOfBackup(backups: Backups | undefined): readonly string[] {
 
 function lackOfMode({ site, nodes }: Survey): string[] {
   const lacking = site.isDurable ? nodes.filter(({ durable }) => durable === undefined) : [];
-  return lacking.map(({ shown }) => `${shown} lacks the durable mode`);
+  return lacking.map(({ shown }) => `${shown} is not running in durable mode`);
 }
 
 function memberWeakness(survey: Survey): string[] {
@@ -138,7 +138,7 @@ function shardWeakness(survey: Survey, owner: BoxNode, wanted: number): string |
   if (behind !== undefined) {
     const isShut = stuck !== undefined && !survey.areCut(stuck.box, owner.box);
     const hint = isShut ? ", so check its log, and that no firewall closes that port" : "";
-    return `${behind.shown} is no current copy of ${owner.shown}${hint}`;
+    return `${behind.shown} holds no current copy of ${owner.shown}${hint}`;
   }
   if (ready.length < wanted) return `${owner.shown} lacks a replica`;
   if (ready.every(({ isBarred }) => isBarred)) {
@@ -176,7 +176,9 @@ function voteWeakness({ boxes, nodes, owners }: Survey): string[] {
   const needed = boxes.find(
     (box) => voters.filter((node) => node.box !== box).length < majorityOf(count),
   );
-  return needed === undefined ? [] : [`without ${needed.shown}, too few votes would be left`];
+  return needed === undefined
+    ? []
+    : [`without ${needed.shown}, too few votes would be left for a failover`];
 }
 
 /**

@@ -172,7 +172,7 @@ export function dismissal(survey: Survey, name: string, losesData: boolean): Dis
   // Refuse to remove a box that answers, because it can hand over its data first. But allow `--lose-data` for a lost
   // primary, because the box may have lost one node's directory.
   if (box === undefined && !(losesData && survey.isComplete && lostOwnerIds.length > 0)) {
-    return refuse(`${name} answers; run atoll leave on that box`);
+    return refuse(`${name} is still running; run atoll leave on that box`);
   }
   // Require a majority. Otherwise each side of a network partition could remove the other side, and become a majority
   // itself.
@@ -187,7 +187,7 @@ export function dismissal(survey: Survey, name: string, losesData: boolean): Dis
   const rest = box === undefined ? site : changeMember(site, box.member.id, { state: "gone" });
   if (stalledOwner(survey) && !losesData) {
     return refuse(
-      `the site confirms no writes, and ${name} may have confirmed ones that the others lack; start it again, or give them up with --lose-data`,
+      `the site confirms no writes, and ${name} may hold confirmed writes that the other boxes lack; start it again, or give those writes up with --lose-data`,
     );
   }
   if (survey.unserved.length === 0) return { kind: "granted", site: rest };
@@ -195,7 +195,7 @@ export function dismissal(survey: Survey, name: string, losesData: boolean): Dis
   // primary.
   if (survey.unattendedIds.length > 0) {
     return refuse(
-      "the nodes of a silent box still serve slots; start that box again, or stop them there with atoll down",
+      "the nodes of a box that does not answer still serve slots; start that box again, or stop them there with atoll down",
     );
   }
   // Data that still exists is never given up, even with --lose-data.
@@ -206,6 +206,6 @@ export function dismissal(survey: Survey, name: string, losesData: boolean): Dis
   }
   if (losesData) return { kind: "granted", site: { ...rest, abandoned: lostOwnerIds } };
   return refuse(
-    "some slots have no copy on an answering box; with --lose-data they begin again without keys",
+    "some slots have no copy on an answering box; add --lose-data to bring those slots back empty",
   );
 }

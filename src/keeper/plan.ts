@@ -88,7 +88,9 @@ function grown(outset: Outset, present: readonly Shard[]): Plan {
   const [refusal] = small.map(({ shown, report }) => {
     const share = megabytes(needed, "rounded up");
     const free = megabytes(report.freeBytes, "rounded up");
-    return wait(`the share of ${shown} needs ${share}, but it has ${free} free`);
+    return wait(
+      `${shown} needs ${share} of memory for its share of the data, but has ${free} free`,
+    );
   });
   const large = hosts.filter((box) => !small.includes(box));
   return { ...placed("arrange", { ...outset, hosts: large }, shards), refusal };

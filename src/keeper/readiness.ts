@@ -29,7 +29,7 @@ export class Readiness {
   /** Returns why the box is not ready, or undefined if it is ready. */
   problemAt(nowMs: number): string | undefined {
     const isOld = nowMs - this.observedMs > verdictMsMax;
-    return isOld ? "the box has not looked at its nodes for some time" : this.problem;
+    return isOld ? "the box has not been able to check its nodes recently" : this.problem;
   }
 
   /** Keeps the current result valid. Called when heartbeats show that nothing has changed since the last round. */
@@ -74,13 +74,13 @@ export class Readiness {
     }
     if (this.wasReady) return undefined;
     if (slots.length === 0)
-      return isOwedCopy(node, survey) ? `node ${port} has no copy yet` : undefined;
+      return isOwedCopy(node, survey) ? `node ${port} has no copy of the data yet` : undefined;
     // A primary that has just restarted may have been replaced while it was down, so check whether another primary
     // claims its slots.
     const hasRival = survey.owners.some(
       (other) => other !== node && common(other.slots, slots).length > 0,
     );
-    return serves(node) && !hasRival ? undefined : `primary ${port} does not serve yet`;
+    return serves(node) && !hasRival ? undefined : `primary ${port} is not serving clients yet`;
   }
 }
 

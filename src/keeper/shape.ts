@@ -31,7 +31,7 @@ export function shapeProblem(shape: Shape, boxes: Boxes): string | undefined {
   const witnesses = boxes.length - hosts;
   if (boxes.length < boxesMin) return "a site needs three boxes, or two and a witness";
   if (boxes.length > boxesMax) return `a site has at most ${boxesMax} boxes`;
-  if (hosts < 2) return "a site needs two boxes that are no witnesses";
+  if (hosts < 2) return "a site needs two boxes that are not witnesses";
   if (shape.replicas !== undefined && replicas < shape.replicas) {
     return `--replicas ${shape.replicas} needs ${shape.replicas + 1} boxes for data, not ${hosts}`;
   }

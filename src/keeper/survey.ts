@@ -348,7 +348,7 @@ export class Survey {
           ? []
           : `${shown} has --node-timeout ${nodeTimeoutMs}, but this box has ${own.nodeTimeoutMs}`,
         hasClients && hasOwnPassword !== own.hasOwnPassword
-          ? `clients need another password on ${shown} than on this box`
+          ? `clients need a different password on ${shown} than on this box`
           : [],
         // Skip boxes of earlier releases, which send no `sentinelName` and cannot have a Sentinel port.
         report.sentinelName === undefined || report.sentinelName === own.sentinelName
@@ -387,7 +387,7 @@ function sentinelText({ sentinelName }: BoxReport): string {
   return sentinelName ? `a Sentinel port for the name ${sentinelName}` : "no Sentinel port";
 }
 
-const absenceTexts = { starting: "starts", loading: "loads its data", down: "is down" };
+const absenceTexts = { starting: "is starting", loading: "is loading its data", down: "is down" };
 
 function silenceOf(answer: Answer | undefined, site: Site): string {
   if (answer === undefined) return "does not answer";
@@ -396,7 +396,7 @@ function silenceOf(answer: Answer | undefined, site: Site): string {
   if (site.isDurable && answer.report.wantsDurable === undefined)
     return "runs a release without the durable mode, and cannot join";
   if (other === undefined) return "has come back with an empty disk";
-  return other.id === site.id ? "is now another box" : "belongs to another site";
+  return other.id === site.id ? "is now the address of a different box" : "belongs to another site";
 }
 
 function nodeName({ member }: Box, port: number): string {

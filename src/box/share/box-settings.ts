@@ -132,7 +132,7 @@ export function boxSettingsOf(rows: readonly (readonly string[])[]): Settings | 
   if (pairs.filter(([name]) => name === KEYS).length > 1)
     return "uplink-keys needs all its patterns on one line";
   if (count(/^uplink-(?:cert|key)-file$/) === 1)
-    return "uplink-cert-file and uplink-key-file need each other";
+    return "uplink-cert-file and uplink-key-file must be set together";
   if (count(/^uplink-(?:ca)?cert-file$/) > 0 && settings.get("uplink-target")?.startsWith("redis:"))
     return "certificates need an uplink-target that begins with rediss://";
   if (settings.has("uplink-outbox-groups") && settings.get("uplink-outbox") !== "yes")

@@ -85,7 +85,7 @@ function rowProblem([word = "", ...values]: readonly string[]): string | undefin
   if (OF_ONE_BOX.test(name))
     return `${name} depends on the files or addresses of a box; put it into each ${SITE_CONFIG}`;
   if (entry?.directive.flags.sensitive && name !== "requirepass")
-    return `${name} cannot be stored as a hash; put it into each ${SITE_CONFIG}`;
+    return `${name} cannot be stored as a hash, so this secret cannot be shared; put it into each ${SITE_CONFIG}`;
   if ((name === "user" || name === DELETED_USER) && first === nodesUser)
     return `the boxes log in as ${nodesUser}, so that user cannot change`;
   const isBadDeletion =
@@ -127,7 +127,7 @@ function lockOut(configuration: Configuration): string | undefined {
       "cluster-link-sendbuf-limit below 4mb",
   ].filter(Boolean);
   return limit
-    ? `${limit} could lock the boxes out of the nodes, or these out of each other`
+    ? `${limit} could lock the boxes out of their nodes, or break the connections between nodes`
     : undefined;
 }
 
@@ -136,7 +136,7 @@ function usersOf(configuration: Configuration, warnings: string[]): SiteText["us
   for (const words of configuration.fileOnly.users) {
     const [name = "", ...rules] = words;
     const user = parseUserLine(words, configuration.get("acl-pubsub-default"));
-    if (!user.ok) return `the user ${name} has a wrong rule: ${user.error.reason}`;
+    if (!user.ok) return `the user ${name} has an invalid rule: ${user.error.reason}`;
     users.set(name, rulesOf(name, user.value));
     const slip = listSlip(rules);
     if (slip !== undefined) warnings.push(`WARNING: the user ${name} ${slip}`);
@@ -144,6 +144,6 @@ function usersOf(configuration: Configuration, warnings: string[]): SiteText["us
   const password = configuration.get("requirepass");
   if (password === "") return users;
   if (users.has("default"))
-    return "requirepass and the user default both give its password; remove one of them";
+    return "requirepass and the user default both set the default password; remove one of them";
   return users.set("default", rulesOf("default", defaultUser(password)));
 }

@@ -67,7 +67,7 @@ export function dangersOf(
       (name) =>
         before.has(name) &&
         changed(name) !== undefined &&
-        `with another ${name}, the uplink sends everything that is not there yet, from the beginning`,
+        `with another ${name}, the uplink sends everything that the new destination lacks, from the beginning`,
     ),
     ...uplinkDangers(before, after),
   ].filter((clause) => typeof clause === "string");
@@ -97,7 +97,7 @@ function uplinkDangers(before: Settings, after: Settings): (string | false)[] {
     limitDanger("uplink-maxlen", Number),
     limitDanger("uplink-retention", parseRetention),
     (groupsIn(after) < groupsIn(before) || (hasOutbox && hasOtherStreams)) &&
-      "uplink-outbox deletes all entries at the site that are sent and acknowledged, also old ones",
+      "uplink-outbox deletes all entries at the site that are sent and acknowledged, including existing ones",
     hadOutbox &&
       hasOtherStreams &&
       "the outbox's group stays in streams that the uplink no longer sends, so ACKED deletes nothing there. Switch uplink-outbox off first, or run atoll uplink remove afterwards",

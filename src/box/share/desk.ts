@@ -29,7 +29,7 @@ export class ShareDesk {
   async answer(request: ShareRequest): Promise<ShareReply> {
     const { keeper, modules } = this;
     if (keeper.record === undefined)
-      return { refusal: "this box is in no site yet", lines: [], warnings: [] };
+      return { refusal: "this box has not joined a site yet", lines: [], warnings: [] };
     const { values, userNames } = modules.readOwn();
     const siteId = keeper.record.site.id;
     let isEdit = false;
@@ -93,14 +93,14 @@ export class ShareDesk {
     const version = versionName(this.keeper.shared.version);
     return this.keeper.lines().flatMap(({ name, silence, nodes }) => {
       if (silence !== undefined)
-        return `${name} ${silence}, and ${isEdit ? "gets the change when it returns" : "may have a later configuration"}`;
+        return `${name} ${silence}, and ${isEdit ? "gets the change when it returns" : "may have a newer configuration"}`;
       if (!isEdit) return [];
       if (nodes.some(({ site }) => site?.configVersion !== version))
         return `the nodes of ${name} do not have the change yet`;
       const odd = new Set(nodes.flatMap(({ site }) => site?.oddSettings ?? []));
       return odd.size === 0
         ? []
-        : `nodes of ${name} still have other values of ${[...odd].join(", ")}`;
+        : `nodes of ${name} still have different values for ${[...odd].join(", ")}`;
     });
   }
 }

@@ -54,7 +54,9 @@ export function setLine(text: SiteText, words: readonly string[], isDurable: boo
   if (name === "user" && values.length < 2)
     return refused("set user needs a name and all rules of that user, each as its own argument");
   if (name === "requirepass" && first === "")
-    return refused("a site always has a password. To use that of its secret, unset requirepass");
+    return refused(
+      "a site always has a password. To use the password derived from its secret, unset requirepass",
+    );
 
   const known = checkedWith(text, [], isDurable);
   const oldDefault = text.users.get("default");

@@ -106,7 +106,7 @@ async function carryOut(edit: Edit | string, host: ShareHost): Promise<ShareRepl
     return text.length <= sharedTextBytesMax
       ? text
       : {
-          refusal: `the site's users and settings may have at most ${sharedTextBytesMax / 1024} KB, including deleted-user lines`,
+          refusal: `the site's users and settings may take up at most ${sharedTextBytesMax / 1024} KB, including deleted-user lines`,
         };
   };
   const refusal = edit.isTrial ? refusalOf(change(host.text)) : await host.edit(change);
@@ -262,7 +262,7 @@ function settingChanges(before: SiteText, after: SiteText, { ownDirectives }: Sh
   return [...new Set([...after.settings.keys(), ...before.settings.keys()])].flatMap((name) => {
     const [from, to] = [before.settings.get(name), after.settings.get(name)];
     const restart = findDirective(name)?.directive.flags.immutable
-      ? "; waits for atoll restart on each box"
+      ? "; takes effect after atoll restart on each box"
       : "";
     const own = ownDirectives.includes(name)
       ? `; this box keeps the value of its ${SITE_CONFIG}`
@@ -276,8 +276,8 @@ function userChanges(before: SiteText, after: SiteText, host: ShareHost): string
   return [...new Set([...after.users.keys(), ...before.users.keys()])].flatMap((name) => {
     const [from, to] = [before.users.get(name), after.users.get(name)];
     if (String(from) === String(to) || (from === null && !to)) return [];
-    const added = ownUsers.has(name) ? "replaces the one in the own files of a box" : "added";
-    const removed = name === "default" ? "is that of each box again" : "deleted";
+    const added = ownUsers.has(name) ? "replaces the user defined in a box's local files" : "added";
+    const removed = name === "default" ? "reverts to each box's local definition" : "deleted";
     return `user ${asArgument(name)}: ${to ? (from ? "changed" : added) : removed}`;
   });
 }

@@ -96,7 +96,7 @@ export function planRestore(
   const openings = site.boxes.filter(hasReported).flatMap((box) => openingsOf(box, saved, text));
   if (openings.length > 0)
     notes.push(
-      `This site may be more open than the saved one: ${openings.join("; ")}. If that is not intended, change ${SITE_CONFIG} or the options of atoll up, and restart the box.`,
+      `This site may allow more access than the one that was backed up: ${openings.join("; ")}. If that is not intended, change ${SITE_CONFIG} or the options of atoll up, and restart the box.`,
     );
   return {
     text: withTargets(text, targetsIn(parseText(site.text))),
@@ -161,7 +161,7 @@ function missingParts(saved: SavedConfiguration, boxes: readonly BoxLine[]): str
   const missing = [...names].filter((name) => !allHave(boxes, name));
   if (missing.length > 0)
     notes.push(
-      `The saved boxes had these in their ${SITE_CONFIG} or on their command line, which no backup holds. Set them again: ${missing.join(", ")}.`,
+      `The boxes of the saved site had the following settings in their ${SITE_CONFIG} or on their command line, which no backup holds. Set them again: ${missing.join(", ")}.`,
     );
   if (saved.omitted.length > 0)
     notes.push(
@@ -171,7 +171,7 @@ function missingParts(saved: SavedConfiguration, boxes: readonly BoxLine[]): str
     notes.push("Some boxes had not reported their own settings when the backup was made.");
   for (const { name } of boxes.filter((box) => !hasReported(box)))
     notes.push(
-      `The own settings of ${name} were not checked, because it is silent or runs an earlier release.`,
+      `The local settings of ${name} were not checked, because it does not answer or runs an earlier release.`,
     );
   return notes;
 }

@@ -203,7 +203,7 @@ testWithWeather(
     }
     await site.members[1].must("CONFIG", "SET", "tls-auto-reload-interval", 1);
     writeFileSync(rig.path("node.pem"), "");
-    await untilStatus(site, /at risk.*has a certificate that does not load/);
+    await untilStatus(site, /at risk.*has a certificate that can no longer be loaded/);
 
     const { host, setup } = site.box(0);
     const byHand = `backup ${host}:${site.port} by-hand --secret-file ${setup.home}/site.key`;

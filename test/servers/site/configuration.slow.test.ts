@@ -128,7 +128,9 @@ test(
     const record = join(first.directory, "atoll-box.json");
     await until(() => /"databases":\s*32/.test(readFileSync(record, "utf8")), 60_000);
     const applied = await apply(first, "hz 20\nslowlog-max-len 7\nrdbchecksum no\n");
-    expect(applied.text).toContain("rdbchecksum: (not set) -> no; waits for atoll restart");
+    expect(applied.text).toContain(
+      "rdbchecksum: (not set) -> no; takes effect after atoll restart",
+    );
     await untilAll(site, "slowlog-max-len,7", "CONFIG", "GET", "slowlog-max-len");
     expect(
       String(
@@ -189,7 +191,7 @@ test(
       code: 1,
       text: expect.stringContaining("Nothing has changed"),
     });
-    expect(await first.must("config", "show")).toMatch(/hz 20.*may have a later/s);
+    expect(await first.must("config", "show")).toMatch(/hz 20.*may have a newer/s);
   },
   SITE_TIMEOUT_MS,
 );

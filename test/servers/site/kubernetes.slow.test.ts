@@ -204,7 +204,7 @@ unless(missingNetwork(), test)(
     );
     site.writeHosts();
     await site.untilHealthy();
-    expect(await boxes[0].must("status", "--strict")).not.toContain("another box");
+    expect(await boxes[0].must("status", "--strict")).not.toContain("a different box");
   },
   SITE_TIMEOUT_MS,
 );

@@ -182,7 +182,10 @@ describe.concurrent("a site", () => {
         /What to do: .*start an empty box/,
       );
       for (const box of lost) replace(box);
-      await untilStatus(survivor, /(?:is now another box.*){2}|(?:replica of.*){2}/s);
+      await untilStatus(
+        survivor,
+        /(?:is now the address of a different box.*){2}|(?:replica of.*){2}/s,
+      );
       await recover(survivor, ["--yes"], 0, /even confirmed ones.*with 3 keys/);
       expect(await keptKeys(site)).toEqual(allKeys);
     },

@@ -81,7 +81,7 @@ test(
     await site.found();
     const restore = `restore ${places} --secret-file site.key`;
     const whole = `${restore} --with-configuration`;
-    expect(await refusal(whole)).toMatch(/more open.*enable-debug-command yes.*not confirmed/s);
+    expect(await refusal(whole)).toMatch(/more access.*enable-debug-command yes.*not confirmed/s);
     await site.box(2).kill();
     expect(await must("config get hz")).toMatch(/10 +default\n.*\(unknown\)/);
     site.box(2).args = usualArgs;

@@ -312,7 +312,7 @@ export class SimBox implements Box {
       if (step.kind === "setAside") {
         const damaged = this.nodes.find(({ port, isDamaged }) => port === step.port && isDamaged);
         if (damaged !== undefined) this.emptyNode(damaged);
-        onEnd(damaged ? undefined : "the node runs again");
+        onEnd(damaged ? undefined : "the node is running again");
         return;
       }
       const node = this.nodeAt(step.port);

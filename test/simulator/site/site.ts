@@ -149,7 +149,7 @@ export class Site {
     );
     const box = world.prng.pick(running(this.members));
     const advice = this.giveUpDead(true) ?? box.keeper?.outlook.text ?? "";
-    if (advice.includes("begin again without keys")) {
+    if (advice.includes("those slots back empty")) {
       const lines = box.keeper!.lines();
       const { name } = lines.find(({ silence }) => silence !== undefined) ?? lines[0]!;
       box.wish({ kind: "dismiss", name, losesData: true });

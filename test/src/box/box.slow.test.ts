@@ -341,7 +341,9 @@ describe("the life of a site", () => {
     rmSync(site.path("box3"), { recursive: true });
     await site.up(3);
     await site.healthy(3, "4 primaries and 4 replicas");
-    expect((await site.giveUp(3)).errors).toContain("answers; run atoll leave on that box");
+    expect((await site.giveUp(3)).errors).toContain(
+      "is still running; run atoll leave on that box",
+    );
     const nodes = readdirSync(site.path("box3")).filter((name) => /^\d+$/.test(name));
     await kill(site.pid(3), ...nodes.map((port) => site.pid(3, Number(port) - site.port(3))));
     expect(await site.giveUp(3)).toMatchObject({ code: 0, errors: "" });

@@ -19,7 +19,7 @@ async function settled(watch, nowMs, isSuspect = false) {
 test("a disk is probed once a minute, and every 2 s while it is suspect or fails", async () => {
   const directory = newFolder();
   const [watch, probe] = [new DiskWatch(directory), join(directory, PROBE_FILE)];
-  const fails = "has a disk that fails (EISDIR)";
+  const fails = "has a failing disk (EISDIR)";
   expect([await settled(watch, 0), existsSync(probe)]).toEqual([undefined, false]);
   mkdirSync(probe);
   expect(await settled(watch, 59_000)).toBeUndefined();

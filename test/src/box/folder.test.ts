@@ -126,7 +126,7 @@ test.each(["atoll-up.json", "7000", "6379", "dump.rdb", "appendonlydir", "nodes.
     mkdirSync(join(directory, name));
     expect(await start(directory)).toEqual({
       code: 1,
-      text: expect.stringContaining("A box is never emptied to join"),
+      text: expect.stringContaining("Atoll never deletes existing data to join a site"),
     });
     expect(readdirSync(directory)).toEqual([name]);
   },

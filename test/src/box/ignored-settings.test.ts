@@ -22,7 +22,7 @@ test.each([
   ['requirepass ""', "still need its password"],
   ["protected-mode no", "still need its password"],
   ["slave-priority 0", "replica-priority 0 has no effect"],
-  ["cluster-migration-barrier 2", "the boxes place the replicas"],
+  ["cluster-migration-barrier 2", "in a site, the keeper decides where replicas run"],
   ["appendfsync everysec", "syncs every write"],
   ["no-appendfsync-on-rewrite yes", "syncs every write"],
   ["replica-read-only no", "take no writes"],
@@ -35,7 +35,7 @@ test.each([
 
 test.each([
   ["aclfile ../users.acl", "nopass has no effect"],
-  ["user atoll-node off", "follows from --secret-file"],
+  ["user atoll-node off", "derived from --secret-file"],
   ["user shop off", "the shared configuration overrides"],
   ["requirepass one\nuser default on >other", "requirepass has no effect"],
 ])("%j causes a warning in site.conf", (text, warning) => {

@@ -74,7 +74,7 @@ test("of the nodes with an unfinished restore, the primary warns", () => {
 
 test.each([
   ["aof_rewrite_missing_bytes:5", "no room on its disk"],
-  ["role:master\r\nfiles_may_lack_writes:1", "waits for a better copy"],
+  ["role:master\r\nfiles_may_lack_writes:1", "is waiting for a node with more complete data"],
 ])("%j is a warning", (fields, text) => {
   expect(ownNodeOf(1, `${fields}\r\n`, "", { items: [] }).warning).toContain(text);
 });

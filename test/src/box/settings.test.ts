@@ -9,7 +9,7 @@ const newFolder = folders();
 test.each([
   ["--port 1", 'port cannot be set in the options after "--": use --port of atoll up'],
   ["--maxmemory 1gb --DIR /", "dir cannot be set"],
-  ["--cluster-bus-secret-file x", "follows from --secret-file"],
+  ["--cluster-bus-secret-file x", "derived from --secret-file"],
   ["--appendonly no", "would store nothing; also set save"],
   ["--cluster-durable yes", "use atoll durable"],
   ["--daemonize yes", "use --detach"],
@@ -21,7 +21,7 @@ test.each([
   ["--tls-auth-clients yes", "log in by password"],
   ["--http-tls yes --tls-cluster yes", "a site has TLS on its usual ports"],
   ["--http-tls yes --tls-cert-file a.crt", "your own needs a tls-cert-file that can be read"],
-  ["--cluster-bus-accept-open yes", "always closed"],
+  ["--cluster-bus-accept-open yes", "always requires the secret"],
   ["--rename-command info x", "an ACL rule"],
   ["--unixsocket /run/atoll.sock", "cannot share one unixsocket"],
   ["--unixsocket ../atoll.sock", "cannot share one unixsocket"],
@@ -29,9 +29,12 @@ test.each([
   ["--aclfile users.acl", "for example ../users.acl"],
   ["--aclfile ../users.acl", "cannot read the aclfile"],
   ["--aclfile ../users.acl --user a on", "both user lines and an aclfile"],
-  ["--http-port 6995", "from 6995 to 7004 for the nodes, but the box needs some of them"],
-  ["--http-port 65535", "the last port is 65535"],
-  ["my.conf", "a file's lines belong in"],
+  [
+    "--http-port 6995",
+    "from 6995 to 7004 for the nodes, but the box needs some of those ports for other purposes",
+  ],
+  ["--http-port 65535", "the highest possible port is 65535"],
+  ["my.conf", "put the lines of a configuration file into"],
 ])("the server option %s is refused", (words, reason) => {
   expect(settingsProblem(newFolder(), boxOptions("--", ...words.split(" ")))).toContain(reason);
 });
@@ -81,7 +84,7 @@ test("http-port counts up, and no node starts with settings that have become wro
   };
   expect(third("")).toEqual(["--hz", "20"]);
   expect(third("http-port 9121")).toEqual(["--hz", "20", "--http-port", "9123"]);
-  expect(() => third("cluster-bus-accept-open yes")).toThrow("always closed");
+  expect(() => third("cluster-bus-accept-open yes")).toThrow("always requires the secret");
 });
 
 test("the first node gets the Sentinel port, which must not be one of the other ports", () => {

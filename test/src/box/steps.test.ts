@@ -93,7 +93,7 @@ test("a move is cancelled when the link to its target breaks", async () => {
   const jobs = Array.from({ length: 20 }, () => [job("new", "streaming")]);
   const step = { kind: "move", slots, targetId: "b" };
   expect(await run(step, [empty, { ...empty, view }], [[], ...jobs])).toEqual({
-    problem: "the node does not reach the target",
+    problem: "the source node cannot reach the target node",
     done: ["MIGRATESLOTS SLOTSRANGE 1 5 NODE b", "CANCELSLOTMIGRATIONS"],
   });
 });

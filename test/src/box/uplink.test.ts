@@ -105,7 +105,7 @@ test("the log has the last words of a tool that crashes, but not the warnings of
   await until(() => tool.signals.length > 0);
   expect(box.log).toEqual([
     "atoll uplink: a crash",
-    "The uplink has stopped: its process has ended with 3.",
+    "The uplink has stopped: its process exited with code 3.",
   ]);
 });
 

@@ -57,7 +57,7 @@ test("a witness makes none, and none begins while slots move, or move while one 
   const backup = (isReading: boolean) => ({
     boxes: { b: { backup: { planId: "", failures: 0, isReading } } },
   });
-  expect(next(uneven, backup(true))).toBe("b reads the data for a backup");
+  expect(next(uneven, backup(true))).toBe("b is reading the data for a backup");
   expect(next(uneven, backup(false))).toStartWith("move");
 });
 
@@ -98,7 +98,7 @@ function afterFirstBackup() {
 
 test("each box opens each backup, and looks again after an hour", () => {
   const { a, b, opened, reasonAt, check, round } = afterFirstBackup();
-  expect(reasonAt(70)).toBe("b has not opened the newest backup yet");
+  expect(reasonAt(70)).toBe("b has not yet checked that it can open the newest backup");
   expect(check(70, opened)).toBe("");
   expect([a.beginsCheck(HOUR), b.beginsCheck(HOUR)]).toEqual([false, false]);
   expect(afterFirstBackup().a.beginsCheck(HOUR + 60)).toBe(true);
@@ -110,8 +110,14 @@ test("each box opens each backup, and looks again after an hour", () => {
 
 test.each([
   [{ error: "it has another key" }, "it has another key"],
-  [{ number: 1, madeMs: 49 }, "its target has only an older one. All boxes need the same folder"],
-  [{ number: 7, madeMs: 10 }, "its target has only an older one. All boxes need the same folder"],
+  [
+    { number: 1, madeMs: 49 },
+    "it finds only an older backup in its target. All boxes must use the same shared folder",
+  ],
+  [
+    { number: 7, madeMs: 10 },
+    "it finds only an older backup in its target. All boxes must use the same shared folder",
+  ],
 ])("a box that finds %j is a risk until it opens the backup", (result, reason) => {
   const { a, b, opened, check } = afterFirstBackup();
   const risk = `b cannot open the newest backup: ${reason}`;
@@ -141,10 +147,10 @@ test("a new target may begin with a lower number", () => {
 test.each([
   ["backup-keep 3", "need backup-target"],
   ["backup-target usb", "line 1: backup-target needs a path that begins with /"],
-  ["backup-target s3://id:key@bucket", "Keys and the server belong in"],
+  ["backup-target s3://id:key@bucket", "Put access keys and the endpoint in"],
   ["backup-interval 6 h", "takes one value"],
   ["backup-intervall 6h", "Did you mean 'backup-interval'?"],
-  ["backup-keep 0", "a whole number from 1 on"],
+  ["backup-keep 0", "a whole number of at least 1"],
 ])("the site's text may not have %s", (line, cause) => {
   expect(checkText(line)).toContain(cause);
 });

@@ -29,22 +29,22 @@ describe("no step is taken", () => {
 
   test("without the majority", () => {
     const boxes = { a: "X -", b: "silent x", c: "silent x", d: "-" };
-    expect(next(boxes)).toBe("no step without the majority of the boxes");
+    expect(next(boxes)).toBe("the keeper cannot act without the majority of the boxes");
   });
 
   test.each([
-    [{ isMoving: true }, "b:7000 moves slots"],
-    [{ hasOpenSlots: true }, "b:7000 has an open slot; atoll cluster fix closes it"],
+    [{ isMoving: true }, "b:7000 is migrating slots"],
+    [{ hasOpenSlots: true }, "b:7000 has an unfinished slot migration; run atoll cluster fix"],
     [{ isOk: false }, "the cluster is not ok for b:7000 yet"],
     [{ layout: 2 }, "the nodes do not agree about the slots yet"],
     [
       { slots: [{ first: 0, last: 12_000 }] },
-      "two primaries have the same slots, until one learns of the other",
+      "two primaries claim the same slots, until one learns of the other",
     ],
     [{ slots: [] }, undefined],
   ])("while a node has %j", (change, text) => {
     const boxes = text === undefined ? { a: { ownerIds: [] } } : {};
-    const slots = "the slots [5461-10922] change their primary";
+    const slots = "the slots [5461-10922] are moving to another primary";
     expect(next(uneven, { boxes, nodes: { "b:7000": change } })).toBe(text ?? slots);
   });
 });
@@ -131,7 +131,7 @@ describe("replicas and primaries", () => {
     ],
   ])("a replica must fit into a box's %s", (_, details) => {
     expect(next({ ...usual, b: "Y -" }, details)).toBe(
-      "no box has the memory for a replica of a:7000",
+      "no box has enough memory for a replica of a:7000",
     );
   });
 });
@@ -169,7 +169,7 @@ describe("a new box", () => {
 
   test("gets nothing if its share does not fit", () => {
     expect(next({ ...usual, d: "- -" }, { boxes: { d: { freeBytes: 100 * megabyte } } })).toBe(
-      "the share of d needs 212 MB, but it has 100 MB free",
+      "d needs 212 MB of memory for its share of the data, but has 100 MB free",
     );
   });
 
@@ -198,7 +198,7 @@ describe("a box that leaves", () => {
   test("keeps a copy for which no other box has room", () => {
     const boxes = { b: { freeBytes: 0 }, c: { freeBytes: 0 } };
     expect(next({ ...usual, b: "Y -", d: "leaving - x" }, { boxes })).toBe(
-      "no other box has the memory for the data of d",
+      "no other box has enough memory for the data of d",
     );
   });
 
@@ -220,7 +220,7 @@ describe("a box restarts", () => {
     expect(next({ a: "restart X z", b: "Y x", c: "Z y down" })).toBeUndefined();
     const boxes = { b: { freeBytes: 0 }, c: { freeBytes: 0 } };
     expect(next({ a: "restart X z", b: "Y -", c: "Z y" }, { boxes })).toBe(
-      "a restarts when each shard has its replicas",
+      "a will restart once every shard has its replicas",
     );
   });
 });
@@ -246,16 +246,16 @@ describe("after the loss of a disk", () => {
   test("the old nodes stay until their replicas are elected", () => {
     expect(next(emptied)).toBe(electing);
     expect(next(emptied, { overdue })).toBe(
-      `${slots} have no primary, and a:7001 was not elected; ${takeover} lets it take over as it is`,
+      `${slots} have no primary, and a:7001 was not elected; ${takeover} promotes it with the data that it has`,
     );
     expect(next({ ...emptied, a: "X Z", c: "silent -" })).toBe(
-      "let c take the place of its lost nodes",
+      "let c replace the lost box of the same name",
     );
   });
 
   test("lost slots are named, with what the operator can do", () => {
     expect(next({ ...emptied, a: "X -" })).toBe(
-      `no answering node has a copy of ${slots}; atoll recover lets them begin again without keys`,
+      `no answering node has a copy of ${slots}; atoll recover brings those slots back empty`,
     );
   });
 
@@ -270,8 +270,8 @@ describe("after the loss of a disk", () => {
     const nodes = { "c:7000": { id: "new", slots: [], hasKeys: false } };
     const site = { abandoned: ["Z"] };
     expect(next({ ...usual, a: "X z?" }, { nodes, site })).toBe("empty the spare replica a:7001");
-    expect(next({ ...usual, a: "X z?" }, { nodes })).toContain("begin again without keys");
-    expect(next(usual, { nodes, site, overdue })).toContain("atoll recover lets it take over");
+    expect(next({ ...usual, a: "X z?" }, { nodes })).toContain("those slots back empty");
+    expect(next(usual, { nodes, site, overdue })).toContain("atoll recover promotes it");
   });
 
   test("slots without an owner go to the smallest primary, if no node knows one", () => {
@@ -284,13 +284,15 @@ describe("after the loss of a disk", () => {
   test("a founding continues by itself only while no client has written", () => {
     const [boxes, site] = [{ ...emptied, a: "X -" }, { wasWhole: false }];
     const nodes = { all: { hasKeys: false } };
-    expect(next(boxes, { site, nodes })).toBe("let c take the place of its lost nodes");
-    expect(next(boxes, { site })).toContain("begin again without keys");
+    expect(next(boxes, { site, nodes })).toBe("let c replace the lost box of the same name");
+    expect(next(boxes, { site })).toContain("those slots back empty");
   });
 
   test("during the founding the boxes take their own slots", () => {
     const details = { site: { wasWhole: false }, nodes: { all: { unowned } } };
-    expect(next({ a: "- -", b: "- -", c: "- -" }, details)).toBe("the boxes take their slots");
+    expect(next({ a: "- -", b: "- -", c: "- -" }, details)).toBe(
+      "the boxes are claiming their initial slots",
+    );
   });
 });
 

@@ -28,11 +28,11 @@ test("the mode only turns on", () => {
 test("founders must agree", () => {
   const reports = [..."abc"].map((id) => emptyReport(id, { wantsDurable: id !== "c" }));
   const answers = reports.map((report) => answer(report));
-  expect(searchSite(reports[0], answers).text).toBe("this box has --durable, but c has not");
+  expect(searchSite(reports[0], answers).text).toBe("this box has --durable, but c does not");
 });
 
 test.each([
-  [{ isWitness: true }, site, "takes no witness"],
+  [{ isWitness: true }, site, "a witness cannot join"],
   [{ lacksLog: true }, site, "appendonly"],
   [{ wantsDurable: true }, {}, "atoll durable"],
 ])("a box with %j does not join", (own, site, text) => {
@@ -67,8 +67,12 @@ test("the primary is switched after two replicas", () => {
 
 test.each([
   ["healthy", "", durable()],
-  ["at-risk", "c:7000 lacks the durable mode", durable({}, { "c:7000": { durable: undefined } })],
-  ["at-risk", "c:7000 is no current copy", durable({ currentIds: ["X", "b0"] })],
+  [
+    "at-risk",
+    "c:7000 is not running in durable mode",
+    durable({}, { "c:7000": { durable: undefined } }),
+  ],
+  ["at-risk", "c:7000 holds no current copy", durable({ currentIds: ["X", "b0"] })],
   ["at-risk", "too few copies would be left", durable(tight)],
   ["down", "confirms no writes: too few copies", durable(stalled)],
 ])("the verdict: %s %s", (level, reason, details) => {
@@ -106,7 +110,7 @@ test("damaged files are set aside only while writes are confirmed, or after LOSE
 test("a box that the majority needs does not restart", () => {
   const boxes = { ...three, b: "x restart" };
   expect(next(boxes, durable())).toBe("restart b");
-  expect(next(boxes, durable(tight))).toContain("restarts when");
+  expect(next(boxes, durable(tight))).toContain("will restart once");
 });
 
 test("a box that may have the last writes is given up only with --lose-data", () => {

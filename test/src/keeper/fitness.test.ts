@@ -58,7 +58,7 @@ describe("a box with a wrong clock", () => {
 test("a box that keeps failing waits for its primary, but keeps one that it has", () => {
   const boxes = { c: { doubtedIds: ["a"] } };
   expect(next(returned, { boxes })).toBe(
-    "a has failed again and again, and gets its primary back later",
+    "a has failed repeatedly, and gets its primary back once it has stayed up for a while",
   );
   expect(next(usual, { boxes })).toBeUndefined();
 });

@@ -27,7 +27,7 @@ test.each([
   [{ proposal: undefined }, "3 of 3 boxes; b is not ready"],
   [{ proposal: "e" }, "3 of 3 boxes; b is not ready"],
   [{ name: undefined }, "3 of 3 boxes; b is not ready"],
-  [{ proposal: "e", list: ["b:7000"] }, "3 of 3 boxes; b has another list: b:7000"],
+  [{ proposal: "e", list: ["b:7000"] }, "3 of 3 boxes; b has a different --join list: b:7000"],
 ])("a box proposes and waits while another has %j", (b, text) => {
   expect(search({ b })).toEqual({ kind: "wait", text, proposal: "d" });
 });
@@ -51,7 +51,7 @@ test("the majority is not enough", () => {
 test("a box that is not in the list founds nothing", () => {
   expect(search({}, "e")).toEqual({
     kind: "wait",
-    text: "this box is not in the list, and waits until those in it have created the site",
+    text: "this box is not in the --join list, and is waiting until the listed boxes have created the site",
   });
 });
 
@@ -112,8 +112,12 @@ test("a box that joins may leave out the site's options, but not contradict them
 });
 
 test.each([
-  [boxesMax, "member", `the site has ${boxesMax} boxes, and takes no more`],
-  [membersMax, "gone", `the site has had ${membersMax} boxes, and takes no more`],
+  [boxesMax, "member", `the site has ${boxesMax} boxes, which is the maximum`],
+  [
+    membersMax,
+    "gone",
+    `the site has had ${membersMax} boxes over its lifetime, which is the maximum`,
+  ],
 ] as const)("a site with %d entries of the state %s is full", (length, state, text) => {
   const members = Array.from({ length }, (_, i) => member(`m${i}`, { state }));
   expect(search({ c: { site: siteOf(usual, { members }) } })).toEqual({ kind: "wait", text });

@@ -48,12 +48,12 @@ test.each([
   ["a:7000 lacks a replica", { a: "X z", b: "silent y x", b2: "- -", c: "Z Y" }, {}],
   ["a:7000 lacks a replica", { a: "X z x", b: "Y", c: "Z y" }, {}],
   [
-    "b:7001 is no current copy of a:7000",
+    "b:7001 holds no current copy of a:7000",
     usual,
     { nodes: { "a:7000": site({ hasVote: true, currentIds: [] }) } },
   ],
   [
-    "b:7001 is no current copy of a:7000",
+    "b:7001 holds no current copy of a:7000",
     { ...usual, b: "Y x?", c: "Z y x" },
     { overdue: ["b 7001"] },
   ],
@@ -65,8 +65,12 @@ test.each([
   ],
   ["cluster-replica-no-failover forbids", usual, { nodes: { "b:7001": { isBarred: true } } }],
   ["b:7001 has too little memory", usual, { nodes: { "b:7001": site({ refusal: "memory" }) } }],
-  ["without b, too few votes would be left", crowded, {}],
-  ["without a, too few votes would be left", usual, { nodes: { ...boxVotes, "c:7000": site() } }],
+  ["without b, too few votes would be left for a failover", crowded, {}],
+  [
+    "without a, too few votes would be left for a failover",
+    usual,
+    { nodes: { ...boxVotes, "c:7000": site() } },
+  ],
   [
     "the site was created with --replicas 0",
     { a: "X", b: "Y", c: "Z" },
@@ -90,7 +94,7 @@ test.each([
   ["b:7000 holds writes back", usual, { nodes: { "b:7000": site({ refusal: "majority" }) } }],
   ["CLIENT UNPAUSE ends that", usual, { nodes: { "b:7000": site({ refusal: "pause" }) } }],
   [
-    "stuck in a script; end that with atoll cli -h c -p 7000 SCRIPT KILL",
+    "stuck in a script; stop it with atoll cli -h c -p 7000 SCRIPT KILL",
     { ...usual, c: "Z y" },
     {
       boxes: { c: stuck },
@@ -98,7 +102,7 @@ test.each([
     },
   ],
   [
-    "stuck in a script; end that with atoll cli -h b -p 7000 SCRIPT KILL",
+    "stuck in a script; stop it with atoll cli -h b -p 7000 SCRIPT KILL",
     usual,
     { boxes: { b: stuck, c: stuck }, overdue: ["election"] },
   ],

@@ -84,7 +84,9 @@ describe("a box without a site", () => {
       state: "forming",
       text: "1 of 3 boxes; b is silent; c is silent",
     });
-    expect(keeper.wish({ kind: "leave" })).toEqual({ refusal: "this box is in no site yet" });
+    expect(keeper.wish({ kind: "leave" })).toEqual({
+      refusal: "this box has not joined a site yet",
+    });
   });
 
   test("founds one in the round after all have proposed it", () => {
@@ -309,7 +311,9 @@ describe("wishes", () => {
 
 test("a box whose nodes still serve is not called lost, and cannot be given up", () => {
   const { keeper } = new Bench({ a: "X w", b: "Y x", c: "silent Z y", d: "W z" });
-  expect(keeper.outlook.text).toEndWith("seem to be served still, by nodes whose box is silent");
+  expect(keeper.outlook.text).toEndWith(
+    "still seem to be served, by nodes whose box process is not responding",
+  );
   expect(keeper.wish({ kind: "dismiss", name: "c", losesData: true })).toEqual({
     refusal: expect.stringContaining("still serve slots"),
   });
@@ -330,7 +334,7 @@ test("settings that differ between the boxes are named", () => {
   const boxes = { b: { nodeTimeoutMs: 900 }, c: { nodeTimeoutMs: 5000, hasOwnPassword: true } };
   expect(new Bench(usual, { boxes }).keeper.outlook).toEqual({
     state: "healthy",
-    text: "nothing to do; b has --node-timeout 900, but this box has 5000; clients need another password on c than on this box",
+    text: "nothing to do; b has --node-timeout 900, but this box has 5000; clients need a different password on c than on this box",
   });
 });
 

@@ -63,7 +63,7 @@ describe("the operator gives up a box", () => {
 
   test.each([
     [usual, "e", "the site has no box e"],
-    [usual, "b", "b answers; run atoll leave on that box"],
+    [usual, "b", "b is still running; run atoll leave on that box"],
     [{ ...usual, c: "silent -", d: "silent -" }, "d", "this box does not reach the majority"],
     [{ ...usual, c: "silent -" }, "c", "let another box join first"],
     [{ ...lost, a: "X z" }, "c", "a:7001 has the data of a lost primary; wait for its election"],

@@ -15,7 +15,7 @@ test.each([
   ["whole", usual, undefined],
   ["behind", { ...usual, a: "X z?" }, "replica 7001 is not current"],
   ["loading", { ...usual, a: "X loading" }, "node 7001 is loading"],
-  ["with an empty disk", { a: "- x", b: "X Y", c: "Z y" }, "node 7000 has no copy yet"],
+  ["with an empty disk", { a: "- x", b: "X Y", c: "Z y" }, "node 7000 has no copy of the data yet"],
   ["with a spare node", { ...usual, a: "X z -" }, undefined],
   [
     "with a spare node, beside a box with a bad disk",
@@ -30,11 +30,15 @@ test.each([
     { ...usual, a: "X z?", c: "silent Z y" },
     "replica 7001 is not current",
   ],
-  ["as a replaced primary", { a: "X z", b: "Y X", c: "Z y" }, "primary 7000 does not serve yet"],
+  [
+    "as a replaced primary",
+    { a: "X z", b: "Y X", c: "Z y" },
+    "primary 7000 is not serving clients yet",
+  ],
   [
     "with a primary that waits",
     [usual, { nodes: { "a:7000": { isOk: false } } }],
-    "primary 7000 does not serve yet",
+    "primary 7000 is not serving clients yet",
   ],
   ["where no shard needs it", [{ a: "-", b: "X", c: "x", d: "x" }, oneShard], undefined],
 ])("a box that starts %s", (_, boxes, problem) => {
@@ -69,7 +73,7 @@ test("a verdict that is no longer renewed lapses", () => {
   expect(readiness.problemAt(60_000)).toBe("the box has not joined its site yet");
   readiness.observe(surveyOf(usual), 1000);
   expect(readiness.problemAt(5000)).toBeUndefined();
-  expect(readiness.problemAt(60_000)).toBe("the box has not looked at its nodes for some time");
+  expect(readiness.problemAt(60_000)).toBe("the box has not been able to check its nodes recently");
 });
 
 test.each([

@@ -12,7 +12,7 @@ test.each([
   [[], "does not answer"],
   [[{ contact: "c:7000", silence: "has another secret" }], "has another secret"],
   [[answer(emptyReport("c2"))], "has come back with an empty disk"],
-  [[answer(b!, "c:7000")], "is now another box"],
+  [[answer(b!, "c:7000")], "is now the address of a different box"],
   [[answer({ ...c!, site: siteOf(usual, { id: "other" }) })], "belongs to another site"],
 ])("a missing box is explained (%#)", (answers, silence) => {
   const survey = surveyWith(...answers);
@@ -26,8 +26,8 @@ test("missing nodes and founders are explained", () => {
     "2 of 3 boxes",
     "c has not joined yet",
     "node b:7000 is down",
-    "node b:7001 loads its data",
-    "node b:7002 starts",
+    "node b:7001 is loading its data",
+    "node b:7002 is starting",
   ]);
 });
 

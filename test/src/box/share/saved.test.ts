@@ -78,7 +78,7 @@ test("own settings that would leave the site more open are found", () => {
   const strict = siteWith("user app on", { "cluster-require-tls": "yes", "http-token": undefined });
   const own = { "cluster-plain-loopback-user": "app", "http-port": "80", "http-rest": "no" };
   const open = siteWith("", own, ["app", "guest"]);
-  expect(/more open.*?: (.*?)\. /.exec(plan(strict, open).notes.join())[1].split("; ")).toEqual([
+  expect(/more access.*?: (.*?)\. /.exec(plan(strict, open).notes.join())[1].split("; ")).toEqual([
     "box has --loopback-user app",
     "box has user guest",
     "box lacks --require-tls",

@@ -201,7 +201,7 @@ test.each([
   ["uplink-outbox on", "yes or no"],
   ["uplink-outbox-groups 2", "needs uplink-outbox yes"],
   ["uplink-db -1", "number"],
-  ["uplink-key-file /key", "need each other"],
+  ["uplink-key-file /key", "must be set together"],
   ["uplink-target redis://centre\nuplink-cacert-file /ca", "rediss://"],
 ])("%j beside an uplink is refused, and no password is quoted", async (lines, cause) => {
   const { refusal } = await apply(uplink + lines);
