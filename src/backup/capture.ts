@@ -53,7 +53,7 @@ async function hasMark(tool: BackupTool, shards: readonly Shard[]): Promise<bool
 
 function unfinished(): BackupFault {
   return new BackupFault(
-    `A restore runs, or has failed. Finish it, or delete the key ${UNFINISHED_KEY}`,
+    `A restore is in progress or has failed. Finish it, or delete the key ${UNFINISHED_KEY}`,
   );
 }
 
@@ -78,7 +78,7 @@ export async function settledShards(tool: BackupTool, address: Address): Promise
       recordsIn(await tool.tryCall(node, "CLUSTER", "GETSLOTMIGRATIONS")).some(isRunningJob);
     if (isMoving)
       throw new BackupFault(
-        `${node.address} moves slots. Wait for that, or see atoll cluster check`,
+        `${node.address} is migrating slots. Wait until that has finished, or run atoll cluster check`,
       );
   }
   return shards;
@@ -111,7 +111,7 @@ export async function capture(
     if (mustSearch && shards.length > 1 && infoVersion(shards[0]!.info, "atoll") === undefined)
       tool.say(
         "warning",
-        `This user may not read the key ${UNFINISHED_KEY}, so a restore that ends during the backup is not noticed.`,
+        `This user may not read the key ${UNFINISHED_KEY}, so a restore that finishes during the backup would not be detected.`,
       );
     // The mark comes last, so that it shows a restore that begins meanwhile.
     for (const shard of shards.toSorted((one, other) => +holdsMark(one) - +holdsMark(other))) {
@@ -128,7 +128,7 @@ export async function capture(
       if (unknownKeys > 0)
         tool.say(
           "warning",
-          `${node.address} has ${unknownKeys} keys of types that Atoll lacks. Such a backup can be unpacked, but not restored.`,
+          `${node.address} has ${unknownKeys} keys of types that Atoll does not support. Such a backup can be unpacked, but not restored.`,
         );
       const slots = slotRanges(node.slots).map(({ first, last }): [number, number] => [
         first,
@@ -137,7 +137,7 @@ export async function capture(
       files[file] = { slots, keys: keys + unknownKeys, ...writer.end() };
     }
     if (layoutOf(await settledShards(tool, address)) !== layoutOf(shards))
-      throw new BackupFault("Slots have changed their primary during the backup");
+      throw new BackupFault("Some slots moved to another primary during the backup");
     const manifest = packer.signed({
       format: 1,
       id,

@@ -88,7 +88,7 @@ async function readManifests(store: Store, entries: Entry[]): Promise<Entry[]> {
     const manifest = entry.manifest ?? (await readManifest(store, entry));
     if (typeof manifest === "string") entry.flaw = manifest;
     else if (folder !== "" && folderOf(source, manifest) !== folder)
-      entry.flaw = "has the manifest of another one";
+      entry.flaw = "has a manifest that belongs to a different backup";
     else if (!hasPieces(entry, manifest)) entry.flaw = "has missing or damaged pieces";
     else Object.assign(entry, { manifest, number: manifest.number });
   }
@@ -193,7 +193,7 @@ export function choose(entries: readonly Entry[], address: string, number?: numb
     throw fault(`Backup ${found.number} ${found.flaw}. Choose another with --number`);
   if (number === undefined && filled.length > 0 && !filled.includes(found))
     throw fault(
-      `The newest backup has no keys, but backup ${filled.at(-1)?.number} has. Choose one with --number`,
+      `The newest backup has no keys, but backup ${filled.at(-1)?.number} does. Choose one with --number`,
     );
   return found;
 }

@@ -28,7 +28,9 @@ export async function checkBackup(
     });
   const sources = new Set(entries.map(({ source }) => source));
   if (sources.size > 1)
-    throw new BackupFault(`${store.address} has ${sources.size} sources. Choose one with --name`);
+    throw new BackupFault(
+      `${store.address} has backups of ${sources.size} sources. Choose one with --name`,
+    );
   const finished = entries.filter(isFinished);
   result.count = finished.length;
   const { number, manifest, flaw } = finished.at(-1) ?? {};
@@ -39,6 +41,6 @@ export async function checkBackup(
   Object.assign(result, { number: manifest.number, madeMs: manifest.createdMs });
   tool.say(
     "success",
-    `Backup ${manifest.number}, from ${timeText(manifest)}, opens, and has all its pieces. Their bytes were not read.`,
+    `Backup ${manifest.number}, from ${timeText(manifest)}, can be opened, and all its files are present. Their contents were not verified.`,
   );
 }

@@ -44,7 +44,7 @@ export class FolderStore implements Store {
     const { address, folder } = this;
     if (remotePattern.test(address))
       throw new BackupFault(
-        `${address} looks like a folder of another machine. Mount that, or use S3. For a local folder, begin with ./`,
+        `${address} looks like a folder on another machine. Mount it, or use S3. For a local folder, start the path with ./`,
       );
     await this.timed("use", "", 0, async () => {
       const found = await realpath(folder).catch(ignoring("ENOENT"));
@@ -86,7 +86,9 @@ export class FolderStore implements Store {
       const inners = await namesIn(top, "ENOTDIR", "ENOENT").catch(
         ({ message, kind }: BackupFault) => {
           throw new BackupFault(
-            source ? message : `${message}. If that is another's folder, give yours with --name`,
+            source
+              ? message
+              : `${message}. If that folder holds someone else's backups, select your own with --name`,
             kind,
           );
         },

@@ -110,12 +110,12 @@ export class Packer {
     const fault = (clause: string): Error => new BackupFault(`Backup ${manifest.number} ${clause}`);
     if (manifest.key === undefined) {
       if (secrets !== undefined)
-        throw fault("is not encrypted. If that is right, leave out --key-file");
+        throw fault("is not encrypted. If you expect that, leave out --key-file");
     } else if (secrets === undefined) throw fault("is encrypted, and needs --key-file");
     else if (secret === undefined)
-      throw fault("is encrypted with another key than that of --key-file");
+      throw fault("is encrypted with a different key from the one in --key-file");
     else if (packer.signed(manifest).signature !== manifest.signature)
-      throw fault("has a changed manifest");
+      throw fault("has a manifest that was modified after the backup was made");
     return packer;
   }
 

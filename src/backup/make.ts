@@ -62,7 +62,7 @@ export async function makeBackup(
       newest.savedMs = timeOf(shards);
       tool.say("success", `Nothing has changed since backup ${last.number}.`);
     } else if (ageMs < (ageMsMin ?? 0))
-      tool.say("success", `Backup ${last?.number} is recent enough.`);
+      tool.say("success", `Backup ${last?.number} is recent enough, so no new backup was made.`);
     else return false;
     return true;
   };
@@ -118,7 +118,7 @@ async function seriesOf(
   if (manifest === undefined || !usual.isForeign(manifest)) return usual;
   tool.say(
     "warning",
-    `Another machine has made the backups of ${source.name}, so these are named ${secondName(source)}. If it is the same server, give --name ${source.name}.`,
+    `The existing backups named ${source.name} come from another machine, so this machine's backups are named ${secondName(source)}. If it is the same server, give --name ${source.name}.`,
   );
   return second;
 }

@@ -53,6 +53,6 @@ export function mountProblem(
     .find((point) => point !== "" && isAbove(point) && !isCovered(point));
   if (missing !== undefined) return `${missing} is in /etc/fstab, but not mounted`;
   return isFirst && usualPlaces.test(folder) && mounted.length === 0
-    ? "no disk is mounted there. If you mean this machine's own, create the folder yourself"
+    ? "no disk is mounted there. To use this machine's own disk, create the folder yourself"
     : undefined;
 }

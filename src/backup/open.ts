@@ -49,11 +49,14 @@ export async function withBackup(
   if (number === undefined && larger !== undefined)
     tool.say(
       "warning",
-      `Backup ${larger.number} is much larger, in all or in one shard: it has ${totalOf(larger.manifest, "keys")} keys. --number chooses it.`,
+      `Backup ${larger.number} is much larger, in total or in one shard: it has ${totalOf(larger.manifest, "keys")} keys. To use it instead, select it with --number.`,
     );
   if (useConfiguration !== undefined) await useConfiguration(unpackConfiguration(packer, manifest));
   else if (manifest.configuration !== undefined)
-    tool.say("info", "Its users and settings are left out. --with-configuration includes them.");
+    tool.say(
+      "info",
+      "The backup's users and settings are left out. Add --with-configuration to include them.",
+    );
   const spool = new Spool(workFolder, `from ${store.address}`);
   await download(store, spool, backup, tool.begin);
   await use(

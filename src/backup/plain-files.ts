@@ -53,7 +53,7 @@ export function openFolder(directory: string): BackupPart[] {
     json = JSON.parse(readFileSync(pathBytes(path), "latin1"));
   } catch (reason) {
     const advice =
-      ". atoll restore reads an RDB file or a target of atoll backup, and atoll cluster import a running server";
+      ". Use atoll restore for an RDB file or a target of atoll backup, and atoll cluster import for a running server";
     fail(
       `Cannot read ${path}: ${systemErrorText(reason)}${existsSync(pathBytes(directory)) ? advice : ""}`,
     );
@@ -66,7 +66,7 @@ export function openFolder(directory: string): BackupPart[] {
     if (slots.size === 0) return [];
     const found = names.filter((name) => name.endsWith(`-${id}.rdb`));
     if (found.length !== 1)
-      fail(`${directory} has ${found.length} RDB files of node ${id}, not one`);
+      fail(`${directory} has ${found.length} RDB files of node ${id}, but exactly one is expected`);
     return openPart(`${folder}/${found[0]}`, slots);
   });
   return parts.length > 0 ? parts : fail(`${path} names no node with slots`);

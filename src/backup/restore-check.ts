@@ -91,7 +91,7 @@ export function rehearse(
     // A single append-only file begins as an RDB file does.
     if (reader.offset < length && name.endsWith(".aof"))
       throw new BackupFault(
-        `${name} is an append-only file. Start a server with it, and make a backup of that`,
+        `${name} is an append-only file. Start a server with it, and make a backup of that server`,
       );
     return { ...facts, slots };
   });
@@ -162,7 +162,7 @@ async function tryLibraries({ node }: Shard, trial: Uint8Array): Promise<void> {
   const reply = await tryPayload(node, ["FUNCTION", "RESTORE"], trial, "REPLACE");
   if (reply.text.includes(TRIAL_FUNCTION) || /^(?:OOM|NOPERM) /.test(reply.text)) return;
   const { message } = refusalOf(node, "the functions", reply);
-  throw new BackupFault(`${message}. --force restores the keys all the same`);
+  throw new BackupFault(`${message}. Use --force to restore the keys anyway`);
 }
 
 function checkMemory({ node, info }: Shard, load: Load, comingLimit: number): void {
@@ -181,7 +181,7 @@ function checkMemory({ node, info }: Shard, load: Load, comingLimit: number): vo
   const isRough = growth > margin.factor;
   if (needed > limit && (load.keys > 0 || pattern === undefined))
     throw new BackupFault(
-      `The backup ${isRough ? "may" : "does"} not fit: ${node.address} needs ${isRough ? "up to" : "about"} ${megabytes(needed)} during the restore, and its 'maxmemory' or its machine allows ${megabytes(limit)}. Raise that for the time, or overrule this estimate with --force`,
+      `The backup ${isRough ? "may" : "does"} not fit: ${node.address} needs ${isRough ? "up to" : "about"} ${megabytes(needed)} during the restore, and its 'maxmemory' or its machine allows ${megabytes(limit)}. Raise that limit during the restore, or override this estimate with --force`,
     );
 }
 
@@ -200,7 +200,7 @@ export async function checkShard(
     const { key, length } = load.largest;
     if (length > Number(coming?.get(name) ?? (await settingOf(tool, node, name)) ?? Infinity))
       throw new BackupFault(
-        `The key ${quote(key.slice(0, 100))} has ${megabytes(length)}, which is more than '${name}' of ${node.address}`,
+        `The key ${quote(key.slice(0, 100))} is ${megabytes(length)}, which is more than '${name}' of ${node.address} allows. Raise that setting`,
       );
   }
   // FLUSHALL also works where RESTORE does not, as while the cluster is down.

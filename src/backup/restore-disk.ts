@@ -22,7 +22,9 @@ export async function secure(tool: BackupTool, shard: Shard): Promise<string[]> 
   const waitMs = String(Math.min(confirmationMsMax, tool.silenceMsMax / 2));
   const { text: replicas } = await ask(node, "WAIT", String(replicaCount), waitMs);
   if (Number(replicas) < replicaCount)
-    warnings.push(`Only ${replicas} of ${replicaCount} replicas of ${address} have the data yet.`);
+    warnings.push(
+      `Only ${replicas} of ${replicaCount} replicas of ${address} have received the data so far.`,
+    );
   const isSynced = async (): Promise<boolean> =>
     (await settingOf(tool, node, "appendfsync")) !== "no" &&
     (await tool.tryCall(node, "WAITAOF", "1", replicas, waitMs))?.items[0]?.text === "1";
@@ -36,7 +38,9 @@ export async function secure(tool: BackupTool, shard: Shard): Promise<string[]> 
     if (!(await writeFile(tool, shard, command)))
       warnings.push(`${address} refuses ${command}, so the data may not be on its disk yet.`);
   if (!hasLog && savePoints === undefined)
-    warnings.push(`${address} hides its save points, so the data may not be on its disk yet.`);
+    warnings.push(
+      `${address} does not reveal its 'save' setting, so the data may not be on its disk yet.`,
+    );
   return warnings;
 }
 

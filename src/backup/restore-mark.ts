@@ -60,7 +60,7 @@ export class RestoreMark {
     if (!this.isSet)
       tool.say(
         "warning",
-        `This user may not set and delete ${UNFINISHED_KEY}, so nothing will show an interruption.`,
+        `This user may not set and delete ${UNFINISHED_KEY}, so if the restore is interrupted, nothing will mark the data as incomplete.`,
       );
     return false;
   }

@@ -50,7 +50,7 @@ export class SeriesRuleCheck {
     if (running === undefined)
       tool.say(
         "warning",
-        "TS.INFO is not allowed, so rules of time series that are newer than the backup may stop unnoticed.",
+        "TS.INFO is not allowed, so compaction rules of time series that were created after the backup may stop without a warning.",
       );
     const all = new Map([...(running ?? []), ...this.inBackup]);
     const byProblem = Map.groupBy(all.values(), (rule) =>

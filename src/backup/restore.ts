@@ -118,7 +118,7 @@ export async function restoreParts(
   if (missing > 0)
     tool.say("warning", `Nothing was restored for the ${missing} slots that the backup lacks.`);
   if (stopped.length > 0)
-    tool.say("warning", listRules("These rules of time series have stopped", stopped));
+    tool.say("warning", listRules("These compaction rules of time series have stopped", stopped));
   return stopped.length;
 }
 
@@ -133,7 +133,8 @@ async function checkedTargets(
   const shards = await findShards(tool, address);
   const layoutOf = (some: readonly Shard[]): string =>
     some.map(({ node }) => slotsText(node.slots)).join(";");
-  if (layoutOf(shards) !== layoutOf(before)) throw new BackupFault("Slots have moved meanwhile");
+  if (layoutOf(shards) !== layoutOf(before))
+    throw new BackupFault("Slots have moved since the restore was planned");
   const targets: Target[] = [];
   for (const [index, shard] of shards.entries()) {
     const load = loads[index]!;

@@ -56,14 +56,14 @@ export function findAccess(file: string | undefined, variables: Variables): S3Ac
     const names = "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY";
     throw new BackupFault(
       file === undefined
-        ? `S3 needs ${names}, as variables or in a file of credentials`
+        ? `S3 needs ${names}, as environment variables or in a credentials file`
         : `${file} needs ${names}, before any [section] or in [${profile}]`,
     );
   }
   const region = first("region", "default_region") ?? "us-east-1";
   if (!/^[!-~]+$/.test(accessKeyId + (sessionToken ?? "")) || !/^[\w-]+$/.test(region))
     throw new BackupFault(
-      "The key, token or region for S3 has a blank or another invalid character",
+      "The key, token or region for S3 contains a space or another invalid character",
     );
   const endpoint = first("endpoint_url_s3", "endpoint_url", "endpoint")?.replace(/\/+$/, "");
   if (
@@ -97,7 +97,8 @@ function shortName(name: string): string {
 function readSmall(path: string): string {
   try {
     const status = statSync(path);
-    if (!status.isFile() || status.size > fileBytesMax) throw new Error("it is no small file");
+    if (!status.isFile() || status.size > fileBytesMax)
+      throw new Error("it is too large, or is not a regular file");
     return fromByteText(cleanText(readFileSync(path, "latin1")));
   } catch (error) {
     throw new BackupFault(`Cannot read ${path}: ${systemErrorText(error)}`);

@@ -247,6 +247,6 @@ function lossOf(error: unknown, base: string, { signal }: Silence): Failure {
     return { reason: `the connection to ${host} has failed: ${cause}`, mayPass: true };
   const advice = /NOT_YET_VALID|EXPIRED/.test(code)
     ? `This machine's clock shows ${new Date().toISOString().slice(0, 10)}`
-    : "AWS_CA_BUNDLE can name a file with its authority";
+    : "To trust it, set AWS_CA_BUNDLE to a file with its CA certificate";
   return { reason: `${host} is not trusted: ${cause}. ${advice}`, mayPass: false };
 }

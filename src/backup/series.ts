@@ -137,12 +137,12 @@ export class Series {
       some.length === 0
         ? []
         : [
-            `These backups stay, because ${reason}: ${some.map(({ number }) => number).join(", ")}.`,
+            `These old backups were not deleted, because ${reason}: ${some.map(({ number }) => number).join(", ")}.`,
           ];
     return [
-      ...stay(spared.reverse(), "the data has shrunk by more than half since"),
-      ...stay(locked, "they have another key"),
-      ...stay(foreign, "another machine has made them"),
+      ...stay(spared.reverse(), "the data has shrunk by more than half since they were made"),
+      ...stay(locked, "their encryption key is different"),
+      ...stay(foreign, "another machine made them"),
       ...stay(
         this.entries.filter(({ flaw }) => flaw),
         "they are damaged or not readable",

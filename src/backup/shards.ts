@@ -114,7 +114,7 @@ export function isForbidden(reply: Reply | undefined): boolean {
 
 export function refusalOf({ address }: ManagedNode, what: string, reply: Reply): BackupFault {
   if (parseRedirect(reply) !== undefined)
-    return new BackupFault(`A failover or a move has taken slots from ${address}`);
+    return new BackupFault(`A failover or a slot migration has taken slots from ${address}`);
   return new BackupFault(
     `Node ${address} refuses ${what}: ${fromByteText(reply.text).replace(/\.$/, "")}`,
   );

@@ -37,7 +37,7 @@ export class Spool {
       mkdirSync(this.folder, { recursive: true, mode: 0o700 });
       isTaken = lockFile(openSync(`${this.folder}.lock`, "a", 0o600)) === false;
     });
-    if (isTaken) throw new BackupFault("The same command is running already on this machine");
+    if (isTaken) throw new BackupFault("The same command is already running on this machine");
   }
 
   get manifest(): Manifest | undefined {

@@ -62,16 +62,20 @@ export async function upload(
     if (own !== undefined)
       await removeEntry(store, own, begin("Deleting", own.sizes.size, "pieces"));
     spool.clear();
-    throw new BackupFault(`Another program has made backup ${manifest.number} meanwhile`);
+    throw new BackupFault(`Another program has created backup ${manifest.number} in the meantime`);
   }
   if (own === undefined || !hasPieces(own, manifest))
-    throw new BackupFault(`${store.address} does not list all pieces that it has taken`);
+    throw new BackupFault(
+      `${store.address} does not list all the backup files that were uploaded to it`,
+    );
   // With a key that may write but not read, each try would otherwise leave one more backup that nobody can check.
   const last = pieceNames(manifest).at(-1)!;
   const stored = await store.read(`${folder}/${last}`, own.sizes.get(last)!);
   if (Buffer.compare(stored, readPiece(spool.folder, last)) !== 0) {
     await removeEntry(store, own, () => undefined);
-    throw new BackupFault(`${store.address} returns other bytes than it has taken`);
+    throw new BackupFault(
+      `${store.address} returns data that differs from what was uploaded to it`,
+    );
   }
   await store.write(`${folder}/${MANIFEST}`, encodeManifest(manifest));
   spool.clear();

@@ -145,8 +145,8 @@ export function judgeBoxAlone(state: string, hasServingNode: boolean): Judgement
   const finding: Finding = {
     severity: hasServingNode ? "warning" : "bad",
     code: "no-verdict",
-    text: `This box gives no verdict on the site (${state}).`,
-    advice: "Run `atoll status` on another box. The site may still serve.",
+    text: `This box cannot assess the site's health (${state}).`,
+    advice: "Run `atoll status` on another box. The site may still be serving clients.",
     nodes: [],
   };
   return { verdict: verdictsBySeverity[finding.severity], findings: [finding] };
@@ -160,7 +160,7 @@ export function judgeUnasked(address: string, { code, text, shortText }: Problem
     code: isSilent ? "unreachable" : "denied",
     text: `Cannot ask ${address}: ${(shortText ?? text).replace(/\.$/, "")}.`,
     advice: isSilent
-      ? "Check the process, the address, and whether it needs TLS. If there are other nodes, ask one of them: they may still serve."
+      ? "Check the process, the address, and whether it needs TLS. If there are other nodes, ask one of them: they may still be serving clients."
       : "The state is unknown, which counts as a risk.",
     nodes: [address],
   };

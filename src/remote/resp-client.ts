@@ -160,7 +160,7 @@ export class RespClient {
   textIn(reply: Reply, ...args: string[]): string {
     const { type } = this.answer(reply, args);
     if (type === "string" || type === "status") return fromByteText(reply.text);
-    throw new CallFailure("unexpected", `${this.address}: the reply to ${args[0]} is not a text`);
+    throw new CallFailure("unexpected", `${this.address}: the reply to ${args[0]} is not a string`);
   }
 
   private answer(reply: Reply, args: readonly string[]): Reply {

@@ -83,7 +83,7 @@ export class TlsOptions {
   get advice(): string {
     return this.settings.loginSecret === undefined
       ? ""
-      : ". The server may have another secret, or no TLS, as in release 0.1.0. Then use -a with the output of 'atoll secret --password'";
+      : ". The server may have a different secret, or no TLS, as in release 0.1.0. If it has no TLS, use -a with the output of 'atoll secret --password'";
   }
 
   /** Returns undefined without `--tls`. The first call reads the files and may wait for the key's password. Throws if they are invalid. */

@@ -10,7 +10,8 @@ import { KEY_BYTES, Secret, type Secrets } from "./secret.ts";
 export type SecretsRead = { readonly secrets: Secrets } | { readonly problem: string };
 
 export function readSecrets(path: string): SecretsRead {
-  if (containsSecret(path)) return { problem: "A secret was given instead of its file." };
+  if (containsSecret(path))
+    return { problem: "A secret was given instead of the path of a secret file." };
   const read = readSmallFile(path, advice);
   const found = typeof read === "string" ? parseSecrets(read) : read;
   return "secrets" in found ? found : { problem: `The secret file ${path} ${found.problem}.` };
@@ -35,7 +36,7 @@ export function readSmallFile(path: string, hint: string): string | { readonly p
   }
 }
 
-const advice = "'atoll secret' prints a secret";
+const advice = "Run 'atoll secret' to generate a secret";
 const ownForm = new RegExp(`^${secretPrefix}[0-9a-f]{${2 * KEY_BYTES}}$`);
 /** `>>` joins two secrets in one line if the first had no line feed. */
 const beforeOwnForm = new RegExp(`(?=${secretPrefix})`);

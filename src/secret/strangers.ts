@@ -42,7 +42,7 @@ export class RefusalLog {
     this.warn(line);
     if (refused.size === refusedAddressesMax)
       this.warn(
-        `The ${this.portName} has refused so many addresses that it names no more for now.`,
+        `The ${this.portName} has refused connections from so many addresses that further ones are not logged for now.`,
       );
   }
 }

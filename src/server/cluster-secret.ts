@@ -112,7 +112,8 @@ export class ClusterSecret {
       log.warning(guessableText);
     const prints = `Fingerprints of its secrets: ${fingerprints(secrets)}.`;
     if (secrets.length === 0) log.warning("The cluster bus has no secret any more.");
-    else if (!acceptsOpen) log.notice(`The cluster bus is closed. ${prints}`);
+    else if (!acceptsOpen)
+      log.notice(`The cluster bus is closed to nodes without the secret. ${prints}`);
     else log.warning(`The cluster bus still accepts nodes without a secret. ${prints}`);
   }
 }

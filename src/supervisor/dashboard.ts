@@ -16,7 +16,7 @@ import { LOOPBACK, listensOn } from "./processes.ts";
 const DISTANCES = [21_000, 22_000, -21_000, -22_000];
 
 const OFF_FOR_TLS =
-  "off, because it asks for no certificate; --dashboard-port P turns it on, without TLS";
+  "off, because the dashboard does not check client certificates; --dashboard-port P turns it on, without TLS";
 
 interface DashboardLayout extends PortRanges {
   readonly tls?: true;
@@ -82,7 +82,7 @@ export class UpDashboard {
     const lines: string[] = [];
     if (taken.length > 0) {
       lines.push(
-        `[WARNING] No dashboard on port ${taken.join(", ")}: in use, or not allowed. --dashboard-port chooses other ports.`,
+        `[WARNING] No dashboard on port ${taken.join(", ")}: the port is in use or not permitted. Choose other ports with --dashboard-port.`,
       );
     }
     if (earlier.length > 0) {

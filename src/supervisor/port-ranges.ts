@@ -16,7 +16,7 @@ export interface PortRanges {
 export function busPortsProblem({ nodes, port }: PortRanges): string | undefined {
   const lastBusPort = port + nodes - 1 + busPortIncrement;
   if (lastBusPort > PORT_MAX) {
-    return `${nodes} nodes starting at port ${port} need bus ports up to ${lastBusPort}; the last port is ${PORT_MAX}`;
+    return `${nodes} nodes starting at port ${port} need bus ports up to ${lastBusPort}; the highest possible port is ${PORT_MAX}`;
   }
   return nodes > busPortIncrement ? "too many nodes" : undefined;
 }
@@ -35,7 +35,7 @@ export function addedPortsProblem(
   ] as const) {
     if (!wanted) continue;
     const need = `${nodes} nodes need the ${use} ports ${range(wanted)}`;
-    if (wanted + nodes - 1 > PORT_MAX) return `${need}; the last port is ${PORT_MAX}`;
+    if (wanted + nodes - 1 > PORT_MAX) return `${need}; the highest possible port is ${PORT_MAX}`;
     for (const [name, first] of taken) {
       if (Math.abs(first - wanted) >= nodes) continue;
       return `${need}, but their ${name} are ${range(first)}; choose another --${use}-port`;

@@ -67,7 +67,8 @@ function readPem(path: string): string {
 function versionRange({ versions = defaultVersions }: TlsSettings): SecureContextOptions {
   const [minVersion = "TLSv1.2"] = versions;
   const maxVersion = tlsVersions[tlsVersions.indexOf(minVersion) + versions.length - 1];
-  if (maxVersion !== versions.at(-1)) throw needsOpenSsl("A list of protocols with a gap");
+  if (maxVersion !== versions.at(-1))
+    throw needsOpenSsl("A tls-protocols list that skips a version");
   return { minVersion, maxVersion };
 }
 

@@ -28,7 +28,8 @@ function late(
         first = Buffer.concat([first, bytes]);
         const [open, skipped] = choose(first) ?? [];
         if (open === undefined) {
-          if (first.length > firstBytesMax) events.onSessionEnd("the first message is too long");
+          if (first.length > firstBytesMax)
+            events.onSessionEnd("the peer's first handshake message is too long");
           return;
         }
         const rest = first.subarray(skipped);

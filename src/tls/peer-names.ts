@@ -22,7 +22,7 @@ function parse(der: Uint8Array | undefined): X509Certificate | undefined {
 export function expectingNames(
   open: OpenSession,
   names: readonly string[],
-  wrongNameFault = "the peer's certificate has no name of tls-expected-peer-name",
+  wrongNameFault = "the peer's certificate matches no name in tls-expected-peer-name",
 ): OpenSession {
   return (events) => {
     const session = open({

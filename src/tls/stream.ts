@@ -148,7 +148,8 @@ export class TlsStream implements TlsSessionEvents {
     const taken = unsent.bytes === 0 ? Math.max(0, this.transport.write(bytes, 0, length)) : 0;
     if (taken === length) return;
     unsent.addCopy(bytes, taken, length - taken);
-    if (unsent.bytes > tlsUnsentBytesMax) this.onSessionEnd("the peer does not read");
+    if (unsent.bytes > tlsUnsentBytesMax)
+      this.onSessionEnd("the peer does not read the data sent to it");
   }
 
   onSessionDrain(): void {

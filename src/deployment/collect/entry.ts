@@ -90,7 +90,7 @@ async function behindSentinelPort(
   const named = infoParts(infoText(info, "master0")).get("address");
   if (named === undefined)
     return silence(
-      "it is the Sentinel port of a box that knows no working primary; the box's usual port tells why",
+      "it is the Sentinel port of a box that knows no working primary; query the box's usual port to see why",
     );
   const place = await source.locate(
     splitAddress(named),
@@ -128,7 +128,7 @@ async function sentinelsOf(
   if (!Number(counts.items[1]?.text)) return undefined;
   if (!source.followsAnnouncements) {
     const text =
-      "an address that is announced on a channel gets passwords only with --sentinel-password";
+      "their address is known only from a Pub/Sub message, and passwords are sent to such an address only if you give --sentinel-password";
     return { code: "denied", text };
   }
   const hello = await source.listen(server, HELLO_CHANNEL);

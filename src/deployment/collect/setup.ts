@@ -127,7 +127,10 @@ async function askForbidden(source: Source, address: string): Promise<ServerSetu
   const found = clients.text.matchAll(/ name=sentinel-\w+-cmd .* user=([^ \r\n]+)/g);
   const users = new Set(Array.from(found, ([, user]) => user!));
   if (users.size === 0)
-    return { code: "denied", text: "it has no connection with the name of a sentinel" };
+    return {
+      code: "denied",
+      text: "its CLIENT LIST shows no sentinel, so the sentinels' user is unknown",
+    };
   const forbidden: { user: string; command: string }[] = [];
   for (const user of users) {
     for (const [command, [first, ...rest]] of Object.entries(roleCommands)) {

@@ -153,7 +153,7 @@ export function links(fleet: Fleet): Finding[] {
   return [
     ...about(cut, "warning", "link-down", ({ names, pick }) => [
       `${names} ${pick("has no link to its primary: its copy is", "have no link to their primaries: their copies are")} out of date.`,
-      "If that lasts, read the replica's log, and check the network and `masterauth`.",
+      "If this persists, read the replica's log, and check the network and `masterauth`.",
     ]),
     ...about(copying, "warning", "synchronizing", ({ names, pick }) => [
       `${names} ${pick("is copying all data from its primary", "are copying all data from their primaries")}, and cannot take over yet.`,
@@ -182,12 +182,12 @@ export function gaps(fleet: Fleet): Finding[] {
   const { sentinelProblem, isThorough } = fleet;
   return [
     ...about(denied, isThorough ? "warning" : "remark", "denied", ({ names, pick }) => [
-      `${names} ${pick("does not show its", "do not show their")} figures to this user.`,
+      `${names} ${pick("does not show its", "do not show their")} statistics to this user.`,
       "To see them, the user needs the same password there, and the right to run `INFO`.",
     ]),
     ...about(fleet.nodes.filter(gapOf), "warning", "unchecked", ({ names, first }) => [
       `${names} could not be checked completely: ${gapOf(first)}.`,
-      "Ask as a user with more rights, from a machine that reaches all nodes.",
+      "Check again as a user with more permissions, from a machine that reaches all nodes.",
     ]),
     ...about(sentinelProblem ? fleet.nodes : [], "warning", "unchecked", () => [
       `Sentinels may monitor these servers, but could not be asked: ${sentinelProblem?.text}.`,
@@ -204,6 +204,6 @@ export function mixedVersions(fleet: Fleet): Finding[] {
   );
   return about(versions.size > 1 ? fleet.nodes : [], "remark", "versions", () => [
     `The nodes run ${listed([...versions].sort())}.`,
-    "That is fine during an upgrade or a move. After a failover, newer commands may be missing.",
+    "That is fine during an upgrade or a migration. After a failover, newer commands may be missing.",
   ]);
 }

@@ -57,19 +57,19 @@ export function durability(fleet: Fleet): Finding[] {
       "Start the replicas again, or repair the network.",
     ]),
     ...about(troubled, "bad", "durable-stalled", ({ first }) => [
-      "No write is confirmed.",
+      "No writes can be confirmed.",
       `${first.label} reports: ${first.facts?.durable?.trouble}.`,
     ]),
     ...about(tight, "warning", "durable-tight", () => [
       `Only ${currentIds.length} of ${memberIds.length} durable copies are current: one more failure stops all writes.`,
-      "Start what is down, check the disks, or add a replica.",
+      "Start the nodes that are down, check the disks, or add a replica.",
     ]),
     ...about(cramped, "warning", "durable-cramped", ({ names, pick }) => [
       `${names} ${pick("has", "have")} no room on disk for a second copy of the data.`,
-      "Make room. Without it the append-only file cannot be rewritten, and fills the disk.",
+      "Free some disk space. Otherwise the append-only file cannot be rewritten, and fills the disk.",
     ]),
     ...about(lacking, "warning", "durable-lacking", ({ names, pick }) => [
-      `${names} ${pick("lacks", "lack")} the durable mode, which other nodes have.`,
+      `${names} ${pick("is", "are")} not in durable mode, although other nodes are.`,
       "Set `appendonly yes` and `cluster-durable yes` there.",
     ]),
   ];

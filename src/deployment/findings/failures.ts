@@ -59,7 +59,7 @@ export function lostPrimaries(fleet: Fleet): Finding[] {
   const isCertain = fleet.isThorough || fleet.kind === "servers";
   const byHand =
     fleet.kind === "servers"
-      ? `run \`REPLICAOF NO ONE\` on ${heirs(stuck)}, which gives up the writes that it lacks`
+      ? `run \`REPLICAOF NO ONE\` on ${heirs(stuck)}, which loses any writes that it has not received`
       : `\`atoll recover\` lets ${heirs(stuck)} take over`;
   return [
     ...about(alone, "bad", "lost-alone", ({ pick }) => [
@@ -128,7 +128,7 @@ export function unprotected(fleet: Fleet): Finding[] {
   return about(bare, "warning", "no-replica", ({ names, pick }) => [
     `${names} ${pick("has", "have")} no ${hasDead ? "working " : ""}replica: a failure of ${cause} ${stakeOf(fleet, worst)}.`,
     hasDead || fleet.nodes.some(isReplaced)
-      ? "Start what is down, or add a replica on another machine."
+      ? "Start the nodes that are down, or add a replica on another machine."
       : `Add ${pick("a replica", "a replica for each")} on another machine.`,
   ]);
 }
@@ -142,7 +142,7 @@ export function placement(fleet: Fleet): Finding[] {
   });
   return [
     ...about(beside, "warning", "replica-beside", ({ names, pick }) => [
-      `${names} ${pick("has its replica on its", "have their replicas on their")} own machine: a failure there takes both.`,
+      `${names} ${pick("has its replica on its", "have their replicas on their")} own machine: if that machine fails, both copies are unavailable.`,
       "Add a replica on another machine, or let two primaries swap their replicas.",
     ]),
     ...about(
@@ -151,7 +151,7 @@ export function placement(fleet: Fleet): Finding[] {
       "one-machine",
       () => [
         `${fleet.nodes.length === 2 ? "Both nodes" : `All ${counted(fleet.nodes.length, "node")}`} run on one machine.`,
-        "That is fine for development. To outlive a failure of the machine, spread them over several.",
+        "That is fine for development. To survive a failure of the machine, spread them over several.",
       ],
     ),
   ];

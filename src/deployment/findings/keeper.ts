@@ -16,14 +16,14 @@ export function idleKeeper(fleet: Fleet): Finding[] {
   const machines = machinesOf(unkept);
   const [process, is] = machines.length > 1 ? ["processes", "are"] : ["process", "is"];
   const findings = about(unkept, "warning", "keeper-absent", () => [
-    `The box ${process} on ${listed(machines) || "this machine"} ${is} silent: if a node there ends, nothing starts it again.`,
+    `The box ${process} on ${listed(machines) || "this machine"} ${is} not reporting: if a node there exits, it will not be restarted.`,
     "Read the box's log, and start `atoll up --join` there again.",
   ]);
   if (state === "paused") {
     const isNamed = pausing.length > 0 && pausing.length < nodes.length;
     const remedy =
       pausing.length === 0 && fleet.nodes.some(isDown)
-        ? "The node that has paused it does not answer: start its box, or give that up with `atoll leave --box NAME`."
+        ? "The node that has paused it does not answer: start its box, or remove that box with `atoll leave --box NAME`."
         : `To resume, set \`cluster-keeper-paused no\` ${isNamed ? "there" : "on all nodes"}.`;
     findings.push({
       severity: "warning",
@@ -38,7 +38,7 @@ export function idleKeeper(fleet: Fleet): Finding[] {
       severity: "remark",
       code: "keeper-waits",
       text: "The keeper is waiting.",
-      advice: "If that lasts, `atoll status` on a box shows what each box reports.",
+      advice: "If this persists, `atoll status` on a box shows what each box reports.",
       nodes: [],
     });
   return findings;
@@ -54,11 +54,12 @@ const adviceByCode: Partial<Record<Finding["code"], string>> = {
   uncovered: founding,
   failed: returnOrLeave,
   silent: returnOrLeave,
-  "no-replica": "Start what is down, or add a box. The keeper places the replicas.",
-  "replica-beside": "The keeper keeps them on different boxes. Give each box a machine of its own.",
+  "no-replica": "Start the boxes that are down, or add a box. The keeper places the replicas.",
+  "replica-beside":
+    "The keeper keeps a primary and its replicas on different boxes. Give each box a machine of its own.",
   "crowded-votes":
     "The keeper spreads the primaries when all boxes answer. With only two boxes, add one with `--witness`.",
-  "no-election": "Add a box, or one with `--witness`.",
+  "no-election": "Add another box, either with data or with `--witness`.",
 };
 
 export function withKeeperAdvice(fleet: Fleet, findings: Finding[]): Finding[] {

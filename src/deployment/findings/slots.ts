@@ -46,7 +46,8 @@ export function uncovered(fleet: Fleet): Finding[] {
   }
   if (!fleet.cluster?.isDown || ownersOf(fleet).some(isGivenUp) || lostMajority(fleet).length > 0)
     return [];
-  const advice = "After a start that lasts some seconds. If it stays, run `atoll cluster check`.";
+  const advice =
+    "This is normal for a few seconds after a start. If it persists, run `atoll cluster check`.";
   return bad("cluster-down", "This node says that the cluster is down.", advice);
 }
 
@@ -60,7 +61,7 @@ export function unsettled(fleet: Fleet): Finding[] {
   // A box may have a spare node, and the shares of the slots are the keeper's business.
   const keeping = keepingOf(fleet);
   const finishMove =
-    "If no move is running, one was interrupted: `atoll cluster fix` completes it.";
+    "If no slot migration is running, one was interrupted: `atoll cluster fix` completes it.";
   const empty = fleet.nodes.filter(
     (node) =>
       node.role === "primary" &&
@@ -81,7 +82,7 @@ export function unsettled(fleet: Fleet): Finding[] {
     ]),
     ...about(joining, "remark", "joining", ({ names, pick }) => [
       `${names} ${pick("is", "are")} joining the cluster.`,
-      "If that lasts, check that the port of the cluster bus can be reached.",
+      "If this persists, check that the port of the cluster bus can be reached.",
     ]),
     ...about(keeping ? [] : empty, "remark", "empty-primary", ({ names, pick }) => [
       `${names} ${pick("is a primary", "are primaries")} without slots.`,

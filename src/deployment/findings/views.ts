@@ -31,7 +31,7 @@ export function partitions(fleet: Fleet): Finding[] {
   const hurts = ownersOf(fleet).some((node) => cut.includes(node));
   return about(cut, hurts ? "bad" : "warning", "cut-off", ({ names }) => [
     `The cluster is down for ${names}, but ok for ${namesOf(serving)}.`,
-    "After a start or a failover that lasts some seconds. If it stays, check the network and the ports of the cluster bus.",
+    "This is normal for a few seconds after a start or a failover. If it persists, check the network and the ports of the cluster bus.",
   ]);
 }
 
@@ -66,7 +66,7 @@ export function disagreements(fleet: Fleet): Finding[] {
   const isSettled = ownersOf(fleet).length === 0 || doSignaturesAgree(signatures);
   return about(isSettled ? [] : asked, "warning", "disagreement", () => [
     "The nodes disagree about the owners of the slots.",
-    "After a failover or a move that lasts some seconds. If it stays, run `atoll cluster check`.",
+    "This is normal for a few seconds after a failover or a slot migration. If it persists, run `atoll cluster check`.",
   ]);
 }
 
@@ -76,6 +76,6 @@ export function singleShard(fleet: Fleet): Finding[] {
     return [];
   return about(ownersOf(fleet), "warning", "no-failover", () => [
     verdict.text,
-    "Start what is down, or add a replica or a witness.",
+    "Start the nodes that are down, or add a replica or a witness.",
   ]);
 }

@@ -51,7 +51,7 @@ export function lostMajority(fleet: Fleet): Finding[] {
   if (voters.length < 2 || left >= majorityOf(voters.length)) return [];
   const loss = isDurable(fleet) ? "even confirmed writes" : "data";
   return about(lost, "bad", "no-majority", ({ names, pick }) => [
-    `The cluster is down: it reaches ${left} of its ${voters.length} voters, which is no majority.`,
+    `The cluster is down: it reaches ${left} of its ${voters.length} voters, which is not a majority.`,
     `Start ${names} again, or repair the network. Only if ${pick("it is", "they are")} lost for good, run \`atoll recover\`, which may have to give up ${loss}, and asks first.${restartCaution(fleet)}`,
   ]);
 }
@@ -67,10 +67,10 @@ export function weakVotes(fleet: Fleet): Finding[] {
     pick("The single shard does", "Two shards do") +
       pick(
         " not fail over by itself.",
-        " not fail over by themselves: one primary is no majority.",
+        " not fail over by themselves: one primary is not a majority.",
       ),
     pick(
-      "For that it needs a witness, or two replicas and `cluster-replicas-vote yes`.",
+      "For automatic failover, it needs a witness, or two replicas and `cluster-replicas-vote yes`.",
       "Add a witness or a third shard.",
     ),
   ]);

@@ -61,7 +61,7 @@ export async function findSites(ask: AskNode, fleet: Fleet): Promise<FoundSites>
   const limit = (): void => {
     prefixes = new Set(fairShare([...prefixes], sitesMax));
     gaps.add(
-      `There are more than ${countText(sitesMax)} sites. Some were left out, of those whose prefixes most often begin alike.`,
+      `There are more than ${countText(sitesMax)} sites. Some are not listed; they were omitted from the largest groups of similar prefixes.`,
     );
   };
   const scan = async (node: FleetNode): Promise<void> => {
@@ -155,7 +155,10 @@ async function askOwner(
   commands: readonly Words[],
 ): Promise<Reply[] | Problem> {
   if (!node.isUnverified && node.problem?.code !== "remote") return ask(node.address, commands);
-  return node.problem ?? silence("its address is not confirmed");
+  return (
+    node.problem ??
+    silence("its address may lead to a different server, so the password was not sent there")
+  );
 }
 
 function gapsOf(fleet: Fleet): string[] {

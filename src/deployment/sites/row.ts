@@ -67,7 +67,7 @@ export function judgeSite(prefix: string, record: SiteRecord, nowMs: number): Si
   const health = isSilent || report.state === "stopped" ? undefined : report.health;
   const found = isSilent ? explainSilence(report, heardAgeSeconds) : explainReport(report, health);
   if (lossAgeSeconds !== null && lossAgeSeconds * 1000 < dayMs)
-    found.losing = `a loss was reported ${durationText(lossAgeSeconds)} ago`;
+    found.losing = `data loss was reported ${durationText(lossAgeSeconds)} ago`;
   const conditions = siteConditions.filter((each) => each in found);
   const texts = conditions.map((each) => found[each]);
   const backupAge = report.health?.backupAgeSeconds;

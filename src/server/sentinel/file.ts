@@ -104,7 +104,7 @@ export class SentinelFile {
     else if (failure !== this.failure) {
       log.warning(
         `WARNING: Sentinel was not able to save the new configuration on disk: ${failure}. ` +
-          "It gives no vote until it can.",
+          "It will not vote in failover elections until it can save the file.",
       );
     }
     this.failure = failure;

@@ -31,7 +31,9 @@ export async function serveSentinel(options: ServerOptions): Promise<number | un
   reserveFewerAddresses(options.words);
   const line = parseCommandLine(options.words);
   if (line.readsStandardInput) {
-    return refuseFor("A sentinel keeps its state in its file, so it cannot read standard input.");
+    return refuseFor(
+      "A sentinel keeps its state in its configuration file, so it cannot read its configuration from standard input.",
+    );
   }
   if (!line.path) {
     return refuseFor(

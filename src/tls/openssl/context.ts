@@ -124,7 +124,7 @@ export class OpenSslContext implements TlsContext {
       const result = read === null ? 0 : use(read);
       // The context has taken a reference of its own.
       functions[kind === "X509" ? "X509_free" : "EVP_PKEY_free"](read);
-      this.check(Number(result), "Failed to load the certificates of the secret");
+      this.check(Number(result), "Failed to load the certificates derived from the secret");
     };
     const store = functions.SSL_CTX_get_cert_store(handle);
     for (const text of authorities)

@@ -306,7 +306,7 @@ describe("a running cluster is closed node by node", () => {
 test.each([
   [files.argumentsFor("short", "hunter2"), "fewer than 32 characters in line 1"],
   [["--cluster-bus-secret-file", "."], "is a directory"],
-  [["--cluster-bus-secret-file", older], "A secret was given instead of its file"],
+  [["--cluster-bus-secret-file", older], "A secret was given instead of the path of a secret file"],
   [["--cluster-bus-secret-file", `${older.slice(0, -1)}\r`], "A secret was given instead"],
   [["--include", files.write("included", older)], ">>> '(redacted)'"],
   [["--cluster-bus-secret", older], "cluster-bus-secret (redacted)"],

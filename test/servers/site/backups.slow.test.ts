@@ -181,7 +181,7 @@ testWithWeather(
       rmSync(own(at, "saved"), { recursive: true });
     }
     for (const at of [0, 1, 2]) symlinkSync(rig.path("share"), own(at, "saved"));
-    await untilStatus(site, /at risk.*cannot open the newest backup: Backup 1 .* another key/);
+    await untilStatus(site, /at risk.*cannot open the newest backup: Backup 1 .* a different key/);
     const maker = site.boxes.findIndex(({ output }) => output.includes("Backup 1 of site-"));
     const key = readFileSync(own(maker, "backup.key"));
     for (const at of [0, 1, 2]) writeFileSync(own(at, "backup.key"), key);

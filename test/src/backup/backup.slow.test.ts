@@ -94,7 +94,7 @@ test("only this source's old backups go, and none from before a FLUSHALL", async
     /^1 .*2 sources. Choose one with --name/s,
   );
   expect(await rig.run(`restore ${address} target --name a`)).toMatch(
-    /^1 .*no keys, but backup 3 has/s,
+    /^1 .*no keys, but backup 3 does/s,
   );
   expect(await rig.must(`restore ${address} target --name a --number 3`)).toContain(
     "100 keys restored",
@@ -135,7 +135,7 @@ test("a changed byte, a lost piece and a wrong key are found before anything is 
       new RegExp(`^1 .*${cause}.*Nothing was changed`, "s"),
     );
   await expectRefused("--yes", "needs --key-file");
-  await expectRefused("--yes --key-file next", "another key");
+  await expectRefused("--yes --key-file next", "a different key");
   expect(rig.files("target/**")).toHaveLength(3);
   for (const path of rig.files("target/**")) {
     const bytes = readFileSync(path);
@@ -216,7 +216,7 @@ test("there is no backup while slots move, or a primary is silent", async () => 
   const [first, last] = (await clusterOf(rig, 2)).members;
   const line = `backup ${first.address} target --timeout 1`;
   await first.must("CLUSTER", "SETSLOT", 0, "MIGRATING", last.id);
-  expect(await rig.run(line)).toMatch(/^1 .*moves slots/s);
+  expect(await rig.run(line)).toMatch(/^1 .*is migrating slots/s);
   await first.must("CLUSTER", "SETSLOT", 0, "STABLE");
   await last.must("CONFIG", "SET", "repl-diskless-sync-delay", 600);
   const running = rig.run(line);
@@ -225,7 +225,7 @@ test("there is no backup while slots move, or a primary is silent", async () => 
   await first.must("CLUSTER", "SETSLOT", 16_383, "IMPORTING", last.id);
   for (const node of [first, last]) await node.must("CLUSTER", "SETSLOT", 16_383, "NODE", first.id);
   await last.must("CONFIG", "SET", "repl-diskless-sync-delay", 0);
-  expect(await running).toMatch(/^1 .*changed their primary during the backup/s);
+  expect(await running).toMatch(/^1 .*moved to another primary during the backup/s);
   last.running.process.kill("SIGSTOP");
   expect(await rig.run(line)).toMatch(/^1 .*8191 slots have no primary that answers/s);
   await last.kill();
@@ -282,7 +282,7 @@ test("backups that are not readable, or have another key, stay and stop nothing"
   await rig.must(`backup ${address} target --name a --key-file key`);
   mkdirSync(rig.path(`target/a/00000002-${"0".repeat(32)}/manifest`), { recursive: true });
   expect(await rig.must(`backup ${address} target --name a --keep 1`)).toMatch(
-    /Backup 3.*another key: 1.*not readable: 2/s,
+    /Backup 3.*encryption key is different: 1.*not readable: 2/s,
   );
   expect(await rig.run("backup --list target")).toMatch(/^1 .*yes.*no.*is not readable/s);
 });
@@ -307,7 +307,9 @@ test("large collections count for the memory, and no backup is made of a restore
   expect(await restore(0.7, "--yes --force")).toMatch(
     /^1 .*OOM.*not complete.* with --name a --number 1/s,
   );
-  expect(await rig.run(`backup ${address} target`)).toContain("A restore runs, or has failed");
+  expect(await rig.run(`backup ${address} target`)).toContain(
+    "A restore is in progress or has failed",
+  );
   expect(await ask("INFO persistence")).toContain("restore_is_unfinished:1");
   await ask("CONFIG SET maxmemory-policy allkeys-lru");
   expect(await restore(0.7, "--yes --force")).toMatch(/^1 .*has evicted/s);

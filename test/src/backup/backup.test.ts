@@ -78,7 +78,7 @@ test("each changed byte of a manifest is found, and with a key also a forged one
     expect(decodeManifest(bytes.with(at, byte ^ 1))).toBeString();
   expect(decodeManifest(encodeManifest({ ...manifest, format: 2 }))).toContain("later release");
   const files = [{ ...manifest.files[0], slots: [] }];
-  expect(() => Packer.of({ ...manifest, files }, [secret])).toThrow("changed manifest");
+  expect(() => Packer.of({ ...manifest, files }, [secret])).toThrow("manifest that was modified");
   expect(() => Packer.of(manifestOf(1), [secret])).toThrow("is not encrypted");
 });
 
@@ -97,12 +97,12 @@ test("of two uploads with one number, the later gives up and leaves nothing", as
     );
   };
   const faulty = spyOn(store, "read").mockResolvedValue(Uint8Array.of(2));
-  await expect(send("0")).rejects.toThrow("returns other bytes");
+  await expect(send("0")).rejects.toThrow("returns data that differs");
   faulty.mockRestore();
   await send("1");
-  await expect(send("2")).rejects.toThrow("has made backup 1 meanwhile");
+  await expect(send("2")).rejects.toThrow("has created backup 1 in the meantime");
   expect(await readCatalog(store)).toMatchObject([{ manifest: { id: "1".repeat(32) } }]);
-  expect(() => send("1")).toThrow("is running already");
+  expect(() => send("1")).toThrow("is already running");
 });
 
 test("a file of credentials gives the same keys however it was saved", async () => {

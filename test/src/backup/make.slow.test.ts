@@ -17,7 +17,7 @@ test("a user who may read no key saves no half-restored server", async () => {
   await ask(`SET note ${UNFINISHED_KEY}`);
   await rig.must(line);
   await ask(`SET ${UNFINISHED_KEY} 1`);
-  expect(await rig.run(line)).toMatch(/^1 .*A restore runs, or has failed/s);
+  expect(await rig.run(line)).toMatch(/^1 .*A restore is in progress or has failed/s);
   expect(await rig.numbers("target")).toEqual([1]);
 });
 
@@ -106,7 +106,9 @@ unless(missingFile("/etc/machine-id"), test)(
     expect(await save("c", "")).toContain(`Backup 2 of 0.0.0.0-${port} is in`);
     await first.server.signal("SIGKILL");
     const { ask } = await rig.server({ port });
-    expect(await save("b")).toMatch(/Another machine.*Backup 1 of 0.0.0.0-\d+-\w{6} is in/s);
+    expect(await save("b")).toMatch(
+      /come from another machine.*Backup 1 of 0.0.0.0-\d+-\w{6} is in/s,
+    );
     await ask("INCR changes");
     for (const machine of "bc") expect(await save(machine)).toContain("recent enough");
     expect(await rig.numbers("target")).toEqual([2, 1]);
@@ -149,8 +151,10 @@ test("--check opens the newest backup, or says why it cannot", async () => {
   for (const name of ["one.key", "other.key"])
     writeFileSync(rig.path(name), (await rig.must("secret")).match(/\S{20,}/)[0]);
   for (const _ of [1, 2]) await rig.must(`backup ${address} target --key-file one.key`);
-  expect(await rig.must("backup --check target --key-file one.key")).toMatch(/Backup 2, .* opens/);
-  expect(await rig.run("backup --check target --key-file other.key")).toContain("another key");
+  expect(await rig.must("backup --check target --key-file one.key")).toMatch(
+    /Backup 2, .* can be opened/,
+  );
+  expect(await rig.run("backup --check target --key-file other.key")).toContain("a different key");
   expect(await rig.run("backup --check target --name other")).toContain("has no backup");
   rmSync(rig.files("target/*/00000002-*/1.*")[0]);
   expect(await rig.run("backup --check target --key-file one.key")).toContain(

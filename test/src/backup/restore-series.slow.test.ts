@@ -52,7 +52,7 @@ test("--keys reports the rules that it ends or cannot bring back, and no others"
     rig.must(`restore ${node.address} ${node.server.directory}/dump.rdb --keys raw --yes`);
   expect(rulesIn(await restore())).toEqual([]);
   await node.ask("DEL raw");
-  expect(await restore()).toMatch(/may not come back.*\[OK\] 1 keys/s);
+  expect(await restore()).toMatch(/may not be restored.*\[OK\] 1 keys/s);
   await node.ask("DEL sum");
   await link(node, "raw", "later");
   const [before, after] = (await restore()).split("*** 1 keys restored");

@@ -39,7 +39,7 @@ test("texts are UTF-8 in both directions", async () => {
 
 test.each([
   ["-ERR nö\r\n", " replied to CLUSTER MEET: ERR nö", "refused"],
-  [":1\r\n", ": the reply to CLUSTER is not a text", "unexpected"],
+  [":1\r\n", ": the reply to CLUSTER is not a string", "unexpected"],
   ["$99999999999\r\n", " sent a reply that is too long", "lost"],
   [null, " closed the connection", "lost"],
 ])("names the server in the error after %j", async (answer, text, code) => {

@@ -78,7 +78,7 @@ test("each node serves the page; a taken port is a warning, also beside another 
 
   const otherPort = freePort();
   const beside = await other.up(...alone, "--port", otherPort, "--dashboard-port", page + 1);
-  expect(beside).toContain(`[WARNING] No dashboard on port ${page + 1}: in use`);
+  expect(beside).toContain(`[WARNING] No dashboard on port ${page + 1}: the port is in use`);
   expect(beside + (await other.run("status"))).not.toContain("http://");
   expect(other.file(otherPort, "atoll.log")).toContain("Running without the dashboard on");
 

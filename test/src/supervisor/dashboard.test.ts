@@ -36,7 +36,7 @@ test.each([
   [7002, "their ports are 7000 to 7002; choose another --dashboard-port"],
   [16998, "their bus ports are 17000 to 17002"],
   [6380, "their plain ports are 6379 to 6381"],
-  [65534, "the last port is 65535"],
+  [65534, "the highest possible port is 65535"],
 ])("the port %d is refused", (dashboardPort, reason) => {
   expect(addedPortsProblem({ ...usual, plainPort: 6379, dashboardPort })).toContain(reason);
 });

@@ -115,7 +115,7 @@ describe.each(hasOpenSsl ? ["OpenSSL", "built-in"] : ["built-in"])("%s", (librar
     expect(reply).toBe("+OK\r\n");
     // Without the check, the bus would wait for a message, and the visit would not end.
     await visit(server.port + BUS_PORT_OFFSET, { ...options, session }, "");
-    await server.untilLogged(/cluster bus .* no name of tls-expected-peer-name/);
+    await server.untilLogged(/cluster bus .* no name in tls-expected-peer-name/);
     const [second] = await start(
       "--cluster-enabled",
       "yes",
@@ -136,7 +136,7 @@ describe.each(hasOpenSsl ? ["OpenSSL", "built-in"] : ["built-in"])("%s", (librar
     await primary.must("SET", "a", "1");
     const [running, replica] = await start("--tls-expected-peer-name", "other.example");
     await replica.must("REPLICAOF", "127.0.0.1", port);
-    await running.untilLogged("no name of tls-expected-peer-name", 20_000);
+    await running.untilLogged("no name in tls-expected-peer-name", 20_000);
     expect(String(await primary.must("INFO", "commandstats"))).toContain("cmdstat_auth:calls=1,");
     await replica.must("CONFIG", "SET", "tls-expected-peer-name", "node.example");
     await until(async () => (await replica.call("GET", "a")) === "1", 20_000);

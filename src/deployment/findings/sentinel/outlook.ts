@@ -56,11 +56,11 @@ export function monitoring(fleet: Fleet): Finding[] {
   return [
     ...merged,
     ...about(primaries, "remark", "few-sentinels", () => [
-      `Fewer than three sentinels monitor ${listed(few.map(({ name }) => name))}: without one of them there is no failover.`,
+      `Fewer than three sentinels monitor ${listed(few.map(({ name }) => name))}: if one of them fails, no failover is possible.`,
       "Run three sentinels, on three machines.",
     ]),
     ...about(groups.length === 0 && fleet.isThorough ? nodes : [], "bad", "no-groups", () => [
-      "This sentinel monitors nothing, so it names no primary to clients.",
+      "This sentinel monitors nothing, so it cannot direct clients to a primary.",
       "Run `SENTINEL MONITOR` there.",
     ]),
   ];

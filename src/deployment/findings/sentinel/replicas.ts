@@ -114,7 +114,7 @@ function lackOfReplicas(watched: Watched, knownCount: number): Finding {
   const { place } = watched.sentinels[0]!.primary;
   const hasSome = (at(watched.servers, place)?.facts.replication.replicaCount ?? 0) > 0;
   const advice = hasSome
-    ? "The primary has some. Sentinels learn of them within 10 s if they can log in to it; host names need resolve-hostnames."
+    ? "The primary does have replicas. Sentinels learn of them within 10 s if they can log in to it; host names need resolve-hostnames."
     : `Start one with 'replicaof ${place.host} ${place.port}'. If there is one, its log says why it cannot connect.`;
   return finding("no-replica", [{ place }], "prevented", "The sentinels know no replica.", advice);
 }
@@ -135,7 +135,7 @@ function judgeData(
             "wrong-data",
             [replica],
             "prevented",
-            `${text} The sentinels would promote it all the same.`,
+            `${text} The sentinels would promote it anyway.`,
             advice,
           ),
         ]

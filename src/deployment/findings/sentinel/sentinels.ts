@@ -109,7 +109,7 @@ function judgeAgreement({ name, sentinels }: Watched): Finding[] {
         sentinels,
         "prevented",
         `The sentinels disagree about the primary. ${views.join(" ")}`,
-        `If this lasts, run SENTINEL REMOVE ${name} and SENTINEL MONITOR with the right address on those that are wrong.`,
+        `If this persists, run SENTINEL REMOVE ${name} and SENTINEL MONITOR with the right address on those that are wrong.`,
       ),
     );
   }
@@ -147,7 +147,7 @@ function judgeStates({ sentinels, answeringSentinels }: Watched): Finding[] {
         tilted,
         "possible",
         `${sentinelsThat(tilted, "is", "are")} in TILT mode, and will not act.`,
-        "It ends 30 s after the last jump of the clock or pause of the process. If it returns, look at the machine's load.",
+        "TILT mode ends 30 s after the last jump of the clock or pause of the process. If it returns, look at the machine's load.",
       ),
     );
   }
@@ -223,7 +223,7 @@ function judgePeers(watched: Watched): Finding[] {
         [{ place }],
         "possible",
         text,
-        "If this lasts, look at its announce-ip, and at its access to the primary.",
+        "If this persists, look at its announce-ip, and at its access to the primary.",
       );
     }
   }
@@ -265,7 +265,7 @@ function judgeMachines(watched: Watched): Finding[] {
     beside.length === all.length
       ? "All sentinels are"
       : `Too many sentinels (${labels(beside)}) are`;
-  const text = `${who} on the primary's machine. If that fails as a whole, there is no failover.`;
+  const text = `${who} on the primary's machine. If that machine fails, there is no failover.`;
   const found = finding(
     "crowded-votes",
     beside,

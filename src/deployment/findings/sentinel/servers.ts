@@ -139,7 +139,9 @@ function judgeCommands(watched: Watched, server: Audited, isCandidate: boolean):
     if (needed.length === 0) return [];
     const isFatal = usesTransactions || needed.includes("SLAVEOF");
     const names = allListed(needed.map((each) => each.replace("SLAVEOF", "SLAVEOF (REPLICAOF)")));
-    const effect = isFatal ? "cannot change its role" : "can change its role, but not finish that";
+    const effect = isFatal
+      ? "cannot change its role"
+      : "can change its role, but cannot complete the reconfiguration";
     const text = `Server ${that} ${how} ${names}, so the sentinels ${effect}.`;
     return [
       finding(
@@ -151,14 +153,14 @@ function judgeCommands(watched: Watched, server: Audited, isCandidate: boolean):
       ),
     ];
   };
-  const rename = `Remove its rename-command. Or give each sentinel 'sentinel rename-command ${watched.name} OLD NEW', and this check --renamed OLD=NEW.`;
+  const rename = `Remove its rename-command. Or give each sentinel 'sentinel rename-command ${watched.name} OLD NEW', and run this check with --renamed OLD=NEW.`;
   const findings = isProblem(absent)
     ? [
         finding(
           "unchecked",
           [server],
           "unknown",
-          `Whether ${that} has the commands of a failover: ${absent.text}.`,
+          `Whether ${that} has the commands that a failover needs: ${absent.text}.`,
         ),
       ]
     : report(absent, "does not have", rename);
@@ -227,13 +229,13 @@ function loginFailure(
 ): string | undefined {
   if (passwordHash === undefined && (target.needsPassword || !target.isOn))
     return "it has no masterauth, and a password is needed there";
-  if (!target.isOn) return `the user '${user || "default"}' is missing or off there`;
+  if (!target.isOn) return `the user '${user || "default"}' is missing or disabled there`;
   if (passwordHash !== undefined && !target.needsPassword && user === "")
     return "it has a masterauth, which is refused where no password is set";
   if (target.needsPassword && !target.passwordHashes.includes(passwordHash!))
     return "its masterauth is not the password there";
   if (target.mayReplicate === false)
-    return `the user '${user || "default"}' must not run PSYNC there`;
+    return `the user '${user || "default"}' is not allowed to run PSYNC there`;
   return undefined;
 }
 
@@ -248,7 +250,7 @@ function judgeFile({ place, hasFile, hasFailedRewrite }: Audited): Finding[] {
       [{ place }],
       "possible",
       `Server ${addressText(place)} ${cause}. After a failover, a restart would give it its old role.`,
-      "Start it with a file that it may write, in a directory that it may write.",
+      "Start it with a writable configuration file in a writable directory.",
     ),
   ];
 }

@@ -197,7 +197,7 @@ describe("shards and plain ports", () => {
   test.each([
     ["7098", "plain ports 7098 to 7100, but their ports are 7100 to 7102"],
     ["17102", "but their bus ports are 17100 to 17102"],
-    ["65534", "the last port is 65535"],
+    ["65534", "the highest possible port is 65535"],
   ])("--plain-port %s is checked against the ports of the directory", (port, text) => {
     write(true, "--shards", "1", "--port", "7100");
     expect(read("--plain-port", port)).toEqual({

@@ -66,7 +66,7 @@ describe("a short error for", () => {
     ],
     [
       ["--port", "55535"],
-      "6 nodes starting at port 55535 need bus ports up to 65540; the last port is 65535",
+      "6 nodes starting at port 55535 need bus ports up to 65540; the highest possible port is 65535",
     ],
     [["--shards", "0"], '--shards must be a whole number from 1 to 100, not "0"'],
     [["--shards", "51"], "--shards 51 makes 102 nodes; at most 100 are possible"],

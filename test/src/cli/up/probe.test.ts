@@ -80,7 +80,7 @@ test.each([
   ],
   ["-LOADING Redis is loading the dataset in memory", "is loading its data"],
   ["-BUSY script", "does not reply (NODE replied to INFO: BUSY script)"],
-  [":1", "does not reply (NODE: the reply to INFO is not a text)"],
+  [":1", "does not reply (NODE: the reply to INFO is not a string)"],
 ])("a node that replies %s", async (reply, expected) => {
   const socket = { data: (client: Bun.Socket) => void client.write(`${reply}\r\n`) };
   using server = Bun.listen({ hostname: "127.0.0.1", port: 0, socket });

@@ -77,7 +77,7 @@ test.each([
   ["at-risk memory-high", "role:master maxmemory:100 used_memory:100 mem_not_counted_for_evict:5"],
   ["down no-primary link-down", "role:slave master_host:a master_port:1"],
   ["use the usual port of a node", "role:master plain_client:1"],
-  ["usual port tells why", "sentinel_masters:0"],
+  ["usual port to see why", "sentinel_masters:0"],
   ["names no role", "hello"],
 ])("%s: %s", async (expected, INFO) => {
   expect((await run({ "a:1": { INFO } })).outline).toEndWith(expected);

@@ -58,7 +58,7 @@ const cases: Record<string, [Fleet, string, string?]> = {
   "a box without its process": [
     changed(kept(boxes, "waiting"), { 0: keeperSays("absent"), 5: keeperSays("absent") }),
     "keeper-absent keeper-waits",
-    "warning: The box process on 10.0.0.1 is silent: if a node there ends, nothing starts it again.",
+    "warning: The box process on 10.0.0.1 is not reporting: if a node there exits, it will not be restarted.",
   ],
   "a single server": [single, ""],
   "a cluster of one": [sampleFleet({ primaries: 1, replicas: 0 }), ""],
@@ -77,7 +77,7 @@ const cases: Record<string, [Fleet, string, string?]> = {
   "a replica beside its primary": [
     sampleFleet({ machines: [1, 2, 3, 1, 3, 2] }),
     "replica-beside",
-    "warning: 7000 has its replica on its own machine: a failure there takes both.",
+    "warning: 7000 has its replica on its own machine: if that machine fails, both copies are unavailable.",
   ],
   "two machines": [
     sampleFleet({ machines: [1, 1, 2, 2, 2, 1] }),
@@ -102,7 +102,7 @@ const cases: Record<string, [Fleet, string, string?]> = {
   "no majority": [
     changed(six, { 1: failedNode, 2: { ...silentNode, standing: "suspected" } }),
     "no-majority lost-stuck",
-    "bad: The cluster is down: it reaches 1 of its 3 voters, which is no majority.",
+    "bad: The cluster is down: it reaches 1 of its 3 voters, which is not a majority.",
   ],
   "a replica has failed": [
     changed(six, { 5: failedNode }),

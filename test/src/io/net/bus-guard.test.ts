@@ -67,5 +67,5 @@ test("the log names a bounded number of addresses", () => {
   const { world, guard } = newGuard();
   for (let index = 0; index < 3 * refusedAddressesMax; index++) guard.refuse(`${index}`, "altered");
   expect(world.lines).toHaveLength(refusedAddressesMax + 1);
-  expect(world.lines.at(-1)).toContain("names no more");
+  expect(world.lines.at(-1)).toContain("further ones are not logged");
 });

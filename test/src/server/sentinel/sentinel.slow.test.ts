@@ -174,7 +174,7 @@ test("a failure to save is logged once", async () => {
 });
 
 test.each([
-  [["-"], "cannot read standard input"],
+  [["-"], "cannot read its configuration from standard input"],
   [["missing.conf"], "can't open config file"],
   [["/dev/null"], "is not writable: Not a regular file"],
 ])("atoll sentinel %j does not start", (words, reason) => {

@@ -198,14 +198,14 @@ const cases = {
     ],
     ["masterauth is not the password there", (f) => set([userAt(f, 1)], { passwordHashes: ["y"] })],
     ["refused where no password is set", (f) => set([userAt(f, 1)], { needsPassword: false })],
-    ["'default' is missing or off there", (f) => set([userAt(f, 1)], { isOn: false })],
-    ["must not run PSYNC there", (f) => set([userAt(f, 1)], { mayReplicate: false })],
+    ["'default' is missing or disabled there", (f) => set([userAt(f, 1)], { isOn: false })],
+    ["is not allowed to run PSYNC there", (f) => set([userAt(f, 1)], { mayReplicate: false })],
     ["runs without a configuration file", (f) => set([f.servers[1]], { hasFile: false })],
     ["has failed to rewrite", (f) => set([f.servers[1]], { hasFailedRewrite: true })],
     ["would refuse writes", (f) => set([f.servers[1].settings], { replicasToWrite: 2 })],
     ["10.0.0.3:6379 does not have SLAVEOF", (f) => set([f.servers[2]], { absent: ["SLAVEOF"] })],
     [
-      "can change its role, but not finish",
+      "can change its role, but cannot complete",
       (f) => {
         set(f.sentinels, { isAtoll: true });
         set(f.servers, { absent: ["CONFIG REWRITE", "MULTI"] });
@@ -227,7 +227,10 @@ const cases = {
       "can log in to a new primary (masterauth): no.",
       (f) => set([f.servers[0]], { settings: refused }),
     ],
-    ["has the commands of a failover: no.", (f) => set([f.servers[0]], { absent: refused })],
+    [
+      "has the commands that a failover needs: no.",
+      (f) => set([f.servers[0]], { absent: refused }),
+    ],
     [
       "may change the role of 10.0.0.1:6379: no.",
       (f) => set([f.servers[0]], { forbidden: refused }),
