@@ -85,7 +85,7 @@ describe("the operator gives up a box", () => {
   test("or only the slots of a node whose folder is lost", () => {
     const nodes = { "c:7000": { id: "new", slots: [] } };
     const boxes = { ...usual, a: "X -" };
-    expect(dismiss(boxes, "c", false, { nodes })).toStartWith("c answers");
+    expect(dismiss(boxes, "c", false, { nodes })).toStartWith("c is still running");
     expect(dismiss(boxes, "c", true, { nodes })).toEqual({ gone: [], abandoned: ["Z"] });
   });
 });
