@@ -286,7 +286,7 @@ function checkAndCall(): i32 {
   if ((clientFlags & ClientFlag.Forwarded) != 0 && missesOtherShards(row)) {
     return refuseCall(
       row,
-      "ERR A script sees only one of several shards, but this command needs all. Send it outside of the script",
+      "ERR A script sees only one of several shards, but this command needs all shards. Send it outside of the script",
     );
   }
   if (gates != 0 && !checkGates(row)) return Yield.Idle;

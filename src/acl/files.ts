@@ -57,7 +57,8 @@ export function listSlip(rules: readonly string[]): string | undefined {
   return "has a comma or a similar sign that is read as part of a pattern. Only spaces separate patterns: ~a:* ~b:*";
 }
 
-const tabSlip = "has a tab that is read as part of a password, because what follows it is no rule.";
+const tabSlip =
+  "has a tab that is read as part of a password, because the text after it is not an ACL rule.";
 
 /** The error is a function of the line's place. `hasTab`: a word contains one. */
 type ReadLine = Outcome<{ name: string; user: User; hasTab: boolean }, (place: string) => string>;

@@ -72,7 +72,7 @@ export function loadFailure(
     case LoadStatus.BadFilter:
       return fail(
         "corrupt",
-        `A Bloom filter in format ${detail & 1023n} cannot be read ${place}: it must be valid, in format 4, and have hashes of 64 bits${howToSkip}`,
+        `A Bloom filter in format ${detail & 1023n} cannot be read ${place}: it must be valid, in format 4, and use 64-bit hashes${howToSkip}`,
       );
     case LoadStatus.ModuleAux:
       return fail(

@@ -45,7 +45,7 @@ export function* crashReport<Parts extends BareNode>(
     try {
       yield* lines(node, node.clock.nowMs());
     } catch (failure) {
-      yield `This part has failed: ${failure}`;
+      yield `This section of the report could not be produced: ${failure}`;
     }
   }
   yield "=== ATOLL BUG REPORT END: it may contain keys and values; check it before you share it ===";

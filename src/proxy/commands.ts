@@ -38,7 +38,9 @@ function openTunnel(front: PlainFront, call: HostCall): HostReply {
   }
   const { way } = front;
   if (way === "spread")
-    return error("ERR the slots are not all at one primary, or are being moved");
+    return error(
+      "ERR a tunnel cannot be opened while the slots are spread over several primaries or are being moved",
+    );
   if (way !== "direct") return error("TRYAGAIN this node is not the primary of a working cluster");
   const host: ExitHost = {
     openDirect: (link) => front.openDirect(link),

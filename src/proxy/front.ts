@@ -231,7 +231,7 @@ function describe(route: Route): string {
       return `are passed to the primary at ${route.owner.host}:${route.owner.port}, which has all slots`;
     case "spread":
       return (
-        "have their commands sent to the owners of the keys, so what must be atomic needs one slot" +
+        "have their commands sent to the owners of the keys, so the keys of an atomic operation must be in one slot" +
         (route.reason === undefined ? "" : `. The primary has refused a tunnel: ${route.reason}`)
       );
     case "waiting":

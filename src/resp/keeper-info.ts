@@ -22,7 +22,7 @@ export const backupStates = ["ok", "failing", "overdue"] as const;
 
 export interface BackupStanding {
   readonly state: (typeof backupStates)[number];
-  /** Of the last good backup. Undefined if none is known. */
+  /** Of the last good backup. Undefined if no backup is known. */
   readonly ageSeconds: number | undefined;
   readonly number: number | undefined;
   /** What runs, and why the last try has failed. */
@@ -32,8 +32,8 @@ export interface BackupStanding {
 export function backupText({ ageSeconds, number, note }: BackupStanding): string {
   const last =
     ageSeconds === undefined
-      ? "none is known"
-      : `number ${number} has the data of ${durationText(ageSeconds)} ago`;
+      ? "no backup is known"
+      : `number ${number} holds the data as of ${durationText(ageSeconds)} ago`;
   return note === "" ? last : `${last}; ${note}`;
 }
 

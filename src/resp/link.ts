@@ -152,7 +152,7 @@ export class Link {
     const { unsentBytesMax = linkUnsentBytesMax } = this.options;
     this.activeMs = this.modules.clock.monotonicMs();
     if (this.socket.unsentBytes <= unsentBytesMax) this.socket.write(bytes);
-    else this.end("overflow", `more than ${unsentBytesMax} bytes wait to be sent`);
+    else this.end("overflow", `more than ${unsentBytesMax} bytes are waiting to be sent`);
   }
 
   /** Passes all further input on as it is: what follows SYNC is not RESP. */
@@ -168,7 +168,7 @@ export class Link {
     const { requestsMax = linkRequestsMax } = this.options;
     if (this.loss !== undefined) request.done(this.loss);
     else if (this.requests.push(request) > requestsMax) {
-      this.end("overflow", `more than ${requestsMax} requests wait for replies`);
+      this.end("overflow", `more than ${requestsMax} requests are waiting for replies`);
     } else {
       const bytes = encodeCommand(words);
       if (this.gathered === undefined) this.write(bytes);

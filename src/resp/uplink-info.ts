@@ -97,7 +97,7 @@ export function agedUplink(standing: UplinkStanding, elapsedMs: number): UplinkS
   const isLagging = standing.state !== "current" && standing.lag_seconds + standing.waiting > 0;
   return {
     ...standing,
-    ...(isSilent && { state: "stopped", reason: "its reports have ended" }),
+    ...(isSilent && { state: "stopped", reason: "the uplink has stopped reporting" }),
     state_seconds: seconds + (isSilent ? -uplinkSilenceMs / 1000 : standing.state_seconds),
     lag_seconds: standing.lag_seconds + (isLagging ? seconds : 0),
   };
@@ -110,7 +110,7 @@ export function uplinkAmong(
   return standings.find((each) => each && each.state !== "stopped") ?? standings.find(Boolean);
 }
 
-/** "offline for 2 hours: Connection refused; 100 keys; 7200 waiting, 2 hours behind; 50 lost unsent". */
+/** "offline for 2 hours: Connection refused; 100 keys; 7200 waiting, 2 hours behind; 50 lost before being sent". */
 export function uplinkText(standing: UplinkStanding): string {
   const { state, state_seconds, lag_seconds, keys, waiting, lost, reason, warnings } = standing;
   const detail = reason && `: ${reason}`;
@@ -122,7 +122,7 @@ export function uplinkText(standing: UplinkStanding): string {
     `${state}${since}${firstWarning && warnings > 0 ? "" : detail}`,
     keys === 1 ? "1 key" : `${keys} keys`,
     state !== "current" && waiting > 0 && `${waiting} waiting, ${durationText(lag_seconds)} behind`,
-    lost > 0 && `${lost} lost unsent`,
+    lost > 0 && `${lost} lost before being sent`,
     warnings > 0 && warningCount + firstWarning,
   ]
     .filter(Boolean)

@@ -72,7 +72,7 @@ export function jsonArrPop(): void {
   start = integerArgument(path + 1, -1);
   if (!hasAtMost(path + 2) || !pathArgument(path)) return;
   if (Path.isOld && format != Format.Strings)
-    Fault.set("ERR an old path works only with FORMAT STRINGS");
+    Fault.set("ERR a legacy path (one that does not start with $) works only with FORMAT STRINGS");
   changeMatches(Kind.Array, pop, "json.arrpop");
 }
 

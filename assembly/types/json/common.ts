@@ -231,7 +231,7 @@ const TEXT_BYTES_MAX: i64 = 512 << 20;
 /** Replies with the text that `write` makes. */
 export function replyText(write: () => void): void {
   if (Text.measure(write, min(Work.left, TEXT_BYTES_MAX >> 4) << 4)) replyMeasured();
-  else Fault.set("ERR the text of the matches is too long");
+  else Fault.set("ERR the JSON text of the matched values is too long. Use a more specific path");
 }
 
 export function replyValueText(value: usize): void {

@@ -188,7 +188,7 @@ function restoreValid(
   if (isSeries(e) && !mayUseLinks(seriesOf(e), mayUse)) {
     freeEntry(e);
     replyError(
-      "NOPERM this user may not read and write the keys that the rules of this series name",
+      "NOPERM this user may not read and write the keys that are linked to this time series by compaction rules",
     );
   } else if (e != 0) put(database, e, expires, expireAt);
   else if (RdbReader.status == LoadStatus.OutOfMemory) replyOutOfMemory();

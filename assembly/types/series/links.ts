@@ -112,7 +112,9 @@ export function prepareLinks(series: Series, journalBytes: usize, withSource: bo
     waits = waits || isAway(Name.at(series.source), source != 0);
   }
   if (!waits || isReplayed() || isImportSource()) return ensureRoom(bytes, series.chunkCount << 3);
-  replyError("TRYAGAIN A series of this key's rules is being migrated");
+  replyError(
+    "TRYAGAIN A time series that is linked to this key by a compaction rule is being migrated",
+  );
   return false;
 }
 

@@ -38,7 +38,9 @@ export function mark(): void {
   if (isDel ? argc != 4 : !(isAdd || Arg.is(2, "set")) || (argc != 5 && !hasCount))
     return replySyntaxError();
   if (!isMark(Arg.ptr(3), Arg.length(3), isDel ? 0 : Arg.ptr(4), isDel ? 0 : Arg.length(4))) {
-    refuse("a mark's name has 1 to 64 bytes and its note up to 160, all of A-Z a-z 0-9 _ . : -");
+    refuse(
+      "a mark's name must be 1 to 64 bytes long and its note at most 160, using only A-Z a-z 0-9 _ . : -",
+    );
     return;
   }
   const e = findSeries(1, true);

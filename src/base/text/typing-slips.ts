@@ -37,7 +37,7 @@ const characterSlips: readonly Slip[] = [
 
 /** Returns the end of a sentence about the first misleading character in the text, such as "has a no-break space ...". */
 export function characterSlip(text: string): string | undefined {
-  if (text.includes(colorCode)) return "has color codes of a terminal. Type the line again.";
+  if (text.includes(colorCode)) return "has terminal color codes. Type the line again.";
   if (!/[\x80-\xff]/.test(text)) return undefined;
   const decoded = fromByteText(text);
   const isUtf8 = !decoded.includes("\ufffd");
@@ -46,7 +46,8 @@ export function characterSlip(text: string): string | undefined {
   )?.text;
 }
 
-export const commentSlip = "seems to have a comment after the value, where there can be none.";
+export const commentSlip =
+  "seems to have a comment after the value, where comments are not allowed.";
 
 /**
  * A word that starts with `#`, unless it is the hash of a password; `//` or `;` after a value (`dir //data` is a path);

@@ -223,7 +223,7 @@ export class ClusterFile {
     if (lastContent.length === 0) return;
     const failure = failureOf(() => this.writeAnew(lastContent, false));
     if (failure === undefined) this.onWritten(lastContent.length);
-    else this.warn(`Could not write ${this.name} again: ${failure}`);
+    else this.warn(`Could not rewrite ${this.name}: ${failure}`);
   }
 
   private write(content: Uint8Array, durable: boolean): void {

@@ -163,7 +163,7 @@ function addEnds(path: string, hasher: Bun.CryptoHasher): void {
 
 function checkRoom(paths: readonly string[]): void {
   if (freeRoom(".") < bytesOf(paths) * roomFactor)
-    throw new Error("the disk would have no room to save");
+    throw new Error("the disk would not have enough space left for saving");
 }
 
 /** Gives a file a second name, or copies it where the file system cannot do that. */

@@ -40,7 +40,7 @@ export async function readBack({ path, sum }: StoredFile): Promise<Reading> {
 async function compare(file: promises.FileHandle, sum: FileSum): Promise<Reading> {
   const { length, crc } = sum;
   const { size } = await file.stat();
-  if (size > sum.length) return { kind: "damaged", reason: "is longer than it was written" };
+  if (size > sum.length) return { kind: "damaged", reason: "is longer than when it was written" };
   // Pages that are not written yet cannot be dropped.
   let isFromDisk = await file.datasync().then(
     () => true,

@@ -260,7 +260,7 @@ export class HttpConnection implements ClientSocketEvents {
     const seconds = phase === "lingering" ? httpLingerSeconds : this.host.timeoutSeconds;
     if (++this.waitedSeconds <= seconds) return;
     if (this.isIdle) this.destroy();
-    else this.giveUp({ status: 408, cause: "The request came too slowly. See http-timeout." });
+    else this.giveUp({ status: 408, cause: "The request arrived too slowly. See http-timeout." });
   }
 
   /** Closes now. Tells the peer why, unless a response has begun. */

@@ -45,7 +45,7 @@ export class RequestReader {
       else if (used === rest.length) return;
       // `Upgrade` is ignored, so HTTP/1.1 goes on.
       else if (used > 0) rest = rest.subarray(used);
-      else this.fail(refusalOf("", "another protocol"));
+      else this.fail(refusalOf("", "the client tried to switch to another protocol"));
     }
   }
 
@@ -66,7 +66,7 @@ export class RequestReader {
 
 function refusalOf(code: string, reason = code): Refusal {
   if (code === "HPE_HEADER_OVERFLOW") {
-    const cause = `The URL and the headers have more than ${httpHeadBytesMax} bytes.`;
+    const cause = `The URL and the headers are longer than ${httpHeadBytesMax} bytes.`;
     return { status: 431, cause };
   }
   return { status: 400, cause: `Malformed HTTP request: ${reason}.` };

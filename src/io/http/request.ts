@@ -37,7 +37,8 @@ export class IncomingRequest implements HttpRequest {
     const absolute = target.startsWith("/") ? null : /^https?:\/\/([^/?#]*)\/?(.*)/i.exec(target);
     if (absolute !== null) this.target = `/${absolute[2]}`;
     else if (target.startsWith("/")) this.target = target;
-    else if (target !== "*" || this.method !== "OPTIONS") return bad("The target must be a path.");
+    else if (target !== "*" || this.method !== "OPTIONS")
+      return bad("The request target must be a path.");
     for (let at = 0; at < fields.length; at += 2) {
       const refusal = this.addField(fields[at]!.toLowerCase(), fields[at + 1]!);
       if (refusal !== undefined) return refusal;
@@ -60,7 +61,7 @@ export class IncomingRequest implements HttpRequest {
     }
     if (name === "content-length") this.declaredBytes = Number(value);
     else if (name === "transfer-encoding") {
-      if (this.isHttp10) return bad("HTTP/1.0 has no Transfer-Encoding.");
+      if (this.isHttp10) return bad("HTTP/1.0 does not support Transfer-Encoding.");
       if (!/(?:^|[ \t,])chunked$/i.test(value))
         return bad("The last Transfer-Encoding must be chunked.");
       if (value.length > "chunked".length)

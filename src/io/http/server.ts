@@ -242,5 +242,5 @@ export class HttpServer implements ConnectionHost {
 }
 
 function tooLarge(bytesMax: number, limit: string): Refusal {
-  return { status: 413, cause: `The body has more than ${bytesMax} bytes, ${limit}.` };
+  return { status: 413, cause: `The body is larger than ${bytesMax} bytes, ${limit}.` };
 }

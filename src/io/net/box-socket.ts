@@ -66,7 +66,7 @@ export async function callBox(
     const socket = connect(path);
     socket.write(`${JSON.stringify(request)}\n`);
     const reply = await readLine(socket, withinMs).finally(() => socket.destroy());
-    if (reply === undefined) throw new Error("its reply is damaged");
+    if (reply === undefined) throw new Error("its reply is not valid JSON");
     return reply;
   };
   const short = shortPath(directory);

@@ -23,11 +23,12 @@ export type Refusal = SealFault | "no-answer" | "no-own-secret" | "no-tls";
 const sameFile = "All nodes need the same cluster-bus-secret-file";
 const refusalTexts: Readonly<Record<Refusal, string>> = {
   "no-secret": `${faultTexts["no-secret"]}. ${sameFile}`,
-  "no-answer": `closed the link before its proof, so it ${faultTexts["no-secret"]} or is stopping`,
+  "no-answer": `closed the link before proving that it knows the secret, so it ${faultTexts["no-secret"]} or is stopping`,
   "no-own-secret": "asks for a secret, but this node has no cluster-bus-secret-file",
   "wrong-secret": `${faultTexts["wrong-secret"]}. ${sameFile}`,
   "other-site": `${faultTexts["other-site"]}: its cluster-bus-site differs`,
-  "no-tls": "does not encrypt its links. It needs cluster-secret-tls, and a release that has it",
+  "no-tls":
+    "does not encrypt its links. It needs cluster-secret-tls, and a release that supports this directive",
   altered: faultTexts.altered,
 };
 
@@ -99,7 +100,7 @@ export class BusGuard {
     this.refusedCount++;
     // A node without a secret causes both: one on its links, and one on ours.
     const cause = refusal === "no-answer" ? "no-secret" : refusal;
-    this.refusals.note(ip, cause, `No link of the cluster bus with ${ip}: ${reason}.`);
+    this.refusals.note(ip, cause, `Cannot establish a cluster bus link with ${ip}: ${reason}.`);
     return reason;
   }
 }

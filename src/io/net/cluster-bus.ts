@@ -213,7 +213,7 @@ export class TcpClusterBus implements ClusterBus {
 
   closeOverdue(): void {
     for (const link of this.guard.overdueLinks())
-      this.onEnded(link, "no proof of the secret in time");
+      this.onEnded(link, "the peer did not prove in time that it knows the secret");
   }
 
   linkCounts(): { sealed: number; encrypted: number; open: number; refused: number } {
@@ -229,7 +229,7 @@ export class TcpClusterBus implements ClusterBus {
       this.admit(link);
       return;
     }
-    this.onEnded(guard.beginWait(link), "too many links without a proof");
+    this.onEnded(guard.beginWait(link), "too many links are still waiting for authentication");
     // The first byte of an inbound link shows whether it is sealed.
     if (link.target === undefined) return;
     link.seal = guard.newSeal("connecting");

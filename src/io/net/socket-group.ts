@@ -13,7 +13,8 @@ export function setSocketGroup(file: Buffer, group: string, directive: string): 
   if (group === "") return undefined;
   const failed = `Failed to give the Unix socket to the group '${group}' (${directive})`;
   const id = groupId(group);
-  if (id === undefined) return `${failed}: the group was not found. Its number can be given, too.`;
+  if (id === undefined)
+    return `${failed}: the group was not found. You can also give its numeric ID.`;
   try {
     chownSync(file, sameOwner, id);
     return undefined;
@@ -26,7 +27,7 @@ export function setSocketGroup(file: Buffer, group: string, directive: string): 
 export function groupProblem(group: string): string | undefined {
   if (group === "") return undefined;
   const id = groupId(group);
-  if (id === undefined) return `the group ${group} was not found; its number can be given, too`;
+  if (id === undefined) return `the group ${group} was not found; you can also give its numeric ID`;
   const user = process.geteuid?.();
   if (user === 0 || process.getegid?.() === id || process.getgroups?.().includes(id))
     return undefined;

@@ -48,6 +48,8 @@ function copyToSyslog(log: Logger, configuration: Configuration, path: string): 
   log.copyTo = (level, text) => {
     if (send(`<${8 * facility + severities[level]}>${tag}: ${text}`) || hasWarned) return;
     hasWarned = true;
-    log.warning(`Cannot write to ${path}: syslog misses the lines that it does not accept.`);
+    log.warning(
+      `Cannot write to ${path}: log lines will be missing from syslog until it accepts them again.`,
+    );
   };
 }

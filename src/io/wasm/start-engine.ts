@@ -9,7 +9,7 @@ import { engineAddresses, preventsCompiling } from "../process/reservations.ts";
 function adviceFor({ source }: MemoryBound): string {
   const remedy = source === "overcommit" ? "Set vm.overcommit_memory=0" : "Remove that limit";
   return (
-    `${remedy}: the runtime reserves far more addresses than it uses. ` +
+    `${remedy}: the runtime reserves far more address space than it uses. ` +
     "To limit memory, set maxmemory or use a cgroup (MemoryMax in systemd)."
   );
 }

@@ -60,7 +60,8 @@ function loadUserLines(node: UsersParts): string | undefined {
       const { rule, reason } = user.error;
       return `Error loading ACL rule '${rule}' for the user named '${name}': ${reason}`;
     }
-    if (users.has(name)) log.warning(`The user '${name}' replaces the one of an included file.`);
+    if (users.has(name))
+      log.warning(`The user '${name}' replaces the user of the same name from an included file.`);
     users.set(name, user.value);
     const slip = listSlip(words.slice(1));
     if (slip !== undefined) log.warning(`WARNING: the user '${name}' ${slip}`);

@@ -72,7 +72,7 @@ export const aclHandler: Handler<AnyNode> = container<AnyNode>({
 const failure = (message: string): ReplyValue => error(latin1(`ERR ${message}`));
 
 const followsFromSecret = failure(
-  "This user follows from cluster-secret-users, and cannot be changed",
+  "This user is defined by cluster-secret-users, and cannot be changed",
 );
 
 function setUser(call: HostCall<AnyNode>): HostReply {
@@ -103,7 +103,7 @@ function inSite(
   const ask = call.node.cluster?.shareUsers;
   if (ask === undefined) return undefined;
   if (call.insideExec)
-    return failure("With cluster-shared-users, users cannot change in a transaction");
+    return failure("With cluster-shared-users, users cannot be changed inside a transaction");
   return {
     kind: "later",
     begin: async (answer) => {

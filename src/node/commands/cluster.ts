@@ -161,7 +161,10 @@ function keeper({ site }: ClusterRuntime, call: HostCall): ReplyValue {
   if (call.count > 4) {
     // Whoever sets the time or the voters can destroy data, which the right to this command alone does not allow.
     const isBox = call.client.user === nodesUser && call.node.access.secretUsers !== undefined;
-    if (!isBox) return error("ERR only the box of this node may send more than a state and a text");
+    if (!isBox)
+      return error(
+        "ERR only the box of this node may send CLUSTER KEEPER with options after the state and the text",
+      );
     const orders = ordersOfWords(call.textsFrom(4));
     if (orders === undefined) return syntaxError;
     site.tell(orders);

@@ -57,7 +57,7 @@ function deleteKeys(
 }
 
 const interrupted = error(
-  "ERR The slot is being moved, or this node has become a replica. Only some of its keys are deleted.",
+  "ERR The slot is being moved, or this node has become a replica. Only some of the slot's keys were deleted.",
 );
 
 function continueInSlices(

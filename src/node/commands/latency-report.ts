@@ -12,13 +12,14 @@ const advice: Readonly<Record<string, string>> = {
     "Replies to clients that were blocked took long. Check the size of the values.",
   "expire-cycle": "Deleting expired keys took long. Spread expiry times, or raise 'hz'.",
   "eviction-cycle":
-    "Many keys were evicted at once, after a lower 'maxmemory' or large writes. Leave more memory free.",
+    "Many keys were evicted at once, after 'maxmemory' was lowered or after large writes. Leave more memory free.",
   snapshot:
     "Saving, rewriting the append-only file or a full synchronization took long. Check the disk.",
-  "aof-write": "Writing to the append-only file took long. Use a faster disk, or one of its own.",
+  "aof-write": "Writing to the append-only file took long. Use a faster disk, or a dedicated one.",
   "aof-write-pending-fsync": "The disk was still busy with the previous sync.",
   "aof-write-active-child": "A snapshot was using the disk at the same time.",
-  "aof-write-alone": "Nothing else of this server was using the disk.",
+  "aof-write-alone":
+    "A write to the append-only file was slow, although no sync or snapshot was running.",
   "aof-fsync-always":
     "Each reply waits for the disk. 'appendfsync everysec' is faster, but may lose a second of writes.",
 };

@@ -77,7 +77,9 @@ function sync(
   // As in Redis. The lines for a monitor would be in the middle of the data.
   if (call.client.isMonitor) return noReply;
   if (call.client.link.carrier !== undefined) {
-    return error("ERR replication is not forwarded. Connect to the usual port of the primary");
+    return error(
+      "ERR replication is not forwarded by the plain port. Connect to the regular client port of the primary",
+    );
   }
   const { cluster } = call.node;
   if (

@@ -31,7 +31,9 @@ function checkFiles({ fileCheck }: ClusterRuntime): ReplyValue {
 
 function differingKeys({ comparison }: ClusterRuntime, call: HostCall): ReplyValue {
   if (!maySeeKeys(call.node.access, call.client, "scan"))
-    return error("NOPERM this needs the permission to run SCAN and to read all keys");
+    return error(
+      "NOPERM CLUSTER VERIFY KEYS needs the permission to run SCAN and to read all keys",
+    );
   return array(
     comparison.core.keys.map(({ database, name }) =>
       array([integer(database), bulk(latin1(name))]),

@@ -31,7 +31,7 @@ export type Gathered =
   | { readonly kind: "error"; readonly text: string };
 
 export const partsTooLarge =
-  "OOM the samples of all shards do not fit into this node's memory. Ask for fewer series, a shorter time or an aggregation";
+  "OOM the samples of all shards do not fit into this node's memory. Ask for fewer series, a shorter time range or an aggregation";
 
 /** The other nodes, for commands that concern them. A cluster registers this with `Execution.routeWith`. */
 export interface Router {

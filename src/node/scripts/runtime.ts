@@ -214,7 +214,7 @@ export class ScriptRuntime {
     if (this.vm.words[LuaWord.InServer] === 1 || !(reason instanceof Error)) throw reason;
     this.isBroken = true;
     if (!(reason instanceof Interruption || reason instanceof LuaOutOfMemory)) {
-      this.host.log(warningLevel, `Lua has failed and is started again: ${reason.message}`);
+      this.host.log(warningLevel, `Lua has failed and will be restarted: ${reason.message}`);
     }
     return reason.message;
   }

@@ -40,7 +40,7 @@ function explainJump(hold: Hold, key: string): string {
     return `${jump} If the server's clock is right and the series has no forecasts, delete the ${samples} ahead of that clock with ${undoCommand(hold, key)}`;
   if (hold.undo < 0n)
     return `${jump} Correct samples may have arrived since, so look for the wrong ones with TS.RANGE ${key} ${hold.jumpFromMs} +`;
-  return `${jump} After a pause, that is in order. Only if a clock was wrong, correct it, and delete everything since the jump (${samples} so far) with TS.DEL ${key} ${hold.undo} +`;
+  return `${jump} That is normal after a pause in the data. Only if a clock was wrong, correct it, and delete everything since the jump (${samples} so far) with TS.DEL ${key} ${hold.undo} +`;
 }
 
 function explanation(hold: Hold, key: string): string {

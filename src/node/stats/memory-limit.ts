@@ -182,12 +182,12 @@ export class MemoryWatch {
     } else if (configured > ceiling.bytes) {
       const advice = ceiling.bound === undefined ? "Use more nodes" : "Raise that limit";
       log.warning(
-        `maxmemory is ${humanBytes(configured)}, but one node can hold at most ${describe(ceiling)}, which is the limit. ` +
+        `maxmemory is ${humanBytes(configured)}, but one node can hold at most ${describe(ceiling)}, so that limit applies. ` +
           `${advice} for more data.`,
       );
     } else if (machine !== undefined && configured > budgetOf(machine)) {
       log.warning(
-        `maxmemory is ${humanBytes(configured)}, but ${describeBound(machine)}. The kernel may end this server ` +
+        `maxmemory is ${humanBytes(configured)}, but ${describeBound(machine)}. The kernel may kill this server ` +
           `before it is full. Without maxmemory it would hold ${humanBytes(machineCeiling.bytes)}.`,
       );
     }
@@ -219,7 +219,7 @@ export class MemoryWatch {
     const { configuration } = this.node;
     const ignoresLimit = isReplica && configuration.get("replica-ignore-maxmemory");
     if (ignoresLimit && this.isMachine(this.ceiling.bound)) {
-      return "this replica still stores what its primary sends, until the kernel ends it";
+      return "this replica still stores what its primary sends, until the kernel kills it";
     }
     const policy = configuration.get("maxmemory-policy");
     return policy === "noeviction" ? "writes are refused" : `keys are evicted (${policy})`;

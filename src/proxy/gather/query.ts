@@ -275,7 +275,10 @@ export class Query {
   }
 
   private onRefusal({ id, slots }: Duty, reply: Reply): void {
-    const what = reply.type === "error" ? `replies: ${reply.text}` : "has another kind of series";
+    const what =
+      reply.type === "error"
+        ? `replies: ${reply.text}`
+        : "has an incompatible time series implementation";
     if (isError(reply, passingError)) this.miss(slotNumbers(slots), this.blame(id, what));
     else this.fail(this.blame(id, what));
   }

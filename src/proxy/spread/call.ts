@@ -133,7 +133,7 @@ export function errorBytes(text: string): Uint8Array {
 }
 
 export function tooLong(bytesMax: number): Uint8Array {
-  return errorBytes(`ERR The reply has more than ${bytesMax} bytes, which is too long to forward`);
+  return errorBytes(`ERR The reply is larger than ${bytesMax} bytes, which is too long to forward`);
 }
 
 export function isErrorBytes(reply: Uint8Array): boolean {

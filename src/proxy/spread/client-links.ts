@@ -101,7 +101,7 @@ export class ClientLinks {
 
   private release(link: OwnerLink): void {
     if (this.written.has(link)) this.forget(link);
-    link.close("the client does not need it");
+    link.close("the client no longer needs the connection");
   }
 
   private forget(link: OwnerLink): void {

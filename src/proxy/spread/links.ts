@@ -158,7 +158,8 @@ export class Links {
       const ageMs = nowMs - link.openedMs;
       if (ageMs > shards.nodeTimeoutMs && !link.isReady) link.close("no reply in time");
       else if (shards.isSilent(link.ownerId)) link.close("the node does not answer");
-      else if (link.orphanBytes() > forwardedOrphanBytesMax) link.close("too many commands wait");
+      else if (link.orphanBytes() > forwardedOrphanBytesMax)
+        link.close("too many commands are waiting for replies");
       else if (sinceMs !== undefined) {
         if (link.wasUsed || !link.isIdle || link.writers > 0) idleSinceMs.set(link, nowMs);
         else if (nowMs - sinceMs > sharedLinkIdleMs) link.close("not needed");

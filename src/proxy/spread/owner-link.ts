@@ -298,7 +298,8 @@ export class OwnerLink {
     this.piecesBytes += piece.length;
     // Short replies are always kept, so that refusals and the replies before a call's own are seen.
     if (this.piecesBytes <= forwardedBatchBytes) pieces?.push(piece.slice());
-    else if (first === undefined || !this.isReady) this.close("the greeting is too long");
+    else if (first === undefined || !this.isReady)
+      this.close("the reply to the handshake is too long");
     else if (pieces !== undefined && first.caller.admits(first.call, this.piecesBytes))
       pieces.push(piece.slice());
     else this.pieces = undefined;
@@ -327,7 +328,7 @@ export class OwnerLink {
     }
     if (bytes[start] === ReplyMark.Push && latin1Part(bytes, start, end) === recallNotice) {
       this.isRecalled = true;
-      this.close("its paused commands were taken back");
+      this.close("the connection was closed to withdraw its paused commands");
       return;
     }
     const { first: entry, leadingError, isMultiRefused } = this;

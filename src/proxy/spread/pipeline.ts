@@ -298,7 +298,8 @@ export class Pipeline implements Caller {
     // The write may have run. A read that keeps losing its link may be what ends the link.
     if ((wasSent && call.writes) || call.losses >= forwardLossesMax) this.abandon(call);
     else if (link.isRecalled && call.writes && this.hasLeft) this.abandon(call);
-    else if (call.slot < 0) this.failUnreached(call, `ERR The node is gone: ${link.loss}`);
+    else if (call.slot < 0)
+      this.failUnreached(call, `ERR The connection to the node was lost: ${link.loss}`);
     // A pause may last longer than the patience with a failed owner.
     else if (link.isRecalled) this.repeat(call);
     else this.retry(call, link, link.loss ?? "");
@@ -339,7 +340,8 @@ export class Pipeline implements Caller {
   private deliver(): void {
     for (let call = this.calls[this.head]; call !== undefined; call = this.calls[this.head]) {
       const { reply, state } = call;
-      if (state === CallState.Fatal) this.client.giveUp("a forwarded command has no reply");
+      if (state === CallState.Fatal)
+        this.client.giveUp("no correct reply can be given for a forwarded command");
       if (reply === undefined) return;
       this.heldBytes -= reply.length;
       this.shift(call);
@@ -428,7 +430,7 @@ export class Pipeline implements Caller {
     if (link !== undefined) this.send(call, link);
     else {
       call.redirect = undefined;
-      this.retry(call, undefined, "no node that has it can be reached");
+      this.retry(call, undefined, "its owner cannot be reached");
       this.node.system.soon(() => this.settle());
     }
   }

@@ -128,7 +128,7 @@ async function walk(asker: Asker, cursor: Cursor, texts: readonly string[]): Pro
   let before = cursor.isAtTarget ? await ask() : undefined;
   if (typeof before === "string") return before;
   const link = asker.links.to(before?.target ?? owner, false);
-  if (link === undefined) return "no node that has it can be reached";
+  if (link === undefined) return "its owner cannot be reached";
   const server = await serverOf(asker, link);
   if (typeof server === "string") return server;
   const { form, runId } = server;
@@ -162,7 +162,7 @@ async function walk(asker: Asker, cursor: Cursor, texts: readonly string[]): Pro
 }
 
 const unknownCursor = errorBytes(
-  "ERR SCAN must ask the nodes for their kind. Allow INFO for this user, or set masteruser and masterauth.",
+  "ERR SCAN must ask the nodes which server software they run. Allow INFO for this user, or set masteruser and masterauth.",
 );
 const clusterNodes = ["CLUSTER", "NODES"];
 

@@ -142,7 +142,7 @@ async function keys(asker: Asker, words: Words): Promise<Uint8Array> {
     const reply = await asker.ask(call);
     if (call.isTooLong) {
       return errorBytes(
-        `ERR The matching keys have more than ${spannedKeysBytesMax} bytes. Use SCAN.`,
+        `ERR The names of the matching keys add up to more than ${spannedKeysBytesMax} bytes. Use SCAN.`,
       );
     }
     if (isErrorBytes(reply)) return reply;

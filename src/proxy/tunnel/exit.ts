@@ -128,9 +128,9 @@ export class TunnelExit extends Wire<ExitLane> implements ExitWire {
       this.lanes.get(id)?.onPeerDone();
       return undefined;
     }
-    if (this.lanes.has(id)) return `a second client with the ID ${id}`;
+    if (this.lanes.has(id)) return `the other node opened a second client with the ID ${id}`;
     const opening = decodeOpening(bytes.subarray(offset, offset + value));
-    if (opening === undefined) return "an invalid description of a client";
+    if (opening === undefined) return "received an invalid description of a client";
     const lane = new ExitLane(id, this, opening);
     this.lanes.set(id, lane);
     const refusal = this.admit(lane, opening);

@@ -143,12 +143,15 @@ export class FrameReader extends FrameBuffer {
 }
 
 function headerFault(type: FrameType, id: number, value: number): string | undefined {
-  if (type < FrameType.Open || type > FrameType.Pong) return `a frame of the unknown type ${type}`;
+  if (type < FrameType.Open || type > FrameType.Pong)
+    return `received a frame of the unknown type ${type}`;
   const isIdValid = type >= FrameType.Ping ? id === noId : id > noId && id <= idMax;
-  if (!isIdValid) return `a frame with the ID ${id >>> 0}`;
+  if (!isIdValid) return `received a frame with the invalid client ID ${id >>> 0}`;
   const valueMax = type === FrameType.Credit ? windowBytes : payloadBytesMax;
   const isValueValid = type > FrameType.Credit ? value === 0 : value > 0 && value <= valueMax;
-  return isValueValid ? undefined : `a frame of type ${type} with the value ${value}`;
+  return isValueValid
+    ? undefined
+    : `received a frame of type ${type} with the invalid value ${value}`;
 }
 
 function frameBytes(bytes: Uint8Array, at: number): number {

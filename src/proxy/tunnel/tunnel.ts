@@ -177,7 +177,7 @@ export class Tunnel extends Wire<EntryLane> {
   }
 
   protected onEntryFrame(): string {
-    return "a frame that only an entry node may send";
+    return "the primary sent a frame that only the forwarding node may send";
   }
 
   protected onClosed(reason: string | undefined): void {

@@ -128,7 +128,8 @@ export abstract class Wire<L extends Lane> implements LaneWire {
     if (this.queued.size > 0) this.serveQueued();
     if (this.isClosed || this.writer.length === 0) return;
     this.transmit();
-    if (this.unsentBytes > tunnelUnsentBytesMax) this.end("the other node does not read");
+    if (this.unsentBytes > tunnelUnsentBytesMax)
+      this.end("the other node is not reading from the tunnel");
   }
 
   /** A lane that has more to send goes to the end of the queue. */
@@ -167,9 +168,13 @@ export abstract class Wire<L extends Lane> implements LaneWire {
     const lane = this.lanes.get(id);
     switch (type) {
       case FrameType.Data:
-        return lane?.takeData(bytes, offset, value) === false ? "data without credit" : undefined;
+        return lane?.takeData(bytes, offset, value) === false
+          ? "the other node sent more data than flow control allows"
+          : undefined;
       case FrameType.Credit:
-        return lane?.takeCredit(value) === false ? "credit for data that was not sent" : undefined;
+        return lane?.takeCredit(value) === false
+          ? "the other node acknowledged data that was not sent"
+          : undefined;
       case FrameType.Open:
       case FrameType.PeerDone:
         return this.onEntryFrame();

@@ -47,7 +47,7 @@ export async function nodesSeenBy(member: ClusterMember): Promise<string[]> {
 }
 
 export function refusalsLoggedBy(member: ClusterMember): string[] {
-  return member.log.match(/No link of the cluster bus with .*/g) ?? [];
+  return member.log.match(/Cannot establish a cluster bus link with .*/g) ?? [];
 }
 
 export function expectNoFailover({ members }: TestCluster): void {

@@ -100,7 +100,7 @@ test("subscribers that do not read are closed before they fill a small machine",
   const growth = watchPeak(server.pid);
   for (let count = 0; count < 2500; count++)
     await admin.must("PUBLISH", "news", Buffer.alloc(10_000));
-  await server.untilLogged("Closing the client that holds most");
+  await server.untilLogged("Closing the client with the largest buffers");
   expect(growth()).toBeLessThan(130);
 });
 

@@ -62,7 +62,7 @@ test("a search shows a user only the series that the user may read", async () =>
   const payload = signed(seriesValue({ key: "written", source: "theirs" }));
   await client.must("AUTH", "u", "x");
   expect(String(await client.call("RESTORE", "written", 0, payload, "REPLACE"))).toContain(
-    "that the rules of this series name",
+    "that are linked to this time series by compaction rules",
   );
   expect(await client.must("TS.QUERYINDEX", "a=b")).toEqual(["mine", "other"]);
   expect(await client.must(...words("TS.MGET FILTER a=b"))).toEqual([["mine", [], [1, "1"]]]);

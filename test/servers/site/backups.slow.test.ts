@@ -75,7 +75,7 @@ for (const kind of orSoak(["MinIO"], ["MinIO", "a folder"])) {
         `backup-key-file ${rig.path("backup.key")}`,
       ];
       await apply(site, `backup-target ${target}`, "backup-interval 1s", "backup-keep 2", ...files);
-      await untilStatus(site, /number (?:[3-9]|\d\d) has the data/);
+      await untilStatus(site, /number (?:[3-9]|\d\d) holds the data/);
       isLoaded = false;
       await load;
       const shown = [
@@ -125,7 +125,7 @@ test(
     const target = rig.path("usb");
     mkdirSync(target);
     await apply(site, `backup-target ${target}`, "backup-interval 1s");
-    await untilStatus(site, /number 1 has the data/);
+    await untilStatus(site, /number 1 holds the data/);
     await site.untilHealthy();
     renameSync(target, rig.path("unplugged"));
     await untilStatus(

@@ -132,7 +132,7 @@ describe("the end", () => {
     for (const name of "AB") ask(name);
     expect(seen).toEqual([]);
     ask("C");
-    const text = "overflow: more than 2 requests wait for replies";
+    const text = "overflow: more than 2 requests are waiting for replies";
     expect(seen).toEqual(["A", "B", "C", "loss"].map((name) => `${name} ${text}`));
   });
 
@@ -142,7 +142,7 @@ describe("the end", () => {
     link.write(latin1("more than five"));
     socket.unsentBytes = 6;
     ask("A");
-    const text = "overflow: more than 5 bytes wait to be sent";
+    const text = "overflow: more than 5 bytes are waiting to be sent";
     expect(seen).toEqual([`A ${text}`, `loss ${text}`]);
     expect(socket.sent).toBe("more than five");
   });

@@ -12,7 +12,7 @@ async function crash(input: string | undefined, options: ServerOptions = {}): Pr
     else (await server.connect()).send(input);
     expect(await server.process.exited).not.toBe(0);
     await server.untilLogged("BUG REPORT END");
-    expect(server.log).not.toContain("This part has failed");
+    expect(server.log).not.toContain("This section of the report could not be produced");
     return server.log;
   } finally {
     await server.stop();

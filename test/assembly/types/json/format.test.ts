@@ -42,7 +42,10 @@ testEngines("FORMAT in RESP3 gives replies of the values' types", (session) => {
     ["GET k FORMAT STRINGS", "-ERR wrong reply format"],
     ["GET none FORMAT EXPAND", "_"],
     ["ARRPOP k FORMAT STRING $.a", "-ERR wrong reply format"],
-    ["ARRPOP k FORMAT EXPAND .a", "-ERR an old path works only with FORMAT STRINGS"],
+    [
+      "ARRPOP k FORMAT EXPAND .a",
+      "-ERR a legacy path (one that does not start with $) works only with FORMAT STRINGS",
+    ],
     ["ARRPOP k FORMAT EXPAND $.a", "*1 %1 $1 b #f"],
     ["ARRPOP k FORMAT EXPAND1 $.a 0", "*1 :1"],
     ["ARRPOP k FORMAT STRINGS $.a 0", "*1 $3 0.5"],

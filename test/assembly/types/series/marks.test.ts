@@ -77,7 +77,7 @@ describe("the commands", () => {
   });
 
   const invalid = tsdb(
-    "a mark's name has 1 to 64 bytes and its note up to 160, all of A-Z a-z 0-9 _ . : -",
+    "a mark's name must be 1 to 64 bytes long and its note at most 160, using only A-Z a-z 0-9 _ . : -",
   );
   const wrongType = err("WRONGTYPE Operation against a key holding the wrong kind of value");
   testSteps("wrong arguments name their cause", [

@@ -122,7 +122,7 @@ test("atoll status shows an uplink and hidden samples, and does not fail for the
   const report = "UPLINK REPORT state offline reason refused keys 2 lost 5".split(" ");
   await outputOf([...atollCommand(), "cli", "-e", "-p", `${port}`, ...report]);
   expect(await outputOf(command("status"))).toMatch(
-    /^Uplink: offline for .*: refused; 2 keys; 5 lost unsent\.$/m,
+    /^Uplink: offline for .*: refused; 2 keys; 5 lost before being sent\.$/m,
   );
   for (const line of ["TS.ADD k 1 1", "TS.ADD k 99 1", "TS.ALTER k RETENTION 5"])
     await outputOf([...atollCommand(), "cli", "-c", "-e", "-p", `${port}`, ...line.split(" ")]);

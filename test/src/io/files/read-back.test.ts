@@ -56,7 +56,7 @@ test.skipIf(!isExt4 || attempt(diskBytes) === undefined)(
 test.each([
   ["is missing", () => rmSync(path)],
   ["is cut short", () => writeFileSync(path, content.subarray(0, -1))],
-  ["is longer than it was written", () => appendFileSync(path, "\n")],
+  ["is longer than when it was written", () => appendFileSync(path, "\n")],
   [
     "does not match its checksum",
     () => writeFileSync(path, Buffer.from(content).fill(0, 5_000_000)),

@@ -88,7 +88,7 @@ test("without maxmemory the limit follows the machine, and maxmemory replaces it
     expect(engine.ceiling).toEqual([0, 0]);
   }
   expect(lines).toEqual([
-    expect.stringMatching(/^maxmemory is 500.00M, .* The kernel may end this/),
+    expect.stringMatching(/^maxmemory is 500.00M, .* The kernel may kill this/),
   ]);
 });
 

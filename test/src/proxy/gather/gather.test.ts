@@ -117,8 +117,8 @@ describe("coverage", () => {
 
   test.each(
     firstOf(1, [
-      [["*0\r\n"], "has another kind of series"],
-      [[part().replace(":1", ":2")], "has another kind of series"],
+      [["*0\r\n"], "has an incompatible time series implementation"],
+      [[part().replace(":1", ":2")], "has an incompatible time series implementation"],
       [["-NOPERM no\r\n"], "replies: NOPERM no"],
       [[unknown, "-ERR wrong number of arguments\r\n"], "replies: ERR unknown command 'TS'"],
       [[unknown, unknown, "-NOPERM no\r\n"], "replies: NOPERM no"],

@@ -37,7 +37,7 @@ test("KEYS ends with an error at its bound, and the link stays usable", async ()
   await rig.settle();
   await rig.answer("B", ":1\r\n");
   expect(client.say()).toMatch(
-    /^-ERR The matching keys have more than \d+ bytes. Use SCAN.\r\n:1\r\n$/,
+    /^-ERR The names of the matching keys add up to more than \d+ bytes. Use SCAN.\r\n:1\r\n$/,
   );
 });
 

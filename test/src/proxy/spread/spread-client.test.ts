@@ -43,7 +43,7 @@ test("client-output-buffer-limit bounds a reply before it is whole, and all that
   rig.admin('CONFIG SET client-output-buffer-limit "normal 60000 0 0"');
   await rig.say(client, "GET a", "GET a");
   await rig.answer("A", bulkOf(value + value));
-  expect(client.say()).toStartWith("-ERR The reply has more than 60000 bytes");
+  expect(client.say()).toStartWith("-ERR The reply is larger than 60000 bytes");
   client.pendingBytes = 60_000;
   await rig.answer("A", ":1\r\n");
   expect(client.isClosed).toBe(true);

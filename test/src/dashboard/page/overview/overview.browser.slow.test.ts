@@ -248,7 +248,7 @@ describeWithBrowser("the overview", () => {
       waitUs: 2400,
     };
     fleet = changed(fleet, { ...fleet.nodes.map(() => ({ facts: { keeper, durable } })) });
-    await tab.untilText(`number 7 has the data of 2 d 2 h ago; ${backup.note}`);
+    await tab.untilText(`number 7 holds the data as of 2 d 2 h ago; ${backup.note}`);
     await tab.untilText("2.4 ms");
     await tab.expectSound("site-backups");
 
@@ -272,7 +272,7 @@ describeWithBrowser("the overview", () => {
     const standing = standingOf("offline", { ...figures, reason: "<b>centre</b>: refused" });
     await client.must("UPLINK", "REPORT", ...wordsOfUplink(standing));
     await tab.untilText(
-      ": <b>centre</b>: refused; 2 keys; 70 waiting, 1 d 1 h behind; 5 lost unsent",
+      ": <b>centre</b>: refused; 2 keys; 70 waiting, 1 d 1 h behind; 5 lost before being sent",
     );
     expect(await line.innerText()).toMatch(/Offline\s+for 2 h/);
     expect(await sentence.innerText()).toBe(before);
