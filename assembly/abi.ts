@@ -1,7 +1,7 @@
 /**
- * The interface between engine and host. It holds integers only, and is valid as TypeScript and as AssemblyScript. Both
- * sides import this file, `command-ids.ts` and `settings.ts`; they share nothing else. `docs/contributing/engine.md` describes the
- * course of a call.
+ * The interface between the engine (WebAssembly) and the host (TypeScript). It contains only integer constants, so it
+ * is valid both as TypeScript and as AssemblyScript. Both sides import this file, `command-ids.ts` and `settings.ts`;
+ * they share nothing else. `docs/contributing/engine.md` describes how a call into the engine proceeds.
  */
 
 /** Results of `execute` and `resume`: what the host must do before it calls `resume`. */

@@ -1,4 +1,7 @@
-/** The engine's copy of the command table. The host fills it at the start. Names are found in any case. */
+/**
+ * The engine's copy of the command table, which the host fills at startup. Command names are looked up
+ * case-insensitively.
+ */
 
 import { lower } from "./base/bytes";
 import { ensureReplySpace, replyAt, setReplyAt } from "./base/frame";

@@ -1,4 +1,7 @@
-/** Functions that the host calls for other purposes than running commands: start, clients, slots, expiry, counters. */
+/**
+ * Engine functions that the host calls for purposes other than running commands: initialization, managing clients and
+ * slots, expiry, and reading counters.
+ */
 
 import { ClientFlag, Notify, Stat } from "./abi";
 import { BUCKET } from "./base/bucket";

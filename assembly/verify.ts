@@ -1,4 +1,7 @@
-/** Exports of the two test builds: single data structures, and checks of their invariants. */
+/**
+ * Additional exports of the two test builds of the engine. They let tests use individual data structures directly and
+ * check their invariants.
+ */
 
 import { Dict } from "./structures/dict/layout";
 import { TreeCursor } from "./structures/id-tree/id-tree";

@@ -1,4 +1,7 @@
-/** Finds the commit that the sources are from. The executable shows it, and the names of release files have it. */
+/**
+ * Finds the Git commit of the sources being built. The executable reports it, and it appears in the names of release
+ * files.
+ */
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { root } from "./tools.ts";

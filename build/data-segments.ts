@@ -1,6 +1,7 @@
 /**
- * Joins the data segments of a module that lie close together. The compiler ends a segment at each short run of zeros, which
- * gives the engine thousands. The runtime keeps a record of each for as long as the server runs.
+ * Merges neighbouring data segments of a WebAssembly module to save memory. The compiler ends a segment at every short
+ * run of zeros, which leaves the engine with thousands of them, and the runtime keeps a record of each for as long as
+ * the server runs.
  */
 import { headerBytes, signed, sizedAt, unsigned, unsignedAt, withSize } from "./wasm-bytes.ts";
 

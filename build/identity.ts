@@ -1,4 +1,7 @@
-/** What the executable says about itself: its commit, and the notices of its parts. */
+/**
+ * Prepares the metadata that is embedded in the executable: its commit, and the license notices of the bundled
+ * software.
+ */
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { commitName, findCommit } from "./commit.ts";

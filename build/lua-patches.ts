@@ -1,7 +1,7 @@
 /**
- * Makes the packaged Lua 5.1.5 behave as the one in Redis, which has corrections and is compiled for 64 bits with
- * another C library. Each patch replaces a few instructions of one function; `wasm-dis` shows the functions by the
- * numbers used here. The encoding is that of the WebAssembly specification, "Binary Format".
+ * Patches the packaged Lua 5.1.5 to behave like the Lua in Redis, which has additional bug fixes and is compiled for 64
+ * bits with a different C library. Each patch replaces a few instructions of one function; `wasm-dis` lists the
+ * functions under the numbers used here. The encoding follows "Binary Format" in the WebAssembly specification.
  */
 import { headerBytes, signed, sizedAt, unsigned, unsignedAt, withSize } from "./wasm-bytes.ts";
 

@@ -1,6 +1,6 @@
 /**
- * What npm's script `prepare` has to know. The package that npm makes holds the built executable and no sources, so
- * installing it needs no scripts, and running it needs no Node.js.
+ * Helpers for npm's `prepare` script. The npm package contains the built executable and no sources, so installing it
+ * runs no scripts, and running it does not need Node.js.
  */
 import { lstatSync, mkdirSync, realpathSync, unlinkSync } from "node:fs";
 import { join } from "node:path";

@@ -1,7 +1,10 @@
 const HEAD_LINES = 45;
 const TAIL_LINES = 15;
 
-/** Shortens the output of a failed test. Its cause begins the error, logs follow, and the stack and the name are last. */
+/**
+ * Shortens the output of a failed test. It keeps the start of the error, which gives the cause, and the end, which
+ * gives the stack and the test's name. The logs in between are dropped.
+ */
 export function shortReason(lines: readonly string[]): string {
   const errorAt = lines.findIndex((line) => /^\w*error:/i.test(line));
   const left = lines.length - errorAt - HEAD_LINES - TAIL_LINES;

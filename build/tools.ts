@@ -1,9 +1,10 @@
+/** Runs external programs for the build scripts. */
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 
 export const root = dirname(dirname(fileURLToPath(import.meta.url)));
 
-/** Runs a JavaScript program of an installed package in Node.js, as `runProgram` does. */
+/** Runs an installed package's command-line program with Node.js. The result and errors are as for `runProgram`. */
 export function runTool(name: string, binary: string, ...args: string[]): Promise<string> {
   return runProgram(["node", join(root, "node_modules", name, "bin", binary), ...args]);
 }

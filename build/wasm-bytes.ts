@@ -1,4 +1,4 @@
-/** Pieces of the binary format of WebAssembly, for the steps of the build that change a module. */
+/** Helpers for the WebAssembly binary format, used by the build steps that modify a compiled module. */
 
 /** What precedes the first section. */
 export const headerBytes = 8;

@@ -1,6 +1,7 @@
 /**
- * The bucket that both kinds of hash tables use: those of keys (`keyspace/slot-table.ts`) and those in values
- * (`structures/dict/`). It is one cache line with 12 places, which one SIMD comparison searches.
+ * The hash bucket shared by the keyspace's hash tables (`keyspace/slot-table.ts`) and the hash tables inside values
+ * (`structures/dict/`). A bucket is one cache line with room for 12 entries, and is searched with a single SIMD
+ * comparison.
  *
  *   +0 12 x u8 tag (0: free; otherwise the highest bit is set)   +14 u8 overflow   +16 12 x u32 address
  *

@@ -1,9 +1,10 @@
 /**
- * The limits that follow from the machine's memory; the host computes them. The ceiling for data acts like `maxmemory`.
- * The budget is higher, and no allocation exceeds it, so a single large command cannot make the kernel end the process.
+ * Two memory limits that the host derives from the machine's memory. The ceiling limits the data, and acts like
+ * `maxmemory`. The budget is a higher, hard limit that no allocation may exceed, so that a single large command cannot
+ * make the kernel kill the process.
  *
- * Data that exists already must fit: there is no budget while a file is loaded or a primary is followed, and afterwards
- * it is raised as far as that data needs.
+ * Existing data must always fit. The budget is therefore suspended while the engine loads a file or applies a primary's
+ * writes, and is afterwards raised as far as that data requires.
  */
 import { Stat } from "../abi";
 import { budgetMemory } from "./pages";

@@ -1,6 +1,7 @@
 /**
- * The memory regions that one call uses: arguments, replies, journal, key events, output. `abi.ts` names the words of
- * the frame; `publishFrame` fills them before control returns to the host.
+ * The memory regions used during one call into the engine: arguments, replies, journal, key events and output. The
+ * frame is the array of words from which the host reads the results of the call. `abi.ts` names these words, and
+ * `publishFrame` fills them in before control returns to the host.
  */
 import { Client, ClientFlag, Frame, Region } from "../abi";
 import { Gate, Setting } from "../settings";

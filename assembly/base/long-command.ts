@@ -1,6 +1,6 @@
 /**
- * A command that takes several slices. It keeps its state, and runs again from its beginning in each slice; other clients
- * run in between.
+ * Support for a command whose work is spread over several time slices, with other clients running in between. In each
+ * slice the command is invoked again from the top, and continues from the state that it has saved.
  */
 export class LongCommand {
   /** Set by a command that is not complete. */

@@ -1,8 +1,8 @@
 /**
- * Memory that clients hold for commands that have not run yet: query buffers, large arguments, queues of MULTI. Bytes
- * that have arrived are counted, and all clients together may hold a quarter of the memory, or half of a budget
- * that is lower. When a request exceeds that, the client that holds most is closed. So no client can block the others
- * by sending half a command.
+ * Limits the memory that clients hold for commands that have not run yet: query buffers, large arguments and MULTI
+ * queues. Only bytes that have actually arrived are counted. All clients together may hold a quarter of the memory, or
+ * half of the memory budget if that is lower. When a request exceeds this limit, the client that holds the most is
+ * disconnected, so no client can block the others by sending half a command.
  */
 import { ClientFlag, Stat, Yield } from "../abi";
 import { ClientState } from "./client";

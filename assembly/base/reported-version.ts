@@ -1,4 +1,7 @@
-/** Old commands behave as in the version of Redis that the node reports. The host's twin is `src/config/reported-version.ts`. */
+/**
+ * Lets commands whose behaviour differs between Redis versions follow the version that this node reports to clients.
+ * The host's counterpart is `src/config/reported-version.ts`.
+ */
 import { ClientFlag } from "../abi";
 import { Redis, Setting } from "../settings";
 import { clientFlags, Settings } from "./frame";

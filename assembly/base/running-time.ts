@@ -1,4 +1,7 @@
-/** How long the process has been running, and since when the wall clock has kept pace. The host's cron reports both clocks. */
+/**
+ * Tracks how long the process has been running, and detects jumps of the wall clock by comparing it with that running
+ * time. The host's cron supplies both readings.
+ */
 import { now } from "./frame";
 
 /** A smaller difference between two clocks does not count as a jump. */

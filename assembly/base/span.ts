@@ -1,6 +1,6 @@
 /**
- * Loops over long strings, for the bitmap commands and XXH3. As in `vector.ts`, each has a scalar twin with the same
- * result.
+ * SIMD loops over long strings, used by the bitmap commands and XXH3. As in `vector.ts`, each loop has a scalar
+ * fallback that gives the same result.
  */
 
 function productOfHalves(word: u64): u64 {

@@ -1,9 +1,11 @@
 /**
- * Decides when the engine yields `Slice`, so that the host can provide a new time, and let other clients run.
+ * Decides when the engine returns to the host with `Yield.Slice`, so that the host can update the engine's cached time
+ * and let other clients run.
  *
- * A command's time must not be older than about a millisecond, or a lock would expire early. But reading the clock costs
- * half as much as a GET. So it is read only after work that may have taken long: an expensive command, a transaction, some
- * dozen arguments, or many bytes that were replied, allocated or freed. The bytes show cheap commands that met large data.
+ * The time that a command sees must not be more than about a millisecond old, or a lock would expire early. But reading
+ * the clock costs half as much as a GET, so it is read only after work that may have been slow: an expensive command, a
+ * transaction, a few dozen arguments, or many bytes replied, allocated or freed. Counting bytes catches commands that
+ * are normally cheap but have hit a large value.
  */
 import { Region } from "../abi";
 import { wallMs } from "./clock";

@@ -1,6 +1,7 @@
 /**
- * Operations on 16 bytes at once. The runtime has no SIMD instructions on x64 without AVX, so each operation has a scalar
- * twin with the same result. Only this file, `span.ts` and `types/hyperloglog/dense.ts` may use `v128`.
+ * SIMD operations on 16 bytes at once. The runtime has no SIMD instructions on x64 without AVX, so each operation has a
+ * scalar fallback that gives the same result. Only this file, `span.ts` and `types/hyperloglog/dense.ts` may use
+ * `v128`.
  */
 
 const LOW_BITS: u64 = 0x0101010101010101;

@@ -1,4 +1,7 @@
-/** The host's views of the memory: see `src/engine/memory.ts`. The file's name is that of the module. */
+/**
+ * Declares the host function that refreshes the host's typed-array views of the engine's memory: see
+ * `src/engine/memory.ts`. The file name is the name of the WebAssembly import module.
+ */
 
 /** Must be called right after the memory has grown. */
 export declare function renew(): void;

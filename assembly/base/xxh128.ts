@@ -1,4 +1,7 @@
-/** XXH3 with 128 bits, for inputs of at least 4 bytes. It shares its parts and its source with xxh3.ts. */
+/**
+ * The 128-bit variant of the XXH3 hash, for inputs of at least 4 bytes. It reuses the helpers of xxh3.ts and follows
+ * the specification cited there.
+ */
 import {
   avalanche,
   hashLong,

@@ -1,7 +1,8 @@
 /**
- * The form of a snapshot with which nodes compare their data. It depends only on what clients have written, and not on
- * encodings, the order of tables, access times or the node's clock. Nodes of different releases compare their digests, so
- * a change of any hash in this folder needs a new capability in `src/replication/comparison/messages.ts`.
+ * Computes the digest with which nodes compare their data, as one of the output formats of a snapshot. The digest
+ * depends only on what clients have written, not on encodings, hash table order, access times or the node's clock.
+ * Nodes of different releases compare their digests, so changing any hash in this folder requires a new capability in
+ * `src/replication/comparison/messages.ts`.
  *
  * Each key belongs to a bucket, by the hash of its name. A bucket has the sum of the hashes of its keys and values.
  *

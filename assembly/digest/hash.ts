@@ -1,4 +1,7 @@
-/** The hash functions of the digest, and the count of their work, which ends a step. */
+/**
+ * The hash functions for the data digest. They also count the work that they do, so that a snapshot step can stop when
+ * it reaches its limit.
+ */
 import { avalanche, PRIME64_1, PRIME64_2, xxh3 } from "../base/xxh3";
 import { StepLimits } from "../rdb/save-cursor";
 import { LpElement, lpRead } from "../structures/listpack-element";

@@ -1,4 +1,7 @@
-/** Digests a time series. Samples beyond the retention are left out, because each node frees them in chunks of its own. */
+/**
+ * Computes the digest of a time series. Samples older than the retention period are left out, because they are freed in
+ * whole chunks, and chunk boundaries differ between nodes.
+ */
 import { SaveCursor } from "../rdb/save-cursor";
 import { visibleFrom } from "../structures/series/change";
 import { SAMPLE, Sample } from "../structures/series/chunk";

@@ -1,4 +1,4 @@
-/** The checks of a command before it runs, and which slot it belongs to. */
+/** The checks that a command must pass before it runs, including finding the hash slot of its keys. */
 
 import { ClientFlag, CommandStat, EvictionResult, Frame, RedirectKind, SlotState } from "../abi";
 import { compareBytes } from "../base/bytes";

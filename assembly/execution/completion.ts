@@ -1,4 +1,7 @@
-/** After a command: counting it, dropping replies that are not wanted, freeing its arguments. */
+/**
+ * The bookkeeping after each command: updates statistics, discards replies that the client does not want, and frees the
+ * arguments.
+ */
 
 import { ClientFlag, CommandStat, replyTooLarge, Stat } from "../abi";
 import { ClientState } from "../base/client";

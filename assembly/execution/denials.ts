@@ -1,4 +1,7 @@
-/** What happens when ACL rules refuse a command: the error in the words of the reported version (for databases: Valkey 9.1), and a record for ACL LOG. */
+/**
+ * Handles a command that ACL rules deny: writes the error reply and a record for ACL LOG. The error is worded as in the
+ * Redis version that the node reports, or as in Valkey 9.1 if access to a database is denied.
+ */
 import { ClientFlag, Denial, DenialContext, Region } from "../abi";
 import { Arg, clientFlags } from "../base/frame";
 import { reportsAtLeast } from "../base/reported-version";

@@ -1,6 +1,7 @@
 /**
- * Records commands for clients in MONITOR mode, as key events. Only while `Gate.Monitored` is set; the host records its
- * own commands itself, except those of scripts.
+ * Records executed commands as key events, from which the host feeds clients in MONITOR mode. This happens only while
+ * `Gate.Monitored` is set. Commands that run in the host are recorded by the host itself, unless a script has called
+ * them.
  */
 import { ClientFlag, KeyEvent } from "../abi";
 import { copyBytes } from "../base/bytes";

@@ -1,4 +1,7 @@
-/** A short way through a pipeline of equal host commands, such as PUBLISH: no lookup, no checks and no new time. */
+/**
+ * A fast path for a pipeline that repeats the same host command, such as PUBLISH. It skips the command lookup, the
+ * checks and the clock update.
+ */
 
 import { ClientFlag } from "../abi";
 import { ClientState } from "../base/client";

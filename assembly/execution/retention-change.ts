@@ -1,4 +1,7 @@
-/** Recognises the forms of TS.ALTER that bring hidden samples back or free them. A full server needs these most. */
+/**
+ * Recognises the forms of TS.ALTER that restore or free hidden time series samples. They are treated specially because
+ * they are needed most when the server is out of memory.
+ */
 import { Arg, argc } from "../base/frame";
 import { Command, CommandFlag } from "../command-ids";
 import { CommandRow } from "../command-table";

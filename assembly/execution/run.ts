@@ -1,7 +1,7 @@
 /**
- * Finds the function that runs a command. Types with many commands have a switch in their own file. When a command has
- * a row but no function, these switches reach `unreachable`. `test/src/commands/commands.test.ts` runs every command
- * to exclude that.
+ * Dispatches a command to the function that implements it. Data types with many commands have a switch in their own
+ * file. If a command is in the command table but has no function, these switches reach `unreachable`;
+ * `test/src/commands/commands.test.ts` runs every command to rule that out.
  */
 
 import { ClientFlag, Permit } from "../abi";

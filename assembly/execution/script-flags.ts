@@ -1,6 +1,7 @@
 /**
- * A script that declares flags is checked like a command with these flags: one that does not write runs during a pause
- * and on replicas. The checks come before the host sees the command, so the engine keeps a copy of the declarations.
+ * Stores the flags that scripts declare, so that a script is checked like a command with those flags. For example, a
+ * read-only script may run during a write pause and on replicas. The engine needs its own copy because the checks run
+ * before the host sees the command.
  */
 import { ScriptFlag } from "../abi";
 import { copyBytes, equalsWord } from "../base/bytes";

@@ -1,4 +1,4 @@
-/** Notes the keys that a command has used: for CLIENT TRACKING, and samples of them for HOTKEYS. */
+/** Records the keys that a command has accessed for CLIENT TRACKING, and samples them for HOTKEYS. */
 import { ClientFlag, KeyEvent } from "../abi";
 import { ClientState } from "../base/client";
 import { Arg, client, clientFlags, sampledPercent } from "../base/frame";

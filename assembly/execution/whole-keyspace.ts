@@ -1,4 +1,7 @@
-/** Commands that reach keys without naming them. A script of a plain client must not take one shard's answer for the whole. */
+/**
+ * Identifies commands that operate on the whole keyspace rather than on named keys. They are refused in a script
+ * forwarded for a plain (cluster-unaware) client, which would mistake one shard's answer for that of the whole cluster.
+ */
 import { Arg, argc } from "../base/frame";
 import { Command } from "../command-ids";
 import { CommandRow } from "../command-table";

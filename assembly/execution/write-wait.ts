@@ -1,7 +1,9 @@
 /**
- * Finds writes that must wait. `checks.ts` asks for each write, and the call then returns `Yield.Paused`.
+ * Decides whether a write must be delayed. `checks.ts` calls this for every write, and the engine returns
+ * `Yield.Paused` if the write has to wait. There are two reasons:
  *
- *   - A large value that a snapshot has not saved completely must not change, because the file must have the data of one
+ *   - A large value that a snapshot has not saved completely must not change, because the file must have the data of
+ *     one
  *     moment. The snapshot saves that value next, and `src/node/persistence/snapshots.ts` lets the client continue. The
  *     removal of whole keys does not wait: the snapshot keeps removed values until they are saved.
  *   - A key that MIGRATE is sending must not change. `src/node/commands/migrate.ts` lets the client continue.

@@ -1,6 +1,6 @@
 /**
- * A second set of databases: a data set that is being loaded while the old one is in use. No command sees it before it
- * takes the place of the old one.
+ * A second set of databases, into which a new data set is loaded while the old one is still being served. Commands
+ * cannot see the new data until it replaces the old.
  */
 import { alloc, free } from "../base/memory";
 import { signalDatabase } from "./blocking";

@@ -1,7 +1,7 @@
 /**
- * Positions of active expiry in a slot: one walk for keys, and one for hash fields. A walk visits bucket by bucket, and
- * may take several slices. It finds the earliest expiry time among the entries that it has visited and those written
- * since it began. It starts again when the table is resized in one step.
+ * The cursors of active expiry within a slot: one scan ("walk") for keys and one for hash fields. A scan goes bucket by
+ * bucket and may span several time slices. It also finds the earliest expiry time among the entries that it has
+ * examined and those written since it began. It restarts if the table is resized in a single step.
  */
 
 /** 24 bytes. */

@@ -1,7 +1,8 @@
 /**
- * Slots whose keys are copies of another node's, mostly because it is still sending them (`CLUSTER MIGRATESLOTS`). KEYS,
- * SCAN, RANDOMKEY, DBSIZE and keyspace notifications leave them out. They do not expire here, because that node may have
- * extended their time. Nor are they evicted: its next write would create a key again, with only a part of the value.
+ * Hides slots whose keys are only copies of another node's keys, usually because that node is still sending them
+ * (`CLUSTER MIGRATESLOTS`). KEYS, SCAN, RANDOMKEY, DBSIZE and keyspace notifications omit these keys. They do not
+ * expire here, because the source node may have extended their TTL. Nor are they evicted, because the source's next
+ * write would recreate the key with only part of its value.
  */
 import { keySlot } from "../protocol/crc16";
 import { Database, SLOT_COUNT } from "./database";

@@ -1,4 +1,7 @@
-/** The part of the journal that belongs to some slots, for the node that takes them over. */
+/**
+ * Filters the journal (the stream of write commands) down to the commands for given slots. A slot migration sends the
+ * result to the node that takes over those slots.
+ */
 import { Frame } from "../abi";
 import { copyBytes, equalsWord } from "../base/bytes";
 import { ByteStream, publishFrame, Streams, setFrame } from "../base/frame";

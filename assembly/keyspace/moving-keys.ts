@@ -1,6 +1,7 @@
 /**
- * Keys that MIGRATE is sending to another node. Commands that would change them wait (`write-wait.ts`). What cannot wait
- * is noted, and the value is then sent again: expired fields, and writes of clients that were blocked.
+ * Tracks the keys that MIGRATE is sending to another node. Commands that would change such a key are delayed
+ * (`write-wait.ts`). Two kinds of change cannot be delayed: the expiry of hash fields, and writes by clients that were
+ * blocked. These are recorded, and the value is then sent again.
  */
 import { Interest } from "../abi";
 import { bytesEqual, copyBytes } from "../base/bytes";

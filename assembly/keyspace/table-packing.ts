@@ -1,7 +1,8 @@
 /**
- * Moves small tables out of slabs that are mostly empty. The 16 384 tables of a database grow or shrink at about the
- * same time, so they leave one size class together. The last few would keep nearly all of its slabs from other use: 3 MB
- * at a million keys. A table is easy to move, because only its `SlotTable` has its address between two calls.
+ * Defragments memory by moving small slot tables out of mostly empty slabs. The 16 384 tables of a database grow or
+ * shrink at about the same time, so they leave a size class together. The few that remain would pin nearly all slabs of
+ * that class, wasting 3 MB at a million keys. A table is easy to move, because between engine calls only its
+ * `SlotTable` points to it.
  */
 import { compact } from "../base/memory";
 import { countDatabases, databaseAt, databaseExists, SLOT_COUNT } from "./database";

@@ -1,5 +1,5 @@
 /**
- * A key that clients may have cached, with their IDs: a record of the table in `tracking.ts`.
+ * One record of the CLIENT TRACKING table in `tracking.ts`: a key, and the IDs of the clients that may have cached it.
  *
  *   +0 u32 length of the key   +4 u32 number of clients   +8 key, then the IDs in ascending order, u32 each
  */

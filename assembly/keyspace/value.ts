@@ -1,4 +1,7 @@
-/** Operations on values of any type that lie outside their entries. Each calls the functions of the type's own file. */
+/**
+ * Generic operations (count, size, free, copy) on values that are allocated separately from their key's entry. Each one
+ * dispatches to the implementation for the value's type.
+ */
 
 import { Encoding, ValueType } from "../abi";
 import { alloc, canAllocate, free, usableSize } from "../base/memory";

@@ -1,8 +1,8 @@
 /**
- * Actions before a key changes, for WATCH, snapshots, MIGRATE and tracking. When none needs the slot (`Interest`), a write costs
- * one load and one branch more. WATCH is handled in the engine because writes that follow in the same input must count
- * already. Snapshots set their functions with `onSnapshotWrite`. For all other purposes the host reads the key events
- * after the call.
+ * Hooks that run before a key changes, for WATCH, snapshots, MIGRATE and client tracking. If none of these has
+ * registered an `Interest` in the slot, a write costs only one extra load and one branch. WATCH is handled in the
+ * engine because it must already see writes that follow in the same input buffer. Snapshots register their callbacks
+ * with `onSnapshotWrite`. For all other purposes the host reads the key events after the call.
  */
 import { ClientFlag, Interest, Stat } from "../abi";
 import { copyBytes, Search } from "../base/bytes";

@@ -1,4 +1,7 @@
-/** What the bridge uses of Lua's module: its C API (https://www.lua.org/manual/5.1/manual.html#3), and the C library. */
+/**
+ * Declares the functions that the bridge imports from Lua's WebAssembly module: the Lua C API
+ * (https://www.lua.org/manual/5.1/manual.html#3) and parts of the C library.
+ */
 
 /** Address of a `lua_State`: the main one, or a coroutine. */
 export type LuaState = usize;

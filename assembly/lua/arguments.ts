@@ -1,4 +1,7 @@
-/** The arguments of library functions. Integers have 64 bits, as in Redis; C's `long` has only 32 in WebAssembly. */
+/**
+ * Reads and checks the arguments of Lua library functions. Integers are 64 bits wide, as in Redis, although C's `long`
+ * is only 32 bits in WebAssembly.
+ */
 import { LuaType } from "../lua-abi";
 import { LuaState, luaL_checklstring, luaL_checknumber } from "./api";
 import { LuaString, stackSize, Value } from "./values";

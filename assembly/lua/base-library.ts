@@ -1,4 +1,7 @@
-/** The frequent ones of the functions that replace Lua's own: see `src/lua/globals.ts`. */
+/**
+ * Replacements for frequently called Lua built-ins, such as `pcall`, `pairs` and `unpack`. `src/lua/globals.ts`
+ * explains why built-ins are replaced.
+ */
 import { LuaName, LuaType, registryIndex, valueSteps } from "../lua-abi";
 import {
   LuaState,

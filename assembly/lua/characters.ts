@@ -1,4 +1,4 @@
-/** Classes of bytes, as C has them in its standard locale. */
+/** Character classification (digits, letters, spaces) for the Lua libraries, following C's default locale. */
 
 export function isDigit(byte: u32): bool {
   return byte - 0x30 <= 9;

@@ -1,4 +1,7 @@
-/** What the bridge uses of the engine: see `assembly/execution/script-calls.ts`. Addresses are in the engine's memory. */
+/**
+ * Declares the engine functions that the Lua bridge imports: see `assembly/execution/script-calls.ts`. Addresses refer
+ * to the engine's memory, not to Lua's.
+ */
 
 export declare function framePtr(): usize;
 export declare function scriptBegin(caller: usize, client: usize, flags: u32, nowMs: f64): bool;

@@ -1,4 +1,7 @@
-/** The functions of `env.wat`, which AssemblyScript cannot express. */
+/**
+ * Declares the functions that are written directly in WebAssembly text (`env.wat`), because AssemblyScript cannot
+ * express them.
+ */
 
 export declare function engineByte(at: usize): u32;
 export declare function engineWord(at: usize): u32;

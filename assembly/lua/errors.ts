@@ -1,6 +1,6 @@
 /**
- * Error messages of the libraries. In their texts, each `#` stands for the next number, each `$` for the next word, and
- * `@` for the byte with the first number.
+ * Formats and raises the errors of the Lua libraries. In a message template, each `#` is replaced by the next number
+ * argument, each `$` by the next string argument, and `@` by the character whose code is the first number.
  */
 import { LuaType } from "../lua-abi";
 import { LuaState, lua_concat, lua_error, luaL_argerror, luaL_where } from "./api";

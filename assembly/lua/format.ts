@@ -1,4 +1,7 @@
-/** `string.format`, with integers of 64 bits. Lua's own one has 32 here, too few for a time in milliseconds. */
+/**
+ * `string.format` with 64-bit integers. In WebAssembly, Lua's own implementation uses 32-bit integers, which cannot
+ * hold a timestamp in milliseconds.
+ */
 import { writeDouble } from "../protocol/double";
 import { writeInt64 } from "../protocol/number";
 import {

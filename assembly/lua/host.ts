@@ -1,4 +1,7 @@
-/** What the bridge leaves to the host, because it is rare: see `src/node/scripts/runtime.ts`. */
+/**
+ * Declares the host functions that the Lua bridge calls for rare cases that it does not handle itself: see
+ * `src/node/scripts/runtime.ts`.
+ */
 import { CallProblem } from "../lua-abi";
 import { LuaState } from "./api";
 

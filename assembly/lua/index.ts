@@ -1,7 +1,8 @@
 /**
- * The bridge between Lua and the engine. It is no part of the engine: `build/lua.ts` links it into Lua's module, so it
- * works in Lua's memory. It carries a script's arguments, commands, replies and result across, which in the host would
- * cost more than a short script itself. For the same reason it has the library functions that scripts call most.
+ * The exports of the bridge between Lua and the engine. The bridge is not part of the engine: `build/lua.ts` links it
+ * into Lua's module, so it works in Lua's memory. It transfers a script's arguments, commands, replies and result
+ * between the two, because doing so in the host would cost more than running a short script. For the same reason it
+ * implements the library functions that scripts call most.
  */
 export { allocate } from "./allocator";
 export {

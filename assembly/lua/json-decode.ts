@@ -1,6 +1,6 @@
 /**
- * `cjson.decode`: results and errors are those of Lua CJSON 2.1.0, which Redis has. Functions that return false have
- * pushed an error.
+ * `cjson.decode`, with the same results and errors as Lua CJSON 2.1.0, which Redis bundles. A function that returns
+ * false has pushed an error message onto the Lua stack.
  */
 import { JsonOption, LuaName } from "../lua-abi";
 import {

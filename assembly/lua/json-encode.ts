@@ -1,6 +1,6 @@
 /**
- * `cjson.encode`: results and errors are those of Lua CJSON 2.1.0, which Redis has. Tables are read where they lie. No
- * code of Lua runs meanwhile, so they do not change.
+ * `cjson.encode`, with the same results and errors as Lua CJSON 2.1.0, which Redis bundles. Tables are read directly
+ * from Lua's memory. No Lua code runs during encoding, so they cannot change.
  */
 import { InvalidNumbers, JsonOption, LuaName, LuaType, valueSteps } from "../lua-abi";
 import { LuaState, lua_objlen } from "./api";

@@ -1,4 +1,7 @@
-/** The options of `cjson`. They lie in an upvalue of its functions, where `src/lua/json.ts` sets them. */
+/**
+ * Reads the options of `cjson`. They are stored in an upvalue of the library's functions, where `src/lua/json.ts` sets
+ * them.
+ */
 import { globalsIndex, JsonOption } from "../lua-abi";
 import { LuaState, lua_touserdata } from "./api";
 import { failArgument } from "./errors";

@@ -1,6 +1,6 @@
 /**
- * Protected calls, and the ways out of them. Lua raises errors with `longjmp`, which in WebAssembly is an exception. The
- * offsets are those of `lua_State` and `lua_longjmp` in Lua 5.1.
+ * Runs Lua's protected calls and unwinds them on errors. Lua raises errors with `longjmp`, which is implemented as an
+ * exception in WebAssembly. The field offsets are those of `lua_State` and `lua_longjmp` in Lua 5.1.
  */
 import { LuaWord } from "../lua-abi";
 import {

@@ -1,4 +1,4 @@
-/** The first bytes of RESP's types. */
+/** The prefix byte that identifies each RESP type. */
 export enum Mark {
   Simple = 0x2b, // +
   Error = 0x2d, // -

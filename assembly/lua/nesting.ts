@@ -1,6 +1,7 @@
 /**
- * The open tables while JSON or MessagePack is read or written. They may be nested as deeply as Lua's stack allows, for
- * which the runtime's stack is too small. One conversion runs at a time.
+ * An explicit stack of the nested tables that are being converted from or to JSON or MessagePack. Tables may nest as
+ * deeply as Lua's stack allows, so recursion would overflow the runtime's call stack. Only one conversion runs at a
+ * time.
  */
 import { STACK_MAX, Table } from "./values";
 

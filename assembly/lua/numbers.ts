@@ -1,4 +1,7 @@
-/** Numbers from text. The C library of Lua's module is slow at this, because it emulates floats of 128 bits. */
+/**
+ * Parses numbers from strings for Lua. The C library in Lua's module is slow at this, because it emulates 128-bit
+ * floats.
+ */
 import { LuaType } from "../lua-abi";
 import { NUMBER_NAN, scanNumber } from "../protocol/decimal";
 import { parseBound, parsedDouble } from "../protocol/double";

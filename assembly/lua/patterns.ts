@@ -1,8 +1,9 @@
 /**
- * Lua's patterns (manual, section 5.4.1), for the functions in `pattern-functions.ts`. Lua's own functions cannot be
- * interrupted: with the right pattern and text, one call would block the server for years.
+ * Lua pattern matching (manual, section 5.4.1), for the functions in `pattern-functions.ts`. It replaces Lua's own
+ * matcher, which cannot be interrupted: with a pathological pattern and text, one call would block the server for
+ * years.
  *
- * A pattern ends at a zero byte. What is wrong in it is noticed only when a match gets so far, as in Lua.
+ * A pattern ends at a zero byte. As in Lua, a malformed part of a pattern is reported only when matching reaches it.
  */
 import { bytesEqual } from "../base/bytes";
 import { LuaState, lua_pushnumber } from "./api";

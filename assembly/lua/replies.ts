@@ -1,4 +1,4 @@
-/** Replies in RESP as values of Lua: "Data type conversion" in Redis's Lua API reference. */
+/** Converts RESP replies to Lua values, following "Data type conversion" in Redis's Lua API reference. */
 import { LuaName } from "../lua-abi";
 import {
   LuaState,

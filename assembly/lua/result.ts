@@ -1,6 +1,7 @@
 /**
- * The result of a script as a reply: "Data type conversion" in Redis's Lua API reference. It is written into Lua's
- * memory, up to the client's limit: a few tables that contain each other can mean a huge reply.
+ * Converts a script's return value to a RESP reply, following "Data type conversion" in Redis's Lua API reference. The
+ * reply is built in Lua's memory, and only up to the client's reply limit, because a few tables that refer to each
+ * other can expand to a huge reply.
  */
 import { Region } from "../abi";
 import { copyBytes } from "../base/bytes";

@@ -1,6 +1,6 @@
 /**
- * Reads Lua's values where they lie, which takes a fraction of the time that the C API needs. The layouts are those of
- * lobject.h and lstate.h in Lua 5.1; `build/lua.ts` accepts only the one build that they were checked with.
+ * Reads Lua values directly from Lua's memory, which is several times faster than the C API. The layouts come from
+ * lobject.h and lstate.h in Lua 5.1; `build/lua.ts` accepts only the one Lua build against which they were checked.
  */
 import { LuaName, LuaType, LuaWord, registryIndex } from "../lua-abi";
 import { LuaState, lua_rawget, lua_rawgeti } from "./api";

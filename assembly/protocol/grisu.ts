@@ -1,7 +1,8 @@
 /**
- * The digits that Redis 7.2 and later give a double: Grisu2, after F. Loitsch, "Printing floating-point numbers quickly
- * and accurately with integers" (2010). They always read back the same, but a few in a thousand are not the shortest or
- * not the closest. Which ones depends on the choice of the power and on each rounding, so none of these may be improved.
+ * Formats a double with the same digits as Redis 7.2 and later: Grisu2, after F. Loitsch, "Printing floating-point
+ * numbers quickly and accurately with integers" (2010). The digits always parse back to the same double, but a few
+ * results in a thousand are not the shortest or not the closest. Which ones depends on the choice of the power of ten
+ * and on every rounding step, so improving any of these would break the match with Redis.
  */
 import { Log, multiplyHigh, scaleOf } from "./scales";
 

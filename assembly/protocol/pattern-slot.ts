@@ -1,4 +1,4 @@
-/** The slot of the keys that a glob-style pattern matches. */
+/** Finds the hash slot to which all keys matching a glob pattern must belong, if there is such a slot. */
 import { keySlot } from "./crc16";
 
 /**

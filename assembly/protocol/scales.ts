@@ -1,4 +1,6 @@
-/** The powers of ten that turn a double into digits. Each is computed when it is needed first. */
+/**
+ * The powers of ten by which a double is scaled when it is converted to decimal digits. Each is computed on first use.
+ */
 import {
   BIGNUM_BYTES,
   bitLength,

@@ -1,8 +1,10 @@
 /**
- * Bloom filters in files. They are values of the module type MBbloom-- in version 4, with these items:
+ * Saves and loads Bloom filters in RDB files. They are values of the module type MBbloom--, version 4, with these
+ * items:
  *
  *   filter       items, layers, options, expansion
- *   each layer   capacity, error rate (double), positions, bits per item (double), bits, exponent, the bits (string), items
+ *   each layer   capacity, error rate (double), positions, bits per item (double), bits, exponent, the bits (string),
+ *   items
  */
 import { Encoding, ValueType } from "../abi";
 import { free } from "../base/memory";

@@ -1,5 +1,6 @@
 /**
- * JSON documents in files. They are values of the module type ReJSON-RL (see `skip.ts`), whose first item is a string.
+ * Saves and loads JSON documents in RDB files. They are values of the module type ReJSON-RL (see `skip.ts`), whose
+ * first item is a string.
  *
  *   version 2   the text, and items about an index that are ignored      early RedisJSON 2
  *   version 3   the text                                                 Redis up to 8.6, valkey-json, and Atoll

@@ -1,6 +1,6 @@
 /**
- * Values that Redis 7.0 has no type for: hashes with expiring fields, and streams with the state that Redis 8.6 and 8.8
- * have added. Only these are written differently for the two families (`RdbWriter.family`).
+ * Identifies values for which Redis 7.0 has no RDB type: hashes with expiring fields, and streams with the state that
+ * Redis 8.6 and 8.8 added. Only these values are written differently for Redis and for Valkey (`RdbWriter.family`).
  */
 import { Family, Stat, ValueType } from "../abi";
 import { Stats } from "../base/stats";

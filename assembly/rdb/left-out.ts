@@ -1,4 +1,4 @@
-/** What a load has left out of its file. The host writes it to the log. */
+/** Records the data that was skipped while an RDB file was loaded, so that the host can log it. */
 import { copyBytes } from "../base/bytes";
 import { ByteStream, publishFrame, Streams } from "../base/frame";
 

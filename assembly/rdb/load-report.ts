@@ -1,6 +1,6 @@
 /**
- * What the host gets from a loaded file in addition to its keys: the auxiliary fields, the function libraries, which
- * it writes to the next file, and the reason when loading has failed.
+ * Collects what the host needs from an RDB file besides its keys: the auxiliary fields, the function libraries (which
+ * the host writes back into the next file), and the reason if loading failed.
  */
 import { LoadStatus } from "../abi";
 import { copyBytes } from "../base/bytes";

@@ -1,5 +1,5 @@
 /**
- * Data that modules keep beside their values, which a load can only leave out:
+ * Handles the auxiliary data that Redis modules store in an RDB file besides their values. Atoll can only skip it:
  *
  *   ModuleAux   module, 2, when, items                               for the module itself
  *   KeyMeta     count, { u32 class, items }                          for the next key (Redis 8.6)

@@ -1,4 +1,7 @@
-/** The items of which a module's value consists. Each has its kind before it: see `skip.ts`. */
+/**
+ * Writes and reads the items (numbers and strings) that make up a module value in an RDB file. Each item is preceded by
+ * a type code: see `skip.ts`.
+ */
 import { RdbReader } from "./reader";
 import { ModuleItem } from "./skip";
 import { RdbWriter } from "./writer";

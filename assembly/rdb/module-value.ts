@@ -1,4 +1,7 @@
-/** Reads the value of a module (see `skip.ts`): one that is built in, or one that is left out. */
+/**
+ * Starts reading a module value from an RDB file. Module types that Atoll has built in are loaded; others can only be
+ * skipped (see `skip.ts`).
+ */
 
 import { LoadStatus } from "../abi";
 import { Settings } from "../base/frame";

@@ -1,4 +1,7 @@
-/** Creates the entries of values that were read. The file of each type reads its values. */
+/**
+ * Creates keyspace entries for values read from RDB data. The values themselves are decoded in a separate source file
+ * for each type.
+ */
 
 import { Encoding, LoadStatus, ValueType } from "../abi";
 import { copyBytes } from "../base/bytes";

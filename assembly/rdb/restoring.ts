@@ -1,6 +1,6 @@
 /**
- * The value that RESTORE is reading in slices. There is one at a time, because `Loading` holds it, and none while a file is
- * loaded.
+ * The state of a RESTORE that decodes a large value over several time slices. The partial value lives in `Loading`, so
+ * only one such RESTORE can run at a time, and none while a file is being loaded.
  */
 import { dropLoading } from "./read-value";
 

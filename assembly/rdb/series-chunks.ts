@@ -1,5 +1,6 @@
 /**
- * The chunks of a time series in files, in the forms of Redis. Items are unsigned, except the last, which is a string.
+ * Saves and loads the chunks of a time series in Redis's RDB formats. All items are unsigned integers, except the last,
+ * which is a string.
  *
  *   uncompressed   first time, samples, size, { i64 time, f64 value }
  *   compressed     size, samples, bits used, first value, first time, last time, last step, last value,

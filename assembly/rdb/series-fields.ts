@@ -1,4 +1,7 @@
-/** Writes and reads the text of the labels that store marks and holds. Each field ends with a slash. */
+/**
+ * Writes and parses the slash-terminated fields of the special labels in which RDB files store the marks and holds of a
+ * time series. See `series-marks.ts` and `series-holds.ts`.
+ */
 import { copyBytes } from "../base/bytes";
 import { parsedInt64, parseInt64, writeInt64 } from "../protocol/number";
 

@@ -1,5 +1,6 @@
 /**
- * The holds of a time series as text, for files and for the journal:
+ * Serializes the holds of a time series as text, for RDB files and the journal. A hold temporarily keeps samples that
+ * have suddenly fallen out of retention (`structures/series/holds.ts`). The format is:
  *
  *   holds/   and for each hold   cause/age/retention/from/before/after/reached/
  *

@@ -1,5 +1,6 @@
 /**
- * The marks of a time series in files. Redis's format has no place for them, so they are the value of one more label:
+ * Saves and loads the marks (TS.MARK) of a time series. Redis's RDB format has no field for them, so they are stored as
+ * the value of an extra label:
  *
  *   high/added/   and for each mark   name/note/from/to/
  *

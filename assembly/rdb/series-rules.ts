@@ -1,5 +1,6 @@
 /**
- * The rules of a time series in files, in the form of Redis. An item is unsigned, unless it is marked as a double (D).
+ * Saves and loads the compaction rules of a time series in Redis's RDB format. Each item is an unsigned integer, unless
+ * it is marked as a double (D).
  *
  *   rule    destination, length of a bucket, alignment, aggregator, the open bucket (2^64 - 1: none),
  *           whether that has a value (from version 9), state

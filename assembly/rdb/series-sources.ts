@@ -1,6 +1,7 @@
 /**
- * A rule only runs while its destination names its source, which files before `CHUNKS_VERSION` do not record. The loader
- * fills in these names when it has read all keys of such a file.
+ * Restores the source key of each compaction destination after an old RDB file has been loaded. A rule runs only while
+ * its destination series refers back to the source, and files before `CHUNKS_VERSION` do not store that reference. The
+ * loader fills it in once it has read all keys.
  */
 import { ValueType } from "../abi";
 import { Database, find } from "../keyspace/database";

@@ -1,6 +1,7 @@
 /**
- * Most small hashes in a file have the same fields as the one before. Such a listpack is checked and given its names
- * (field-names.ts) in one pass, without looking up any field: about twice as fast.
+ * A fast path for loading small hashes, most of which have the same fields as the previous hash in the file. Such a
+ * listpack is validated and converted to shared field names (field-names.ts) in one pass, without any lookups, which is
+ * about twice as fast.
  */
 import { bytesEqual, copyBytes } from "../base/bytes";
 import { alloc } from "../base/memory";

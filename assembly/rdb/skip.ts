@@ -1,6 +1,6 @@
 /**
- * Reads past data that Atoll cannot store, piece by piece: values of types that it does not have, and what modules
- * keep beside their values. With `rdb-load-unknown skip` a load leaves this data out.
+ * Skips, piece by piece, RDB data that Atoll cannot store: values of unsupported types, and the auxiliary data of
+ * modules. The loader does this when `rdb-load-unknown skip` is set.
  *
  *   Module2          module, items
  *   Array            count, 0 | 1 next index, { index, kind, string | i64 | f64 }

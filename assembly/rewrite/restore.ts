@@ -1,7 +1,7 @@
 /**
- * Writes a module's value as a RESTORE, where no other commands create all of it. The payload's length comes first, so
- * the value is written twice, and the first pass is dropped. The type's function must leave `at`, `soonest` and
- * `group` of the cursor alone.
+ * Writes a module value as a RESTORE command, for values that no other commands can recreate completely. The payload's
+ * length must precede the payload, so the value is serialized twice and the first pass only measures it. The type's
+ * save function must not change the cursor's `at`, `soonest` and `group`.
  */
 import { ByteStream } from "../base/frame";
 import { crc64 } from "../rdb/crc64";

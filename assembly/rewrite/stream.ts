@@ -1,6 +1,7 @@
 /**
- * Writes streams as the commands that create them: entries, facts, groups, then producers (rewriteStreamObject in
- * Redis's aof.c). For Valkey, released entries belong to a consumer with the empty name, and producers are left out.
+ * Writes a stream as the commands that recreate it: entries, metadata, consumer groups, then idempotent producers
+ * (rewriteStreamObject in Redis's aof.c). For Valkey, entries released by XNACK are assigned to a consumer with an
+ * empty name, and producers are omitted.
  */
 import { Family } from "../abi";
 import { SaveCursor, StepLimits } from "../rdb/save-cursor";

@@ -1,6 +1,6 @@
 /**
- * The sums of which digests are made. `xor` adds the SHA-1 of some bytes to a sum; the order of such calls does not
- * matter. `mix` also hashes the sum, so that the order matters.
+ * The two ways to accumulate data into a DEBUG DIGEST. `xor` combines the SHA-1 of some bytes with the digest, so the
+ * order of calls does not matter. `mix` also rehashes the digest, so the order does matter.
  */
 import { SHA1_DIGEST_BYTES, SHA1_STATE_BYTES, sha1Final, sha1Init, sha1Update } from "../base/sha1";
 

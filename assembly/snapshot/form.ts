@@ -1,4 +1,4 @@
-/** The forms of a snapshot: an RDB file, the commands that create the data set, or a digest. */
+/** The output formats of a snapshot: an RDB file, the commands that recreate the data set, or a digest. */
 import { Family, SnapshotForm } from "../abi";
 import { DigestForm } from "../digest/digest";
 import { Entry } from "../keyspace/entry";

@@ -1,6 +1,6 @@
 /**
- * The bytes of a snapshot that the host has not taken yet. They are kept in blocks, so that many can wait without
- * being copied.
+ * Buffers the snapshot output that the host has not consumed yet. It is kept in blocks, so that the buffer can grow
+ * without copying.
  *
  * Records are written to the end of `main`. While a big value is partly written there, other records that must be
  * saved are written to `side`, which is appended to `main` after the value.

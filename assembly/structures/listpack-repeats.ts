@@ -1,4 +1,4 @@
-/** Finds out whether a listpack has a field or member twice, or would have after an addition. */
+/** Detects duplicate fields or members in a listpack, including those that an insertion would create. */
 import { hash32, hashSeed } from "../base/hash";
 import { lpCount, lpFind, lpFirst, lpNext } from "./listpack";
 import { LpElement, lpRead } from "./listpack-element";

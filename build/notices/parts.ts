@@ -1,6 +1,7 @@
 /**
- * The software inside the executable whose packages have no license file: the runtime with what it links, and what is
- * compiled into the packaged Lua. Where a part offers a choice of licenses, only the chosen one is listed.
+ * Lists the licenses of bundled software whose packages include no license file: the runtime and the libraries that it
+ * links, and the code compiled into the packaged Lua. Where a component offers a choice of licenses, only the chosen
+ * one is listed.
  */
 
 export type Part = readonly [

@@ -1,6 +1,7 @@
 /**
- * Commands of later versions that reach keys without naming them, each with the old command that does the same. Rules
- * about keys do not limit them, so operators have taken the old command away. A category must not give it back.
+ * Maps newer commands that access keys without naming them to the older command with the same effect. ACL key patterns
+ * do not restrict such commands, so operators deny the older command explicitly. Allowing a category must not restore
+ * that access through the newer command.
  */
 export const counterparts: ReadonlyMap<string, string> = new Map([
   ["cluster|flushslot", "flushall"],

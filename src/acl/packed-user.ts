@@ -1,4 +1,7 @@
-/** A user as one string, which needs a fifth of the memory of its maps and sets. Most of many users are rarely needed. */
+/**
+ * Packs an ACL user into a single string, which takes a fifth of the memory of its maps and sets. On a server with many
+ * users, most of them are rarely needed.
+ */
 import type { Selector } from "./selector.ts";
 import type { User } from "./user.ts";
 

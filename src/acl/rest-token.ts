@@ -1,7 +1,7 @@
 /**
- * The tokens of ACL RESTTOKEN. A token has a user's name, and the password encrypted with a key that follows from the
- * password's hash. So each node that has the user can get the password back and show it to other nodes, no node stores
- * tokens, and a token ends with its password.
+ * Creates and decodes the tokens of ACL RESTTOKEN. A token contains the user name, and the password encrypted with a
+ * key derived from the password's hash. Any node that knows the user can therefore recover the password and log in to
+ * other nodes with it. No node stores tokens, and a token becomes invalid when its password is removed.
  */
 import { latin1, latin1Text } from "../base/bytes/bytes.ts";
 import { hashesOf, hashOf, type User } from "./user.ts";

@@ -1,4 +1,4 @@
-/** Helpers for what is thrown. */
+/** Helpers for catching exceptions and getting their messages. */
 
 export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);

@@ -1,4 +1,4 @@
-/** The Redis version whose file formats Atoll follows. Its tools, sentinels and RDB files name this one. */
+/** The Redis version whose file formats Atoll follows. Atoll's tools, sentinels and RDB files report this version. */
 export const redisVersion = "7.0.15";
 
 /** The version that clients of a data server see, unless `reported-redis-version` sets another. */

@@ -2,7 +2,7 @@ import { Frame } from "../../assembly/abi.ts";
 import { utf8Text } from "../base/bytes/bytes.ts";
 import type { EngineMemory } from "./memory.ts";
 
-/** The arguments of the command that the engine has left to the host. */
+/** Reads the arguments of the command that the engine has handed to the host for execution. */
 export class Arguments {
   constructor(private readonly modules: { readonly memory: EngineMemory }) {}
 

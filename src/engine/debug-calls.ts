@@ -5,7 +5,7 @@ import { type InspectOptions, type KeyFacts, keyFactsIn } from "./key-facts.ts";
 import type { EngineMemory } from "./memory.ts";
 import type { OutputRegion } from "./output.ts";
 
-/** What DEBUG and MEMORY USAGE need of the engine. */
+/** Wraps the engine functions that DEBUG and MEMORY USAGE call. */
 export class DebugCalls {
   constructor(
     private readonly modules: {

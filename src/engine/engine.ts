@@ -1,3 +1,4 @@
+/** The host's typed interface to the WebAssembly engine, which holds the data and runs the data commands. */
 import {
   Client,
   type ClientFlag,
@@ -33,8 +34,8 @@ import { Snapshot } from "./snapshot.ts";
 import { TrackingTable } from "./tracking-table.ts";
 
 /**
- * Runs of free pages (4 KiB) to return to the operating system: small runs are not worth the call, and large ones would
- * take too long at once.
+ * Minimum and maximum number of adjacent free pages (4 KiB each) to return to the operating system in one call. Fewer
+ * are not worth the system call, and more would block for too long.
  */
 const purgePagesMin = 256;
 const purgePagesMax = 1024;

@@ -1,4 +1,4 @@
-/** Function libraries as an RDB file and FUNCTION DUMP have them. */
+/** Serializes function libraries in the format of RDB files and FUNCTION DUMP. */
 import { concat } from "../base/bytes/bytes.ts";
 import type { Engine } from "./engine.ts";
 

@@ -1,3 +1,4 @@
+/** Creates the engine's WebAssembly instance, with its memory and the host functions that it imports. */
 import { unlessRefused } from "../base/bytes/allocation.ts";
 import { engineBytesMin } from "../base/limits.ts";
 import type { EngineExports } from "./exports.ts";
@@ -6,7 +7,7 @@ import { ReplyGuard } from "./replies.ts";
 
 const pageBytes = 65_536;
 const pagesMax = 65_535;
-/** Addresses at the start, so that a small data set never makes the memory grow. */
+/** Initial size of the engine's memory in WebAssembly pages, chosen so that a small data set never makes it grow. */
 const startPages = 1024;
 /** With this many addresses, the runtime has reserved all that the engine can use. */
 const ampleBytes = 16 * 2 ** 30;

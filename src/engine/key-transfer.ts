@@ -1,10 +1,11 @@
+/** Wraps the engine functions with which MIGRATE serializes keys and deletes them once they are transferred. */
 import type { MoveStatus } from "../../assembly/abi.ts";
 import type { EngineExports } from "./exports.ts";
 import { lend } from "./lend.ts";
 import type { EngineMemory } from "./memory.ts";
 import type { OutputRegion } from "./output.ts";
 
-/** A key that is being sent to another node. */
+/** The engine's handle for a key that MIGRATE is sending to another node. */
 export type MovingKey = number & { readonly movingKey: unique symbol };
 
 /**

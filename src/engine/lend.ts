@@ -2,8 +2,8 @@ import type { EngineExports } from "./exports.ts";
 import type { EngineMemory } from "./memory.ts";
 
 /**
- * Copies bytes into the engine's memory, after the replies, for as long as `use` runs. `use` gets their address, and must
- * not add replies. Returns its result; undefined when memory is short.
+ * Temporarily copies bytes into the engine's memory, just after the pending replies, and calls `use` with their
+ * address. `use` must not add replies. Returns the result of `use`, or undefined if there is not enough memory.
  */
 export function lend<Result>(
   { wasm, memory }: { readonly wasm: EngineExports; readonly memory: EngineMemory },

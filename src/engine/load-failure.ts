@@ -1,3 +1,4 @@
+/** Turns the engine's status after a failed RDB load into an error message. */
 import { LoadStatus } from "../../assembly/abi.ts";
 import { latin1Text } from "../base/bytes/bytes.ts";
 import { quote } from "../config/quoting.ts";

@@ -1,9 +1,10 @@
+/** Gives the host access to the engine's linear memory, including the region into which client input is read. */
 import { Frame, Stat } from "../../assembly/abi.ts";
 import { copyBytes } from "../base/bytes/bytes.ts";
 import { RecentTexts } from "../base/text/recent-texts.ts";
 import type { EngineExports } from "./exports.ts";
 
-/** Maximum length of one read of commands, so that all clients are served. */
+/** Maximum number of bytes read from one client at a time, so that no client can starve the others. */
 const directBytesMax = 64 * 1024;
 
 /**

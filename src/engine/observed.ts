@@ -1,3 +1,4 @@
+/** Wraps the engine's exports so that the duration of each call can be measured. */
 import type { EngineExports } from "./exports.ts";
 
 /** Called after each call of an engine function, with the function's name, its first argument and the duration. */

@@ -1,7 +1,7 @@
 import { Frame } from "../../assembly/abi.ts";
 import type { EngineMemory } from "./memory.ts";
 
-/** The region that holds results of engine calls if these are bytes. */
+/** The region of the engine's memory in which engine calls return byte strings to the host. */
 export class OutputRegion {
   constructor(private readonly memory: EngineMemory) {}
 

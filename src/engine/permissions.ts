@@ -1,3 +1,4 @@
+/** Installs compiled ACL rules in the engine, which checks commands against them. */
 import type { Denial } from "../../assembly/abi.ts";
 import type { EngineExports } from "./exports.ts";
 import type { EngineMemory } from "./memory.ts";

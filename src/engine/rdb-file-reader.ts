@@ -1,3 +1,4 @@
+/** Feeds an RDB file to the engine chunk by chunk, and reports the outcome of the load. */
 import { LoadMode, LoadStatus } from "../../assembly/abi.ts";
 import { latin1, latin1Text } from "../base/bytes/bytes.ts";
 import type { EngineExports } from "./exports.ts";
@@ -5,7 +6,7 @@ import type { EngineMemory } from "./memory.ts";
 import type { OutputRegion } from "./output.ts";
 
 export interface RdbReadOptions {
-  /** Keys in the file replace existing ones. Without it, the databases must be empty. */
+  /** If true, keys in the file replace existing keys. Otherwise the databases must be empty before loading. */
   readonly merge?: boolean;
   /** Expired keys are loaded, too. On a replica they always are. */
   readonly keepExpired?: boolean;

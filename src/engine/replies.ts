@@ -4,8 +4,9 @@ import type { EngineExports } from "./exports.ts";
 import type { EngineMemory } from "./memory.ts";
 
 /**
- * The host's limits for the replies to the current client. The engine asks only when they outgrow their usual region, in
- * the middle of a command. So these functions must not run commands, or free anything in the engine.
+ * Callbacks through which the host limits the size of the current client's replies. The engine calls them only when the
+ * replies outgrow their usual buffer. That happens in the middle of a command, so they must not run commands or free
+ * anything in the engine.
  */
 export class ReplyGuard {
   /** Returns how long the replies may become. With `isForScript`, a script gets this one. */

@@ -1,8 +1,9 @@
+/** Wraps the engine functions that the host calls while it runs a Lua script. */
 import { latin1 } from "../base/bytes/bytes.ts";
 import type { EngineExports } from "./exports.ts";
 import type { EngineMemory } from "./memory.ts";
 
-/** The engine keeps no flags for names of this length or more. */
+/** The engine does not store the declared flags of a script or function whose name is this long or longer. */
 const nameLengthMax = 256;
 
 /** The host's part in a running script: see `assembly/execution/script-calls.ts`. */

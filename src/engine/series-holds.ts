@@ -1,4 +1,7 @@
-/** The engine's calls about hidden samples of time series. `assembly/structures/series/holds.ts` explains holds. */
+/**
+ * Wraps the engine functions for hidden time series samples, which are out of retention but kept by a "hold" in case
+ * that was a mistake. See `assembly/structures/series/holds.ts`.
+ */
 import { type HoldCause, HoldRow } from "../../assembly/abi.ts";
 import type { EngineExports } from "./exports.ts";
 import type { EngineMemory } from "./memory.ts";

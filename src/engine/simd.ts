@@ -1,4 +1,9 @@
-/** A module with nothing but the type of a function that takes a vector. */
+/** Detects whether the runtime supports WebAssembly SIMD. */
+
+/**
+ * A minimal WebAssembly module that declares only a function type with a vector parameter. It is valid only where SIMD
+ * is supported.
+ */
 const usesVector = Uint8Array.of(0, 0x61, 0x73, 0x6d, 1, 0, 0, 0, 1, 5, 1, 0x60, 1, 0x7b, 0);
 
 /**

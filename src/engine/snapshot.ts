@@ -4,8 +4,8 @@ import type { EngineMemory } from "./memory.ts";
 import type { OutputRegion } from "./output.ts";
 
 /**
- * A snapshot without fork of the data set as it was at `begin`; only one can run at a time. `docs/contributing/engine.md` describes
- * it.
+ * Takes a snapshot of the data set as it was when `begin` was called, without forking. Only one snapshot can run at a
+ * time. `docs/contributing/engine.md` describes how it works.
  */
 export class Snapshot {
   private hasFailed = false;

@@ -3,8 +3,8 @@ import { lend } from "./lend.ts";
 import type { EngineMemory } from "./memory.ts";
 
 /**
- * The keys that clients may have cached (`assembly/keyspace/tracking.ts`). Invalidations are key events. A budget counts
- * pairs of key and client.
+ * Access to the engine's table of keys that clients may have cached (`assembly/keyspace/tracking.ts`). The engine
+ * reports invalidations as key events. Work budgets are measured in (key, client) pairs.
  */
 export class TrackingTable {
   constructor(

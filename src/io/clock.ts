@@ -1,7 +1,11 @@
+/** Implements the node's `Clock` with the system's wall clock and monotonic clock. */
 import type { Clock } from "../node/clock.ts";
 import { uptimeMs } from "./process/uptime.ts";
 
-/** The monotonic clock begins far above 0, which stands for "long ago". A reading is still exact to 0.25 us. */
+/**
+ * Offset added to the monotonic clock, so that a timestamp of 0 can mean "long ago". Readings still have a precision of
+ * 0.25 microseconds.
+ */
 const originMs = 2 ** 40;
 /** A smaller difference from a site's time is an error of the measurement, or does no harm. */
 const siteToleranceMs = 500;

@@ -1,6 +1,6 @@
 import type { LoopCounts } from "../node/system.ts";
 
-/** Runs actions later in this process. */
+/** Schedules callbacks on this process's event loop. */
 export interface EventLoop {
   readonly counts?: LoopCounts;
   /** Runs `action` in the next turn, after the input that has arrived by then. */

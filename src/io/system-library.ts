@@ -1,3 +1,4 @@
+/** Loads functions of the C library through the runtime's foreign function interface. */
 import { dlopen, type FFIFunction } from "bun:ffi";
 
 /** File names of the C library: glibc, then musl on both architectures. */

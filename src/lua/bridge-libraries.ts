@@ -1,4 +1,4 @@
-/** The libraries whose functions are all in the bridge: see `assembly/lua/index.ts`. */
+/** Defines the Lua libraries that are implemented entirely in the WebAssembly bridge: see `assembly/lua/index.ts`. */
 import type { LuaApi } from "./api.ts";
 import type { LuaLibrary } from "./library.ts";
 

@@ -1,4 +1,7 @@
-/** Guards for functions of Lua's own libraries that some arguments make fail badly, or run for hours without a check. */
+/**
+ * Wraps those Lua standard library functions that, given certain arguments, would fail badly or run for hours without
+ * any chance to interrupt them.
+ */
 import { valueSteps } from "../../assembly/lua-abi.ts";
 import { globalsIndex, type LuaFunction, LuaType } from "./api.ts";
 import type { LuaVm } from "./vm.ts";

@@ -1,4 +1,7 @@
-/** `load` and `loadstring`. Lua's own functions accept compiled code, and run scripts in the middle of the parser. */
+/**
+ * Safe replacements for `load` and `loadstring`. Lua's own versions accept precompiled bytecode, and run script code
+ * while the parser is active.
+ */
 import { type LuaState, LuaStatus, LuaType } from "./api.ts";
 import type { LuaLibrary } from "./library.ts";
 import type { LuaVm } from "./vm.ts";

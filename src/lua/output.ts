@@ -1,8 +1,9 @@
+/** The buffer in which Lua library functions implemented in the host build their result strings. */
 import { LuaWord } from "../../assembly/lua-abi.ts";
 import { writeLatin1 } from "../base/bytes/bytes.ts";
 import { type LuaApi, LuaOutOfMemory, type LuaState } from "./api.ts";
 
-/** For less, a loop is faster than a call into the runtime. */
+/** Up to this length, copying bytes in a loop is faster than calling into the runtime. */
 const shortMax = 48;
 
 /**

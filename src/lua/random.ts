@@ -1,6 +1,6 @@
 /**
- * `math.random` and `math.randomseed` of scripts: `lrand48` of POSIX, with the same start as in Redis, so that a script
- * that sets the seed gets the same numbers everywhere.
+ * `math.random` and `math.randomseed` for scripts. They use POSIX `lrand48` with the same initial state as Redis, so a
+ * script that sets the seed gets the same numbers on every server.
  */
 import type { LuaLibrary } from "./library.ts";
 import type { LuaVm } from "./vm.ts";

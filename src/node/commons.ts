@@ -9,7 +9,10 @@ import type { LazyFree } from "./lazy-free.ts";
 import type { NodeModules } from "./modules.ts";
 import type { Diagnostics } from "./stats/diagnostics.ts";
 
-/** What all parts of a node share. None of it runs commands or knows where data goes. */
+/**
+ * The basic services that all components of a node share. None of them executes commands or knows where data is
+ * persisted or replicated.
+ */
 export interface Commons extends NodeModules {
   readonly diagnostics: Diagnostics;
   readonly gates: Gates;

@@ -1,4 +1,6 @@
-/** The report about a bug that ends the process: where it happened, and what the server was doing. */
+/**
+ * Builds the report that is logged when a bug crashes the process: where it happened, and what the server was doing.
+ */
 import { Client as Field, Frame, Logged } from "../../assembly/abi.ts";
 import { latin1Text } from "../base/bytes/bytes.ts";
 import { atollCommit, atollVersion } from "../base/version.ts";

@@ -1,3 +1,4 @@
+/** Runs a node's periodic background work, like serverCron in Redis. */
 import { Client as Field, Stat } from "../../assembly/abi.ts";
 import { Gate } from "../../assembly/settings.ts";
 import {
@@ -14,7 +15,7 @@ import { type Client, ClientState } from "./clients/client.ts";
 import type { Commons } from "./commons.ts";
 import type { Execution } from "./execution/execution.ts";
 
-/** Periodic work of a part above the cron. */
+/** A periodic task that a higher-level component registers with the cron. */
 interface CronTask {
   cron(steadyMs: number): void;
   /** How many milliseconds later than usual the next call may come. */

@@ -1,4 +1,7 @@
-/** What a node knows of the proxy in front of it. `src/proxy/` implements it. */
+/**
+ * The interface through which a node sees the proxy that serves its plain (cluster-unaware) clients. `src/proxy/`
+ * implements it.
+ */
 import type { ClientLink } from "./clients/client.ts";
 import type { Login, PlainClient } from "./clients/plain-client.ts";
 

@@ -1,7 +1,10 @@
 import { type Gate, Setting } from "../../assembly/settings.ts";
 import type { Engine } from "../engine/engine.ts";
 
-/** States in which the engine refuses or holds commands: while data is loaded, on a read-only replica ... */
+/**
+ * Sets the engine's gates: flags that make it reject or delay commands, for example while data is loading or on a
+ * read-only replica.
+ */
 export class Gates {
   private gates = 0;
 

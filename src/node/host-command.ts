@@ -1,4 +1,7 @@
-/** Commands that the engine leaves to the host: a call, its reply, and the table of the functions that run them. */
+/**
+ * Types for the commands that run in the host rather than in the engine: the call, its reply, and the table of
+ * handlers.
+ */
 
 import type { Command } from "../../assembly/command-ids.ts";
 import { assert } from "../base/assert.ts";

@@ -5,7 +5,10 @@ import type { Engine } from "../engine/engine.ts";
 import type { Clock } from "./clock.ts";
 import type { NodeSystem } from "./system.ts";
 
-/** What a node is given. A part that needs no other part takes only this. */
+/**
+ * The external dependencies that are passed to a node when it is created. A component that depends on no other
+ * component takes only these.
+ */
 export interface NodeModules {
   readonly engine: Engine;
   readonly configuration: Configuration;

@@ -5,7 +5,10 @@ import type { Front } from "./front.ts";
 import { type History, startHistory } from "./history/history.ts";
 import { Shutdown, type ShutdownSystem } from "./shutdown.ts";
 
-/** A whole node, as host commands and reports see it. The parts themselves take only what lies below them. */
+/**
+ * A complete node, as command handlers and reports see it. The node's own components do not use this type; each depends
+ * only on the layers below it.
+ */
 export interface Node extends DataNode {
   /** Undefined without cluster mode. */
   readonly cluster: ClusterRuntime | undefined;

@@ -1,4 +1,7 @@
-/** The functions that higher parts have registered for an event of a lower one. They run in that order. */
+/**
+ * A list of callbacks that higher-level components have registered for an event of a lower-level component. They are
+ * called in order of registration.
+ */
 export class Observers<Value = void> {
   private observers: ((value: Value) => void)[] = [];
 

@@ -1,4 +1,4 @@
-/** The options of REPLCONF with which the proxy of another node introduces itself. */
+/** Handles the REPLCONF options with which another node's proxy sets up its connection to this node. */
 
 import { error, ok } from "../base/redis/reply.ts";
 import { type Handler, type HostCall, syntaxError } from "../node/commands/host-call.ts";

@@ -6,7 +6,10 @@ import type { Login, PlainClient } from "../node/clients/plain-client.ts";
 import type { Way } from "../node/front.ts";
 import { turningAway } from "./turning-away.ts";
 
-/** A plain client as the front sees it. Keeps its input while it waits, and passes everything on once it has a way. */
+/**
+ * The proxy's handle for a plain (cluster-unaware) client. It buffers the client's input until a route to the data is
+ * available, and from then on passes everything along that route.
+ */
 export class FrontClient implements PlainClient {
   way: Way = "waiting";
   /** `Clock.steadyMs` at which it has waited, or has been ending, for too long. */

@@ -1,3 +1,7 @@
+/**
+ * The entry point of the proxy for plain clients, which treat the cluster as a single server. It assigns each client a
+ * "way": served locally, tunnelled to the only primary, or spread over several shards command by command.
+ */
 import { latin1 } from "../base/bytes/bytes.ts";
 import { plainWaitExtraMs } from "../base/limits.ts";
 import { takesPlainClients } from "../config/local-access.ts";
@@ -11,7 +15,10 @@ import { DirectClient, dismissDirectClients } from "./local-client.ts";
 import { type OpenTunnel, type RemoteWay, TunnelDialer } from "./tunnel-dialer.ts";
 import { turningAway } from "./turning-away.ts";
 
-/** The ways to other nodes. Each is created when the first client needs it. */
+/**
+ * Factories for the mechanisms that forward clients to other nodes. Each mechanism is created when the first client
+ * needs it.
+ */
 export interface RemoteWays {
   readonly shareEvents?: () => void;
   readonly openTunnel?: OpenTunnel;

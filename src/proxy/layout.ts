@@ -1,4 +1,4 @@
-/** What the cluster's layout means for plain clients. */
+/** Decides from the cluster's slot assignment how plain (cluster-unaware) clients are routed. */
 import { SLOT_COUNT } from "../base/redis/hash-slot.ts";
 import type { ClusterRuntime } from "../node/cluster/cluster.ts";
 import { hasEnded } from "../node/migration/slot-job.ts";

@@ -1,4 +1,6 @@
-/** Plain clients whose commands this node runs itself. */
+/**
+ * Opens and closes the plain (cluster-unaware) clients whose commands this node executes itself, without forwarding.
+ */
 import { ClientFlag } from "../../assembly/abi.ts";
 import { plainEndingMsMax } from "../base/limits.ts";
 import type { BareNode } from "../node/bare-node.ts";

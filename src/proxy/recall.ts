@@ -1,6 +1,7 @@
 /**
- * How a node takes back the forwarded commands that a pause holds at an owner. A server drops the paused write of a client
- * that leaves, but a shared link stays open. Just closing the link would leave the fate of the other writes unknown.
+ * Lets a forwarding node withdraw commands that are held by a pause on the node that owns their keys. A server normally
+ * drops a paused write when its client disconnects, but a link shared by many clients stays open. Simply closing that
+ * link would leave it unknown whether the other clients' writes have run.
  */
 import { latin1 } from "../base/bytes/bytes.ts";
 import { plainEndingMsMax } from "../base/limits.ts";

@@ -1,4 +1,7 @@
-/** Creates the ways to other nodes. Few servers need their code, and static imports would delay every start. */
+/**
+ * Loads the code for forwarding to other nodes on demand. Few servers need it, and static imports would slow down every
+ * start.
+ */
 
 import type { ClusterRuntime } from "../node/cluster/cluster.ts";
 import type { Question } from "../node/execution/parts.ts";

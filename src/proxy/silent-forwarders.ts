@@ -1,4 +1,7 @@
-/** The owner's side of forwarded commands that wait for a key. What it gave to a node that has failed would be lost. */
+/**
+ * Unblocks forwarded blocking commands, such as BLPOP, when the node that forwarded them stops responding. This runs on
+ * the node that owns the key, because any element that it delivered to a failed node would be lost.
+ */
 import { error } from "../base/redis/reply.ts";
 import { forwarderPrefix } from "../node/clients/plain-client.ts";
 import type { ClusterRuntime } from "../node/cluster/cluster.ts";

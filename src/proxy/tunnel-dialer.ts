@@ -1,10 +1,14 @@
+/** Opens and reopens the tunnel that carries this node's plain clients to the primary. */
 import { tunnelRefusedMs } from "../base/limits.ts";
 import type { ClientLink } from "../node/clients/client.ts";
 import type { Login, PlainClient } from "../node/clients/plain-client.ts";
 import type { Clock } from "../node/clock.ts";
 import type { Owner } from "./layout.ts";
 
-/** A tunnel, or the spread. */
+/**
+ * A mechanism that forwards clients to other nodes: either a tunnel to the only primary, or per-command forwarding
+ * (`Spread`).
+ */
 export interface RemoteWay {
   open(link: ClientLink, login?: Login): PlainClient | undefined;
 }

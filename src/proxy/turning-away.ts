@@ -1,7 +1,7 @@
 /**
- * The errors with which this node or its primary turns a plain client away, before any of its commands has run. REST must
- * tell them from the error of a command. A tunnel carries only the reply, and `ERR` says nothing, so those who send and
- * those who read share this table. Nodes of different versions do, too: a text here must not change.
+ * The errors with which this node or its primary rejects a plain client before any of its commands has run. The REST
+ * API must distinguish them from command errors. A tunnel carries only the reply, and the code `ERR` is too generic, so
+ * they are recognized by their text. Nodes of different releases rely on this too, so these texts must never change.
  */
 export const turningAway = {
   /** A reason follows. Libraries take LOADING for a passing failure of the connection. After ERR, the workers of RQ end. */

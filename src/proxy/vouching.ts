@@ -1,4 +1,7 @@
-/** When this node takes another node's word for who a client is: a login by certificate or token has no password to pass on. */
+/**
+ * Decides when this node trusts another node's claim about a client's user. That is needed because a client that logged
+ * in with a certificate or a token has no password to forward.
+ */
 import { latin1 } from "../base/bytes/bytes.ts";
 import type { BareNode } from "../node/bare-node.ts";
 import type { Client } from "../node/clients/client.ts";

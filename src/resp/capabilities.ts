@@ -1,4 +1,4 @@
-/** Words by which a node tells tools and other nodes what it can do. */
+/** Helpers with which tools and nodes find out which features and module data types another server supports. */
 import type { BuiltInModule } from "../base/redis/built-in-modules.ts";
 import type { Reply } from "./reply.ts";
 

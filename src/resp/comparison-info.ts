@@ -1,4 +1,4 @@
-/** Writes and reads the fields of INFO about the comparison of a shard's copies. */
+/** Formats and parses the INFO fields that report whether a primary and its replicas have the same data. */
 import { infoNumber, infoText } from "./info-fields.ts";
 
 export interface ComparisonStanding {

@@ -1,4 +1,4 @@
-/** Errors of other servers, before they go into a reply or the log. */
+/** Sanitizes error messages from other servers before they are included in a reply or in the log. */
 
 /**
  * Cuts off the arguments that a server repeats when it does not know a command. After `rename-command`, those of AUTH, HELLO,

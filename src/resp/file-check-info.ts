@@ -1,4 +1,4 @@
-/** Writes and reads the fields of INFO about the check of a node's own files. */
+/** Formats and parses the INFO fields that report a node's integrity check of its own files. */
 import { printable } from "../base/text/printable.ts";
 import { infoNumber, infoText } from "./info-fields.ts";
 

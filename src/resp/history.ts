@@ -1,4 +1,7 @@
-/** What a node remembers of its past. `HISTORY` returns it as MessagePack. Later releases may add fields, series and kinds. */
+/**
+ * The format of a node's recorded metrics and events, which `HISTORY` returns as MessagePack. Later releases may add
+ * fields, metric series and event kinds.
+ */
 import type { KeeperState } from "./keeper-info.ts";
 
 /** Of each step the highest value is kept. `lagBytes` is that of the slowest replica. */

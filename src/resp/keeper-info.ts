@@ -1,4 +1,7 @@
-/** The keeper's outlook in INFO: a node writes it, and the dashboard and the tools read it. */
+/**
+ * Formats and parses the INFO fields that report the keeper's status and the site's health. A node writes them, and the
+ * dashboard and the tools read them.
+ */
 import { durationText } from "../base/text/duration.ts";
 import { infoText } from "./info-fields.ts";
 

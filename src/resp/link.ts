@@ -1,4 +1,4 @@
-/** A connection to another server, as its client. It is given its clock, its timer and its socket. */
+/** A client connection to another server. Its clock, timer and socket are injected by the caller. */
 
 import { concat } from "../base/bytes/bytes.ts";
 import { linkRequestsMax, linkUnsentBytesMax } from "../base/limits.ts";

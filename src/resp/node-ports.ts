@@ -1,4 +1,7 @@
-/** The ports of a site's nodes that the cluster bus does not carry. A box collects them for the node that has its Sentinel port. */
+/**
+ * Formats and parses the list of those ports of a site's nodes that are not announced on the cluster bus. A box
+ * collects them for the node that serves the box's Sentinel port.
+ */
 
 /** 0 means that the node has no such port, or runs a release that does not report it. */
 export interface NodePorts {

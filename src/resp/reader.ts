@@ -1,9 +1,10 @@
+/** An incremental parser for the replies of other servers. */
 import { latin1Part } from "../base/bytes/bytes.ts";
 import { replyBytesMax, replyDepthMax } from "../base/limits.ts";
 import { type ListType, nilArray, type Reply, type ScalarType } from "./reply.ts";
 
 export interface ReplyLimits {
-  /** Bytes of one reply, with all its elements. */
+  /** Maximum size of one reply in bytes, including all nested elements. */
   readonly bytesMax?: number;
   /** How many lists may be inside of each other. */
   readonly depthMax?: number;

@@ -1,7 +1,9 @@
+/** Finds the boundaries between RESP replies without decoding them, so that the proxy can relay them unchanged. */
+
 const carriageReturn = 0x0d;
 const lineFeed = 0x0a;
 
-/** The first byte of a value. */
+/** The prefix byte that identifies the type of a RESP value. */
 export enum ReplyMark {
   Status = 0x2b,
   Error = 0x2d,

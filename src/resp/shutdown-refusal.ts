@@ -1,4 +1,7 @@
-/** The line of the log by which a server refuses to stop. Supervisors read it of any release, so it must never change. */
+/**
+ * The start of the log line with which a server refuses to shut down. Supervisors look for it in the logs of servers of
+ * any release, so it must never change.
+ */
 const head = "Error trying to save the DB, can't exit: ";
 
 export function refusalLine(reason: string): string {

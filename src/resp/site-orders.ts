@@ -1,4 +1,7 @@
-/** What a box and its nodes tell each other: the options of CLUSTER KEEPER, the node's fields in INFO, and the site's text. */
+/**
+ * The data that a box and its nodes exchange: the options of CLUSTER KEEPER, the node's fields in INFO, and the site's
+ * shared configuration.
+ */
 
 import { infoNumber, infoText } from "./info-fields.ts";
 import { type BackupStanding, type Health, healthLevels, readBackup } from "./keeper-info.ts";

@@ -1,4 +1,7 @@
-/** How an uplink is doing. The tool reports it, a node shows it in INFO, and `atoll status`, the dashboard and the metrics read it. */
+/**
+ * The status of an uplink. The uplink process reports it to a node, which shows it in INFO. `atoll status`, the
+ * dashboard and the metrics read it from there.
+ */
 import { durationText } from "../base/text/duration.ts";
 import { infoText } from "./info-fields.ts";
 import { unescaped } from "./keeper-info.ts";

@@ -1,6 +1,6 @@
 /**
- * Finds what the compiler does not: a member of an enum that a switch has forgotten, or that only one of host and
- * engine knows. It reads the sources as text, and relies on their formatting.
+ * Finds mistakes that the compiler misses: an enum member that a switch omits, or that is used by only the host or only
+ * the engine. It reads the sources as text, and relies on their formatting.
  */
 import { describe, expect, test } from "bun:test";
 import { readFileSync } from "node:fs";

@@ -1,4 +1,4 @@
-/** Takes a value of each type and encoding through everything that works on any value. */
+/** Runs every type-independent operation on a value of each type and encoding. */
 import { describe, expect, test } from "bun:test";
 import { Encoding, LoadStatus, SnapshotForm, ValueType } from "../../assembly/abi.ts";
 import { Setting } from "../../assembly/settings.ts";

@@ -1,4 +1,7 @@
-/** Ratios of two measurements that take turns, and what a new data type costs those who do not use it. */
+/**
+ * Benchmark helpers that alternate two measurements and report their ratio, and that measure what a new data type costs
+ * workloads that do not use it.
+ */
 import { elapse } from "../support/run/time.ts";
 import { runLoad } from "./load.ts";
 import { type Programs, progress } from "./pair.ts";

@@ -1,6 +1,6 @@
 /**
- * The plain port: GET and SET through another node beside `nutcracker` before redis-server, the memory for many clients,
- * and what cluster clients lose.
+ * Benchmarks the plain port: forwarded GET and SET compared with `nutcracker` in front of redis-server, memory use with
+ * many clients, and the overhead for cluster clients.
  */
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -1,4 +1,7 @@
-/** REST: GET and SET with keep-alive, beside `webdis` before redis-server. The load comes from `wrk`. */
+/**
+ * Benchmarks GET and SET over REST with keep-alive, compared with `webdis` in front of redis-server. The load comes
+ * from `wrk`.
+ */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { freePort } from "../support/run/ports.ts";

@@ -1,4 +1,4 @@
-/** Failovers that meet others, or whose news arrives in an unlucky order. */
+/** Simulates failovers that overlap, or whose messages arrive in an unlucky order. */
 import { expect } from "bun:test";
 import { formCluster, must } from "./layout.ts";
 import { scenario } from "./scenario.ts";

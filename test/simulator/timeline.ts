@@ -1,4 +1,4 @@
-/** Simulated time: what is to happen when, and the last things that have. */
+/** Simulated time: the queue of scheduled events, and a log of the most recent ones. */
 import { BrokenInvariant } from "./checks.ts";
 
 export const keptLines = 1000;

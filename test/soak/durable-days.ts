@@ -1,4 +1,7 @@
-/** The bad days of a durable site: all faults and rules of `BadDays`, some more faults, no loss at all, and a linearizable history. */
+/**
+ * The fault soak test for a durable site. It uses all faults and checks of `BadDays`, adds more faults, and requires
+ * that no write is lost and that the history is linearizable.
+ */
 import { execFileSync } from "node:child_process";
 import { copyFileSync, readdirSync, readlinkSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";

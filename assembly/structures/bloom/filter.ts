@@ -1,6 +1,7 @@
 /**
- * A Bloom filter that can grow (Almeida and others, "Scalable Bloom Filters", 2007): a list of layers, of which only the
- * last takes new items. Sizes and positions are those of Redis, because the bits cross in files. They must never change.
+ * A scalable Bloom filter (Almeida and others, "Scalable Bloom Filters", 2007): a list of layers, of which only the
+ * last accepts new items. Layer sizes and bit positions are computed exactly as in Redis and must never change, because
+ * the bit arrays are exchanged with Redis through files.
  *
  *   Filter ── first ──> Layer ── next ──> Layer <── last
  *                       bits              bits

@@ -1,4 +1,4 @@
-/** Random records of the hash table of dict.ts. */
+/** Picks a random record from the hash table of dict.ts. */
 
 import { BUCKET, Bucket, WIDTH } from "../../base/bucket";
 import { Dict, dictCount, SegmentCell } from "./layout";

@@ -1,8 +1,8 @@
 /**
- * The current hash. `CurrentHash.open` sets its encoding and value; the other functions read or change this value, and
- * may move or convert it. After a change, the entry must be updated with `CurrentHash.encoding` and `CurrentHash.ptr`
- * (`setPointer`). `find` stores the field for the functions with "found" in their names. The encodings are described in
- * hash/value.ts.
+ * Reads and changes the hash that the current command works on. `CurrentHash.open` selects the hash by its encoding and
+ * address. The other functions may reallocate or convert it, so after a change the key's entry must be updated from
+ * `CurrentHash.encoding` and `CurrentHash.ptr` (`setPointer`). `find` remembers the field for the functions with
+ * "found" in their names. The encodings are described in hash/value.ts.
  */
 import { Encoding } from "../../abi";
 import { copyBytes } from "../../base/bytes";

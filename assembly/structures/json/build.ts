@@ -1,4 +1,7 @@
-/** Appends values to `Scratch.values`, where they are known by their offsets. Functions return false after a fault. */
+/**
+ * Builds JSON values by appending them to `Scratch.values`, where they are identified by their offsets. On an error,
+ * the functions set `Fault` and return false.
+ */
 import { copyBytes } from "../../base/bytes";
 import { Names } from "./names";
 import { storeFloat, storeInteger } from "./number";

@@ -1,6 +1,7 @@
 /**
- * Reads a document in CBOR (RFC 8949) into `Scratch.values`, as Redis 8.8 saves it. Arrays of numbers may be the typed
- * arrays of RFC 8746, little endian. Functions return false for what is no JSON, and after a fault.
+ * Decodes a JSON document that Redis 8.8 has saved as CBOR (RFC 8949) into `Scratch.values`. Arrays of numbers may be
+ * little-endian typed arrays (RFC 8746). The functions return false for data that JSON cannot represent, and after any
+ * other error.
  */
 import { Build } from "./build";
 import { Input } from "./input";

@@ -1,6 +1,7 @@
 /**
- * The allocation of a document, and the outlines of its large containers. Behind the root value of a large document lies the
- * address of its shelf, or 0. A shelf is a count, and for each outline the offset of its container and its address, in order.
+ * Manages the allocation of a JSON document and its outlines, which are lookup indexes for large arrays and objects
+ * (`outline.ts`). In a large document, the root value is followed by the address of its `Shelf`, or 0. The shelf lists
+ * the outlines: a count, and then, in order, each container's offset and the address of its outline.
  */
 import { copyBytes } from "../../base/bytes";
 import { alloc, canAllocate, free, resize, usableSize } from "../../base/memory";

@@ -1,5 +1,5 @@
 /**
- * Changes a document at any number of places, or not at all.
+ * Applies any number of edits to a JSON document atomically: either all take effect or none does.
  *
  *   1. The command adds edits, while the document stays as it is. Two of one owner are the same, or do not overlap.
  *   2. `planEdits` turns them into splices of bytes, also for the headers around them. It drops an

@@ -1,4 +1,4 @@
-/** Follows a compiled path through a document. Matches come in the order of RFC 9535. */
+/** Evaluates a compiled JSONPath against a document. Matches are returned in the order that RFC 9535 specifies. */
 
 import { Build } from "./build";
 import { compareJson } from "./compare";

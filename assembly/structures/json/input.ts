@@ -1,4 +1,4 @@
-/** The bytes that a reader of JSON, of a path or of CBOR is at. */
+/** The input cursor shared by the parsers of JSON text, JSONPath and CBOR. */
 import { Fault } from "./scratch";
 
 export enum Char {

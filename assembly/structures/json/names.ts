@@ -1,6 +1,7 @@
 /**
- * A hash table of the names in an object, so that work on all its members is not quadratic. It lies in `Scratch.tables`
- * as a mask, and cells with the offset of a name in the object. So the object may move.
+ * A temporary hash table of a JSON object's member names, which keeps operations on all members from taking quadratic
+ * time. It is stored in `Scratch.tables` as a mask followed by cells. Each cell holds a name's offset within the
+ * object, so the table stays valid if the object moves.
  */
 import { hash32, hashSeed } from "../../base/hash";
 import { Scratch } from "./scratch";

@@ -1,4 +1,7 @@
-/** Numbers in the stored form of `value.ts`. Most floats are short decimals, which need less than an f64. */
+/**
+ * Encodes and decodes JSON numbers in the binary format of `value.ts`. Most floats are short decimals, which are stored
+ * in fewer bytes than an f64.
+ */
 import {
   findShortest,
   layOutFloat,

@@ -1,9 +1,11 @@
 /**
- * Finds a child of one large container without a walk past all earlier ones. It is a cache, which is made when needed.
+ * An outline is an index that finds a child of a large JSON array or object without scanning all earlier children. It
+ * is only a cache, and is built on demand.
  *
- * Marks divide the children into groups. A mark has the offset in the body, and the number of the child there. The last mark
- * ends what is covered. For an object, a hash table leads from a name to its group. So an edit only shifts marks: a group
- * may become empty, and the cell of a removed name stays.
+ * Marks divide the children into groups. Each mark stores an offset in the container's body and the index of the child
+ * at that offset; the last mark is the end of the indexed range. For an object, a hash table maps each name to its
+ * group. An edit therefore only has to shift marks: a group may become empty, and a removed name keeps its hash table
+ * cell.
  */
 import { hash32, hashSeed } from "../../base/hash";
 import { alloc, canAllocate } from "../../base/memory";

@@ -1,4 +1,4 @@
-/** Reads JSON text (RFC 8259) into `Scratch.values`. Functions return false after a fault. */
+/** Parses JSON text (RFC 8259) into `Scratch.values`. On an error, the functions set `Fault` and return false. */
 import { parseBound, parsedDouble } from "../../protocol/double";
 import { hexDigit } from "../../protocol/inline";
 import { parsedInt64, parseInt64 } from "../../protocol/number";

@@ -1,6 +1,7 @@
 /**
- * Runs a program of `regex.ts` on a string. All ways through it advance together, one character at a time, and each
- * instruction is reached once for each character (Thompson, 1968). So the time is linear in the text.
+ * Matches a string against a regular expression compiled by `regex.ts`. All possible paths through the program advance
+ * together, one character at a time, and each instruction is reached at most once per character (Thompson, 1968). The
+ * running time is therefore linear in the length of the string.
  */
 import { casemap } from "util/casemap";
 import { isAlpha, isSpace } from "util/string";

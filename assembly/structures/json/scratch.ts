@@ -1,4 +1,7 @@
-/** What one JSON command, or the load of one document, works with: buffers, a bound of its work, and its first fault. */
+/**
+ * Temporary state for one JSON command, or for loading one document: scratch buffers, a limit on the work done, and the
+ * first error (`Fault`).
+ */
 import { alloc, canAllocate, free } from "../../base/memory";
 import { NO_MEMORY } from "../../protocol/reply";
 import { partialSort } from "../partial-sort";

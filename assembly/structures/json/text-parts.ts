@@ -1,6 +1,7 @@
 /**
- * The text of a large document in parts, so that saving it needs little memory, and stops nobody. A part is the text of a
- * range of stored bytes. What precedes a value belongs to its first byte, and its closing mark to its last.
+ * Serializes a large JSON document in parts, so that saving it needs little memory and does not block clients. Each
+ * part is the text for one range of the stored bytes. Punctuation before a value belongs to the part that contains the
+ * value's first byte, and its closing bracket or quote to the part that contains its last byte.
  */
 import { byteOf, Char } from "./input";
 import { KEPT_BYTES, putByte, putEscaped, Text } from "./text";

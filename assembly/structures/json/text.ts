@@ -1,6 +1,7 @@
 /**
- * Writes values as JSON text, without allocating. A first pass finds the length, and keeps the text if it is short. A long
- * text is written again, straight to its place. A snapshot uses this in the middle of a command, so it needs no `Scratch`.
+ * Serializes values as JSON text without allocating. A first pass measures the length, and keeps the text if it is
+ * short. A long text is generated a second time, directly at its destination. A snapshot may call this in the middle of
+ * a command, so it must not use `Scratch`.
  */
 import { copyBytes, writeText } from "../../base/bytes";
 import { Arg } from "../../base/frame";

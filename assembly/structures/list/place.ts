@@ -1,4 +1,7 @@
-/** Places in a quicklist: finding and reading elements, and changing a list between its ends (quicklist.c). */
+/**
+ * A cursor into a quicklist: finds and reads elements, and inserts, replaces or deletes them in the middle of a list
+ * (quicklist.c).
+ */
 import { TimeSlice } from "../../base/time-slices";
 import { replyBulk } from "../../protocol/reply";
 import { LP_EMPTY } from "../listpack";

@@ -1,4 +1,4 @@
-/** List values: the functions that every type of value has. A list is always a quicklist. */
+/** Implements the generic value operations (count, size, free, copy) for lists. A list is always a quicklist. */
 import { copyQuicklist, freeNodes, Quicklist, quicklistBytes } from "./quicklist";
 
 /** Returns the number of elements. */

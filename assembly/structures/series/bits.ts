@@ -1,6 +1,6 @@
 /**
- * A stream of bits, from the lowest bit of each byte. Both the reader and the writer touch up to 8 bytes after the
- * current one, so these must belong to the stream.
+ * Reads and writes a bit stream, starting at the lowest bit of each byte. Both the reader and the writer access up to 8
+ * bytes past the current byte, so the buffer must include this much padding.
  */
 export const BITS_SLACK: u32 = 8;
 export const PEEKED_BITS: u32 = 57;

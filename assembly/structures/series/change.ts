@@ -1,15 +1,18 @@
 /**
- * Adds and deletes samples. The caller has checked for `Series.changeBytes`, and is the only user of the series.
+ * Adds and deletes the samples of a time series. The caller must have checked that `Series.changeBytes` of memory are
+ * available, and must hold the only reference to the series.
  *
  * Retention has two limits, which both follow from the samples, the rules and the holds alone:
  *
  *   visibleFrom   the newest time less the retention. Reads hide what is older
  *   keptFrom      the same for the second newest time, so that one sample from a wrong clock can be deleted again.
- *                 With rules, the beginning of that time's bucket, so that a late sample can be summed up with all others
+ *                 With rules, the beginning of that time's bucket, so that a late sample can be summed up with all
+ *                 others
  *
  * A hold (`holds.ts`) either makes `keptFrom` use an earlier, longer retention, or keeps a span of time before it.
  *
- * Other samples before `keptFrom` are freed in whole chunks, and a replica's chunks differ from ours. So nothing may depend on
+ * Other samples before `keptFrom` are freed in whole chunks, and a replica's chunks differ from ours. So nothing may
+ * depend on
  * these samples: whatever can move `keptFrom` back calls `dropOutdated` first.
  */
 

@@ -1,4 +1,4 @@
-/** The invariants of a series, for the build with assertions. */
+/** Checks the invariants of a time series, in the engine build that has assertions. */
 import { Sample } from "./chunk";
 import { HOLDS_MAX, Holds } from "./holds";
 import { areLabels, bitsOfLabels } from "./names";

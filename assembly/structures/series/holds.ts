@@ -1,6 +1,7 @@
 /**
- * A hold keeps the samples that a possible mistake has put out of retention, so that the mistake can be undone.
- * `types/series/hiding.ts` and `jumps.ts` decide when a hold begins, and `types/series/hold-review.ts` when it is over.
+ * A hold temporarily keeps time series samples that have fallen out of retention through a possible mistake, such as a
+ * wrong timestamp or a shortened retention, so that the mistake can be undone. `types/series/hiding.ts` and `jumps.ts`
+ * decide when a hold begins, and `types/series/hold-review.ts` when it ends.
  *
  * The holds of a series are in one allocation, the oldest first:
  *

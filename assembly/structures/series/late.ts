@@ -1,6 +1,7 @@
 /**
- * Keeps the intervals of a series that were written late, for TS.MARKS LATE. They are sorted by their start, and may
- * overlap. Only intervals of one generation are merged, so a mark never inherits the late writes from before it was made.
+ * Records the time intervals of a series that received late (out-of-order) writes, for TS.MARKS LATE. The intervals are
+ * sorted by start time and may overlap. Each new mark (TS.MARK) starts a new generation, and only intervals of the same
+ * generation are merged, so a mark never reports late writes from before its creation.
  */
 import { LATE_MAX, Marks } from "./marks";
 import { Series } from "./series";

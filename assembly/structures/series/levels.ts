@@ -1,6 +1,7 @@
 /**
- * An analog-to-digital converter delivers only a few different values, which scaling turns into long fractions. A chunk of
- * such readings begins with a sorted table of these levels, and stores the index of each value.
+ * Dictionary encoding for sample values. An analog-to-digital converter produces only a few distinct values ("levels"),
+ * which scaling turns into long fractions. A chunk of such readings begins with a sorted table of its levels, and
+ * stores only an index for each sample.
  */
 const LEVELS_MAX: u32 = 255;
 /** The search for levels gives up if fewer than `REPEATS_MIN` of this many first values are repeats. */

@@ -1,9 +1,11 @@
 /**
- * The marks of a series. Each has the span of times that were written late since it was made. All are in one allocation:
+ * The marks of a time series, which TS.MARK creates. Each mark records the range of timestamps that have received late
+ * (out-of-order) writes since it was created. All marks of a series share one allocation:
  *
  *   │ Marks │ Mark │ name │ note │ Mark │ name │ note │ ... │ LateInterval │ LateInterval │ ...
  *
- * The marks are in the order of their creation. `late.ts` maintains the intervals, which describe the spans in more detail.
+ * The marks are in the order of their creation. `late.ts` maintains the intervals, which describe the spans in more
+ * detail.
  */
 import { bytesEqual, copyBytes } from "../../base/bytes";
 import { alloc, free, usableSize } from "../../base/memory";

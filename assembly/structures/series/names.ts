@@ -1,4 +1,6 @@
-/** The texts of a series: keys and labels. */
+/**
+ * The length-prefixed strings in which a time series stores key names and labels, and functions to search the labels.
+ */
 import { bytesEqual, compareBytes, copyBytes } from "../../base/bytes";
 import { alloc } from "../../base/memory";
 import { murmur64 } from "../../base/murmur";

@@ -1,8 +1,9 @@
 /**
- * The list of all series, so that a search by labels need not look at other keys. Each cell has the bits of the series'
- * labels (`labelBits`), which rule out nearly all series that lack a label.
+ * The list of all time series, so that a query by labels need not scan other keys. Each cell holds a bit mask derived
+ * from the series' labels (`labelBits`), which quickly rules out nearly all series that lack a requested label.
  *
- * A series is listed for as long as it has memory, whatever happens to its key. So a search looks that key up.
+ * A series stays listed until its memory is freed, whatever happens to its key. A query must therefore also look up the
+ * key.
  */
 import { alloc, free, resize } from "../../base/memory";
 

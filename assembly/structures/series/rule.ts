@@ -1,4 +1,7 @@
-/** A rule of compaction, and the bucket that it is summing up. `types/series/links.ts` finds its destination. */
+/**
+ * A compaction rule of a time series, with the state of the time bucket that it is currently aggregating.
+ * `types/series/links.ts` finds the rule's destination series.
+ */
 import { alloc, free } from "../../base/memory";
 import { Name } from "./names";
 import { Aggregator, bucketStart, isVariance, laterBy, Summary } from "./summary";

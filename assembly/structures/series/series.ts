@@ -1,8 +1,9 @@
 /**
- * A time series: its options, its labels, rules and marks, and an array of its chunks in order of time.
+ * A time series: its options, labels, compaction rules and marks, and an array of its chunks in time order.
  *
- * A query that takes several slices is a user of the series, beside its key. A series with several users never changes:
- * a write makes a copy, which shares the chunks. So a query sees the data of one moment.
+ * A series is reference-counted: its "users" are its key and any query that spans several time slices. A series with
+ * more than one user is never modified. A write copies it instead, sharing the chunks, so a query sees the data of a
+ * single moment.
  */
 import { alloc, canAllocateAll, free, resize, usableSize } from "../../base/memory";
 import { CHUNK_BYTES_MAX, Chunk } from "./chunk";

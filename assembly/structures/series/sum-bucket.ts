@@ -1,4 +1,4 @@
-/** Sums up a bucket of a rule from the samples of its source. */
+/** Computes the aggregate of one time bucket of a compaction rule from the samples of the source series. */
 import { VERIFY } from "../../config";
 import { Sample } from "./chunk";
 import { Rule } from "./rule";

@@ -1,4 +1,6 @@
-/** What the samples of one bucket add up to. Queries and rules use it. */
+/**
+ * Aggregates the samples of one time bucket (sum, minimum, average and so on), for range queries and compaction rules.
+ */
 import { Sample } from "./chunk";
 
 /** The numbers are those in files. */

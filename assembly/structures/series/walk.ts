@@ -1,4 +1,4 @@
-/** Reads the samples of a series in a span of time. There is one walk at a time. */
+/** Iterates over the samples of a time series within a time range. Only one iteration can be active at a time. */
 import { SAMPLE, SAMPLES_BYTES, Sample } from "./chunk";
 import { Series } from "./series";
 import { Summary } from "./summary";

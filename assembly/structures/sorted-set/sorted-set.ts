@@ -1,4 +1,4 @@
-/** The current sorted set, in any encoding: the operations that commands use. */
+/** Operations on the sorted set that the current command has opened, independent of its encoding. */
 import { Encoding } from "../../abi";
 import { canAllocate, free } from "../../base/memory";
 import { writeInt64 } from "../../protocol/number";

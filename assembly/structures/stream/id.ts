@@ -1,4 +1,4 @@
-/** Identifiers of stream entries: `ms`, then `seq`. Returns whether the first one is below the other. */
+/** Compares and formats stream entry IDs. IDs are ordered by `ms`, then by `seq`. */
 import { writeUint64 } from "../../protocol/number";
 import { replyBulk } from "../../protocol/reply";
 

@@ -1,4 +1,4 @@
-/** Stream values: the functions that every type of value has. A stream has only one encoding. */
+/** Implements the generic value operations (count, size, free, copy) for streams. A stream has only one encoding. */
 import { canAllocate, free, usableSize } from "../../base/memory";
 import { treeInsert, treePop } from "../id-tree/change";
 import { checkTree } from "../id-tree/check";

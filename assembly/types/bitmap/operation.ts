@@ -1,6 +1,7 @@
 /**
- * The operations of BITOP, and their forms in the journal. Redis 7.0 and Valkey know only AND, OR, XOR and NOT. The
- * others are journaled as a few of these where that is possible, because their result may have hundreds of megabytes.
+ * Parses the operation of BITOP, and writes it to the journal for replicas and the append-only file. Redis 7.0 and
+ * Valkey know only AND, OR, XOR and NOT. Where possible, the other operations are journaled as a short sequence of
+ * those four rather than as their result, which may be hundreds of megabytes.
  */
 import { compareBytes } from "../../base/bytes";
 import { Arg, argc, journalOn } from "../../base/frame";

@@ -1,4 +1,4 @@
-/** Shared by the bitmap commands: offsets, and strings that are opened to write bits. */
+/** Helpers for the bitmap commands: parsing bit offsets, and opening a string value to read or write its bits. */
 import { ClientFlag, Encoding, ValueType } from "../../abi";
 import { Arg, clientFlags, Settings, slot } from "../../base/frame";
 import { canAllocate } from "../../base/memory";

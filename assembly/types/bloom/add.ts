@@ -1,4 +1,7 @@
-/** BF.ADD, BF.MADD and BF.INSERT. The journal gets BF.MADD with the items up to the first that was refused. */
+/**
+ * BF.ADD, BF.MADD and BF.INSERT. All three are journaled as a BF.MADD of the items up to the first one that was
+ * refused.
+ */
 
 import { ValueType } from "../../abi";
 import { Arg, argc, slot } from "../../base/frame";

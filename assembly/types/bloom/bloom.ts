@@ -1,4 +1,6 @@
-/** The commands of Bloom filters, as the documentation of Redis 8.8 describes them. This file has those that only read. */
+/**
+ * Dispatches the Bloom filter commands and implements the read-only ones. They follow the documentation of Redis 8.8.
+ */
 import { ValueType } from "../../abi";
 import { writeText } from "../../base/bytes";
 import { Arg, argc, resp3 } from "../../base/frame";

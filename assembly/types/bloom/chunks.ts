@@ -1,6 +1,7 @@
 /**
- * BF.SCANDUMP and BF.LOADCHUNK. The first chunk is the header, and has the cursor 1. The others are the bytes of the
- * layers; each lies within one layer, and its cursor is 1 more than the number of such bytes up to its end.
+ * BF.SCANDUMP and BF.LOADCHUNK. The first chunk is the filter's header, with cursor 1. The remaining chunks contain the
+ * bit arrays of the layers, and never span two layers. The cursor of such a chunk is its end offset in the concatenated
+ * bit arrays, plus 1.
  */
 import { Arg, slot } from "../../base/frame";
 import { Journal } from "../../keyspace/journal";

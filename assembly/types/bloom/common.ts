@@ -1,4 +1,4 @@
-/** What the commands of Bloom filters share. Each has one key, its first argument. */
+/** Helpers shared by the Bloom filter commands. Each of these commands takes a single key, as its first argument. */
 
 import { Encoding, ValueType } from "../../abi";
 import { Arg, slot } from "../../base/frame";

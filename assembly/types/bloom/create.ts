@@ -1,6 +1,6 @@
 /**
- * BF.RESERVE, and the options of a new filter. The journal gets BF.RESERVE with all of them, whichever command creates
- * the filter: its readers may have other defaults.
+ * BF.RESERVE, and the options of a new filter. Whichever command creates a filter, it is journaled as a BF.RESERVE with
+ * every option spelled out, because the server that replays it may have different defaults.
  */
 import { ValueType } from "../../abi";
 import { Arg, argc, Settings } from "../../base/frame";

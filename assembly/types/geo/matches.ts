@@ -1,4 +1,4 @@
-/** The places that a search has found, and sorting them. */
+/** Collects the members that a geo search has found, and sorts them by distance. */
 import { copyBytes } from "../../base/bytes";
 import { alloc, canAllocate, free, resize } from "../../base/memory";
 import { partialSort } from "../../structures/partial-sort";

@@ -1,4 +1,6 @@
-/** Parses places and units, and replies places and distances. Behaviour: Redis 7.0 geo.c. */
+/**
+ * Parses coordinates and distance units, and writes coordinates and distances to replies. Behaviour: Redis 7.0 geo.c.
+ */
 import { Arg, Settings } from "../../base/frame";
 import { parseDouble, parsedDouble, writeDouble } from "../../protocol/double";
 import { writeHumanDouble } from "../../protocol/long-double";

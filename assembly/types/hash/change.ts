@@ -1,4 +1,4 @@
-/** The steps that all commands share which change the fields of a hash. */
+/** Helpers shared by all commands that modify the fields of a hash. */
 import { Encoding, Notify, ValueType } from "../../abi";
 import { Arg, slot } from "../../base/frame";
 import { Database } from "../../keyspace/database";

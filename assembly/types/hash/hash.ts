@@ -1,3 +1,4 @@
+/** Dispatches the hash commands, and implements those that set or increment fields. */
 import { Arg, argc, commandId, now, slot } from "../../base/frame";
 import { Command } from "../../command-ids";
 import { Database } from "../../keyspace/database";
@@ -99,7 +100,10 @@ export function runHash(id: u32): void {
   }
 }
 
-/** From this number of arguments on, marking the fields of a small hash costs less than a search for each new one. */
+/**
+ * With at least this many arguments, it is cheaper to mark all existing fields of a small hash as seen once than to
+ * search the hash for each new field.
+ */
 const MARKED_ARGUMENTS_MIN: u32 = 32;
 
 function markFields(): void {

@@ -1,6 +1,6 @@
 /**
- * Loops over all registers: between the dense format, with 6 bits per register, and a row of one byte per register.
- * As in `base/vector.ts`, each has a scalar twin with the same result.
+ * SIMD loops over all HyperLogLog registers, which convert between the dense format (6 bits per register) and an array
+ * of one byte per register. As in `base/vector.ts`, each loop has a scalar fallback that gives the same result.
  */
 import {
   DENSE_BYTES,

@@ -1,4 +1,7 @@
-/** What the JSON commands share. They report an error as a `Fault`, which replaces the reply that they have begun. */
+/**
+ * Helpers shared by the JSON commands. A command reports an error by setting `Fault`, and the error then replaces any
+ * partial reply.
+ */
 import { Encoding, Notify, ValueType } from "../../abi";
 import { compareBytes } from "../../base/bytes";
 import { Arg, argc, dropReply, replyLost, slot } from "../../base/frame";

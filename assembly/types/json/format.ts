@@ -1,4 +1,7 @@
-/** The option FORMAT, with which a client of RESP3 gets values as replies of their own types, and not as text. */
+/**
+ * The FORMAT option of the JSON commands, with which a RESP3 client receives values as native RESP types instead of
+ * JSON text.
+ */
 import { Arg } from "../../base/frame";
 import { replyArray, replyBoolean, replyBulk, replyMap, replyNull } from "../../protocol/reply";
 import { Fault, Work } from "../../structures/json/scratch";

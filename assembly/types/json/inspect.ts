@@ -1,4 +1,7 @@
-/** Commands that describe values. They differ in whether a missing key or path is an error, as in Redis. */
+/**
+ * JSON commands that report on values, such as their type, length or keys. As in Redis, some of them treat a missing
+ * key or path as an error and others do not.
+ */
 import { Arg, resp3 } from "../../base/frame";
 import {
   replyArray,

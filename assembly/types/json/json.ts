@@ -1,4 +1,7 @@
-/** The JSON commands, as the documentation of Redis 8.8 describes them. Replicas and files get them unchanged. */
+/**
+ * Dispatches the JSON commands, which follow the documentation of Redis 8.8. Writes are propagated verbatim to replicas
+ * and the append-only file.
+ */
 import { dropReply, replyLost } from "../../base/frame";
 import { Command } from "../../command-ids";
 import { isReplayed } from "../../keyspace/import-mode";

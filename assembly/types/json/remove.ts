@@ -1,4 +1,4 @@
-/** JSON.DEL and JSON.CLEAR. A match inside another one is not counted. */
+/** JSON.DEL and JSON.CLEAR. A matched value that is nested inside another matched value is not counted in the reply. */
 import { currentDatabase, deleteFound } from "../../keyspace/keyspace";
 import { replyInt } from "../../protocol/reply";
 import { Build } from "../../structures/json/build";

@@ -1,7 +1,8 @@
 /**
- * The journal of RESTORE. Replicas and readers of the append-only file may be of either family, and each refuses the
- * other's payloads, as Redis 7.0 refuses all later ones. So such a value is written anew, in the format of Redis 7.0.
- * A hash with expiring fields has no format that both families read: it becomes the commands that create it.
+ * Journals RESTORE in a form that every server can replay. A replica or a reader of the append-only file may be Redis
+ * or Valkey. Each rejects the other's payloads, and Redis 7.0 rejects all newer ones, so such a value is re-encoded in
+ * the format of Redis 7.0. A hash with expiring fields has no format that both can read, so it is journaled as the
+ * commands that create it.
  */
 import { Family, ValueType } from "../../abi";
 import { Arg, argc, journalOn, Streams } from "../../base/frame";

@@ -1,4 +1,4 @@
-/** The key in which a command stores its result. */
+/** Deletes the destination key of a command whose result to store is empty. */
 import { Notify } from "../../abi";
 import { Database, find } from "../../keyspace/database";
 import { Journal } from "../../keyspace/journal";

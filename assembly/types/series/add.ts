@@ -1,4 +1,7 @@
-/** The commands that add and delete samples. The journal gets real times, and only samples that were stored. */
+/**
+ * The commands that add and delete time series samples. They are journaled with explicit timestamps, and only with the
+ * samples that were actually stored.
+ */
 
 import { Notify } from "../../abi";
 import { Arg, argc, commandFailed, now, replyAt, replyMark } from "../../base/frame";

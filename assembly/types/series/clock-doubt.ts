@@ -1,7 +1,8 @@
 /**
- * Finds the samples that `ts-retention-follows-clock` has hidden suddenly. After a start, a step of the clock, or turning
- * the directive on, there is a span of time in which this server has not seen samples age. The sweep then looks at each
- * series once, and gives it a notice (`Hold.isNotice`) if many of its samples left the retention in that span.
+ * Detects samples that `ts-retention-follows-clock` has hidden all at once. After a restart, a clock step, or enabling
+ * the directive, there is a period during which this server did not watch samples age. The expiry sweep then checks
+ * each series once, and flags it with a notice (`Hold.isNotice`) if many of its samples fell out of retention during
+ * that period.
  */
 import { gates, now, Settings } from "../../base/frame";
 import { CLOCK_TOLERANCE_MS, RunningTime } from "../../base/running-time";

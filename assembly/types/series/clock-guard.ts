@@ -1,4 +1,7 @@
-/** Refuses a sample that is older than the retention, or that comes from a wrong clock. The commands that add samples ask here. */
+/**
+ * Rejects a sample whose timestamp is older than the retention period, or is so far ahead that it suggests a wrong
+ * clock. The commands that add samples call this check.
+ */
 
 import { HoldCause } from "../../abi";
 import { now, Settings } from "../../base/frame";

@@ -1,4 +1,4 @@
-/** What the commands on time series share: their errors, their numbers, and finding a series. */
+/** Helpers shared by the time series commands: error replies, number parsing, and looking up a series. */
 import { Notify, ValueType } from "../../abi";
 import { Arg, argc, now, Settings } from "../../base/frame";
 import { sameIgnoringCase } from "../../command-table";

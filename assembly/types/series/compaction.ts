@@ -1,4 +1,7 @@
-/** Runs the rules of a series whose samples have changed. `prepareLinks` has found their destinations. */
+/**
+ * Applies the compaction rules of a time series after its samples have changed. `prepareLinks` must already have looked
+ * up the destination series.
+ */
 import {
   deleteSamples,
   keptRetention,

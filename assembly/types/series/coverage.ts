@@ -1,7 +1,8 @@
 /**
- * The slots that a query by labels covers. Another node asks for this node's part with a first argument such as
- * `ATOLL-PART:0-5460 6000`; without the colon it means all slots. A query takes all its series in one step, so the states
- * of the slots in that step hold for the whole part. `src/proxy/gather/query.ts` says what follows from them.
+ * Determines which hash slots this node's partial result ("part") of a query by labels covers. Another node requests
+ * the part with a first argument such as `ATOLL-PART:0-5460 6000`; without the colon it asks for all slots. A query
+ * selects all its series in one step, so the slot states at that moment apply to the whole part.
+ * `src/proxy/gather/query.ts` explains how the requesting node uses them.
  *
  *   reply   version, part, the slots that it does not cover, those whose keys are leaving
  */

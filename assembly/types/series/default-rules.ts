@@ -1,4 +1,7 @@
-/** `ts-compaction-policy`: the rules and destinations that a series gets when a sample creates it. */
+/**
+ * Implements `ts-compaction-policy`: the compaction rules and destination series that are set up when adding a sample
+ * implicitly creates a series.
+ */
 
 import { DefaultRule, defaultRulesMax } from "../../abi";
 import { copyBytes, writeText } from "../../base/bytes";

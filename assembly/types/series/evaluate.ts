@@ -1,4 +1,7 @@
-/** Writes the rows of one series into the job's part. The functions continue where the last slice has ended. */
+/**
+ * Computes the result rows of one time series and appends them to the query's partial result (see `job.ts`). The
+ * functions resume where the previous time slice stopped.
+ */
 import { Sample } from "../../structures/series/chunk";
 import { NO_BUCKET } from "../../structures/series/rule";
 import { Series } from "../../structures/series/series";

@@ -1,4 +1,7 @@
-/** Filters by labels: `l=v`, `l!=v`, `l=(a,b)`, `l!=(a,b)`, `l=` (the label is missing) and `l!=` (it is not). */
+/**
+ * Parses and evaluates label filters: `l=v`, `l!=v`, `l=(a,b)`, `l!=(a,b)`, `l=` (the label is absent) and `l!=` (the
+ * label is present).
+ */
 import { Arg } from "../../base/frame";
 import { findLabel, labelBits, Name } from "../../structures/series/names";
 

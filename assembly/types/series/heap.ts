@@ -1,4 +1,7 @@
-/** A binary heap of pairs of addresses. With it, sorting and merging can stop after any element. */
+/**
+ * A binary heap of address pairs. Time series queries sort and merge with it, because that lets them pause after any
+ * element.
+ */
 import { ByteStream } from "../../base/frame";
 import { extend, Work } from "./job";
 

@@ -1,9 +1,10 @@
 /**
- * Begins the holds of a series (`structures/series/holds.ts`), and ends them when the mistake is undone.
- * `jumps.ts` and `repair.ts` decide both for a jump in time.
+ * Starts holds, which temporarily keep samples that a possible mistake has pushed out of retention
+ * (`structures/series/holds.ts`), and releases them when the mistake is undone. For a jump in timestamps, `jumps.ts`
+ * and `repair.ts` make these decisions.
  *
- * Only a primary begins a hold. It journals `TS.ALTER key HIDDEN text` ahead of the command that hides the samples.
- * Redis and release 0.3.0 ignore these words. Their own journals never have them, so those replay as they always did.
+ * Only a primary starts a hold. It journals `TS.ALTER key HIDDEN text` before the command that hides the samples. Redis
+ * and release 0.3.0 ignore these arguments. Their own journals never contain them, and so replay as they always did.
  */
 import { HoldCause } from "../../abi";
 import { Arg, argc } from "../../base/frame";

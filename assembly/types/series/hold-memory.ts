@@ -1,4 +1,7 @@
-/** Measures and frees the memory of hidden samples. `keyspace/eviction.ts` decides when they must go. */
+/**
+ * Measures and frees the memory of hidden samples, which are out of retention but kept in case that was a mistake.
+ * `keyspace/eviction.ts` decides when they must be freed.
+ */
 import { HoldCause } from "../../abi";
 import { isReplica, now } from "../../base/frame";
 import { usableSize } from "../../base/memory";

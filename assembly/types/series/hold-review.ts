@@ -1,4 +1,7 @@
-/** A primary ends the holds that have lasted a day, or whose memory is needed. It journals each change. */
+/**
+ * Releases the holds on hidden samples (`structures/series/holds.ts`) after a day, or earlier if their memory is
+ * needed. Only a primary does this, and it journals each change.
+ */
 import { HoldCause } from "../../abi";
 import { setNow } from "../../base/frame";
 import { RunningTime } from "../../base/running-time";

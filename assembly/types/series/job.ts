@@ -1,8 +1,9 @@
 /**
- * The progress of a query, which may take several slices (`LongCommand`). `search.ts` describes its stages.
+ * The state of a time series query, which may span several time slices (`LongCommand`). `search.ts` describes its
+ * stages.
  *
- * Between its halves lies a part: the results of some series, each as a record. Nodes send parts to each other, so this
- * is a format on the wire, whose version is `partVersion`.
+ * The first phase of a query produces a partial result (a "part") with one record per series, and the second phase
+ * turns it into the reply. Nodes send parts to each other, so this is a wire format, versioned by `partVersion`.
  *
  *   record   u32 rows, Name key, Name labels, rows of { i64 time, an f64 for each aggregator }
  */

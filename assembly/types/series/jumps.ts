@@ -1,4 +1,7 @@
-/** Recognises a jump in the time of a series, and begins a hold in each series at the moment when the jump reaches it. */
+/**
+ * Detects a sudden forward jump in the timestamps of a series. When the jump reaches a series, a hold is started there,
+ * which temporarily keeps the samples that the jump pushes out of retention.
+ */
 import { HoldCause } from "../../abi";
 import { CLOCK_TOLERANCE_MS, isAheadOfClock, RunningTime } from "../../base/running-time";
 import { currentDatabase } from "../../keyspace/keyspace";

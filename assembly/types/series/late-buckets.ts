@@ -1,9 +1,12 @@
 /**
- * Saves summing up a large bucket again for each of many late samples in one TS.MADD, transaction or script.
+ * Avoids re-aggregating a large compaction bucket for each of many late (out-of-order) samples in one TS.MADD,
+ * transaction or script.
  *
- * The first late sample sums up its bucket at once, and the bucket is listed here. For further samples only the bucket's
+ * The first late sample sums up its bucket at once, and the bucket is listed here. For further samples only the
+ * bucket's
  * value is postponed; marks and notifications are not. That value follows from the samples alone, and it is computed
- * before anything can read it. So the results do not depend on when that happens, and a replica need not postpone the same sums.
+ * before anything can read it. So the results do not depend on when that happens, and a replica need not postpone the
+ * same sums.
  *
  * The list points to series and rules. It is emptied before any command runs that does not add samples.
  */

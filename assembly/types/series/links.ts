@@ -1,7 +1,7 @@
 /**
- * The links between a source and the destinations of its rules. Each side has the other's key, and a link holds only
- * while both name each other. So deleting a key ends its rules without touching another key, and both sides can be
- * saved, restored and migrated in any order.
+ * Resolves the links between a source series and the destinations of its compaction rules. Each side stores the other's
+ * key, and a link is valid only while both refer to each other. Deleting a key therefore disables its rules without
+ * touching any other key, and the two sides can be saved, restored and migrated in any order.
  */
 
 import { KeyEvent, SlotState } from "../../abi";

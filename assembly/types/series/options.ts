@@ -1,7 +1,8 @@
 /**
- * The options of the commands that create or alter a series. As in Redis, unknown words are ignored, and an option may
- * follow the labels, where clients put some. There it must be in capitals: other words are labels.
- * So is the word of an option that the command does not have, or has already been given.
+ * Parses the options of the commands that create or alter a time series. As in Redis, unknown arguments are ignored. An
+ * option may also follow LABELS, because some clients put it there, but then it must be in upper case; any other word
+ * is a label. An option name is also taken as a label if the command does not support that option or has already
+ * received it.
  */
 import { Arg, argc, commandId, Settings } from "../../base/frame";
 import { alloc } from "../../base/memory";

@@ -1,4 +1,7 @@
-/** Decides which deletion undoes a jump, and ends the holds of the jump after it. */
+/**
+ * Determines which samples must be deleted to undo a mistaken jump in the timestamps of a series. After such a
+ * deletion, it releases the holds that were keeping the older samples.
+ */
 import { HoldCause } from "../../abi";
 import { now } from "../../base/frame";
 import { CLOCK_TOLERANCE_MS, isAheadOfClock } from "../../base/running-time";

@@ -1,4 +1,4 @@
-/** The parts of which replies about time series are made. */
+/** Helpers that write the elements of time series replies, such as values, rows and labels. */
 import { copyBytes, writeText } from "../../base/bytes";
 import { ensureReplySpace, replyAt, resp3, setReplyAt } from "../../base/frame";
 import { writeSampleValue } from "../../protocol/double";

@@ -1,6 +1,7 @@
 /**
- * Refuses a range query whose reply cannot fit, before its rows are built. The numbers of rows are lower bounds.
- * Empty buckets must also fit `maxmemory`, because no stored data limits how many there are.
+ * Rejects a range query whose reply would be too large, before any rows are built. The row counts used here are lower
+ * bounds. Empty buckets (the EMPTY option) must also fit within `maxmemory`, because their number is not limited by the
+ * stored data.
  */
 
 import { Region } from "../../abi";

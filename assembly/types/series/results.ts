@@ -1,4 +1,7 @@
-/** The second half of a query: sorts the records of a part, reduces groups, and writes the entries of the reply. */
+/**
+ * The second phase of a time series query: sorts the per-series results, applies GROUPBY and REDUCE, and writes the
+ * reply.
+ */
 import { copyBytes, writeText } from "../../base/bytes";
 import { Arg, replyLost, resp3 } from "../../base/frame";
 import {

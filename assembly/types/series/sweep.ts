@@ -1,7 +1,7 @@
 /**
- * With `ts-retention-follows-clock`, active expiry deletes the series whose samples are all out of retention. If that may
- * be due to a wrong clock, or to the directive being turned on, the series gets a hold first. A series that stays gets
- * a notice instead: see `clock-doubt.ts`.
+ * With `ts-retention-follows-clock`, active expiry deletes each time series whose samples are all out of retention. If
+ * the cause may be a wrong clock, or the directive having just been enabled, the series is first kept for a while by a
+ * hold. A series that is not deleted is only flagged with a notice: see `clock-doubt.ts`.
  */
 
 import { HoldCause } from "../../abi";

@@ -1,4 +1,4 @@
-/** Builds sets that a command replies or stores, and replies whole sets. */
+/** Builds the result set that a command returns or stores, and writes whole sets to the reply. */
 import { Encoding, Notify, ValueType } from "../../abi";
 import { replyLost, Settings } from "../../base/frame";
 import { canAllocate } from "../../base/memory";

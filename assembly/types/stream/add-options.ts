@@ -1,4 +1,7 @@
-/** The options of XADD and XTRIM, as parsed last. Behaviour: Redis 7.0 t_stream.c, and 8.8 for later options. */
+/**
+ * Parses the options of XADD and XTRIM into module variables, which stay valid until the next parse. Behaviour: Redis
+ * 7.0 t_stream.c, and 8.8 for newer options.
+ */
 
 import { equalsWord } from "../../base/bytes";
 import { Arg, argc, Settings } from "../../base/frame";

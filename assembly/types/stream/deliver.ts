@@ -1,4 +1,7 @@
-/** What XREADGROUP replies for one stream: new entries, claimed ones, or the history of the consumer. */
+/**
+ * Writes the reply of XREADGROUP for one stream: new entries, claimed entries, or the consumer's history of pending
+ * entries.
+ */
 import {
   Arg,
   closeReplyGap,

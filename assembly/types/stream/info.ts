@@ -1,6 +1,7 @@
 /**
- * XINFO. Behaviour: Redis 7.0 t_stream.c, with the fields of 7.4. The fields of Redis 8.8 appear only for a stream that
- * has such state, because go-redis refused unknown fields until 2026. A lower reported version hides both.
+ * XINFO. Behaviour: Redis 7.0 t_stream.c, plus the fields of Redis 7.4. The fields of Redis 8.8 appear only for a
+ * stream that uses the corresponding features, because go-redis rejected unknown fields until 2026. Both sets of fields
+ * are omitted if the node reports an older Redis version.
  */
 import { ValueType } from "../../abi";
 import { Arg, argc, closeReplyGap, now, openReplyGap, replyLost, slot } from "../../base/frame";

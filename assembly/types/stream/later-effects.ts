@@ -1,7 +1,8 @@
 /**
- * XIDMPRECORD, XCFGSET and XNACK in the journal. A replica of Valkey, or of Redis before 8.8, skips such a command, and
- * with it the whole transaction. So the command stands alone: after the XADD that it belongs to, and even in the middle
- * of a client's transaction or script once such a replica has connected.
+ * Keeps XIDMPRECORD, XCFGSET and XNACK outside of MULTI/EXEC in the journal. A replica that runs Valkey, or Redis
+ * before 8.8, does not know these commands and would discard the whole enclosing transaction. Such a command is
+ * therefore journaled separately, after the XADD that it belongs to. Once such a replica has connected, this happens
+ * even in the middle of a client's transaction or script.
  */
 import { ClientFlag, Stat } from "../../abi";
 import { clientFlags, isScripting, Settings } from "../../base/frame";

@@ -1,4 +1,7 @@
-/** Redis stores listpacks in a radix tree, and XINFO replies the number of its nodes. It is calculated here. */
+/**
+ * Calculates the number of radix tree nodes that Redis would use to store a stream's listpacks, because XINFO reports
+ * that number.
+ */
 import { TreeCursor, treeFirst, treeNext } from "../../structures/id-tree/id-tree";
 import { Stream } from "../../structures/stream/stream";
 

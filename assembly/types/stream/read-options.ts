@@ -1,4 +1,7 @@
-/** The options of XREAD and XREADGROUP, as parsed last. Behaviour: Redis 7.0 t_stream.c, and 8.8 for CLAIM. */
+/**
+ * Parses the options of XREAD and XREADGROUP into module variables, which stay valid until the next parse. Behaviour:
+ * Redis 7.0 t_stream.c, and 8.8 for CLAIM.
+ */
 import { Arg, argc, commandId } from "../../base/frame";
 import { Command } from "../../command-ids";
 import { parseMillisecondsTimeout } from "../../keyspace/blocking";

@@ -1,6 +1,6 @@
 /**
- * What a deletion does about the consumer groups that still refer to an entry: KEEPREF, DELREF and ACKED. Behaviour:
- * Redis 8.8 t_stream.c. Hidden groups are ignored.
+ * The options KEEPREF, DELREF and ACKED, which control how a deletion treats consumer groups that still refer to the
+ * entry. Behaviour: Redis 8.8 t_stream.c. Hidden groups (see `isHiddenName`) are ignored.
  */
 import { Arg } from "../../base/frame";
 import { Database } from "../../keyspace/database";

@@ -4,8 +4,9 @@ const blockBytes = 64 * 1024;
 const sparesMax = 16;
 
 /**
- * Copies of bytes, first in and first out. Its blocks are used again: new buffers would be collected late, and until then
- * each one takes new pages from the system, which costs more than the copy.
+ * A FIFO queue that stores copies of the bytes added to it. It reuses its blocks, because discarded buffers are
+ * garbage-collected late. Until then, each new buffer would take fresh pages from the operating system, which costs
+ * more than the copy.
  */
 export class ByteQueue {
   length = 0;

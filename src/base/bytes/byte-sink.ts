@@ -1,3 +1,4 @@
+/** A growable buffer for building byte strings. */
 import { copyBytes, writeLatin1 } from "./bytes.ts";
 
 /** Texts up to this length are copied by a loop, which is faster than a call into the runtime. */

@@ -1,6 +1,8 @@
+/** Checks the nesting depth and the size of MessagePack data before it is decoded. */
+
 export interface MessagePackLimits {
   readonly depthMax: number;
-  /** Of all lists and maps together. */
+  /** Maximum total number of elements in all arrays and maps. */
   readonly elementsMax: number;
   readonly allowsMaps?: boolean;
 }

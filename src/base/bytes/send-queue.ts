@@ -1,6 +1,7 @@
+/** The queue of unsent output behind a socket, used by client connections, the cluster bus, outgoing links and TLS. */
 import { freeBuffer } from "./bytes.ts";
 
-/** Copies are kept in blocks of at least this size, so that small writes to a slow peer share one. */
+/** Queued data is copied into blocks of at least this size, so that small writes to a slow peer share a block. */
 const blockBytesMin = 16 * 1024;
 /** A block is freed only as a whole. With this limit, the queue holds little more than it counts. */
 const blockBytesMax = 1024 * 1024;

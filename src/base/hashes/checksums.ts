@@ -1,7 +1,9 @@
 /**
- * Lets a small file prove that it is whole. A file without a checksum is from an earlier release, or from another program.
+ * Adds a checksum to a small file and verifies it, to detect truncation or corruption. A file without a checksum comes
+ * from an earlier release or from another program.
  *
- * A text announces its checksum in its first line, so that no cut makes it look like such a file. `prefix` begins a line
+ * A text announces its checksum in its first line, so that no cut makes it look like such a file. `prefix` begins a
+ * line
  * that other readers pass over.
  *
  *   <prefix> hasChecksum 1

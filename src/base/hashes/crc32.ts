@@ -1,4 +1,4 @@
-/** The CRC-32 of zlib. `before` is that of the bytes in front of these. */
+/** Computes zlib's CRC-32. `before` is the CRC of the preceding bytes, so that data can be checksummed in pieces. */
 export function crc32(bytes: Uint8Array, before: number): number {
   return Bun.hash.crc32(bytes, before);
 }

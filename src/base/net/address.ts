@@ -1,4 +1,4 @@
-/** The rules for host names and for `host:port`. Those for IP addresses are in `ip.ts`. */
+/** Parses, validates and formats host names and `host:port` addresses. IP addresses are handled in `ip.ts`. */
 
 export interface Address {
   /** A name or an IP address, without brackets. */

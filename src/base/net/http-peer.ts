@@ -1,4 +1,7 @@
-/** What the HTTP port tells the routes about a connection. All requests of one connection get the same object. */
+/**
+ * The information about a connection that the HTTP server passes to its routes. All requests on one connection share
+ * the same object.
+ */
 export interface HttpPeer {
   readonly remoteIp: string;
   /** The two ends with their ports, as in CLIENT LIST. */

@@ -1,4 +1,7 @@
-/** The data types that Redis has as modules, and Atoll has built in. Earlier releases, Redis and Valkey may lack each. */
+/**
+ * Describes the data types that are modules in Redis but built into Atoll. Any of them may be missing on an earlier
+ * Atoll release, on Redis or on Valkey.
+ */
 import { ValueType } from "../../../assembly/abi.ts";
 
 export interface BuiltInModule {

@@ -1,4 +1,7 @@
-/** The number of hash slots, and the slot of a key where the engine, which has a faster version, cannot be used. */
+/**
+ * The number of hash slots, and the calculation of a key's slot for code that cannot use the engine's faster
+ * implementation.
+ */
 
 import { latin1 } from "../bytes/bytes.ts";
 

@@ -1,7 +1,8 @@
 /**
- * Says whose stream some data has. A history gets a new replication ID whenever another process begins to write it, and
- * offsets go on. So two nodes have the same data up to the point at which their histories part. Replication compares
- * lineages, and append-only files store them.
+ * A lineage records the replication history from which a data set descends. The history gets a new replication ID
+ * whenever a different process starts writing to it, while offsets keep counting up. Two nodes therefore have the same
+ * data up to the offset at which their histories diverge. Replication compares lineages, and append-only files store
+ * them.
  */
 
 /** A replication ID, and a number of bytes of its stream. */

@@ -1,4 +1,7 @@
-/** How a rebalance divides the slots. `atoll cluster` moves them so, and the dashboard says it beforehand. */
+/**
+ * Calculates how a rebalance distributes the slots. `atoll cluster` carries out this plan, and the dashboard previews
+ * it.
+ */
 
 /** In percent of a node's slots. */
 export const usualThreshold = 2;

@@ -1,6 +1,6 @@
 /**
- * Who votes, and how many votes decide. The cores of the cluster and of Sentinel act on these rules; the dashboard and the
- * tools predict with them. `src/cluster/electorate/` gives the reasons.
+ * The rules for which nodes vote and how many votes are needed. The cluster and Sentinel logic apply these rules; the
+ * dashboard and the tools use them to predict outcomes. `src/cluster/electorate/` explains the reasoning.
  */
 
 /** With fewer voters, no majority remains when one fails. */

@@ -1,4 +1,7 @@
-/** Returns a function that takes text in pieces, and passes on whole lines. Lines that are too long lose their ends. */
+/**
+ * Returns a function that accepts text in arbitrary pieces and calls `use` with each complete line. Lines longer than
+ * `lengthMax` are truncated.
+ */
 export function byLines(lengthMax: number, use: (line: string) => void): (text: string) => void {
   let open = "";
   return (text) => {

@@ -1,4 +1,6 @@
-/** Helpers for text that need nothing of the runtime, so that the dashboard's page can use them, too. */
+/**
+ * String helpers that do not depend on the server's runtime, so that the dashboard can also use them in the browser.
+ */
 
 export function escapeByte(byte: string, prefix = "\\x"): string {
   return prefix + byte.charCodeAt(0).toString(16).padStart(2, "0");

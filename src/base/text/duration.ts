@@ -1,4 +1,4 @@
-/** Reads and writes lengths of time. */
+/** Parses and formats durations. */
 
 export const dayMs = 86_400_000;
 

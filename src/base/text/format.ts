@@ -1,4 +1,4 @@
-/** Numbers as people read them. */
+/** Formats sizes, counts, percentages and times in human-readable form. */
 import { durationText } from "./duration.ts";
 
 const byteUnits = ["B", "KiB", "MiB", "GiB", "TiB"];

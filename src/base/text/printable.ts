@@ -1,7 +1,7 @@
 /**
- * Makes bytes from users safe as a part of a text with lines: the log, INFO, the pages of the HTTP port, and the output of
- * the tools. They cannot start another line, or give commands to the terminal of a reader. Texts have one character per
- * byte.
+ * Escapes user-supplied bytes for line-based output: the log, INFO, the pages of the HTTP port, and the tools. The
+ * escaped text cannot start a new line or send control sequences to the reader's terminal. Strings have one character
+ * per byte.
  */
 import { fromByteText, toByteText } from "../bytes/bytes.ts";
 import { escapeByte } from "./characters.ts";

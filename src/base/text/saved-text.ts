@@ -1,6 +1,6 @@
 /**
- * Turns text as editors and shells save it into the one form that all parsers read: UTF-8 without byte order marks,
- * with a line feed after each line. Texts have one character per byte.
+ * Normalizes text files, however an editor or shell has saved them, to the form that all our parsers expect: UTF-8
+ * without byte order marks, with a line feed after each line. Strings have one character per byte.
  */
 import { latin1, toByteText } from "../bytes/bytes.ts";
 import { trimEnd } from "./characters.ts";

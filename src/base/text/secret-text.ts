@@ -1,4 +1,7 @@
-/** Recognizes the secrets that `atoll secret` prints, so that one in a wrong place is not shown or stored. */
+/**
+ * Recognizes the secrets that `atoll secret` prints, so that a secret entered in the wrong place is not displayed or
+ * stored.
+ */
 
 /** Starts each secret that Atoll makes. It shows where one begins, and that it must have all its digits. */
 export const secretPrefix = "atoll1-";

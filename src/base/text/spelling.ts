@@ -1,4 +1,4 @@
-/** Finds the name that a user has probably meant. */
+/** Finds the closest known name to a misspelled one, for "Did you mean" hints. */
 
 /** Returns a sentence to follow an error, with `before` in front of it, or "" if no name is similar to the word. */
 export function didYouMean(word: string, names: Iterable<string>, before = " "): string {

@@ -1,6 +1,7 @@
 /**
- * Finds what comes into a line when it is copied from a web page or typed in a word processor. The texts never quote
- * the line, because it may have a password. Lines have one character per byte.
+ * Detects characters, such as typographic quotes, that slip into a configuration line when it is copied from a web page
+ * or typed in a word processor. The warnings never quote the line, because it may contain a password. Lines have one
+ * character per byte.
  */
 import { fromByteText } from "../bytes/bytes.ts";
 import { cleanText, outsideQuotes } from "./saved-text.ts";

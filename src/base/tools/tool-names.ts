@@ -1,4 +1,4 @@
-/** Subcommands that are not the server. */
+/** The subcommands of `atoll` that run a tool instead of the server. */
 export const toolNames = [
   "up",
   "status",

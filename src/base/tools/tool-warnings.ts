@@ -1,4 +1,7 @@
-/** Warnings of `atoll cluster` on which the dashboard acts. The tool's JSON has only texts, so both use these. */
+/**
+ * Warnings of `atoll cluster` that the dashboard needs to recognize. The tool's JSON output identifies a warning only
+ * by its text, so both sides use these constants.
+ */
 
 export const deletedNodeUnaware =
   "*** The deleted node cannot be reached, so it still considers itself a member. Delete its nodes.conf " +

@@ -1,4 +1,7 @@
-/** Outgoing connections in our own loop, for links that carry the commands of clients or of a primary. */
+/**
+ * Opens outgoing connections on our own epoll loop rather than the runtime's. It is used for links that carry the
+ * commands of clients or of a primary.
+ */
 import { FFIType } from "bun:ffi";
 import { assert } from "../../base/assert.ts";
 import { latin1 } from "../../base/bytes/bytes.ts";

@@ -1,11 +1,14 @@
 /**
- * Reads the stream of a lazy replica (`src/replication/lazy-rules.ts`). Input from this socket does not begin a turn of the
- * loop. It is collected during the wait, and passed on at the start of the next turn, whatever has caused that.
+ * Reads the replication stream of a lazy replica, which applies writes in batches (`src/replication/lazy-rules.ts`).
+ * Input on this socket does not start an event loop iteration. It is buffered while the loop waits, and delivered at
+ * the start of the next iteration, whatever triggers that.
  *
  * The input cannot simply stay in the socket. Linux delays its ACKs for small segments that nobody reads, and a sender
  * stops after a congestion window, which is ten segments at first. The rest of a burst would then wait on the primary's
- * machine for about 40 ms. So the low-water mark (SO_RCVLOWAT) is less than ten of the shortest writes, and the read that
- * follows makes the system send its ACK. The end or reset of a connection is reported whatever the mark is, and the bytes
+ * machine for about 40 ms. So the low-water mark (SO_RCVLOWAT) is less than ten of the shortest writes, and the read
+ * that
+ * follows makes the system send its ACK. The end or reset of a connection is reported whatever the mark is, and the
+ * bytes
  * before it can still be read.
  */
 import { drainMicrotasks } from "bun:jsc";

@@ -1,9 +1,10 @@
+/** Accepts incoming connections on our own epoll loop. */
 import type { Listening } from "../net/listen.ts";
 import type { Polled, PolledLoop } from "./loop.ts";
 import { PolledSocket } from "./socket.ts";
 import { EpollEvent, Errno, isTemporary, type SocketAddress } from "./system-calls.ts";
 
-/** New connections are accepted in portions of this size, so that clients are served in between. */
+/** Maximum number of connections accepted per event loop iteration, so that existing clients are served in between. */
 const acceptsPerTurn = 64;
 /** How long connections wait when the process has no free descriptor for them. */
 const acceptPauseMs = 100;

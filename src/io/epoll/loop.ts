@@ -1,3 +1,4 @@
+/** Our own epoll event loop, which serves client sockets with less overhead than the runtime's loop. */
 import { drainMicrotasks } from "bun:jsc";
 import { readFileSync } from "node:fs";
 import type { TCPSocketListener } from "bun";
@@ -9,7 +10,10 @@ import { Outbox, type PolledSocket } from "./socket.ts";
 import { descriptorWord, EpollEvent, eventWords, SystemCalls } from "./system-calls.ts";
 import { WaitPolicy } from "./wait-policy.ts";
 
-/** The runtime's loop runs after so many milliseconds of work, and with the first turn after `lightTurnMs`. */
+/**
+ * Our loop lets the runtime's event loop run after this many milliseconds of work. Under light load it does so in the
+ * first iteration after `lightTurnMs` have passed.
+ */
 const busyTurnMs = 10;
 const lightTurnMs = 1000;
 /** The loop is busy if it has had `busyTurnMs` of work within this time. */

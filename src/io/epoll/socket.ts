@@ -1,4 +1,4 @@
-/** Clients' sockets in our own loop, and the outbox that collects their short writes. */
+/** Client sockets served by our own epoll loop, and the outbox that batches short writes to them. */
 import { type Pointer, ptr } from "bun:ffi";
 import type { ReplyBarrier } from "../../node/journal/reply-barrier.ts";
 import type { AcceptedSocket, ClientSocketEvents } from "../net/client-socket.ts";

@@ -1,9 +1,9 @@
 /**
- * Serves the cluster bus while a long script keeps the runtime's loop from running. Without it the node would stop
- * answering pings and voting, so its cluster would fail it over and lose the script's writes.
+ * Serves the cluster bus while a long script blocks the runtime's event loop. Without this, the node would stop
+ * answering pings and voting, so the cluster would fail it over and lose the script's writes.
  *
- * Inbound links, which bring all published messages, are always in our own loop. The runtime keeps no input of its own, so
- * the outbound ones can be read with direct system calls.
+ * Inbound links, which carry all published messages, are always served by our own epoll loop. Outbound links belong to
+ * the runtime, but it does not buffer their input, so they can be read with direct system calls.
  */
 import type { Socket, SocketHandler } from "bun";
 import type { Listening } from "../net/listen.ts";

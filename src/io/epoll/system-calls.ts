@@ -1,3 +1,4 @@
+/** Bindings for the Linux system calls that our own epoll loop uses. */
 import { FFIType, type Pointer, ptr, read } from "bun:ffi";
 import { latin1Part } from "../../base/bytes/bytes.ts";
 import { systemFunctions } from "../system-library.ts";

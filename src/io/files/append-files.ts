@@ -25,7 +25,7 @@ import { closeLater, removeFile, withFile, writeAll } from "./disk-steps.ts";
 import { absolutePath, pathBytes } from "./path.ts";
 import { createSuccessor, replaceContent } from "./replace-file.ts";
 
-/** Append-only files on disk. */
+/** Implements the file operations for append-only files on the real file system. */
 export const diskAppendFiles: AppendFiles = {
   makeDirectory(path) {
     if (existsSync(pathBytes(path))) return undefined;

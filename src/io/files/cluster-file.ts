@@ -1,3 +1,4 @@
+/** Locks, reads and saves `nodes.conf`, the file in which a cluster node stores its configuration. */
 import {
   closeSync,
   existsSync,

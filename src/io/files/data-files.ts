@@ -1,3 +1,4 @@
+/** Fingerprints a node's RDB and append-only files, and keeps copies of them before they are replaced. */
 import {
   copyFileSync,
   existsSync,
@@ -23,7 +24,10 @@ import { failureOf, freeRoom, syncDirectory } from "./disk.ts";
 import { withFile } from "./disk-steps.ts";
 import { pathBytes } from "./path.ts";
 
-/** A digest covers the length of each file, and so many bytes at both ends: header, checksum, last commands. */
+/**
+ * The fingerprint of the data files covers each file's length and this many bytes at each end, which include the
+ * header, the checksum and the latest commands.
+ */
 const endBytes = 4096;
 const digestLength = 20;
 /** A copy is kept only if the disk has room for so many times its size: the next saves need room, too. */

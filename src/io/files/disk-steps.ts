@@ -1,6 +1,7 @@
 /**
- * Work on files that waits for the disk between its steps. It is written once, as a generator that yields the
- * descriptor to sync, and runs either blocking or in the background. Functions here throw the system's errors.
+ * Helpers for file operations that must sync to disk between their steps. Such an operation is written once, as a
+ * generator that yields each descriptor to sync, and can then run either synchronously or in the background. The
+ * functions here throw system errors.
  */
 import { close, closeSync, fsync, fsyncSync, openSync, unlinkSync, writeSync } from "node:fs";
 import { dirname } from "node:path";

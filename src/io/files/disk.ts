@@ -1,3 +1,4 @@
+/** General file helpers: reading and replacing files, syncing directories, and checking free disk space. */
 import { closeSync, openSync, readFileSync, statfsSync } from "node:fs";
 import { parseUserLine } from "../../acl/files.ts";
 import { attempt } from "../../base/attempt.ts";
@@ -18,7 +19,7 @@ export function readText(path: string): Outcome<string, string> {
   }
 }
 
-/** Runs an action on files. Returns the reason if it fails. */
+/** Runs a file operation. Returns the error message if it fails, or undefined if it succeeds. */
 export function failureOf(action: () => void): string | undefined {
   try {
     action();

@@ -1,7 +1,8 @@
+/** Locks files against other processes with flock(2). */
 import { FFIType } from "bun:ffi";
 import { systemFunctionsOnDemand } from "../system-library.ts";
 
-/** flock(2): exclusive, without waiting. */
+/** Flags of flock(2) for an exclusive, non-blocking lock. */
 const LOCK_EX = 2;
 const LOCK_NB = 4;
 

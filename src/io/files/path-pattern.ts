@@ -1,3 +1,4 @@
+/** Expands shell wildcards in file paths. */
 import { FFIType, type Pointer, ptr, read, toArrayBuffer } from "bun:ffi";
 import { systemFunctionsOnDemand } from "../system-library.ts";
 import { pathBytes } from "./path.ts";
@@ -10,7 +11,7 @@ const loadLibrary = systemFunctionsOnDemand({
   strlen: { args: [pointer], returns: u64 },
 });
 
-/** Larger than `glob_t` in any C library. */
+/** Size of the buffer for a `glob_t`. It is larger than that structure in any C library. */
 const globStructureBytes = 256;
 
 /** Returns the paths that match a shell pattern, found and sorted by the C library's glob(3), as in Redis. */

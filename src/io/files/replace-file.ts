@@ -1,7 +1,7 @@
 /**
- * Replaces a file by a new one: a temporary file next to it, fsync, rename, fsync of the directory. After a crash there
- * is either the old or the new content. What the operator has arranged stays: links, mounts, owner and permissions.
- * Functions here throw the system's errors.
+ * Replaces a file atomically: writes a temporary file next to it, syncs it, renames it, and syncs the directory. After
+ * a crash the file has either the old or the new content. Links, mounts, ownership and permissions that the operator
+ * has set up are preserved. The functions here throw system errors.
  */
 
 import {

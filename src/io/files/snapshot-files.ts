@@ -1,3 +1,4 @@
+/** Implements the file operations for RDB snapshots on the real file system. */
 import {
   accessSync,
   closeSync,
@@ -20,7 +21,7 @@ import { lockFile } from "./file-lock.ts";
 import { absolutePath, pathBytes } from "./path.ts";
 import { createSuccessor, destinationOf, finishReplacement, moveOver } from "./replace-file.ts";
 
-/** Names of temporary files: purpose, process ID, and a number. */
+/** Matches the names of temporary RDB files, which consist of a purpose, a process ID and a number. */
 const temporaryName = /^temp-[a-z]+-\d+\.\d+\.rdb$/;
 
 /** Snapshot files on disk. A temporary one is in the directory of the file that it will replace: `dir` may be on another disk. */

@@ -25,8 +25,9 @@ const space = 0x20;
 const lineFeed = 0x0a;
 
 /**
- * Changes `nodes.conf` without a new file. A node that cannot save a vote must exit, so this works on a full disk, too:
- * a text of several blocks keeps the room for its pending copy (`overwrite-file.ts`).
+ * Overwrites `nodes.conf` in place instead of creating a new file. A node that cannot save its vote must exit, so this
+ * has to work on a full disk too. If the content spans several blocks, disk space is therefore kept reserved for its
+ * `.pending` copy (`overwrite-file.ts`).
  */
 export class TextInPlace {
   private readonly findOriginal: () => string;

@@ -1,4 +1,6 @@
-/** Runs `create` with this umask, so that its files have the right permissions from their first moment. */
+/**
+ * Runs `create` with the given umask, so that its files have the right permissions from the moment they are created.
+ */
 export function withUmask<Result>(mask: number, create: () => Result): Result {
   const before = process.umask(mask);
   try {

@@ -1,3 +1,4 @@
+/** Handles one connection to the HTTP port, from reading each request to sending its response. */
 import { lengthOf } from "../../base/bytes/bytes.ts";
 import { httpEagerBodyBytesMax, httpLingerSeconds } from "../../base/limits.ts";
 import { WholeResponse } from "../../base/net/http-messages.ts";
@@ -8,7 +9,7 @@ import { HttpOutput } from "./output.ts";
 import type { IncomingRequest, Refusal } from "./request.ts";
 import { busyResponse, hasBody, headLines, refusalResponse } from "./response.ts";
 
-/** What a connection needs from its server. */
+/** The interface through which an HTTP connection calls its server. */
 export interface ConnectionHost {
   readonly timeoutSeconds: number;
   /** The value of the header Date. */

@@ -2,7 +2,10 @@ import { httpParseBytesMax } from "../../base/limits.ts";
 import type { IncomingRequest } from "./request.ts";
 import { RequestReader } from "./request-reader.ts";
 
-/** The input of one HTTP connection. It is parsed in slices and on demand, so few requests and little of a body wait. */
+/**
+ * Buffers the input of one HTTP connection. It is parsed on demand and in small pieces, so that only a few parsed
+ * requests and a small part of a body are queued at any time.
+ */
 export class HttpInput {
   private readonly reader: RequestReader;
   private unread: Uint8Array | undefined;

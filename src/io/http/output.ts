@@ -1,8 +1,12 @@
+/** Writes HTTP responses to a connection's socket. */
 import { latin1, writeLatin1 } from "../../base/bytes/bytes.ts";
 import { SendQueue } from "../../base/bytes/send-queue.ts";
 import type { ClientSocket } from "../net/client-socket.ts";
 
-/** A head and a short body are joined here, and sent in one packet. There is only one write at a time. */
+/**
+ * Buffer in which the response headers and a short body are joined, so that they are sent in one packet. All
+ * connections can share it, because only one write happens at a time.
+ */
 const joined = new Uint8Array(32 * 1024);
 
 /** The output of one HTTP connection. It keeps what the socket does not accept; the owner then stops writing. */

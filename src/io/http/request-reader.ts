@@ -2,7 +2,10 @@ import { httpHeadBytesMax } from "../../base/limits.ts";
 import { createParser, methodNames, type Parser } from "./llhttp.ts";
 import { IncomingRequest, type Refusal } from "./request.ts";
 
-/** Turns the input of one connection into requests. Malformed input becomes a last request with a refusal. */
+/**
+ * Parses the input of one HTTP connection into requests. Malformed input produces one final request, which carries the
+ * error to respond with.
+ */
 export class RequestReader {
   /** The requests whose head has arrived, the oldest first. The owner removes them. */
   readonly requests: IncomingRequest[] = [];

@@ -1,4 +1,7 @@
-/** One request on the HTTP port: the rules of RFC 9112 that the parser leaves to us, and the form that routes get. */
+/**
+ * Represents one incoming HTTP request as the routes receive it, and enforces the rules of RFC 9112 that the parser
+ * does not check.
+ */
 import type { HttpRequest } from "../../base/net/http-messages.ts";
 
 /** Why the port itself answers a request. */

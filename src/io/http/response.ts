@@ -1,4 +1,4 @@
-/** The text of responses, and the answers that the HTTP port gives without its routes. */
+/** Formats HTTP responses, and builds those that the server sends without calling a route, such as refusals. */
 import { WholeResponse } from "../../base/net/http-messages.ts";
 import type { Refusal } from "./request.ts";
 

@@ -1,4 +1,7 @@
-/** The rules of the closed bus: which links may stay, how many may wait for their proof, and what the log says. */
+/**
+ * Enforces the rules of a cluster bus that requires the shared secret: which links may stay open, how many may be
+ * waiting to authenticate, and how refusals are logged.
+ */
 
 import { busMessageBytesMax } from "../../cluster/bus/framer.ts";
 import { sealHandshakeMsMax, unprovenLinksMax } from "../../secret/limits.ts";

@@ -1,3 +1,4 @@
+/** The state and the output of a single cluster bus connection. `cluster-bus.ts` manages these links. */
 import { equal } from "../../base/bytes/bytes.ts";
 import { SendQueue } from "../../base/bytes/send-queue.ts";
 import { BusFramer, frameBytes } from "../../cluster/bus/framer.ts";
@@ -10,7 +11,7 @@ import { type Channel, channelOf } from "../../tls/runtime-socket.ts";
 import type { OpenSession } from "../../tls/session.ts";
 import { TlsStream, type TlsStreamEvents } from "../../tls/stream.ts";
 
-/** Short records are made here, and sent together. */
+/** Scratch buffer in which short authenticated records are assembled, so that they can be sent in one write. */
 const records = new Uint8Array(8 * sealedCopyBytesMax);
 
 /** One TCP connection of the cluster bus, in either direction. */

@@ -1,4 +1,4 @@
-/** Turns the events of the runtime's sockets, with or without TLS, into those of the links of the cluster bus. */
+/** Translates events of the runtime's sockets, with or without TLS, into cluster bus link events. */
 import type { Socket, SocketHandler } from "bun";
 import { type Channel, type ChannelHandler, socketHandler } from "../../tls/runtime-socket.ts";
 import type { BusLink } from "./bus-link.ts";

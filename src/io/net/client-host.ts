@@ -1,6 +1,7 @@
 /**
- * What `Listener` and `Connection` need from the process that serves the clients. `Client` is its own record of one.
- * The optional parts are for a process with data: see `src/server/node-clients.ts`.
+ * The interface that `Listener` and `Connection` require from the process that serves the clients. `Client` is that
+ * process's own type for a client. The optional members are for processes that hold data: see
+ * `src/server/node-clients.ts`.
  */
 import type { InputRegion } from "../../engine/memory.ts";
 import type { ClientLink } from "../../node/clients/client.ts";

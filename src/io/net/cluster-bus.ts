@@ -22,8 +22,9 @@ import type { ServerTls } from "./server-tls.ts";
 import { connectFrom } from "./socket.ts";
 
 /**
- * The sockets of the cluster bus: listens, connects, splits streams into messages, and passes them to the node. The
- * cluster core decides which links there are. With a secret, it learns of a link only when the other end has proved it.
+ * The network layer of the cluster bus: it listens, connects, splits the byte streams into messages, and passes them to
+ * the node. The cluster core decides which links to open. If a secret is configured, the core is told about a link only
+ * after the peer has proved that it knows the secret.
  */
 export class TcpClusterBus implements ClusterBus {
   /** Number of connections ever opened, in either direction. */

@@ -1,4 +1,4 @@
-/** A port that takes connections with and without TLS. The first byte decides. */
+/** Lets one port accept both TLS and plaintext connections, which it tells apart by the first byte received. */
 import { equal } from "../../base/bytes/bytes.ts";
 import { isLoopback } from "../../base/net/ip.ts";
 import type { Configuration } from "../../config/configuration.ts";

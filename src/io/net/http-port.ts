@@ -1,3 +1,4 @@
+/** Opens the listening sockets for HTTP, and hands their connections to the HTTP server. */
 import { latin1 } from "../../base/bytes/bytes.ts";
 import { addressText } from "../../base/net/address.ts";
 import { PORT_MAX } from "../../base/net/ip.ts";
@@ -15,7 +16,7 @@ import { type Listening, type ListenOptions, listenOnAll } from "./listen.ts";
 import { TlsSocket } from "./tls-socket.ts";
 
 interface HttpPortModules extends HttpServerModules {
-  /** Serves the sockets; if undefined, the runtime's loop does. */
+  /** Our own epoll loop, which serves the sockets. If undefined, the runtime's event loop serves them. */
   readonly polledLoop: PolledLoop | undefined;
   readonly openSession: (localIp: string) => OpenSession;
 }

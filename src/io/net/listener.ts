@@ -1,3 +1,4 @@
+/** Listens for Redis clients on TCP, TLS and Unix sockets. */
 import { chmodSync, existsSync, unlinkSync } from "node:fs";
 import { latin1 } from "../../base/bytes/bytes.ts";
 import type { Logger } from "../../base/log.ts";
@@ -30,7 +31,7 @@ const portKinds: readonly PortKind[] = ["TCP", "TLS"];
 export interface ListenerModules {
   readonly configuration: Configuration;
   readonly log: Logger;
-  /** Serves the sockets; if undefined, the runtime's loop does. */
+  /** Our own epoll loop, which serves the sockets. If undefined, the runtime's event loop serves them. */
   readonly loop: PolledLoop | undefined;
   readonly openSession: OpenSession;
   /** For the port without TLS, with `cluster-secret-tls`. */

@@ -1,4 +1,7 @@
-/** Lets short messages wait in a socket of the runtime until the process is awake anyway, and reads them then. */
+/**
+ * Avoids wake-ups by setting a low-water mark on a socket of the runtime. Short messages then stay in the socket, and
+ * are read when the process wakes up for another reason.
+ */
 import { FFIType } from "bun:ffi";
 import { systemFunctionsOnDemand } from "../system-library.ts";
 

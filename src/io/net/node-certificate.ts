@@ -1,4 +1,7 @@
-/** The certificate of `cluster-secret-tls`: what it names, and how a node connects with it. */
+/**
+ * Manages a node's certificate for `cluster-secret-tls`: the names that it is issued for, and the TLS settings with
+ * which the node connects to others.
+ */
 import { hostname } from "node:os";
 import { isWellFormedName } from "../../base/net/address.ts";
 import { normalIp } from "../../base/net/ip.ts";

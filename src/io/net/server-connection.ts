@@ -1,3 +1,4 @@
+/** An outgoing connection from this process to another server. */
 import { SendQueue } from "../../base/bytes/send-queue.ts";
 import { addressText, isIpAddress } from "../../base/net/address.ts";
 import type { PrimarySocket } from "../../node/replication/primary-stream.ts";
@@ -7,7 +8,10 @@ import { errorCodeText } from "../system-error.ts";
 import { addressesOf } from "./addresses.ts";
 import { type Dial, type Dialed, type DialedChannel, dialInRuntime } from "./dial.ts";
 
-/** After a read of this many bytes, the rest waits for the next turn: the runtime would read on as long as there is input. */
+/**
+ * After this many bytes have been read, further input waits for the next event loop iteration. Otherwise the runtime
+ * would keep reading for as long as input arrives.
+ */
 const readBytesMax = 256 * 1024;
 
 /** One connection to another server, as its client. Bytes that the socket does not accept at once are kept, and sent when it drains. */

@@ -1,6 +1,7 @@
 /**
- * The file of the plain socket. It lies in a folder that other programs may use too, so the only file that is ever replaced
- * is a socket on which nobody listens. A box runs the same checks before it starts or restarts its nodes.
+ * Checks and creates the file of the plain socket, the Unix socket for cluster-unaware clients. Other programs may use
+ * the same directory, so an existing file is replaced only if it is a socket on which nobody is listening. A box runs
+ * the same checks before it starts or restarts its nodes.
  */
 import { FFIType, read } from "bun:ffi";
 import {

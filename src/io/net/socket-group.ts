@@ -1,4 +1,4 @@
-/** Gives the file of a unix socket to a group. */
+/** Sets the group ownership of a Unix socket file. */
 import { FFIType, read } from "bun:ffi";
 import { chownSync } from "node:fs";
 import { systemErrorText } from "../system-error.ts";

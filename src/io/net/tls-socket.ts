@@ -1,3 +1,4 @@
+/** Adds TLS on top of a client's socket. */
 import type { Pointer } from "bun:ffi";
 import { tlsReadBytesMax } from "../../base/limits.ts";
 import type { InputSpace, OpenSession } from "../../tls/session.ts";
@@ -5,7 +6,10 @@ import { TlsStream } from "../../tls/stream.ts";
 import type { Outbox, OutboxSocket } from "../epoll/socket.ts";
 import type { ClientSocket, ClientSocketEvents } from "./client-socket.ts";
 
-/** All sockets share it: a session has taken all its input before other code runs. */
+/**
+ * The buffer for incoming ciphertext. All sockets can share it, because a TLS session consumes all its input before any
+ * other code runs.
+ */
 const ciphertext: InputSpace = {
   bytes: new Uint8Array(tlsReadBytesMax),
   offset: 0,

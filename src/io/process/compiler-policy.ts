@@ -1,4 +1,6 @@
-/** At this rate of commands, compiled code soon saves more than the compiler costs. */
+/** Controls the runtime's JIT compiler, so that it runs only when the load justifies its cost. */
+
+/** Commands per millisecond at which JIT compilation quickly saves more time than it costs. */
 const heavyPerMs = 0.5;
 /** At this one it halves the processor time, for about 8 MB. That is worth it only if the load lasts. */
 const lightPerMs = 0.05;

@@ -1,3 +1,4 @@
+/** Triggers JavaScript garbage collection in situations where the runtime would collect too late. */
 import { edenGC } from "bun:jsc";
 import { attempt } from "../../base/attempt.ts";
 

@@ -1,8 +1,9 @@
 /**
- * A page of memory that a node shares with its box. Each writes its heartbeat there, and reads the other's when it is awake
- * anyway, so a heartbeat wakes nobody.
+ * A page of memory shared between a node and the box process that supervises it. Each side writes its heartbeat there,
+ * and reads the other's only when it is awake anyway, so heartbeats cause no wake-ups.
  *
- * The node creates the page with memfd_create(2), so it is on no disk and disappears with the processes. The box opens it
+ * The node creates the page with memfd_create(2), so it is on no disk and disappears with the processes. The box opens
+ * it
  * through /proc, which only the node's own user may do. Each word has one writer, and is read and written atomically.
  */
 import { FFIType, ptr } from "bun:ffi";

@@ -1,4 +1,4 @@
-/** Applies the directives of the log: level, formats, hiding of users' data, and the copy for syslog. */
+/** Applies the logging directives: level, formats, redaction of user data, and forwarding to syslog. */
 
 import type { Logger, LogLevel } from "../../base/log.ts";
 import { logText } from "../../base/text/printable.ts";

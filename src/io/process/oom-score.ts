@@ -1,9 +1,10 @@
+/** Implements the directives `oom-score-adj` and `oom-score-adj-values`. */
 import { readFileSync, writeFileSync } from "node:fs";
 import type { Logger } from "../../base/log.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import { systemErrorText } from "../system-error.ts";
 
-/** See proc(5). */
+/** The file that adjusts this process's score for the OOM killer. See proc(5). */
 const path = "/proc/self/oom_score_adj";
 const scoreMax = 1000;
 

@@ -1,3 +1,4 @@
+/** Fits the limits on client and HTTP connections into the process's limit on open files. */
 import { readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { attempt } from "../../base/attempt.ts";
 import { httpSpareConnectionsMax } from "../../base/limits.ts";

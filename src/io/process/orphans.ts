@@ -1,4 +1,7 @@
-/** Process 1 of a container inherits each process whose parent has ended, such as the rest of a probe with a shell. */
+/**
+ * Reaps orphaned processes when Atoll runs as process 1 of a container. Process 1 inherits every process whose parent
+ * has exited, such as those left behind by a health probe that uses a shell.
+ */
 import { FFIType } from "bun:ffi";
 import { readdirSync, readFileSync } from "node:fs";
 import { attempt } from "../../base/attempt.ts";

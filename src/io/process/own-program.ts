@@ -1,4 +1,4 @@
-/** How this executable runs itself again: as a node, a daemon, a box or a tool. */
+/** Builds the command line with which this executable starts itself again, as a node, a daemon, a box or a tool. */
 
 /** Leads to the running program, also after an upgrade has replaced its file. */
 export const RUNNING_PROGRAM = "/proc/self/exe";

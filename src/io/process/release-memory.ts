@@ -1,7 +1,8 @@
+/** Returns unused pages of the engine's memory to the operating system. */
 import { FFIType, type Pointer, ptr } from "bun:ffi";
 import { systemFunctionsOnDemand } from "../system-library.ts";
 
-/** madvise(2): frees the pages; when they are used again they are zero. */
+/** The madvise(2) advice that frees pages. They read as zeros when they are next used. */
 const MADV_DONTNEED = 4;
 /** Linux has pages of 4, 16 or 64 KiB on x64 and arm64. A multiple of the largest is a multiple of each. */
 const pageBytesMax = 65_536;

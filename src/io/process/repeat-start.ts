@@ -1,7 +1,7 @@
 /**
- * Repeats the start of this process with more environment variables, in a way that its parent cannot notice. The runtime's
- * `process.execve` is not suitable: it closes inherited descriptors, such as the pipe in `redis-server <(make-config)`, damages
- * arguments and variables that are not UTF-8, and prints a warning when it fails.
+ * Re-executes this process with additional environment variables, without its parent noticing. The runtime's
+ * `process.execve` is not suitable: it closes inherited descriptors, such as the pipe in `redis-server <(make-config)`,
+ * corrupts arguments and variables that are not UTF-8, and prints a warning when it fails.
  */
 import { CString, FFIType, ptr } from "bun:ffi";
 import { readFileSync, statSync } from "node:fs";

@@ -1,4 +1,7 @@
-/** The addresses that the runtime and the C library reserve at the start of a process. */
+/**
+ * Fits the virtual address space that the runtime, the C library and the engine reserve at startup into the limits of
+ * the process.
+ */
 import type { MemoryBound } from "../../node/stats/memory-limit.ts";
 import { addressLimit, committedBytes, isCommitStrict } from "./machine-memory.ts";
 import { execAgain } from "./own-program.ts";

@@ -1,3 +1,4 @@
+/** Measures the processor time and resource usage of the calling thread. */
 import { FFIType, ptr } from "bun:ffi";
 import { systemFunctions } from "../system-library.ts";
 

@@ -1,6 +1,6 @@
 /**
- * Runs one tool at a time as a child process, and follows it: its reports, which are lines of JSON on standard output, its log
- * on standard error, and its end. A box runs backups and the uplink in this way, and the dashboard runs `atoll cluster`.
+ * Runs one tool at a time as a child process, and monitors its reports (JSON lines on standard output), its log
+ * (standard error) and its exit. A box runs backups and the uplink this way, and the dashboard runs `atoll cluster`.
  */
 import { attempt, messageOf } from "../../base/attempt.ts";
 import { fromByteText } from "../../base/bytes/bytes.ts";

@@ -1,3 +1,4 @@
+/** Measures the length of event loop iterations ("turns") for DEBUG TURN-LENGTH. */
 import type { TurnMeter, TurnReport } from "../../node/system.ts";
 import type { EventLoop } from "../event-loop.ts";
 import { loadThreadUsage, type ThreadUsage } from "./thread-usage.ts";

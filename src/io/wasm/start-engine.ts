@@ -1,4 +1,7 @@
-/** Creates the engine within the process's limits, and explains what a limit prevents. */
+/**
+ * Creates the engine within the process's resource limits, and provides the messages that explain when a limit prevents
+ * allocating memory or compiling code.
+ */
 import { isRefusal } from "../../base/bytes/allocation.ts";
 import { Engine } from "../../engine/engine.ts";
 import { instantiate } from "../../engine/instantiate.ts";

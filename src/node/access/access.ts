@@ -1,3 +1,4 @@
+/** Manages a node's ACL users and the authentication of its clients. */
 import { ClientFlag, Denial, DenialContext, Region } from "../../../assembly/abi.ts";
 import { Redis } from "../../../assembly/settings.ts";
 import { compileSelectors, keyPermits } from "../../acl/compile.ts";
@@ -19,7 +20,7 @@ import type { SecretUsers } from "./secret-users.ts";
 import { SharedUsers } from "./shared-users.ts";
 
 interface Account {
-  /** Packed until it is needed by name, as for a login. */
+  /** The user is kept in its compact string form until it is looked up by name, for example at a login. */
   user: User | PackedUser;
   readonly permissions: PermissionsHandle;
 }

@@ -2,7 +2,10 @@ import { readsEverythingWith } from "../../acl/compile.ts";
 import type { Client } from "../clients/client.ts";
 import type { AccessControl } from "./access.ts";
 
-/** A report shows the names of keys only to a user who may run this command, and may read all keys of all databases. */
+/**
+ * Returns whether a report may show key names to this client. Its user must be allowed to run the given command, and to
+ * read all keys in all databases.
+ */
 export function maySeeKeys(
   access: AccessControl,
   client: Client | undefined,

@@ -1,4 +1,7 @@
-/** The users as whom local clients of the plain socket and the plain ports are logged in without a password. */
+/**
+ * Determines the ACL user under which local clients of the plain socket and the plain ports are logged in
+ * automatically, without a password.
+ */
 import { splitAddress } from "../../base/net/address.ts";
 import { isLoopback } from "../../base/net/ip.ts";
 import type { Configuration } from "../../config/configuration.ts";

@@ -1,7 +1,8 @@
 /**
- * What `cluster-secret-users` adds to the users of a node. None of it is ever stored, so a password ends with its
- * secret. The user `default` gets the clients' password wherever its own rules say `nopass`: files that were saved
- * before there was a secret say that, and must not open the port.
+ * The users and passwords that `cluster-secret-users` derives from the cluster's secret. They are never stored, so a
+ * password stops working when its secret is removed. If the rules of the user `default` say `nopass`, it requires the
+ * derived client password instead: files saved before there was a secret contain `nopass`, and must not leave the port
+ * open.
  */
 import { defaultUser, hashOf, type User } from "../../acl/user.ts";
 import type { Configuration } from "../../config/configuration.ts";

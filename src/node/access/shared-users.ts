@@ -1,4 +1,7 @@
-/** The users of a site's shared text. They hide the node's own of the same names, and never get into its files. */
+/**
+ * The ACL users defined in a site's shared configuration. They override the node's own users of the same name, and are
+ * never written to the node's files.
+ */
 import type { Users } from "../../acl/files.ts";
 import type { User } from "../../acl/user.ts";
 

@@ -1,3 +1,4 @@
+/** Keeps track of the clients that are blocked on keys. */
 import { Frame, ValueType } from "../../../assembly/abi.ts";
 import { Command } from "../../../assembly/command-ids.ts";
 import { latin1Text } from "../../base/bytes/bytes.ts";

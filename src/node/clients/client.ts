@@ -1,3 +1,4 @@
+/** The host's state for each connected client, and the interface to its transport. */
 import type { ClientHandle } from "../../engine/engine.ts";
 import { HeldInput } from "./held-input.ts";
 

@@ -1,3 +1,5 @@
+/** Buffers the input that arrives while a client's commands cannot be executed. */
+
 /** Waiting chunks are collected in blocks of at least this many bytes. */
 const blockBytesMin = 64 * 1024;
 

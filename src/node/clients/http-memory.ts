@@ -3,7 +3,10 @@ import type { ClientLimits } from "./limits.ts";
 
 type Limits = Pick<ClientLimits, "addHolder" | "roomBytes">;
 
-/** What the HTTP port and its routes hold together: bodies, replies, events and unsent responses. */
+/**
+ * Accounts for the total memory held by the HTTP port and its routes: request bodies, replies, events and unsent
+ * responses.
+ */
 export class HttpMemory {
   heldBytes = 0;
 

@@ -1,3 +1,4 @@
+/** Enforces the limits on the memory that client buffers may use. */
 import { ClientFlag } from "../../../assembly/abi.ts";
 import {
   clientsBytesMin,
@@ -12,7 +13,10 @@ import { humanBytes } from "../stats/format.ts";
 import type { Client } from "./client.ts";
 import type { ClientRegistry } from "./registry.ts";
 
-/** A lower limit counts as this one, as in Redis, so that an operator can still connect and correct it. */
+/**
+ * The lowest effective value of `maxmemory-clients`. As in Redis, a smaller setting is treated as this value, so that
+ * an operator can still connect and correct it.
+ */
 const limitBytesMin = 128 * 1024;
 /** Replies are refused at the clients' share. Short ones are not, so a client is closed only this far beyond it. */
 const closingFactor = 9 / 8;

@@ -1,4 +1,9 @@
-/** The engine's number differs from the real one by less than this, in bytes. */
+/** Counts the memory that the host holds for clients, and reports it to the engine. */
+
+/**
+ * The engine is told about client memory only when the total has changed by this many bytes, so its figure is off by
+ * less than this.
+ */
 const reportStepBytes = 32 * 1024;
 
 /**

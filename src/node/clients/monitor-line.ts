@@ -1,7 +1,8 @@
+/** Formats commands as lines of MONITOR output. */
 import { monitorPieceBytes } from "../../base/limits.ts";
 import { quotedByte } from "../../config/quoting.ts";
 
-/** Takes the first `length` bytes, which are valid only during the call. */
+/** Sends the first `length` bytes of the buffer, which are valid only during the call. */
 type Send = (bytes: Uint8Array, length: number) => void;
 
 /**

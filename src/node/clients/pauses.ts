@@ -1,3 +1,4 @@
+/** Tracks when client commands are paused, and which clients are waiting for a pause to end. */
 import { Gate, Setting } from "../../../assembly/settings.ts";
 import type { Gates } from "../gates.ts";
 import type { NodeModules } from "../modules.ts";

@@ -1,4 +1,7 @@
-/** A client that takes the cluster for one server: one of the plain port, or a request of the REST routes. */
+/**
+ * Types for plain clients, which treat the cluster as a single server. A plain client is either a connection to the
+ * plain port or a REST request.
+ */
 
 /** The node's side of such a client. Its replies, and the end of its connection, go to the `ClientLink` that it was opened with. */
 export interface PlainClient {

@@ -1,3 +1,4 @@
+/** The registry of all clients that are connected to a node. */
 import { ClientFlag, Client as Field } from "../../../assembly/abi.ts";
 import { Command } from "../../../assembly/command-ids.ts";
 import { Redis, Setting } from "../../../assembly/settings.ts";
@@ -10,7 +11,7 @@ import { CurrentCall } from "./current-call.ts";
 import { ClientMemory } from "./memory.ts";
 import { Waits } from "./waits.ts";
 
-/** What the registry needs from the parts above it. */
+/** Callbacks through which the registry calls the higher layers of the node. */
 interface RegistryCallbacks {
   /** Returns how many channels, patterns and shard channels a client is subscribed to. */
   readonly subscriptionsOf: (client: Client) => readonly [number, number, number];

@@ -1,3 +1,4 @@
+/** The base class for the transport of in-process clients, which have no socket. */
 import type { ClientLink } from "./client.ts";
 
 /** The addresses that CLIENT LIST shows. */

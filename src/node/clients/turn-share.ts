@@ -2,8 +2,9 @@ import { hostCommandsMsMin, inputSliceMs } from "../../base/limits.ts";
 import type { Clock } from "../clock.ts";
 
 /**
- * Shares the turns of the event loop among clients that send much input at once. Such input is executed for at most
- * `inputSliceMs` per turn. A client that is not done by then continues in the next turn, in order.
+ * Shares the event loop fairly among clients that send a lot of input at once. Such input is executed for at most
+ * `inputSliceMs` per loop iteration ("turn"). Clients that have not finished by then continue, in order, in the next
+ * iteration.
  */
 export class TurnShare<Client> {
   private waiting: Client[] = [];

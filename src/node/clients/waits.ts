@@ -1,8 +1,9 @@
+/** Keeps track of the clients that are blocked in WAIT or WAITAOF. */
 import type { ReplyValue } from "../../base/redis/reply.ts";
 import type { NodeModules } from "../modules.ts";
 import type { Client } from "./client.ts";
 
-/** Timers cannot be cancelled, so none lasts long. */
+/** Maximum delay of a single timer. Timers cannot be cancelled, so they are kept short. */
 const timerMsMax = 1000;
 
 /** What one client of WAIT or WAITAOF waits for. */

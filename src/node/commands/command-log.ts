@@ -1,4 +1,7 @@
-/** SLOWLOG, and COMMANDLOG of Valkey 8.1, which has the slow log and two more. */
+/**
+ * The SLOWLOG command, and Valkey 8.1's COMMANDLOG, which adds logs of large requests and large replies to the slow
+ * log.
+ */
 import { error, integer, ok, type ReplyValue } from "../../base/redis/reply.ts";
 import type { CommandLog } from "../stats/command-log.ts";
 import { container, type Handler, type HostCall, subcommandSyntaxError } from "./host-call.ts";

@@ -20,7 +20,7 @@ import { badClientName, isClientName } from "./client-name.ts";
 import { type Handler, type HostCall, parseNumber, syntaxError } from "./host-call.ts";
 import { moduleList } from "./module.ts";
 
-/** ACL AUTH HELLO QUIT RESET CLIENT. */
+/** Handlers of the connection commands: ACL, AUTH, HELLO, QUIT, RESET and CLIENT. */
 export const connectionHandlers: ReadonlyMap<Command, Handler<AnyNode>> = new Map<
   Command,
   Handler<AnyNode>

@@ -1,3 +1,4 @@
+/** DEBUG TURN-LENGTH, which reports how long event loop iterations ("turns") take. */
 import { Client as Field } from "../../../assembly/abi.ts";
 import { array, bulk, integer, ok, type ReplyValue } from "../../base/redis/reply.ts";
 import type { ClientHandle } from "../../engine/engine.ts";
@@ -5,7 +6,7 @@ import type { Commons } from "../commons.ts";
 import type { TurnMeter, TurnReport } from "../system.ts";
 import { type HostCall, syntaxError } from "./host-call.ts";
 
-/** How many parts of the longest turn the reply names. */
+/** Maximum number of work items that the reply lists for the longest event loop iteration. */
 const partsMax = 6;
 
 /**

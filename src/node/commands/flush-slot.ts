@@ -1,6 +1,7 @@
 /**
- * CLUSTER FLUSHSLOT of Valkey 9.0. The journal gets a DEL for each key, which every version reads. Many keys are deleted
- * in slices. Writes are paused meanwhile, so that none of them is deleted with the old keys; reads continue.
+ * CLUSTER FLUSHSLOT from Valkey 9.0. It is journaled as one DEL per key, which every server version understands. A
+ * large slot is emptied over several time slices. Writes are paused meanwhile, so that no newly written key is deleted
+ * along with the old ones; reads continue.
  */
 import { isNamed } from "../../acl/selector.ts";
 import { slotDeletionMs } from "../../base/limits.ts";

@@ -1,4 +1,4 @@
-/** HISTORY, which only Atoll has. */
+/** The Atoll-specific HISTORY command, which returns a node's recorded metrics and events. */
 import { latin1 } from "../../base/bytes/bytes.ts";
 import { bulk, error, type ReplyValue } from "../../base/redis/reply.ts";
 import type { Curves, EventList } from "../../resp/history.ts";

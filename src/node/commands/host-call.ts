@@ -1,4 +1,7 @@
-/** What handlers of host commands use: the call with its arguments, and common errors. */
+/**
+ * Types and helpers for the handlers of commands that run in the host: the call with its arguments, subcommand
+ * dispatch, and common errors.
+ */
 
 import { ClientFlag, Client as Field } from "../../../assembly/abi.ts";
 import type { Command } from "../../../assembly/command-ids.ts";

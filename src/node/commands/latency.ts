@@ -1,4 +1,4 @@
-/** LATENCY. The report of DOCTOR has words of our own. */
+/** The LATENCY command. The report of LATENCY DOCTOR is worded differently from Redis's. */
 import { latin1 } from "../../base/bytes/bytes.ts";
 import type { Histogram } from "../../base/histogram.ts";
 import {

@@ -4,8 +4,8 @@ import { originOf } from "../cluster/origin.ts";
 import type { HostCall } from "./host-call.ts";
 
 /**
- * Keeps the replies that describe the cluster's layout until something changes. After a failover all clients request
- * them at once, and in a large cluster one such reply takes some milliseconds.
+ * Caches the replies that describe the cluster's topology until it changes. After a failover all clients request them
+ * at once, and in a large cluster building one takes several milliseconds.
  */
 export class LayoutReplies {
   private validFor = -1;

@@ -1,4 +1,7 @@
-/** MODULE. Modules are native libraries for Redis's own process, so none can be loaded. The built-in ones are listed. */
+/**
+ * The MODULE command. Redis modules are native libraries for Redis's own process, so Atoll cannot load any. MODULE LIST
+ * shows the modules whose data types are built in.
+ */
 
 import { moduleVersion } from "../../base/redis/built-in-modules.ts";
 import {

@@ -10,8 +10,8 @@ import type { NodeReplication } from "../replication/replication.ts";
 import { type Handler, type HostCall, notAnInteger, syntaxError } from "./host-call.ts";
 
 /**
- * REPLICAOF SLAVEOF FAILOVER REPLCONF PSYNC SYNC. The replication core writes their replies.
- * `otherOptions` has the options of REPLCONF that are not about replication.
+ * Returns the handlers of REPLICAOF, SLAVEOF, FAILOVER, REPLCONF, PSYNC and SYNC. The replication core writes their
+ * replies. `otherOptions` handles the REPLCONF options that are unrelated to replication.
  */
 export function replicationHandlers(
   replication: NodeReplication,

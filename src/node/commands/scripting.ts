@@ -2,7 +2,7 @@ import { Command } from "../../../assembly/command-ids.ts";
 import { array, bulk, error, integer, ok, type ReplyValue } from "../../base/redis/reply.ts";
 import { container, type Handler, type HostCall, notAnInteger } from "./host-call.ts";
 
-/** EVAL, EVALSHA, their forms for reading, and SCRIPT. */
+/** Handlers of EVAL, EVALSHA, their read-only variants, and SCRIPT. */
 export const scriptingHandlers: ReadonlyMap<Command, Handler> = new Map<Command, Handler>([
   [Command.Eval, (call) => run(call, false)],
   [Command.Eval_Ro, (call) => run(call, true)],

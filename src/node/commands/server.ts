@@ -27,7 +27,10 @@ import { moduleHandler } from "./module.ts";
 import { timeHandler } from "./time.ts";
 import { uplinkHandler } from "./uplink.ts";
 
-/** COMMAND CONFIG DEBUG INFO TIME MONITOR ROLE LASTSAVE LATENCY LOLWUT SHUTDOWN SLOWLOG COMMANDLOG HOTKEYS HISTORY UPLINK MODULE. */
+/**
+ * Handlers of the server administration commands: COMMAND, CONFIG, DEBUG, INFO, TIME, MONITOR, ROLE, LASTSAVE, LATENCY,
+ * LOLWUT, SHUTDOWN, SLOWLOG, COMMANDLOG, HOTKEYS, HISTORY, UPLINK and MODULE.
+ */
 export const serverHandlers: ReadonlyMap<Command, Handler> = new Map<Command, Handler>([
   [Command.Command, commandHandler()],
   [Command.Config, configHandler],

@@ -1,6 +1,6 @@
 /**
- * CLUSTER MIGRATION of Redis 8.4: the same migrations as those of CLUSTER MIGRATESLOTS, but the node that gets the slots
- * is told.
+ * CLUSTER MIGRATION from Redis 8.4. It runs the same migrations as CLUSTER MIGRATESLOTS, but is sent to the target node
+ * instead of the source.
  */
 
 import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";

@@ -1,5 +1,6 @@
 /**
- * What primaries of Redis 8.4 and Valkey 8 and later tell their replicas and append-only files about moving slots:
+ * Handles the commands about slot migrations that primaries running Redis 8.4, Valkey 8 or later write to their
+ * replicas and append-only files:
  *
  *   Redis    CLUSTER SYNCSLOTS CONF ASM-TASK task | SLOT-INFO sizes
  *            TRIMSLOTS RANGES count first last ...

@@ -1,4 +1,4 @@
-/** TIME. From Redis 7.2 on, it stands still during a transaction or a script. */
+/** The TIME command. If the node reports Redis 7.2 or later, the time is frozen during a transaction or a script. */
 import { ClientFlag, CommandStat } from "../../../assembly/abi.ts";
 import { Command } from "../../../assembly/command-ids.ts";
 import { Redis } from "../../../assembly/settings.ts";

@@ -1,4 +1,7 @@
-/** UPLINK, which only Atoll has. The node keeps the last report of each uplink in memory, and only shows them. */
+/**
+ * The Atoll-specific UPLINK command, with which uplinks report their status. The node keeps the latest report of each
+ * uplink in memory, for display only.
+ */
 import { keeperTextBytesMax } from "../../base/limits.ts";
 import { error, ok } from "../../base/redis/reply.ts";
 import { readUplink, uplinkStates } from "../../resp/uplink-info.ts";

@@ -1,4 +1,7 @@
-/** CLUSTER VERIFY: the steps of `atoll verify`. INFO verification shows their results. */
+/**
+ * CLUSTER VERIFY, whose subcommands perform the individual steps of `atoll verify`. The results appear in INFO
+ * verification.
+ */
 import { latin1 } from "../../base/bytes/bytes.ts";
 import { array, bulk, error, integer, type ReplyValue, simple } from "../../base/redis/reply.ts";
 import { maySeeKeys } from "../access/key-names.ts";

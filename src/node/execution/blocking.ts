@@ -12,8 +12,8 @@ import type { Timing } from "./timing.ts";
 import type { TurnEnd } from "./turn-end.ts";
 
 /**
- * Clients that wait for keys, or for other shards: how the wait starts, and how it ends. `clients/blocked.ts` records which client waits for
- * which key.
+ * Blocks and unblocks clients that wait for keys or for replies from other shards. `clients/blocked.ts` records which
+ * client waits for which key.
  */
 export class Blocking {
   /** `Clock.steadyMs` at which the timer for the next deadline fires; Infinity if there is none. */

@@ -8,7 +8,7 @@ import { isAfterReply } from "../pubsub/notification-order.ts";
 import type { LoggedCommand } from "../stats/command-log.ts";
 import type { ExecutionParts } from "./parts.ts";
 
-/** Gives each key event of one call to the part that reads it. */
+/** Dispatches each key event produced by an engine call to the component that handles it. */
 export class EventReaders implements KeyEventSink {
   isFlushed = false;
 

@@ -17,10 +17,10 @@ import { Timing } from "./timing.ts";
 import { TurnEnd } from "./turn-end.ts";
 
 /**
- * Runs clients' input through the engine and sends the replies: docs/contributing/engine.md, "One socket read". There is one current
- * client at a time. Work for other clients waits for the end of the turn.
+ * Runs client input through the engine and sends the replies: see "One socket read" in docs/contributing/engine.md.
+ * Only one client is served at a time. Work for other clients is deferred to the end of the event loop iteration.
  *
- * Commands that the engine runs alone allocate nothing in the host.
+ * Commands that run entirely in the engine allocate nothing in the host.
  */
 export class Execution {
   /** See `Replies.flushed`. */

@@ -1,3 +1,4 @@
+/** Executes the commands that are implemented in the host (TypeScript) rather than in the engine. */
 import { Frame, RedirectKind } from "../../../assembly/abi.ts";
 import { CommandFlag } from "../../../assembly/command-ids.ts";
 import { assert } from "../../base/assert.ts";
@@ -17,7 +18,10 @@ import type { Timing } from "./timing.ts";
 import type { TurnEnd } from "./turn-end.ts";
 import { YieldedCommand } from "./yielded-command.ts";
 
-/** What clients, replicas and monitoring send all the time. After any other command, the cron comes on time. */
+/**
+ * Commands that clients, replicas and monitoring send constantly, and that leave no work for the cron. They let an idle
+ * node keep delaying its cron; any other host command makes the next run happen on schedule.
+ */
 const leavesNoWork: ReadonlySet<string> = new Set([
   ...["auth", "hello", "quit", "client|setname", "client|setinfo", "info", "time", "replconf"],
   ...["cluster|info", "cluster|nodes", "cluster|slots", "cluster|shards", "config|get"],

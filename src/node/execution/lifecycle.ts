@@ -3,7 +3,7 @@ import { Observers } from "../observers.ts";
 import type { Execution } from "./execution.ts";
 import type { ExecutionParts } from "./parts.ts";
 
-/** The beginning and the end of each client, in all parts that know it. */
+/** Sets up each new client, and cleans up after a closed one, in all components that keep state about it. */
 export class Lifecycle {
   readonly opened = new Observers<Client>();
   readonly closed = new Observers<Client>();

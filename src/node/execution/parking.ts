@@ -1,3 +1,4 @@
+/** Suspends ("parks") clients that have to wait, and later resumes or closes them. */
 import { ClientFlag, Frame, type Yield } from "../../../assembly/abi.ts";
 import {
   heldInputBytesMax,
@@ -17,7 +18,7 @@ import type { Commons } from "../commons.ts";
 import type { Replies } from "./replies.ts";
 import type { TurnEnd } from "./turn-end.ts";
 
-/** The part of `Execution` that runs the input of clients that continue. */
+/** The methods of `Execution` that run a client's pending input when the client resumes. */
 interface Running {
   receive(client: Client, chunk: Uint8Array): void;
   run(client: Client, first: Yield | -1, measuredBefore: number): void;

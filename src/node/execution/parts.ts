@@ -7,7 +7,7 @@ import type { FunctionLibraries } from "../scripts/libraries.ts";
 import type { Scripts } from "../scripts/scripts.ts";
 import type { Tracking } from "../tracking/tracking.ts";
 
-/** What the execution of commands works with. */
+/** The components of a node on which command execution depends. */
 export interface ExecutionParts extends Commons {
   readonly publisher: Publisher;
   readonly access: AccessControl;

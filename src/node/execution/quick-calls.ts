@@ -19,8 +19,8 @@ import { sampleEvery, type Timing, timedCallsMin } from "./timing.ts";
 import { requestBytesMax } from "./yielded-command.ts";
 
 /**
- * Host commands that are frequent and cheap (PUBLISH, PUBSUB NUMSUB, EVAL and its like). They run without the objects
- * that other host commands need.
+ * A fast path for frequent, cheap host commands (PUBLISH, PUBSUB NUMSUB, and EVAL and its variants). They run without
+ * allocating the objects that other host commands need.
  */
 export class QuickCalls {
   /** Runs the current REPLCONF if it is a frequent one without a reply. Returns false otherwise. */

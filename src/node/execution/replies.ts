@@ -1,3 +1,4 @@
+/** Delivers the output of each engine call: replies, journaled writes and key events. */
 import {
   ClientFlag,
   Client as Field,
@@ -18,7 +19,10 @@ import { EventReaders } from "./event-readers.ts";
 import type { ExecutionParts } from "./parts.ts";
 import { ReplyLimits } from "./reply-limits.ts";
 
-/** A reply of this length is never refused. The error for a longer one is such a reply. */
+/**
+ * Replies up to this many bytes are never rejected as too large. The error that replaces an oversized reply fits within
+ * this size.
+ */
 const shortBytes = 128;
 const pieceBytes = 4 * 1024 * 1024;
 

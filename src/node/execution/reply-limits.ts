@@ -1,6 +1,7 @@
 /**
- * Decides how long the replies to the current client may become while they are built, and what happens to a client whose
- * reply is longer. Beyond its own limit it is closed, as in Redis. Beyond the node's free memory it only gets an error.
+ * Limits how large the current client's replies may grow while they are being built. A client that exceeds its own
+ * output buffer limit is disconnected, as in Redis. If a reply merely exceeds the node's free memory, the client gets
+ * an error instead.
  */
 import { ClientFlag } from "../../../assembly/abi.ts";
 import { Command } from "../../../assembly/command-ids.ts";

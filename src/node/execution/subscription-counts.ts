@@ -1,8 +1,12 @@
+/** Builds the replies of PUBSUB NUMSUB and PUBSUB SHARDNUMSUB. */
 import { latin1Part } from "../../base/bytes/bytes.ts";
 import type { Engine } from "../../engine/engine.ts";
 import type { Topics } from "../pubsub/topics.ts";
 
-/** Beside the name, an item has two type bytes, two numbers of at most ten digits, and three line ends. */
+/**
+ * Maximum RESP overhead per channel, in addition to its name: two type bytes, two numbers of at most ten digits, and
+ * three CRLFs.
+ */
 const itemBytesMax = 28;
 const shortNameMax = 64;
 

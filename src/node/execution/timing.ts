@@ -1,3 +1,4 @@
+/** Measures how long commands take. */
 import { CommandStat, Client as Field, Frame } from "../../../assembly/abi.ts";
 import { Command, CommandFlag } from "../../../assembly/command-ids.ts";
 import { latin1 } from "../../base/bytes/bytes.ts";
@@ -16,7 +17,8 @@ import { redactedArguments } from "../stats/redact.ts";
 import type { YieldedCommand } from "./yielded-command.ts";
 
 /**
- * Once a quick command has run `timedCallsMin` times, one call in `sampleEvery` is measured and counts for all of them.
+ * Once a fast command has run `timedCallsMin` times, only one call in every `sampleEvery` is timed, and its duration
+ * stands in for the others.
  */
 export const timedCallsMin = 10_000;
 export const sampleEvery = 8;

@@ -1,6 +1,9 @@
 import type { CurrentCall } from "../clients/current-call.ts";
 
-/** Actions that wait until there is no current client, in order (processUnblockedClients in Redis). */
+/**
+ * A queue of actions that are deferred until no client is being served, and then run in order (like
+ * processUnblockedClients in Redis).
+ */
 export class TurnEnd {
   private actions: (() => void)[] = [];
   private at = 0;

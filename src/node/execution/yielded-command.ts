@@ -1,3 +1,4 @@
+/** Copies a command out of the engine's memory, so that a handler in the host can run it. */
 import { Frame } from "../../../assembly/abi.ts";
 import type { Command } from "../../../assembly/command-ids.ts";
 import { latin1 } from "../../base/bytes/bytes.ts";
@@ -6,7 +7,7 @@ import type { Engine } from "../../engine/engine.ts";
 import type { Client } from "../clients/client.ts";
 import type { HostCommand } from "../host-command.ts";
 
-/** Commands that may have more bytes are copied as bytes. */
+/** A command that may be larger than this is copied as byte arrays rather than as strings. */
 const textBytesMax = 4096;
 /** RESP adds at most this many bytes to an argument. */
 const framingBytesMax = 16;

@@ -1,3 +1,4 @@
+/** Records changes in the cluster as events for the HISTORY command. */
 import { joinsQuietMs } from "../../base/limits.ts";
 import { addressText } from "../../base/net/address.ts";
 import { NodeFlag } from "../../cluster/bus/message.ts";
@@ -14,7 +15,10 @@ import type { EventLog } from "./event-log.ts";
 
 interface Member {
   record: NodeRecord;
-  /** The last one known: a node may lose its address before it is forgotten. */
+  /**
+   * The node's last known address. It is kept here because a node may lose its address before it is removed from the
+   * cluster.
+   */
   address: string;
   /** The ID of the primary that it has replicated since it last got slots. Role and slots may change at different times. */
   followedId: string;

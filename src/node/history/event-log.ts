@@ -9,7 +9,9 @@ import { type EventList, type HistoryEvent, ownName } from "../../resp/history.t
 import type { KeeperState } from "../../resp/keeper-info.ts";
 import type { Clock } from "../clock.ts";
 
-/** The last events that a node or a sentinel has seen. The first is its own start. */
+/**
+ * The most recent events that a node or a sentinel has observed. The first event recorded is the start of the process.
+ */
 export class EventLog {
   /** The oldest first, with times of the steady clock. */
   private readonly events: HistoryEvent[] = [];

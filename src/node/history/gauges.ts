@@ -1,4 +1,4 @@
-/** Reads the numbers of the history from a node. They are those of INFO. */
+/** Reads from a node the metrics that its history records. They are the same values that INFO reports. */
 import { Stat } from "../../../assembly/abi.ts";
 import { type DataNode, usedBytes } from "../data-node.ts";
 import { diskUses } from "../stats/disk-writes.ts";

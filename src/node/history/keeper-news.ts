@@ -1,3 +1,4 @@
+/** Stores the keeper's latest status, which the box sends to its node with CLUSTER KEEPER. */
 import { keeperAbsentMs, keeperTextBytesMax } from "../../base/limits.ts";
 import { printable } from "../../base/text/printable.ts";
 import type { KeeperState } from "../../resp/keeper-info.ts";
@@ -6,7 +7,7 @@ import type { EventLog } from "./event-log.ts";
 
 export interface News {
   readonly state: KeeperState;
-  /** Printable, with one character for each byte. */
+  /** The keeper's status message, escaped to be printable, with one character per byte. */
   readonly text: string;
 }
 

@@ -1,3 +1,4 @@
+/** Periodically samples a node's metrics for the HISTORY command. */
 import { historyDay, historyHour } from "../../base/limits.ts";
 import {
   type Curves,
@@ -10,7 +11,7 @@ import type { Clock } from "../clock.ts";
 import { Ring } from "./ring.ts";
 
 export interface Gauges {
-  /** NaN for one that does not apply now. */
+  /** Returns the current value of each gauge, or NaN for a gauge that does not currently apply. */
   levels(): Record<LevelName, number>;
   /** The counters from which the rates follow. */
   totals(): Record<RateName, number>;

@@ -5,7 +5,10 @@ import type { Client } from "../clients/client.ts";
 import type { DataNode } from "../data-node.ts";
 import type { EventLog } from "./event-log.ts";
 
-/** Finds full synchronizations in the effects of replication and, outside of a cluster, changes of the role. */
+/**
+ * Records history events by watching the effects that the replication core emits: full synchronizations and, outside of
+ * a cluster, role changes.
+ */
 export class ReplicationEvents {
   /** Replicas that are getting a snapshot. */
   private readonly loading = new WeakSet<Client>();

@@ -1,3 +1,4 @@
+/** The ring buffer that stores a node's recent metric samples. */
 import { type Curves, levelNames, rateNames, type SeriesName } from "../../resp/history.ts";
 
 /** The order of the values in a sample. */

@@ -4,7 +4,7 @@ import type { HistoryEvent } from "../../resp/history.ts";
 import type { Clock } from "../clock.ts";
 import { EventLog } from "./event-log.ts";
 
-/** Finds the events of a sentinel's groups in what it publishes. */
+/** Derives history events about the monitored primaries and replicas from the messages that a sentinel publishes. */
 export class SentinelEvents {
   readonly log: EventLog;
   /** A sentinel announces all that it finds after its start, and all replicas again after a failover. */

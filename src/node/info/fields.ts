@@ -1,4 +1,4 @@
-/** Makes the text of INFO's sections, in which each line ends with CRLF. */
+/** Formats the fields of INFO sections as lines that end with CRLF. */
 import { memoize } from "../../base/memoize.ts";
 import { printable } from "../../base/text/printable.ts";
 import { humanBytes } from "../stats/format.ts";

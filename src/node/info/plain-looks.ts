@@ -1,6 +1,7 @@
 /**
- * INFO, ROLE and CONFIG GET for plain clients: those of a single primary without replicas. Libraries that find a cluster
- * or the addresses of replicas there would connect to the usual ports.
+ * The replies to INFO, ROLE and CONFIG GET for plain (cluster-unaware) clients, which make the node look like a
+ * standalone primary without replicas. If client libraries saw a cluster or replica addresses in these replies, they
+ * would connect to the regular ports instead.
  */
 import { array, bulk, emptyArray, integer, type ReplyValue } from "../../base/redis/reply.ts";
 import type { Configuration } from "../../config/configuration.ts";

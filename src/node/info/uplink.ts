@@ -1,4 +1,4 @@
-/** The section Uplink of INFO. Of several uplinks it shows the one in the worst state. */
+/** The Uplink section of INFO. If there are several uplinks, it shows the one in the worst state. */
 import { escapeSeparators } from "../../resp/keeper-info.ts";
 import {
   agedUplink,

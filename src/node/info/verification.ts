@@ -1,4 +1,7 @@
-/** The section of INFO about the checks that a node of a site or of a durable shard makes by itself. */
+/**
+ * The Verification section of INFO, which reports the automatic data and file checks of a node in a site or in a
+ * durable shard.
+ */
 import { comparisonLines } from "../../resp/comparison-info.ts";
 import { fileCheckLines } from "../../resp/file-check-info.ts";
 import type { Node } from "../node.ts";

@@ -1,3 +1,4 @@
+/** Distributes the journal, the engine's stream of write commands, to the components that consume it. */
 import { Frame, JournalTarget, Region } from "../../../assembly/abi.ts";
 import { Setting } from "../../../assembly/settings.ts";
 import type { Engine } from "../../engine/engine.ts";
@@ -8,7 +9,7 @@ import type { NodeModules } from "../modules.ts";
 import { ReplyBarrier } from "./reply-barrier.ts";
 import { journalFor } from "./targets.ts";
 
-/** The replication stream, which the journal continues; `NodeReplication` implements it. */
+/** The replication stream, to which the journaled writes are appended. `NodeReplication` implements it. */
 export interface ReplicationStream {
   readonly isReplica: boolean;
   /** A client has changed the data of this replica of a site. */

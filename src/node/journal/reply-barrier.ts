@@ -1,8 +1,12 @@
+/** Holds back replies until the writes that precede them have reached the append-only file. */
 import type { Client } from "../clients/client.ts";
 import type { ClientRegistry } from "../clients/registry.ts";
 import type { Clock } from "../clock.ts";
 
-/** A sync waits for the clients of the last one only if they were at least this many, and at most this long. */
+/**
+ * Group commit: an fsync is delayed so that the clients of the previous fsync can join it, but only if there were at
+ * least `groupSizeMin` of them, and for at most `groupDelayMsMax`.
+ */
 const groupSizeMin = 4;
 const groupDelayMsMax = 3;
 

@@ -1,6 +1,6 @@
 /**
- * After `redis.set_repl`, replicas and the append-only file get different parts of the journal. A command that is not
- * for both follows a line `:<targets>`.
+ * Filters the journal for either the replicas or the append-only file, which receive different commands after a script
+ * calls `redis.set_repl`. A command that is not meant for both is preceded by a line `:<targets>`.
  */
 import type { JournalTarget } from "../../../assembly/abi.ts";
 import { ByteSink } from "../../base/bytes/byte-sink.ts";

@@ -1,3 +1,4 @@
+/** Decodes the key events that the engine records during a call, such as keyspace notifications. */
 import { KeyEvent, Logged, type Notify } from "../../../assembly/abi.ts";
 import type { Engine } from "../../engine/engine.ts";
 import type { LoggedCommand } from "../stats/command-log.ts";

@@ -1,9 +1,10 @@
+/** Finds and caches the subscriptions that match a pub/sub channel. */
 import { latin1Part } from "../../base/bytes/bytes.ts";
 import { routeNameBytesMax, routesMax } from "../../base/limits.ts";
 import { GlobSieve, globMatch } from "../../base/text/glob.ts";
 import type { Topic, Topics } from "./topics.ts";
 
-/** So few patterns are matched faster than a route is stored. */
+/** With only this many pattern subscriptions, matching them all is faster than caching the result for each channel. */
 const fewPatterns = 8;
 const sieve = new GlobSieve();
 

@@ -1,6 +1,6 @@
 /**
- * Runs Lua functions and the commands that they call. There are two: one for EVAL, one for function libraries, as in
- * Redis. Arguments, commands and results do not pass through here: see `assembly/lua/index.ts`.
+ * Runs Lua functions and the commands that they call. As in Redis, there are two Lua instances: one for EVAL and one
+ * for function libraries. Arguments, commands and results do not pass through this file: see `assembly/lua/index.ts`.
  */
 
 import {

@@ -1,8 +1,9 @@
+/** The cache of Lua scripts behind EVAL, EVALSHA and SCRIPT. */
 import type { Script } from "./script-run.ts";
 
 /**
- * Scripts that were only sent with EVAL are forgotten when there are more than this: applications that build them from
- * their data would fill the memory. Redis does the same since 7.4.
+ * Maximum number of cached scripts that were sent only with EVAL; beyond it, such scripts are evicted. Otherwise
+ * applications that embed their data in script text would fill the memory. Redis has done the same since 7.4.
  */
 const evalScriptsMax = 500;
 

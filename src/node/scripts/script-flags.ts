@@ -2,7 +2,7 @@ import { ScriptFlag } from "../../../assembly/abi.ts";
 import { latin1Part } from "../../base/bytes/bytes.ts";
 import { splitArguments } from "../../config/quoting.ts";
 
-/** What a script may declare about itself, by the names in its first line. */
+/** The flags that a script may declare in its shebang line, by name. */
 export const scriptFlags: Readonly<Record<string, ScriptFlag>> = {
   "no-writes": ScriptFlag.NoWrites,
   "allow-oom": ScriptFlag.AllowOom,

@@ -1,9 +1,10 @@
+/** Types and state that describe one execution of a Lua script or function. */
 import { ScriptFlag } from "../../../assembly/abi.ts";
 import type { ReplyValue } from "../../base/redis/reply.ts";
 import type { Engine } from "../../engine/engine.ts";
 import type { Client } from "../clients/client.ts";
 
-/** Stands for a reply that is among the engine's replies already. */
+/** A placeholder meaning that the reply has already been written to the engine's reply buffer. */
 export const writtenReply: ReplyValue = { kind: "encoded", bytes: new Uint8Array() };
 
 export interface Script {

@@ -1,4 +1,7 @@
-/** The scripts of EVAL and SCRIPT, and what scripts and functions share: see `runtime.ts`. */
+/**
+ * Manages the scripts of EVAL and SCRIPT, and contains the execution logic that scripts and functions share. See also
+ * `runtime.ts`.
+ */
 
 import { ClientFlag, Frame } from "../../../assembly/abi.ts";
 import type { Command } from "../../../assembly/command-ids.ts";

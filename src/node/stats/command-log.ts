@@ -1,8 +1,12 @@
+/** Stores the entries of SLOWLOG and COMMANDLOG. */
 import { Logged } from "../../../assembly/abi.ts";
 import { concat, latin1 } from "../../base/bytes/bytes.ts";
 import { array, bulk, bulks, integer, KeptReply, type ReplyValue } from "../../base/redis/reply.ts";
 
-/** A command, or at least as much of it as `Logged` says. */
+/**
+ * A command to be logged. It may be truncated, but includes at least as many arguments and bytes as the limits in
+ * `Logged` specify.
+ */
 export interface LoggedCommand {
   readonly argv: readonly Uint8Array[];
   /** The number of all arguments. */

@@ -1,4 +1,4 @@
-/** Finds the commands of a slow pipeline in its input, for the slow log. */
+/** Parses the raw input of a slow pipeline into commands, so that the slow log can show them. */
 import { latin1, latin1Text } from "../../base/bytes/bytes.ts";
 import { slowlogBatchMax } from "../../base/limits.ts";
 

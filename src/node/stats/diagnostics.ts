@@ -12,7 +12,7 @@ import { MemoryWatch } from "./memory-limit.ts";
 import { SlotUsage } from "./slot-usage.ts";
 import { ServerStats } from "./stats.ts";
 
-/** What a node measures and counts about itself, for INFO, SLOWLOG, LATENCY and their like. */
+/** Groups the statistics that a node keeps about itself, for INFO, SLOWLOG, LATENCY and similar commands. */
 export class Diagnostics {
   readonly stats: ServerStats;
   readonly commandStats = new HostCommandStats();

@@ -1,6 +1,9 @@
 import type { Clock } from "../clock.ts";
 
-/** What the server writes to disk: append-only files, RDB files (also received ones), and the cluster's file. */
+/**
+ * The categories in which disk writes are counted: append-only files, RDB files (including those received from a
+ * primary), and `nodes.conf`.
+ */
 export const diskUses = ["aof", "rdb", "nodes_conf"] as const;
 export type DiskUse = (typeof diskUses)[number];
 

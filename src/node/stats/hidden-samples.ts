@@ -1,4 +1,7 @@
-/** Reports the samples of time series that a jump in time or a shorter retention has hidden, and gives the engine its running time. */
+/**
+ * Logs and reports time series samples that were hidden by a jump in timestamps or by a shortened retention. It also
+ * tells the engine how much running time has passed, which determines when those samples are freed.
+ */
 import { HoldCause } from "../../../assembly/abi.ts";
 import { latin1Text } from "../../base/bytes/bytes.ts";
 import {

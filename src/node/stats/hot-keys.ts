@@ -1,7 +1,8 @@
+/** Tracks the most frequently accessed keys for the HOTKEYS command. */
 import { TopCounts } from "./top-counts.ts";
 
 interface HotKeyOptions {
-  /** How many keys are counted; 0: none. */
+  /** The number of keys to track. 0 turns tracking off. */
   readonly keysMax: number;
   readonly sampledPercent: number;
   readonly windowMs: number;

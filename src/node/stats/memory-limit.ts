@@ -1,4 +1,7 @@
-/** How much data a node may hold, what sets that limit, and the log lines about it. */
+/**
+ * Determines how much data a node may hold and which setting or system limit imposes that bound, and logs notices and
+ * warnings about it.
+ */
 
 import { Stat } from "../../../assembly/abi.ts";
 import { engineBytesMin, hostBytesKept } from "../../base/limits.ts";

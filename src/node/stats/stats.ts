@@ -1,10 +1,11 @@
+/** The counters, rates and peaks that the host keeps for INFO. */
 import { latin1Part } from "../../base/bytes/bytes.ts";
 import { errorCodesMax, metricPeriodMs, metricSamples } from "../../base/limits.ts";
 import type { Text } from "../../base/redis/reply.ts";
 import { printable } from "../../base/text/printable.ts";
 import type { LoopCounts } from "../system.ts";
 
-/** Redis looks no further for the end of an error's code. */
+/** Like Redis, we search only this many bytes of an error reply for the end of its error code. */
 const errorCodeBytesMax = 30;
 
 /** Returns the first word of an error's text; `ERR` if that is long, or the only one. */

@@ -1,7 +1,11 @@
+/** Approximate counting of the most frequent names, used to find hot keys. */
+
 interface Counter {
   name: string;
   count: number;
-  /** How much of the count may belong to names that had this counter before. */
+  /**
+   * The maximum overestimate: the part of the count that was inherited from names that previously used this counter.
+   */
   error: number;
   index: number;
 }

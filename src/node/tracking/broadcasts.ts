@@ -1,3 +1,4 @@
+/** Implements the BCAST mode of CLIENT TRACKING. */
 import type { Client } from "../clients/client.ts";
 
 interface Prefix {

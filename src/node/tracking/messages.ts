@@ -12,8 +12,9 @@ const pushHead = latin1(">2\r\n$10\r\ninvalidate\r\n");
 const messageHead = latin1("*3\r\n$7\r\nmessage\r\n$20\r\n__redis__:invalidate\r\n");
 
 /**
- * Sends invalidations. None may overtake the reply with the old value, or be inside another reply. So those for a client
- * whose command, transaction or script is running wait for its reply.
+ * Sends the invalidation messages of CLIENT TRACKING. An invalidation must not arrive before the reply that carries the
+ * old value, or in the middle of another reply. So if a client's command, transaction or script is running, its
+ * invalidations wait until the reply is complete.
  */
 export class InvalidationMessages {
   private readonly waiting = new Map<Client, ByteSink>();

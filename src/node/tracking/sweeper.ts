@@ -2,8 +2,9 @@ import { trackingSliceItems, trackingSweepPauseMs } from "../../base/limits.ts";
 import type { Commons } from "../commons.ts";
 
 /**
- * Cleans the tracking table in slices between commands. It removes clients that are gone, keys of slots that have left,
- * and keys above the limit. When no client tracks any more, it frees the table, and writes have their full speed again.
+ * Cleans the CLIENT TRACKING table in time slices between commands. It removes disconnected clients, keys whose slots
+ * have moved to another node, and keys above the size limit. When no client uses tracking any more, it frees the table,
+ * so that writes run at full speed again.
  */
 export class Sweeper {
   private cursor = 0;

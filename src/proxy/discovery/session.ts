@@ -1,6 +1,7 @@
 /**
- * One connection to a site's Sentinel port. It needs no login, so it never reaches the engine, and all that it holds has a small
- * limit. Passwords are accepted without a check: the port then cannot be used to guess them.
+ * One connection to a site's Sentinel port. The port requires no login, so its commands never reach the engine, and all
+ * per-connection state has small limits. Any password is accepted without being checked, so that the port cannot be
+ * used to guess passwords.
  */
 
 import {

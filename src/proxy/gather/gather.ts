@@ -1,6 +1,7 @@
 /**
- * Collects the parts of a query by labels, such as TS.MRANGE, from all shards. The engine writes and reads the parts; this
- * folder makes sure that they cover all slots. docs/contributing/forwarding.md has the design.
+ * Collects the partial results of a query by labels, such as TS.MRANGE, from all shards. The engine produces and merges
+ * the partial results; the code in this folder makes sure that they cover all slots. docs/contributing/forwarding.md
+ * describes the design.
  */
 
 import type { ClusterQueries } from "../../cluster/commands/queries.ts";

@@ -1,3 +1,4 @@
+/** The pool of connections over which time series queries reach other shards. */
 import { queryLinkLifeMs, queryLinksIdleMax } from "../../base/limits.ts";
 import type { Text } from "../../base/redis/reply.ts";
 import type { BareNode } from "../../node/bare-node.ts";
@@ -7,7 +8,7 @@ import { connectLocally } from "../spread/local-socket.ts";
 import { greetingOf, type Identity } from "../spread/login.ts";
 import type { ShardQueries } from "../spread/shards.ts";
 
-/** A command for a node that the bus knows, with the login and the database that it needs there. */
+/** A command to send to another cluster node, with the login and the database under which it must run. */
 export interface Request extends Identity {
   readonly id: string;
   readonly database: number;

@@ -1,3 +1,4 @@
+/** Runs one time series query across all shards, and retries until every slot is covered. */
 import { partMarker, partVersion } from "../../../assembly/abi.ts";
 import { backOff } from "../../base/backoff.ts";
 import { latin1 } from "../../base/bytes/bytes.ts";
@@ -22,7 +23,7 @@ import { type Identity, nodeIdentity } from "../spread/login.ts";
 import type { Shards } from "../spread/shards.ts";
 import type { QueryLinks } from "./links.ts";
 
-/** What all queries of a node share. */
+/** The dependencies and state shared by all cross-shard queries of a node. */
 export interface QueryModules {
   readonly node: BareNode;
   readonly queries: ClusterQueries;

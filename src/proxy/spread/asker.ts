@@ -1,3 +1,7 @@
+/**
+ * Lets a command that takes several steps, such as a SCAN over all shards, send requests to nodes and await the
+ * replies.
+ */
 import { latin1 } from "../../base/bytes/bytes.ts";
 import type { Text } from "../../base/redis/reply.ts";
 import type { BareNode } from "../../node/bare-node.ts";
@@ -10,7 +14,7 @@ import type { Pipeline } from "./pipeline.ts";
 import type { Rules } from "./rules.ts";
 import type { Shards } from "./shards.ts";
 
-/** What all plain clients of a node share. */
+/** The components shared by all plain clients of a node. */
 export interface SpreadParts {
   readonly node: BareNode;
   readonly shards: Shards;

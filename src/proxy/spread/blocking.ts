@@ -1,4 +1,4 @@
-/** Commands that wait for a key. */
+/** Handles the forwarding of blocking commands, such as BLPOP. */
 
 import { latin1 } from "../../base/bytes/bytes.ts";
 import type { Clock } from "../../node/clock.ts";

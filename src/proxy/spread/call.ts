@@ -1,3 +1,7 @@
+/**
+ * Represents a command that is forwarded to the node that owns its keys, and recognizes the errors that mean it has not
+ * run.
+ */
 import { latin1 } from "../../base/bytes/bytes.ts";
 import type { Text } from "../../base/redis/reply.ts";
 import { encodeCommand } from "../../resp/command.ts";
@@ -5,7 +9,7 @@ import { ReplyReader } from "../../resp/reader.ts";
 import type { Reply } from "../../resp/reply.ts";
 
 export enum CallState {
-  /** It has not run, and must be sent. */
+  /** The command has not run yet, and is waiting to be sent. */
   Waiting = 0,
   Sent = 1,
   Answered = 2,

@@ -1,7 +1,7 @@
 import type { Lanes, Links, Profile } from "./links.ts";
 import type { OwnerLink } from "./owner-link.ts";
 
-/** The links that one client uses, and on which of them it has written. */
+/** Tracks the links to other nodes that one client uses, and over which of them it has sent writes. */
 export class ClientLinks {
   /** `Clock.monotonicMs` of the client's login. */
   loginMs: number;

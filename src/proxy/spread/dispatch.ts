@@ -1,3 +1,4 @@
+/** Routes each command of a plain (cluster-unaware) client to the node or nodes on which it must run. */
 import { ClientFlag } from "../../../assembly/abi.ts";
 import { CommandFlag } from "../../../assembly/command-ids.ts";
 import { latin1, latin1Text } from "../../base/bytes/bytes.ts";
@@ -16,7 +17,7 @@ import { span, spansByArguments } from "./spanning.ts";
 import { type Joining, needsSplit, split } from "./split.ts";
 import { runsAtHome, Transaction } from "./transaction.ts";
 
-/** The client, as its commands see it. */
+/** The interface through which a command controls when its client's next command may start. */
 export interface Turns extends Joining {
   readonly feeds: Feeds;
   /** Sends these calls before the next command. */

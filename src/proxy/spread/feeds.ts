@@ -38,8 +38,8 @@ interface Feed {
 }
 
 /**
- * The subscriptions of one client on other nodes. The bus brings it ordinary messages, but keyspace notifications and
- * the messages of shard channels stay in their shard.
+ * The subscriptions that the proxy opens on other nodes on behalf of one client. Ordinary pub/sub messages arrive over
+ * the cluster bus, but keyspace notifications and shard channel messages never leave their shard.
  */
 export class Feeds {
   private readonly wanted = noNames();

@@ -6,8 +6,9 @@ import type { Request } from "./request.ts";
 import type { Rule } from "./rules.ts";
 
 /**
- * A plain client's record on this node. It runs the commands about the connection and about channels, and gives the errors
- * of commands that cannot run at all. Its replies go straight to the client, so no forwarded command may be open.
+ * The local client object that represents a plain client on the node to which it is connected. It runs connection and
+ * pub/sub commands, and produces the errors for commands that cannot run at all. Its replies go straight to the client,
+ * so it may be used only when no forwarded command is outstanding.
  */
 export class Home {
   /** Set by each command that it gets. */

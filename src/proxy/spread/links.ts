@@ -1,3 +1,4 @@
+/** Manages the connections over which this node forwards commands to the nodes that own their keys. */
 import {
   forwardedOrphanBytesMax,
   linkKeepAliveMs,
@@ -14,7 +15,7 @@ import { type Dial, OwnerLink, type OwnerSocket } from "./owner-link.ts";
 import type { Shards } from "./shards.ts";
 import { SharedLink, type Sharing } from "./shared-link.ts";
 
-/** The state of a connection that its commands depend on. */
+/** The connection state that affects how commands run. Clients with the same profile can share a link. */
 export interface Profile extends Identity {
   readonly protocol: Protocol;
   readonly database: number;

@@ -1,4 +1,4 @@
-/** How a link to another node gets the rights of a client's user, and no others. */
+/** Authenticates a link to another node so that it has exactly the permissions of the client's user. */
 import { acceptsPassword, isOpen } from "../../acl/user.ts";
 import { peerLogin } from "../../node/access/secret-users.ts";
 import type { BareNode } from "../../node/bare-node.ts";

@@ -1,9 +1,10 @@
+/** Buffers and batches the replies to one plain (cluster-unaware) client. */
 import { ByteSink } from "../../base/bytes/byte-sink.ts";
 import { forwardedBatchBytes } from "../../base/limits.ts";
 import type { ClientLink } from "../../node/clients/client.ts";
 
 interface OutputEvents {
-  /** Bytes of replies that the client holds elsewhere. */
+  /** Returns the number of reply bytes that are buffered for this client outside of `Output`. */
   heldBytes(): number;
   /** Called when this node closes the connection. */
   onEnd(): void;

@@ -1,3 +1,4 @@
+/** A connection that forwards commands to the node that owns their keys, and matches the replies to those commands. */
 import { replyTooLarge } from "../../../assembly/abi.ts";
 import { assert } from "../../base/assert.ts";
 import { ByteSink } from "../../base/bytes/byte-sink.ts";
@@ -14,7 +15,7 @@ import { recallNotice, recallRequest } from "../recall.ts";
 import { type Call, crossSlotText, decode, probeOf, refusalIn, type ScriptText } from "./call.ts";
 
 export interface OwnerSocket extends LinkSocket {
-  /** Like `write`, but the memory may change after the call. */
+  /** Like `write`, but the caller may reuse the buffer as soon as the call returns. */
   send(memory: Uint8Array, offset: number, length: number): void;
 }
 

@@ -6,7 +6,7 @@ import type { Shards } from "./shards.ts";
 
 export const beingMoved = "it is being moved";
 
-/** Decides how long the commands of one client wait for their owners. */
+/** Decides how long one client's commands keep waiting when the node that owns their keys is unavailable. */
 export class Patience {
   private resentMs = 0;
   /** When a command has last waited in vain: by owner, or by slot if that was being moved. */

@@ -1,3 +1,4 @@
+/** Keeps one client's forwarded commands and their replies in order, and retries commands that a node has refused. */
 import { assert } from "../../base/assert.ts";
 import { backOff } from "../../base/backoff.ts";
 import {
@@ -17,7 +18,7 @@ import type { Caller, OwnerLink } from "./owner-link.ts";
 import { beingMoved, Patience } from "./patience.ts";
 import type { Shards } from "./shards.ts";
 
-/** The client, as its pipeline sees it. */
+/** The interface through which a pipeline calls its client. */
 export interface PipelineClient {
   /** Bytes of replies that it has not read yet. */
   readonly unreadBytes: number;

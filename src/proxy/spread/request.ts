@@ -1,3 +1,4 @@
+/** Parses the input of a plain (cluster-unaware) client into commands that can be forwarded. */
 import { latin1, latin1Part } from "../../base/bytes/bytes.ts";
 import { bytesHashSlot } from "../../base/redis/hash-slot.ts";
 import { splitArguments } from "../../config/quoting.ts";
@@ -7,7 +8,7 @@ const carriageReturn = 0x0d;
 const lineFeed = 0x0a;
 const star = 0x2a;
 const dollar = 0x24;
-/** The limits of the engine's parser. */
+/** These limits match those of the engine's request parser. */
 const lineBytesMax = 64 * 1024;
 const argumentsMax = 2 ** 31 - 1;
 const unauthenticatedArgumentsMax = 10;

@@ -1,4 +1,7 @@
-/** The cursor of SCAN over all shards, and the cursors of the servers that it is made from. */
+/**
+ * Encodes and decodes the cursor of a SCAN over all shards, and converts it from and to the cursors of the individual
+ * servers.
+ */
 
 import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";
 import { infoVersion } from "../../resp/info-fields.ts";

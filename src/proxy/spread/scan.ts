@@ -1,9 +1,9 @@
 /**
- * SCAN over all shards, in the order of the slots. After each step the owner is asked which slots it has: only those that
- * were wholly there count as walked. So no key is missed while slots move.
+ * SCAN over all shards, in slot order. After each step, the scanned node is asked which slots it owns, and only slots
+ * that were entirely on that node count as scanned. So no key is missed while slots are migrating.
  *
- * A cursor at the beginning of a slot is below 2^31, so a call ends there if it can. In the middle of a slot the cursor
- * needs a position and a fingerprint, which do not fit.
+ * A call stops at a slot boundary if it can, because the cursor is then below 2^31. In the middle of a slot, the cursor
+ * also needs a position and a fingerprint, which do not fit into 31 bits.
  */
 
 import { latin1Text } from "../../base/bytes/bytes.ts";

@@ -1,3 +1,4 @@
+/** Handles the forwarding of Lua scripts to the node that owns their keys. */
 import type { BareNode } from "../../node/bare-node.ts";
 import type { Asker } from "./asker.ts";
 import type { Call, ScriptText } from "./call.ts";
@@ -5,8 +6,9 @@ import type { Request } from "./request.ts";
 import type { Rule } from "./rules.ts";
 
 /**
- * A single server knows a script after EVAL, whatever its keys were. So this node remembers the texts that it forwards.
- * Returns the text that an EVALSHA needs, if this node has it.
+ * Returns the script source that an EVALSHA needs, if this node has it. On a single server, EVALSHA works after any
+ * EVAL of the script, whatever the keys were. To give the same behaviour across shards, this node remembers the scripts
+ * that it forwards.
  */
 export function scriptOf(
   { scripts }: BareNode,

@@ -1,3 +1,4 @@
+/** The proxy's view of the cluster's shards. */
 import { forwardPatienceMsExtra } from "../../base/limits.ts";
 import { splitAddress } from "../../base/net/address.ts";
 import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";
@@ -9,7 +10,7 @@ export type ShardQueries = Pick<
   "myId" | "state" | "ownerOf" | "node" | "nodesAt" | "dataNodeIds"
 >;
 
-/** A primary, and the first of its slots: after a failover that slot leads to its successor. */
+/** A primary and its first slot. After a failover, the new primary is found by looking up the owner of that slot. */
 export interface Shard {
   readonly id: string;
   readonly slot: number;

@@ -1,3 +1,4 @@
+/** A forwarding connection that many clients of the same user share. */
 import type { Clock } from "../../node/clock.ts";
 import { withoutEcho } from "../../resp/echo.ts";
 import { type Call, callOf, decode, refusalIn } from "./call.ts";
@@ -5,7 +6,10 @@ import { type Caller, callRecordBytes, type Entry, nobody, OwnerLink } from "./o
 
 export interface Sharing {
   readonly clock: Pick<Clock, "monotonicMs">;
-  /** Returns the commands that log in, and a link to try them on. Undefined if the owner is this node, which knows the clients. */
+  /**
+   * Returns the login commands, and a separate link on which to test them. Undefined if the link leads to this node
+   * itself, which has already authenticated the clients.
+   */
   readonly login: (() => { commands: string[][]; link: OwnerLink }) | undefined;
   /** Opens another link with the same login. */
   openBypass(): OwnerLink | undefined;

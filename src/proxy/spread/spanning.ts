@@ -1,4 +1,4 @@
-/** Commands without keys that concern all shards. */
+/** Runs keyless commands that apply to all shards, such as KEYS, DBSIZE and FLUSHALL, and combines their replies. */
 
 import { concat, latin1, latin1Part, latin1Text } from "../../base/bytes/bytes.ts";
 import { spannedKeysBytesMax } from "../../base/limits.ts";

@@ -1,4 +1,7 @@
-/** MGET, JSON.MGET, MSET, DEL, UNLINK, EXISTS, TOUCH and TS.MADD on keys of several slots. */
+/**
+ * Splits MGET, JSON.MGET, MSET, DEL, UNLINK, EXISTS, TOUCH and TS.MADD when their keys are in several slots, and merges
+ * the replies.
+ */
 import { ByteSink } from "../../base/bytes/byte-sink.ts";
 import { latin1, latin1Part } from "../../base/bytes/bytes.ts";
 import { type Call, callOf, isErrorBytes, tooLong } from "./call.ts";

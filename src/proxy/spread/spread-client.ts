@@ -1,3 +1,7 @@
+/**
+ * Drives one plain (cluster-unaware) client whose commands are forwarded individually to several shards ("spread"
+ * mode).
+ */
 import { ClientFlag } from "../../../assembly/abi.ts";
 import { messageOf } from "../../base/attempt.ts";
 import {
@@ -25,7 +29,7 @@ import type { Shard } from "./shards.ts";
 
 export interface SharedParts extends SpreadParts {
   readonly connect: Connect;
-  /** All clients, and those of them that have subscriptions on other nodes. */
+  /** All clients in spread mode. `listeners` is the subset that has subscriptions on other nodes. */
   readonly clients: Set<SpreadClient>;
   readonly listeners: Set<SpreadClient>;
 }

@@ -1,6 +1,7 @@
 /**
- * Plain clients of a cluster with several shards. Each command goes to the owner of its keys, over a link that all clients
- * of the same user share; this node itself is an owner like the others. docs/contributing/forwarding.md has the design.
+ * Serves plain (cluster-unaware) clients when the cluster has several shards. Each command is forwarded to the node
+ * that owns its keys, over a link shared by all clients of the same user. This node is treated like any other owner.
+ * docs/contributing/forwarding.md describes the design.
  */
 
 import type { BareNode } from "../../node/bare-node.ts";

@@ -1,3 +1,4 @@
+/** Handles the transactions of a plain (cluster-unaware) client when the cluster has several shards. */
 import { CommandFlag } from "../../../assembly/command-ids.ts";
 import { ByteSink } from "../../base/bytes/byte-sink.ts";
 import { latin1 } from "../../base/bytes/bytes.ts";
@@ -19,7 +20,7 @@ import { keysOf, Place, type Rule } from "./rules.ts";
 import { scriptOf } from "./scripts.ts";
 import { spansByArguments } from "./spanning.ts";
 
-/** Commands without keys that do the same on any node, and leave nothing on a link. */
+/** Keyless commands that behave the same on any node and do not change the state of the connection. */
 const portable = new Set(["ping", "echo", "time", "info", "publish", "unwatch"]);
 
 /** What WATCH has set up. */

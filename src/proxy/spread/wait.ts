@@ -1,4 +1,7 @@
-/** WAIT and WAITAOF: the least that any shard confirms, of those that the client has written to. */
+/**
+ * WAIT and WAITAOF across shards. The reply is the lowest count reported by any of the shards to which the client has
+ * written.
+ */
 import { latin1, latin1Text } from "../../base/bytes/bytes.ts";
 import { waitRoundMs } from "../../base/limits.ts";
 import { array, encodeReply, integer } from "../../base/redis/reply.ts";

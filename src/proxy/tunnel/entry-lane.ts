@@ -4,8 +4,8 @@ import { FrameType } from "./frames.ts";
 import { Lane, type LaneWire } from "./lane.ts";
 
 /**
- * A plain client at the node that it is connected to. It costs at most a window of replies that it has not read, and
- * one chunk of requests for which the primary has given no credit yet.
+ * One client's channel ("lane") in a tunnel, on the node to which the client is connected. It buffers at most one
+ * flow-control window of unread replies, and one chunk of requests for which the primary has not yet granted credit.
  */
 export class EntryLane extends Lane implements PlainClient {
   private isPaused = false;

@@ -1,3 +1,4 @@
+/** One client's channel ("lane") in a tunnel, on the primary that executes its commands. */
 import { assert } from "../../base/assert.ts";
 import { latin1 } from "../../base/bytes/bytes.ts";
 import { type Client, type ClientLink, ClientState } from "../../node/clients/client.ts";

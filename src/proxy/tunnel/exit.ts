@@ -1,4 +1,7 @@
-/** The primary's end of a tunnel. It turns the connection of another node into one ordinary client for each lane. */
+/**
+ * The primary's end of a tunnel. It demultiplexes the connection from another node into one ordinary client for each
+ * tunnelled client ("lane").
+ */
 
 import { acceptsPassword, isOpen } from "../../acl/user.ts";
 import { latin1 } from "../../base/bytes/bytes.ts";

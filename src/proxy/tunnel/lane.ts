@@ -1,3 +1,4 @@
+/** A lane is one client's channel within a tunnel. This file implements its flow control, for both ends. */
 import { type ByteWriter, SendQueue } from "../../base/bytes/send-queue.ts";
 import { FrameType, payloadBytesMax, windowBytes } from "./frames.ts";
 

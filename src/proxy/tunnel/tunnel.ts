@@ -1,6 +1,7 @@
 /**
- * While one primary has all slots, every other node carries the bytes of its plain clients there and back without parsing
- * them. They share one connection, and so its system calls. This is the entry's end; `exit.ts` has the primary's.
+ * The forwarding node's end of a tunnel; `exit.ts` is the primary's end. While one primary owns all slots, every other
+ * node relays the bytes of its plain (cluster-unaware) clients to that primary and back, without parsing them. The
+ * clients share one connection, which saves system calls.
  */
 
 import { isOpen } from "../../acl/user.ts";

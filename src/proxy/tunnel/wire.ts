@@ -9,7 +9,10 @@ import type { BareNode } from "../../node/bare-node.ts";
 import { FrameReader, FrameType, FrameWriter, noId, payloadBytesMax } from "./frames.ts";
 import type { Lane, LaneWire } from "./lane.ts";
 
-/** What both ends of a tunnel do alike: they send the frames of a turn together, read frames, and watch the other end. */
+/**
+ * The base class for both ends of a tunnel. It sends the frames of each event loop iteration in one batch, reads
+ * incoming frames, and checks that the other end is still responding.
+ */
 export abstract class Wire<L extends Lane> implements LaneWire {
   protected readonly lanes = new Map<number, L>();
   protected readonly reader = new FrameReader();

@@ -1,4 +1,7 @@
-/** The loops over long strings, through the bitmap commands. The engine with assertions runs the scalar twins. */
+/**
+ * Tests the SIMD loops over long strings through the bitmap commands. The engine build with assertions runs their
+ * scalar fallbacks.
+ */
 import { expect } from "bun:test";
 import { Prng } from "../../../src/base/prng.ts";
 import { testEngines } from "../../support/engine/transcript.ts";

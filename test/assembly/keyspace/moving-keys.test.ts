@@ -1,4 +1,4 @@
-/** Keys that MIGRATE is sending while something changes them that cannot wait. */
+/** Tests changes that cannot be delayed when they hit a key that MIGRATE is sending. */
 import { expect, test } from "bun:test";
 import { ClientFlag, MoveStatus } from "../../../assembly/abi.ts";
 import type { MovingKey } from "../../../src/engine/key-transfer.ts";

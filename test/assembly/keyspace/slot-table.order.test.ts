@@ -1,4 +1,4 @@
-/** Keys of one slot that come or go in the order of SCAN, which is that of their hashes. */
+/** Inserts and deletes the keys of one slot in SCAN order, which is the order of their hashes. */
 import { expect, test } from "bun:test";
 import { Session, sound, startEngines } from "../../support/engine/harness.ts";
 import { batch, scanAll } from "../../support/engine/keyspace.ts";

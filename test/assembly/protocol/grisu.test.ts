@@ -1,4 +1,7 @@
-/** `double-format shortest` gives the very text of later servers, also where that is not the shortest. */
+/**
+ * Tests that `double-format shortest` prints exactly the same digits as newer servers, even where those are not the
+ * shortest possible.
+ */
 import { expect, test } from "bun:test";
 import { linkClient, wholeNode } from "../../support/servers/bare-node.ts";
 

@@ -1,4 +1,4 @@
-/** Time series in the files of the modules 1.0 to 1.8.0. */
+/** Tests loading time series from RDB files written by RedisTimeSeries 1.0 to 1.8.0. */
 import { expect } from "bun:test";
 import { LoadStatus } from "../../../assembly/abi.ts";
 import { Setting } from "../../../assembly/settings.ts";

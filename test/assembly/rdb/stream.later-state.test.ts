@@ -1,4 +1,7 @@
-/** Producers and released entries in copies, payloads, files and rewrites. */
+/**
+ * Tests that a stream's idempotent producers and XNACK-released entries survive copying, DUMP payloads, RDB files and
+ * rewrites.
+ */
 import { expect } from "bun:test";
 import { ClientFlag, Family, LoadStatus, SnapshotForm } from "../../../assembly/abi.ts";
 import { Setting } from "../../../assembly/settings.ts";

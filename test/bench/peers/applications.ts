@@ -1,4 +1,4 @@
-/** Real job queues, from the producer to the worker's end of each job. */
+/** Runs real job queue libraries as benchmark workloads, from enqueuing each job until a worker completes it. */
 import { existsSync } from "node:fs";
 import { QueueRun } from "../../servers/applications/queues/scenario.ts";
 import { queueSystems } from "../../servers/applications/queues/systems.ts";

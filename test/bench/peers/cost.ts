@@ -1,4 +1,4 @@
-/** Compares the works in `works.ts`, and the cost of a health probe, with the peers. */
+/** Compares the cost of the workloads in `works.ts`, and of a health probe, between Atoll and its peer servers. */
 
 import { join } from "node:path";
 import { laterProgram } from "../../support/servers/later-servers.ts";

@@ -1,4 +1,4 @@
-/** The works whose processor time `cost.ts` compares, each with its goal. */
+/** The workloads whose processor time `cost.ts` compares, each with its target ratio. */
 import { type Application, hasSidekiq, openBullMq, openSidekiq } from "./applications.ts";
 import type { Arrangement } from "./deployment.ts";
 import type { Company, Talk } from "./talkers.ts";

@@ -1,4 +1,7 @@
-/** Two network namespaces with a slow line between them. It needs root, `tc`, and Debian's vde-switch and vde-wirefilter. */
+/**
+ * Sets up two network namespaces joined by a slow link. It needs root, `tc`, and Debian's vde-switch and
+ * vde-wirefilter.
+ */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,4 +1,7 @@
-/** What `atoll uplink` makes of a slow line, and what it costs: idle, in an outage, and beside 100 sensors. */
+/**
+ * Measures how well `atoll uplink` uses a slow link, and its resource use when idle, during an outage, and with 100
+ * sensors.
+ */
 import { join } from "node:path";
 import { Prng } from "../../../src/base/prng.ts";
 import { type Argument, RespClient } from "../../support/clients/resp-client.ts";

@@ -1,4 +1,7 @@
-/** Adds a replica of the other kind to each server. Their data must be equal too. */
+/**
+ * Gives Atoll a replica that runs the reference server, and the reference server an Atoll replica. The replicas' data
+ * must match too.
+ */
 
 import { pace } from "../../support/run/time.ts";
 import { startServer, type TestServer } from "../../support/servers/server.ts";

@@ -1,4 +1,7 @@
-/** Bloom filters in whole servers: they forget nothing, and what works for any key works for them. */
+/**
+ * Tests Bloom filters in running servers: added items are never lost, and features that work for any key also work for
+ * filters.
+ */
 import { expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { filterValue } from "../../assembly/types/bloom/support.ts";

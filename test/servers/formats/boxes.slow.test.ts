@@ -1,4 +1,7 @@
-/** A site that a release has stopped starts with this one, and has all that it had. `record.ts` wrote the fixtures. */
+/**
+ * Tests that a site last run by an earlier release starts under this release with all its state. `record.ts` wrote the
+ * fixtures.
+ */
 import { expect, test } from "bun:test";
 import { scaled } from "../../support/run/machine-speed.ts";
 import { until } from "../../support/servers/server.ts";

@@ -1,4 +1,7 @@
-/** What a release has stored opens, whole, in this one. The fixtures were written by those releases: `record.ts`. */
+/**
+ * Tests that this release loads everything that earlier releases have stored. Those releases wrote the fixtures: see
+ * `record.ts`.
+ */
 import { afterAll, describe, expect, test } from "bun:test";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -1,6 +1,7 @@
 /**
- * `site.json` has what the first release with sites has stored, derived and sent. Clients keep its password, and boxes
- * of two releases meet in each upgrade. Never write the file anew.
+ * Tests compatibility with `site.json`, which records what the first release with sites stored, derived and sent.
+ * Clients keep using the derived password, and boxes of two releases communicate during every upgrade. Never regenerate
+ * the file.
  */
 import { expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";

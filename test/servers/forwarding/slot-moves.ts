@@ -1,4 +1,4 @@
-/** The two ways to move slots, for `upheaval.ts`. Both bear with a cluster that is down for a while. */
+/** The two ways to migrate slots, for `upheaval.ts`. Both tolerate a cluster that is temporarily down. */
 
 import { ReplyError } from "../../support/clients/resp-client.ts";
 import type { ClusterMember } from "../../support/cluster/cluster.ts";

@@ -1,4 +1,4 @@
-/** Small requests against the memory of a real process. */
+/** Tests that small requests with huge replies cannot exhaust the memory of a real server process. */
 import { afterEach, expect, test } from "bun:test";
 import { encodeCommand, ReplyError } from "../../support/clients/resp-client.ts";
 import { largeReplies } from "../../support/samples/large-replies.ts";

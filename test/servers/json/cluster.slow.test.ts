@@ -1,4 +1,7 @@
-/** Slots with values of modules move only to nodes that can hold them. Such values in the durable mode. */
+/**
+ * Tests that slots containing module values migrate only to nodes that support those types. Also tests such values in
+ * durable mode.
+ */
 import { afterEach, beforeEach, expect, test } from "bun:test";
 import { latin1Text } from "../../../src/base/bytes/bytes.ts";
 import { keyHashSlot } from "../../../src/base/redis/hash-slot.ts";

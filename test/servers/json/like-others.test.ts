@@ -1,4 +1,4 @@
-/** What works for any key works for a document. */
+/** Tests that features that work for any key also work for JSON documents. */
 import { expect, test } from "bun:test";
 import { until } from "../../support/servers/server.ts";
 import { BackupRig } from "../../support/tools/backups.ts";

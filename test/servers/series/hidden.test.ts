@@ -1,4 +1,4 @@
-/** Hidden samples in whole servers: what is reported to whom, and what they outlast. */
+/** Tests hidden time series samples in running servers: who is told about them, and which events they survive. */
 import { expect, test } from "bun:test";
 import { splitArguments } from "../../../src/config/quoting.ts";
 import {

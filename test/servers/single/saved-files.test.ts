@@ -1,4 +1,4 @@
-/** The files of a node as people save them, with the real program. */
+/** Runs the real executable on files in the various forms in which editors and shells save them. */
 import { afterEach, beforeEach, expect, test } from "bun:test";
 import {
   closeSync,

@@ -1,6 +1,6 @@
 /**
- * One test for each way in which a box can be neither on nor off. `BadDays` checks in each that the site serves, loses
- * at most 2 s of writes, lets no key expire early, and becomes healthy again.
+ * One test for each kind of partial failure of a box. In each, `BadDays` checks that the site keeps serving, loses at
+ * most 2 s of writes, lets no key expire early, and becomes healthy again.
  */
 
 import { expect } from "bun:test";

@@ -1,4 +1,4 @@
-/** What the network between real boxes shows, and how clients and tools use the site's TLS. */
+/** Tests what can be read from the network traffic between real boxes, and how clients and tools use the site's TLS. */
 import { expect, test } from "bun:test";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

@@ -1,4 +1,6 @@
-/** Every cut and every changed bit in the small files of a real site is noticed, or changes nothing. */
+/**
+ * Tests that every truncation and every flipped bit in the small files of a real site is either detected or harmless.
+ */
 import { expect, test } from "bun:test";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

@@ -1,6 +1,7 @@
 /**
- * The durable core against a cluster that does its worst: any node may take itself for the primary, and any other may
- * believe it. Statuss and acknowledgements come late, twice or never. There is no time, so a seed has many terms.
+ * Tests the durable core in an adversarial cluster: any node may consider itself the primary, and any other may believe
+ * it. Status messages and acknowledgements arrive late, twice or never. Time is not simulated, so each seed covers many
+ * terms.
  */
 import { Prng } from "../../../src/base/prng.ts";
 import { DurableCore } from "../../../src/cluster/durable/core.ts";

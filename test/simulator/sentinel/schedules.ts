@@ -1,4 +1,7 @@
-/** One schedule for each seed. Half are random faults; the others have a story, and check more. */
+/**
+ * Generates one fault schedule per seed. Half consist of random faults; the others follow a scripted scenario and make
+ * additional checks.
+ */
 import type { SeedResult } from "../random.ts";
 import { agreedPrimary, awaitOrder, expectQuiet, expectWrites } from "./checks.ts";
 import { must } from "./elections.ts";

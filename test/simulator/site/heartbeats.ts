@@ -1,4 +1,7 @@
-/** What a simulated box and its nodes do while it rests, and the rule that its verdict never outlives its facts. */
+/**
+ * Simulates the heartbeats of a box and its nodes while the box rests (stops polling). It also checks that the box
+ * never reports a healthy site on the basis of stale information.
+ */
 import { splitAddress } from "../../../src/base/net/address.ts";
 import type { Keeper } from "../../../src/keeper/core.ts";
 import { passes } from "./calls.ts";

@@ -1,6 +1,7 @@
 /**
- * The rules that hold at all times. They look at the nodes and disks as they are, not at what the keeper believes. Its
- * news is a round old, so rules about replicas and the pause do not count just after a change that it cannot know of.
+ * The invariants of the site simulation. They inspect the actual nodes and disks, not the keeper's view. That view is
+ * one polling round old, so the rules about replicas and the pause are waived just after a change that the keeper
+ * cannot know about yet.
  */
 import type { AdminCommand } from "../../../src/cluster/events.ts";
 import type { Step, Wish } from "../../../src/keeper/effects.ts";

@@ -1,4 +1,7 @@
-/** What must come about when all faults have ended, and what the operator does whom the outlook calls. */
+/**
+ * The state that a site must reach once all faults have ended, and the actions of the simulated operator when the
+ * keeper's status asks for help.
+ */
 import { SLOT_COUNT } from "../../../src/base/redis/hash-slot.ts";
 import { absenceTimeouts, slotTolerance } from "../../../src/keeper/limits.ts";
 import { sizeOf } from "../../../src/keeper/shape.ts";

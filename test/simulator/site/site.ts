@@ -1,4 +1,4 @@
-/** The boxes of one list, and their operator. */
+/** A simulated site: the boxes that share one join list, and their operator. */
 
 import type { Member, Shape } from "../../../src/keeper/site.ts";
 import { watchedSlots } from "../dataset.ts";

@@ -1,4 +1,4 @@
-/** The kinds of schedules. */
+/** The scenarios ("stories") from which the site simulator builds its random schedules. */
 
 import { restMsMax } from "../../../src/keeper/limits.ts";
 import { watchedSlots } from "../dataset.ts";

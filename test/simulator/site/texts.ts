@@ -1,4 +1,7 @@
-/** Operators change the site's text on all sides of partitions. Each change appends a word of its own. */
+/**
+ * Simulates operators who change the site's shared configuration on all sides of network partitions. Each change
+ * appends a unique word.
+ */
 import type { SimBox } from "./box.ts";
 import { befall, outages } from "./faults.ts";
 import { demand } from "./rules.ts";

@@ -1,4 +1,7 @@
-/** Failures between on and off, one at a time. The site must serve again while each lasts, and its verdict must be true. */
+/**
+ * Simulates partial failures, one at a time. The site must resume serving while each failure lasts, and must report its
+ * health correctly.
+ */
 import { watchedSlots } from "../dataset.ts";
 import type { SimBox } from "./box.ts";
 import { type Event, outages, switchOff } from "./faults.ts";

@@ -1,4 +1,7 @@
-/** No user reaches or destroys more keys than with the commands of the first release that had users. */
+/**
+ * Tests that commands added since the first release with ACL users do not let any user access or delete more keys than
+ * before.
+ */
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { counterparts } from "../../../src/acl/counterparts.ts";
 import { originalRows, rowsInCategory } from "../../../src/commands/table.ts";

@@ -1,4 +1,7 @@
-/** Returns the first fault, or else the rules that describe the result. */
+/**
+ * Tests how ACL rules change a selector. `applied` returns the first error, or else the rules that describe the
+ * resulting selector.
+ */
 import { expect, test } from "bun:test";
 import {
   applySelectorRule,

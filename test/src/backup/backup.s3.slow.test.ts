@@ -1,4 +1,4 @@
-/** `atoll backup` and `atoll restore` with MinIO, on bad days. */
+/** Tests `atoll backup` and `atoll restore` against MinIO under failures. */
 import { expect, test } from "bun:test";
 import { once } from "node:events";
 import { writeFileSync } from "node:fs";

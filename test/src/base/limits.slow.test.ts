@@ -1,4 +1,4 @@
-/** What happens at a limit is tested with the file that applies it. */
+/** Checks that every limit is used. The behaviour at each limit is tested with the file that enforces it. */
 import { expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";

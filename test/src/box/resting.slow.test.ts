@@ -1,4 +1,7 @@
-/** Real boxes that rest, and what wakes them. The test asks the nodes, because a question to a box would end its rest. */
+/**
+ * Tests real boxes that rest (stop polling while all is well), and what wakes them. The test queries the nodes, because
+ * querying a box would wake it.
+ */
 import { expect, test } from "bun:test";
 import { infoText } from "../../../src/resp/info-fields.ts";
 import { pace } from "../../support/run/time.ts";

@@ -1,4 +1,7 @@
-/** What follows from the rows of the JSON commands: rights, REST, notifications, metrics and tools. */
+/**
+ * Tests the features that depend on the JSON entries of the command table: permissions, REST, notifications, metrics
+ * and tools.
+ */
 import { afterAll, beforeAll, beforeEach, expect, test } from "bun:test";
 import { jsonCommands } from "../../../src/commands/json.ts";
 import { restArguments, token } from "../../servers/rest/sdk-scenarios.ts";

@@ -1,4 +1,4 @@
-/** Which lines stay out of the history. */
+/** Tests which command lines are kept out of the client's history because they contain secrets. */
 import { expect, test } from "bun:test";
 import { hasSecret } from "../../../src/commands/secrets.ts";
 

@@ -1,4 +1,7 @@
-/** That the commands are enough is shown by the jobs of a user who has no others, in `jobs.cluster.slow.test.ts`. */
+/**
+ * Tests the lists of commands that dashboard actions require. `jobs.cluster.slow.test.ts` shows that the lists are
+ * sufficient, by running the actions as a user with no other permissions.
+ */
 import { expect, test } from "bun:test";
 import { CommandTable } from "../../../src/commands/table.ts";
 import { actionCommands, rightName } from "../../../src/dashboard/action-rights.ts";

@@ -1,4 +1,7 @@
-/** The rules of the rest, through the keeper of box a. The simulator's story "resting" runs them with whole sites. */
+/**
+ * Tests when a box may rest (stop polling), using the keeper of box a. The simulator's scenario "resting" tests the
+ * same rules with whole sites.
+ */
 import { expect, test } from "bun:test";
 import { Keeper } from "../../../src/keeper/core.ts";
 import { essenceOf } from "../../../src/keeper/report.ts";

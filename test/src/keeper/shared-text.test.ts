@@ -1,4 +1,4 @@
-/** The deadlines of a change. The simulator tests the rules. */
+/** Tests the timeouts of a change to the shared configuration. The simulator tests the other rules. */
 import { expect, test } from "bun:test";
 import { sharedEditMsMax, sharedStoreMsMax } from "../../../src/keeper/limits.ts";
 import { noText } from "../../../src/keeper/shared-state.ts";

@@ -1,4 +1,4 @@
-/** Tests where the unverified end of a file begins, and which zeros in it count as a hole. */
+/** Tests where the unverified end of a file begins, and which zero bytes in it count as a gap of unwritten data. */
 import { expect, test } from "bun:test";
 import { latin1, latin1Text } from "../../../src/base/bytes/bytes.ts";
 import { checkLine } from "../../../src/persistence/check-marks.ts";

@@ -1,4 +1,4 @@
-/** The ways of plain clients while a real cluster changes. The tests build on each other. */
+/** Tests how plain clients are routed while a real cluster changes. The tests build on each other. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import type { RespClient } from "../../support/clients/resp-client.ts";
 import { PlainCluster, sendAndEnd } from "../../support/plain/plain.ts";

@@ -1,4 +1,4 @@
-/** The whole core, among servers and sentinels that say anything. */
+/** Tests the whole Sentinel core against servers and sentinels that send arbitrary replies. */
 import { expect, test } from "bun:test";
 import fc from "fast-check";
 import { instancesOf, resetGroup, serversOf } from "../../../src/sentinel/groups.ts";

@@ -1,4 +1,7 @@
-/** The protocol between two real servers, with the test as its line: it loses, delays and repeats what a track sends. */
+/**
+ * Runs the uplink protocol between two real servers. The test acts as the network, and drops, delays and duplicates
+ * what a `Track` sends.
+ */
 import { afterAll, beforeAll } from "bun:test";
 import { RespClient } from "../../../src/remote/resp-client.ts";
 import type { Reply } from "../../../src/resp/reply.ts";

@@ -1,4 +1,7 @@
-/** A site that runs Redis or Valkey, where the stamps are in a hash beside the stream. */
+/**
+ * Tests forwarding from a site that runs Redis or Valkey, where the uplink stores its progress in a hash next to the
+ * stream.
+ */
 import { expect, test } from "bun:test";
 import { stampsKeyOf } from "../../../src/uplink/names.ts";
 import { firstOf } from "../../support/run/effort.ts";

@@ -1,4 +1,4 @@
-/** Nodes of a fleet that a function plays, for the parts of the dashboard's page that ask many nodes. */
+/** Fake nodes whose replies come from a function, for testing the parts of the dashboard that query many nodes. */
 
 import { Inquiry } from "../../../src/dashboard/page/data/inquiry.ts";
 import type { FleetNode } from "../../../src/deployment/fleet.ts";

@@ -1,4 +1,7 @@
-/** Tests of sites would pass without a reason if these faults did nothing. */
+/**
+ * Checks that the injected disk faults take effect. Otherwise the site tests that use them would pass without proving
+ * anything.
+ */
 import { expect, test } from "bun:test";
 import { appendFileSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

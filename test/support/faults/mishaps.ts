@@ -1,4 +1,4 @@
-/** What a disk can do to a small file. */
+/** The ways in which a faulty disk can corrupt a small file. */
 
 /** Returns every cut of a text, and every text with one changed bit. Texts have one character for each byte. */
 export function* mishapsOf(text: string): Generator<string> {

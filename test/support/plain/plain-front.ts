@@ -1,4 +1,7 @@
-/** A front in the test's process, whose layout, clock and links the test controls. */
+/**
+ * Runs the proxy for plain clients in the test's process, with a cluster layout, clock and links that the test
+ * controls.
+ */
 import { Setting } from "../../../assembly/settings.ts";
 import { latin1, latin1Text } from "../../../src/base/bytes/bytes.ts";
 import type { ClientLink } from "../../../src/node/clients/client.ts";

@@ -1,4 +1,7 @@
-/** The data of a server as its commands show it. DEBUG DIGEST cannot compare the families: it differs for expiring fields. */
+/**
+ * Reads a server's data with ordinary commands. DEBUG DIGEST cannot compare Redis with Valkey, because their digests
+ * differ for expiring hash fields.
+ */
 import type { Argument, Reply } from "../clients/resp-client.ts";
 
 interface Reader {

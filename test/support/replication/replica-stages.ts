@@ -1,4 +1,4 @@
-/** Transcripts of a replica that has got some way with its primary. */
+/** Creates transcripts of a replica at various stages of synchronizing with its primary. */
 import type { TranscriptOptions } from "./transcript.ts";
 import { Transcript } from "./transcript.ts";
 

@@ -1,6 +1,6 @@
 /**
- * The one figure of the machine's speed, from which tests derive node timeouts and the ends of their waits.
- * `build/test.ts` measures it before a run, and passes it on as `ATOLL_SLOWNESS`.
+ * A single factor for the machine's speed, by which tests scale node timeouts and wait deadlines. `build/test.ts`
+ * measures it before a run, and passes it on as `ATOLL_SLOWNESS`.
  */
 import { availableParallelism } from "node:os";
 import { isTestRun } from "./effort.ts";

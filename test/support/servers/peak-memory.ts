@@ -1,4 +1,4 @@
-/** The most memory that a process has had, and servers that believe in a small machine. */
+/** Reads the peak memory use of a process, and helps to run servers as if the machine had little memory. */
 import { readFileSync, writeFileSync } from "node:fs";
 import { machineMemory } from "../../../src/io/process/machine-memory.ts";
 

@@ -1,4 +1,4 @@
-/** What can happen to the machine of one box in a `TestSite`: to its power, links, disk, clock and memory. */
+/** Injects faults into the machine of one box in a `TestSite`: its power, network links, disk, clock and memory. */
 import { test } from "bun:test";
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { constants } from "node:os";

@@ -1,4 +1,4 @@
-/** A tool for clusters whose nodes are a script: it records what is printed. */
+/** Runs the cluster tool against scripted fake nodes, and records what it prints. */
 
 import type { ClusterTool, Level } from "../../../src/cli/cluster/manager/tool.ts";
 import { ManagedNode } from "../../../src/remote/managed-node.ts";

@@ -1,4 +1,7 @@
-/** A running `atoll uplink`, a line to its centre that fails on demand, and what is at the two ends. */
+/**
+ * Test helpers for `atoll uplink`: the running process, a network link to its centre that fails on demand, and the data
+ * at both ends.
+ */
 import { connect, createServer, type Socket } from "node:net";
 import type { UplinkStanding } from "../../../src/resp/uplink-info.ts";
 import type { Argument, Reply } from "../clients/resp-client.ts";

@@ -1,4 +1,7 @@
-/** Large objects and arrays. The bound of work shows whether a command has walked through one. */
+/**
+ * Tests the lookup indexes of large JSON objects and arrays. The limit on a command's work reveals whether it has
+ * scanned a whole container.
+ */
 import { expect } from "bun:test";
 import { Prng } from "../../../../src/base/prng.ts";
 import { sound } from "../../../support/engine/harness.ts";

@@ -1,4 +1,4 @@
-/** Cursors fit a C `int`, and those of earlier releases skip nothing. */
+/** Tests that SCAN cursors fit a C `int`, and that continuing from an earlier release's cursor skips no keys. */
 import { expect, test } from "bun:test";
 import { ClientFlag } from "../../../../assembly/abi.ts";
 import { Setting } from "../../../../assembly/settings.ts";

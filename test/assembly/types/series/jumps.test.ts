@@ -1,4 +1,7 @@
-/** Jumps in time: what counts as one, which deletion is offered, and what happens to destinations and replicas. */
+/**
+ * Tests jumps in the timestamps of a series: how they are detected, which deletion is suggested to undo them, and their
+ * effect on compaction destinations and replicas.
+ */
 import { expect } from "bun:test";
 import { Stat } from "../../../../assembly/abi.ts";
 import { Setting } from "../../../../assembly/settings.ts";

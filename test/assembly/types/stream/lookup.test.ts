@@ -1,4 +1,4 @@
-/** Attempts of a consumer that get no entry. */
+/** Tests what happens to a consumer when its attempt to get entries returns none. */
 import { expect } from "bun:test";
 import { effects, run, testStream } from "../../../support/engine/streams.ts";
 

@@ -1,4 +1,7 @@
-/** Selects the later commands for a run: those that a server accepts, or those whose effects it can follow. */
+/**
+ * Selects which commands newer than Redis 7.0 a run may use: those that a server accepts, or those whose effects it can
+ * replicate.
+ */
 import type { Oracle } from "../oracles.ts";
 import type { Weighted } from "../source.ts";
 import { nameOf } from "../step.ts";

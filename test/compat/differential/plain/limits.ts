@@ -1,4 +1,7 @@
-/** All that a client of the plain port cannot do as on a single server. The runs assert that these lists are exact. */
+/**
+ * Lists everything that works on a single server but not through the plain port. The differential runs assert that
+ * these lists are exact.
+ */
 
 const words = (text: string): ReadonlySet<string> => new Set(text.trim().split(/\s+/));
 

@@ -1,4 +1,4 @@
-/** `atoll recover HOST:PORT` with clusters by hand. Sites are in test/servers/site. */
+/** Tests `atoll recover HOST:PORT` on manually configured clusters. Sites are tested in test/servers/site. */
 import { afterAll, describe, expect, test } from "bun:test";
 import { TestCluster } from "../../../support/cluster/cluster.ts";
 import { durable, untilWhole } from "../../../support/cluster/durable.ts";

@@ -1,4 +1,4 @@
-/** The tool must not harm its site, stall, or waste its line. */
+/** Tests that the uplink does not harm its site, stall, or waste bandwidth. */
 import { afterEach, expect, test } from "bun:test";
 import { rmSync } from "node:fs";
 import { createServer } from "node:net";

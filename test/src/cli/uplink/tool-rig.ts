@@ -1,4 +1,4 @@
-/** Servers, lines and uplinks that `endAll` stops after each test. */
+/** Starts servers, network links and uplinks for tests. `endAll` stops them after each test. */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

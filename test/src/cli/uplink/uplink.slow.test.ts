@@ -1,4 +1,7 @@
-/** Uplinks through many faults, to Atoll, Redis and Valkey. The soak sends a million entries and a million samples through 200. */
+/**
+ * Runs uplinks to Atoll, Redis and Valkey through many faults. The soak version sends a million entries and a million
+ * samples through 200 faults.
+ */
 import { afterEach, expect, test } from "bun:test";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -1,4 +1,4 @@
-/** Requests as clients: reuse, limits, and ends without a reply. */
+/** Tests the pool of clients that run REST requests: reuse, limits, and requests that end without a reply. */
 
 import { expect, test } from "bun:test";
 import {

@@ -1,4 +1,7 @@
-/** A resting box learns only what its node counts as a change. These tests tie that count to the box's report. */
+/**
+ * A resting box does not poll, and notices a change only if its node increments a change counter. These tests check
+ * that the counter covers what the box reports.
+ */
 import { expect, test } from "bun:test";
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

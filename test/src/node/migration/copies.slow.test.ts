@@ -1,4 +1,4 @@
-/** A migration beside a pause, and beside a replica that lags. */
+/** Tests a slot migration during a pause, and with a lagging replica. */
 import { afterEach, beforeEach, expect, test } from "bun:test";
 import { hashSlot } from "../../../support/clients/hash-slot.ts";
 import { type ClusterMember, TestCluster } from "../../../support/cluster/cluster.ts";

@@ -1,4 +1,7 @@
-/** Snapshots, files and payloads with expiring fields, read by the real servers of both families. */
+/**
+ * Tests that real Redis and Valkey servers can read our snapshots, files and payloads that contain expiring hash
+ * fields.
+ */
 import { afterEach, expect, test } from "bun:test";
 import { cpSync, mkdtempSync, readFileSync } from "node:fs";
 import { join } from "node:path";

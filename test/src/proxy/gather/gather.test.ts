@@ -1,4 +1,7 @@
-/** The test plays the shards, the bus and the clock. Their parts are empty, so that it sees only who is asked for what. */
+/**
+ * Tests cross-shard queries with fake shards, bus and clock. The shards return empty results, so the tests check only
+ * which node is asked for what.
+ */
 import { beforeEach, describe, expect, test } from "bun:test";
 import { queryLinkLifeMs, queryLinksIdleMax, queryPartMsMax } from "../../../../src/base/limits.ts";
 import type { ClusterQueries } from "../../../../src/cluster/commands/queries.ts";

@@ -1,4 +1,4 @@
-/** Where several shards could show through. */
+/** Tests edge cases in which a plain client might notice that there are several shards. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import type { RespClient } from "../../../support/clients/resp-client.ts";
 import { PlainCluster, sendAndEnd } from "../../../support/plain/plain.ts";

@@ -1,4 +1,4 @@
-/** The way of a single server's data into a cluster. */
+/** Tests importing a single server's data into a cluster. */
 import { expect, test } from "bun:test";
 import { join } from "node:path";
 import { runAtollClient } from "../../../../support/clients/clients.ts";

@@ -1,4 +1,4 @@
-/** Why the nodes of a new cluster do not meet. */
+/** Tests how the tool explains why the nodes of a new cluster fail to connect to each other. */
 import { expect, test } from "bun:test";
 import { brokenLinks } from "../../../../../src/cli/cluster/manager/join.ts";
 import { ManagedNode } from "../../../../../src/remote/managed-node.ts";

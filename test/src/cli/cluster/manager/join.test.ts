@@ -1,4 +1,4 @@
-/** The waits for the nodes of a cluster end, but not while the nodes make progress. */
+/** Tests that waiting for the nodes of a cluster times out, but not while they are making progress. */
 import { afterEach, expect, mock, spyOn, test } from "bun:test";
 import { defaultOptions } from "../../../../../src/cli/client/options.ts";
 import { Output } from "../../../../../src/cli/client/output.ts";

@@ -1,4 +1,4 @@
-/** The question before a change, as the view of keys and the console use it. */
+/** Tests the confirmation dialog that the keys view and the console show before a change. */
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from "bun:test";
 import {
   describeWithBrowser,

@@ -1,4 +1,4 @@
-/** Jobs with a tool and a clock that the test plays. */
+/** Tests dashboard jobs with a fake tool and a fake clock. */
 import { expect, test } from "bun:test";
 import {
   jobLineLengthMax,
