@@ -122,11 +122,14 @@ test(
     // This site has never set backup-configuration to no, so its default applies.
     await must("config unset backup-configuration");
     for (const box of site.boxes) rmSync(join(box.directory, BOX_SOCKET));
+    // A running backup may have read the configuration already, so the write waits for a run that could not.
+    await until(
+      async () =>
+        /Only.+data.+backed.+up/.test(await must(`${cli} --secret-file site.key info cluster`)),
+      60_000,
+    );
     await must(`${asApp} set app:2 later`);
     await untilListed(/ 2 +[\d.]+ \w+ +yes +no\n/);
-    await until(async () =>
-      /Only.+data.+backed.+up/.test(await must(`${cli} --secret-file site.key info cluster`)),
-    );
   },
   SITE_TIMEOUT_MS,
 );
