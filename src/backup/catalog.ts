@@ -127,6 +127,8 @@ export function nextNumber(entries: readonly Entry[]): number {
 /** A shard with fewer keys halves by chance. */
 const shardKeysMin = 10;
 const halvingsMax = 10;
+/** Giving up a shard, and then moving slots back to a new one, can change the layout of the slots several times. */
+const earlierLayoutsMax = 3;
 
 /** Returns true if `other` lacks more than half of the keys or bytes: of all, or of one shard, as after FLUSHALL in a cluster. */
 export function dwarfs({ manifest: one }: Backup, { manifest: other }: Backup): boolean {
@@ -150,7 +152,7 @@ export function dwarfs({ manifest: one }: Backup, { manifest: other }: Backup): 
 export function rotate(
   entries: readonly Entry[],
   keep: number,
-): { surplus: Entry[]; spared: Backup[] } {
+): { surplus: Entry[]; spared: Backup[]; resharded: Backup[] } {
   const backups = entries.filter(isWhole).reverse();
   const kept = backups.slice(0, keep);
   // An upload with the number of the newest may still be running.
@@ -158,14 +160,33 @@ export function rotate(
     (each) => !isFinished(each) && each.number < (kept[0]?.number ?? 0),
   );
   const spared: Backup[] = [];
+  const resharded: Backup[] = [];
+  const beforeResharding = lastOfEarlierLayouts(entries);
   for (const old of backups.slice(keep)) {
     const isLarger = (other: Backup): boolean => dwarfs(old, other);
     const stays =
       kept.some(isLarger) &&
       (spared.length < keep || (spared.length < keep + halvingsMax && spared.every(isLarger)));
-    (stays ? spared : surplus).push(old);
+    if (stays) spared.push(old);
+    else if (beforeResharding.includes(old)) resharded.push(old);
+    else surplus.push(old);
   }
-  return { surplus, spared };
+  return { surplus, spared, resharded };
+}
+
+/**
+ * Returns the last backups from before the slots were divided differently. A shard may have been given up at that point,
+ * and new keys in other shards can hide such a loss from `dwarfs`.
+ */
+function lastOfEarlierLayouts(entries: readonly Entry[]): Backup[] {
+  const backups = entries.filter(isWhole);
+  const layouts = backups.map(({ manifest }) =>
+    JSON.stringify(manifest.files.map(({ slots }) => String(slots)).sort()),
+  );
+  return backups
+    .slice(0, -1)
+    .filter((_, at) => layouts[at] !== layouts[at + 1])
+    .slice(-earlierLayoutsMax);
 }
 
 /** The manifest goes first, so that an interruption leaves no backup with holes. */

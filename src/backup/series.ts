@@ -128,7 +128,7 @@ export class Series {
     const keys = [undefined, ...this.secrets.map(({ fingerprint }) => fingerprint)];
     const locked = this.entries.filter(({ manifest }) => !keys.includes(manifest?.key));
     const foreign = this.entries.filter(({ manifest }) => manifest && this.isForeign(manifest));
-    const { surplus, spared } = rotate(
+    const { surplus, spared, resharded } = rotate(
       this.entries.filter((each) => !locked.includes(each) && !foreign.includes(each)),
       keep,
     );
@@ -142,6 +142,7 @@ export class Series {
     return [
       ...stay(spared.reverse(), "the data has shrunk by more than half since they were made"),
       ...stay(locked, "their encryption key is different"),
+      ...stay(resharded.reverse(), "each is the last one from before slots moved to other shards"),
       ...stay(foreign, "another machine made them"),
       ...stay(
         this.entries.filter(({ flaw }) => flaw),

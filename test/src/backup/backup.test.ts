@@ -56,7 +56,27 @@ test("a backup from before the FLUSHALL of one shard stays", () => {
     }));
     return entry;
   });
-  expect(rotate(entries, 1)).toEqual({ surplus: [], spared: [entries[0]] });
+  expect(rotate(entries, 1)).toEqual({ surplus: [], spared: [entries[0]], resharded: [] });
+});
+
+test.each([
+  ["a shard is given up while the data grows", [3, 3, 2, 2, 2], [2, 5]],
+  ["a new shard then gets the same slots", [3, 3, 2, 3, 3], [2, 3, 5]],
+  ["slots keep moving", [1, 2, 3, 4, 5, 6], [3, 4, 5, 6]],
+])("which backups stay beside the newest one if %s", (_, shardCounts, numbers) => {
+  let entries: Entry[] = [];
+  for (const [at, length] of shardCounts.entries()) {
+    const entry = entryOf(at + 1, 100 * 2 ** at);
+    const [file] = entry.manifest!.files;
+    entry.manifest!.files = Array.from({ length }, (_, slot) => ({
+      ...file,
+      slots: [[slot, slot]],
+    }));
+    entries.push(entry);
+    const { surplus } = rotate(entries, 1);
+    entries = entries.filter((each) => !surplus.includes(each));
+  }
+  expect(entries.map(({ number }) => number)).toEqual(numbers);
 });
 
 test("a damaged backup is not counted, deleted or passed over", () => {
