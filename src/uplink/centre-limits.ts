@@ -25,15 +25,36 @@ local function whole(number) return string.format('%.0f', number) end`;
 
 /**
  * Lua code that defines `add`, which appends the entry found at a given index of `words`. The last XADD of a batch uses
- * MAXLEN, so XTRIM is not needed. Entries that a consumer group at the centre has not read are never trimmed, because
- * the site may have deleted its own copy.
+ * MAXLEN, so XTRIM is not needed. Entries that a consumer group at the centre has not read and acknowledged are never
+ * trimmed, because the site may have deleted its own copy.
+ *
+ * `countProcessed` finds the oldest pending entry with XINFO, because the user may lack the right to XPENDING. It reads
+ * one entry at a time, because old entries may be large.
  */
 export const lengthLimit = `${helpers}
-local lengthMax, unmet, slowest = limit, '', nil
+local lengthMax, unmet = limit, ''
+local slowest, hasPending
 local mayTrim = limit ~= '' and not isMissing
 for _, fields in ipairs(mayTrim and redis.call('XINFO', 'GROUPS', key) or {}) do
   local name, id = fields[2], fields[8]
   if name:find('${namePart}', 1, true) ~= 1 and (not slowest or isAbove(slowest, id)) then slowest = id end
+  hasPending = hasPending or fields[6] > 0
+end
+local function countProcessed(countMax)
+  local oldestPending
+  for _, group in ipairs(hasPending and describe('XINFO', 'STREAM', key, 'FULL', 'COUNT', 1).groups or {}) do
+    for at = 1, #group, 2 do
+      local entry = group[at] == 'pending' and group[at + 1][1]
+      if entry and (not oldestPending or isAbove(oldestPending, entry[1])) then oldestPending = entry[1] end
+    end
+  end
+  local start = '-'
+  for count = 0, countMax - 1 do
+    local entry = redis.call('XRANGE', key, start, slowest, 'COUNT', 1)[1]
+    if not entry or (oldestPending and not isAbove(oldestPending, entry[1])) then return count end
+    start = '(' .. entry[1]
+  end
+  return countMax
 end
 if mayTrim and (slowest or get('limit') ~= limit) then
   local length, added, at = describe('XINFO', 'STREAM', key).length, 0, first
@@ -41,7 +62,7 @@ if mayTrim and (slowest or get('limit') ~= limit) then
   local kept = math.max(length - added, limit + 0)
   if kept > limit + 0 then unmet = 'shrinking' end
   local excess = length + added - kept
-  local read = slowest and excess > 0 and #redis.call('XRANGE', key, '-', slowest, 'COUNT', excess)
+  local read = slowest and excess > 0 and countProcessed(excess)
   if read and read < excess then kept, unmet = length + added - read, 'unread' end
   lengthMax = whole(kept)
 end

@@ -67,18 +67,24 @@ function streamTests() {
     expect(await valuesAt("again")).toEqual(counting(36, 40));
   });
 
-  test("a limit spares what a group at the centre has not read", () =>
+  test("a limit spares what a group at the centre has not read or not acknowledged", () =>
     withRightsOfGuide(async () => {
       const key = `${PREFIX}unread`;
       await centre("XGROUP", "CREATE", key, "workers", 0, "MKSTREAM");
       await write("unread", 1, 12);
       expect((await sendStream("unread", 10)).track.copy.unmetLimit).toBe("unread");
-      await centre("XREADGROUP", "GROUP", "workers", "w", "COUNT", 1, "STREAMS", key, ">");
+      await centre("XREADGROUP", "GROUP", "workers", "w", "COUNT", 1, "NOACK", "STREAMS", key, ">");
       await write("unread", 13, 13);
       await sendStream("unread", 10);
       expect(await valuesAt("unread")).toEqual(counting(2, 13));
       await centre("XREADGROUP", "GROUP", "workers", "w", "STREAMS", key, ">");
-      await write("unread", 14, 16);
+      const ids = counting(2, 13).map((n) => `${1.7e12 + Number(n)}-0`);
+      await centre("XACK", key, "workers", ids[0]);
+      await write("unread", 14, 14);
+      expect((await sendStream("unread", 10)).track.copy.unmetLimit).toBe("unread");
+      expect(await valuesAt("unread")).toEqual(counting(3, 14));
+      await centre("XACK", key, "workers", ...ids);
+      await write("unread", 15, 16);
       expect((await sendStream("unread", 10)).track.copy.unmetLimit).toBe("");
       expect(await valuesAt("unread")).toEqual(counting(7, 16));
     }));
