@@ -46,8 +46,8 @@ test("the guides stay short", () => {
   expect(words(readPages("README.md")[0])).toBeLessThanOrEqual(1200);
 });
 
-test("the table at the end of the README has every page", () => {
-  const table = /(?:^\|.*\n)+(?![\s\S])/m.exec(texts.get("README.md") ?? "")?.[0] ?? "";
-  const listed = ["README.md", ...linksOf(table)];
+test("the index has every page", () => {
+  const links = linksOf(texts.get("docs/README.md") ?? "");
+  const listed = ["docs/README.md", ...links.map((link) => join("docs", link))];
   expect([...texts.keys()].filter((path) => !listed.includes(path))).toEqual([]);
 });
