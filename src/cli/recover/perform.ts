@@ -8,6 +8,7 @@ import { askBox } from "../../box/control-socket.ts";
 import type { FleetNode } from "../../deployment/fleet.ts";
 import { common } from "../../keeper/ranges.ts";
 import { connectLikeCollector } from "../../remote/deployment.ts";
+import { numbersOf } from "../../remote/managed-node.ts";
 import { type NodeLine, parseClusterNodes, type SlotRange } from "../../resp/node-lines.ts";
 import { compareShard } from "../verify/compare.ts";
 import { keepVersion } from "../verify/keep.ts";
@@ -92,9 +93,7 @@ async function claim(nodes: Nodes, heir: FleetNode, lost: FleetNode): Promise<vo
 
 /** Redis has the commands for ranges only since 7.0. */
 function eachSlot(ranges: readonly SlotRange[]): string[] {
-  return ranges.flatMap(({ first, last }) =>
-    Array.from({ length: last - first + 1 }, (_, index) => String(first + index)),
-  );
+  return ranges.flatMap(numbersOf).map(String);
 }
 
 async function forget(nodes: Nodes, node: FleetNode, lost: readonly FleetNode[]): Promise<void> {

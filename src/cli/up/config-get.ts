@@ -52,8 +52,11 @@ async function rowsOf(
   const login = tls.loginInsteadOf(undefined, undefined);
   const ask = async ({ port }: { port: number }): Promise<Explained & { port: number }> => {
     try {
-      const client = await RespClient.connect({ host, port, tls, ...login, timeoutMs: TIMEOUT_MS });
-      return { port, ...(await explain(client, site, box, subject).finally(() => client.close())) };
+      const options = { host, port, tls, ...login, timeoutMs: TIMEOUT_MS };
+      const explained = await RespClient.once(options, (client) =>
+        explain(client, site, box, subject),
+      );
+      return { port, ...explained };
     } catch (error) {
       return { port, value: UNKNOWN, origin: toByteText(messageOf(error)) };
     }
