@@ -46,6 +46,7 @@ import { measureSeries } from "./series.ts";
 import { BenchServer, type Mode } from "./server.ts";
 import { measureSiteMemory } from "./site/memory.ts";
 import { measureSite } from "./site/site.ts";
+import { measureWear } from "./site/wear.ts";
 import { measureStops } from "./stops.ts";
 import { measureTurns } from "./turns.ts";
 import { measureUplink } from "./uplink/uplink.ts";
@@ -59,10 +60,10 @@ const HELP = `usage: npm run bench -- [options]
                      beside Redis 8.8 and Valkey 9.1: light, cost, commands (each one), files, items;
                      beside Redis 8.8: start, memory, values, sync, rdb, turns, saving, arguments, failover, stops, json, series,
                      migration, sentinel, rest (with webdis), forwarding (with nutcracker), durable (with etcd);
-                     alone: replies, growth, rest-memory, closed-bus, dashboard (needs chromium), site, backup, uplink;
+                     alone: replies, growth, rest-memory, closed-bus, dashboard (needs chromium), site, wear, backup, uplink;
                      beside --release: site-memory (takes two hours)
   --profile FOLDER   for light and cost: leaves a profile of Atoll's processes for each row there (needs perf)
-  --only PATTERN     for light, cost, items, commands, replies and growth: the rows whose names match this regular expression;
+  --only PATTERN     for light, cost, items, commands, replies, growth and wear: the rows whose names match this regular expression;
                      for dashboard such names as "open: overview", "nodes: slots", "keys: node" and "sites";
                      for site: "founding", "founding, kill", "fourth", "return", "restarts", "consumers", "checks" and "idle";
                      for uplink: "backlog" and "idle" (these need vde-switch and vde-wirefilter), "outage" and "cost";
@@ -134,6 +135,7 @@ const NAMED: ReadonlyMap<string, Benchmark> = new Map<string, Benchmark>([
   ["forwarding", measureForwarding],
   ["closed-bus", measureClosedBus],
   ["site", measureSite],
+  ["wear", measureWear],
   ["site-memory", measureSiteMemory],
   // It loads the driver of the browser, which the others do not need.
   [

@@ -6,6 +6,7 @@ import {
   mkdirSync,
   openSync,
   readdirSync,
+  readFileSync,
   rmdirSync,
   rmSync,
   statfsSync,
@@ -43,13 +44,22 @@ export class TestDisk {
   private readonly filler: string;
 
   /** Creates the folder. */
-  constructor(private readonly directory: string) {
+  constructor(
+    private readonly directory: string,
+    blockBytes = BLOCK_BYTES,
+  ) {
     removeLeftovers();
     this.filler = join(directory, ".filler");
-    must("mkfs.ext4", "-q", "-m", "0", "-b", String(BLOCK_BYTES), this.image, SIZE);
+    must("mkfs.ext4", "-q", "-m", "0", "-b", String(blockBytes), this.image, SIZE);
     this.mount();
     rmdirSync(join(directory, "lost+found"));
     must("sync", "--file-system", directory);
+  }
+
+  /** The bytes that the file system has written to the device, including its journal. */
+  get writtenBytes(): number {
+    const path = `/sys/fs/ext4/${basename(deviceOf(this.image))}/session_write_kbytes`;
+    return 1024 * Number(readFileSync(path, "utf8"));
   }
 
   /** Drops all that was not synced, and mounts the disk again. No process may use it. */
