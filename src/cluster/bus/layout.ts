@@ -118,6 +118,10 @@ export const StanceBits = { agrees: 0x80, asks: 0xc0 } as const;
  */
 export const SETTLED_BIT = 0x20;
 
+/** A bit at `STANCE_OFFSET`: the sender accepts compact frames on this link (`compact.ts`). */
+export const COMPACT_BIT = 0x10;
+export const COMPACT_SIGNATURE = "RCmc";
+
 /** The first bytes of a short ping. Only Atoll has this message, which omits the usual bus header. */
 export const SHORT_SIGNATURE = "RCms";
 export const SHORT_BYTES = 17;

@@ -1,5 +1,6 @@
 /** Turns the frames that arrive on one bus link into messages, for `src/io/net/bus-link.ts`. */
 import { equal } from "../../base/bytes/bytes.ts";
+import { expand, isCompact, offersCompact } from "./compact.ts";
 import { decodeMessage } from "./decode.ts";
 import { frameBytes } from "./framer.ts";
 import { HEADER_BYTES, Header, PUBLISH_HEADER_BYTES, SIGNATURE } from "./layout.ts";
@@ -22,6 +23,8 @@ export class LinkDecoder {
    * signature.
    */
   takesBareItems = false;
+  /** True once the other end has offered compact frames, or has sent one. */
+  peerAcceptsCompact = false;
   /** The header of the last published message, both decoded and as the raw bytes that follow its length field. */
   private known:
     | { header: MessageHeader; type: PublishBody["type"]; bytes: Uint8Array }
@@ -30,7 +33,13 @@ export class LinkDecoder {
   /** As in Redis, a message of another version or with impossible lengths is skipped, and the link stays open. */
   decode(frames: readonly Uint8Array[], onSkipped: (reason: string) => void): BusMessage[] {
     const messages: BusMessage[] = [];
-    for (const frame of frames) {
+    for (const received of frames) {
+      this.peerAcceptsCompact ||= isCompact(received) || offersCompact(received);
+      const frame = isCompact(received) ? expand(received) : received;
+      if (frame === undefined) {
+        onSkipped("a compact message is malformed or too long");
+        continue;
+      }
       if (this.takesBareItems && frame[0] !== SIGNATURE.charCodeAt(0)) {
         if (!this.addItems(frame))
           onSkipped("published messages without a header, or with wrong lengths");

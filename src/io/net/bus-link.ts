@@ -1,6 +1,7 @@
 /** The state and the output of a single cluster bus connection. `cluster-bus.ts` manages these links. */
 import { equal } from "../../base/bytes/bytes.ts";
 import { SendQueue } from "../../base/bytes/send-queue.ts";
+import { compact, expandedBytesMax, withOffer } from "../../cluster/bus/compact.ts";
 import { BusFramer, frameBytes } from "../../cluster/bus/framer.ts";
 import { HEADER_BYTES, Header } from "../../cluster/bus/layout.ts";
 import { LinkDecoder } from "../../cluster/bus/link-decoder.ts";
@@ -63,9 +64,17 @@ export class BusLink {
     const { seal, socket, unsent } = this;
     if (!this.isReady) this.early.send(undefined, isLent ? bytes.slice() : bytes);
     else if (seal && this.tls && items) this.sendRun(seal, bytes, isLent, items);
-    else if (seal !== undefined) this.sendSealed(seal, bytes, isLent);
+    else if (seal) this.sendSealed(seal, items ? bytes : this.shortened(bytes), isLent);
     else if (isLent) unsent.sendCopy(socket, bytes, 0, bytes.length);
     else this.write(bytes);
+  }
+
+  /** Returns a single full message in its compact form, or with the offer of that form until the other end has made it, too. */
+  private shortened(bytes: Uint8Array): Uint8Array {
+    const { length } = bytes;
+    if (length < HEADER_BYTES || length > expandedBytesMax || length !== frameBytes(bytes, 0))
+      return bytes;
+    return this.decoder.peerAcceptsCompact ? compact(bytes) : withOffer(bytes);
   }
 
   /** Leaves out a header that the other end has just got: to sign and encrypt it would be most of the work. */
