@@ -8,6 +8,23 @@ export type MetricType = "gauge" | "counter" | "summary";
 /** Adds a sample. `labels` comes from `labelsOf`. A summary's `suffix` is `_sum` or `_count`. */
 export type AddSample = (value: number, labels?: string, suffix?: string) => void;
 
+export interface MetricDefinition {
+  readonly type: MetricType;
+  readonly help: string;
+  readonly labels: readonly string[];
+}
+
+/** Adds a sample, with a value for each label of the metric's definition. */
+export type AddDefinedSample = (value: number, ...labelValues: string[]) => void;
+
+export function gauge(help: string, ...labels: string[]): MetricDefinition {
+  return { type: "gauge", help, labels };
+}
+
+export function counter(help: string, ...labels: string[]): MetricDefinition {
+  return { type: "counter", help, labels };
+}
+
 /** Collects samples in any order. The format needs those of each metric together, after its description. */
 export class Exposition {
   private readonly families: string[][] = [];
@@ -18,6 +35,14 @@ export class Exposition {
     this.families.push(lines);
     return (value, labels = "", suffix = "") => {
       if (Number.isFinite(value)) lines.push(`${name}${suffix}${labels} ${value}\n`);
+    };
+  }
+
+  defined(name: string, { type, help, labels }: MetricDefinition): AddDefinedSample {
+    const add = this.metric(type, name, help);
+    return (value, ...labelValues) => {
+      const pairs = labels.map((label, index) => [label, labelValues[index]]);
+      add(value, pairs.length === 0 ? "" : labelsOf(Object.fromEntries(pairs)));
     };
   }
 

@@ -14,8 +14,9 @@ import {
   unescaped,
 } from "../../resp/keeper-info.ts";
 import { isSending, readUplink, uplinkFigures, uplinkStates } from "../../resp/uplink-info.ts";
+import { isOwnMetric, type OwnMetricName, ownMetric, reasonLengthMax } from "./definitions.ts";
 import { counterNames, gaugeNames } from "./exporter-names.ts";
-import { type Exposition, labelsOf, type MetricType } from "./exposition.ts";
+import { type Exposition, labelsOf } from "./exposition.ts";
 
 type Fields = ReadonlyMap<string, string>;
 
@@ -33,8 +34,6 @@ const instanceLabels = [
   "tcp_port",
 ];
 const plainPrefix = "cluster_plain_";
-const plainCounters = ["wait_timeouts", "forwarded_commands", "unanswered_closes"];
-const reasonLengthMax = 200;
 const states: Readonly<Record<string, number>> = { ok: 1, up: 1, err: 0, fail: 0, down: 0 };
 
 /** Returns the lines of a data server's INFO and CLUSTER INFO that become metrics. */
@@ -87,122 +86,113 @@ export function addInfoMetrics(output: Exposition, lines: readonly string[]): vo
   if (fields.has("master_host")) addPrimary(output, fields);
 }
 
-/** The exporter has no names for these. */
-function addPlain(output: Exposition, field: string, text: string): void {
-  const word = field.slice(plainPrefix.length);
-  if (word === "unusable_users") return;
-  const [name, help] = [`atoll_plain_${word}`, helpOf(field)];
-  if (word === "way") output.gauge(name, help)(1, labelsOf({ way: text }));
-  else if (plainCounters.includes(word)) output.counter(`${name}_total`, help)(numberOf(text));
-  else output.gauge(name, help)(numberOf(text));
+/** Adds the gauge `atoll_<stem>` or the counter `atoll_<stem>_total`, whichever is defined. */
+function addFigure(output: Exposition, stem: string, value: number): void {
+  const name = [`atoll_${stem}`, `atoll_${stem}_total`].find(isOwnMetric);
+  if (name !== undefined) ownMetric(output, name)(value);
 }
 
-/** Each state has its series all the time, so that a graph has no gaps. The text would make ever new series. */
+/** Every state always has a series, so that a graph has no gaps. */
+function addState(
+  output: Exposition,
+  name: OwnMetricName,
+  all: readonly string[],
+  current: string | undefined,
+): void {
+  const add = ownMetric(output, name);
+  for (const state of all) add(Number(state === current), state);
+}
+
+function addPlain(output: Exposition, field: string, text: string): void {
+  const word = field.slice(plainPrefix.length);
+  if (word === "way") ownMetric(output, "atoll_plain_way")(1, text);
+  else addFigure(output, `plain_${word}`, numberOf(text));
+}
+
+/** The description of the keeper's step is not a label, because each new wording would create a series. */
 function addKeeper(output: Exposition, fields: Fields): void {
-  const add = output.gauge("atoll_keeper_state", "1 for the keeper's state, 0 for the others.");
-  for (const state of keeperStates)
-    add(Number(state === fields.get("cluster_keeper_state")), labelsOf({ state }));
-  output.gauge(
-    "atoll_keeper_paused",
-    "1 if this node has cluster-keeper-paused yes.",
-  )(numberOf(fields.get("cluster_keeper_paused")));
+  addState(output, "atoll_keeper_state", keeperStates, fields.get("cluster_keeper_state"));
+  ownMetric(output, "atoll_keeper_paused")(numberOf(fields.get("cluster_keeper_paused")));
 }
 
 function addSite(output: Exposition, fields: Fields): void {
-  const add = output.gauge("atoll_site_health", "1 for the verdict on the site, 0 for the others.");
-  for (const level of healthLevels)
-    add(Number(level === fields.get("cluster_site_health")), labelsOf({ level }));
+  addState(output, "atoll_site_health", healthLevels, fields.get("cluster_site_health"));
 }
 
 /** INFO omits these fields while they are 0, but a graph should have no gaps. */
 function addRetention(output: Exposition, fields: Fields): void {
-  const hidden = output.gauge("atoll_hidden_series", "Time series with hidden samples.");
-  hidden(numberOf(fields.get("hidden_series") ?? "0"));
-  const field = "hidden_series_freed_early";
-  output.counter(`atoll_${field}_total`, helpOf(field))(numberOf(fields.get(field) ?? "0"));
+  for (const field of ["hidden_series", "hidden_series_freed_early"])
+    addFigure(output, field, numberOf(fields.get(field) ?? "0"));
 }
 
 function addVerification(output: Exposition, fields: Fields): void {
-  const add = (type: MetricType, field: string, name = field): void => {
+  const add = (field: string, stem = field): void => {
     const value = numberOf(fields.get(field));
     // The time is -1 before the first check, which a query would take for a very old one.
-    if (value >= 0) output.metric(type, `atoll_${name}`, helpOf(field))(value);
+    if (value >= 0) addFigure(output, stem, value);
   };
   for (const check of ["compare", "file_check"]) {
-    add("gauge", `${check}_last_time`, `${check}_last_timestamp_seconds`);
-    add("gauge", `${check}_overdue`);
+    add(`${check}_last_time`, `${check}_last_timestamp_seconds`);
+    add(`${check}_overdue`);
   }
-  add("gauge", "compare_differing_nodes");
-  add("gauge", "file_check_damaged_files");
-  add("gauge", "file_check_bad_disk");
-  add("counter", "file_check_damage_found", "file_check_damage_found_total");
+  add("compare_differing_nodes");
+  add("file_check_damaged_files");
+  add("file_check_bad_disk");
+  add("file_check_damage_found");
 }
 
 function addBackup(output: Exposition, fields: Fields): void {
   const backup = readBackup((word) => unescaped(fields.get(`cluster_site_backup_${word}`)));
   if (backup === undefined) return;
-  const add = output.gauge("atoll_backup_state", "1 for the state of the site's backups.");
-  for (const state of backupStates) add(Number(state === backup.state), labelsOf({ state }));
+  addState(output, "atoll_backup_state", backupStates, backup.state);
   if (backup.ageSeconds !== undefined)
-    output.gauge("atoll_backup_age_seconds", "The age of the last good backup.")(backup.ageSeconds);
-  // The names of pieces would make ever new series.
+    ownMetric(output, "atoll_backup_age_seconds")(backup.ageSeconds);
+  // The names of the backup's files are removed, because each one would create a new series.
   const reason = / has failed: (.*)/.exec(backup.note)?.[1]?.replace(/\/\d{8,}-[^\s:]+/g, "");
-  if (reason !== undefined)
-    output.gauge("atoll_backup_failure", "Why the last backup has failed.")(
-      1,
-      labelsOf({ reason }),
-    );
+  if (reason !== undefined) ownMetric(output, "atoll_backup_failure")(1, reason);
 }
 
 function addUplink(output: Exposition, fields: Fields): void {
   const uplink = readUplink((name) => unescaped(fields.get(`uplink_${name}`)));
   if (uplink === undefined) return;
-  const add = output.gauge("atoll_uplink_state", "1 for the uplink's state, 0 for the others.");
-  for (const state of uplinkStates) add(Number(state === uplink.state), labelsOf({ state }));
-  for (const figure of uplinkFigures) {
-    const [name, help] = [`atoll_uplink_${figure}`, helpOf(`uplink_${figure}`)];
-    if (figure.startsWith("sent")) output.counter(`${name}_total`, help)(uplink[figure]);
-    else output.gauge(name, help)(uplink[figure]);
-  }
-  // Times and IDs of entries would make ever new series.
+  addState(output, "atoll_uplink_state", uplinkStates, uplink.state);
+  for (const figure of uplinkFigures) addFigure(output, `uplink_${figure}`, uplink[figure]);
+  // Times and IDs of entries are removed, because each one would create a new series.
   const reason = printable(
     uplink.reason.replace(/\d{6,}(?:-\d+)?/g, "N").slice(0, reasonLengthMax),
   );
-  if (reason !== "" && !isSending(uplink))
-    output.gauge("atoll_uplink_failure", "Why the uplink does not send.")(1, labelsOf({ reason }));
+  if (reason !== "" && !isSending(uplink)) ownMetric(output, "atoll_uplink_failure")(1, reason);
 }
 
 function addDurable(output: Exposition, fields: Fields): void {
   const text = (word: string): string => fields.get(`cluster_durable_${word}`) ?? "";
-  const add = (type: MetricType, name: string, word: string, value = numberOf(text(word))): void =>
-    output.metric(type, `atoll_durable_${name}`, helpOf(`cluster_durable_${word}`))(value);
-  const addState = output.gauge("atoll_durable_state", "1 for what this node does with writes.");
-  for (const state of durableStates) addState(Number(state === text("state")), labelsOf({ state }));
+  addState(output, "atoll_durable_state", durableStates, text("state"));
   for (const word of ["members", "current"])
-    add("gauge", word, word, text(word).match(/\w+/g)?.length ?? 0);
-  for (const word of ["held_bytes", "missing_disk_bytes"]) add("gauge", word, word);
-  for (const word of ["waits", "closed_clients"]) add("counter", `${word}_total`, word);
-  add("counter", "waited_seconds_total", "waited_usec", numberOf(text("waited_usec")) / 1e6);
+    addFigure(output, `durable_${word}`, text(word).match(/\w+/g)?.length ?? 0);
+  for (const word of ["held_bytes", "missing_disk_bytes", "waits", "closed_clients"])
+    addFigure(output, `durable_${word}`, numberOf(text(word)));
+  ownMetric(output, "atoll_durable_waited_seconds_total")(numberOf(text("waited_usec")) / 1e6);
 }
 
 function addClosedBus(output: Exposition, fields: Fields): void {
-  const add = (type: MetricType, name: string, word = name): void => {
-    const field = `cluster_bus_${word}`;
-    output.metric(type, `atoll_bus_${name}`, helpOf(field))(numberOf(fields.get(field)));
-  };
-  for (const name of ["secrets", "secret_file_status", "links_sealed", "links_open"])
-    add("gauge", name);
-  add("counter", "links_refused_total", "links_refused");
+  for (const word of [
+    "secrets",
+    "secret_file_status",
+    "links_sealed",
+    "links_open",
+    "links_refused",
+  ])
+    addFigure(output, `bus_${word}`, numberOf(fields.get(`cluster_bus_${word}`)));
 }
 
 function addReplicas(output: Exposition, fields: Fields): void {
   const offset = output.gauge(
     "redis_connected_slave_offset_bytes",
-    "What a replica has acknowledged.",
+    "The replication offset that a replica has acknowledged.",
   );
   const lag = output.gauge(
     "redis_connected_slave_lag_seconds",
-    "Time since its last acknowledgement.",
+    "Time since a replica's last acknowledgement.",
   );
   // A replica that has reconnected may be listed twice, and a series must be unique. The later one counts.
   const replicas = new Map<string, Fields>();
@@ -243,5 +233,5 @@ function numberOf(text = "NaN"): number {
 }
 
 function helpOf(field: string): string {
-  return `From the field ${field}.`;
+  return `From the field ${field} of INFO or CLUSTER INFO.`;
 }

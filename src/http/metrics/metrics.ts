@@ -9,6 +9,7 @@ import type { Diagnostics } from "../../node/stats/diagnostics.ts";
 import { diskUses } from "../../node/stats/disk-writes.ts";
 import type { HttpModules } from "../context.ts";
 import { whyNotReady } from "../readiness.ts";
+import { ownMetric } from "./definitions.ts";
 import { Exposition, labelsOf } from "./exposition.ts";
 import { addInfoMetrics, serverLines } from "./info-metrics.ts";
 
@@ -22,30 +23,27 @@ export function metricsText(modules: HttpModules): string {
   for (const name of ["maxclients", "maxmemory"] as const) {
     output.gauge(
       `redis_config_${name}`,
-      `The directive ${name}.`,
+      `The value of the directive ${name}.`,
     )(Number(node.configuration.text(name)));
   }
   output.gauge("redis_config_io_threads", "Always 1: one thread serves all clients.")(1);
-  output.gauge(
-    "atoll_save_points",
-    "How many the directive save has. 0: the node does not save by itself.",
-  )(node.configuration.get("save").length);
+  ownMetric(output, "atoll_save_points")(node.configuration.get("save").length);
   addInfoMetrics(output, serverLines(node));
   addDatabases(output, node);
   addCommands(output, node);
   addDelays(output, node.diagnostics);
-  const written = output.counter(
-    "atoll_disk_written_bytes_total",
-    "Bytes written to each kind of file.",
-  );
-  for (const file of diskUses) written(node.diagnostics.diskWrites.total(file), labelsOf({ file }));
+  const written = ownMetric(output, "atoll_disk_written_bytes_total");
+  for (const file of diskUses) written(node.diagnostics.diskWrites.total(file), file);
   return output.text();
 }
 
 function addDatabases(output: Exposition, { engine, cluster, configuration }: Node): void {
   const keys = output.gauge("redis_db_keys", "Keys in a database.");
   const expiring = output.gauge("redis_db_keys_expiring", "Keys with an expiry time.");
-  const ttl = output.gauge("redis_db_avg_ttl_seconds", "Their estimated mean time to live.");
+  const ttl = output.gauge(
+    "redis_db_avg_ttl_seconds",
+    "The estimated mean time to live of the keys that expire.",
+  );
   const count = configuration.get(cluster === undefined ? "databases" : "cluster-databases");
   for (let index = 0; index < count; index++) {
     const keyCount = engine.keyCount(index);
@@ -59,13 +57,23 @@ function addDatabases(output: Exposition, { engine, cluster, configuration }: No
 
 function addCommands(output: Exposition, node: Node): void {
   const calls = output.counter("redis_commands_total", "Calls of a command.");
-  const seconds = output.counter("redis_commands_duration_seconds_total", "Time of all its calls.");
-  const rejected = output.counter("redis_commands_rejected_calls_total", "Calls that did not run.");
+  const seconds = output.counter(
+    "redis_commands_duration_seconds_total",
+    "Total time spent running a command.",
+  );
+  const rejected = output.counter(
+    "redis_commands_rejected_calls_total",
+    "Calls of a command that were refused before it ran.",
+  );
   const failed = output.counter(
     "redis_commands_failed_calls_total",
-    "Calls that ended in an error.",
+    "Calls of a command that ended in an error.",
   );
-  const latency = output.metric("summary", "redis_latency_percentiles_usec", "Time of one call.");
+  const latency = output.metric(
+    "summary",
+    "redis_latency_percentiles_usec",
+    "The duration of one call of a command.",
+  );
   const percentiles = new Set(node.configuration.get("latency-tracking-info-percentiles"));
   for (const row of commandRows(node)) {
     // Most lines of the page are made here. Names of commands need no escaping.
@@ -89,13 +97,16 @@ function addCommands(output: Exposition, node: Node): void {
 function addDelays(output: Exposition, { slowlog, latencyMonitor }: Diagnostics): void {
   const { id, amount: microseconds } = slowlog.newest;
   output.gauge("redis_slowlog_length", "Entries in the slow log.")(slowlog.length);
-  output.gauge("redis_slowlog_last_id", "ID of its newest entry.")(id);
+  output.gauge("redis_slowlog_last_id", "The ID of the newest entry in the slow log.")(id);
   output.gauge(
     "redis_last_slow_execution_duration_seconds",
-    "Duration of that command.",
+    "The duration of the newest command in the slow log.",
   )(microseconds / 1e6);
   const time = output.gauge("redis_latency_spike_last", "When an event last delayed clients.");
-  const duration = output.gauge("redis_latency_spike_duration_seconds", "How long that took.");
+  const duration = output.gauge(
+    "redis_latency_spike_duration_seconds",
+    "The duration of the last delay that an event caused.",
+  );
   for (const [event, { samples }] of latencyMonitor.events) {
     const last = samples.at(-1);
     if (last === undefined) continue;
@@ -105,7 +116,7 @@ function addDelays(output: Exposition, { slowlog, latencyMonitor }: Diagnostics)
   }
 }
 
-/** Adds what a sentinel has, too. */
+/** Adds the metrics that data servers and sentinels have in common. */
 export function addProcess(
   output: Exposition,
   modules: HttpModules<AnyNode>,
@@ -116,12 +127,8 @@ export function addProcess(
     "redis_start_time_seconds",
     "When the server started.",
   )(Math.floor(modules.node.diagnostics.startedMs / 1000));
-  output.gauge("atoll_build_info", "The version of Atoll.")(1, labelsOf({ version: atollVersion }));
-  output.gauge("atoll_ready", "1 if /readyz succeeds.")(Number(isReady));
-  const expiry = output.gauge(
-    "atoll_tls_certificate_expiry_timestamp_seconds",
-    "When a loaded certificate expires.",
-  );
-  for (const [use, milliseconds] of modules.certificateExpiryMs)
-    expiry(milliseconds / 1000, labelsOf({ use }));
+  ownMetric(output, "atoll_build_info")(1, atollVersion);
+  ownMetric(output, "atoll_ready")(Number(isReady));
+  const expiry = ownMetric(output, "atoll_tls_certificate_expiry_timestamp_seconds");
+  for (const [use, milliseconds] of modules.certificateExpiryMs) expiry(milliseconds / 1000, use);
 }

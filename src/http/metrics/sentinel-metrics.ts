@@ -17,13 +17,29 @@ const countUp = (instances: readonly Instance[]): number =>
 const groupGauges: readonly (readonly [string, string, (group: Group) => number])[] = [
   ["slaves", "Known replicas.", ({ replicas }) => replicas.length],
   ["ok_slaves", "Replicas that are not down.", ({ replicas }) => countUp(replicas)],
-  ["sentinels", "Known sentinels, with this one.", ({ peers }) => 1 + peers.length],
+  ["sentinels", "Known sentinels, including this one.", ({ peers }) => 1 + peers.length],
   ["ok_sentinels", "Sentinels that are not down.", ({ peers }) => 1 + countUp(peers)],
   ["config_epoch", "The epoch of the last failover.", ({ configEpoch }) => configEpoch],
-  ["setting_ckquorum", "The quorum.", ({ settings }) => settings.quorum],
-  ["setting_down_after_milliseconds", "As set.", ({ settings }) => settings.downAfterMs],
-  ["setting_failover_timeout", "As set.", ({ settings }) => settings.failoverTimeoutMs],
-  ["setting_parallel_syncs", "As set.", ({ settings }) => settings.parallelSyncs],
+  [
+    "setting_ckquorum",
+    "How many sentinels must agree that the primary is down.",
+    ({ settings }) => settings.quorum,
+  ],
+  [
+    "setting_down_after_milliseconds",
+    "The value of down-after-milliseconds.",
+    ({ settings }) => settings.downAfterMs,
+  ],
+  [
+    "setting_failover_timeout",
+    "The value of failover-timeout.",
+    ({ settings }) => settings.failoverTimeoutMs,
+  ],
+  [
+    "setting_parallel_syncs",
+    "The value of parallel-syncs.",
+    ({ settings }) => settings.parallelSyncs,
+  ],
 ];
 
 export function sentinelMetricsText(modules: SentinelHttpModules, isReady: boolean): string {

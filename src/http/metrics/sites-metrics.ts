@@ -3,36 +3,67 @@
  * that the site controls; no text from its status record becomes a label.
  */
 import { type SiteRow, siteConditions } from "../../deployment/sites/row.ts";
-import { Exposition, labelsOf } from "./exposition.ts";
+import { type AddDefinedSample, Exposition, gauge } from "./exposition.ts";
+
+export const centreMetrics = {
+  atoll_centre_sites: gauge(
+    "The number of sites whose worst condition is this one, or ok if they have none.",
+    "status",
+  ),
+  atoll_centre_sites_complete: gauge(
+    "0 if sites may be missing from this node's metrics, otherwise 1.",
+  ),
+  atoll_centre_site_condition: gauge(
+    `1 for each condition that applies to a site: ${siteConditions.join(", ")}. Conditions that do not apply have no series.`,
+    "prefix",
+    "condition",
+  ),
+  atoll_centre_site_heard_age_seconds: gauge("Time since the site's last report.", "prefix"),
+  atoll_centre_site_data_age_seconds: gauge(
+    "Time since entries or samples last arrived from the site.",
+    "prefix",
+  ),
+  atoll_centre_site_lag_seconds: gauge(
+    "How far the site's uplink was behind at its last report.",
+    "prefix",
+  ),
+  atoll_centre_site_waiting: gauge(
+    "Entries and samples that were still unsent at the site's last report.",
+    "prefix",
+  ),
+  atoll_centre_site_lost: gauge(
+    "Entries and samples that were removed at the site before they were sent.",
+    "prefix",
+  ),
+  atoll_centre_site_backup_age_seconds: gauge(
+    "The age of the site's last backup, if the site reports it.",
+    "prefix",
+  ),
+};
 
 const figures = [
-  ["heard_age_seconds", "heardAgeSeconds", "Time since the site's last report."],
-  ["data_age_seconds", "dataAgeSeconds", "Time since entries or samples last arrived."],
-  ["lag_seconds", "lagSeconds", "How far the site was behind at its last report."],
-  ["waiting", "waiting", "Entries and samples that were waiting at its last report."],
-  ["lost", "lost", "Entries and samples that the centre will never get."],
-  ["backup_age_seconds", "backupAgeSeconds", "Age of the site's last reported backup."],
+  ["heard_age_seconds", "heardAgeSeconds"],
+  ["data_age_seconds", "dataAgeSeconds"],
+  ["lag_seconds", "lagSeconds"],
+  ["waiting", "waiting"],
+  ["lost", "lost"],
+  ["backup_age_seconds", "backupAgeSeconds"],
 ] as const;
 
 export function sitesMetricsText(sites: readonly SiteRow[], isComplete: boolean): string {
   const output = new Exposition();
-  output.gauge(
-    "atoll_centre_sites_complete",
-    "0 if sites of this node may be missing.",
-  )(Number(isComplete));
-  const count = output.gauge("atoll_centre_sites", "Sites, by their worst condition.");
+  const metric = (name: keyof typeof centreMetrics): AddDefinedSample =>
+    output.defined(name, centreMetrics[name]);
+  metric("atoll_centre_sites_complete")(Number(isComplete));
+  const count = metric("atoll_centre_sites");
   for (const status of ["ok", ...siteConditions])
-    count(sites.filter((site) => site.status === status).length, labelsOf({ status }));
-  const holds = output.gauge("atoll_centre_site_condition", "1 for each condition of a site.");
-  const gauges = figures.map(([name, field, help]) => ({
-    field,
-    add: output.gauge(`atoll_centre_site_${name}`, help),
-  }));
-  for (const site of sites) {
-    const { prefix } = site;
-    for (const condition of site.conditions) holds(1, labelsOf({ prefix, condition }));
-    const labels = labelsOf({ prefix });
-    for (const { field, add } of gauges) if (site[field] !== null) add(site[field], labels);
+    count(sites.filter((site) => site.status === status).length, status);
+  const holds = metric("atoll_centre_site_condition");
+  for (const { prefix, conditions } of sites)
+    for (const condition of conditions) holds(1, prefix, condition);
+  for (const [name, field] of figures) {
+    const add = metric(`atoll_centre_site_${name}`);
+    for (const site of sites) if (site[field] !== null) add(site[field], site.prefix);
   }
   return output.text();
 }
